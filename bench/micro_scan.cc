@@ -8,8 +8,8 @@
 #include "oncelog/record_batch.h"
 
 #include "storage/format/batch_header.h"
-#include "storage/segment_scanner.h"
-#include "tools/io_files.h"
+#include "storage/segment/segment_scanner.h"
+#include "tools/common/io_files.h"
 
 namespace oncelog {
 namespace {

@@ -15,8 +15,8 @@
 
 #include "fuzz/require.h"
 #include "storage/base/endian.h"
-#include "storage/batch_validator.h"
 #include "storage/format/batch_header.h"
+#include "storage/format/batch_validator.h"
 #include "storage/format/legacy_batch.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);

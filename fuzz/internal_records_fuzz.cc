@@ -6,9 +6,9 @@
 #include <string>
 
 #include "fuzz/require.h"
-#include "txn/group_records.h"
-#include "txn/offset_records.h"
-#include "txn/txn_log_records.h"
+#include "txn/records/group_records.h"
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 

@@ -7,10 +7,10 @@
 
 #include "fuzz/require.h"
 #include "storage/base/endian.h"
-#include "storage/batch_probe.h"
 #include "storage/format/batch_header.h"
 #include "storage/format/legacy_batch.h"
-#include "storage/segment_scanner.h"
+#include "storage/segment/batch_probe.h"
+#include "storage/segment/segment_scanner.h"
 #include "tests/format/memory_file.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);

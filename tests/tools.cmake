@@ -8,7 +8,7 @@ if(ONCELOG_BUILD_TOOLS)
     tools/fault_rules_test.cc
     tools/hand_over_test.cc
     tools/hostile_use_test.cc
-    tools/html_chart_test.cc
+    tools/common/html_chart_test.cc
     tools/json_test.cc
     tools/left_journal_test.cc
     tools/lso_command_test.cc

@@ -23,8 +23,8 @@ oncelog_add_tests(oncelog_txn_tests unit
   txn/log_fsync_test.cc
   txn/log_idempotence_test.cc
   txn/log_insight_test.cc
-  txn/log_limits_test.cc
   txn/log_journal_test.cc
+  txn/log_limits_test.cc
   txn/log_offsets_test.cc
   txn/log_report_test.cc
   txn/log_retention_test.cc

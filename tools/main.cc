@@ -3,8 +3,8 @@
 
 #include <csignal>
 
-#include "tools/cli.h"
-#include "tools/commands.h"
+#include "tools/commands/commands.h"
+#include "tools/common/cli.h"
 
 namespace {
 

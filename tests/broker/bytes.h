@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/broker/wire.h"
+#include "tools/broker/protocol/wire.h"
 
 namespace oncelog::tools::broker {
 

@@ -12,7 +12,7 @@
 #include "tools/broker/client.h"
 #include "tools/broker/groups/apis.h"
 #include "tools/broker/handlers.h"
-#include "tools/broker/messages/api_versions.h"
+#include "tools/broker/protocol/messages/api_versions.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -17,7 +17,7 @@
 
 #include "tests/broker/captured_requests.h"
 #include "tests/broker/requests.h"
-#include "tools/io_files.h"
+#include "tools/common/io_files.h"
 
 namespace oncelog::tools::broker {
 namespace {

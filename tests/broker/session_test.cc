@@ -5,7 +5,7 @@
 
 #include "tests/broker/bytes.h"
 #include "tests/broker/requests.h"
-#include "tools/broker/messages/api_versions.h"
+#include "tools/broker/protocol/messages/api_versions.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -16,9 +16,9 @@
 #include "tools/broker/apis.h"
 #include "tools/broker/broker.h"
 #include "tools/broker/client.h"
-#include "tools/broker/loop.h"
+#include "tools/broker/net/loop.h"
+#include "tools/broker/net/timer_queue.h"
 #include "tools/broker/session.h"
-#include "tools/broker/timer_queue.h"
 
 namespace oncelog::tools::broker {
 

@@ -9,9 +9,9 @@
 
 #include "tests/broker/bytes.h"
 #include "tests/broker/sim_broker.h"
-#include "tools/broker/descriptor.h"
 #include "tools/broker/frame_reader.h"
-#include "tools/broker/output.h"
+#include "tools/broker/net/descriptor.h"
+#include "tools/broker/net/output.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -1,5 +1,5 @@
 // The protocol's encoding: both directions by one description, and bytes that lie.
-#include "tools/broker/wire.h"
+#include "tools/broker/protocol/wire.h"
 
 #include <string>
 

@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/clients/clients_support.h"
-#include "txn/offset_records.h"
+#include "txn/records/offset_records.h"
 
 namespace oncelog::testing {
 namespace {

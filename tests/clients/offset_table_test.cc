@@ -1,5 +1,5 @@
 // What an offsets log says, without a log: which record of a key counts.
-#include "txn/offset_table.h"
+#include "txn/offsets/offset_table.h"
 
 #include <optional>
 #include <string>

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "txn/name_partition.h"
+#include "txn/records/name_partition.h"
 
 namespace oncelog::testing {
 namespace {

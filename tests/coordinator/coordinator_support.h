@@ -9,7 +9,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "tests/txn/log_support.h"
-#include "txn/txn_log_records.h"
+#include "txn/records/txn_log_records.h"
 
 namespace oncelog::testing {
 

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/coordinator/coordinator_support.h"
-#include "txn/coordinator_state.h"
+#include "txn/coordinator/coordinator_state.h"
 
 namespace oncelog::testing {
 namespace {

@@ -1,5 +1,5 @@
 // Producer ids: blocks, retries, ids seen elsewhere.
-#include "txn/producer_ids.h"
+#include "txn/coordinator/producer_ids.h"
 
 #include <optional>
 #include <utility>

@@ -1,11 +1,11 @@
 // The coordinator's rules: epochs, retries, and what a fenced producer is told.
-#include "txn/transaction_rules.h"
+#include "txn/coordinator/transaction_rules.h"
 
 #include <optional>
 
 #include <gtest/gtest.h>
 
-#include "txn/name_partition.h"
+#include "txn/records/name_partition.h"
 
 namespace oncelog {
 namespace {

@@ -1,5 +1,5 @@
 // Searching for valid batches behind a bad spot.
-#include "storage/batch_probe.h"
+#include "storage/segment/batch_probe.h"
 
 #include <cstdint>
 #include <string>

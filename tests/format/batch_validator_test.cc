@@ -1,5 +1,5 @@
 // The checks of the append path: APPEND.md 2, 3 and 9, BEHAVIOURS.md 15, H008 and H059 to H063.
-#include "storage/batch_validator.h"
+#include "storage/format/batch_validator.h"
 
 #include <cstdint>
 #include <limits>

@@ -18,7 +18,7 @@
 #include "oncelog/record_batch.h"
 
 #include "storage/format/legacy_batch.h"
-#include "storage/segment_scanner.h"
+#include "storage/segment/segment_scanner.h"
 #include "tests/format/hex.h"
 #include "tests/format/memory_file.h"
 #include "tests/source_dir.h"

@@ -14,7 +14,7 @@
 
 #include "storage/base/endian.h"
 #include "storage/format/codec.h"
-#include "storage/segment_scanner.h"
+#include "storage/segment/segment_scanner.h"
 #include "tests/format/hex.h"
 #include "tests/format/memory_file.h"
 #include "tests/format/sample_log.h"

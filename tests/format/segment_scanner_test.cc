@@ -1,5 +1,5 @@
 // The scanner of log files: good logs, every kind of bad spot, and its limits.
-#include "storage/segment_scanner.h"
+#include "storage/segment/segment_scanner.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -10,8 +10,8 @@
 #include "tests/format/hex.h"
 #include "tests/golden/replay.h"
 #include "tests/support/golden.h"
-#include "txn/offset_records.h"
-#include "txn/txn_log_records.h"
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
 
 namespace oncelog::test {
 namespace {

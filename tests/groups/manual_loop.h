@@ -7,7 +7,7 @@
 #include <map>
 #include <utility>
 
-#include "tools/broker/loop.h"
+#include "tools/broker/net/loop.h"
 #include "tools/broker/request.h"
 
 namespace oncelog::tools::broker {

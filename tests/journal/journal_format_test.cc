@@ -1,5 +1,5 @@
 // The journal's bytes: what a reader takes for a frame, and what it must not.
-#include "storage/journal_format.h"
+#include "storage/journal/journal_format.h"
 
 #include <algorithm>
 #include <memory>
@@ -13,9 +13,9 @@
 #include "oncelog/fault_io.h"
 #include "oncelog/sim.h"
 
-#include "storage/journal_file.h"
-#include "storage/journal_frame.h"
-#include "storage/journal_reader.h"
+#include "storage/journal/journal_file.h"
+#include "storage/journal/journal_frame.h"
+#include "storage/journal/journal_reader.h"
 
 namespace oncelog {
 namespace {

@@ -13,7 +13,7 @@
 
 #include <gtest/gtest.h>
 
-#include "storage/journal_frame.h"
+#include "storage/journal/journal_frame.h"
 #include "storage/sim/random.h"
 #include "tests/journal/journal_logs.h"
 

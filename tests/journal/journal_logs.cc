@@ -9,9 +9,9 @@
 #include "oncelog/record_batch.h"
 
 #include "index/text_files.h"
-#include "storage/file_names.h"
 #include "storage/format/batch_header.h"
-#include "storage/journal_file.h"
+#include "storage/journal/journal_file.h"
+#include "storage/segment/file_names.h"
 
 namespace oncelog::test {
 namespace {

@@ -12,8 +12,8 @@
 
 #include "oncelog/sim.h"
 
-#include "recovery/journal_replay.h"
-#include "storage/journal_writer.h"
+#include "recovery/journal/journal_replay.h"
+#include "storage/journal/journal_writer.h"
 
 namespace oncelog::test {
 

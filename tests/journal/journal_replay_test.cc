@@ -1,5 +1,5 @@
 // Replay: which entries are written, which are void, whose logs are left alone.
-#include "recovery/journal_replay.h"
+#include "recovery/journal/journal_replay.h"
 
 #include <memory>
 #include <string>
@@ -7,8 +7,8 @@
 #include <gtest/gtest.h>
 
 #include "index/offset_index.h"
-#include "storage/file_names.h"
-#include "storage/journal_frame.h"
+#include "storage/journal/journal_frame.h"
+#include "storage/segment/file_names.h"
 #include "tests/journal/journal_logs.h"
 
 namespace oncelog::test {

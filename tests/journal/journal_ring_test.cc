@@ -1,5 +1,5 @@
 // Where frames go.
-#include "storage/journal_ring.h"
+#include "storage/journal/journal_ring.h"
 
 #include <gtest/gtest.h>
 

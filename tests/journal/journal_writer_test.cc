@@ -1,5 +1,5 @@
 // The journal's writer: who is acknowledged when, and how it makes room.
-#include "storage/journal_writer.h"
+#include "storage/journal/journal_writer.h"
 
 #include <algorithm>
 #include <array>
@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-#include "storage/journal_reader.h"
+#include "storage/journal/journal_reader.h"
 #include "tests/journal/journal_logs.h"
 
 namespace oncelog::test {

@@ -1,5 +1,5 @@
 // Names to decisions: RECOVERY.md 3, traps H-040 to H-042 and H-096.
-#include "recovery/classify.h"
+#include "recovery/plan/classify.h"
 
 #include <algorithm>
 #include <map>

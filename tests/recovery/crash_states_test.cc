@@ -1,6 +1,6 @@
 // Directories as crashes leave them: tails that may be cut, and damage that may not.
 //
-// In the names: D is the durable floor, W the window (recovery/verdict.h).
+// In the names: D is the durable floor, W the window (recovery/plan/verdict.h).
 #include <algorithm>
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // What holds the last stable offset, and which marker would release it.
-#include "recovery/explain_lso.h"
+#include "recovery/inspect/explain_lso.h"
 
 #include <gtest/gtest.h>
 

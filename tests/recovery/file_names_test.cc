@@ -1,5 +1,5 @@
 // Names of files and directories: FORMAT.md 9, traps H-096 and H-097.
-#include "storage/file_names.h"
+#include "storage/segment/file_names.h"
 
 #include <string>
 

@@ -13,8 +13,8 @@
 #include "oncelog/sim_disk.h"
 
 #include "index/sidecar.h"
-#include "recovery/recover.h"
-#include "storage/file_names.h"
+#include "recovery/plan/recover.h"
+#include "storage/segment/file_names.h"
 
 namespace oncelog::test {
 

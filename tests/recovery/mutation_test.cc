@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "index/producer_snapshot.h"
-#include "recovery/verify.h"
+#include "recovery/inspect/verify.h"
 #include "tests/recovery/log_image.h"
 
 namespace oncelog::test {

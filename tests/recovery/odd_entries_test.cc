@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "index/derived_file.h"
-#include "recovery/verify.h"
+#include "recovery/inspect/verify.h"
 #include "tests/recovery/log_image.h"
 #include "tests/recovery/recovery_support.h"
 

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "index/derived_file.h"
-#include "storage/file_names.h"
+#include "storage/segment/file_names.h"
 
 namespace oncelog::test {
 namespace {

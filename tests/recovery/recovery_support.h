@@ -9,7 +9,7 @@
 
 #include "oncelog/io.h"
 
-#include "recovery/recover.h"
+#include "recovery/plan/recover.h"
 #include "tests/support/golden.h"
 
 namespace oncelog::test {

@@ -1,5 +1,5 @@
 // The verdict table: rules 1 to 5 and the places where nothing is wrong.
-#include "recovery/verdict.h"
+#include "recovery/plan/verdict.h"
 
 #include <gtest/gtest.h>
 

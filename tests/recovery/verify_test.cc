@@ -1,6 +1,6 @@
 // Verification: golden logs have no error, any flipped bit of a log file that something on the disk
 // contradicts is found, and each kind of wrong derived file is named.
-#include "recovery/verify.h"
+#include "recovery/inspect/verify.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -13,7 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include "storage/base/endian.h"
-#include "storage/file_names.h"
+#include "storage/segment/file_names.h"
 #include "tests/recovery/log_image.h"
 #include "tests/recovery/recovery_support.h"
 

@@ -10,8 +10,8 @@
 
 #include "tests/source_dir.h"
 #include "tests/tools/run_program.h"
-#include "tools/io_files.h"
-#include "tools/json.h"
+#include "tools/common/io_files.h"
+#include "tools/common/json.h"
 #include "tools/script/expect.h"
 
 namespace oncelog::tools {

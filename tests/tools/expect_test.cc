@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::script {
 namespace {

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/run_program.h"
-#include "tools/io_files.h"
-#include "tools/json.h"
+#include "tools/common/io_files.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools {
 namespace {

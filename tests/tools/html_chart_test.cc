@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/html/chart.h"
+#include "tools/common/html/chart.h"
 
 namespace oncelog::html {
 namespace {

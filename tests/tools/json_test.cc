@@ -1,5 +1,5 @@
 // JSON values and base64 as the tools print and parse them.
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 #include <cstddef>
 #include <string>
@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/base64.h"
+#include "tools/common/base64.h"
 
 namespace oncelog::tools {
 namespace {

@@ -7,9 +7,9 @@
 #include <gtest/gtest.h>
 
 #include "index/text_files.h"
-#include "storage/journal_frame.h"
+#include "storage/journal/journal_frame.h"
 #include "tests/tools/run_program.h"
-#include "tools/io_files.h"
+#include "tools/common/io_files.h"
 
 namespace oncelog::tools {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "tests/support/golden.h"
 #include "tests/tools/run_program.h"
-#include "tools/json.h"
-#include "tools/times.h"
+#include "tools/common/json.h"
+#include "tools/common/times.h"
 
 namespace oncelog::tools {
 namespace {

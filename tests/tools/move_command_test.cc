@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/run_program.h"
-#include "tools/io_files.h"
+#include "tools/common/io_files.h"
 
 namespace oncelog::tools {
 namespace {

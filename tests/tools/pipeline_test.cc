@@ -7,7 +7,7 @@
 
 #include "tests/support/golden.h"
 #include "tests/tools/run_program.h"
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools {
 namespace {

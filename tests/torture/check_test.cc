@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-#include "storage/file_names.h"
+#include "storage/segment/file_names.h"
 #include "tests/torture/torture_world.h"
 
 namespace oncelog::torture {

@@ -10,7 +10,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/io_files.h"
+#include "tools/common/io_files.h"
 #include "tools/torture/disk/protocol.h"
 #include "tools/torture/disk/recorder.h"
 

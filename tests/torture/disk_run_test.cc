@@ -5,7 +5,7 @@
 
 #include "tests/tools/run_program.h"
 #include "tests/torture/own_temporary_files.h"
-#include "tools/json.h"
+#include "tools/common/json.h"
 #include "tools/torture/disk/file_system.h"
 
 namespace oncelog::torture::disk {

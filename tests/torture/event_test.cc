@@ -1,5 +1,5 @@
 // Events as bytes: what a killed writer leaves is read back whole or not at all.
-#include "tools/torture/event.h"
+#include "tools/torture/check/event.h"
 
 #include <cstddef>
 #include <span>

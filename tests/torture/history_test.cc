@@ -1,5 +1,5 @@
 // Folding events: what is promised at each moment.
-#include "tools/torture/history.h"
+#include "tools/torture/check/history.h"
 
 #include <cstdint>
 #include <vector>

@@ -11,8 +11,8 @@
 #include "oncelog/sim.h"
 #include "oncelog/store.h"
 
-#include "tools/torture/broker_check.h"
-#include "tools/torture/check.h"
+#include "tools/torture/check/broker_check.h"
+#include "tools/torture/check/check.h"
 
 namespace oncelog::torture {
 

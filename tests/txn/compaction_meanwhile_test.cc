@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/compaction_support.h"
-#include "txn/shard_calls.h"
-#include "txn/store_core.h"
+#include "txn/shard/shard_calls.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

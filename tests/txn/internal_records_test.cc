@@ -7,9 +7,9 @@
 #include <gtest/gtest.h>
 
 #include "tests/format/hex.h"
-#include "txn/group_records.h"
-#include "txn/offset_records.h"
-#include "txn/txn_log_records.h"
+#include "txn/records/group_records.h"
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
 
 namespace oncelog {
 namespace {

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "index/text_files.h"
-#include "recovery/verify.h"
+#include "recovery/inspect/verify.h"
 #include "tests/txn/compaction_support.h"
 #include "tests/txn/log_support.h"
 

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "index/text_files.h"
-#include "storage/journal_format.h"
+#include "storage/journal/journal_format.h"
 #include "tests/txn/compaction_support.h"
 #include "tests/txn/journal_support.h"
 

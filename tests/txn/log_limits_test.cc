@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/log_support.h"
-#include "txn/ack_queue.h"
-#include "txn/store_core.h"
+#include "txn/append/ack_queue.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

@@ -1,5 +1,5 @@
 // The retention decision by itself.
-#include "txn/retention.h"
+#include "txn/maintenance/retention.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,4 @@
 // How much upkeep leaves to appends.
-#include "txn/upkeep_pace.h"
-
 #include <atomic>
 #include <memory>
 #include <string>
@@ -12,6 +10,7 @@
 
 #include "tests/support/golden.h"
 #include "tests/txn/compaction_support.h"
+#include "txn/shard/maintenance_throttle.h"
 
 namespace oncelog::testing {
 namespace {

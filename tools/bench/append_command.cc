@@ -11,9 +11,9 @@
 #include "tools/bench/load.h"
 #include "tools/bench/load_arguments.h"
 #include "tools/bench/report.h"
-#include "tools/cli.h"
-#include "tools/partition_writer.h"
-#include "tools/text.h"
+#include "tools/common/cli.h"
+#include "tools/common/text.h"
+#include "tools/partition/partition_writer.h"
 
 namespace oncelog::tools {
 namespace {

@@ -10,7 +10,7 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/store.h"
 
-#include "tools/io_files.h"
+#include "tools/common/io_files.h"
 
 namespace oncelog::tools::bench {
 

@@ -12,7 +12,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "tools/io_files.h"
+#include "tools/common/io_files.h"
 
 namespace oncelog::tools::bench {
 namespace {

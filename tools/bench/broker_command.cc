@@ -12,8 +12,8 @@
 #include "tools/bench/report.h"
 #include "tools/broker/client.h"
 #include "tools/broker/handlers.h"
-#include "tools/cli.h"
-#include "tools/text.h"
+#include "tools/common/cli.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {

@@ -1,7 +1,7 @@
 // The sub-commands of `oncelog bench`, one file each.
 #pragma once
 
-#include "tools/cli.h"
+#include "tools/common/cli.h"
 
 namespace oncelog::tools {
 

@@ -10,8 +10,8 @@
 #include "tools/bench/baseline.h"
 #include "tools/bench/commands.h"
 #include "tools/bench/target.h"
-#include "tools/cli.h"
-#include "tools/text.h"
+#include "tools/common/cli.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {

@@ -19,8 +19,8 @@
 #include "tools/bench/load_arguments.h"
 #include "tools/bench/pending_calls.h"
 #include "tools/bench/report.h"
-#include "tools/cli.h"
-#include "tools/text.h"
+#include "tools/common/cli.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {

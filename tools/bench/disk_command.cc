@@ -9,9 +9,9 @@
 #include "tools/bench/baseline.h"
 #include "tools/bench/commands.h"
 #include "tools/bench/disk_facts.h"
-#include "tools/cli.h"
-#include "tools/io_files.h"
-#include "tools/text.h"
+#include "tools/common/cli.h"
+#include "tools/common/io_files.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {

@@ -9,7 +9,7 @@
 #include <sstream>
 #include <system_error>
 
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {

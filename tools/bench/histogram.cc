@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {

@@ -8,7 +8,7 @@
 #include "oncelog/recovery_report.h"
 #include "oncelog/result.h"
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::bench {
 

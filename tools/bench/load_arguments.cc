@@ -1,7 +1,7 @@
 // Options and output that the measuring commands share.
 #include "tools/bench/load_arguments.h"
 
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 

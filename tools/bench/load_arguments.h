@@ -6,8 +6,8 @@
 
 #include "tools/bench/load.h"
 #include "tools/bench/report.h"
-#include "tools/cli.h"
-#include "tools/json.h"
+#include "tools/common/cli.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::bench {
 

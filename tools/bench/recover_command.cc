@@ -8,9 +8,9 @@
 
 #include "tools/bench/commands.h"
 #include "tools/bench/left_logs.h"
-#include "tools/io_files.h"
-#include "tools/json.h"
-#include "tools/text.h"
+#include "tools/common/io_files.h"
+#include "tools/common/json.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {

@@ -5,9 +5,9 @@
 #include <iterator>
 #include <string_view>
 
-#include "tools/html/chart.h"
-#include "tools/html/page.h"
-#include "tools/text.h"
+#include "tools/common/html/chart.h"
+#include "tools/common/html/page.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {

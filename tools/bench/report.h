@@ -11,7 +11,7 @@
 
 #include "tools/bench/histogram.h"
 #include "tools/bench/load.h"
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::bench {
 

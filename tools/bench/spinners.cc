@@ -13,7 +13,7 @@
 #include <spawn.h>
 
 #include "tools/bench/baseline.h"
-#include "tools/io_files.h"
+#include "tools/common/io_files.h"
 
 namespace oncelog::tools::bench {
 

@@ -13,7 +13,7 @@
 #include "tools/bench/baseline.h"
 #include "tools/bench/fetch_load.h"
 #include "tools/bench/target.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {

@@ -13,7 +13,7 @@
 #include "tools/bench/left_logs.h"
 #include "tools/bench/producer_batches.h"
 #include "tools/bench/target.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {

@@ -19,8 +19,8 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/store.h"
 
-#include "storage/file_names.h"
-#include "storage/journal_reader.h"
+#include "storage/journal/journal_reader.h"
+#include "storage/segment/file_names.h"
 #include "tools/bench/baseline.h"
 #include "tools/bench/target.h"
 

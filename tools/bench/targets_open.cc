@@ -9,7 +9,7 @@
 #include "tools/bench/baseline.h"
 #include "tools/bench/left_logs.h"
 #include "tools/bench/target.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {

@@ -17,7 +17,7 @@
 #include "tools/bench/append_load.h"
 #include "tools/bench/left_logs.h"
 #include "tools/bench/target.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {

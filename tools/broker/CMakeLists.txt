@@ -4,7 +4,7 @@ find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 add_library(oncelog_broker STATIC
-  ../json.cc
+  ../common/json.cc
   apis.cc
   arrivals.cc
   broker.cc
@@ -12,7 +12,6 @@ add_library(oncelog_broker STATIC
   configs.cc
   connection.cc
   event_log.cc
-  event_loop.cc
   fetch.cc
   frame_reader.cc
   groups/apis.cc
@@ -21,23 +20,24 @@ add_library(oncelog_broker STATIC
   groups/groups.cc
   groups/offset_apis.cc
   metadata.cc
+  net/event_loop.cc
+  net/output.cc
   offsets.cc
-  output.cc
   produce.cc
   producers.cc
+  protocol/wire.cc
   request_memory.cc
   server.cc
   session.cc
   topic_admin.cc
   topic_file.cc
   topics.cc
-  transactions.cc
-  wire.cc)
+  transactions.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker
   PUBLIC oncelog oncelog_build_flags fmt::fmt
   PRIVATE nlohmann_json::nlohmann_json)
 
 # GCC takes inlined code of this header for a use of null.
-set_source_files_properties(../json.cc PROPERTIES
+set_source_files_properties(../common/json.cc PROPERTIES
   COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-null-dereference>")

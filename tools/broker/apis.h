@@ -16,8 +16,8 @@
 #include <string>
 #include <string_view>
 
+#include "tools/broker/protocol/wire.h"
 #include "tools/broker/request.h"
-#include "tools/broker/wire.h"
 
 namespace oncelog::tools::broker {
 

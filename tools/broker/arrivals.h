@@ -10,7 +10,7 @@
 #include "oncelog/log.h"
 #include "oncelog/types.h"
 
-#include "tools/broker/loop.h"
+#include "tools/broker/net/loop.h"
 
 namespace oncelog::tools::broker {
 

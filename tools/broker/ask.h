@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "tools/broker/loop.h"
+#include "tools/broker/net/loop.h"
 
 namespace oncelog::tools::broker {
 

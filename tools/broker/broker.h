@@ -13,7 +13,7 @@
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
-#include "tools/broker/loop.h"
+#include "tools/broker/net/loop.h"
 #include "tools/broker/topics.h"
 
 namespace oncelog::tools::broker {

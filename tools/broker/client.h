@@ -11,8 +11,8 @@
 #include "oncelog/result.h"
 
 #include "tools/broker/apis.h"
-#include "tools/broker/descriptor.h"
-#include "tools/broker/wire.h"
+#include "tools/broker/net/descriptor.h"
+#include "tools/broker/protocol/wire.h"
 
 namespace oncelog::tools::broker {
 

@@ -10,7 +10,7 @@
 #include "tools/broker/handlers.h"
 #include "tools/broker/repeated.h"
 #include "tools/broker/topic_defaults.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {

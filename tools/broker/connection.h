@@ -6,10 +6,10 @@
 #include <memory>
 #include <string>
 
-#include "tools/broker/descriptor.h"
-#include "tools/broker/event_loop.h"
 #include "tools/broker/frame_reader.h"
-#include "tools/broker/output.h"
+#include "tools/broker/net/descriptor.h"
+#include "tools/broker/net/event_loop.h"
+#include "tools/broker/net/output.h"
 #include "tools/broker/session.h"
 
 namespace oncelog::tools::broker {

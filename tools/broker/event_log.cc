@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "tools/json.h"
-#include "tools/text.h"
+#include "tools/common/json.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {

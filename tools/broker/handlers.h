@@ -3,14 +3,14 @@
 
 #include <optional>
 
-#include "tools/broker/messages/configs.h"
-#include "tools/broker/messages/fetch.h"
-#include "tools/broker/messages/metadata.h"
-#include "tools/broker/messages/offsets.h"
-#include "tools/broker/messages/produce.h"
-#include "tools/broker/messages/producers.h"
-#include "tools/broker/messages/topics.h"
-#include "tools/broker/messages/transactions.h"
+#include "tools/broker/protocol/messages/configs.h"
+#include "tools/broker/protocol/messages/fetch.h"
+#include "tools/broker/protocol/messages/metadata.h"
+#include "tools/broker/protocol/messages/offsets.h"
+#include "tools/broker/protocol/messages/produce.h"
+#include "tools/broker/protocol/messages/producers.h"
+#include "tools/broker/protocol/messages/topics.h"
+#include "tools/broker/protocol/messages/transactions.h"
 #include "tools/broker/request.h"
 
 namespace oncelog::tools::broker {

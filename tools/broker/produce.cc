@@ -13,7 +13,7 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/handlers.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {

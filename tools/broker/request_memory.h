@@ -12,7 +12,7 @@
 #include <memory>
 #include <span>
 
-#include "tools/broker/loop.h"
+#include "tools/broker/net/loop.h"
 
 namespace oncelog::tools::broker {
 

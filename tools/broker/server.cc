@@ -15,7 +15,7 @@
 #include <netinet/tcp.h>
 
 #include "tools/broker/event_log.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {

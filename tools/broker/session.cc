@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "tools/broker/apis.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 

@@ -10,9 +10,9 @@
 
 #include "tools/broker/apis.h"
 #include "tools/broker/broker.h"
+#include "tools/broker/protocol/wire.h"
 #include "tools/broker/request.h"
 #include "tools/broker/request_memory.h"
-#include "tools/broker/wire.h"
 
 namespace oncelog::tools::broker {
 

@@ -5,7 +5,7 @@
 #include <span>
 #include <utility>
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "tools/broker/event_log.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -22,8 +22,8 @@
 #include "oncelog/types.h"
 
 #include "tools/broker/arrivals.h"
-#include "tools/broker/errors.h"
-#include "tools/broker/loop.h"
+#include "tools/broker/net/loop.h"
+#include "tools/broker/protocol/errors.h"
 #include "tools/broker/topic_file.h"
 
 namespace oncelog::tools::broker {

@@ -8,7 +8,7 @@
 
 #include "oncelog/fetch.h"
 
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::demo {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "index/checkpoint_text.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::demo {
 std::string record_text(const OptionalBytes& bytes) {

@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "tools/common/text.h"
 #include "tools/demo/pipeline.h"
-#include "tools/text.h"
-#include "txn/offset_records.h"
+#include "txn/records/offset_records.h"
 
 namespace oncelog::tools::demo {
 namespace {

@@ -10,7 +10,7 @@
 #include <thread>
 #include <utility>
 
-#include "tools/cli.h"
+#include "tools/common/cli.h"
 #include "tools/demo/pipeline.h"
 
 namespace oncelog::tools::demo {

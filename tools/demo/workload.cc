@@ -7,7 +7,7 @@
 #include "oncelog/record_batch.h"
 
 #include "index/checkpoint_text.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::demo {
 namespace {

@@ -8,7 +8,7 @@
 #include "oncelog/control_record.h"
 #include "oncelog/store.h"
 
-#include "tools/cli.h"
+#include "tools/common/cli.h"
 #include "tools/demo/workload.h"
 
 namespace oncelog::tools::demo {

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "tools/partition.h"
-#include "tools/report_json.h"
+#include "tools/partition/partition.h"
+#include "tools/partition/report_json.h"
 #include "tools/script/operations.h"
 
 namespace oncelog::tools::script {

@@ -16,7 +16,7 @@
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::script {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::script {
 

@@ -7,7 +7,7 @@
 #include "oncelog/fault_io.h"
 #include "oncelog/result.h"
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::script {
 

@@ -10,7 +10,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 #include "tools/script/fault_rules.h"
 
 namespace oncelog::tools::script {

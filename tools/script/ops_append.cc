@@ -9,8 +9,8 @@
 #include "oncelog/record_batch.h"
 
 #include "storage/format/batch_header.h"
-#include "tools/base64.h"
-#include "tools/partition_writer.h"
+#include "tools/common/base64.h"
+#include "tools/partition/partition_writer.h"
 #include "tools/script/engine.h"
 
 namespace oncelog::tools::script {

@@ -6,7 +6,7 @@
 
 #include "oncelog/transaction_coordinator.h"
 
-#include "tools/partition.h"
+#include "tools/partition/partition.h"
 #include "tools/script/engine.h"
 
 namespace oncelog::tools::script {

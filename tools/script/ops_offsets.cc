@@ -5,7 +5,7 @@
 
 #include "oncelog/offset_store.h"
 
-#include "tools/partition.h"
+#include "tools/partition/partition.h"
 #include "tools/script/engine.h"
 
 namespace oncelog::tools::script {

@@ -4,8 +4,8 @@
 
 #include "oncelog/log_state.h"
 
+#include "tools/partition/state_json.h"
 #include "tools/script/engine.h"
-#include "tools/state_json.h"
 
 namespace oncelog::tools::script {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 #include "tools/script/host.h"
 #include "tools/script/parser.h"
 

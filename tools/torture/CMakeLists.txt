@@ -1,11 +1,15 @@
 # The torture tool: everything of it but its command line. One line per source.
 add_library(oncelog_torture STATIC
-  broker_check.cc
-  broker_files.cc
-  check.cc
-  event.cc
-  history.cc
-  history_log.cc
+  check/broker_check.cc
+  check/broker_files.cc
+  check/check.cc
+  check/event.cc
+  check/history.cc
+  check/history_log.cc
+  check/log_check.cc
+  check/log_state_check.cc
+  check/replay.cc
+  check/violation.cc
   kafka/batch.cc
   kafka/directory_image.cc
   kafka/fetch.cc
@@ -27,8 +31,6 @@ add_library(oncelog_torture STATIC
   load/workload.cc
   load/workload_append.cc
   load/workload_change.cc
-  log_check.cc
-  log_state_check.cc
   mutants/forgetful_io.cc
   mutants/planted_faults.cc
   mutants/self_test.cc
@@ -36,7 +38,6 @@ add_library(oncelog_torture STATIC
   power/ack_record.cc
   power/collector.cc
   power/power.cc
-  replay.cc
   report/html_report.cc
   sim/ack_check.cc
   sim/describe.cc
@@ -53,10 +54,9 @@ add_library(oncelog_torture STATIC
   txn/txn_call.cc
   txn/txn_history.cc
   txn/txn_run.cc
-  txn/txn_server.cc
-  violation.cc)
+  txn/txn_server.cc)
 target_include_directories(oncelog_torture PUBLIC ${PROJECT_SOURCE_DIR})
-add_subdirectory(${PROJECT_SOURCE_DIR}/tools/html html)
+add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common/html html)
 target_link_libraries(oncelog_torture PUBLIC oncelog oncelog_sim oncelog_html PRIVATE oncelog_build_flags)
 add_subdirectory(disk)
 add_subdirectory(full)

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "storage/segment_scanner.h"
+#include "storage/segment/segment_scanner.h"
 #include "tools/view/picture.h"
 
 namespace oncelog::tools {

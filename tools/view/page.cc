@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/base64.h"
-#include "tools/html/page.h"
-#include "tools/json.h"
-#include "tools/lso_json.h"
-#include "tools/text.h"
-#include "tools/times.h"
+#include "tools/common/base64.h"
+#include "tools/common/html/page.h"
+#include "tools/common/json.h"
+#include "tools/common/text.h"
+#include "tools/common/times.h"
+#include "tools/partition/lso_json.h"
 #include "tools/view/page_source.h"
 
 namespace oncelog::tools {

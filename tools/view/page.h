@@ -5,9 +5,9 @@
 
 #include "oncelog/types.h"
 
-#include "recovery/explain_lso.h"
-#include "recovery/verify.h"
-#include "tools/loaded_partition.h"
+#include "recovery/inspect/explain_lso.h"
+#include "recovery/inspect/verify.h"
+#include "tools/partition/loaded_partition.h"
 #include "tools/view/picture.h"
 
 namespace oncelog::tools {

@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "index/derived_file.h"
-#include "recovery/behind.h"
-#include "recovery/replay.h"
-#include "recovery/sidecar_places.h"
-#include "storage/log_walk.h"
-#include "tools/text.h"
+#include "recovery/analysis/replay.h"
+#include "recovery/plan/sidecar_places.h"
+#include "recovery/plan/tail_probe.h"
+#include "storage/segment/log_walk.h"
+#include "tools/common/text.h"
 #include "tools/view/lane_writer.h"
 
 namespace oncelog::tools {

@@ -19,7 +19,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "tools/loaded_partition.h"
+#include "tools/partition/loaded_partition.h"
 
 namespace oncelog::tools {
 

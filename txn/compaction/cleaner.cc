@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "txn/segment_files.h"
+#include "txn/segment/segment_files.h"
 
 namespace oncelog {
 namespace {

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "index/derived_file.h"
-#include "storage/file_names.h"
 #include "storage/format/batch_header.h"
 #include "storage/io/disk_share.h"
-#include "txn/segment_files.h"
+#include "storage/segment/file_names.h"
+#include "txn/segment/segment_files.h"
 
 namespace oncelog {
 namespace {

@@ -18,11 +18,11 @@
 #include "oncelog/log_options.h"
 #include "oncelog/result.h"
 
-#include "recovery/segment_build.h"
-#include "storage/file_names.h"
+#include "recovery/analysis/segment_build.h"
+#include "storage/segment/file_names.h"
 #include "txn/compaction/batch_filter.h"
 #include "txn/compaction/segment_walk.h"
-#include "txn/upkeep_pace.h"
+#include "txn/shard/maintenance_throttle.h"
 
 namespace oncelog {
 

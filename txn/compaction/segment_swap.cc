@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "storage/file_names.h"
-#include "txn/segment_files.h"
+#include "storage/segment/file_names.h"
+#include "txn/segment/segment_files.h"
 
 namespace oncelog {
 namespace {

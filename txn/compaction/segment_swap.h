@@ -17,7 +17,7 @@
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
-#include "txn/log_segment.h"
+#include "txn/segment/log_segment.h"
 
 namespace oncelog {
 

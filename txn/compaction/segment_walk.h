@@ -11,9 +11,9 @@
 #include "oncelog/buffer.h"
 #include "oncelog/result.h"
 
-#include "storage/segment_scanner.h"
+#include "storage/segment/segment_scanner.h"
 #include "txn/compaction/cleaned_txns.h"
-#include "txn/read_view.h"
+#include "txn/segment/read_view.h"
 
 namespace oncelog {
 

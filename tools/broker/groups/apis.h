@@ -1,9 +1,9 @@
 // The APIs of consumer groups, as the table of APIs takes them.
 #pragma once
 
-#include "tools/broker/messages/group_admin.h"
-#include "tools/broker/messages/group_membership.h"
-#include "tools/broker/messages/group_offsets.h"
+#include "tools/broker/protocol/messages/group_admin.h"
+#include "tools/broker/protocol/messages/group_membership.h"
+#include "tools/broker/protocol/messages/group_offsets.h"
 #include "tools/broker/request.h"
 
 namespace oncelog::tools::broker {

@@ -28,10 +28,10 @@
 #include "oncelog/group_metadata.h"
 #include "oncelog/result.h"
 
-#include "tools/broker/loop.h"
-#include "tools/broker/messages/group_admin.h"
-#include "tools/broker/messages/group_membership.h"
-#include "tools/broker/messages/group_offsets.h"
+#include "tools/broker/net/loop.h"
+#include "tools/broker/protocol/messages/group_admin.h"
+#include "tools/broker/protocol/messages/group_membership.h"
+#include "tools/broker/protocol/messages/group_offsets.h"
 #include "tools/broker/request.h"
 
 namespace oncelog::tools::broker {

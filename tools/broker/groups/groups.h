@@ -13,7 +13,7 @@
 #include "oncelog/result.h"
 
 #include "tools/broker/groups/group.h"
-#include "tools/broker/loop.h"
+#include "tools/broker/net/loop.h"
 
 namespace oncelog::tools::broker {
 

@@ -14,7 +14,7 @@
 #include "oncelog/transaction_coordinator.h"
 #include "oncelog/types.h"
 
-#include "tools/json.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::broker {
 

@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {

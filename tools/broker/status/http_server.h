@@ -9,8 +9,8 @@
 
 #include "oncelog/result.h"
 
-#include "tools/broker/descriptor.h"
-#include "tools/broker/event_loop.h"
+#include "tools/broker/net/descriptor.h"
+#include "tools/broker/net/event_loop.h"
 
 namespace oncelog::tools::broker {
 

@@ -7,7 +7,7 @@
 #include "tools/broker/broker.h"
 #include "tools/broker/status/broker_status.h"
 #include "tools/broker/status/page_source.h"
-#include "tools/html/page.h"
+#include "tools/common/html/page.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -3,7 +3,7 @@
 #include <array>
 
 #include "tools/broker/status/broker_status.h"
-#include "tools/text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -10,8 +10,8 @@
 #include "oncelog/result.h"
 
 #include "storage/sim/random.h"
-#include "tools/torture/broker_check.h"
-#include "tools/torture/check.h"
+#include "tools/torture/check/broker_check.h"
+#include "tools/torture/check/check.h"
 #include "tools/torture/disk/recording.h"
 #include "tools/torture/disk/report.h"
 #include "tools/torture/disk/rig.h"

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "storage/sim/random.h"
+#include "tools/torture/check/history.h"
 #include "tools/torture/disk/cut.h"
 #include "tools/torture/disk/recorder.h"
-#include "tools/torture/history.h"
 #include "tools/torture/txn/txn_history.h"
 
 namespace oncelog::torture::disk {

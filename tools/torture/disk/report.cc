@@ -10,7 +10,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "tools/torture/packed.h"
+#include "tools/torture/check/packed.h"
 
 namespace oncelog::torture::disk {
 namespace {

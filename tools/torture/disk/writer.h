@@ -12,8 +12,8 @@
 
 #include "oncelog/result.h"
 
+#include "tools/torture/check/event.h"
 #include "tools/torture/disk/disks.h"
-#include "tools/torture/event.h"
 #include "tools/torture/txn/txn_history.h"
 
 namespace oncelog::torture::disk {

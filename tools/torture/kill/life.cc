@@ -15,8 +15,8 @@
 
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
-#include "tools/torture/broker_check.h"
-#include "tools/torture/check.h"
+#include "tools/torture/check/broker_check.h"
+#include "tools/torture/check/check.h"
 #include "tools/torture/kill/descriptors.h"
 #include "tools/torture/kill/messages.h"
 #include "tools/torture/kill/open_when_free.h"

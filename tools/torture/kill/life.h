@@ -7,7 +7,7 @@
 
 #include "oncelog/io.h"
 
-#include "tools/torture/history.h"
+#include "tools/torture/check/history.h"
 #include "tools/torture/kill/channel.h"
 #include "tools/torture/load/swarm.h"
 #include "tools/torture/load/workload.h"

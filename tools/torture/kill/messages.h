@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "tools/torture/history.h"
+#include "tools/torture/check/history.h"
+#include "tools/torture/check/violation.h"
 #include "tools/torture/load/clients.h"
-#include "tools/torture/violation.h"
 
 namespace oncelog::torture {
 

@@ -12,7 +12,7 @@
 #include "oncelog/types.h"
 
 #include "storage/sim/random.h"
-#include "tools/torture/event.h"
+#include "tools/torture/check/event.h"
 #include "tools/torture/load/swarm.h"
 
 namespace oncelog::torture {

@@ -11,7 +11,7 @@
 #include "oncelog/log.h"
 #include "oncelog/result.h"
 
-#include "tools/torture/event.h"
+#include "tools/torture/check/event.h"
 
 namespace oncelog::torture {
 

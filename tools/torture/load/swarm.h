@@ -15,7 +15,7 @@
 #include "oncelog/log_options.h"
 #include "oncelog/store.h"
 
-#include "tools/torture/event.h"
+#include "tools/torture/check/event.h"
 #include "tools/torture/load/operation.h"
 
 namespace oncelog::torture {

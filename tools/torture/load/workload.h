@@ -19,12 +19,12 @@
 #include "oncelog/io.h"
 #include "oncelog/store.h"
 
-#include "tools/torture/event.h"
+#include "tools/torture/check/event.h"
+#include "tools/torture/check/violation.h"
 #include "tools/torture/load/clients.h"
 #include "tools/torture/load/inbox.h"
 #include "tools/torture/load/operation.h"
 #include "tools/torture/load/swarm.h"
-#include "tools/torture/violation.h"
 
 namespace oncelog::torture {
 

@@ -12,7 +12,7 @@
 #include <poll.h>
 
 #include "storage/io/os_error.h"
-#include "tools/torture/check.h"
+#include "tools/torture/check/check.h"
 #include "tools/torture/mutants/planted_faults.h"
 #include "tools/torture/sim/run.h"
 

@@ -13,7 +13,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/torture/event.h"
+#include "tools/torture/check/event.h"
 
 namespace oncelog::torture {
 

@@ -12,7 +12,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/torture/event.h"
+#include "tools/torture/check/event.h"
 
 namespace oncelog::torture {
 

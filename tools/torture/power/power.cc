@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "storage/sim/random.h"
-#include "tools/torture/broker_check.h"
+#include "tools/torture/check/broker_check.h"
 #include "tools/torture/load/workload.h"
 #include "tools/torture/sim/examine.h"
 

@@ -9,7 +9,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/torture/check.h"
+#include "tools/torture/check/check.h"
 #include "tools/torture/power/ack_link.h"
 #include "tools/torture/power/ack_record.h"
 

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "tools/html/chart.h"
-#include "tools/html/page.h"
+#include "tools/common/html/chart.h"
+#include "tools/common/html/page.h"
 
 namespace oncelog::torture {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/html/chart.h"
+#include "tools/common/html/chart.h"
 
 namespace oncelog::torture {
 

@@ -7,7 +7,7 @@
 
 #include "oncelog/sim_disk.h"
 
-#include "tools/torture/history.h"
+#include "tools/torture/check/history.h"
 
 namespace oncelog::torture {
 

@@ -5,7 +5,7 @@
 
 #include "oncelog/sim.h"
 
-#include "tools/torture/event.h"
+#include "tools/torture/check/event.h"
 #include "tools/torture/load/swarm.h"
 
 namespace oncelog::torture {

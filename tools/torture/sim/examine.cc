@@ -7,8 +7,8 @@
 
 #include "oncelog/fault_io.h"
 
-#include "recovery/verify.h"
-#include "storage/journal_format.h"
+#include "recovery/inspect/verify.h"
+#include "storage/journal/journal_format.h"
 #include "tools/torture/sim/disk_damage.h"
 #include "tools/torture/sim/fault_rules.h"
 

@@ -11,9 +11,9 @@
 #include "oncelog/store.h"
 
 #include "storage/sim/random.h"
-#include "tools/torture/broker_check.h"
-#include "tools/torture/check.h"
-#include "tools/torture/history.h"
+#include "tools/torture/check/broker_check.h"
+#include "tools/torture/check/check.h"
+#include "tools/torture/check/history.h"
 #include "tools/torture/load/swarm.h"
 #include "tools/torture/sim/fault_kind.h"
 #include "tools/torture/sim/tally.h"

@@ -8,7 +8,7 @@
 #include "oncelog/sim.h"
 
 #include "storage/base/xxh3.h"
-#include "tools/torture/check.h"
+#include "tools/torture/check/check.h"
 #include "tools/torture/load/workload.h"
 #include "tools/torture/sim/ack_check.h"
 #include "tools/torture/sim/describe.h"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "tools/torture/check/violation.h"
 #include "tools/torture/sim/fault_kind.h"
-#include "tools/torture/violation.h"
 
 namespace oncelog::torture {
 

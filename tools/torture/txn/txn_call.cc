@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "tools/torture/packed.h"
+#include "tools/torture/check/packed.h"
 
 namespace oncelog::torture {
 

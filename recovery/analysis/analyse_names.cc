@@ -1,0 +1,68 @@
+// Lists and classifies a partition directory.
+#include "recovery/analysis/analyse_names.h"
+
+#include <memory>
+#include <optional>
+#include <span>
+
+#include "storage/segment/segment_scanner.h"
+
+namespace oncelog {
+namespace {
+
+/// What has a segment's name and is no file may hide one: a link whose disk is not mounted, say.
+/// Taken for missing, the segment would lose its indexes and the log its start. A directory is left
+/// alone (H-096): it never was a segment.
+Status refuse_hidden_segments(std::span<const DirEntry> entries, const std::string& directory) {
+  for (const DirEntry& entry : entries) {
+    if (entry.type != FileType::kOther) continue;
+    const std::optional<PartitionFileName> name = parse_file_name(entry.name);
+    if (!name || name->kind != FileKind::kLog) continue;
+    if (name->stage != FileStage::kLive && name->stage != FileStage::kSwap) continue;
+    return make_error(ErrorCode::kDamaged,
+                      "no regular file (a link to nothing, a pipe or the like) where a segment "
+                      "should be")
+        .at(directory + '/' + entry.name);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<DirectoryPlan> classify_directory(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  ONCELOG_TRY(refuse_hidden_segments(entries, directory));
+  const auto scan = [&](const PartitionFileName& name) -> Result<std::optional<Offset>> {
+    const std::string path = directory + '/' + file_name(name.kind, name.base_offset, name.stage);
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
+    ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+    ONCELOG_TRY(check_segment_size(stat, path));
+    ScanOptions options;
+    options.segment_base = name.base_offset;
+    SegmentScanner scanner(*file, options);
+    for (;;) {
+      ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+      if (!batch) break;
+    }
+    if (scanner.bad_spot()) return std::optional<Offset>();
+    return std::optional<Offset>(scanner.next_offset());
+  };
+  return classify(entries, scan);
+}
+
+Status check_segment_size(const FileStat& stat, const std::string& path) {
+  if (stat.size <= kSegmentBytesMax) return {};
+  return make_error(ErrorCode::kUnsupportedFormat,
+                    "segment is larger than positions of 31 bits can tell")
+      .at(path, kSegmentBytesMax);
+}
+
+std::vector<OpenSegment> opened_segments(const RecoveryPlan& plan) {
+  std::vector<OpenSegment> out;
+  out.reserve(plan.segments.size());
+  for (const SegmentPlan& segment : plan.segments)
+    out.push_back(segment.open);
+  return out;
+}
+
+}  // namespace oncelog

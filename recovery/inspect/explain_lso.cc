@@ -1,0 +1,202 @@
+// Headers behind the first open transaction say what it holds back; markers before it say how it
+// came to be.
+#include "recovery/inspect/explain_lso.h"
+
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <unordered_map>
+#include <utility>
+
+#include "recovery/analysis/replay.h"
+#include "storage/segment/log_walk.h"
+
+namespace oncelog {
+namespace {
+
+/// Reads the control batch that was found at a place; nothing when it is no marker.
+Result<std::optional<MarkerSeen>> read_marker(File& file, const LogFile& segment,
+                                              const ScannedBatch& at) {
+  ScanOptions options;
+  options.segment_base = segment.base_offset;
+  options.expected_offset = at.header.base_offset;
+  options.begin = at.position;
+  options.end = at.end();
+  options.chunk_bytes = static_cast<std::size_t>(at.header.size_bytes());
+  SegmentScanner scanner(file, options);
+  ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
+  if (!batch) return std::optional<MarkerSeen>();
+  const auto marker = marker_of(*batch);
+  if (!marker.ok() || !*marker) return std::optional<MarkerSeen>();
+  return std::optional<MarkerSeen>(
+      MarkerSeen{at.header.base_offset, (*marker)->type, at.header.producer_epoch,
+                 (*marker)->coordinator_epoch, at.header.max_timestamp});
+}
+
+class Explainer {
+ public:
+  Explainer(FileSystem& files, const LoadedLog& log, Offset high_watermark)
+      : files_(files), log_(log) {
+    out_.high_watermark = high_watermark;
+  }
+
+  Result<LsoExplanation> run();
+
+ private:
+  void take_open_transactions(const OngoingTxns& txns);
+  Status look_behind();
+  void add(const BatchHeader& header);
+  void notice_ended(const BatchHeader& header);
+  Status find_markers_before();
+  Status find_markers_in(const LogFile& segment);
+
+  FileSystem& files_;
+  const LoadedLog& log_;
+  LsoExplanation out_;
+  std::unordered_map<ProducerId, std::size_t> place_of_;    // in out_.open
+  std::unordered_map<ProducerId, std::size_t> markerless_;  // the same, until a marker is found
+  ProducerId ended_ = kNoProducerId;  // whose finished transaction holds the last stable offset
+};
+
+void Explainer::take_open_transactions(const OngoingTxns& txns) {
+  for (const OngoingTxn& txn : txns.open()) {
+    OpenTxnFacts facts;
+    facts.producer_id = txn.producer_id;
+    facts.first_offset = txn.first_offset;
+    if (const auto entry = log_.producers.find(txn.producer_id)) {
+      facts.producer_epoch = entry->epoch;
+      facts.coordinator_epoch = std::max<CoordinatorEpoch>(entry->coordinator_epoch, 0);
+      facts.last_timestamp = entry->last_timestamp;
+      // Who never saw a marker has none in the log either.
+      if (entry->coordinator_epoch != kNoCoordinatorEpoch)
+        markerless_.emplace(txn.producer_id, out_.open.size());
+    }
+    place_of_.emplace(txn.producer_id, out_.open.size());
+    out_.open.push_back(std::move(facts));
+  }
+}
+
+void Explainer::add(const BatchHeader& header) {
+  const auto place = place_of_.find(header.producer_id);
+  OpenTxnFacts* const txn = place == place_of_.end() ? nullptr : &out_.open[place->second];
+  const bool is_data = !header.is_control();
+  const bool is_of_txn = txn != nullptr && is_data && header.is_transactional() &&
+                         header.last_offset() >= txn->first_offset;
+  const bool is_held =
+      header.last_offset() >= out_.last_stable && header.base_offset < out_.high_watermark;
+  if (is_held && is_data) {
+    out_.held_records += header.record_count;
+    if (!is_of_txn) out_.held_records_of_others += header.record_count;
+  }
+  if (is_held) out_.held_bytes += header.size_bytes();
+  if (out_.holder == LsoExplanation::Holder::kHighWatermark) notice_ended(header);
+  if (!is_of_txn) return;
+  if (txn->batches == 0) {
+    txn->first_sequence = header.base_sequence;
+    txn->first_timestamp = header.max_timestamp;
+  }
+  ++txn->batches;
+  txn->records += header.record_count;
+  txn->bytes += header.size_bytes();
+  txn->last_offset = header.last_offset();
+  txn->last_sequence = header.last_sequence();
+}
+
+/// Of the transaction that begins where the log is stable, which has ended: the marker.
+void Explainer::notice_ended(const BatchHeader& header) {
+  if (ended_ == kNoProducerId && header.last_offset() >= out_.last_stable) {
+    ended_ = header.producer_id;
+  } else if (out_.marker == kNoOffset && header.producer_id == ended_ && header.is_control()) {
+    out_.marker = header.base_offset;
+  }
+}
+
+/// From the last stable offset on, or the first open transaction where that is lower.
+Status Explainer::look_behind() {
+  LogWalk::Options options;
+  options.from = out_.last_stable;
+  if (!out_.open.empty()) options.from = std::min(options.from, out_.open.front().first_offset);
+  options.headers_only = true;
+  LogWalk walk(files_, files_of(log_), options);
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, walk.next());
+    if (batch) {
+      add(batch->header);
+    } else if (!walk.bad_spot()) {
+      return {};
+    }
+  }
+}
+
+Status Explainer::find_markers_in(const LogFile& segment) {
+  LogWalk::Options options;
+  options.headers_only = true;
+  LogWalk walk(files_, {segment}, options);
+  std::unordered_map<ProducerId, ScannedBatch> last;
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(std::optional<ScannedBatch> batch, walk.next());
+    if (!batch) break;
+    if (!batch->header.is_control()) continue;
+    const auto wanted = markerless_.find(batch->header.producer_id);
+    if (wanted == markerless_.end()) continue;
+    if (batch->header.base_offset >= out_.open[wanted->second].first_offset) continue;
+    batch->bytes = {};  // gone with the next call
+    last.insert_or_assign(batch->header.producer_id, *batch);
+  }
+  if (last.empty()) return {};
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(segment.path, OpenMode::kRead));
+  for (const auto& [producer_id, batch] : last) {
+    const auto wanted = markerless_.find(producer_id);
+    ONCELOG_TRY_ASSIGN(out_.open[wanted->second].marker_before, read_marker(*file, segment, batch));
+    markerless_.erase(wanted);
+  }
+  return {};
+}
+
+/// From the newest segment back, until each producer's last one is found.
+Status Explainer::find_markers_before() {
+  const std::vector<LogFile> segments = files_of(log_);
+  for (std::size_t i = segments.size(); i-- > 0 && !markerless_.empty();) {
+    if (segments[i].base_offset <= out_.open.back().first_offset)
+      ONCELOG_TRY(find_markers_in(segments[i]));
+  }
+  return {};
+}
+
+Result<LsoExplanation> Explainer::run() {
+  OngoingTxns txns = log_.producers.txns();
+  txns.on_high_watermark(out_.high_watermark);
+  out_.log_start = log_.log_start;
+  out_.log_end = log_.log_end;
+  out_.last_stable = txns.last_stable(log_.log_start, out_.high_watermark);
+  take_open_transactions(txns);
+  if (out_.last_stable < out_.high_watermark) {
+    const bool open = !out_.open.empty() &&
+                      std::max(out_.open.front().first_offset, log_.log_start) <= out_.last_stable;
+    out_.holder =
+        open ? LsoExplanation::Holder::kOpenTransaction : LsoExplanation::Holder::kHighWatermark;
+  }
+  if (!out_.open.empty()) {
+    const Offset marker = std::min(log_.log_end, std::numeric_limits<Offset>::max() - 1);
+    txns.complete({out_.open.front().producer_id, out_.open.front().first_offset, marker, true});
+    txns.on_high_watermark(marker + 1);
+    out_.released_to = txns.last_stable(log_.log_start, marker + 1);
+  }
+  ONCELOG_TRY(look_behind());
+  ONCELOG_TRY(find_markers_before());
+  return std::move(out_);
+}
+
+}  // namespace
+
+bool OpenTxnFacts::is_late_write() const {
+  return marker_before && first_timestamp != kNoTimestamp &&
+         first_timestamp < marker_before->timestamp;
+}
+
+Result<LsoExplanation> explain_last_stable_offset(FileSystem& files, const LoadedLog& log,
+                                                  Offset high_watermark) {
+  return Explainer(files, log, high_watermark).run();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,121 @@
+// Verifies, plans, and compares the two: what is wrong and not in the plan is left.
+#include "recovery/inspect/repair.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "recovery/analysis/analysis.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog {
+namespace {
+
+/// Derived files with errors: what they say is not to be used.
+DistrustedFiles distrusted_files(const VerifyReport& report) {
+  DistrustedFiles out;
+  for (const VerifyFinding& finding : report.findings) {
+    if (finding.severity != Severity::kError) continue;
+    if (finding.file == kLeaderEpochFile) out.epochs = true;
+    const auto name = parse_file_name(finding.file);
+    if (name && name->kind == FileKind::kSnapshot) out.snapshots.push_back(name->base_offset);
+  }
+  return out;
+}
+
+/// A broker takes a clean log without any snapshot for one without producers.
+bool lacks_snapshot(const RecoveryPlan& plan) {
+  const bool has_one = std::any_of(plan.snapshots.begin(), plan.snapshots.end(),
+                                   [&](Offset offset) { return offset > plan.log_start; });
+  return !has_one && !plan.producers.producers().empty();
+}
+
+/// What the plan replaces or removes; of logs that are cut, from which byte on.
+class ChangedPlaces {
+ public:
+  explicit ChangedPlaces(const RecoveryPlan& plan) : plan_(plan) {
+    names_.insert(plan.names.removals.begin(), plan.names.removals.end());
+    for (const Offset offset : plan.snapshot_removals)
+      names_.insert(file_name(FileKind::kSnapshot, offset));
+    if (plan.write_epochs) names_.emplace(kLeaderEpochFile);
+    if (plan.write_topic_id) names_.emplace(kPartitionMetadataFile);
+    for (std::size_t i = 0; i < plan.segments.size(); ++i)
+      add_segment(plan.segments[i], i >= plan.segments_kept);
+  }
+
+  bool contains(const VerifyFinding& finding) const {
+    if (names_.contains(finding.file)) return true;
+    if (!plan_.cut || plan_.cut->segment >= plan_.segments.size()) return false;
+    return finding.file == plan_.segments[plan_.cut->segment].files.log &&
+           finding.position >= plan_.cut->position;
+  }
+
+ private:
+  void add_segment(const SegmentPlan& segment, bool goes) {
+    const Offset base = segment.open.base_offset;
+    if (goes) names_.insert(segment.files.log);
+    if (goes || segment.write_offset_index) names_.insert(file_name(FileKind::kOffsetIndex, base));
+    if (goes || segment.write_time_index) names_.insert(file_name(FileKind::kTimeIndex, base));
+    if (goes || segment.write_txn_index) names_.insert(file_name(FileKind::kTxnIndex, base));
+  }
+
+  const RecoveryPlan& plan_;
+  std::set<std::string> names_;
+};
+
+/// Damage that a plan which was not refused takes out, or no longer expects to be there.
+bool is_taken_out(const VerifyFinding& finding, const RecoveryPlan& plan) {
+  const std::vector<DamageFinding>& damage = plan.report.damage;
+  return std::any_of(damage.begin(), damage.end(), [&](const DamageFinding& one) {
+    return one.file == finding.file && one.position == finding.position;
+  });
+}
+
+/// The log ends where the root's files will say that it does.
+bool is_about_the_end(const VerifyFinding& finding, const RecoveryPlan& plan) {
+  return finding.position >= 0 && finding.offset == plan.log_end && plan.root.clean;
+}
+
+}  // namespace
+
+Result<Repair> plan_repair(FileSystem& files, const std::string& directory, const RootFacts& root,
+                           const RepairOptions& options) {
+  Repair repair;
+  ONCELOG_TRY_ASSIGN(repair.found, verify_partition(files, directory, root));
+  RecoverOptions recover;
+  recover.on_damage = options.cut ? OnDamage::kCut : OnDamage::kFail;
+  recover.on_holed_tail = options.cut ? OnHoledTail::kCut : OnHoledTail::kFail;
+  Analysis analysis(files, directory, root, recover, AnalysisMode::kRecover);
+  analysis.read_everything();
+  analysis.distrust(distrusted_files(repair.found));
+  Result<RecoveryPlanPtr> plan = analysis.run();
+  if (!plan.ok() && plan.error().code != ErrorCode::kDamaged) return std::move(plan).error();
+  const auto is_error = [](const VerifyFinding& finding) {
+    return finding.severity == Severity::kError;
+  };
+  const auto& findings = repair.found.findings;
+  if (!plan.ok() || (*plan)->refusal) {
+    std::copy_if(findings.begin(), findings.end(), std::back_inserter(repair.left), is_error);
+    repair.needs_cut = plan.ok();
+    return repair;
+  }
+  repair.plan = std::move(plan).value();
+  repair.plan->write_snapshot = lacks_snapshot(*repair.plan);
+  if (options.topic_id && repair.plan->topic_id != options.topic_id) {
+    repair.plan->topic_id = options.topic_id;
+    repair.plan->write_topic_id = true;
+  }
+  repair.actions = actions_of(*repair.plan);
+  const ChangedPlaces changed(*repair.plan);
+  std::copy_if(findings.begin(), findings.end(), std::back_inserter(repair.left),
+               [&](const VerifyFinding& finding) {
+                 return is_error(finding) && !changed.contains(finding) &&
+                        !is_taken_out(finding, *repair.plan) &&
+                        !is_about_the_end(finding, *repair.plan);
+               });
+  return repair;
+}
+
+}  // namespace oncelog

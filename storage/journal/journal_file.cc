@@ -1,0 +1,57 @@
+// The journal's file: create, extend, remove.
+#include "storage/journal/journal_file.h"
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kZerosPieceBytes = std::int64_t{1} << 20;
+
+std::string journal_path(const std::string& directory) {
+  return directory + '/' + std::string(kJournalFile);
+}
+
+}  // namespace
+
+Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end) {
+  const std::vector<std::byte> zeros(
+      static_cast<std::size_t>(std::min(kZerosPieceBytes, end - begin)));
+  for (std::int64_t at = begin; at < end; at += kZerosPieceBytes) {
+    const auto piece = static_cast<std::size_t>(std::min(kZerosPieceBytes, end - at));
+    ONCELOG_TRY(file.write_at(at, std::span(zeros).first(piece)));
+  }
+  return file.sync();
+}
+
+Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::string& directory,
+                                                  const JournalHeader& header, std::int64_t size) {
+  const std::string temp = directory + "/oncelog.tmp." + std::string(kJournalFile);
+  const auto make = [&]() -> Status {
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(temp, OpenMode::kCreate));
+    ONCELOG_TRY(file->truncate(0));  // a crash may have left one
+    // Both blocks: the next header written may be torn, whichever it replaces.
+    for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes)
+      ONCELOG_TRY(file->write_at(at, encode_journal_header(header)));
+    ONCELOG_TRY(write_journal_zeros(*file, kJournalDataBegin, size));
+    ONCELOG_TRY(file->close());
+    return files.rename(temp, journal_path(directory));
+  };
+  Status made = make();
+  if (!made.ok()) {
+    static_cast<void>(files.unlink(temp));
+    return std::move(made).error();
+  }
+  ONCELOG_TRY(files.sync_directory(directory));
+  return files.open(journal_path(directory), OpenMode::kCreate);
+}
+
+Status remove_journal_file(FileSystem& files, const std::string& directory) {
+  Status removed = files.unlink(journal_path(directory));
+  if (!removed.ok() && removed.error().code != ErrorCode::kNotFound) return removed;
+  return files.sync_directory(directory);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,189 @@
+// Codec of the journal's blocks, frames and entries.
+#include "storage/journal/journal_format.h"
+
+#include <algorithm>
+
+#include "storage/base/assert.h"
+#include "storage/base/endian.h"
+#include "storage/base/xxh3.h"
+#include "storage/format/batch_header.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::array<char, 8> kJournalMagic{'O', 'N', 'C', 'E', 'L', 'O', 'G', 'J'};
+constexpr std::int32_t kJournalVersion = 1;
+
+namespace header_field {
+constexpr Field kMagicText{0, 8};
+constexpr Field kFormat{kMagicText.end(), 4};
+constexpr Field kChecksum{kFormat.end(), 8};  // covers the block from here on
+constexpr Field kGeneration{kChecksum.end(), 8};
+constexpr Field kHeaderVersion{kGeneration.end(), 8};
+constexpr Field kStartPosition{kHeaderVersion.end(), 8};
+constexpr Field kStartSequence{kStartPosition.end(), 8};
+constexpr Field kPlain{kStartSequence.end(), 1};
+static_assert(kPlain.end() == 53);
+}  // namespace header_field
+
+namespace frame_field {
+constexpr Field kChecksum{0, 8};  // covers the frame from here on
+constexpr Field kGeneration{kChecksum.end(), 8};
+constexpr Field kSequence{kGeneration.end(), 8};
+constexpr Field kBytes{kSequence.end(), 4};
+constexpr Field kEntries{kBytes.end(), 4};
+static_assert(kEntries.end() == kJournalFrameHeaderBytes);
+}  // namespace frame_field
+
+namespace entry_field {
+constexpr Field kKind{0, 1};
+constexpr Field kTopicBytes{kKind.end(), 1};
+constexpr Field kTopicId{kTopicBytes.end(), 16};
+constexpr Field kPartition{kTopicId.end(), 4};
+constexpr Field kEndOffset{kPartition.end(), 8};
+constexpr Field kSegmentBase{kEndOffset.end(), 8};
+constexpr Field kPosition{kSegmentBase.end(), 8};
+constexpr Field kPreviousPosition{kPosition.end(), 8};
+constexpr Field kPreviousCrc{kPreviousPosition.end(), 4};
+constexpr Field kRecoveryPoint{kPreviousCrc.end(), 8};
+constexpr Field kBatchesBytes{kRecoveryPoint.end(), 4};
+static_assert(kBatchesBytes.end() == kJournalEntryBytes);
+}  // namespace entry_field
+
+std::uint64_t hash_behind(std::span<const std::byte> bytes, const Field& checksum) {
+  return xxh3_64(bytes.subspan(checksum.end()));
+}
+
+Error damaged_journal(const char* what) {
+  return make_error(ErrorCode::kDamaged, what);
+}
+
+}  // namespace
+
+std::vector<std::byte> encode_journal_header(const JournalHeader& header) {
+  using namespace header_field;  // NOLINT(google-build-using-namespace): one table
+  std::vector<std::byte> block(static_cast<std::size_t>(kJournalBlockBytes));
+  std::transform(kJournalMagic.begin(), kJournalMagic.end(), block.begin(),
+                 [](char c) { return static_cast<std::byte>(c); });
+  const std::span<std::byte> out(block);
+  store_be(out, kFormat.offset, kJournalVersion);
+  store_be(out, kGeneration.offset, header.generation);
+  store_be(out, kHeaderVersion.offset, header.version);
+  store_be(out, kStartPosition.offset, header.start_position);
+  store_be(out, kStartSequence.offset, header.start_sequence);
+  store_be(out, kPlain.offset, static_cast<std::uint8_t>(header.is_plain ? 1 : 0));
+  store_be(out, kChecksum.offset, hash_behind(block, kChecksum));
+  return block;
+}
+
+Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
+  using namespace header_field;  // NOLINT(google-build-using-namespace): one table
+  ONCELOG_ASSERT(block.size() == static_cast<std::size_t>(kJournalBlockBytes));
+  const bool ours = std::equal(kJournalMagic.begin(), kJournalMagic.end(), block.begin(),
+                               [](char c, std::byte b) { return static_cast<std::byte>(c) == b; });
+  if (!ours) return damaged_journal("not a header of a journal");
+  if (load_be<std::int32_t>(block, kFormat.offset) != kJournalVersion) {
+    return damaged_journal("a journal of an unknown version");
+  }
+  if (load_be<std::uint64_t>(block, kChecksum.offset) != hash_behind(block, kChecksum)) {
+    return damaged_journal("the checksum of a journal's header does not match");
+  }
+  JournalHeader header;
+  header.generation = load_be<std::uint64_t>(block, kGeneration.offset);
+  header.version = load_be<std::uint64_t>(block, kHeaderVersion.offset);
+  header.start_position = load_be<std::int64_t>(block, kStartPosition.offset);
+  header.start_sequence = load_be<std::uint64_t>(block, kStartSequence.offset);
+  header.is_plain = load_be<std::uint8_t>(block, kPlain.offset) == 1;
+  const bool possible =
+      header.start_position >= kJournalDataBegin && header.start_position % kJournalBlockBytes == 0;
+  if (!possible) return damaged_journal("a journal's header names an impossible position");
+  return header;
+}
+
+JournalFrameHeader decode_journal_frame_header(std::span<const std::byte> bytes) {
+  using namespace frame_field;  // NOLINT(google-build-using-namespace): one table
+  JournalFrameHeader header;
+  header.checksum = load_be<std::uint64_t>(bytes, kChecksum.offset);
+  header.generation = load_be<std::uint64_t>(bytes, kGeneration.offset);
+  header.sequence = load_be<std::uint64_t>(bytes, kSequence.offset);
+  header.bytes = load_be<std::uint32_t>(bytes, kBytes.offset);
+  header.entries = load_be<std::uint32_t>(bytes, kEntries.offset);
+  return header;
+}
+
+bool journal_frame_is_whole(std::span<const std::byte> frame) {
+  using frame_field::kChecksum;
+  return load_be<std::uint64_t>(frame, kChecksum.offset) == hash_behind(frame, kChecksum);
+}
+
+void seal_journal_frame(std::span<std::byte> frame, std::uint64_t generation,
+                        std::uint64_t sequence, std::uint32_t entries) {
+  using namespace frame_field;  // NOLINT(google-build-using-namespace): one table
+  ONCELOG_ASSERT(!frame.empty());
+  ONCELOG_ASSERT(frame.size() % static_cast<std::size_t>(kJournalBlockBytes) == 0);
+  store_be(frame, kGeneration.offset, generation);
+  store_be(frame, kSequence.offset, sequence);
+  store_be(frame, kBytes.offset, static_cast<std::uint32_t>(frame.size()));
+  store_be(frame, kEntries.offset, entries);
+  store_be(frame, kChecksum.offset, hash_behind(frame, kChecksum));
+}
+
+std::size_t encode_journal_entry(const JournalEntry& entry, std::size_t batches_bytes,
+                                 std::span<std::byte> out) {
+  using namespace entry_field;  // NOLINT(google-build-using-namespace): one table
+  ONCELOG_ASSERT(entry.topic.size() <= kJournalTopicBytesMax);
+  ONCELOG_ASSERT(out.size() >= kJournalEntryBytes + entry.topic.size());
+  store_be(out, kKind.offset, static_cast<std::uint8_t>(entry.kind));
+  store_be(out, kTopicBytes.offset, static_cast<std::uint8_t>(entry.topic.size()));
+  const std::span<const std::byte> id = std::as_bytes(std::span(entry.topic_id));
+  std::copy(id.begin(), id.end(), out.begin() + kTopicId.offset);
+  store_be(out, kPartition.offset, entry.partition);
+  store_be(out, kEndOffset.offset, entry.end_offset);
+  store_be(out, kSegmentBase.offset, entry.segment_base);
+  store_be(out, kPosition.offset, entry.position);
+  store_be(out, kPreviousPosition.offset, entry.previous_position);
+  store_be(out, kPreviousCrc.offset, entry.previous_crc);
+  store_be(out, kRecoveryPoint.offset, entry.recovery_point);
+  store_be(out, kBatchesBytes.offset, static_cast<std::uint32_t>(batches_bytes));
+  const std::span<const std::byte> topic = std::as_bytes(std::span(entry.topic));
+  std::copy(topic.begin(), topic.end(), out.begin() + kJournalEntryBytes);
+  return kJournalEntryBytes + topic.size();
+}
+
+JournalEntryCursor::JournalEntryCursor(std::span<const std::byte> frame)
+    : rest_(frame.subspan(kJournalFrameHeaderBytes)),
+      left_(decode_journal_frame_header(frame).entries) {}
+
+Result<JournalEntry> JournalEntryCursor::next() {
+  using namespace entry_field;  // NOLINT(google-build-using-namespace): one table
+  ONCELOG_ASSERT(left_ > 0);
+  if (rest_.size() < kJournalEntryBytes)
+    return damaged_journal("an entry reaches beyond its frame");
+  JournalEntry entry;
+  entry.kind = static_cast<JournalEntry::Kind>(load_be<std::uint8_t>(rest_, kKind.offset));
+  const std::size_t topic_bytes = load_be<std::uint8_t>(rest_, kTopicBytes.offset);
+  for (std::size_t i = 0; i < entry.topic_id.size(); ++i)
+    entry.topic_id[i] = std::to_integer<std::uint8_t>(rest_[kTopicId.offset + i]);
+  entry.partition = load_be<std::int32_t>(rest_, kPartition.offset);
+  entry.end_offset = load_be<Offset>(rest_, kEndOffset.offset);
+  entry.segment_base = load_be<Offset>(rest_, kSegmentBase.offset);
+  entry.position = load_be<std::int64_t>(rest_, kPosition.offset);
+  entry.previous_position = load_be<std::int64_t>(rest_, kPreviousPosition.offset);
+  entry.previous_crc = load_be<std::uint32_t>(rest_, kPreviousCrc.offset);
+  entry.recovery_point = load_be<Offset>(rest_, kRecoveryPoint.offset);
+  const std::size_t batches_bytes = load_be<std::uint32_t>(rest_, kBatchesBytes.offset);
+  const std::span<const std::byte> behind = rest_.subspan(kJournalEntryBytes);
+  if (topic_bytes > behind.size() || batches_bytes > behind.size() - topic_bytes) {
+    return damaged_journal("an entry reaches beyond its frame");
+  }
+  if (entry.kind != JournalEntry::Kind::kBatches && entry.kind != JournalEntry::Kind::kVoid) {
+    return damaged_journal("an entry of an unknown kind");
+  }
+  entry.topic = std::string_view(reinterpret_cast<const char*>(behind.data()), topic_bytes);
+  entry.batches = behind.subspan(topic_bytes, batches_bytes);
+  rest_ = behind.subspan(topic_bytes + batches_bytes);
+  --left_;
+  return entry;
+}
+
+}  // namespace oncelog

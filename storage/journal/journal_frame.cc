@@ -1,0 +1,63 @@
+// Journal frame: copies entries in, pads, seals.
+#include "storage/journal/journal_frame.h"
+
+#include <algorithm>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::size_t kFirstFrameBytes = std::size_t{64} << 10;
+
+}  // namespace
+
+void JournalFrame::make_room(std::size_t bytes) {
+  const auto wanted =
+      static_cast<std::size_t>(journal_frame_bytes(static_cast<std::int64_t>(content_ + bytes)));
+  if (memory_ && memory_->size() >= wanted) return;
+  std::size_t size = memory_ ? memory_->size() : kFirstFrameBytes;
+  while (size < wanted)
+    size *= 2;
+  auto larger = std::make_shared<std::vector<std::byte>>(size);
+  if (content_ > 0) {
+    const std::span<const std::byte> used =
+        std::span(*memory_).first(kJournalFrameHeaderBytes + content_);
+    std::copy(used.begin(), used.end(), std::span(*larger).begin());
+  }
+  memory_ = std::move(larger);
+}
+
+void JournalFrame::add(const JournalEntry& entry, const std::vector<Buffer>& batches) {
+  std::size_t bytes = 0;
+  for (const Buffer& buffer : batches)
+    bytes += buffer.size();
+  make_room(kJournalEntryBytes + entry.topic.size() + bytes);
+  std::span<std::byte> rest = std::span(*memory_).subspan(kJournalFrameHeaderBytes + content_);
+  const std::size_t head = encode_journal_entry(entry, bytes, rest);
+  rest = rest.subspan(head);
+  for (const Buffer& buffer : batches) {
+    std::copy(buffer.bytes().begin(), buffer.bytes().end(), rest.begin());
+    rest = rest.subspan(buffer.size());
+  }
+  content_ += head + bytes;
+  ++entries_;
+}
+
+Buffer JournalFrame::finish(std::uint64_t generation, std::uint64_t sequence) {
+  ONCELOG_ASSERT(!empty());
+  const auto bytes = static_cast<std::size_t>(journal_frame_bytes(content_bytes()));
+  const std::span<std::byte> frame = std::span(*memory_).first(bytes);
+  const auto end = static_cast<std::ptrdiff_t>(kJournalFrameHeaderBytes + content_);
+  std::fill(frame.begin() + end, frame.end(), std::byte{0});
+  seal_journal_frame(frame, generation, sequence, entries_);
+  return Buffer(frame, [memory = memory_] {});
+}
+
+void JournalFrame::reset() {
+  if (memory_.use_count() > 1) memory_.reset();  // a write that is given up may still read it
+  content_ = 0;
+  entries_ = 0;
+}
+
+}  // namespace oncelog

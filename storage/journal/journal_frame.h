@@ -1,0 +1,35 @@
+// The frame that is being filled: entries in memory as they are written.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "oncelog/buffer.h"
+
+#include "storage/journal/journal_format.h"
+
+namespace oncelog {
+
+class JournalFrame {
+ public:
+  bool empty() const { return entries_ == 0; }
+  /// Bytes of the entries so far.
+  std::int64_t content_bytes() const { return static_cast<std::int64_t>(content_); }
+
+  /// Adds an entry with its batches, which are copied.
+  void add(const JournalEntry& entry, const std::vector<Buffer>& batches);
+  /// The finished frame. Its memory is used again when this frame is reset and the buffer is gone.
+  Buffer finish(std::uint64_t generation, std::uint64_t sequence);
+  void reset();
+
+ private:
+  void make_room(std::size_t bytes);
+
+  std::shared_ptr<std::vector<std::byte>> memory_;
+  std::size_t content_ = 0;
+  std::uint32_t entries_ = 0;
+};
+
+}  // namespace oncelog

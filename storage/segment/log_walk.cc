@@ -1,0 +1,54 @@
+// One scanner after the other.
+#include "storage/segment/log_walk.h"
+
+#include <utility>
+
+namespace oncelog {
+
+LogWalk::LogWalk(FileSystem& files, std::vector<LogFile> log, const Options& options)
+    : files_(files), log_(std::move(log)), options_(options) {
+  while (next_place_ + 1 < log_.size() && log_[next_place_ + 1].base_offset <= options_.from)
+    ++next_place_;
+}
+
+bool LogWalk::enter_next_file() {
+  scanner_.reset();
+  open_.reset();
+  if (next_place_ >= log_.size()) return false;
+  place_ = next_place_++;
+  return true;
+}
+
+void LogWalk::resume_at(std::int64_t position) {
+  next_place_ = place_;
+  begin_ = position;
+}
+
+Result<std::optional<ScannedBatch>> LogWalk::next() {
+  bad_spot_.reset();
+  for (;;) {
+    if (!scanner_) {
+      if (!enter_next_file()) return std::optional<ScannedBatch>();
+      ONCELOG_TRY_ASSIGN(open_, files_.open(file().path, OpenMode::kRead));
+      ScanOptions scan;
+      scan.segment_base = file().base_offset;
+      scan.begin = std::exchange(begin_, 0);
+      scan.end = file().end;
+      scan.headers_only = options_.headers_only;
+      scan.chunk_bytes = options_.chunk_bytes;
+      scanner_.emplace(*open_, scan);
+    }
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner_->next());
+    if (batch) {
+      if (batch->header.last_offset() < options_.from) continue;
+      return batch;
+    }
+    const std::optional<BadSpot> bad = scanner_->bad_spot();
+    scanner_.reset();
+    if (!bad || bad->kind == BadKind::kZeros) continue;
+    bad_spot_ = bad;
+    return std::optional<ScannedBatch>();
+  }
+}
+
+}  // namespace oncelog

@@ -1,0 +1,402 @@
+// Segment writer: groups, syncs and rolls.
+#include "storage/writer/segment_writer.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/base/mutant.h"
+
+namespace oncelog {
+namespace {
+
+/// Descriptors of old segments that wait for their sync.
+constexpr std::size_t kUnsyncedFilesMax = 64;
+/// From here on the transfer of a group costs more than a flush, and the two may overlap.
+constexpr std::int64_t kLargeGroupBytes = 256 << 10;
+/// So many appends take longer to be indexed than the disk to be told to begin.
+constexpr std::size_t kLongGroup = 16;
+
+std::int64_t size_of(std::span<const Buffer> buffers) {
+  std::int64_t bytes = 0;
+  for (const Buffer& buffer : buffers)
+    bytes += static_cast<std::int64_t>(buffer.size());
+  return bytes;
+}
+
+}  // namespace
+
+SegmentWriter::SegmentWriter(Owner& owner, SubmitIo submit, RunAside run_aside,
+                             const Options& options, End end)
+    : owner_(owner),
+      submit_(std::move(submit)),
+      run_aside_(std::move(run_aside)),
+      options_(options),
+      file_(std::move(end.file)),
+      position_(end.position),
+      marks_(end.offset),
+      synced_end_(end.offset),
+      sync_wanted_end_(end.offset) {
+  zeros_.set_options(options.zeros);
+  zeros_.restart(end.position);
+}
+
+void SegmentWriter::set_options(const Options& options) {
+  options_ = options;
+  zeros_.set_options(options.zeros);
+}
+
+void SegmentWriter::go_on() {
+  owner_.on_progress();
+  submit_queued();
+}
+
+void SegmentWriter::enqueue_write(Buffer bytes, Offset end_offset, bool durable) {
+  trim_wanted_ = false;  // not idle any more
+  queued_bytes_ += static_cast<std::int64_t>(bytes.size());
+  marks_.on_accepted(end_offset);
+  queue_.push_back({Item::Kind::kWrite, std::move(bytes), end_offset, durable, {}});
+}
+
+void SegmentWriter::enqueue_roll(Offset base, bool synced) {
+  marks_.on_accepted(std::max(base, marks_.accepted_end()));
+  queue_.push_back({Item::Kind::kRoll, {}, base, synced, {}});
+}
+
+void SegmentWriter::enqueue_mark(std::function<void(Status)> reached) {
+  queue_.push_back({Item::Kind::kMark, {}, 0, false, std::move(reached)});
+}
+
+void SegmentWriter::request_sync() {
+  sync_wanted_end_ = marks_.accepted_end();
+}
+
+void SegmentWriter::pump() {
+  gathering_ = false;
+  submit_queued();
+}
+
+void SegmentWriter::submit_queued() {
+  if (pumping_) return;  // a callback of ours called back
+  pumping_ = true;
+  bool progress = true;
+  while (progress && !failed_) {
+    // The sync goes first: under load the next group would start at once and it would never come.
+    if (sync_wanted()) start_sync();
+    progress = !queue_.empty() && !writing_blocked() && start_front();
+  }
+  const bool at_rest = queue_.empty() && !writing_blocked() && syncs_in_flight_ == 0;
+  if (trim_wanted_ && at_rest && !failed_) trim_wanted_ = !trim();
+  pumping_ = false;
+}
+
+bool SegmentWriter::start_front() {
+  switch (queue_.front().kind) {
+    case Item::Kind::kMark: {
+      const std::function<void(Status)> reached = std::move(queue_.front().reached);
+      queue_.pop_front();
+      reached({});
+      return true;
+    }
+    case Item::Kind::kRoll:
+      start_roll();
+      break;
+    case Item::Kind::kWrite:
+      if (!must_gather()) start_group();
+      break;
+  }
+  return sync_wanted();  // what could not start may have asked for one
+}
+
+/// Whether a group is still to grow: while a commit is in flight, and until the owner's next round.
+bool SegmentWriter::must_gather() const {
+  if (!options_.sync_before_roll || queued_bytes_ >= kLargeGroupBytes) return false;
+  if (lane_.is_shared()) return false;  // turns come once in a round, whatever its file does
+  return gathering_ || syncs_in_flight_ > 0;
+}
+
+bool SegmentWriter::group_fits(std::int64_t group_bytes, std::int64_t next_bytes) const {
+  if (group_bytes + next_bytes > options_.group_bytes_max && group_bytes > 0) return false;
+  if (!options_.sync_before_roll) return true;
+  return unsynced_bytes() + group_bytes + next_bytes <= options_.unsynced_bytes_max;
+}
+
+void SegmentWriter::start_group() {
+  const bool durable = queue_.front().durable && options_.sync_before_roll;
+  const JournalLane::Way way = lane_.way_of(queued_bytes_, durable);
+  if (way == JournalLane::Way::kNotYet) return;
+  if (way == JournalLane::Way::kSyncFirst) {
+    sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+    return;
+  }
+  const bool shared = way == JournalLane::Way::kShared;
+  IoRequest request;
+  request.buffers = std::move(group_buffers_);
+  group_ends_.clear();
+  std::int64_t bytes = 0;
+  while (!queue_.empty() && queue_.front().kind == Item::Kind::kWrite) {
+    Item& item = queue_.front();
+    const auto item_bytes = static_cast<std::int64_t>(item.bytes.size());
+    const bool alone = bytes == 0 && unsynced_bytes() == 0;  // larger than W: by itself
+    if (!group_fits(bytes, item_bytes) && !alone) break;
+    bytes += item_bytes;
+    group_ends_.push_back(item.end_offset);
+    if (item.durable && !shared) sync_wanted_end_ = std::max(sync_wanted_end_, item.end_offset);
+    request.buffers.push_back(std::move(item.bytes));
+    queue_.pop_front();
+  }
+  if (group_ends_.empty()) {
+    group_buffers_ = std::move(request.buffers);
+    // W is used up: only a sync makes room, or a frame on its way.
+    if (!lane_.waits()) sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+    return;
+  }
+  request.kind = IoRequest::Kind::kWrite;
+  request.file = file_;
+  request.position = position_;
+  submitted_bytes_ += bytes;
+  if (shared) {
+    lane_.add(position_, request.buffers, group_ends_.back(), submitted_bytes_);
+  } else {
+    lane_.pass(position_, request.buffers);
+  }
+  position_ += bytes;
+  current_dirty_ = true;
+  queued_bytes_ -= bytes;
+  add_zeros_behind(request, durable && !shared);
+  submit_group(std::move(request));
+}
+
+void SegmentWriter::submit_group(IoRequest request) {
+  write_in_flight_ = true;
+  submit_(std::move(request), [this](IoCompletion&& done) { finish_group(std::move(done)); });
+}
+
+void SegmentWriter::add_zeros_behind(IoRequest& request, bool is_commit) {
+  group_zeros_at_ = request.buffers.size();
+  if (is_commit) {
+    add_zeros(zeros_.on_commit_write(position_), request.buffers);
+  } else {
+    zeros_.on_write(position_);
+  }
+}
+
+/// Writes a group again that found no space for its zeros, without them.
+bool SegmentWriter::write_without_zeros(IoCompletion& completion) {
+  const bool was_full =
+      !completion.status.ok() && completion.status.error().code == ErrorCode::kDiskFull;
+  if (!was_full || completion.buffers.size() <= group_zeros_at_) return false;
+  zeros_.give_up();
+  IoRequest request;
+  request.file = file_;
+  request.buffers = std::move(completion.buffers);
+  request.buffers.resize(group_zeros_at_);
+  request.position = position_ - size_of(request.buffers);
+  submit_group(std::move(request));
+  return true;
+}
+
+void SegmentWriter::finish_group(IoCompletion&& completion) {
+  write_in_flight_ = false;
+  if (failed_) {
+    owner_.on_progress();  // quiet now, perhaps
+    return;
+  }
+  if (write_without_zeros(completion)) return;
+  if (!completion.status.ok()) {
+    fail(completion.status.error());
+    return;
+  }
+  if (group_ends_.size() >= kLongGroup && sync_wanted_end_ >= group_ends_.back()) {
+    const std::span<const Buffer> written(completion.buffers);
+    const std::int64_t begin = position_ - size_of(written.first(group_zeros_at_));
+    // The disk has something to do while the batches are indexed. A hint, whatever comes of it.
+    static_cast<void>(file_->start_writeback(begin, size_of(written)).ok());
+  }
+  group_buffers_ = std::move(completion.buffers);
+  group_buffers_.clear();  // the appends' bytes go here
+  owner_.on_writes_done(group_ends_.size());
+  marks_.on_written(group_ends_.back());
+  advance_by_journal();
+  go_on();
+}
+
+/// Durably cuts off what was written ahead. Whether there is nothing of it (any more).
+/// REQUIRES: no write and no sync is in flight.
+bool SegmentWriter::trim() {
+  if (!zeros_.is_ahead_of(position_)) return true;
+  trimming_ = true;
+  auto status = std::make_shared<Status>();
+  run_aside_(
+      [file = file_, position = position_, status] {
+        *status = file->truncate(position);
+        if (status->ok()) *status = file->sync();
+      },
+      [this, status] { finish_trim(*status); });
+  return false;
+}
+
+void SegmentWriter::finish_trim(const Status& status) {
+  trimming_ = false;
+  if (!failed_ && !status.ok()) {
+    fail(status.error());
+    return;
+  }
+  zeros_.restart(position_);
+  go_on();
+}
+
+void SegmentWriter::start_roll() {
+  const Offset base = queue_.front().end_offset;
+  ONCELOG_ASSERT(!write_in_flight_);  // the base may lie below what a cut left as the end
+  const bool sync_first = options_.sync_before_roll || queue_.front().durable;
+  if (sync_first || unsynced_files_.size() >= kUnsyncedFilesMax) {
+    if (synced_end_ < marks_.written_end() || syncs_in_flight_ > 0) {
+      sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+      return;
+    }
+  }
+  // With zeros behind it this segment would be taken for the log's end (zero_ahead.h).
+  if (!trim()) return;
+  if (current_dirty_) {  // synced behind the back of what is written to the new segment
+    unsynced_files_.push_back(file_);
+    current_dirty_ = false;
+    sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+  }
+  rolling_ = true;
+  owner_.on_roll_needed(base);
+}
+
+void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file) {
+  ONCELOG_ASSERT(rolling_);
+  rolling_ = false;
+  if (failed_) {
+    owner_.on_progress();
+    return;
+  }
+  if (!file.ok()) {
+    fail(file.error());
+    return;
+  }
+  file_ = std::move(file).value();
+  position_ = 0;
+  current_dirty_ = false;
+  zeros_.restart(0);
+  lane_.on_roll(queue_.front().end_offset);
+  queue_.pop_front();
+  go_on();
+}
+
+bool SegmentWriter::sync_wanted() const {
+  // A sync waits for the write that it should cover, so that one flush serves the whole group.
+  return sync_wanted_end_ > synced_end_ && marks_.written_end() > synced_end_ &&
+         !write_in_flight_ && syncs_in_flight_ == 0;
+}
+
+void SegmentWriter::start_sync() {
+  sync_covers_end_ = marks_.written_end();
+  sync_covers_bytes_ = submitted_bytes_;
+  lane_.on_sync_begun();
+  sync_files_ = std::move(unsynced_files_);
+  unsynced_files_.clear();
+  if (current_dirty_) sync_files_.push_back(file_);
+  current_dirty_ = false;
+  ONCELOG_ASSERT(!sync_files_.empty());
+  syncs_in_flight_ = sync_files_.size();
+  for (const std::shared_ptr<File>& file : sync_files_) {
+    IoRequest request;
+    request.kind = IoRequest::Kind::kSync;
+    request.file = file;
+    submit_(std::move(request), [this](IoCompletion&& done) { finish_sync(std::move(done)); });
+  }
+}
+
+void SegmentWriter::finish_sync(IoCompletion&& completion) {
+  ONCELOG_ASSERT(syncs_in_flight_ > 0);
+  --syncs_in_flight_;
+  if (failed_) {
+    owner_.on_progress();
+    return;
+  }
+  if (!completion.status.ok() && !ONCELOG_MUTANT(kFailedSyncRetried)) {
+    fail(completion.status.error());
+    return;
+  }
+  if (syncs_in_flight_ > 0) return;
+  sync_files_.clear();
+  const std::int64_t commit_bytes = sync_covers_bytes_ - durable_bytes_;
+  durable_bytes_ = std::max(durable_bytes_, sync_covers_bytes_);
+  synced_end_ = sync_covers_end_;
+  marks_.on_durable(std::max(marks_.durable_end(), synced_end_));
+  gathering_ = !queue_.empty() && queue_.front().kind == Item::Kind::kWrite;
+  // What the journal made durable is synced late: zeros would save nothing.
+  const bool is_commit = options_.sync_before_roll && commit_bytes > 0;
+  if (is_commit) zeros_.on_commit(commit_bytes);
+  lane_.on_synced();
+  go_on();
+}
+
+void SegmentWriter::use_journal(JournalPlace place) {
+  ONCELOG_ASSERT(quiet());
+  lane_ = JournalLane(std::move(place), *this);
+}
+
+void SegmentWriter::take_turn(bool shared) {
+  lane_.begin_turn(shared);
+  pump();
+  lane_.end_turn();
+}
+
+void SegmentWriter::on_frame_done(Offset end_offset, std::int64_t mark, bool durable) {
+  lane_.on_frame_done();
+  if (failed_) {
+    owner_.on_progress();  // quiet now, perhaps
+    return;
+  }
+  if (durable) {
+    journal_end_ = end_offset;
+    durable_bytes_ = std::max(durable_bytes_, mark);
+    advance_by_journal();
+  } else {
+    request_sync();
+  }
+  go_on();
+}
+
+/// What is in a durable frame counts once it can be read from the file, too.
+void SegmentWriter::advance_by_journal() {
+  const Offset end = std::min(journal_end_, marks_.written_end());
+  if (end > marks_.durable_end()) marks_.on_durable(end);
+}
+
+void SegmentWriter::sync_file() {
+  sync_wanted_end_ = std::max(sync_wanted_end_, synced_end_ + 1);
+  pump();
+}
+
+void SegmentWriter::fail(const Error& error) {
+  abandon(error);
+  owner_.on_writer_failed(error);
+}
+
+void SegmentWriter::abandon(const Error& why) {
+  failed_ = true;
+  lane_.on_failed();
+  RingQueue<Item> dropped = std::exchange(queue_, {});
+  queued_bytes_ = 0;
+  for (; !dropped.empty(); dropped.pop_front()) {
+    if (dropped.front().kind == Item::Kind::kMark) dropped.front().reached(why);
+  }
+}
+
+void SegmentWriter::release_files() {
+  ONCELOG_ASSERT(quiet());
+  lane_.leave(marks_.durable_end());
+  file_.reset();
+  unsynced_files_.clear();
+  sync_files_.clear();
+  zeros_.restart(0);
+}
+
+}  // namespace oncelog

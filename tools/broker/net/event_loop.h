@@ -1,0 +1,63 @@
+// The loop of the real broker: epoll, and a few threads for what blocks.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <unordered_map>
+#include <vector>
+
+#include "oncelog/io.h"
+#include "oncelog/result.h"
+
+#include "tools/broker/net/descriptor.h"
+#include "tools/broker/net/loop.h"
+#include "tools/broker/net/timer_queue.h"
+
+namespace oncelog::tools::broker {
+
+/// Destroy it after everything that posts to it.
+class EventLoop final : public Loop {
+ public:
+  static Result<std::unique_ptr<EventLoop>> make();
+  EventLoop(std::shared_ptr<Io> io, Descriptor epoll, Descriptor wake);
+  EventLoop(const EventLoop&) = delete;
+  EventLoop& operator=(const EventLoop&) = delete;
+  /// Waits for what `block` has begun.
+  ~EventLoop() override;
+
+  std::int64_t now_ms() override;
+  void post(Task task) override;
+  Timer after(std::int64_t ms, Task task) override;
+  void cancel(Timer timer) override;
+  void block(Task work, Task done) override;
+
+  using Ready = std::function<void(std::uint32_t events)>;
+  /// Calls `ready` each time a descriptor comes to have one of the epoll events, not as long as it
+  /// has it. Stays until `forget`, which comes before the descriptor is closed.
+  Status watch(int descriptor, std::uint32_t events, Ready ready);
+  void forget(int descriptor);
+
+  /// Runs on this thread until `stop`.
+  void run();
+  void stop() { stopped_ = true; }
+
+ private:
+  int timeout_ms();
+  void run_events(int timeout_ms);
+  void run_timers();
+  void run_tasks();
+
+  const Descriptor epoll_;
+  const Descriptor wake_;  // an eventfd
+  std::unordered_map<int, std::shared_ptr<Ready>> watched_;
+  TimerQueue timers_;  // by the monotonic clock, in ns
+  bool stopped_ = false;
+  std::mutex mutex_;
+  std::vector<Task> tasks_;  // guarded by mutex_
+  bool sleeping_ = false;    // guarded by mutex_
+  std::shared_ptr<Io> io_;
+};
+
+}  // namespace oncelog::tools::broker

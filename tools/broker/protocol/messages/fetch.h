@@ -1,0 +1,100 @@
+// Fetch: batches of partitions, or a wait for them.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/types.h"
+
+#include "tools/broker/protocol/messages/by_topic.h"
+#include "tools/broker/protocol/wire.h"
+
+namespace oncelog::tools::broker {
+
+struct FetchPartitionsRequest {
+  struct Partition {
+    std::int32_t partition = 0;
+    LeaderEpoch current_leader_epoch = kNoLeaderEpoch;  ///< -1: not known
+    Offset offset = 0;
+    Offset follower_log_start = kNoOffset;
+    std::int32_t bytes_max = 0;
+  };
+  std::int32_t replica = -1;  ///< -1: a consumer
+  std::int32_t wait_ms_max = 0;
+  std::int32_t bytes_min = 0;
+  std::int32_t bytes_max = std::numeric_limits<std::int32_t>::max();
+  std::int8_t isolation = 0;  ///< 1: committed records only
+  std::int32_t session = 0;
+  std::int32_t session_epoch = -1;
+  std::vector<ByTopic<Partition>> topics;
+  std::vector<ByTopic<std::int32_t>> forgotten;
+  std::string rack;
+};
+inline void describe(Wire& wire, FetchPartitionsRequest::Partition& it) {
+  wire.int32(it.partition);
+  if (wire.version() >= 9) wire.int32(it.current_leader_epoch);
+  wire.int64(it.offset);
+  if (wire.version() >= 5) wire.int64(it.follower_log_start);
+  wire.int32(it.bytes_max);
+}
+inline void describe(Wire& wire, FetchPartitionsRequest& it) {
+  wire.int32(it.replica);
+  wire.int32(it.wait_ms_max);
+  wire.int32(it.bytes_min);
+  if (wire.version() >= 3) wire.int32(it.bytes_max);
+  if (wire.version() >= 4) wire.int8(it.isolation);
+  if (wire.version() >= 7) {
+    wire.int32(it.session);
+    wire.int32(it.session_epoch);
+  }
+  wire.array(it.topics);
+  if (wire.version() >= 7) wire.array(it.forgotten);
+  if (wire.version() >= 11) wire.string(it.rack);
+}
+
+struct FetchPartitionsResponse {
+  struct Aborted {
+    ProducerId producer = kNoProducerId;
+    Offset first_offset = 0;
+  };
+  struct Partition {
+    std::int32_t partition = 0;
+    KafkaError error = KafkaError::kNone;
+    Offset high_watermark = kNoOffset;
+    Offset last_stable = kNoOffset;
+    Offset log_start = kNoOffset;
+    std::optional<std::vector<Aborted>> aborted;  ///< null unless committed records were asked for
+    std::int32_t preferred_replica = -1;
+    RecordSet records;
+  };
+  KafkaError error = KafkaError::kNone;
+  std::int32_t session = 0;
+  std::vector<ByTopic<Partition>> topics;
+};
+inline void describe(Wire& wire, FetchPartitionsResponse::Aborted& it) {
+  wire.int64(it.producer);
+  wire.int64(it.first_offset);
+}
+inline void describe(Wire& wire, FetchPartitionsResponse::Partition& it) {
+  wire.int32(it.partition);
+  wire.error(it.error);
+  wire.int64(it.high_watermark);
+  if (wire.version() >= 4) wire.int64(it.last_stable);
+  if (wire.version() >= 5) wire.int64(it.log_start);
+  if (wire.version() >= 4) wire.nullable_array(it.aborted);
+  if (wire.version() >= 11) wire.int32(it.preferred_replica);
+  wire.records(it.records);
+}
+inline void describe(Wire& wire, FetchPartitionsResponse& it) {
+  if (wire.version() >= 1) describe_throttle(wire);
+  if (wire.version() >= 7) {
+    wire.error(it.error);
+    wire.int32(it.session);
+  }
+  wire.array(it.topics);
+}
+
+}  // namespace oncelog::tools::broker

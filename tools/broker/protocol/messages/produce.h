@@ -1,0 +1,63 @@
+// Produce: batches for partitions.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/types.h"
+
+#include "tools/broker/protocol/messages/by_topic.h"
+#include "tools/broker/protocol/wire.h"
+
+namespace oncelog::tools::broker {
+
+struct ProduceRequest {
+  struct Partition {
+    std::int32_t partition = 0;
+    RecordSet records;
+  };
+  std::optional<std::string> transactional_id;
+  std::int16_t acks = -1;  ///< 0: no answer; 1; -1: all replicas have it
+  std::int32_t timeout_ms = 0;
+  std::vector<ByTopic<Partition>> topics;
+};
+inline void describe(Wire& wire, ProduceRequest::Partition& it) {
+  wire.int32(it.partition);
+  wire.records(it.records);
+  wire.tags();
+}
+inline void describe(Wire& wire, ProduceRequest& it) {
+  if (wire.version() >= 3) wire.nullable_string(it.transactional_id);
+  wire.int16(it.acks);
+  wire.int32(it.timeout_ms);
+  wire.array(it.topics);
+  wire.tags();
+}
+
+struct ProduceResponse {
+  struct Partition {
+    std::int32_t partition = 0;
+    KafkaError error = KafkaError::kNone;
+    Offset base_offset = kNoOffset;
+    TimestampMs log_append_time = kNoTimestamp;
+    Offset log_start = kNoOffset;
+  };
+  std::vector<ByTopic<Partition>> topics;
+};
+inline void describe(Wire& wire, ProduceResponse::Partition& it) {
+  wire.int32(it.partition);
+  wire.error(it.error);
+  wire.int64(it.base_offset);
+  if (wire.version() >= 2) wire.int64(it.log_append_time);
+  if (wire.version() >= 5) wire.int64(it.log_start);
+  wire.tags();
+}
+inline void describe(Wire& wire, ProduceResponse& it) {
+  wire.array(it.topics);
+  if (wire.version() >= 1) describe_throttle(wire);
+  wire.tags();
+}
+
+}  // namespace oncelog::tools::broker

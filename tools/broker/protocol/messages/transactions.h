@@ -1,0 +1,117 @@
+// Producers and their transactions: InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/record_batch.h"
+#include "oncelog/types.h"
+
+#include "tools/broker/protocol/messages/by_topic.h"
+#include "tools/broker/protocol/wire.h"
+
+namespace oncelog::tools::broker {
+
+inline void describe(Wire& wire, ProducerIdentity& it) {
+  wire.int64(it.id);
+  wire.int16(it.epoch);
+}
+
+struct InitProducerIdRequest {
+  std::optional<std::string> transactional_id;
+  std::int32_t timeout_ms = 0;
+  ProducerIdentity producer;  ///< who it was until now; -1: nobody
+};
+inline void describe(Wire& wire, InitProducerIdRequest& it) {
+  wire.nullable_string(it.transactional_id);
+  wire.int32(it.timeout_ms);
+  if (wire.version() >= 3) describe(wire, it.producer);
+  wire.tags();
+}
+
+struct InitProducerIdResponse {
+  KafkaError error = KafkaError::kNone;
+  ProducerIdentity producer;
+};
+inline void describe(Wire& wire, InitProducerIdResponse& it) {
+  describe_throttle(wire);
+  wire.error(it.error);
+  describe(wire, it.producer);
+  wire.tags();
+}
+
+struct AddPartitionsToTxnRequest {
+  std::string transactional_id;
+  ProducerIdentity producer;
+  std::vector<ByTopic<std::int32_t>> topics;
+};
+inline void describe(Wire& wire, AddPartitionsToTxnRequest& it) {
+  wire.string(it.transactional_id);
+  describe(wire, it.producer);
+  wire.array(it.topics);
+  wire.tags();
+}
+
+struct AddPartitionsToTxnResponse {
+  struct Partition {
+    std::int32_t partition = 0;
+    KafkaError error = KafkaError::kNone;
+  };
+  std::vector<ByTopic<Partition>> topics;
+};
+inline void describe(Wire& wire, AddPartitionsToTxnResponse::Partition& it) {
+  wire.int32(it.partition);
+  wire.error(it.error);
+  wire.tags();
+}
+inline void describe(Wire& wire, AddPartitionsToTxnResponse& it) {
+  describe_throttle(wire);
+  wire.array(it.topics);
+  wire.tags();
+}
+
+struct AddOffsetsToTxnRequest {
+  std::string transactional_id;
+  ProducerIdentity producer;
+  std::string group;
+};
+inline void describe(Wire& wire, AddOffsetsToTxnRequest& it) {
+  wire.string(it.transactional_id);
+  describe(wire, it.producer);
+  wire.string(it.group);
+  wire.tags();
+}
+
+struct AddOffsetsToTxnResponse {
+  KafkaError error = KafkaError::kNone;
+};
+inline void describe(Wire& wire, AddOffsetsToTxnResponse& it) {
+  describe_throttle(wire);
+  wire.error(it.error);
+  wire.tags();
+}
+
+struct EndTxnRequest {
+  std::string transactional_id;
+  ProducerIdentity producer;
+  bool commit = false;
+};
+inline void describe(Wire& wire, EndTxnRequest& it) {
+  wire.string(it.transactional_id);
+  describe(wire, it.producer);
+  wire.boolean(it.commit);
+  wire.tags();
+}
+
+struct EndTxnResponse {
+  KafkaError error = KafkaError::kNone;
+};
+inline void describe(Wire& wire, EndTxnResponse& it) {
+  describe_throttle(wire);
+  wire.error(it.error);
+  wire.tags();
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,275 @@
+// `oncelog compare`: where two replicas of a partition begin to differ.
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "storage/segment/log_walk.h"
+#include "tools/commands/commands.h"
+#include "tools/common/json.h"
+#include "tools/common/system_files.h"
+#include "tools/common/text.h"
+#include "tools/partition/partition.h"
+
+namespace oncelog::tools {
+namespace {
+
+struct CompareArguments {
+  std::string first;
+  std::string second;
+  bool json = false;
+};
+
+/// What stands at a place of one replica.
+struct Seen {
+  std::string file;
+  std::int64_t position = -1;
+  BatchHeader header;
+  std::string bad;  ///< why the bytes there are no batch
+};
+
+/// One replica, read batch by batch.
+class Side {
+ public:
+  static Result<Side> open(FileSystem& files, const std::string& path) {
+    ONCELOG_TRY_ASSIGN(const Partition partition, find_partition(files, path));
+    print_notes(partition);
+    ONCELOG_TRY_ASSIGN(const auto logs, live_files(files, partition.directory, FileKind::kLog));
+    std::vector<LogFile> segments;
+    segments.reserve(logs.size());
+    for (const BaseFile& log : logs)
+      segments.push_back({log.base_offset, partition.directory + '/' + log.name});
+    Side side;
+    side.directory = partition.directory;
+    side.start = logs.empty() ? 0 : logs.front().base_offset;
+    if (partition.facts.log_start) side.start = std::max(side.start, *partition.facts.log_start);
+    side.end = side.start;
+    side.segments_ = std::move(segments);
+    return side;
+  }
+
+  /// From the batch that holds `from`, or the next one.
+  void begin(FileSystem& files, Offset from) {
+    LogWalk::Options options;
+    options.from = from;
+    walk_ = std::make_unique<LogWalk>(files, segments_, options);
+  }
+
+  /// Goes to the next batch. At the end, and at bytes that are none, `at` has no batch.
+  Status advance() {
+    at.reset();
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, walk_->next());
+    const auto name = [&] { return walk_->file().path.substr(directory.size() + 1); };
+    if (batch) {
+      at = Seen{name(), batch->position, batch->header, {}};
+      end = batch->header.next_offset();
+    } else if (const auto& bad = walk_->bad_spot()) {
+      at = Seen{name(), bad->position, {}, bad->what};
+      at->header.base_offset = bad->expected_offset;
+    }
+    return {};
+  }
+
+  std::string directory;
+  Offset start = 0;
+  Offset end = 0;          ///< behind the last batch read
+  std::optional<Seen> at;  ///< nothing: the log has ended
+
+ private:
+  std::vector<LogFile> segments_;
+  std::unique_ptr<LogWalk> walk_;
+};
+
+/// How two batches, or a batch and its absence, differ.
+enum class Difference { kNone, kBadBytes, kOffsets, kLeaderEpoch, kContent };
+
+const char* name_of(Difference difference) {
+  switch (difference) {
+    case Difference::kNone:
+      return "none";
+    case Difference::kBadBytes:
+      return "badBytes";
+    case Difference::kOffsets:
+      return "offsets";
+    case Difference::kLeaderEpoch:
+      return "leaderEpoch";
+    case Difference::kContent:
+      return "content";
+  }
+  return "none";
+}
+
+const char* description_of(Difference difference) {
+  switch (difference) {
+    case Difference::kNone:
+      return "none";
+    case Difference::kBadBytes:
+      return "bytes that are no batch";
+    case Difference::kOffsets:
+      return "other offsets";
+    case Difference::kLeaderEpoch:
+      return "written under other leader epochs";
+    case Difference::kContent:
+      return "other content";
+  }
+  return "none";
+}
+
+Difference difference_of(const Seen& a, const Seen& b) {
+  if (!a.bad.empty() || !b.bad.empty()) return Difference::kBadBytes;
+  if (a.header.base_offset != b.header.base_offset ||
+      a.header.last_offset() != b.header.last_offset()) {
+    return Difference::kOffsets;
+  }
+  // The CRC covers neither; a batch that a new leader wrote differs in its epoch first.
+  if (a.header.leader_epoch != b.header.leader_epoch) return Difference::kLeaderEpoch;
+  const bool same = a.header.crc == b.header.crc && a.header.magic == b.header.magic &&
+                    a.header.size_bytes() == b.header.size_bytes();
+  return same ? Difference::kNone : Difference::kContent;
+}
+
+struct Comparison {
+  Side a;
+  Side b;
+  Offset from = 0;           ///< the first offset that both may have
+  Offset same_until = 0;     ///< exclusive
+  std::int64_t batches = 0;  ///< that are the same
+  Difference difference = Difference::kNone;
+};
+
+Result<Comparison> compare(FileSystem& files, const CompareArguments& arguments) {
+  Comparison out;
+  ONCELOG_TRY_ASSIGN(out.a, Side::open(files, arguments.first));
+  ONCELOG_TRY_ASSIGN(out.b, Side::open(files, arguments.second));
+  out.from = std::max(out.a.start, out.b.start);
+  out.same_until = out.from;
+  out.a.begin(files, out.from);
+  out.b.begin(files, out.from);
+  for (;;) {
+    ONCELOG_TRY(out.a.advance());
+    ONCELOG_TRY(out.b.advance());
+    if (!out.a.at || !out.b.at) {
+      const bool is_bad =
+          (out.a.at && !out.a.at->bad.empty()) || (out.b.at && !out.b.at->bad.empty());
+      if (is_bad) out.difference = Difference::kBadBytes;
+      return out;
+    }
+    out.difference = difference_of(*out.a.at, *out.b.at);
+    if (out.difference != Difference::kNone) return out;
+    out.same_until = out.a.end;
+    ++out.batches;
+  }
+}
+
+Offset first_difference(const Comparison& result) {
+  const auto place = [](const Side& side) {
+    return side.at ? side.at->header.base_offset : side.end;
+  };
+  return std::min(place(result.a), place(result.b));
+}
+
+Json seen_json(const Side& side) {
+  if (!side.at) return {};
+  const BatchHeader& header = side.at->header;
+  Json out = Json::object({{"file", side.at->file},
+                           {"position", side.at->position},
+                           {"baseOffset", header.base_offset}});
+  if (!side.at->bad.empty()) {
+    out.set("bad", side.at->bad);
+    return out;
+  }
+  out.set("lastOffset", header.last_offset());
+  out.set("partitionLeaderEpoch", header.leader_epoch);
+  out.set("crc", header.crc);
+  out.set("sizeInBytes", header.size_bytes());
+  out.set("producerId", header.producer_id);
+  return out;
+}
+
+void print_json(const Comparison& result) {
+  Json first;
+  if (result.difference != Difference::kNone) {
+    first = Json::object({{"offset", first_difference(result)},
+                          {"what", name_of(result.difference)},
+                          {"first", seen_json(result.a)},
+                          {"second", seen_json(result.b)}});
+  }
+  print_line("{}", to_text(Json::object({{"ok", result.difference == Difference::kNone},
+                                         {"first", result.a.directory},
+                                         {"second", result.b.directory},
+                                         {"fromOffset", result.from},
+                                         {"sameUntilOffset", result.same_until},
+                                         {"batches", result.batches},
+                                         {"firstDifference", std::move(first)}})));
+}
+
+void print_side(const Side& side) {
+  if (!side.at) {
+    print_line("  {} ends there", side.directory);
+    return;
+  }
+  const BatchHeader& header = side.at->header;
+  const std::string place =
+      text("{}/{} at byte {}", side.directory, side.at->file, side.at->position);
+  if (!side.at->bad.empty()) {
+    print_line("  {}: {}", place, side.at->bad);
+    return;
+  }
+  print_line("  {}: offsets {} to {}, leader epoch {}, crc {:08x}, {} bytes, producer {}", place,
+             header.base_offset, header.last_offset(), header.leader_epoch, header.crc,
+             header.size_bytes(), header.producer_id);
+}
+
+void print_text(const Comparison& result) {
+  if (result.batches > 0) {
+    print_line("the same from offset {} to {}: {} batches", result.from, result.same_until - 1,
+               result.batches);
+  }
+  if (result.difference == Difference::kNone) {
+    const Side* const longer = result.a.at ? &result.a : result.b.at ? &result.b : nullptr;
+    if (longer == nullptr) {
+      print_line("both end at offset {}", result.same_until);
+    } else {
+      print_line("{} goes on at offset {}, where the other one ends", longer->directory,
+                 longer->at->header.base_offset);
+    }
+    return;
+  }
+  print_line("first difference at offset {}: {}", first_difference(result),
+             description_of(result.difference));
+  print_side(result.a);
+  print_side(result.b);
+}
+
+int run(const CompareArguments& arguments) {
+  const auto io = system_io();
+  if (!io.ok()) return fail(io.error());
+  const auto result = compare((*io)->files(), arguments);
+  if (!result.ok()) return fail(result.error());
+  if (arguments.json) {
+    print_json(*result);
+  } else {
+    print_text(*result);
+  }
+  return result->difference == Difference::kNone ? kExitFine : kExitDamaged;
+}
+
+}  // namespace
+
+void add_compare(Cli& cli) {
+  const auto arguments = std::make_shared<CompareArguments>();
+  cli.add("compare",
+          "Find where two replicas of a partition begin to differ: the first batch with another\n"
+          "offset, leader epoch or CRC, or bytes in one of them that are no batch. Begins where\n"
+          "both have records; that one of them is longer is no difference. Read-only. Exit code 1\n"
+          "when they differ.",
+          "oncelog compare /mnt/broker1/data/orders-0 /mnt/broker2/data/orders-0")
+      .path("DIR", arguments->first, "partition directory")
+      .path("OTHER", arguments->second, "the same partition of another broker")
+      .flag("--json", arguments->json, "print a JSON object")
+      .action([arguments] { return run(*arguments); });
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,173 @@
+// `oncelog torture`: tries to make the engine lose data.
+#include <charconv>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/commands/commands.h"
+#include "tools/commands/torture/torture_html.h"
+#include "tools/commands/torture/torture_parts.h"
+#include "tools/commands/torture/torture_report.h"
+#include "tools/common/text.h"
+#include "tools/torture/sim/describe.h"
+#include "tools/torture/sim/seeds.h"
+#include "tools/torture/sim/shrink.h"
+
+namespace oncelog::tools {
+namespace {
+
+constexpr std::int64_t kSecondsDefault = 60;
+
+struct TortureArguments {
+  std::optional<std::int64_t> seconds;
+  std::string seeds;
+  std::int64_t threads = 2;
+  std::string html;
+  bool json = false;
+};
+
+struct SeedRange {
+  std::uint64_t first = 1;
+  std::optional<std::uint64_t> last;
+};
+
+std::optional<std::uint64_t> parse_number(std::string_view text) {
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return value;
+}
+
+/// "A..B", "A.." or "A".
+std::optional<SeedRange> parse_seeds(std::string_view text) {
+  SeedRange range;
+  if (text.empty()) return range;
+  const std::size_t dots = text.find("..");
+  const auto first = parse_number(text.substr(0, dots));
+  if (!first) return std::nullopt;
+  range.first = *first;
+  if (dots == std::string_view::npos) {
+    range.last = first;
+  } else if (dots + 2 < text.size()) {
+    range.last = parse_number(text.substr(dots + 2));
+    if (!range.last || *range.last < *first) return std::nullopt;
+  }
+  return range;
+}
+
+int run_sim(const TortureArguments& options) {
+  const std::optional<SeedRange> range = parse_seeds(options.seeds);
+  if (!range) {
+    print_error("--seeds takes A..B, A.. or A");
+    return kExitTrouble;
+  }
+  torture::SeedsOptions seeds;
+  seeds.first = range->first;
+  seeds.last = range->last;
+  if (options.seconds) seeds.seconds = static_cast<double>(*options.seconds);
+  if (!options.seconds && !range->last) seeds.seconds = static_cast<double>(kSecondsDefault);
+  seeds.threads = static_cast<std::uint32_t>(options.threads);
+  ProgressLine line;
+  std::vector<std::pair<double, double>> curve{{0, 0}};
+  seeds.progress = [&](const torture::Tally& tally, double seconds) {
+    curve.emplace_back(seconds, static_cast<double>(tally.states));
+    line.show(text("{:.0f} s: {} crash states, {} recoveries, {} violations", seconds, tally.states,
+                   tally.recoveries, tally.violations));
+  };
+  const torture::SeedsResult result = run_seeds(seeds);
+  line.show("");
+  for (const torture::Failure& failure : result.tally.failures)
+    print_failure("sim", failure);
+  if (!options.html.empty()) {
+    const Status written = write_html(sim_html(result, std::move(curve)), options.html);
+    if (!written.ok()) return fail(written.error());
+  }
+  if (options.json) {
+    print_line("{}", to_text(summary_json("sim", result)));
+  } else {
+    print_summary(result);
+  }
+  return result.tally.violations == 0 ? kExitFine : kExitDamaged;
+}
+
+int run_replay(std::int64_t seed) {
+  torture::RunOptions run;
+  run.seed = static_cast<std::uint64_t>(seed);
+  run.trace = [](const std::string& line) { print_line("{}", line); };
+  const torture::RunResult result = run_seed(run);
+  for (const torture::Failure& failure : result.tally.failures)
+    print_failure("replay", failure);
+  print_line("seed {}: {} crash states, {} violations, trace hash {:016x}", seed,
+             result.tally.states, result.tally.violations, result.trace_hash);
+  return result.tally.violations == 0 ? kExitFine : kExitDamaged;
+}
+
+int run_shrink(std::int64_t seed) {
+  torture::RunOptions run;
+  run.seed = static_cast<std::uint64_t>(seed);
+  ProgressLine line;
+  const std::optional<torture::Shrunk> shrunk =
+      shrink(run, [&](std::size_t left) { line.show(text("{} operations left", left)); });
+  line.show("");
+  if (!shrunk) {
+    print_line("seed {} breaks no promise", seed);
+    return kExitFine;
+  }
+  print_line("{} of {} operations are enough ({} runs):", shrunk->operations.size(),
+             shrunk->operations_before, shrunk->runs);
+  run.operations = shrunk->operations;
+  run.trace = [](const std::string& traced) { print_line("{}", traced); };
+  run_seed(run);
+  print_failure("shrink", shrunk->failure);
+  return kExitDamaged;
+}
+
+}  // namespace
+
+void add_torture(Cli& cli) {
+  Command command =
+      cli.add("torture",
+              "Try to make the engine lose data: crash it at any moment, let the disk\n"
+              "fail and lie, recover, and check every promise.",
+              "oncelog torture sim --seconds 60");
+
+  const auto options = std::make_shared<TortureArguments>();
+  command
+      .add("sim",
+           "On a simulated disk: runs drawn from seeds are cut at many points of their I/O; each\n"
+           "crash state is recovered and checked. A failure is one JSON line with its seed. Exit\n"
+           "code 1 when a promise was broken.",
+           "oncelog torture sim --seeds 1..100 --json")
+      .number("--seconds", options->seconds, "how long (default: 60 without a last seed)", 1, 86400)
+      .text("--seeds", options->seeds, "A..B, or A.. to begin at A (default: 1..)")
+      .number("--threads", options->threads, "seeds run at the same time", 1, 64)
+      .text("--html", options->html, "write a report to this file")
+      .flag("--json", options->json, "print the summary as a JSON object")
+      .action([options] { return run_sim(*options); });
+
+  const auto seed = std::make_shared<std::int64_t>(1);
+  command
+      .add("replay",
+           "Run one seed again and print its operations, its I/O, what was asked and answered,\n"
+           "and what broke.",
+           "oncelog torture replay 17")
+      .required_number("SEED", *seed, "a seed of `torture sim`", 0)
+      .action([seed] { return run_replay(*seed); });
+  command
+      .add("shrink",
+           "Take operations out of a failing run as long as it fails in the same way, and print\n"
+           "what is left.",
+           "oncelog torture shrink 17")
+      .required_number("SEED", *seed, "a seed of `torture sim`", 0)
+      .action([seed] { return run_shrink(*seed); });
+  add_torture_txn(command);
+  add_torture_self_test(command);
+  add_torture_disk(command);
+  add_torture_full(command);
+  add_torture_kill(command);
+  add_torture_power(command);
+}
+
+}  // namespace oncelog::tools

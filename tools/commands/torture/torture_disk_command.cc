@@ -1,0 +1,160 @@
+// `oncelog torture disk`: real file systems under power cuts.
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "tools/commands/torture/torture_disk_report.h"
+#include "tools/commands/torture/torture_parts.h"
+#include "tools/commands/torture/torture_report.h"
+#include "tools/common/text.h"
+#include "tools/torture/disk/run.h"
+#include "tools/torture/report/html_report.h"
+
+namespace oncelog::tools {
+namespace {
+
+namespace disk = torture::disk;
+using disk::Counts;
+
+struct TortureDiskArguments {
+  std::string file_systems = "ext4,xfs,btrfs";
+  std::int64_t seconds = 60;
+  std::int64_t seed = 1;
+  std::int64_t lanes = 4;
+  bool lie = false;
+  bool json = false;
+  bool table = false;
+  std::string keep;
+  std::string replay;
+  std::string state;
+  std::string copy;
+  std::string html;
+};
+
+std::optional<DiskReport> plan_of(const std::string& names) {
+  DiskReport plan;
+  const auto no_disks = disk::why_no_disks();
+  for (std::size_t begin = 0; begin <= names.size();) {
+    const std::size_t end = std::min(names.find(',', begin), names.size());
+    const auto kind = disk::file_system_of(std::string_view(names).substr(begin, end - begin));
+    if (!kind) return std::nullopt;
+    const auto why = no_disks ? no_disks : disk::why_unavailable(*kind);
+    if (why) {
+      plan.skipped.push_back({*kind, *why});
+    } else {
+      plan.file_systems.push_back(*kind);
+    }
+    begin = end + 1;
+  }
+  return plan;
+}
+
+int exit_code_of(const disk::RunResult& result) {
+  if (!result.trouble.empty()) {
+    print_error(result.trouble);
+    return kExitTrouble;
+  }
+  const Counts total = result.total();
+  if (total.violations + total.unmountable > 0) return kExitDamaged;
+  if (result.interrupted) print_error("interrupted");
+  return result.interrupted ? kExitTrouble : kExitFine;
+}
+
+Result<disk::RunResult> run_plan(const TortureDiskArguments& options, DiskReport& plan) {
+  ProgressLine line;
+  disk::RunOptions run;
+  run.file_systems = plan.file_systems;
+  run.seconds = static_cast<double>(options.seconds);
+  run.seed = static_cast<std::uint64_t>(options.seed);
+  run.lanes = static_cast<std::size_t>(options.lanes);
+  run.lie = options.lie;
+  run.table = options.table;
+  run.keep = options.keep;
+  run.replay = options.replay;
+  run.state = options.state;
+  run.copy = options.copy;
+  plan.curves.resize(plan.file_systems.size());
+  run.progress = [&](const disk::RunResult& now, double seconds) {
+    const Counts total = now.total();
+    line.show(options.table ? text("{:.0f} s: {} cells", seconds, now.cells.size())
+                            : text("{:.0f} s: {} crash states, {} violations, {} not mountable",
+                                   seconds, total.states, total.violations, total.unmountable));
+    for (std::size_t n = 0; n < plan.curves.size(); ++n)
+      plan.curves[n].emplace_back(seconds,
+                                  static_cast<double>(now.of(plan.file_systems[n]).states));
+  };
+  return run_lanes(run);
+}
+
+void print_report(const TortureDiskArguments& options, const DiskReport& report) {
+  print_disk_failures(report);
+  if (options.json) {
+    print_line("{}", to_text(options.table ? disk_table_json(report) : disk_summary_json(report)));
+  } else if (report.file_systems.empty()) {
+    return;  // what is skipped was said
+  } else if (options.table) {
+    print_disk_table(report);
+  } else {
+    print_disk_summary(report);
+  }
+}
+
+int run_disk(const TortureDiskArguments& options) {
+  std::optional<DiskReport> report = plan_of(options.file_systems);
+  if (!report) {
+    print_error("--fs takes some of ext4,xfs,btrfs");
+    return kExitTrouble;
+  }
+  report->seed = options.seed;
+  report->lie = options.lie;
+  for (const DiskReport::Skipped& skipped : report->skipped)
+    print_error(std::string(to_string(skipped.kind)) + " is skipped: " + skipped.why);
+  if (!report->file_systems.empty()) {
+    Result<disk::RunResult> done = run_plan(options, *report);
+    if (!done.ok()) return fail(done.error());
+    report->result = std::move(done).value();
+  }
+  print_report(options, *report);
+  if (!options.html.empty()) {
+    const Status written = write_html(disk_html(*report), options.html);
+    if (!written.ok()) return fail(written.error());
+  }
+  return exit_code_of(report->result);
+}
+
+}  // namespace
+
+void add_torture_disk(Command& torture) {
+  const auto options = std::make_shared<TortureDiskArguments>();
+  torture
+      .add(
+          "disk",
+          "On real file systems: a recorded disk in memory carries a file system on which the\n"
+          "engine writes; each crash state of its block log is mounted, recovered and checked.\n"
+          "Needs root, /dev/fuse, loop devices and the mkfs tools; what cannot be done here is\n"
+          "skipped with a line on stderr and exit code 0. A failure is one JSON line. Exit code 1\n"
+          "when a promise was broken or a state does not mount; with --lie that is expected.",
+          "oncelog torture disk --fs ext4,xfs,btrfs --seconds 60")
+      .text("--fs", options->file_systems, "some of ext4,xfs,btrfs (default: all)")
+      .number("--seconds", options->seconds, "how long", 1, 86400)
+      .flag("--lie", options->lie, "the disk ignores the last flushes: losses must be found")
+      .number("--seed", options->seed, "of what is written and of where power is cut", 0)
+      .number("--lanes", options->lanes, "file systems worked on at the same time", 1, 16)
+      .text("--keep", options->keep,
+            "directory for the recorded disks of failures (default: that of temporary files)")
+      .text("--replay", options->replay, "go through the states of a recorded disk")
+      .text("--state", options->state,
+            "with --replay: only this one, as the failure's JSON line has it")
+      .text("--copy", options->copy, "with --state: put its files here before they are recovered")
+      .flag("--table", options->table,
+            "print what each file system keeps of small programs, as a Markdown table")
+      .text("--html", options->html, "write a report to this file")
+      .flag("--json", options->json, "print the summary as a JSON object")
+      .action([options] { return run_disk(*options); });
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,226 @@
+// Printing what `torture disk` did.
+#include "tools/commands/torture/torture_disk_report.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "tools/commands/torture/torture_report.h"
+#include "tools/common/text.h"
+#include "tools/torture/disk/table_cases.h"
+#include "tools/version.h"
+
+namespace oncelog::tools {
+namespace {
+
+namespace disk = torture::disk;
+using disk::Counts;
+using disk::FileSystemKind;
+
+Json counts_json(const Counts& counts) {
+  Json modes = Json::object();
+  for (std::size_t mode = 0; mode < disk::kCutModes; ++mode)
+    modes.set(to_string(static_cast<disk::CutMode>(mode)), counts.by_mode[mode]);
+  return Json::object({{"disks", counts.rounds},
+                       {"crash_states", counts.states},
+                       {"in_recovery", counts.in_recovery},
+                       {"recoveries", counts.recoveries},
+                       {"acked_checked", counts.acked_checked},
+                       {"unmountable", counts.unmountable},
+                       {"unmountable_if_torn_at_512", counts.torn_unmountable},
+                       {"states_violated", counts.violated},
+                       {"violations", counts.violations},
+                       {"recorded_writes", counts.writes},
+                       {"recorded_flushes", counts.flushes},
+                       {"cuts", modes}});
+}
+
+void print_disk_failure(const disk::Failure& failure) {
+  Json line = Json::object({{"mode", "disk"},
+                            {"version", kVersion},
+                            {"fs", to_string(failure.file_system)},
+                            {"seed", failure.seed},
+                            {"state", failure.state},
+                            {"invariant", failure.invariant},
+                            {"what", failure.what}});
+  if (!failure.saved.empty()) line.set("recording", failure.saved);
+  print_line("{}", to_text(line));
+}
+
+const disk::TableCell* find_cell(const disk::RunResult& result, FileSystemKind kind,
+                                 std::size_t number) {
+  for (const disk::TableCell& cell : result.cells)
+    if (cell.file_system == kind && cell.number == number) return &cell;
+  return nullptr;
+}
+
+std::string cell_text(const DiskReport& report, FileSystemKind kind, std::size_t number) {
+  const disk::TableCell* const cell = find_cell(report.result, kind, number);
+  if (cell == nullptr) return {};
+  return text("{} ({}/{})", cell->outcome, cell->writes, cell->flushes);
+}
+
+torture::HtmlReport::Table kept_table(const DiskReport& report) {
+  torture::HtmlReport::Table table{
+      "What was kept (writes/flushes of the device)", {"action, then power cut"}, {}};
+  for (const FileSystemKind kind : report.file_systems)
+    table.head.emplace_back(to_string(kind));
+  for (std::size_t number = 0; number < disk::table_cases().size(); ++number) {
+    std::vector<std::string> row{disk::table_cases()[number].action};
+    for (const FileSystemKind kind : report.file_systems)
+      row.push_back(cell_text(report, kind, number));
+    table.rows.push_back(std::move(row));
+  }
+  return table;
+}
+
+}  // namespace
+
+void print_disk_failures(const DiskReport& report) {
+  for (const disk::Failure& failure : report.result.failures)
+    print_disk_failure(failure);
+}
+
+void print_disk_summary(const DiskReport& report) {
+  const disk::RunResult& result = report.result;
+  for (const FileSystemKind kind : report.file_systems) {
+    const Counts& counts = result.of(kind);
+    print_line(
+        "{:<6} {} crash states ({} with a cut inside recovery) of {} disks, {} acknowledged "
+        "records checked, {} violations, {} not mountable",
+        to_string(kind), counts.states, counts.in_recovery, counts.rounds, counts.acked_checked,
+        counts.violations, counts.unmountable);
+  }
+  const Counts total = result.total();
+  print_line("{} crash states in {:.1f} s ({} a minute), {} with a coordinator, {} recoveries",
+             total.states, result.seconds, per_minute(total.states, result.seconds),
+             total.txn_states, total.recoveries);
+  if (total.torn_unmountable > 0) {
+    print_line("{} states can be mounted only where a disk writes 4 KiB wholly or not at all",
+               total.torn_unmountable);
+  }
+  if (report.lie) {
+    print_line("{} states broke a promise: {}", total.violated,
+               total.violated > 0 ? "a disk that lies about flushes is found out"
+                                  : "the lies were not found out");
+  } else if (total.violations + total.unmountable == 0) {
+    print_line("no promise was broken");
+  }
+}
+
+Json disk_summary_json(const DiskReport& report) {
+  const disk::RunResult& result = report.result;
+  const Counts total = result.total();
+  Json by_file_system = Json::object();
+  for (const FileSystemKind kind : report.file_systems)
+    by_file_system.set(to_string(kind), counts_json(result.of(kind)));
+  for (const DiskReport::Skipped& skipped : report.skipped)
+    by_file_system.set(to_string(skipped.kind), Json::object({{"skipped", skipped.why}}));
+  return Json::object({{"mode", "disk"},
+                       {"version", kVersion},
+                       {"seed", report.seed},
+                       {"lie", report.lie},
+                       {"skipped", report.file_systems.empty()},
+                       {"interrupted", result.interrupted},
+                       {"seconds", result.seconds},
+                       {"crash_states", total.states},
+                       {"in_recovery", total.in_recovery},
+                       {"coordinator_states", total.txn_states},
+                       {"recoveries", total.recoveries},
+                       {"acked_checked", total.acked_checked},
+                       {"unmountable", total.unmountable},
+                       {"unmountable_if_torn_at_512", total.torn_unmountable},
+                       {"states_violated", total.violated},
+                       {"violations", total.violations},
+                       {"states_per_minute", per_minute(total.states, result.seconds)},
+                       {"file_systems", by_file_system}});
+}
+
+void print_disk_table(const DiskReport& report) {
+  std::string head = "| action, then power cut |";
+  std::string rule = "| --- |";
+  for (const FileSystemKind kind : report.file_systems) {
+    head += text(" {} |", to_string(kind));
+    rule += " --- |";
+  }
+  print_line("{}\n{}", head, rule);
+  for (std::size_t number = 0; number < disk::table_cases().size(); ++number) {
+    std::string row = text("| {} |", disk::table_cases()[number].action);
+    for (const FileSystemKind kind : report.file_systems)
+      row += text(" {} |", cell_text(report, kind, number));
+    print_line("{}", row);
+  }
+  print_line(
+      "\nIn brackets: writes and flushes of the device; numbers behind outcomes: of 20 states.");
+}
+
+Json disk_table_json(const DiskReport& report) {
+  const disk::RunResult& result = report.result;
+  Json rows = Json::array();
+  for (std::size_t number = 0; number < disk::table_cases().size(); ++number) {
+    Json row = Json::object({{"action", disk::table_cases()[number].action}});
+    for (const FileSystemKind kind : report.file_systems) {
+      if (const disk::TableCell* cell = find_cell(result, kind, number); cell != nullptr)
+        row.set(to_string(kind), Json::object({{"kept", cell->outcome},
+                                               {"writes", cell->writes},
+                                               {"flushes", cell->flushes}}));
+    }
+    rows.push(std::move(row));
+  }
+  return Json::object({{"mode", "disk"},
+                       {"version", kVersion},
+                       {"skipped", report.file_systems.empty()},
+                       {"seconds", result.seconds},
+                       {"table", rows}});
+}
+
+torture::HtmlReport disk_html(const DiskReport& report) {
+  const disk::RunResult& result = report.result;
+  const Counts total = result.total();
+  torture::HtmlReport page;
+  page.title = "oncelog torture disk";
+  page.passed = total.violations + total.unmountable == 0;
+  page.facts = {{"version", std::string(kVersion)},
+                {"seed", text("{}", report.seed)},
+                {"crash states", text("{} in {:.1f} s, {} a minute", total.states, result.seconds,
+                                      per_minute(total.states, result.seconds))},
+                {"with a cut inside recovery", text("{}", total.in_recovery)},
+                {"with a coordinator", text("{}", total.txn_states)},
+                {"recoveries", text("{}", total.recoveries)},
+                {"acknowledged records checked", text("{}", total.acked_checked)},
+                {"violations", text("{}", total.violations)},
+                {"states that did not mount", text("{}", total.unmountable)},
+                {"and unless torn at 4 KiB", text("{}", total.torn_unmountable)},
+                {"flushes", report.lie ? "the last ones ignored, losses are expected" : "obeyed"}};
+  torture::HtmlReport::Table counts{
+      "Per file system",
+      {"", "disks", "crash states", "cut in recovery", "violations", "recorded writes", "flushes"},
+      {}};
+  for (std::size_t n = 0; n < report.file_systems.size(); ++n) {
+    const FileSystemKind kind = report.file_systems[n];
+    const Counts& of = result.of(kind);
+    counts.rows.push_back({std::string(to_string(kind)), text("{}", of.rounds),
+                           text("{}", of.states), text("{}", of.in_recovery),
+                           text("{}", of.violations), text("{}", of.writes),
+                           text("{}", of.flushes)});
+    if (n < report.curves.size())
+      page.states.push_back({std::string(to_string(kind)), report.curves[n]});
+  }
+  if (result.cells.empty()) page.tables.push_back(std::move(counts));
+  for (const DiskReport::Skipped& skipped : report.skipped)
+    page.facts.push_back({std::string(to_string(skipped.kind)), "skipped: " + skipped.why});
+  for (std::size_t mode = 0; mode < disk::kCutModes; ++mode) {
+    if (total.by_mode[mode] == 0) continue;
+    page.faults.push_back(
+        {"power cut: " + std::string(to_string(static_cast<disk::CutMode>(mode))),
+         100.0 * static_cast<double>(total.by_mode[mode]) / static_cast<double>(total.states)});
+  }
+  if (!result.cells.empty()) page.tables.push_back(kept_table(report));
+  for (const disk::Failure& failure : result.failures)
+    page.failures.push_back({text("{} seed {}, {}: {}: {}", to_string(failure.file_system),
+                                  failure.seed, failure.state, failure.invariant, failure.what),
+                             failure.saved.empty() ? "" : "recorded disk: " + failure.saved});
+  return page;
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,96 @@
+// `oncelog torture full`: a full disk under load, on a real file system.
+#include <memory>
+#include <string>
+
+#include "tools/commands/torture/torture_parts.h"
+#include "tools/commands/torture/torture_report.h"
+#include "tools/common/text.h"
+#include "tools/torture/full/rounds.h"
+
+namespace oncelog::tools {
+namespace {
+
+namespace full = torture::full;
+
+struct TortureFullArguments {
+  std::int64_t rounds = 200;
+  std::int64_t seed = 1;
+  bool json = false;
+};
+
+Json json_of(const full::Tally& tally) {
+  return Json::object({{"mode", "full"},
+                       {"seconds", rounded(tally.seconds)},
+                       {"rounds", tally.rounds},
+                       {"kills_on_full_disk", tally.kills_on_full_disk},
+                       {"kills_under_load", tally.kills_under_load},
+                       {"closes_on_full_disk", tally.closes_on_full_disk},
+                       {"acknowledged", tally.acknowledged},
+                       {"refused", tally.refused},
+                       {"transactions_ended", tally.transactions_ended},
+                       {"segments_deleted", tally.segments_deleted},
+                       {"violation", tally.violation}});
+}
+
+void print(const full::Tally& tally) {
+  print_line("rounds:             {} in {:.0f} s", tally.rounds, tally.seconds);
+  print_line("killed:             {} times on the full disk, {} under load",
+             tally.kills_on_full_disk, tally.kills_under_load);
+  print_line("closed when full:   {} times", tally.closes_on_full_disk);
+  print_line("acknowledged:       {} records, all there", tally.acknowledged);
+  print_line("refused when full:  {} appends", tally.refused);
+  print_line("done when full:     {} transactions ended, {} segments deleted",
+             tally.transactions_ended, tally.segments_deleted);
+}
+
+int run(const TortureFullArguments& arguments) {
+  if (const auto why = full::why_not_here()) {
+    print_error("skipped: " + *why);
+    if (arguments.json)
+      print_line("{}", to_text(Json::object({{"mode", "full"}, {"skipped", true}})));
+    return kExitFine;
+  }
+  ProgressLine line;
+  full::Options options;
+  options.rounds = arguments.rounds;
+  options.seed = static_cast<std::uint64_t>(arguments.seed);
+  options.progress = [&](const full::Tally& tally) {
+    line.show(text("{:.0f} s: {} rounds, {} records acknowledged", tally.seconds, tally.rounds,
+                   tally.acknowledged));
+  };
+  const Result<full::Tally> tally = full::run_rounds(options);
+  line.show("");
+  if (!tally.ok()) return fail(tally.error());
+  if (arguments.json) {
+    print_line("{}", to_text(json_of(*tally)));
+  } else if (tally->violation.empty()) {
+    print(*tally);
+  }
+  if (tally->violation.empty()) return kExitFine;
+  print_error("round " + std::to_string(tally->rounds + 1) + ": " + tally->violation);
+  return kExitDamaged;
+}
+
+}  // namespace
+
+void add_torture_full(Command& torture) {
+  const auto arguments = std::make_shared<TortureFullArguments>();
+  torture
+      .add(
+          "full",
+          "On a small ext4 in memory: another process fills it to the last byte while several "
+          "logs\n"
+          "are written, and gives the space back. Meanwhile appends must be refused, and reading,\n"
+          "ending transactions, deleting, opening after SIGKILL and closing must work; then "
+          "appends\n"
+          "must go on by themselves. Needs root and loop devices, else it is skipped with a line "
+          "on\n"
+          "stderr and exit code 0. Exit code 1 when a promise was broken.",
+          "oncelog torture full --rounds 200")
+      .number("--rounds", arguments->rounds, "how often the disk is filled", 1, 1'000'000)
+      .number("--seed", arguments->seed, "of pauses and kills", 0)
+      .flag("--json", arguments->json, "print the summary as a JSON object")
+      .action([arguments] { return run(*arguments); });
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,183 @@
+// `oncelog torture power`: for those who can pull a real plug.
+#include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "tools/commands/torture/torture_parts.h"
+#include "tools/commands/torture/torture_report.h"
+#include "tools/common/io_files.h"
+#include "tools/common/text.h"
+#include "tools/torture/power/collector.h"
+#include "tools/torture/power/power.h"
+
+namespace oncelog::tools {
+namespace {
+
+using torture::PowerVerdict;
+
+struct TorturePowerArguments {
+  std::string write;
+  std::string verify;
+  std::optional<std::int64_t> collect;
+  std::string ack;
+  std::optional<std::int64_t> seconds;
+  std::int64_t seed = 1;
+  bool json = false;
+};
+
+/// The writer cannot go on: what it would ask of a log could be on the disk and in no record.
+void stop_writing(const Error& error) {
+  print_error(error);
+  print_error("the acknowledgements cannot be recorded any more; stopped");
+  std::fflush(nullptr);
+  std::_Exit(kExitTrouble);
+}
+
+int run_write(const TorturePowerArguments& options) {
+  const auto seed = static_cast<std::uint64_t>(options.seed);
+  auto acks = torture::AckLink::open(options.ack, seed, stop_writing);
+  if (!acks.ok()) {
+    print_error(acks.error());
+    return kExitTrouble;
+  }
+  torture::PowerWriteOptions write;
+  write.directory = options.write;
+  write.seed = seed;
+  if (options.seconds) write.seconds = static_cast<double>(*options.seconds);
+  ProgressLine line;
+  write.progress = [&](std::uint64_t events, double seconds) {
+    line.show(text("{:.0f} s: {} events recorded; pull the plug", seconds, events));
+  };
+  if (!options.json) {
+    print_line("writing to {}, recording in {}; pull the plug, then:", options.write, options.ack);
+    print_line("  oncelog torture power --verify {} --ack FILE", options.write);
+    std::fflush(stdout);
+  }
+  const Status written = write_for_power(write, **acks);
+  line.show("");
+  if (!written.ok()) return fail(written.error());
+  print_line("closed cleanly after {} events", (*acks)->events());
+  return kExitFine;
+}
+
+int run_collect(const TorturePowerArguments& options) {
+  auto collector = torture::Collector::listen(static_cast<std::uint16_t>(*options.collect));
+  if (!collector.ok()) return fail(collector.error());
+  print_line("collecting on port {} into {}", collector->port(), options.ack);
+  std::fflush(stdout);
+  const Result<std::uint64_t> bytes = collector.value().collect(options.ack);
+  if (!bytes.ok()) {
+    print_error(bytes.error());
+    return kExitTrouble;
+  }
+  print_line("the writer is gone; {} bytes collected", *bytes);
+  return kExitFine;
+}
+
+Json verdict_json(const PowerVerdict& verdict, const torture::AckRecord& record) {
+  Json logs = Json::array();
+  std::uint64_t lost = 0;
+  for (const PowerVerdict::LogVerdict& log : verdict.logs) {
+    lost += log.lost;
+    logs.push(Json::object({{"submitted", log.submitted},
+                            {"promised", log.promised},
+                            {"recovered", log.recovered.batches},
+                            {"lost", log.lost},
+                            {"log_start", log.recovered.log_start},
+                            {"log_end", log.recovered.log_end}}));
+  }
+  return Json::object({{"mode", "power"},
+                       {"seed", record.seed},
+                       {"crash_states", 1},
+                       {"recoveries", 1},
+                       {"events", record.events.size()},
+                       {"ignored_bytes", record.ignored_bytes},
+                       {"acked_checked", verdict.acknowledged_checked},
+                       {"lost", lost},
+                       {"violations", verdict.violations.size()},
+                       {"logs", logs}});
+}
+
+void print_verdict(const PowerVerdict& verdict, const torture::AckRecord& record) {
+  print_line("recorded:     {} events of seed {}", record.events.size(), record.seed);
+  if (record.ignored_bytes > 0) {
+    print_line("ignored:      the last {} bytes of the record, which are no whole event",
+               record.ignored_bytes);
+  }
+  for (std::size_t n = 0; n < verdict.logs.size(); ++n) {
+    const PowerVerdict::LogVerdict& log = verdict.logs[n];
+    print_line("t-{}:          {} batches sent, {} promised, {} recovered, {} of the promised lost",
+               n, log.submitted, log.promised, log.recovered.batches, log.lost);
+  }
+  print_line("acknowledged: {} checked, same offset, same bytes", verdict.acknowledged_checked);
+  print_line("violations:   {}", verdict.violations.size());
+}
+
+int run_verify(const TorturePowerArguments& options) {
+  const Result<std::string> bytes = read_text_file(options.ack);
+  if (!bytes.ok()) {
+    print_error(bytes.error());
+    return kExitTrouble;
+  }
+  const Result<torture::AckRecord> record = torture::parse_ack_record(*bytes);
+  if (!record.ok()) {
+    print_error(Error(record.error()).at(options.ack));
+    return kExitTrouble;
+  }
+  const Result<PowerVerdict> verdict = verify_after_power(options.verify, *record);
+  if (!verdict.ok()) {
+    print_error(verdict.error());
+    return kExitTrouble;
+  }
+  for (const torture::Violation& violation : verdict->violations)
+    print_failure("power", {record->seed, 0, "recorded in " + options.ack, violation});
+  if (options.json) {
+    print_line("{}", to_text(verdict_json(*verdict, *record)));
+  } else {
+    print_verdict(*verdict, *record);
+  }
+  return verdict->violations.empty() ? kExitFine : kExitDamaged;
+}
+
+int run(const TorturePowerArguments& options) {
+  const int parts = (options.write.empty() ? 0 : 1) + (options.verify.empty() ? 0 : 1) +
+                    (options.collect ? 1 : 0);
+  if (parts != 1) {
+    print_error("one of --write, --verify and --collect is needed");
+    return kExitTrouble;
+  }
+  if (options.ack.empty()) {
+    print_error("--ack is needed: where acknowledgements are recorded");
+    return kExitTrouble;
+  }
+  if (options.collect) return run_collect(options);
+  return options.write.empty() ? run_verify(options) : run_write(options);
+}
+
+}  // namespace
+
+void add_torture_power(Command& torture) {
+  const auto options = std::make_shared<TorturePowerArguments>();
+  torture
+      .add("power",
+           "With a real plug: --write writes until the power goes and records what was asked and\n"
+           "answered on another disk or another machine (--collect there, or `nc -l`); after the\n"
+           "reboot --verify recovers the directory and says what was lost. Exit code 1 when a\n"
+           "promise was broken. Each cut needs a new directory and a new record.",
+           "oncelog torture power --write /mnt/data/t --ack otherhost:7777")
+      .text("--write", options->write, "the directory to write to, missing or empty")
+      .text("--verify", options->verify, "the directory after the reboot")
+      .number("--collect", options->collect, "TCP port: append what a writer sends to --ack", 0,
+              65535)
+      .text("--ack", options->ack,
+            "the record: a file on another disk, synced before each append; or host:port")
+      .number("--seconds", options->seconds, "close cleanly then (default: write for ever)", 1)
+      .number("--seed", options->seed, "of what is written", 0)
+      .flag("--json", options->json, "print the verdict as a JSON object")
+      .action([options] { return run(*options); });
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,118 @@
+// Printing what torture did.
+#include "tools/commands/torture/torture_report.h"
+
+#include <unistd.h>
+
+#include <cmath>
+#include <cstdio>
+#include <string>
+
+#include "tools/common/text.h"
+#include "tools/version.h"
+
+namespace oncelog::tools {
+namespace {
+
+using torture::Failure;
+using torture::SeedsResult;
+using torture::Tally;
+
+std::string hexadecimal(std::uint64_t value) {
+  return text("{:016x}", value);
+}
+
+Json coverage_json(const Tally& tally) {
+  Json faults = Json::object();
+  for (std::size_t kind = 0; kind < torture::kFaultKinds; ++kind) {
+    faults.set(to_string(static_cast<torture::FaultKind>(kind)),
+               rounded(percent(tally.faults[kind], tally.states)));
+  }
+  return Json::object(
+      {{"open_txn_percent", rounded(percent(tally.open_txn, tally.states))},
+       {"three_segments_percent", rounded(percent(tally.three_segments, tally.states))},
+       {"crashed_in_recovery_percent", rounded(percent(tally.crashed_in_recovery, tally.states))},
+       {"process_kill_percent", rounded(percent(tally.after_kill, tally.states))},
+       {"shared_journal_percent", rounded(percent(tally.shared_journal, tally.states))},
+       {"operations_median", tally.operations_median()},
+       {"fault_percent", faults}});
+}
+
+}  // namespace
+
+double percent(std::uint64_t part, std::uint64_t whole) {
+  return whole == 0 ? 0 : 100.0 * static_cast<double>(part) / static_cast<double>(whole);
+}
+
+std::int64_t per_minute(std::uint64_t count, double seconds) {
+  return seconds <= 0 ? 0 : static_cast<std::int64_t>(static_cast<double>(count) * 60 / seconds);
+}
+
+double rounded(double value) {
+  return static_cast<double>(std::llround(value * 100)) / 100;
+}
+
+void print_failure(std::string_view mode, const Failure& failure) {
+  print_line("{}", to_text(Json::object({{"mode", mode},
+                                         {"seed", failure.seed},
+                                         {"version", kVersion},
+                                         {"state", failure.state},
+                                         {"invariant", to_string(failure.violation.invariant)},
+                                         {"log", failure.violation.log},
+                                         {"what", failure.violation.what},
+                                         {"how", failure.how}})));
+}
+
+Json summary_json(std::string_view mode, const SeedsResult& result) {
+  const Tally& tally = result.tally;
+  return Json::object({{"mode", mode},
+                       {"seconds", rounded(result.seconds)},
+                       {"first_seed", result.first},
+                       {"last_seed", result.last},
+                       {"crash_states", tally.states},
+                       {"recoveries", tally.recoveries},
+                       {"acked_checked", tally.acknowledged_checked},
+                       {"violations", tally.violations},
+                       {"states_per_minute", per_minute(tally.states, result.seconds)},
+                       {"trace_hash", hexadecimal(result.trace_hash)},
+                       {"coverage", coverage_json(tally)}});
+}
+
+void print_summary(const SeedsResult& result) {
+  const Tally& tally = result.tally;
+  print_line("seeds {}..{} in {:.1f} s", result.first, result.last, result.seconds);
+  print_line("crash states:          {} ({} a minute), {} recoveries", tally.states,
+             per_minute(tally.states, result.seconds), tally.recoveries);
+  print_line("acknowledged checked:  {} records, same offset, same bytes",
+             tally.acknowledged_checked);
+  print_line("with open transaction: {:.1f} %, three segments or more: {:.1f} %",
+             percent(tally.open_txn, tally.states), percent(tally.three_segments, tally.states));
+  print_line("crash inside recovery: {:.1f} %, kill instead of power cut: {:.1f} %",
+             percent(tally.crashed_in_recovery, tally.states),
+             percent(tally.after_kill, tally.states));
+  print_line("commit strategy:       shared journal {:.1f} %, per log the others",
+             percent(tally.shared_journal, tally.states));
+  print_line("operations before:     {} (median)", tally.operations_median());
+  std::string faults;
+  for (std::size_t kind = 0; kind < torture::kFaultKinds; ++kind) {
+    faults += text("{}{} {:.1f} %", faults.empty() ? "" : ", ",
+                   to_string(static_cast<torture::FaultKind>(kind)),
+                   percent(tally.faults[kind], tally.states));
+  }
+  print_line("faults:                {}", faults);
+  print_line("trace hash:            {}", hexadecimal(result.trace_hash));
+  print_line("violations:            {}", tally.violations);
+}
+
+ProgressLine::ProgressLine() : on_terminal_(::isatty(STDERR_FILENO) == 1) {}
+
+ProgressLine::~ProgressLine() {
+  if (shown_) std::fputs("\r\x1b[K", stderr);
+}
+
+void ProgressLine::show(std::string_view line) {
+  if (!on_terminal_) return;
+  shown_ = true;
+  std::fprintf(stderr, "\r\x1b[K%.*s", static_cast<int>(line.size()), line.data());
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,38 @@
+// What the torture modes print: failures as JSON lines, the summary as text or as JSON.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "tools/common/json.h"
+#include "tools/torture/sim/seeds.h"
+#include "tools/torture/sim/tally.h"
+
+namespace oncelog::tools {
+
+/// 0 of nothing.
+double percent(std::uint64_t part, std::uint64_t whole);
+std::int64_t per_minute(std::uint64_t count, double seconds);
+/// To two decimals.
+double rounded(double value);
+
+/// One JSON line on stdout.
+void print_failure(std::string_view mode, const torture::Failure& failure);
+Json summary_json(std::string_view mode, const torture::SeedsResult& result);
+void print_summary(const torture::SeedsResult& result);
+
+/// Progress of a long run in one line of a terminal; nothing when stderr is none.
+class ProgressLine {
+ public:
+  ProgressLine();
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
+  ~ProgressLine();
+  void show(std::string_view line);
+
+ private:
+  bool on_terminal_;
+  bool shown_ = false;
+};
+
+}  // namespace oncelog::tools

@@ -1,0 +1,140 @@
+// `oncelog torture self-test`: the tool must find faults that were planted for it.
+#include <unistd.h>
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tools/commands/torture/torture_parts.h"
+#include "tools/common/cli.h"
+#include "tools/common/io_files.h"
+#include "tools/common/json.h"
+#include "tools/common/text.h"
+#include "tools/torture/mutants/planted_faults.h"
+#include "tools/torture/mutants/self_test.h"
+
+namespace oncelog::tools {
+namespace {
+
+using torture::FoundFault;
+
+constexpr std::string_view kMutantsProgram = "oncelog-mutants";
+
+struct TortureSelfTestArguments {
+  std::int64_t seeds = 400;
+  std::int64_t first_seed = 1;
+  std::int64_t jobs = 2;
+  std::string fault;
+  bool json = false;
+};
+
+/// Becomes the program with planted faults; returns only when that fails.
+int run_beside(const TortureSelfTestArguments& options) {
+  const std::string program = program_beside(kMutantsProgram);
+  std::vector<std::string> words{program,
+                                 "torture",
+                                 "self-test",
+                                 "--seeds-max",
+                                 std::to_string(options.seeds),
+                                 "--first-seed",
+                                 std::to_string(options.first_seed),
+                                 "--jobs",
+                                 std::to_string(options.jobs)};
+  if (!options.fault.empty()) words.insert(words.end(), {"--fault", options.fault});
+  if (options.json) words.emplace_back("--json");
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (std::string& word : words)
+    arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  ::execv(program.c_str(), arguments.data());
+  print_error(text("{}: the program with planted faults is not there; ./test builds it", program));
+  return kExitTrouble;
+}
+
+bool is_right(const FoundFault& fault) {
+  const bool control = fault.name == torture::kControlName;
+  return fault.found != control;
+}
+
+void print_row(const FoundFault& fault) {
+  if (!fault.found) {
+    print_line("{:<22} {:>9} {:>6} {:>9}  {}", fault.name, "not found", fault.seed, fault.states,
+               fault.what);
+    return;
+  }
+  print_line("{:<22} {:>9} {:>6} {:>9}  {} ({})", fault.name, "found", fault.seed, fault.states,
+             fault.what, fault.by);
+}
+
+Json summary(const std::vector<FoundFault>& faults) {
+  Json rows = Json::array();
+  std::int64_t found = 0;
+  bool passed = true;
+  bool control_clean = false;
+  for (const FoundFault& fault : faults) {
+    passed = passed && is_right(fault);
+    if (fault.name == torture::kControlName) {
+      control_clean = !fault.found;
+    } else if (fault.found) {
+      ++found;
+    }
+    rows.push(Json::object({{"name", fault.name},
+                            {"found", fault.found},
+                            {"seed", fault.seed},
+                            {"crash_states", fault.states},
+                            {"by", fault.by},
+                            {"what", fault.what}}));
+  }
+  return Json::object({{"mode", "self-test"},
+                       {"planted", static_cast<std::int64_t>(faults.size()) - 1},
+                       {"found", found},
+                       {"control_clean", control_clean},
+                       {"passed", passed},
+                       {"faults", rows}});
+}
+
+int run_here(const TortureSelfTestArguments& options) {
+  torture::SelfTestOptions test;
+  test.seeds_max = static_cast<std::uint64_t>(options.seeds);
+  test.first_seed = static_cast<std::uint64_t>(options.first_seed);
+  test.jobs = static_cast<std::size_t>(options.jobs);
+  if (!options.fault.empty()) test.only.push_back(options.fault);
+  if (!options.json) {
+    print_line("{:<22} {:>9} {:>6} {:>9}  {}", "planted fault", "", "seed", "states",
+               "what it does (the promise that broke)");
+  }
+  const auto faults = torture::run_self_test(test, [&](const FoundFault& fault) {
+    if (!options.json) print_row(fault);
+  });
+  if (!faults.ok()) return fail(faults.error());
+  bool passed = true;
+  for (const FoundFault& fault : *faults)
+    passed = passed && is_right(fault);
+  if (options.json) print_line("{}", to_text(summary(*faults)));
+  return passed ? kExitFine : kExitDamaged;
+}
+
+}  // namespace
+
+void add_torture_self_test(Command& torture) {
+  const auto options = std::make_shared<TortureSelfTestArguments>();
+  torture
+      .add(
+          "self-test",
+          "Plant faults in the engine and its disk, one after the other, and run seeds until each\n"
+          "is found: a list of at least twelve. Runs the program oncelog-mutants, which is built\n"
+          "with the tests, from beside this one. Exit code 1 when a fault is not found within its\n"
+          "seeds, or something is found where none is planted.",
+          "oncelog torture self-test")
+      .number("--seeds-max", options->seeds, "seeds for each fault", 1, 1'000'000)
+      .number("--first-seed", options->first_seed, "the first of them", 0)
+      .number("--jobs", options->jobs, "faults looked for at the same time", 1, 64)
+      .text("--fault", options->fault, "only the fault of this name, and the control")
+      .flag("--json", options->json, "print the table as a JSON object")
+      .action([options] {
+        return torture::engine_switch() == nullptr ? run_beside(*options) : run_here(*options);
+      });
+}
+
+}  // namespace oncelog::tools

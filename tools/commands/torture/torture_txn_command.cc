@@ -1,0 +1,71 @@
+// `oncelog torture txn`: transactions through the coordinator on a simulated machine.
+#include <chrono>
+#include <memory>
+#include <optional>
+
+#include "tools/commands/torture/torture_parts.h"
+#include "tools/commands/torture/torture_report.h"
+#include "tools/common/text.h"
+#include "tools/torture/txn/txn_run.h"
+
+namespace oncelog::tools {
+namespace {
+
+struct TortureTxnArguments {
+  std::int64_t seconds = 60;
+  std::int64_t first = 1;
+  std::optional<std::int64_t> only;
+  bool json = false;
+};
+
+int run(const TortureTxnArguments& arguments) {
+  using Clock = std::chrono::steady_clock;
+  const auto begin = Clock::now();
+  const auto end = begin + std::chrono::seconds(arguments.seconds);
+  torture::TxnRunResult all;
+  torture::TxnRunOptions options;
+  if (arguments.only) options.trace = [](const std::string& line) { print_line("{}", line); };
+  std::int64_t seed = arguments.only.value_or(arguments.first);
+  std::uint64_t runs = 0;
+  for (; runs == 0 || (!arguments.only && Clock::now() < end); ++runs, ++seed) {
+    options.seed = static_cast<std::uint64_t>(seed);
+    const torture::TxnRunResult result = torture::run_txn_seed(options);
+    all.add(result);
+    for (const std::string& what : result.violations)
+      print_error(text("torture txn: seed {}: {}", seed, what));
+  }
+  if (arguments.json) {
+    print_line("{}", to_text(Json::object({{"mode", "txn"},
+                                           {"seeds", runs},
+                                           {"transactions", all.transactions},
+                                           {"commits", all.commits},
+                                           {"crashes", all.crashes},
+                                           {"refused", all.refused},
+                                           {"violations", all.violations.size()}})));
+  } else {
+    print_line(
+        "{} seeds: {} transactions, {} committed; {} crashes; {} late or fenced calls; {} "
+        "violations",
+        runs, all.transactions, all.commits, all.crashes, all.refused, all.violations.size());
+  }
+  return all.violations.empty() ? kExitFine : kExitDamaged;
+}
+
+}  // namespace
+
+void add_torture_txn(Command& torture) {
+  const auto arguments = std::make_shared<TortureTxnArguments>();
+  torture
+      .add("txn",
+           "Transactions over several logs on a simulated disk: producers whose answers get lost,\n"
+           "zombies, requests that arrive in a later transaction, time-outs, and crashes at any\n"
+           "operation. After each, the logs must show what was answered. Exit code 1 when not.",
+           "oncelog torture txn --seconds 20")
+      .number("--seconds", arguments->seconds, "how long", 1, 86400)
+      .number("--first", arguments->first, "the seed to begin with", 0)
+      .number("--seed", arguments->only, "this seed only, with a line for each step", 0)
+      .flag("--json", arguments->json, "print the summary as a JSON object")
+      .action([arguments] { return run(*arguments); });
+}
+
+}  // namespace oncelog::tools

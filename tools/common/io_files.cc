@@ -1,0 +1,76 @@
+// Reading text files, finding programs, making temporary directories.
+#include "tools/common/io_files.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+
+namespace oncelog::tools {
+namespace {
+
+constexpr std::size_t kTextBytesMax = std::size_t{256} << 20;
+
+Error os_error(ErrorCode code, const char* what, const std::string& path, int number) {
+  Error error = make_error(code, what).at(path);
+  error.sys_errno = number;
+  return error;
+}
+
+}  // namespace
+
+Result<std::string> read_text_file(const std::string& path) {
+  std::FILE* const file = path == "-" ? stdin : std::fopen(path.c_str(), "rb");
+  if (file == nullptr) {
+    const int number = errno;
+    return os_error(number == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
+                    "cannot read the file", path, number);
+  }
+  std::string text;
+  std::array<char, 65536> chunk{};
+  while (const std::size_t n = std::fread(chunk.data(), 1, chunk.size(), file)) {
+    text.append(chunk.data(), n);
+    if (text.size() <= kTextBytesMax) continue;
+    if (file != stdin) std::fclose(file);
+    return make_error(ErrorCode::kInvalidArgument,
+                      "longer than " + std::to_string(kTextBytesMax) + " bytes")
+        .at(path);
+  }
+  const int number = std::ferror(file) != 0 ? errno : 0;
+  if (file != stdin) std::fclose(file);
+  if (number != 0) return os_error(ErrorCode::kIo, "cannot read the file", path, number);
+  return text;
+}
+
+Result<TemporaryDirectory> TemporaryDirectory::make(const std::string& prefix) {
+  std::error_code error;
+  const auto base = std::filesystem::temp_directory_path(error);
+  return make_in(error ? std::string("/tmp") : base.string(), prefix);
+}
+
+Result<TemporaryDirectory> TemporaryDirectory::make_in(const std::string& parent,
+                                                       const std::string& prefix) {
+  std::string name = parent + "/" + prefix + "-XXXXXX";
+  if (::mkdtemp(name.data()) == nullptr)
+    return os_error(ErrorCode::kIo, "cannot make a temporary directory", name, errno);
+  return TemporaryDirectory(std::move(name));
+}
+
+TemporaryDirectory::~TemporaryDirectory() {
+  std::error_code ignored;
+  if (!path_.empty()) std::filesystem::remove_all(path_, ignored);
+}
+
+std::string program_beside(std::string_view name) {
+  std::array<char, 4096> path{};
+  const ::ssize_t count = ::readlink("/proc/self/exe", path.data(), path.size());
+  if (count <= 0) return std::string(name);
+  const std::string self(path.data(), static_cast<std::size_t>(count));
+  return self.substr(0, self.rfind('/') + 1).append(name);
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,17 @@
+// Open transactions as JSON, for `explain-lso` and `view`.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "recovery/inspect/explain_lso.h"
+#include "tools/common/json.h"
+
+namespace oncelog::tools {
+
+std::string_view marker_name(ControlType type);
+/// Since the last write; -1 when that is not known.
+std::int64_t age_ms(const OpenTxnFacts& txn, TimestampMs now_ms);
+Json open_txn_json(const OpenTxnFacts& txn, TimestampMs now_ms);
+
+}  // namespace oncelog::tools

@@ -1,0 +1,231 @@
+// A broker's load of each partition against the history.
+#include "tools/torture/check/broker_check.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "storage/base/endian.h"
+#include "tools/torture/kafka/loader.h"
+
+namespace oncelog::torture {
+namespace {
+
+BrokerView summary_of(kafka::DirectoryImage image, const kafka::LoaderConfig& config) {
+  const kafka::LoadedBatches loaded = kafka::load_batches(std::move(image), config);
+  BrokerView view;
+  view.refused = loaded.refused && loaded.reason.empty() ? "no reason" : loaded.reason;
+  view.overflow = loaded.overflow;
+  view.offset_falls = loaded.offset_falls;
+  // A log that ends below its log start is begun anew there: what it held is deleted, and what it
+  // should have held above is missed with the batches.
+  if (!loaded.segments_dropped.empty() && !loaded.ended_below_start) {
+    view.dropped = loaded.segments_dropped.front();
+  }
+  view.log_start = loaded.log_start;
+  view.index_wrong = loaded.index_wrong;
+  view.batches.reserve(loaded.batches.size());
+  for (const kafka::LoadedBatches::Batch& batch : loaded.batches) {
+    constexpr std::size_t kRecordCountAt = 57;
+    const bool has_records = load_be<std::int32_t>(batch.bytes, kRecordCountAt) > 0;
+    view.batches.push_back({batch.base_offset, batch.last_offset, content_of(batch.bytes),
+                            batch.is_shown && has_records});
+  }
+  return view;
+}
+
+/// The comparison of one log.
+class Comparison {
+ public:
+  Comparison(LogNumber number, const BrokerView& view, const History& history, Crash crash,
+             Replay& replay, std::vector<Violation>& out)
+      : number_(number),
+        view_(view),
+        log_(history.log(number)),
+        promised_(history.promised(number, crash).most()),
+        crash_(crash),
+        replay_(replay),
+        out_(out) {}
+
+  void run() {
+    // Eight bytes in front of a batch are outside its CRC. Where exactly they end a disk sector and
+    // only the next one was written, the batch checks and has offset 0: no writer of the format can
+    // prevent it, and a broker tries to split the segment, or, in the one that begins at 0, goes on
+    // from there or, when the batch is one to be indexed, empties it. Our recovery cuts there.
+    const bool offset_lost = view_.overflow || view_.offset_falls || begins_again();
+    if (offset_lost && crash_ != Crash::kNone) return;
+    // A broker reads what lies before a segment without indexes, and expects no torn batch there.
+    if (!view_.refused.empty()) {
+      if (in_order()) broke(Invariant::kBrokerLoses, "refuses the log: " + view_.refused);
+      return;
+    }
+    if (view_.dropped != kNoOffset && in_order()) {
+      broke(Invariant::kBrokerLoses, "drops segment " + std::to_string(view_.dropped));
+    }
+    if (view_.index_wrong != kNoOffset) {
+      broke(Invariant::kIndexWrong,
+            "looks up offsets by a wrong entry for offset " + std::to_string(view_.index_wrong));
+    }
+    if (view_.log_start < log_.log_start && view_.log_start != log_.restarting) {
+      broke(Invariant::kWatermarkBack, "begins the log at offset " +
+                                           std::to_string(view_.log_start) + ", log start was " +
+                                           std::to_string(log_.log_start));
+    }
+    if (compare_batches()) compare_shown();
+  }
+
+ private:
+  void broke(Invariant invariant, const std::string& what) {
+    out_.push_back({invariant, number_, "a broker " + what});
+  }
+
+  /// Without a sync between them, a later segment may be on the disk before an earlier one.
+  bool in_order() const {
+    return log_.durability == Durability::kDurable || crash_ != Crash::kPower;
+  }
+  /// Whether a batch behind others has offset 0.
+  bool begins_again() const {
+    return view_.batches.size() > 1 &&
+           std::any_of(view_.batches.begin() + 1, view_.batches.end(),
+                       [](const BrokerView::Batch& batch) { return batch.first_offset == 0; });
+  }
+  bool compare_batches();
+  void compare_shown();
+
+  LogNumber number_;
+  const BrokerView& view_;
+  const History::Log& log_;
+  std::size_t promised_;
+  Crash crash_;
+  Replay& replay_;
+  std::vector<Violation>& out_;
+  std::size_t view_first_ = 0;
+  std::size_t first_ = 0;
+  std::size_t count_ = 0;
+  std::vector<std::size_t> places_;  ///< of the broker's batches in the history
+  bool is_cut_short_ = false;        ///< behind them are batches that the history has behind a hole
+};
+
+/// From the log start on, the batches are those of the history. Below it, a segment that a crash
+/// took out of its removal may come back without its neighbours.
+bool Comparison::compare_batches() {
+  const auto below = [this](const auto& last_offset) { return last_offset < view_.log_start; };
+  while (view_first_ < view_.batches.size() && below(view_.batches[view_first_].last_offset))
+    ++view_first_;
+  while (first_ < log_.batches.size() && below(log_.batches[first_].last_offset()))
+    ++first_;
+  count_ = first_;
+  const std::vector<bool> gone = log_.taken_by_compaction(replay_);
+  const auto pass_gone = [&](Offset offset) {
+    while (!gone.empty() && count_ < gone.size() && gone[count_] &&
+           log_.batches[count_].last_offset() < offset) {
+      ++count_;
+    }
+  };
+  for (std::size_t i = view_first_; i < view_.batches.size(); ++i) {
+    const BrokerView::Batch& batch = view_.batches[i];
+    pass_gone(batch.first_offset);
+    // What has become of the batch's records is held against the running log.
+    const bool rewritten = batch.last_offset < log_.compacted && count_ < log_.batches.size() &&
+                           log_.batches[count_].last_offset() == batch.last_offset;
+    const bool same = count_ < log_.batches.size() &&
+                      (log_.batches[count_].sent.content == batch.content || rewritten) &&
+                      log_.batches[count_].first_offset == batch.first_offset;
+    if (!same && !in_order() && count_ >= promised_) {
+      is_cut_short_ = true;
+      return true;
+    }
+    if (!same) {
+      broke(Invariant::kBrokerLoses,
+            "serves something else than was sent at offset " + std::to_string(batch.first_offset));
+      return false;
+    }
+    places_.push_back(count_++);
+  }
+  pass_gone(std::numeric_limits<Offset>::max());
+  if (count_ >= promised_) return true;
+  broke(Invariant::kBrokerLoses,
+        "does not serve offset " + std::to_string(log_.batches[count_].first_offset));
+  return false;
+}
+
+void Comparison::compare_shown() {
+  log_.replay_to(count_, replay_);
+  for (std::size_t at = 0; at < places_.size(); ++at) {
+    const std::size_t i = places_[at];
+    const Fate fate = replay_.fates()[i].fate;
+    if (!view_.batches[view_first_ + at].shown || fate == Fate::kPlain ||
+        fate == Fate::kCommitted) {
+      continue;
+    }
+    // What ends it may stand behind the hole.
+    if (is_cut_short_ && fate == Fate::kOpen) continue;
+    broke(Invariant::kBrokerShowsAborted, "shows offset " +
+                                              std::to_string(log_.batches[i].first_offset) +
+                                              " of an aborted or open transaction");
+    return;
+  }
+}
+
+}  // namespace
+
+/// The configuration is the same over a run but for the time of day, on which what is looked at
+/// here does not depend: only producers without an open transaction expire.
+const BrokerView& BrokerCheck::view_of(const PartitionFiles& partition, const RootFiles& root,
+                                       const kafka::LoaderConfig& config, const std::string& name) {
+  constexpr std::size_t kSeenMax = 1024;
+  const Hash128 hash =
+      partition.hash(root, name + ' ' + std::to_string(config.index_interval_bytes) + ' ' +
+                               std::to_string(config.segment_index_bytes));
+  const auto known = seen_.find(hash.high);
+  if (known != seen_.end() && known->second.low == hash.low) return known->second.view;
+  if (seen_.size() >= kSeenMax) seen_.clear();
+  Seen& seen = seen_[hash.high];
+  seen = {hash.low, summary_of(partition.image(root, name), config)};
+  return seen.view;
+}
+
+std::vector<Violation> BrokerCheck::run(FileSystem& files,
+                                        const std::vector<std::string>& data_dirs,
+                                        const History& history, const BrokerOptions& options) {
+  std::vector<Violation> out;
+  std::vector<RootFiles> roots;
+  for (const std::string& data_dir : data_dirs) {
+    Result<RootFiles> root = RootFiles::read(files, data_dir);
+    if (!root.ok()) {
+      out.push_back(
+          {Invariant::kBrokerLoses, 0, "a data root cannot be read: " + to_string(root.error())});
+      return out;
+    }
+    roots.push_back(std::move(root).value());
+  }
+  for (std::size_t n = 0; n < history.logs(); ++n) {
+    const auto number = static_cast<LogNumber>(n);
+    const std::string name = "t-" + std::to_string(n);
+    // A log is in one of the data directories, or not yet in any that a crash left.
+    std::size_t place = 0;
+    Status read;
+    for (std::size_t i = 0; i < data_dirs.size() && read.ok(); ++i) {
+      place = i;
+      read = partition_.read(files, data_dirs[i] + "/" + name);
+      if (!partition_.empty()) break;
+    }
+    if (!read.ok()) {
+      out.push_back({Invariant::kBrokerLoses, number,
+                     "the directory cannot be read: " + to_string(read.error())});
+      continue;
+    }
+    const kafka::LoaderConfig& config = options.configs.at(std::min(n, options.configs.size() - 1));
+    Comparison(number, view_of(partition_, roots.at(place), config, name), history, options.crash,
+               replay_, out)
+        .run();
+  }
+  return out;
+}
+
+std::vector<Violation> check_broker(FileSystem& files, const std::vector<std::string>& data_dirs,
+                                    const History& history, const BrokerOptions& options) {
+  return BrokerCheck().run(files, data_dirs, history, options);
+}
+
+}  // namespace oncelog::torture

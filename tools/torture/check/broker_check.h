@@ -1,0 +1,74 @@
+// What a broker would make of the directories, held against the history.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "oncelog/file_system.h"
+
+#include "tools/torture/check/broker_files.h"
+#include "tools/torture/check/history.h"
+#include "tools/torture/check/violation.h"
+#include "tools/torture/kafka/segment.h"
+
+namespace oncelog::torture {
+
+struct BrokerOptions {
+  Crash crash = Crash::kPower;
+  /// Of the logs, by number; the last one counts for those behind it.
+  std::vector<kafka::LoaderConfig> configs = {kafka::LoaderConfig{}};
+};
+
+/// What matters of a broker's load of one partition directory.
+struct BrokerView {
+  struct Batch {
+    Offset first_offset = 0;
+    Offset last_offset = 0;
+    std::uint64_t content = 0;
+    bool shown = false;  ///< to a read_committed consumer
+  };
+  std::string refused;             ///< why the load fails; empty: it does not
+  bool overflow = false;           ///< it fails on a batch whose offset does not fit its segment
+  bool offset_falls = false;       ///< it empties a segment in which offsets do not rise
+  Offset dropped = kNoOffset;      ///< base of a segment that goes because one before it was cut
+  Offset index_wrong = kNoOffset;  ///< of an index entry that names no batch
+  Offset log_start = 0;
+  std::vector<Batch> batches;
+};
+
+/// Gives directories to the model of a broker's load (kafka/loader.h) and compares. The broker
+/// sees them as they are: behind a crash and not yet recovered, or closed cleanly. It must serve
+/// everything that is promised to survive, drop no segment, and show nothing aborted or open.
+///
+/// Remembers what it made of the last directories, since the crash states of a run share many.
+/// THREADS  one at a time.
+class BrokerCheck {
+ public:
+  std::vector<Violation> run(FileSystem& files, const std::vector<std::string>& data_dirs,
+                             const History& history, const BrokerOptions& options);
+
+  /// Forgets the directories seen before.
+  void forget() { seen_.clear(); }
+
+ private:
+  struct Seen {
+    std::uint64_t low = 0;
+    BrokerView view;
+  };
+  const BrokerView& view_of(const PartitionFiles& partition, const RootFiles& root,
+                            const kafka::LoaderConfig& config, const std::string& name);
+
+  Replay replay_;
+  std::unordered_map<std::uint64_t, Seen> seen_;  ///< by the high half of the content's hash
+  PartitionFiles partition_;
+};
+
+/// The same for a single check.
+std::vector<Violation> check_broker(FileSystem& files, const std::vector<std::string>& data_dirs,
+                                    const History& history, const BrokerOptions& options);
+
+}  // namespace oncelog::torture

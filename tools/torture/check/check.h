@@ -1,0 +1,58 @@
+// What must hold of a world after a crash; every broken promise is a Violation.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "oncelog/io.h"
+#include "oncelog/store.h"
+
+#include "tools/torture/check/history.h"
+#include "tools/torture/check/violation.h"
+
+namespace oncelog::torture {
+
+struct CheckOptions {
+  Crash crash = Crash::kPower;
+  /// Logs (bit 0: log 0) of which an injected fault damaged bytes on the disk. One of them may be
+  /// refused with kDamaged, or open with a report that names the damage; silently it may do
+  /// neither: then all that is promised holds.
+  std::uint32_t damaged = 0;
+  /// Snapshots, indexes or the sidecar were lost or spoiled: what they alone told is forgotten.
+  bool derived_lost = false;
+  /// The logs are as a running store has them, with nothing in flight; none was recovered.
+  bool running = false;
+};
+
+struct CheckResult {
+  std::vector<Violation> violations;
+  std::vector<RecoveredLog> logs;          ///< by log number
+  std::uint64_t acknowledged_checked = 0;  ///< records that had to be there, and are
+  bool open_txn = false;                   ///< coverage: some log had an open transaction
+  std::size_t segments_most = 0;           ///< coverage: of the log with the most
+};
+
+/// Compares open logs, one per log of the history, with it. `logs[n]` is null where the log was
+/// refused with `errors[n]`. Reads everything, changes nothing.
+///
+/// Holds the memory that checks need, so that many checks allocate little. THREADS  one at a time.
+class RecoveryCheck {
+ public:
+  CheckResult run(const std::vector<std::shared_ptr<Log>>& logs, const std::vector<Error>& errors,
+                  const History& history, const CheckOptions& options);
+
+ private:
+  FetchBuffer buffer_;
+  Replay replay_;
+  Replay shorter_;
+};
+
+/// The same for a single check.
+CheckResult check_recovered(const std::vector<std::shared_ptr<Log>>& logs,
+                            const std::vector<Error>& errors, const History& history,
+                            const CheckOptions& options);
+
+}  // namespace oncelog::torture

@@ -1,0 +1,101 @@
+// Ack queue: who is answered when.
+#include "txn/append/ack_queue.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/base/mutant.h"
+
+namespace oncelog {
+namespace {
+
+bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
+  const bool durable = append.durable && !ONCELOG_MUTANT(kAckBeforeSync);
+  return append.end <= (durable ? watermarks.durable_end() : watermarks.written_end());
+}
+
+}  // namespace
+
+Offset limit_of(Isolation isolation, const Marks& marks) {
+  switch (isolation) {
+    case Isolation::kReadUncommitted:
+      return marks.high_watermark;
+    case Isolation::kReadCommitted:
+      return marks.last_stable;
+    case Isolation::kLogEnd:
+      return marks.written_end;
+  }
+  return marks.last_stable;
+}
+
+void AckQueue::add_poll(Offset offset, Isolation isolation, Done ready) {
+  polls_.push_back({offset, isolation, std::move(ready)});
+  if (polls_.size() <= kPollsMax) return;
+  const Done oldest = std::move(polls_.front().ready);
+  polls_.pop_front();
+  oldest(make_error(ErrorCode::kBusy, "too many wait for the log: ask again"));
+}
+
+void AckQueue::answer(AppendOp& append, const Watermarks& watermarks, Offset log_start) {
+  acked_end_ = std::max(acked_end_, append.end);
+  append.result.durable = append.end <= watermarks.durable_end() || ONCELOG_MUTANT(kAckBeforeSync);
+  append.result.log_start = log_start;
+  append.answer(append.result);
+}
+
+void AckQueue::advance(const Watermarks& watermarks, const Marks& marks) {
+  while (!appends_.empty() && satisfied(*appends_.front(), watermarks)) {
+    AppendOp& append = *appends_.front();
+    appends_.pop_front();
+    answer(append, watermarks, marks.log_start);
+  }
+  for (auto entry = duplicates_.begin();
+       entry != duplicates_.end() && entry->first <= watermarks.written_end();) {
+    AppendOp& duplicate = *entry->second;
+    if (!satisfied(duplicate, watermarks)) {
+      ++entry;
+      continue;
+    }
+    entry = duplicates_.erase(entry);
+    answer(duplicate, watermarks, marks.log_start);
+  }
+  // An answer may add to the lists, so each is taken out before it is called.
+  for (std::size_t i = 0; i < flushes_.size();) {
+    if (flushes_[i].first > watermarks.durable_end()) {
+      ++i;
+      continue;
+    }
+    const Done done = std::move(flushes_[i].second);
+    flushes_.erase(flushes_.begin() + static_cast<std::ptrdiff_t>(i));
+    done({});
+  }
+  for (std::size_t i = 0; i < polls_.size();) {
+    if (polls_[i].offset >= limit_of(polls_[i].isolation, marks)) {
+      ++i;
+      continue;
+    }
+    const Done ready = std::move(polls_[i].ready);
+    polls_.erase(polls_.begin() + static_cast<std::ptrdiff_t>(i));
+    ready({});
+  }
+}
+
+void AckQueue::fail(const Error& error) {
+  RingQueue<AppendOp*> appends = std::exchange(appends_, {});
+  const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
+  const std::vector<std::pair<Offset, Done>> flushes = std::exchange(flushes_, {});
+  for (; !appends.empty(); appends.pop_front())
+    appends.front()->answer(error);
+  for (const auto& [end, duplicate] : duplicates)
+    duplicate->answer(error);
+  for (const auto& [end, done] : flushes)
+    done(error);
+}
+
+void AckQueue::fail_polls(const Error& error) {
+  const std::deque<Poll> polls = std::exchange(polls_, {});
+  for (const Poll& poll : polls)
+    poll.ready(error);
+}
+
+}  // namespace oncelog

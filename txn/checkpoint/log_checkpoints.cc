@@ -1,0 +1,239 @@
+// Log checkpoints: seals, epoch file, sidecar, root.
+#include "txn/checkpoint/log_checkpoints.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "index/derived_file.h"
+#include "storage/base/assert.h"
+#include "storage/base/mutant.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog {
+
+Status write_index_files(FileSystem& files, const std::string& directory, Offset base_offset,
+                         const SegmentIndexes& indexes) {
+  constexpr bool kSyncLater = false;
+  ONCELOG_TRY(replace_file(files, directory, file_name(FileKind::kOffsetIndex, base_offset),
+                           indexes.offset->encode(), kSyncLater));
+  ONCELOG_TRY(replace_file(files, directory, file_name(FileKind::kTimeIndex, base_offset),
+                           indexes.time->encode(), kSyncLater));
+  const std::string txn_name = file_name(FileKind::kTxnIndex, base_offset);
+  if (indexes.txn->empty() || ONCELOG_MUTANT(kAbortedIndexLost)) {
+    ONCELOG_TRY(remove_if_exists(files, directory + '/' + txn_name));
+  } else {
+    ONCELOG_TRY(replace_file(files, directory, txn_name, indexes.txn->encode(), kSyncLater));
+  }
+  return files.sync_directory(directory);
+}
+
+namespace {
+
+/// Below so many entries the headers are read as fast as the index.
+constexpr std::size_t kIndexEntriesWorthSaving = 256;
+
+/// The indexes of an active segment as they were at `end`.
+Status write_indexes_below(FileSystem& files, const std::string& directory, Offset base, Offset end,
+                           const SegmentIndexes& indexes) {
+  SegmentIndexes below;
+  below.offset = indexes.offset->copy_below(end);
+  below.time = indexes.time->copy_below(end);
+  below.txn = indexes.txn->copy_below(end);
+  const bool worth_it = below.offset->size() >= kIndexEntriesWorthSaving || !below.txn->empty();
+  return worth_it ? write_index_files(files, directory, base, below) : Status{};
+}
+
+}  // namespace
+
+LogCheckpoints::LogCheckpoints(const LogEnvironment& env, const TopicPartition& name,
+                               const LogDirectory& directory,
+                               std::function<std::shared_ptr<void>()> owner,
+                               std::function<void()> on_idle)
+    : env_(env),
+      name_(name),
+      directory_(directory),
+      owner_(std::move(owner)),
+      on_idle_(std::move(on_idle)) {}
+
+void LogCheckpoints::load(const LoadedLog& loaded) {
+  ONCELOG_ASSERT(!busy());
+  seals_.clear();
+  sealed_base_ = kNoOffset;
+  snapshots_ = loaded.snapshots;
+  last_snapshot_ = snapshots_.empty() ? loaded.log_start : snapshots_.back();
+  recovery_point_ = loaded.recovery_point;
+  durable_end_ = loaded.log_end;
+  const SidecarSegment& active = loaded.segments.back().facts;
+  loaded_data_end_ = active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
+  loaded_end_ = loaded.log_end;
+  last_error_.reset();
+}
+
+void LogCheckpoints::background(std::function<Status()> work, Done done, Executor* executor) {
+  ++running_;
+  auto status = std::make_shared<Status>();
+  env_.shard->background(
+      [status, root = env_.root, work = std::move(work)] {
+        *status = root->reserve().run(Reserve::Use::kLog, work);
+      },
+      [this, owner = owner_(), status, done = std::move(done)] {
+        --running_;
+        if (!status->ok()) last_error_ = status->error();
+        done(std::move(*status));
+        if (running_ == 0) on_idle_();
+      },
+      executor);
+}
+
+void LogCheckpoints::add_seal(Seal seal) {
+  sealed_base_ = seal.segment->base_offset();
+  seals_.push_back(std::move(seal));
+}
+
+void LogCheckpoints::on_durable(Offset durable_end) {
+  durable_end_ = durable_end;
+  if (ONCELOG_MUTANT(kRecoveryPointEarly) && advance_recovery_point(durable_end)) write_root();
+  start_seal();
+}
+
+/// Whether the segment was rolled away from and its files are not being written yet.
+bool LogCheckpoints::seal_waits(Offset base) const {
+  const auto waiting = seals_.begin() + (sealing_ && !seals_.empty() ? 1 : 0);
+  return std::any_of(waiting, seals_.end(),
+                     [base](const Seal& seal) { return seal.segment->base_offset() == base; });
+}
+
+void LogCheckpoints::start_seal() {
+  if (sealing_ || seals_.empty() || seals_.front().end > durable_end_) return;
+  if (sidecar_.running) return;  // it may be writing the same files; then it calls again
+  sealing_ = true;
+  const Seal& seal = seals_.front();
+  background(
+      [&files = *env_.files, directory = directory_.path(), segment = seal.segment,
+       indexes = seal.indexes, end = seal.end, snapshot = seal.snapshot]() -> Status {
+        if (snapshot) {
+          ONCELOG_TRY(replace_file(files, directory, file_name(FileKind::kSnapshot, end), *snapshot,
+                                   false));
+        }
+        return write_index_files(files, directory, segment->base_offset(), *indexes);
+      },
+      [this](const Status& status) { finish_seal(status); });
+}
+
+void LogCheckpoints::drop_seals() {
+  seals_.clear();
+  tell_sealed();
+}
+
+void LogCheckpoints::when_sealed(std::function<void()> then) {
+  seal_waiters_.push_back(std::move(then));
+  start_seal();
+  if (seals_.empty()) tell_sealed();
+}
+
+void LogCheckpoints::tell_sealed() {
+  for (const std::function<void()>& then : std::exchange(seal_waiters_, {}))
+    then();
+}
+
+void LogCheckpoints::finish_seal(const Status& status) {
+  sealing_ = false;
+  if (seals_.empty()) return;  // dropped meanwhile
+  if (!status.ok()) {
+    env_.notify(StoreEvent::Kind::kFailed, name_,
+                "cannot save indexes: " + to_string(status.error()));
+    tell_sealed();
+    return;  // tried again when the log next gets durable, and on close
+  }
+  const Seal seal = std::move(seals_.front());
+  seals_.pop_front();
+  if (seal.snapshot) snapshots_.push_back(seal.end);
+  seal.segment->unpin();
+  if (advance_recovery_point(seal.end)) write_root();
+  start_seal();
+  if (seals_.empty()) tell_sealed();
+}
+
+bool LogCheckpoints::advance_recovery_point(Offset durable_end) {
+  const bool saved = seals_.empty() || ONCELOG_MUTANT(kRecoveryPointEarly);
+  const Offset bound = saved ? durable_end : seals_.front().segment->base_offset();
+  Offset point = std::min(durable_end, bound);
+  if (point <= loaded_end_) point = std::min(point, loaded_data_end_);
+  if (point <= recovery_point_) return false;
+  recovery_point_ = point;
+  env_.root->set_recovery_point(name_, point);
+  return true;
+}
+
+void LogCheckpoints::run_repeated(Repeated& repeated,
+                                  const std::function<std::function<Status()>()>& make_work) {
+  repeated.wanted = true;
+  if (repeated.running) return;
+  repeated.running = true;
+  repeated.wanted = false;
+  std::vector<Done> waiting = std::exchange(repeated.waiting, {});
+  background(make_work(),
+             [this, &repeated, make_work, waiting = std::move(waiting)](const Status& status) {
+               repeated.running = false;
+               if (repeated.wanted) run_repeated(repeated, make_work);
+               for (const Done& one : waiting)
+                 one(status);
+             });
+}
+
+void LogCheckpoints::write_root(Done done) {
+  if (done) root_.waiting.push_back(std::move(done));
+  run_repeated(root_, [root = env_.root] {
+    return std::function<Status()>([root] { return root->write(); });
+  });
+}
+
+void LogCheckpoints::save_log_start(Offset current, Offset start, Done done) {
+  if (log_start_saves_ == 0) log_start_saved_ = log_start_wanted_ = current;
+  log_start_wanted_ = std::max(log_start_wanted_, start);
+  env_.root->set_log_start(name_, log_start_wanted_);
+  ++log_start_saves_;
+  write_root([this, start, done = std::move(done)](const Status& status) {
+    --log_start_saves_;
+    if (status.ok()) log_start_saved_ = std::max(log_start_saved_, start);
+    // What was answered with an error is in no later checkpoint.
+    if (!status.ok() && log_start_saves_ == 0) env_.root->set_log_start(name_, log_start_saved_);
+    done(status);
+  });
+}
+
+void LogCheckpoints::save_epochs(const LeaderEpochCache& epochs, Done done) {
+  epochs_text_ = epochs.encode();
+  if (done) epochs_.waiting.push_back(std::move(done));
+  run_repeated(epochs_, [this] {
+    return std::function<Status()>(
+        [&files = *env_.files, directory = directory_.path(), text = epochs_text_] {
+          return replace_file(files, directory, std::string(kLeaderEpochFile),
+                              std::as_bytes(std::span(text)));
+        });
+  });
+}
+
+void LogCheckpoints::save_sidecar(const Sidecar& sidecar, std::shared_ptr<SegmentIndexes> indexes,
+                                  Done done) {
+  checkpoint_ = {encode_sidecar(sidecar), std::move(indexes), sidecar.active.segment.base_offset,
+                 sidecar.active.offset};
+  sidecar_.waiting.emplace_back([this, done = std::move(done)](const Status& saved) {
+    done(saved);
+    start_seal();
+  });
+  run_repeated(sidecar_, [this] {
+    Checkpoint now = std::exchange(checkpoint_, {});
+    if (now.base <= sealed_base_ && !seal_waits(now.base)) now.indexes = nullptr;  // all are saved
+    return std::function<Status()>([&files = *env_.files, directory = directory_.path(),
+                                    now = std::move(now)] { return now.save(files, directory); });
+  });
+}
+
+/// The indexes first: the sidecar tells an opening to go by them.
+Status LogCheckpoints::Checkpoint::save(FileSystem& files, const std::string& directory) const {
+  if (indexes) ONCELOG_TRY(write_indexes_below(files, directory, base, end, *indexes));
+  return replace_file(files, directory, std::string(kSidecarFile), sidecar);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,263 @@
+// Reading partitions on: what one position is, and waiting for whichever moves first.
+#include "oncelog/consumer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <limits>
+#include <mutex>
+#include <utility>
+
+#include "txn/store/store_core.h"
+
+namespace oncelog {
+
+class ConsumerCore {
+ public:
+  ConsumerCore(Backend backend, ConsumerOptions options)
+      : backend_(std::move(backend)), options_(std::move(options)) {}
+
+  Status add(const std::vector<TopicPartition>& partitions);
+  Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms);
+  std::vector<GroupOffset> positions() const;
+  Status seek(const TopicPartition& name, Offset offset);
+  Status seek(const TopicPartition& name, OffsetReset where);
+  Status commit();
+
+ private:
+  struct Partition {
+    TopicPartition name;
+    std::unique_ptr<Log> log;
+    Offset position = 0;
+    FetchBuffer buffer;
+    std::vector<Records> storage;
+  };
+  /// What the waiting consumer sleeps on. Outlives it, in callbacks that logs still hold.
+  struct Bell {
+    std::mutex mutex;
+    std::condition_variable rung;
+    std::vector<Offset> awaited;  // by partition: the log calls when it is passed; -1: it will not
+    Status failure;               // of a log that gets nothing more
+    bool rings = false;
+  };
+
+  Status begin_at_committed();
+  Result<Partition*> find(const TopicPartition& name);
+  Offset start_of(const Partition& partition, OffsetReset where) const;
+  Status fetch_all();
+  Status fetch(Partition& partition);
+  Status wait(std::int64_t deadline_ns);
+
+  const Backend backend_;
+  const ConsumerOptions options_;
+  std::vector<std::unique_ptr<Partition>> partitions_;
+  std::vector<ConsumedRecord> records_;
+  Status failure_;  // of a partition, when others had records: the next poll's answer
+  std::shared_ptr<Bell> bell_ = std::make_shared<Bell>();
+};
+
+Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
+  const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
+  for (const TopicPartition& name : partitions) {
+    const std::shared_ptr<LogCore> log = store->find(name).open;
+    if (log == nullptr) return make_error(ErrorCode::kNotOpen, to_string(name) + " is not open");
+    auto partition = std::make_unique<Partition>();
+    partition->name = name;
+    partition->log = std::make_unique<Log>(log, store);
+    partition->position = start_of(*partition, options_.reset);
+    partitions_.push_back(std::move(partition));
+  }
+  bell_->awaited.assign(partitions_.size(), kNoOffset);
+  return options_.group.empty() ? Status{} : begin_at_committed();
+}
+
+Status ConsumerCore::begin_at_committed() {
+  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> committed,
+                     backend_.offsets->stable_offsets(options_.group));
+  for (const GroupOffset& offset : committed) {
+    const Result<Partition*> partition = find(offset.partition);
+    if (partition.ok()) (*partition)->position = offset.offset;
+  }
+  return {};
+}
+
+Result<ConsumerCore::Partition*> ConsumerCore::find(const TopicPartition& name) {
+  for (const std::unique_ptr<Partition>& partition : partitions_) {
+    if (partition->name == name) return partition.get();
+  }
+  return make_error(ErrorCode::kNotFound, to_string(name) + " is not consumed here");
+}
+
+Offset ConsumerCore::start_of(const Partition& partition, OffsetReset where) const {
+  const LogOffsets offsets = partition.log->offsets();
+  if (where == OffsetReset::kEarliest) return offsets.log_start;
+  switch (options_.isolation) {
+    case Isolation::kReadUncommitted:
+      return offsets.high_watermark;
+    case Isolation::kReadCommitted:
+      return offsets.last_stable;
+    case Isolation::kLogEnd:
+      break;
+  }
+  return offsets.log_end;
+}
+
+/// Adds a page of the partition to the records, and moves its position behind it.
+Status ConsumerCore::fetch(Partition& partition) {
+  const FetchRequest request{.offset = partition.position,
+                             .bytes_max = options_.bytes_max,
+                             .isolation = options_.isolation,
+                             .verify_crc = true};
+  const Result<FetchPage> page = partition.log->fetch(request, partition.buffer);
+  if (!page.ok()) {
+    const Error& error = page.error();
+    if (error.code == ErrorCode::kBusy) return {};  // being cut: what is left is there next time
+    if (error.code == ErrorCode::kOffsetGap && error.offset > partition.position) {
+      partition.position = error.offset;
+      return fetch(partition);
+    }
+    if (error.code == ErrorCode::kOffsetOutOfRange) {
+      partition.position = start_of(partition, options_.reset);
+      return {};
+    }
+    return error;
+  }
+  ONCELOG_TRY_ASSIGN(
+      const std::vector<VisibleRecord> records,
+      visible_records(*page, partition.position, options_.isolation, partition.storage));
+  for (const VisibleRecord& visible : records)
+    records_.push_back({&partition.name, visible.record});
+  partition.position = page->next_offset;
+  return {};
+}
+
+/// Until there are records, or nothing is left to read: pages of markers and of aborted records
+/// have none, and compaction leaves offsets without any. Positions are behind the records that were
+/// fetched, so those are returned whatever becomes of another partition.
+Status ConsumerCore::fetch_all() {
+  records_.clear();
+  ONCELOG_TRY(std::exchange(failure_, {}));
+  bool moved = true;
+  while (records_.empty() && moved && failure_.ok()) {
+    moved = false;
+    for (const std::unique_ptr<Partition>& partition : partitions_) {
+      const Offset before = partition->position;
+      Status fetched = fetch(*partition);
+      if (!fetched.ok() && failure_.ok()) failure_ = std::move(fetched);
+      moved = moved || partition->position != before;
+    }
+  }
+  return records_.empty() ? std::exchange(failure_, {}) : Status{};
+}
+
+Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_ms) {
+  constexpr std::int64_t kNsPerMs = 1'000'000;
+  constexpr std::int64_t kForever = std::numeric_limits<std::int64_t>::max();
+  const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
+  ONCELOG_TRY(fetch_all());
+  // On the simulated machine nothing comes while its only thread sleeps.
+  if (timeout_ms > 0 && store->shard().io().has_threads()) {
+    const std::int64_t now_ns = store->clock().monotonic_ns();
+    const bool ends = timeout_ms < (kForever - now_ns) / kNsPerMs;
+    const std::int64_t deadline_ns = ends ? now_ns + timeout_ms * kNsPerMs : kForever;
+    while (records_.empty() && store->clock().monotonic_ns() < deadline_ns) {
+      const Status waited = wait(deadline_ns);
+      ONCELOG_TRY(fetch_all());
+      if (records_.empty()) ONCELOG_TRY(waited);
+    }
+  }
+  return std::span<const ConsumedRecord>(records_);
+}
+
+/// Sleeps until a log has passed its position, or until the deadline. The error: a log has failed,
+/// and nothing can come from it any more.
+Status ConsumerCore::wait(std::int64_t deadline_ns) {
+  constexpr std::int64_t kOnceNs = 3'600'000'000'000;  // what a condition variable can count to
+  for (std::size_t i = 0; i < partitions_.size(); ++i) {
+    const Partition& partition = *partitions_[i];
+    {
+      const std::lock_guard lock(bell_->mutex);
+      Offset& awaited = bell_->awaited[i];
+      if (awaited != kNoOffset && awaited <= partition.position) continue;  // it will call
+      awaited = partition.position;
+    }
+    partition.log->when(partition.position, options_.isolation,
+                        [bell = bell_, i](const Status& came) {
+                          const std::lock_guard lock(bell->mutex);
+                          // kBusy: too many wait for that log, so this one asks again.
+                          if (!came.ok() && came.error().code != ErrorCode::kBusy)
+                            bell->failure = came;
+                          bell->awaited[i] = kNoOffset;
+                          bell->rings = true;
+                          bell->rung.notify_all();
+                        });
+  }
+  const std::int64_t left_ns = deadline_ns - StoreCore::of(*backend_.store)->clock().monotonic_ns();
+  std::unique_lock lock(bell_->mutex);
+  bell_->rung.wait_for(lock, std::chrono::nanoseconds(std::min(left_ns, kOnceNs)),
+                       [&] { return bell_->rings; });
+  bell_->rings = false;
+  return std::exchange(bell_->failure, {});
+}
+
+std::vector<GroupOffset> ConsumerCore::positions() const {
+  std::vector<GroupOffset> out;
+  out.reserve(partitions_.size());
+  for (const std::unique_ptr<Partition>& partition : partitions_)
+    out.push_back({.partition = partition->name, .offset = partition->position});
+  return out;
+}
+
+Status ConsumerCore::seek(const TopicPartition& name, Offset offset) {
+  ONCELOG_TRY_ASSIGN(Partition* const partition, find(name));
+  failure_ = {};  // what could not be read there may be passed over now
+  partition->position = offset;
+  return {};
+}
+
+Status ConsumerCore::seek(const TopicPartition& name, OffsetReset where) {
+  ONCELOG_TRY_ASSIGN(Partition* const partition, find(name));
+  failure_ = {};
+  partition->position = start_of(*partition, where);
+  return {};
+}
+
+Status ConsumerCore::commit() {
+  if (options_.group.empty()) {
+    return make_error(ErrorCode::kInvalidArgument, "the consumer has no group");
+  }
+  return backend_.offsets->commit(options_.group, positions());
+}
+
+Result<std::unique_ptr<Consumer>> Consumer::open(const Backend& backend,
+                                                 const std::vector<TopicPartition>& partitions,
+                                                 const ConsumerOptions& options) {
+  if (backend.store == nullptr || (backend.offsets == nullptr && !options.group.empty())) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "a consumer needs a store, and one of a group an offset store");
+  }
+  auto core = std::make_unique<ConsumerCore>(backend, options);
+  ONCELOG_TRY(core->add(partitions));
+  return std::make_unique<Consumer>(std::move(core));
+}
+
+Consumer::Consumer(std::unique_ptr<ConsumerCore> core) : core_(std::move(core)) {}
+Consumer::~Consumer() = default;
+
+Result<std::span<const ConsumedRecord>> Consumer::poll(std::int64_t timeout_ms) {
+  return core_->poll(timeout_ms);
+}
+std::vector<GroupOffset> Consumer::positions() const {
+  return core_->positions();
+}
+Status Consumer::seek(const TopicPartition& partition, Offset offset) {
+  return core_->seek(partition, offset);
+}
+Status Consumer::seek(const TopicPartition& partition, OffsetReset where) {
+  return core_->seek(partition, where);
+}
+Status Consumer::commit() {
+  return core_->commit();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,46 @@
+// The public producer.
+#include "oncelog/producer.h"
+
+#include <utility>
+
+#include "txn/client/producer_core.h"
+
+namespace oncelog {
+
+Result<std::unique_ptr<Producer>> Producer::open(Backend backend, ProducerOptions options) {
+  if (backend.store == nullptr || backend.coordinator == nullptr || options.retry_ms < 1) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "a producer needs a store, a coordinator and a pause between tries");
+  }
+  auto core = std::make_unique<ProducerCore>(std::move(backend), std::move(options));
+  ONCELOG_TRY(core->init());
+  return std::make_unique<Producer>(std::move(core));
+}
+
+Producer::Producer(std::unique_ptr<ProducerCore> core) : core_(std::move(core)) {}
+Producer::~Producer() = default;
+
+Status Producer::send(const TopicPartition& partition, const RecordInput& record,
+                      std::function<void(Result<Offset>)> done) {
+  return core_->send(partition, record, std::move(done));
+}
+Status Producer::flush() {
+  return core_->flush();
+}
+Status Producer::begin() {
+  return core_->begin();
+}
+Status Producer::send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets) {
+  return core_->send_offsets(group, offsets);
+}
+Status Producer::commit() {
+  return core_->commit();
+}
+Status Producer::abort() {
+  return core_->abort();
+}
+ProducerIdentity Producer::identity() const {
+  return core_->identity();
+}
+
+}  // namespace oncelog

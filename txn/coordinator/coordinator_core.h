@@ -1,0 +1,131 @@
+// The transaction coordinator as its shard sees it: everything behind `TransactionCoordinator`.
+//
+//   a request   rules (transaction_rules.h) | a record in the id's log | durable: answer
+//   an end      the same for the decision | a marker in every partition | the complete record
+//
+// INVARIANTS
+//   T1  what is in memory of an id is its last durable record: one that failed changed nothing.
+//   T2  no marker before the decision is durable, no complete record before every marker is.
+//   T3  one change of an id at a time. Who comes meanwhile looks again when it has ended, in order.
+//   T4  after `stop` nothing is begun: who opens the state next finds all that this one did.
+// THREADS  the shard's driver. A store has one shard, so the logs with data are on it too.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/transaction_coordinator.h"
+
+#include "txn/coordinator/coordinator_state.h"
+#include "txn/coordinator/producer_ids.h"
+#include "txn/coordinator/transaction_rules.h"
+#include "txn/store/store_core.h"
+
+namespace oncelog {
+
+class CoordinatorCore final : public StoreWatcher,
+                              public std::enable_shared_from_this<CoordinatorCore> {
+ public:
+  template <class T>
+  using Answer = std::function<void(Result<T>)>;
+
+  /// The store outlives it.
+  CoordinatorCore(StoreCore& store, const CoordinatorOptions& options);
+
+  /// Takes over the state and completes what was decided. `done`: that has ended, or is blocked.
+  void start(LoadedState state, const Done& done);
+  /// Refuses what waits; `done` once nothing of ours is in flight.
+  void stop(Done done);
+  /// REQUIRES: stopped.
+  const std::vector<StateLog>& logs() const { return logs_; }
+
+  // Each calls `done` once, perhaps before it returns.
+  void init_producer(const InitProducer& request, const Answer<ProducerIdentity>& done);
+  void add_partitions(const TransactionalProducer& producer,
+                      const std::vector<TopicPartition>& partitions, const Done& done);
+  void add_offsets(const TransactionalProducer& producer, const std::string& group,
+                   const Answer<TopicPartition>& done);
+  void begin_write(const TransactionalProducer& producer, const TopicPartition& partition,
+                   Sequence first_sequence, const Answer<VerificationToken>& done);
+  Status verify(const TransactionalProducer& producer,
+                const std::vector<TopicPartition>& partitions);
+  void end(const TransactionalProducer& producer, const EndTransaction& how,
+           const Answer<TransactionEnd>& done);
+  void force_abort(const std::string& transactional_id, const Done& done);
+  Result<TransactionInfo> describe(const std::string& transactional_id);
+  Result<std::vector<TransactionInfo>> list() const;
+  void abort_timed_out(const Answer<std::size_t>& done);
+  void expire_idle(const Answer<std::size_t>& done);
+
+  void on_log_opened(LogCore& log) override;
+  void on_log_deleted(const TopicPartition& name) override;
+  void on_tick() override;
+  void wait_for_end(Done done) override;
+
+ private:
+  using Then = std::function<void(const Status&)>;
+  class Pass;
+
+  // coordinator_core.cc
+  Status check_running() const;
+  void end_stop();
+  Result<StateLog*> log_of(const std::string& transactional_id);
+  Result<NamedId*> find(const std::string& transactional_id, ErrorCode when_unknown);
+  void begin_change(NamedId& id);
+  void end_change(NamedId& id);
+  void wait(NamedId& id, Change::Waiting waiting);
+  /// Runs `again` when the id's change has ended, or answers `done` with why it cannot end now.
+  template <class AnyDone>
+  void retry_later(NamedId& id, std::function<void()> again, const AnyDone& done) {
+    wait(id, [again = std::move(again), done](const Status& ended) {
+      if (ended.ok()) {
+        again();
+      } else {
+        done(ended.error());
+      }
+    });
+  }
+  void append(LogCore& log, Buffer bytes, Then then);
+  void append_state(StateLog& state, Buffer bytes, Then then);
+  void store_record(NamedId& id, const TxnLogValue& value, const Then& then);
+  void save_producer_ids(ProducerId end, const Then& then);
+  TimestampMs now_ms() const { return store_.clock().wall_ms(); }
+  // coordinator_requests.cc
+  void init(const InitProducer& request, ProducerEpoch replaces,
+            const Answer<ProducerIdentity>& done);
+  void init_after_abort(NamedId& id, const InitProducer& request, ProducerEpoch replaces,
+                        const Answer<ProducerIdentity>& done);
+  void take_over(NamedId& id, const ProducerIdentity& next, const InitProducer& request,
+                 ProducerEpoch replaces, const Answer<ProducerIdentity>& done);
+  // coordinator_end.cc
+  void fence_and_abort(NamedId& id, const Then& decided);
+  void decide(NamedId& id, const Decision& decision, const Then& decided);
+  void complete(NamedId& id);
+  void send_marker(NamedId& id, const TopicPartition& partition);
+  void on_markers_done(NamedId& id);
+  void block(NamedId& id);
+  void try_blocked(const std::function<bool(const Change&)>& which);
+  // coordinator_passes.cc
+  void complete_decided(const std::shared_ptr<Pass>& pass);
+  void abort_timed_out(StateLog& state, const std::shared_ptr<Pass>& pass);
+  void expire_idle(StateLog& state, const std::shared_ptr<Pass>& pass);
+  void forget(StateLog& state, Buffer tombstones, const std::vector<NamedId*>& ids,
+              const std::shared_ptr<Pass>& pass);
+
+  StoreCore& store_;
+  const CoordinatorOptions options_;
+  bool running_ = false;
+  std::vector<StateLog> logs_;  // as many from `start` on
+  ProducerIds ids_;
+  std::vector<NamedId*> blocked_;  // those whose change says so
+  std::size_t appends_ = 0;        // in flight
+  std::vector<Done> stoppers_;
+  std::size_t next_checked_ = 0;  // log, by the clock
+  std::int64_t next_check_ns_ = 0;
+};
+
+}  // namespace oncelog

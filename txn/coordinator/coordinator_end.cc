@@ -1,0 +1,199 @@
+// How a transaction ends: the decision, the markers, the complete record.
+//
+//   decide            Prepare* is durable: from here on nothing can change the outcome
+//   complete          a marker to every partition, all at once; the markers of many transactions
+//                     that go to one log at the same time share its commit
+//   on_markers_done   Complete* is written, and those who waited look again
+//
+// A log that cannot take its marker (closed, full, failed) blocks the id until it can; a deleted
+// one does not. After a restart every partition gets its marker again: for one that has it that
+// changes nothing.
+#include <algorithm>
+#include <utility>
+
+#include "oncelog/control_record.h"
+
+#include "storage/base/assert.h"
+#include "txn/coordinator/coordinator_core.h"
+
+namespace oncelog {
+namespace {
+
+/// The log has seen a later marker of the producer: its part of the transaction has ended.
+bool is_past(const Error& error) {
+  return error.code == ErrorCode::kInvalidProducerEpoch ||
+         error.code == ErrorCode::kCoordinatorFenced;
+}
+
+}  // namespace
+
+void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransaction& how,
+                          const Answer<TransactionEnd>& done) {
+  const Result<NamedId*> found =
+      find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!found.ok()) {
+    done(found.error());
+    return;
+  }
+  NamedId& id = **found;
+  if (id.second.change) {
+    retry_later(
+        id, [this, producer, how, done] { end(producer, how, done); }, done);
+    return;
+  }
+  const Result<EndStep> step = decide_end(id.second.record, producer, how.commit);
+  if (!step.ok()) {
+    done(step.error());
+    return;
+  }
+  if (*step == EndStep::kRepeat) {
+    done(TransactionEnd{identity_of(id.second.record), true});
+    return;
+  }
+  const Then decided = [this, &id, how, done](const Status& status) {
+    if (!status.ok()) {
+      done(status.error());
+      return;
+    }
+    const ProducerIdentity next = next_identity(id.second.record);
+    if (!how.until_complete) {
+      done(TransactionEnd{next, false});
+      return;
+    }
+    wait(id, [next, done](const Status& completed) { done(TransactionEnd{next, completed.ok()}); });
+  };
+  Decision decision;
+  decision.commit = how.commit;
+  decision.transaction_version = producer.transaction_version;
+  begin_change(id);
+  if (!needs_producer_id(id.second.record, decision)) {
+    decide(id, decision, decided);
+    return;
+  }
+  ids_.next([this, &id, decision, decided](const Result<ProducerId>& next) {
+    if (!next.ok()) {
+      decided(next.status());
+      end_change(id);
+      return;
+    }
+    Decision with_successor = decision;
+    with_successor.next_producer_id = *next;
+    decide(id, with_successor, decided);
+  });
+}
+
+void CoordinatorCore::force_abort(const std::string& transactional_id, const Done& done) {
+  const Result<NamedId*> found = find(transactional_id, ErrorCode::kTransactionalIdNotFound);
+  if (!found.ok()) {
+    done(found.status());
+    return;
+  }
+  NamedId& id = **found;
+  if (id.second.change) {
+    retry_later(
+        id, [this, transactional_id, done] { force_abort(transactional_id, done); }, done);
+  } else if (id.second.record.state == TransactionState::kOngoing) {
+    fence_and_abort(id, done);
+  } else {
+    done({});
+  }
+}
+
+/// Ends an open transaction without its producer, which is fenced by the epoch.
+void CoordinatorCore::fence_and_abort(NamedId& id, const Then& decided) {
+  Decision decision;
+  decision.transaction_version = id.second.record.client_transaction_version;
+  decision.fences = true;
+  begin_change(id);
+  decide(id, decision, decided);
+}
+
+/// `decided` runs when the decision is durable, before the markers go out. REQUIRES: a change.
+void CoordinatorCore::decide(NamedId& id, const Decision& decision, const Then& decided) {
+  store_record(id, prepared(id.second.record, decision, now_ms()),
+               [this, &id, decided](const Status& stored) {
+                 decided(stored);
+                 if (!stored.ok()) {
+                   end_change(id);
+                   return;
+                 }
+                 id.second.change->unmarked = partitions_of(id.second.record);
+                 complete(id);
+               });
+}
+
+/// Sends the markers that are missing. REQUIRES: prepared, with a change.
+void CoordinatorCore::complete(NamedId& id) {
+  if (!running_) return;  // T4
+  Change& change = *id.second.change;
+  if (change.blocked) {
+    change.blocked = false;
+    std::erase(blocked_, &id);
+  }
+  for (const TopicPartition& partition : std::exchange(change.unmarked, {}))
+    send_marker(id, partition);
+  if (change.markers_in_flight == 0) on_markers_done(id);
+}
+
+void CoordinatorCore::send_marker(NamedId& id, const TopicPartition& partition) {
+  const StoreCore::Presence log = store_.find(partition);
+  if (!log.exists) return;  // deleted: nothing is left to be ended there
+  Change& change = *id.second.change;
+  if (log.open == nullptr) {
+    change.unmarked.push_back(partition);
+    return;
+  }
+  const TxnLogValue& record = id.second.record;
+  const bool commit = record.state == TransactionState::kPrepareCommit;
+  EndTxnMarker marker;
+  marker.type = commit ? ControlType::kCommit : ControlType::kAbort;
+  const StateLog& state = logs_[static_cast<std::size_t>(id.second.partition)];
+  if (const std::optional<EpochEntry> epoch = state.log->epochs().latest()) {
+    marker.coordinator_epoch = epoch->epoch;
+  }
+  ++change.markers_in_flight;
+  append(*log.open, make_end_txn_marker(identity_of(record), marker, now_ms()),
+         [this, &id, partition](const Status& marked) {
+           Change& ending = *id.second.change;
+           if (!marked.ok() && !is_past(marked.error())) ending.unmarked.push_back(partition);
+           if (--ending.markers_in_flight == 0) on_markers_done(id);
+         });
+}
+
+void CoordinatorCore::on_markers_done(NamedId& id) {
+  if (!running_) return;
+  if (!id.second.change->unmarked.empty()) {
+    block(id);
+    return;
+  }
+  ++id.second.change->markers_in_flight;  // nobody begins anew while the record is on its way
+  store_record(id, completed(id.second.record, now_ms()), [this, &id](const Status& stored) {
+    --id.second.change->markers_in_flight;
+    if (stored.ok()) {
+      end_change(id);
+    } else {
+      block(id);
+    }
+  });
+}
+
+/// The transaction stays decided, and the calls that wait for its completion are told to come back.
+void CoordinatorCore::block(NamedId& id) {
+  Change& change = *id.second.change;
+  ONCELOG_ASSERT(!change.blocked && change.markers_in_flight == 0);
+  change.blocked = true;
+  blocked_.push_back(&id);
+  const Error why =
+      make_error(ErrorCode::kConcurrentTransactions,
+                 "a log cannot take the end of the transaction of \"" + id.first + "\" now");
+  for (const Change::Waiting& waiting : std::exchange(change.waiting, {}))
+    waiting(why);
+}
+
+void CoordinatorCore::try_blocked(const std::function<bool(const Change&)>& which) {
+  for (NamedId* const id : std::vector<NamedId*>(blocked_)) {
+    if (id->second.change->blocked && which(*id->second.change)) complete(*id);
+  }
+}
+
+}  // namespace oncelog

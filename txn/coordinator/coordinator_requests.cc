@@ -1,0 +1,278 @@
+// What producers ask of the coordinator before they write: who they are, and where they may write.
+//
+//   init_producer  an open transaction of the id is aborted first, and its producer fenced; then
+//   the
+//                  caller gets the next epoch, or a new producer id when the epochs are used up
+#include <algorithm>
+#include <utility>
+
+#include "txn/coordinator/coordinator_core.h"
+#include "txn/records/name_partition.h"
+#include "txn/records/offset_records.h"
+
+namespace oncelog {
+namespace {
+
+TransactionInfo info_of(const NamedId& id) {
+  const TxnLogValue& record = id.second.record;
+  TransactionInfo info;
+  info.transactional_id = id.first;
+  info.state = record.state;
+  info.identity = identity_of(record);
+  info.timeout_ms = record.timeout_ms;
+  info.start_ms = record.start_ms;
+  info.last_update_ms = record.last_update_ms;
+  info.partitions = partitions_of(record);
+  std::sort(info.partitions.begin(), info.partitions.end());
+  return info;
+}
+
+}  // namespace
+
+void CoordinatorCore::init_producer(const InitProducer& request,
+                                    const Answer<ProducerIdentity>& done) {
+  if (const Status running = check_running(); !running.ok()) {
+    done(running.error());
+    return;
+  }
+  if (!request.transactional_id) {
+    ids_.next([done](const Result<ProducerId>& id) {
+      if (id.ok()) {
+        done(ProducerIdentity{*id, 0});
+      } else {
+        done(id.error());
+      }
+    });
+    return;
+  }
+  if (request.timeout_ms < 1 || request.timeout_ms > options_.timeout_max_ms) {
+    done(make_error(
+        ErrorCode::kInvalidTransactionTimeout,
+        "the transaction timeout is not in 1.." + std::to_string(options_.timeout_max_ms) + " ms"));
+    return;
+  }
+  init(request, request.expected ? request.expected->epoch : kNoProducerEpoch, done);
+}
+
+/// `replaces` is the epoch under which the caller knew itself when it called, -1 when it did not
+/// say.
+void CoordinatorCore::init(const InitProducer& request, ProducerEpoch replaces,
+                           const Answer<ProducerIdentity>& done) {
+  const std::string& name = *request.transactional_id;
+  const Result<StateLog*> state = log_of(name);
+  if (!state.ok()) {
+    done(state.error());
+    return;
+  }
+  NamedId& id = *(*state)->ids.try_emplace(name).first;
+  KnownId& known = id.second;
+  if (known.change) {
+    retry_later(
+        id, [this, request, replaces, done] { init(request, replaces, done); }, done);
+    return;
+  }
+  InitStep step = InitStep::kNewProducerId;
+  if (known.record.producer_id == kNoProducerId) {
+    known.partition = static_cast<std::int32_t>(*state - logs_.data());
+  } else {
+    const Result<InitStep> decided = decide_init(known.record, known.replaced, request.expected);
+    if (!decided.ok()) {
+      done(decided.error());
+      return;
+    }
+    step = *decided;
+  }
+  switch (step) {
+    case InitStep::kRepeat:
+      done(identity_of(known.record));
+      break;
+    case InitStep::kAbortFirst:
+      init_after_abort(id, request, replaces, done);
+      break;
+    case InitStep::kNextEpoch: {
+      const auto epoch = static_cast<ProducerEpoch>(known.record.producer_epoch + 1);
+      begin_change(id);
+      take_over(id, {known.record.producer_id, epoch}, request, replaces, done);
+      break;
+    }
+    case InitStep::kNewProducerId:
+      begin_change(id);
+      ids_.next([this, &id, request, replaces, done](const Result<ProducerId>& next) {
+        if (next.ok()) {
+          take_over(id, {*next, 0}, request, replaces, done);
+          return;
+        }
+        done(next.error());
+        end_change(id);
+      });
+      break;
+  }
+}
+
+void CoordinatorCore::init_after_abort(NamedId& id, const InitProducer& request,
+                                       ProducerEpoch replaces,
+                                       const Answer<ProducerIdentity>& done) {
+  fence_and_abort(id, [this, &id, request, replaces, done](const Status& decided) {
+    if (!decided.ok()) {
+      done(decided.error());
+      return;
+    }
+    // Who was the producer until now is so still when the abort is complete: the fence was for it.
+    InitProducer again = request;
+    if (again.expected) again.expected = identity_of(id.second.record);
+    retry_later(
+        id, [this, again, replaces, done] { init(again, replaces, done); }, done);
+  });
+}
+
+void CoordinatorCore::take_over(NamedId& id, const ProducerIdentity& next,
+                                const InitProducer& request, ProducerEpoch replaces,
+                                const Answer<ProducerIdentity>& done) {
+  store_record(id, initialised(id.second.record, next, request.timeout_ms, now_ms()),
+               [this, &id, next, replaces, done](const Status& stored) {
+                 if (stored.ok()) {
+                   id.second.replaced = replaces;
+                   done(next);
+                 } else {
+                   done(stored.error());
+                 }
+                 end_change(id);
+               });
+}
+
+void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
+                                     const std::vector<TopicPartition>& partitions,
+                                     const Done& done) {
+  const Result<NamedId*> found =
+      find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!found.ok()) {
+    done(found.status());
+    return;
+  }
+  NamedId& id = **found;
+  KnownId& known = id.second;
+  if (known.change) {
+    retry_later(
+        id, [this, producer, partitions, done] { add_partitions(producer, partitions, done); },
+        done);
+    return;
+  }
+  Status status = check_producer(known.record, producer);
+  for (const TopicPartition& partition : partitions) {
+    if (!status.ok()) break;
+    if (store_.find(partition).exists) continue;
+    status = make_error(ErrorCode::kNotFound, "no such log").at(to_string(partition));
+  }
+  const bool open = known.record.state == TransactionState::kOngoing;
+  if (!status.ok() || partitions.empty() || (open && has_partitions(known.record, partitions))) {
+    done(status);
+    return;
+  }
+  begin_change(id);
+  store_record(id,
+               with_partitions(known.record, partitions, producer.transaction_version, now_ms()),
+               [this, &id, done](const Status& stored) {
+                 done(stored);
+                 end_change(id);
+               });
+}
+
+void CoordinatorCore::add_offsets(const TransactionalProducer& producer, const std::string& group,
+                                  const Answer<TopicPartition>& done) {
+  const std::optional<std::int32_t> partition =
+      partition_of_name(group, options_.offsets_partitions);
+  if (!partition) {
+    done(make_error(ErrorCode::kInvalidArgument, "a group's name is valid UTF-8"));
+    return;
+  }
+  const TopicPartition log{std::string(kOffsetsLogTopic), *partition};
+  add_partitions(producer, {log}, [log, done](const Status& added) {
+    if (added.ok()) {
+      done(log);
+    } else {
+      done(added.error());
+    }
+  });
+}
+
+/// First the guard, then the question: a marker that comes between the two takes the guard away,
+/// and so the batch that is late is refused.
+void CoordinatorCore::begin_write(const TransactionalProducer& producer,
+                                  const TopicPartition& partition, Sequence first_sequence,
+                                  const Answer<VerificationToken>& done) {
+  const Result<NamedId*> id = find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!id.ok()) {
+    done(id.error());
+    return;
+  }
+  if ((*id)->second.change) {
+    retry_later(
+        **id,
+        [this, producer, partition, first_sequence, done] {
+          begin_write(producer, partition, first_sequence, done);
+        },
+        done);
+    return;
+  }
+  const std::shared_ptr<LogCore> log = store_.find(partition).open;
+  if (log == nullptr) {
+    done(make_error(ErrorCode::kNotFound, "no such log is open").at(to_string(partition)));
+    return;
+  }
+  const Result<VerificationToken> guard = log->start_verification(
+      producer.identity.id, producer.identity.epoch, first_sequence, producer.transaction_version);
+  if (!guard.ok() || *guard == 0) {
+    done(guard);
+    return;
+  }
+  const Done confirmed = [done, guard](const Status& status) {
+    if (status.ok()) {
+      done(guard);
+    } else {
+      done(status.error());
+    }
+  };
+  if (producer.transaction_version == 1) {
+    confirmed(verify(producer, {partition}));
+  } else {
+    add_partitions(producer, {partition}, confirmed);
+  }
+}
+
+/// Looks at what is durable, also while a change is on its way: the guard of the log has the last
+/// word.
+Status CoordinatorCore::verify(const TransactionalProducer& producer,
+                               const std::vector<TopicPartition>& partitions) {
+  ONCELOG_TRY_ASSIGN(const NamedId* const id,
+                     find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping));
+  const TxnLogValue& record = id->second.record;
+  ONCELOG_TRY(check_producer(record, producer));
+  if (is_prepared(record.state)) {
+    return make_error(ErrorCode::kConcurrentTransactions, "the transaction is being ended");
+  }
+  if (record.state == TransactionState::kOngoing && has_partitions(record, partitions)) return {};
+  return make_error(ErrorCode::kTransactionAbortable, "a partition is not in the transaction");
+}
+
+Result<TransactionInfo> CoordinatorCore::describe(const std::string& transactional_id) {
+  ONCELOG_TRY_ASSIGN(const NamedId* const id,
+                     find(transactional_id, ErrorCode::kTransactionalIdNotFound));
+  if (id->second.record.producer_id != kNoProducerId) return info_of(*id);
+  return make_error(ErrorCode::kTransactionalIdNotFound, "the transactional id is being made");
+}
+
+Result<std::vector<TransactionInfo>> CoordinatorCore::list() const {
+  ONCELOG_TRY(check_running());
+  std::vector<TransactionInfo> all;
+  for (const StateLog& state : logs_) {
+    for (const NamedId& id : state.ids) {
+      if (id.second.record.producer_id != kNoProducerId) all.push_back(info_of(id));
+    }
+  }
+  std::sort(all.begin(), all.end(), [](const TransactionInfo& a, const TransactionInfo& b) {
+    return a.transactional_id < b.transactional_id;
+  });
+  return all;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,116 @@
+// Opening and reading the transaction log.
+#include "txn/coordinator/coordinator_state.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "txn/records/name_partition.h"
+#include "txn/store/internal_logs.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kPageBytes = 4 << 20;
+
+Error not_understood(const LogCore& log, Offset offset, const std::string& why) {
+  return make_error(ErrorCode::kDamaged, "the transaction coordinator cannot start: " + why)
+      .at(log.directory())
+      .with_offset(offset);
+}
+
+class StateReader {
+ public:
+  StateReader(StateLog& state, std::int32_t partition, std::int32_t partitions)
+      : state_(state), partition_(partition), partitions_(partitions) {}
+
+  /// Every record from the log start to the log end: the last one of a key counts.
+  Status read() {
+    const LogCore& log = *state_.log;
+    FetchRequest request;
+    request.isolation = Isolation::kLogEnd;
+    request.bytes_max = kPageBytes;
+    request.verify_crc = true;
+    FetchBuffer buffer;
+    std::vector<Records> storage;
+    const Offset end = log.view().marks().written_end;
+    request.offset = log.view().marks().log_start;
+    while (request.offset < end) {
+      ONCELOG_TRY_ASSIGN(const FetchPage page, log.fetch(request, buffer));
+      ONCELOG_TRY_ASSIGN(
+          const std::vector<VisibleRecord> records,
+          visible_records(page, request.offset, Isolation::kReadUncommitted, storage));
+      for (const VisibleRecord& visible : records)
+        ONCELOG_TRY(take(visible.record));
+      // Behind the last batch compaction may have left offsets without records (H-028).
+      if (page.next_offset <= request.offset) break;
+      request.offset = page.next_offset;
+    }
+    return {};
+  }
+  ProducerId last_producer_id() const { return last_producer_id_; }
+
+ private:
+  Status take(const RecordView& record) {
+    const LogCore& log = *state_.log;
+    if (!record.key) return not_understood(log, record.offset, "a record has no key");
+    Result<std::string> id = decode_txn_log_key(*record.key);
+    if (!id.ok()) {
+      // Kafka leaves room for other kinds of keys.
+      if (id.error().code == ErrorCode::kUnsupportedFormat) return {};
+      return not_understood(log, record.offset, id.error().message);
+    }
+    if (partition_of_name(*id, partitions_) != partition_) {
+      return make_error(ErrorCode::kInvalidArgument, "the transaction log does not have " +
+                                                         std::to_string(partitions_) +
+                                                         " partitions: transactional id \"" + *id +
+                                                         "\" is in " + std::to_string(partition_))
+          .at(log.directory())
+          .with_offset(record.offset);
+    }
+    if (!record.value) {
+      state_.ids.erase(*id);
+      return {};
+    }
+    Result<TxnLogValue> value = decode_txn_log_value(*record.value);
+    if (!value.ok()) return not_understood(log, record.offset, value.error().message);
+    const bool is_stored_state = value->state <= TransactionState::kCompleteAbort;
+    if (!is_stored_state || value->producer_id < 0 || value->producer_epoch < 0) {
+      return not_understood(log, record.offset, "a transactional id has an impossible state");
+    }
+    if (*id == kProducerIdsKey) {
+      last_producer_id_ = std::max(last_producer_id_, value->producer_id - 1);
+      return {};
+    }
+    last_producer_id_ = std::max({last_producer_id_, value->producer_id, value->next_producer_id});
+    KnownId& known = state_.ids[std::move(*id)];
+    known.partition = partition_;
+    known.record = std::move(*value);
+    return {};
+  }
+
+  StateLog& state_;
+  std::int32_t partition_;
+  std::int32_t partitions_;
+  ProducerId last_producer_id_ = kNoProducerId;
+};
+
+}  // namespace
+
+Result<LoadedState> load_coordinator_state(StoreCore& store, std::int32_t partitions) {
+  LoadedState loaded;
+  loaded.logs = std::vector<StateLog>(static_cast<std::size_t>(partitions));
+  const Status opened = open_internal_logs(
+      store, kTransactionLogTopic, partitions, [&](const std::shared_ptr<LogCore>& log) -> Status {
+        const std::int32_t partition = log->name().partition;
+        StateLog& state = loaded.logs[static_cast<std::size_t>(partition)];
+        state.log = log;
+        StateReader reader(state, partition, partitions);
+        ONCELOG_TRY(reader.read());
+        loaded.last_producer_id = std::max(loaded.last_producer_id, reader.last_producer_id());
+        return {};
+      });
+  if (!opened.ok()) return opened.error();
+  return loaded;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,57 @@
+// Producer ids and their blocks.
+#include "txn/coordinator/producer_ids.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace oncelog {
+namespace {
+
+constexpr ProducerId kLastId = std::numeric_limits<ProducerId>::max();
+
+}  // namespace
+
+void ProducerIds::next(Answer done) {
+  if (!has_next()) {
+    waiting_.push_back(std::move(done));
+    reserve();
+    return;
+  }
+  const ProducerId id = next_++;
+  if (reserved_end_ - next_ < kBlockIds / 10) reserve();  // before somebody has to wait for it
+  done(id);
+}
+
+void ProducerIds::pass(ProducerId seen) {
+  if (seen >= next_) next_ = seen == kLastId ? seen : seen + 1;
+}
+
+void ProducerIds::reserve() {
+  if (saving_) return;
+  saving_ = true;
+  const ProducerId begin = std::max(next_, reserved_end_);
+  if (begin > kLastId - kBlockIds) {
+    on_saved(begin, make_error(ErrorCode::kCoordinatorLoading, "no producer ids are left"));
+    return;
+  }
+  const ProducerId end = begin + kBlockIds;
+  save_(end, [this, end](const Status& saved) { on_saved(end, saved); });
+}
+
+void ProducerIds::on_saved(ProducerId end, const Status& saved) {
+  saving_ = false;
+  std::vector<Answer> waiting = std::exchange(waiting_, {});
+  if (!saved.ok()) {
+    for (const Answer& done : waiting) {
+      done(make_error(ErrorCode::kCoordinatorLoading,
+                      "no producer id can be given: " + saved.error().message));
+    }
+    return;
+  }
+  reserved_end_ = end;
+  for (Answer& done : waiting)
+    next(std::move(done));
+}
+
+}  // namespace oncelog

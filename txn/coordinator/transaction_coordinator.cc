@@ -1,0 +1,205 @@
+// The public coordinator: hands calls to the shard, and waits or has the caller called back.
+#include "oncelog/transaction_coordinator.h"
+
+#include <utility>
+
+#include "txn/coordinator/coordinator_core.h"
+#include "txn/shard/shard_calls.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int32_t kPartitionsMax = 1000;
+
+Status check_options(const CoordinatorOptions& options) {
+  const auto is_count = [](std::int32_t partitions) {
+    return partitions >= 1 && partitions <= kPartitionsMax;
+  };
+  if (!is_count(options.partitions) || !is_count(options.offsets_partitions)) {
+    return make_error(ErrorCode::kInvalidArgument, "a count of partitions is not in 1..1000");
+  }
+  if (options.timeout_max_ms < 1 || options.id_expiration_ms < 1) {
+    return make_error(ErrorCode::kInvalidArgument, "timeout_max_ms or id_expiration_ms is below 1");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::shared_ptr<TransactionCoordinator>> TransactionCoordinator::open(
+    const std::shared_ptr<Store>& store, const CoordinatorOptions& options) {
+  ONCELOG_TRY(check_options(options));
+  const std::shared_ptr<StoreCore> store_core = StoreCore::of(*store);
+  const auto core = std::make_shared<CoordinatorCore>(*store_core, options);
+  // One that was let go of ends behind the back of who did that.
+  if (const std::shared_ptr<StoreWatcher> before = store_core->watcher()) {
+    ONCELOG_TRY(wait_for_status(store_core->shard(),
+                                [&](Done done) { before->wait_for_end(std::move(done)); }));
+  }
+  ONCELOG_TRY(store_core->watch(core));
+  Result<LoadedState> state = load_coordinator_state(*store_core, options.partitions);
+  if (!state.ok()) {
+    store_core->unwatch(*core);
+    return std::move(state).error();
+  }
+  ONCELOG_TRY(wait_for_status(store_core->shard(),
+                              [&](const Done& done) { core->start(std::move(*state), done); }));
+  return std::make_shared<TransactionCoordinator>(store_core, core);
+}
+
+TransactionCoordinator::TransactionCoordinator(std::shared_ptr<StoreCore> store,
+                                               std::shared_ptr<CoordinatorCore> core)
+    : store_(std::move(store)), core_(std::move(core)) {}
+
+TransactionCoordinator::~TransactionCoordinator() {
+  // Nobody waits for the end: inside a callback nobody may.
+  store_->shard().post([core = core_] { core->stop([](const Status&) {}); });
+}
+
+void TransactionCoordinator::init_producer(const InitProducer& request,
+                                           std::function<void(Result<ProducerIdentity>)> done) {
+  const auto answer = answer_once<Result<ProducerIdentity>>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, request, answer] { core->init_producer(request, answer); });
+}
+
+Result<ProducerIdentity> TransactionCoordinator::init_producer(const InitProducer& request) {
+  return wait_for<ProducerIdentity>(store_->shard(),
+                                    [&](const CoordinatorCore::Answer<ProducerIdentity>& done) {
+                                      core_->init_producer(request, done);
+                                    });
+}
+
+void TransactionCoordinator::add_partitions(const TransactionalProducer& producer,
+                                            const std::vector<TopicPartition>& partitions,
+                                            std::function<void(Status)> done) {
+  const Done answer = answer_once<Status>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, producer, partitions, answer] {
+    core->add_partitions(producer, partitions, answer);
+  });
+}
+
+Status TransactionCoordinator::add_partitions(const TransactionalProducer& producer,
+                                              const std::vector<TopicPartition>& partitions) {
+  return wait_for_status(store_->shard(), [&](const Done& done) {
+    core_->add_partitions(producer, partitions, done);
+  });
+}
+
+void TransactionCoordinator::add_offsets(const TransactionalProducer& producer,
+                                         const std::string& group,
+                                         std::function<void(Result<TopicPartition>)> done) {
+  const auto answer = answer_once<Result<TopicPartition>>(store_->shard(), std::move(done));
+  store_->shard().post(
+      [core = core_, producer, group, answer] { core->add_offsets(producer, group, answer); });
+}
+
+Result<TopicPartition> TransactionCoordinator::add_offsets(const TransactionalProducer& producer,
+                                                           const std::string& group) {
+  return wait_for<TopicPartition>(store_->shard(),
+                                  [&](const CoordinatorCore::Answer<TopicPartition>& done) {
+                                    core_->add_offsets(producer, group, done);
+                                  });
+}
+
+void TransactionCoordinator::begin_write(const TransactionalProducer& producer,
+                                         const TopicPartition& partition, Sequence first_sequence,
+                                         std::function<void(Result<VerificationToken>)> done) {
+  const auto answer = answer_once<Result<VerificationToken>>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, producer, partition, first_sequence, answer] {
+    core->begin_write(producer, partition, first_sequence, answer);
+  });
+}
+
+Result<VerificationToken> TransactionCoordinator::begin_write(const TransactionalProducer& producer,
+                                                              const TopicPartition& partition,
+                                                              Sequence first_sequence) {
+  return wait_for<VerificationToken>(
+      store_->shard(), [&](const CoordinatorCore::Answer<VerificationToken>& done) {
+        core_->begin_write(producer, partition, first_sequence, done);
+      });
+}
+
+void TransactionCoordinator::verify(const TransactionalProducer& producer,
+                                    const std::vector<TopicPartition>& partitions,
+                                    std::function<void(Status)> done) {
+  const Done answer = answer_once<Status>(store_->shard(), std::move(done));
+  store_->shard().post(
+      [core = core_, producer, partitions, answer] { answer(core->verify(producer, partitions)); });
+}
+
+Status TransactionCoordinator::verify(const TransactionalProducer& producer,
+                                      const std::vector<TopicPartition>& partitions) {
+  return wait_for_status(store_->shard(),
+                         [&](const Done& done) { done(core_->verify(producer, partitions)); });
+}
+
+void TransactionCoordinator::end(const TransactionalProducer& producer, const EndTransaction& how,
+                                 std::function<void(Result<TransactionEnd>)> done) {
+  const auto answer = answer_once<Result<TransactionEnd>>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, producer, how, answer] { core->end(producer, how, answer); });
+}
+
+Result<TransactionEnd> TransactionCoordinator::end(const TransactionalProducer& producer,
+                                                   const EndTransaction& how) {
+  return wait_for<TransactionEnd>(store_->shard(),
+                                  [&](const CoordinatorCore::Answer<TransactionEnd>& done) {
+                                    core_->end(producer, how, done);
+                                  });
+}
+
+void TransactionCoordinator::force_abort(const std::string& transactional_id,
+                                         std::function<void(Status)> done) {
+  const Done answer = answer_once<Status>(store_->shard(), std::move(done));
+  store_->shard().post(
+      [core = core_, transactional_id, answer] { core->force_abort(transactional_id, answer); });
+}
+
+Status TransactionCoordinator::force_abort(const std::string& transactional_id) {
+  return wait_for_status(store_->shard(),
+                         [&](const Done& done) { core_->force_abort(transactional_id, done); });
+}
+
+void TransactionCoordinator::describe(const std::string& transactional_id,
+                                      std::function<void(Result<TransactionInfo>)> done) {
+  const auto answer = answer_once<Result<TransactionInfo>>(store_->shard(), std::move(done));
+  store_->shard().post(
+      [core = core_, transactional_id, answer] { answer(core->describe(transactional_id)); });
+}
+
+Result<TransactionInfo> TransactionCoordinator::describe(const std::string& transactional_id) {
+  return ask<TransactionInfo>(store_->shard(), [&] { return core_->describe(transactional_id); });
+}
+
+void TransactionCoordinator::list(std::function<void(Result<std::vector<TransactionInfo>>)> done) {
+  const auto answer =
+      answer_once<Result<std::vector<TransactionInfo>>>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, answer] { answer(core->list()); });
+}
+
+Result<std::vector<TransactionInfo>> TransactionCoordinator::list() {
+  return ask<std::vector<TransactionInfo>>(store_->shard(), [&] { return core_->list(); });
+}
+
+Result<std::size_t> TransactionCoordinator::abort_timed_out() {
+  return wait_for<std::size_t>(
+      store_->shard(),
+      [&](const CoordinatorCore::Answer<std::size_t>& done) { core_->abort_timed_out(done); });
+}
+
+Result<std::size_t> TransactionCoordinator::expire_idle() {
+  return wait_for<std::size_t>(
+      store_->shard(),
+      [&](const CoordinatorCore::Answer<std::size_t>& done) { core_->expire_idle(done); });
+}
+
+Status TransactionCoordinator::close() {
+  ONCELOG_TRY(wait_for_status(store_->shard(), [&](Done done) { core_->stop(std::move(done)); }));
+  Status first;
+  for (const StateLog& state : core_->logs()) {
+    Status closed = state.log->close_and_wait();
+    if (first.ok() && !closed.ok()) first = std::move(closed);
+  }
+  return first;
+}
+
+}  // namespace oncelog

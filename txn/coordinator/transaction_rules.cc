@@ -1,0 +1,226 @@
+// The coordinator's rules. References: TXN_COORDINATOR.md 3.
+#include "txn/coordinator/transaction_rules.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+namespace {
+
+constexpr ProducerEpoch kLastEpoch = kProducerEpochMax + 1;  // of markers and fences only
+
+bool is_complete(TransactionState state) {
+  return state == TransactionState::kCompleteCommit || state == TransactionState::kCompleteAbort;
+}
+
+Error fenced(const TxnLogValue& record, const ProducerIdentity& caller) {
+  return make_error(ErrorCode::kProducerFenced, "epoch " + std::to_string(caller.epoch) +
+                                                    " of producer " + std::to_string(caller.id) +
+                                                    " is not the current one, " +
+                                                    std::to_string(record.producer_epoch));
+}
+
+Error nothing_to_end(const TxnLogValue& record) {
+  return make_error(ErrorCode::kInvalidTxnState,
+                    "the transaction's state is " + std::string(to_string(record.state)));
+}
+
+/// Whether the caller is the producer that ended the last transaction under version 2, and so has
+/// become the current one: it did not hear of it. A fenced one never fits.
+bool ended_last(const TxnLogValue& record, const ProducerIdentity& caller) {
+  if (record.client_transaction_version < 2 || !is_complete(record.state)) return false;
+  if (caller.id == record.producer_id) {
+    return record.producer_epoch == caller.epoch + 1 && record.producer_epoch <= kProducerEpochMax;
+  }
+  return caller.id == record.previous_producer_id && caller.epoch == kProducerEpochMax &&
+         record.producer_epoch == 0;
+}
+
+const TxnLogValue::Topic* find_topic(const TxnLogValue& record, const std::string& name) {
+  if (!record.topics) return nullptr;
+  const auto found =
+      std::find_if(record.topics->begin(), record.topics->end(),
+                   [&](const TxnLogValue::Topic& topic) { return topic.name == name; });
+  return found == record.topics->end() ? nullptr : &*found;
+}
+
+bool has_partition(const TxnLogValue& record, const TopicPartition& partition) {
+  const TxnLogValue::Topic* const topic = find_topic(record, partition.topic);
+  return topic != nullptr && std::find(topic->partitions.begin(), topic->partitions.end(),
+                                       partition.partition) != topic->partitions.end();
+}
+
+void add_partition(std::vector<TxnLogValue::Topic>& topics, const TopicPartition& partition) {
+  const auto found =
+      std::find_if(topics.begin(), topics.end(),
+                   [&](const TxnLogValue::Topic& topic) { return topic.name == partition.topic; });
+  if (found == topics.end()) {
+    topics.push_back({partition.topic, {partition.partition}, {}});
+  } else {
+    found->partitions.push_back(partition.partition);
+  }
+}
+
+}  // namespace
+
+bool is_prepared(TransactionState state) {
+  return state == TransactionState::kPrepareCommit || state == TransactionState::kPrepareAbort;
+}
+
+std::vector<TopicPartition> partitions_of(const TxnLogValue& record) {
+  std::vector<TopicPartition> partitions;
+  if (!record.topics) return partitions;
+  for (const TxnLogValue::Topic& topic : *record.topics) {
+    for (const std::int32_t partition : topic.partitions)
+      partitions.push_back({topic.name, partition});
+  }
+  return partitions;
+}
+
+Result<InitStep> decide_init(const TxnLogValue& record, ProducerEpoch replaced,
+                             const std::optional<ProducerIdentity>& expected) {
+  ONCELOG_ASSERT(!is_prepared(record.state));
+  if (!expected || *expected == identity_of(record)) {
+    if (record.state == TransactionState::kOngoing) return InitStep::kAbortFirst;
+    const bool used_up = record.producer_epoch >= kProducerEpochMax;
+    return used_up ? InitStep::kNewProducerId : InitStep::kNextEpoch;
+  }
+  if (ended_last(record, *expected)) return InitStep::kRepeat;
+  // Who was replaced by its own call and asks again. It has not begun anything since.
+  const bool same_producer =
+      expected->id == record.producer_id || expected->id == record.previous_producer_id;
+  if (record.state == TransactionState::kEmpty && same_producer && replaced != kNoProducerEpoch &&
+      expected->epoch == replaced) {
+    return InitStep::kRepeat;
+  }
+  return fenced(record, *expected);
+}
+
+TxnLogValue initialised(const TxnLogValue& record, const ProducerIdentity& next,
+                        std::int32_t timeout_ms, TimestampMs now_ms) {
+  TxnLogValue value;
+  value.producer_id = next.id;
+  value.producer_epoch = next.epoch;
+  value.timeout_ms = timeout_ms;
+  value.state = TransactionState::kEmpty;
+  value.last_update_ms = now_ms;
+  if (next.id != record.producer_id) value.previous_producer_id = record.producer_id;
+  value.client_transaction_version = record.client_transaction_version;
+  value.unknown_fields = record.unknown_fields;
+  return value;
+}
+
+Status check_producer(const TxnLogValue& record, const TransactionalProducer& producer) {
+  if (producer.transaction_version != 1 && producer.transaction_version != 2) {
+    return make_error(ErrorCode::kInvalidArgument, "transaction_version is 1 or 2");
+  }
+  if (producer.identity.id != record.producer_id) {
+    return make_error(
+        ErrorCode::kInvalidProducerIdMapping,
+        "the transactional id does not belong to producer " + std::to_string(producer.identity.id));
+  }
+  if (producer.identity.epoch != record.producer_epoch) return fenced(record, producer.identity);
+  return {};
+}
+
+bool has_partitions(const TxnLogValue& record, const std::vector<TopicPartition>& partitions) {
+  return std::all_of(partitions.begin(), partitions.end(), [&](const TopicPartition& partition) {
+    return has_partition(record, partition);
+  });
+}
+
+TxnLogValue with_partitions(const TxnLogValue& record,
+                            const std::vector<TopicPartition>& partitions, int transaction_version,
+                            TimestampMs now_ms) {
+  ONCELOG_ASSERT(!is_prepared(record.state));
+  TxnLogValue value = record;
+  if (record.state != TransactionState::kOngoing) {
+    value.state = TransactionState::kOngoing;
+    value.topics.emplace();
+    value.start_ms = now_ms;
+  }
+  for (const TopicPartition& partition : partitions) {
+    if (!has_partition(value, partition)) add_partition(*value.topics, partition);
+  }
+  value.version = 1;
+  value.last_update_ms = now_ms;
+  value.client_transaction_version = static_cast<std::int16_t>(transaction_version);
+  return value;
+}
+
+Result<EndStep> decide_end(const TxnLogValue& record, const TransactionalProducer& producer,
+                           bool commit) {
+  ONCELOG_ASSERT(!is_prepared(record.state));
+  const bool decided_so = record.state == (commit ? TransactionState::kCompleteCommit
+                                                  : TransactionState::kCompleteAbort);
+  const bool new_epochs = producer.transaction_version >= 2;
+  if (new_epochs && ended_last(record, producer.identity)) {
+    if (decided_so) return EndStep::kRepeat;
+    return nothing_to_end(record);
+  }
+  ONCELOG_TRY(check_producer(record, producer));
+  if (record.state == TransactionState::kOngoing) return EndStep::kDecide;
+  if (new_epochs && !commit) return EndStep::kDecide;
+  if (!new_epochs && decided_so) return EndStep::kRepeat;
+  return nothing_to_end(record);
+}
+
+bool needs_producer_id(const TxnLogValue& record, const Decision& decision) {
+  return decision.transaction_version >= 2 && !decision.fences &&
+         record.producer_epoch >= kProducerEpochMax;
+}
+
+TxnLogValue prepared(const TxnLogValue& record, const Decision& decision, TimestampMs now_ms) {
+  ONCELOG_ASSERT(!is_prepared(record.state));
+  TxnLogValue value = record;
+  if (record.state != TransactionState::kOngoing) {
+    value.topics.emplace();
+    value.start_ms = now_ms;
+  }
+  value.version = 1;
+  value.state =
+      decision.commit ? TransactionState::kPrepareCommit : TransactionState::kPrepareAbort;
+  const int raise = (decision.transaction_version >= 2 ? 1 : 0) + (decision.fences ? 1 : 0);
+  value.producer_epoch =
+      static_cast<ProducerEpoch>(std::min<int>(record.producer_epoch + raise, kLastEpoch));
+  value.next_producer_id = decision.next_producer_id;
+  value.last_update_ms = now_ms;
+  value.client_transaction_version = static_cast<std::int16_t>(decision.transaction_version);
+  return value;
+}
+
+TxnLogValue completed(const TxnLogValue& record, TimestampMs now_ms) {
+  ONCELOG_ASSERT(is_prepared(record.state));
+  TxnLogValue value = record;
+  value.state = record.state == TransactionState::kPrepareCommit ? TransactionState::kCompleteCommit
+                                                                 : TransactionState::kCompleteAbort;
+  value.topics.emplace();
+  value.last_update_ms = now_ms;
+  if (record.next_producer_id != kNoProducerId) {
+    value.previous_producer_id = record.producer_id;
+    value.producer_id = record.next_producer_id;
+    value.producer_epoch = 0;
+    value.next_producer_id = kNoProducerId;
+  }
+  return value;
+}
+
+ProducerIdentity next_identity(const TxnLogValue& record) {
+  ONCELOG_ASSERT(is_prepared(record.state));
+  if (record.next_producer_id != kNoProducerId) return {record.next_producer_id, 0};
+  return identity_of(record);
+}
+
+bool is_timed_out(const TxnLogValue& record, TimestampMs now_ms) {
+  return record.state == TransactionState::kOngoing && record.start_ms < now_ms - record.timeout_ms;
+}
+
+bool is_idle(const TxnLogValue& record, std::int64_t expiration_ms, TimestampMs now_ms) {
+  const bool nothing_open = record.state == TransactionState::kEmpty || is_complete(record.state);
+  return nothing_open && record.last_update_ms <= now_ms - expiration_ms;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,370 @@
+// A data root: lock, checkpoints, clean-shutdown marker, meta.properties.
+#include "txn/datadir/data_dir.h"
+
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <span>
+#include <utility>
+
+#include "index/derived_file.h"
+#include "storage/base/endian.h"
+#include "storage/base/xxh3.h"
+#include "storage/journal/journal_file.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kCheckpointBytesMax = 64 << 20;
+constexpr std::int64_t kMetaBytesMax = 1 << 20;
+
+std::string text_of(const std::vector<std::byte>& bytes) {
+  std::string text(bytes.size(), '\0');
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    text[i] = static_cast<char>(bytes[i]);
+  return text;
+}
+
+std::span<const std::byte> bytes_of(const std::string& text) {
+  return std::as_bytes(std::span(text));
+}
+
+/// A directory that is not ours to sync is not of our making either.
+bool is_foreign(const Error& error) {
+  return error.sys_errno == EACCES || error.sys_errno == EPERM || error.sys_errno == EINVAL ||
+         error.sys_errno == EROFS;
+}
+
+/// Makes what is missing of a path, and all names on it durable: those that are there may be of an
+/// earlier process that died before it synced them.
+Status make_directories(FileSystem& files, const std::string& path) {
+  const Result<FileStat> stat = files.stat(path);
+  if (stat.ok() && stat->type != FileType::kDirectory)
+    return make_error(ErrorCode::kIo, "not a directory").at(path);
+  if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.error();
+  const std::size_t slash = path.find_last_of('/');
+  std::string parent = slash == std::string::npos ? "." : path.substr(0, slash);
+  if (parent.empty()) {
+    parent = "/";
+  } else if (slash != std::string::npos) {
+    ONCELOG_TRY(make_directories(files, parent));
+  }
+  if (!stat.ok()) {
+    Status made = files.make_directory(path);
+    if (!made.ok() && made.error().code != ErrorCode::kAlreadyExists) return made;
+  }
+  Status synced = files.sync_directory(parent);
+  if (!synced.ok() && stat.ok() && is_foreign(synced.error())) return {};
+  return synced;
+}
+
+}  // namespace
+
+DataDir::DataDir(FileSystem& files, Options options, std::shared_ptr<File> lock)
+    : files_(files),
+      options_(std::move(options)),
+      lock_(std::move(lock)),
+      left_journal_(std::make_unique<LeftJournal>(files_, options_.path)),
+      reserve_(files_, options_.path) {}
+
+Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options& options,
+                                               std::vector<std::string>& notes) {
+  const std::string lock_path = options.path + '/' + std::string(kLockFile);
+  Result<std::shared_ptr<File>> lock = files.open(lock_path, OpenMode::kReadWrite);
+  if (!lock.ok()) {
+    // The lock file is made last: where it is, the directory has a durable name.
+    ONCELOG_TRY(make_directories(files, options.path));
+    lock = files.open(lock_path, OpenMode::kCreate);
+  }
+  ONCELOG_TRY(lock.status());
+  ONCELOG_TRY((*lock)->lock());
+  auto directory = std::make_unique<DataDir>(files, options, std::move(*lock));
+  ONCELOG_TRY(directory->read(notes));
+  return directory;
+}
+
+Status DataDir::read(std::vector<std::string>& notes) {
+  ONCELOG_TRY_ASSIGN(const FileStat stat, files_.stat(options_.path));
+  device_ = stat.device;
+  ONCELOG_TRY(reserve_.open());
+  ONCELOG_TRY(read_checkpoint(recovery_points_, notes));
+  ONCELOG_TRY(read_checkpoint(log_starts_, notes));
+  ONCELOG_TRY(read_checkpoint(high_watermarks_, notes));
+  ONCELOG_TRY(read_checkpoint(cleaned_to_, notes));
+  return read_meta_properties();
+}
+
+Status DataDir::read_checkpoint(Checkpoint& checkpoint, std::vector<std::string>& notes) {
+  const std::string path = options_.path + '/' + std::string(checkpoint.file);
+  const Result<std::vector<std::byte>> bytes = read_whole_file(files_, path, kCheckpointBytesMax);
+  if (!bytes.ok()) {
+    if (bytes.error().code == ErrorCode::kNotFound) return {};
+    if (bytes.error().code == ErrorCode::kIo) return bytes.error();
+    notes.push_back(to_string(bytes.error()) + ": treated as missing");
+    return {};
+  }
+  Result<OffsetCheckpoint> offsets = decode_offset_checkpoint(text_of(*bytes));
+  if (offsets.ok()) {
+    checkpoint.offsets = std::move(offsets).value();
+    checkpoint.saved = checkpoint.offsets;
+  } else {
+    notes.push_back(to_string(Error(offsets.error()).at(path)) + ": treated as missing");
+  }
+  return {};
+}
+
+Status DataDir::remove_clean_marker() {
+  const std::string path = options_.path + '/' + std::string(kCleanShutdownFile);
+  const Result<FileStat> stat = files_.stat(path);
+  if (!stat.ok()) {
+    if (stat.error().code == ErrorCode::kNotFound) return {};
+    return stat.error();
+  }
+  ONCELOG_TRY(files_.unlink(path));
+  was_clean_ = true;
+  return {};
+}
+
+Status DataDir::read_meta_properties() {
+  const std::string path = options_.path + '/' + std::string(kMetaPropertiesFile);
+  const Result<FileStat> stat = files_.stat(path);
+  if (!stat.ok()) {
+    if (stat.error().code == ErrorCode::kNotFound) return {};
+    return stat.error();
+  }
+  ONCELOG_TRY_ASSIGN(const std::vector<std::byte> bytes,
+                     read_whole_file(files_, path, kMetaBytesMax));
+  Result<MetaProperties> properties = decode_meta_properties(text_of(bytes));
+  if (!properties.ok()) return Error(properties.error()).at(path);
+  meta_ = std::move(properties).value();
+  return {};
+}
+
+Status DataDir::begin(const std::string& cluster_id, std::int32_t node_id) {
+  if (!meta_) {
+    MetaProperties properties;
+    properties.node_id = node_id;
+    properties.cluster_id = cluster_id;
+    const std::string text = encode_meta_properties(properties);
+    ONCELOG_TRY(reserve_.run(Reserve::Use::kDirectory, [&] {
+      return replace_file(files_, options_.path, std::string(kMetaPropertiesFile), bytes_of(text));
+    }));
+    meta_ = properties;
+  }
+  ONCELOG_TRY(remove_clean_marker());
+  // Also for the checkpoints: a process that died may have renamed what was read here and not
+  // synced the name, and a log start that was served once must not go back.
+  return files_.sync_directory(options_.path);
+}
+
+Status DataDir::replay_journal(const JournalReplayOptions& options,
+                               std::vector<std::string>& notes) {
+  ONCELOG_TRY_ASSIGN(JournalReplay replay,
+                     oncelog::replay_journal(
+                         files_, options_.path,
+                         [this](const TopicPartition& name) { return facts_of(name); }, options));
+  if (!replay.found) return {};
+  for (const std::string& note : replay.notes)
+    notes.push_back(options_.path + ": " + note);
+  const std::lock_guard lock(mutex_);
+  for (const ReplayedLog& log : replay.logs) {
+    replayed_[log.name] = log;
+    // The log may not be opened before the journal is forgotten.
+    if (log.kept_some) {
+      notes.push_back(options_.path + '/' + std::string(kJournalFile) + ": " + to_string(log.name) +
+                      ": " + log.note);
+    }
+  }
+  const bool is_durable = replay.unsynced.empty();
+  left_journal_->keep(std::move(replay.unsynced));
+  return is_durable ? left_journal_->settle() : Status{};
+}
+
+void DataDir::forget_replay(const TopicPartition& name) {
+  const std::lock_guard lock(mutex_);
+  replayed_.erase(name);
+}
+
+RootFacts DataDir::facts_of(const TopicPartition& name) const {
+  const std::lock_guard lock(mutex_);
+  const auto find = [&](const Checkpoint& checkpoint) -> std::optional<Offset> {
+    const auto entry = checkpoint.offsets.find(name);
+    if (entry == checkpoint.offsets.end()) return std::nullopt;
+    return entry->second;
+  };
+  RootFacts facts;
+  facts.clean = was_clean_;
+  facts.recovery_point = find(recovery_points_);
+  facts.log_start = find(log_starts_);
+  facts.high_watermark = find(high_watermarks_);
+  if (const auto replayed = replayed_.find(name); replayed != replayed_.end()) {
+    facts.journal_end = replayed->second.durable_end;
+    facts.journal_note = replayed->second.note;
+  }
+  return facts;
+}
+
+void DataDir::set(Checkpoint& checkpoint, const TopicPartition& name, Offset offset) {
+  const std::lock_guard lock(mutex_);
+  const auto entry = checkpoint.offsets.find(name);
+  if (offset == kNoOffset) {
+    if (entry == checkpoint.offsets.end()) return;
+    checkpoint.offsets.erase(entry);
+  } else {
+    if (entry != checkpoint.offsets.end() && entry->second == offset) return;
+    checkpoint.offsets[name] = offset;
+  }
+  ++checkpoint.version;
+}
+
+std::optional<Offset> DataDir::saved_recovery_point(const TopicPartition& name) const {
+  const std::lock_guard lock(mutex_);
+  const auto entry = recovery_points_.saved.find(name);
+  if (entry == recovery_points_.saved.end()) return std::nullopt;
+  return entry->second;
+}
+
+void DataDir::set_recovery_point(const TopicPartition& name, Offset offset) {
+  set(recovery_points_, name, offset);
+}
+
+void DataDir::set_log_start(const TopicPartition& name, Offset offset) {
+  set(log_starts_, name, offset);
+}
+
+void DataDir::set_high_watermark(const TopicPartition& name, Offset offset) {
+  set(high_watermarks_, name, offset);
+}
+
+bool DataDir::lower_high_watermark(const TopicPartition& name, Offset offset) {
+  const std::optional<Offset> saved = facts_of(name).high_watermark;
+  if (!saved || *saved <= offset) return false;
+  set_high_watermark(name, offset);
+  return true;
+}
+
+std::optional<Offset> DataDir::cleaned_to(const TopicPartition& name) const {
+  const std::lock_guard lock(mutex_);
+  const auto entry = cleaned_to_.offsets.find(name);
+  if (entry == cleaned_to_.offsets.end()) return std::nullopt;
+  return entry->second;
+}
+
+void DataDir::set_cleaned_to(const TopicPartition& name, Offset offset) {
+  set(cleaned_to_, name, offset);
+}
+
+void DataDir::lower_cleaned_to(const TopicPartition& name, Offset offset) {
+  if (cleaned_to(name).value_or(offset) > offset) set_cleaned_to(name, offset);
+}
+
+Status DataDir::forget(const TopicPartition& name) {
+  set_recovery_point(name, kNoOffset);
+  set_log_start(name, kNoOffset);
+  set_high_watermark(name, kNoOffset);
+  forget_replay(name);
+  set_cleaned_to(name, kNoOffset);
+  return dirty() ? write() : Status{};
+}
+
+bool DataDir::dirty() const {
+  const std::lock_guard lock(mutex_);
+  for (const Checkpoint* checkpoint :
+       {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_to_}) {
+    if (checkpoint->version != checkpoint->saved_version) return true;
+  }
+  return false;
+}
+
+Status DataDir::write() {
+  const std::lock_guard writing(write_mutex_);
+  ONCELOG_TRY(failure());
+  Status written = reserve_.run(Reserve::Use::kDirectory, [this] { return write_files(); });
+  is_doubtful_ = !written.ok() && written.error().code != ErrorCode::kDiskFull;
+  return written;
+}
+
+Status DataDir::probe() {
+  {
+    const std::lock_guard lock(mutex_);
+    ++recovery_points_.version;
+  }
+  return write();
+}
+
+void DataDir::fail(const Error& why) {
+  const std::lock_guard lock(mutex_);
+  failure_ = why;
+  has_failed_ = true;
+}
+
+Status DataDir::failure() const {
+  if (!has_failed_) return {};
+  const std::lock_guard lock(mutex_);
+  return failure_;
+}
+
+Status DataDir::write_files() {
+  ONCELOG_TRY(write(recovery_points_));
+  ONCELOG_TRY(write(log_starts_));
+  ONCELOG_TRY(write(high_watermarks_));
+  return write(cleaned_to_);
+}
+
+Status DataDir::write(Checkpoint& checkpoint) {
+  OffsetCheckpoint offsets;
+  std::uint64_t version = 0;
+  {
+    const std::lock_guard lock(mutex_);
+    if (checkpoint.version == checkpoint.saved_version) return {};
+    version = checkpoint.version;
+    offsets = checkpoint.offsets;
+  }
+  const std::string text = encode_offset_checkpoint(offsets);
+  ONCELOG_TRY(replace_file(files_, options_.path, std::string(checkpoint.file), bytes_of(text)));
+  const std::lock_guard lock(mutex_);
+  checkpoint.saved_version = version;
+  checkpoint.saved = std::move(offsets);
+  return {};
+}
+
+Status DataDir::write_clean_marker() {
+  ONCELOG_TRY(failure());
+  const std::string text = encode_clean_shutdown(options_.broker_epoch);
+  return reserve_.run(Reserve::Use::kDirectory, [&] {
+    return replace_file(files_, options_.path, std::string(kCleanShutdownFile), bytes_of(text));
+  });
+}
+
+std::string hex_of(const Uuid& id) {
+  static constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string text;
+  text.reserve(2 * id.bytes.size());
+  for (const std::uint8_t byte : id.bytes) {
+    text.push_back(kDigits[byte >> 4]);
+    text.push_back(kDigits[byte & 0x0f]);
+  }
+  return text;
+}
+
+Uuid make_uuid(std::string_view seed, std::int64_t wall_ms, std::int64_t monotonic_ns) {
+  static std::atomic<std::uint64_t> counter{0};
+  std::string text(seed);
+  std::array<std::byte, 24> numbers{};
+  store_be(std::span(numbers), 0, wall_ms);
+  store_be(std::span(numbers), 8, monotonic_ns);
+  store_be(std::span(numbers), 16, static_cast<std::int64_t>(++counter));
+  for (const std::byte b : numbers)
+    text.push_back(static_cast<char>(b));
+  const Hash128 hash = xxh3_128(std::as_bytes(std::span(text)));
+  Uuid id;
+  for (std::size_t i = 0; i < 8; ++i) {
+    id.bytes[i] = static_cast<std::uint8_t>(hash.high >> (8 * i));
+    id.bytes[8 + i] = static_cast<std::uint8_t>(hash.low >> (8 * i));
+  }
+  id.bytes[6] = static_cast<std::uint8_t>((id.bytes[6] & 0x0FU) | 0x40U);  // RFC 4122 version 4
+  id.bytes[8] = static_cast<std::uint8_t>((id.bytes[8] & 0x3FU) | 0x80U);  // and variant
+  return id;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,67 @@
+// Appends to several logs at once.
+#include "txn/log/append_together.h"
+
+#include <cstddef>
+#include <functional>
+#include <utility>
+
+namespace oncelog {
+namespace {
+
+class OneOfSeveral final : public AppendOp {
+ public:
+  OneOfSeveral(std::shared_ptr<LogCore> log, const std::function<void()>& answered)
+      : log_(std::move(log)), answered_(answered) {
+    may_wait = true;
+  }
+  void start() { log_->append(*this); }
+  void answer(Result<AppendResult> outcome) override {
+    timer.skip();
+    result_ = std::move(outcome);
+    answered_();
+  }
+  Result<AppendResult> take() { return std::move(result_); }
+
+ private:
+  const std::shared_ptr<LogCore> log_;
+  const std::function<void()>& answered_;
+  Result<AppendResult> result_ = make_error(ErrorCode::kNotOpen, "not appended");
+};
+
+}  // namespace
+
+std::vector<Result<AppendResult>> append_together(Shard& shard, std::vector<LogAppend> appends) {
+  std::size_t waiting = 1;  // for the loop that starts them
+  Shard::Waiter* waiter = nullptr;
+  const std::function<void()> answered = [&] {
+    if (--waiting == 0) waiter->finish();
+  };
+  std::vector<std::unique_ptr<OneOfSeveral>> started;
+  std::vector<Result<AppendResult>> out;
+  out.reserve(appends.size());
+  started.reserve(appends.size());
+  for (LogAppend& append : appends) {
+    started.push_back(std::make_unique<OneOfSeveral>(append.log, answered));
+    Result<ValidatedAppend> input = make_error(ErrorCode::kNotOpen, "the log is not open");
+    if (append.log) input = append.log->validate(std::move(append.bytes), append.options);
+    out.push_back(input.ok() ? Result<AppendResult>(AppendResult{}) : input.error());
+    if (!input.ok()) continue;
+    started.back()->input = std::move(input).value();
+    started.back()->options = append.options;
+    ++waiting;
+  }
+  const Status ran = shard.run_blocking([&](Shard::Waiter& own) {
+    waiter = &own;
+    for (std::size_t i = 0; i < started.size(); ++i) {
+      if (out[i].ok()) started[i]->start();
+    }
+    answered();
+  });
+  for (std::size_t i = 0; i < started.size(); ++i) {
+    if (!out[i].ok()) continue;
+    out[i] = ran.ok() ? started[i]->take() : Result<AppendResult>(ran.error());
+  }
+  return out;
+}
+
+}  // namespace oncelog

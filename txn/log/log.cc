@@ -1,0 +1,346 @@
+// The public log: hands calls to the shard and waits, or reads.
+#include "oncelog/log.h"
+
+#include <algorithm>
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "storage/io/background_thread.h"
+#include "storage/io/pause.h"
+#include "txn/log/log_core.h"
+#include "txn/log/log_insight.h"
+#include "txn/maintenance/log_copy.h"
+#include "txn/maintenance/log_scrub.h"
+#include "txn/shard/maintenance_throttle.h"
+#include "txn/shard/shard_calls.h"
+
+namespace oncelog {
+namespace {
+
+/// An append whose caller waits, on its stack.
+class BlockingAppend final : public AppendOp {
+ public:
+  Result<AppendResult> run(LogCore& log) {
+    ONCELOG_TRY(log.shard().run_blocking([&](Shard::Waiter& waiter) {
+      waiter_ = &waiter;
+      log.append(*this);
+    }));
+    timer.end(log.shard().metrics().wake_up);
+    return std::move(*answer_);
+  }
+  void answer(Result<AppendResult> outcome) override {
+    timer.skip();
+    answer_ = std::move(outcome);
+    waiter_->finish();
+  }
+
+ private:
+  Shard::Waiter* waiter_ = nullptr;
+  std::optional<Result<AppendResult>> answer_;
+};
+
+/// An append with a callback. When it is answered it goes to where callbacks run, and ends there:
+/// the callback may own the last reference to the store, which a driver must not end.
+class CallbackAppend final : public AppendOp, public Shard::Callback {
+ public:
+  CallbackAppend(std::shared_ptr<LogCore> log, AppendCallback done)
+      : shard_(log->shard()), log_(std::move(log)), done_(std::move(done)) {}
+
+  static void post(std::unique_ptr<CallbackAppend> append) {
+    Shard& shard = append->shard_;
+    shard.post([op = append.release()] {
+      const std::shared_ptr<LogCore> log = std::move(op->log_);
+      log->append(*op);
+    });
+  }
+  void answer(Result<AppendResult> outcome) override {
+    timer.skip();
+    answer_ = std::move(outcome);
+    shard_.call_back(std::unique_ptr<Shard::Callback>(this));
+  }
+  void run() override {
+    timer.end(shard_.metrics().wake_up);
+    if (done_) done_(std::move(*answer_));  // without one nobody wants the answer
+  }
+
+ private:
+  Shard& shard_;
+  std::shared_ptr<LogCore> log_;  // until it has the append
+  AppendCallback done_;
+  std::optional<Result<AppendResult>> answer_;
+};
+
+Result<ScrubReport> scrub_here(LogCore& core, const ScrubOptions& options) {
+  const LogOptions log = core.options();
+  const ScrubbedLog scrubbed{
+      core.shard().io().files(),
+      core.directory(),
+      {log.index_interval_bytes, log.segment_index_bytes},
+      [&] { return core.view().marks().generation; },
+      [&](const SealedSegment& sealed, const std::shared_ptr<SegmentIndexes>& indexes) {
+        return wait_for_status(core.shard(), [&](Done done) {
+          LogInsight::save_indexes(core, sealed, indexes, std::move(done));
+        });
+      }};
+  ScrubReport report;
+  report.next_offset = options.from;
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(const std::vector<SealedSegment> segments,
+                       ask<std::vector<SealedSegment>>(
+                           core.shard(), [&] { return LogInsight::sealed_segments(core); }));
+    ONCELOG_TRY_ASSIGN(const bool done, scrub_segments(scrubbed, segments, options, report));
+    if (done) return report;
+  }
+}
+
+/// What `ScrubOptions::on_read` is asked by the thread that reads, and answers on the caller's.
+class ReadQuestions {
+ public:
+  bool ask(std::int64_t bytes) {
+    std::unique_lock lock(mutex_);
+    bytes_ = bytes;
+    changed_.notify_all();
+    changed_.wait(lock, [this] { return !bytes_; });
+    return goes_on_;
+  }
+  void end() {
+    const std::lock_guard lock(mutex_);
+    ended_ = true;
+    changed_.notify_all();
+  }
+  /// Until `end`.
+  void answer_all(const std::function<bool(std::int64_t)>& on_read) {
+    std::unique_lock lock(mutex_);
+    for (;;) {
+      changed_.wait(lock, [this] { return bytes_ || ended_; });
+      if (!bytes_) return;
+      goes_on_ = on_read(*bytes_);
+      bytes_.reset();
+      changed_.notify_all();
+    }
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::optional<std::int64_t> bytes_;  // asked, and not answered
+  bool goes_on_ = true;
+  bool ended_ = false;
+};
+
+/// On a thread that gives way: checking a gigabyte takes a core for a while, and appends need one.
+/// They have most of the time.
+Result<ScrubReport> scrub_aside(LogCore& core, const ScrubOptions& options) {
+  ReadQuestions questions;
+  ScrubOptions aside = options;
+  UpkeepPace pace(core.shard().metrics());
+  aside.on_read = [&](std::int64_t bytes) {
+    pace.rest(bytes);
+    return !options.on_read || questions.ask(bytes);
+  };
+  std::optional<Result<ScrubReport>> report;
+  Result<std::thread> thread = start_background_thread(
+      "oncelog-scrub",
+      [&] {
+        report.emplace(scrub_here(core, aside));
+        questions.end();
+      },
+      ThreadPriority::kIdle);
+  if (!thread.ok()) return scrub_here(core, options);
+  questions.answer_all(options.on_read);
+  thread->join();
+  return *std::move(report);
+}
+
+}  // namespace
+
+Log::Log(std::shared_ptr<LogCore> core, std::shared_ptr<StoreCore> store)
+    : store_(std::move(store)), core_(std::move(core)) {}
+
+Log::~Log() = default;
+
+void Log::append(Buffer bytes, const AppendOptions& options, AppendCallback done) {
+  auto append = std::make_unique<CallbackAppend>(core_, std::move(done));
+  append->timer.start(core_->shard().metrics());
+  Result<ValidatedAppend> input = core_->validate(std::move(bytes), options);
+  if (!input.ok()) {
+    append.release()->answer(std::move(input).error());
+    return;
+  }
+  append->timer.end(core_->shard().metrics().validate);
+  append->input = std::move(input).value();
+  append->options = options;
+  CallbackAppend::post(std::move(append));
+}
+
+Result<AppendResult> Log::append(Buffer bytes, const AppendOptions& options) {
+  BlockingAppend append;
+  append.timer.start(core_->shard().metrics());
+  ONCELOG_TRY_ASSIGN(append.input, core_->validate(std::move(bytes), options));
+  append.timer.end(core_->shard().metrics().validate);
+  append.options = options;
+  append.may_wait = true;
+  return append.run(*core_);
+}
+
+Result<FetchPage> Log::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+  return core_->fetch(request, buffer);
+}
+
+Result<TimestampOffset> Log::offset_for_timestamp(TimestampMs timestamp,
+                                                  Isolation isolation) const {
+  return core_->offset_for_timestamp(timestamp, isolation);
+}
+
+void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> ready) {
+  Shard& shard = core_->shard();
+  const Done answer = answer_once<Status>(shard, std::move(ready));
+  shard.post([core = core_, offset, isolation, answer] { core->when(offset, isolation, answer); });
+}
+
+LogOffsets Log::offsets() const {
+  const Marks marks = core_->view().marks();
+  return {marks.log_start, marks.last_stable, marks.high_watermark, marks.durable_end,
+          marks.written_end};
+}
+
+Result<Offset> Log::set_high_watermark(Offset offset) {
+  return ask<Offset>(core_->shard(), [&] { return core_->set_high_watermark(offset); });
+}
+
+Status Log::assign_leader_epoch(LeaderEpoch epoch) {
+  return wait_for_status(core_->shard(),
+                         [&](Done done) { core_->assign_leader_epoch(epoch, std::move(done)); });
+}
+
+LeaderEpoch Log::leader_epoch() const {
+  const std::optional<EpochEntry> latest = core_->epochs().latest();
+  return latest ? latest->epoch : kNoLeaderEpoch;
+}
+
+Result<LeaderEpochEnd> Log::end_offset_for_epoch(LeaderEpoch epoch) const {
+  const Marks marks = core_->view().marks();
+  if (!marks.open) return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
+  const EpochEnd end = core_->epochs().end_offset_for(epoch, marks.written_end);
+  return LeaderEpochEnd{end.epoch, end.end_offset};
+}
+
+Result<Offset> Log::delete_records(Offset offset) {
+  return wait_for<Offset>(core_->shard(), [&](std::function<void(Result<Offset>)> done) {
+    core_->delete_records(offset, std::move(done));
+  });
+}
+
+Status Log::truncate(Offset offset) {
+  return wait_for_status(core_->shard(),
+                         [&](Done done) { core_->truncate(offset, false, std::move(done)); });
+}
+
+Status Log::truncate_fully(Offset offset) {
+  return wait_for_status(core_->shard(),
+                         [&](Done done) { core_->truncate(offset, true, std::move(done)); });
+}
+
+Result<Offset> Log::roll() {
+  return wait_for<Offset>(core_->shard(), [&](std::function<void(Result<Offset>)> done) {
+    core_->roll(std::move(done));
+  });
+}
+
+Status Log::flush() {
+  return wait_for_status(core_->shard(), [&](Done done) { core_->flush(std::move(done)); });
+}
+
+Result<VerificationToken> Log::start_verification(ProducerId producer_id, ProducerEpoch epoch,
+                                                  Sequence sequence, int transaction_version) {
+  return ask<VerificationToken>(core_->shard(), [&] {
+    return core_->start_verification(producer_id, epoch, sequence, transaction_version);
+  });
+}
+
+Result<std::size_t> Log::expire_producers() {
+  return ask<std::size_t>(core_->shard(), [&] { return core_->expire_producers(); });
+}
+
+Result<std::size_t> Log::apply_retention() {
+  return wait_for<std::size_t>(core_->shard(), [&](std::function<void(Result<std::size_t>)> done) {
+    core_->upkeep().apply_retention(std::move(done));
+  });
+}
+
+Result<Offset> Log::checkpoint_to(const std::string& data_dir) {
+  constexpr int kTriesMax = 5;
+  for (int tries = 1;; ++tries) {
+    ONCELOG_TRY_ASSIGN(const Offset end, roll());
+    const std::uint64_t generation = core_->view().marks().generation;
+    ONCELOG_TRY_ASSIGN(const LogState now, state());
+    const bool moved = options().effective_visibility() == Visibility::kEmbedder;
+    const CopySource source = copy_source_of(name(), directory(), now, end, moved);
+    const Status copied = copy_partition(core_->shard().io(), source, data_dir, [&] {
+      return Result<bool>(core_->view().marks().generation == generation);
+    });
+    if (copied.ok()) return end;
+    const ErrorCode code = copied.error().code;
+    const bool changed = code == ErrorCode::kBusy || code == ErrorCode::kNotFound;
+    if (!changed || tries == kTriesMax) return copied.error();
+  }
+}
+
+Result<ScrubReport> Log::scrub(const ScrubOptions& options) {
+  const bool may_wait = core_->shard().io().has_threads() && !Shard::in_callback();
+  return may_wait ? scrub_aside(*core_, options) : scrub_here(*core_, options);
+}
+
+Result<CompactionResult> Log::compact(const CompactionOptions& options) {
+  constexpr std::int64_t kWaitMaxNs = 100'000'000;  // then it looks whether the log is still open
+  const auto run = std::make_shared<CompactionRun>(options);
+  while (true) {
+    ONCELOG_TRY_ASSIGN(
+        CompactionStep step,
+        wait_for<CompactionStep>(core_->shard(), [&](const LogUpkeep::StepDone& done) {
+          core_->upkeep().compact(run, done);
+        }));
+    if (step.done) return std::move(step.result);
+    if (step.wait_ns > 0)
+      ONCELOG_TRY(pause(core_->shard().io(), std::min(step.wait_ns, kWaitMaxNs)));
+  }
+}
+
+Result<LogState> Log::state() const {
+  return ask<LogState>(core_->shard(), [&] { return core_->state(); });
+}
+
+const TopicPartition& Log::name() const {
+  return core_->name();
+}
+
+const std::string& Log::directory() const {
+  return core_->directory();
+}
+
+std::string Log::topic_id() const {
+  return core_->topic_id();
+}
+
+const RecoveryReport& Log::recovery_report() const {
+  return core_->report();
+}
+
+LogOptions Log::options() const {
+  return core_->options();
+}
+
+Status Log::set_options(const LogOptions& options) {
+  return wait_for_status(core_->shard(),
+                         [&](Done done) { core_->set_options(options, std::move(done)); });
+}
+
+Status Log::close() {
+  return core_->close_and_wait();
+}
+
+}  // namespace oncelog

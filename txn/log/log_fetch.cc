@@ -1,0 +1,202 @@
+// Reading by offset: which segments, which batches, which aborted transactions.
+//
+// A reader holds no lock of the appends: it takes the marks, then the segment list, reads, and
+// takes the marks again; when something was removed meanwhile it starts over. Whole batches only:
+// one that reaches over the isolation's bound is withheld.
+#include <algorithm>
+#include <utility>
+
+#include "txn/log/log_core.h"
+#include "txn/read/fetch_page_builder.h"
+#include "txn/read/segment_reader.h"
+
+namespace oncelog {
+namespace {
+
+constexpr int kTriesMax = 1000;  // removals are rare; this many in a row is no accident
+
+Error out_of_range(const Marks& marks, Offset offset, const std::string& directory) {
+  return make_error(ErrorCode::kOffsetOutOfRange,
+                    "the log holds offsets from " + std::to_string(marks.log_start) + " to below " +
+                        std::to_string(marks.written_end))
+      .at(directory)
+      .with_offset(offset);
+}
+
+/// Where reading has to stop although the log goes on: damage and gaps.
+struct Barrier {
+  Offset first = 0;
+  Offset last = 0;
+  bool damaged = false;
+};
+
+std::optional<Barrier> next_barrier(const SegmentList& list, Offset offset) {
+  std::optional<Barrier> nearest;
+  const auto take = [&](Offset first, Offset last, bool damaged) {
+    if (last < offset) return;
+    if (!nearest || first < nearest->first) nearest = Barrier{first, last, damaged};
+  };
+  for (const GapFinding& gap : list.gaps)
+    take(gap.first_offset, gap.last_offset, false);
+  for (const DamagedRange& range : list.damaged)
+    take(range.first_offset, range.last_offset, true);
+  return nearest;
+}
+
+Error barrier_error(const Barrier& barrier, Offset offset, const std::string& directory) {
+  if (barrier.damaged) {
+    return make_error(ErrorCode::kDamaged, "offsets " + std::to_string(barrier.first) + " to " +
+                                               std::to_string(barrier.last) + " are damaged")
+        .at(directory)
+        .with_offset(offset);
+  }
+  return make_error(ErrorCode::kOffsetGap, "no segment holds offsets " +
+                                               std::to_string(barrier.first) + " to " +
+                                               std::to_string(barrier.last))
+      .at(directory)
+      .with_offset(barrier.last + 1);
+}
+
+/// How far a page reaches.
+struct Gathered {
+  Offset next_offset = 0;
+  std::int64_t bytes_needed = 0;
+};
+
+/// Takes whole batches, segment by segment, until `stop` or until the page is full. `place` is that
+/// of the request's offset.
+Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchRequest& request,
+                        Offset stop, FetchPageBuilder::Place place, FetchPageBuilder& page) {
+  Gathered gathered{request.offset, 0};
+  for (std::size_t i = first; i < list.segments.size(); ++i) {
+    const LogSegment& segment = *list.segments[i];
+    if (segment.base_offset() >= stop) break;
+    place.segment_base = segment.base_offset();
+    const std::optional<std::int64_t> begin = i == first ? page.position_of(place) : 0;
+    if (segment.size() > 0) {
+      ONCELOG_TRY_ASSIGN(const SegmentRead read,
+                         SegmentReader(segment, request, stop, page).read(begin));
+      if (read.position >= 0) {
+        gathered.next_offset = page.next_offset();
+        place.position = read.position;
+        place.offset = gathered.next_offset;
+        page.set_end(place);
+      }
+      gathered.bytes_needed = read.bytes_needed;
+      if (read.full || read.stopped) break;
+    }
+    // Nothing of this segment is left, so a reader need not stay below the next one (H-103).
+    const bool last = i + 1 == list.segments.size();
+    const Offset behind = last ? stop : std::min(list.segments[i + 1]->base_offset(), stop);
+    gathered.next_offset = std::max(gathered.next_offset, behind);
+  }
+  return gathered;
+}
+
+/// Adds the aborted transactions that overlap the page, by first offset. A marker, and with it the
+/// entry, may lie in any later segment (H-016).
+Status collect_aborted(const SegmentList& list, std::size_t first_segment, Offset from,
+                       FetchPageBuilder& page) {
+  const Offset to = page.next_offset();
+  std::vector<AbortedRange>& aborted = page.aborted();
+  for (std::size_t i = list.next_with_aborted(first_segment, to); i < list.segments.size();
+       i = list.next_with_aborted(i + 1, to)) {
+    ONCELOG_TRY_ASSIGN(const ReadableSegmentPtr open, list.segments[i]->open(true));
+    open->indexes->txn->for_each_overlap(from, to, [&](const AbortedTxn& txn) {
+      aborted.push_back({txn.producer_id, txn.first_offset, txn.last_offset});
+    });
+  }
+  std::sort(aborted.begin(), aborted.end(), [](const AbortedRange& a, const AbortedRange& b) {
+    return a.first_offset < b.first_offset;
+  });
+  return {};
+}
+
+BatchVerdict verdict_of(const BatchHeader& header, const std::vector<AbortedRange>& aborted,
+                        const std::vector<OngoingTxn>& open) {
+  const auto covers = [&](const auto& txn) {
+    return txn.producer_id == header.producer_id && txn.first_offset <= header.base_offset;
+  };
+  const auto ends = [&](const AbortedRange& txn) {
+    return covers(txn) && header.last_offset() < txn.last_offset;
+  };
+  if (header.is_control()) return BatchVerdict::kControl;
+  if (!header.is_transactional()) return BatchVerdict::kNonTransactional;
+  if (std::any_of(aborted.begin(), aborted.end(), ends)) return BatchVerdict::kAborted;
+  if (std::any_of(open.begin(), open.end(), covers)) return BatchVerdict::kOpen;
+  return BatchVerdict::kCommitted;
+}
+
+}  // namespace
+
+Result<FetchPage> LogCore::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+  for (int i = 0;; ++i) {
+    const Marks marks = view_.marks();
+    const std::shared_ptr<const SegmentList> list = view_.segments();
+    if (!marks.open || !list) {
+      return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
+    }
+    Result<FetchPage> page = fetch_once(request, buffer, marks, *list);
+    if (view_.generation() != marks.generation && i < kTriesMax) continue;
+    if (page.ok()) return page;
+    return told_apart_from_cut(marks, std::move(page).error());
+  }
+}
+
+Result<FetchPage> LogCore::fetch_once(const FetchRequest& request, FetchBuffer& buffer,
+                                      const Marks& marks, const SegmentList& list) const {
+  if (request.offset < marks.log_start || request.offset > marks.written_end) {
+    return out_of_range(marks, request.offset, directory());
+  }
+  const Offset limit = limit_of(request.isolation, marks);
+  FetchPageBuilder builder(buffer, request);
+  Gathered gathered{request.offset, 0};
+  std::size_t first = 0;
+  if (request.offset < limit) {
+    const std::optional<Barrier> barrier = next_barrier(list, request.offset);
+    if (barrier && barrier->first <= request.offset) {
+      return barrier_error(*barrier, request.offset, directory());
+    }
+    first = list.floor(request.offset);
+    if (first == list.segments.size()) return out_of_range(marks, request.offset, directory());
+    const Offset stop = barrier ? std::min(barrier->first, limit) : limit;
+    const FetchPageBuilder::Place place{view_.id(), marks.generation, request.offset, 0, 0};
+    ONCELOG_TRY_ASSIGN(gathered, gather(list, first, request, stop, place, builder));
+  }
+  if (builder.count() > 0 && request.verdicts) {
+    ONCELOG_TRY(add_verdicts(marks, request.offset, builder));
+  } else if (builder.count() > 0 && request.isolation == Isolation::kReadCommitted) {
+    ONCELOG_TRY(collect_aborted(list, first, request.offset, builder));
+  }
+  if (request.isolation != Isolation::kReadCommitted) builder.aborted().clear();
+  FetchPage page = builder.finish();
+  page.next_offset = gathered.next_offset;
+  page.bytes_needed = gathered.bytes_needed;
+  page.log_start = marks.log_start;
+  page.high_watermark = marks.high_watermark;
+  page.last_stable_offset = marks.last_stable;
+  page.log_end = marks.written_end;
+  return page;
+}
+
+Status LogCore::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const {
+  // Undecided transactions first: one that is aborted between the two questions is then in the
+  // answer to the second. Its marker may lie in a segment that was begun since the page was read.
+  std::vector<OngoingTxn> undecided;
+  if (page.next_offset() > marks.last_stable) {
+    ONCELOG_TRY(shard().run_blocking([&](Shard::Waiter& waiter) {
+      undecided = undecided_txns();
+      waiter.finish();
+    }));
+  }
+  const std::shared_ptr<const SegmentList> list = view_.segments();
+  const std::size_t first = list ? list->floor(from) : 0;
+  if (!list || first == list->segments.size())
+    return make_error(ErrorCode::kBusy, "the log was cut meanwhile, try again").at(directory());
+  ONCELOG_TRY(collect_aborted(*list, first, from, page));
+  for (std::size_t i = 0; i < page.count(); ++i)
+    page.verdicts().push_back(verdict_of(page.header(i), page.aborted(), undecided));
+  return {};
+}
+
+}  // namespace oncelog

@@ -1,0 +1,49 @@
+// What a log's shard tells of it, for scrubs and metrics.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "oncelog/types.h"
+
+#include "txn/checkpoint/final_files.h"
+#include "txn/log/log_core.h"
+#include "txn/maintenance/log_scrub.h"
+
+namespace oncelog {
+
+/// One log in numbers, as it is now.
+struct LogGauges {
+  TopicPartition name;
+  Offset log_start = 0;
+  Offset last_stable = 0;
+  Offset high_watermark = 0;
+  Offset durable_end = 0;
+  Offset log_end = 0;
+  std::int64_t segments = 0;
+  std::int64_t bytes = 0;  ///< of its .log files
+  std::int64_t producers = 0;
+  std::uint64_t producers_evicted = 0;  ///< forgotten before their time, since it was loaded
+  std::int64_t open_txns = 0;
+  /// Last write of the producer whose transaction holds the last stable offset; -1 for none.
+  TimestampMs oldest_txn_ms = kNoTimestamp;
+  std::int64_t compaction_debt_bytes = 0;  ///< in segments that the next pass would clean
+  bool is_damaged = false;                 ///< open read-only, since durable bytes are bad
+  bool is_failed = false;                  ///< takes nothing until it is opened again
+};
+
+class LogInsight {
+ public:
+  static LogGauges gauges(const LogCore& log);
+  static std::vector<SealedSegment> sealed_segments(const LogCore& log);
+  /// REQUIRES: nothing queued or in flight.
+  static FinalFiles final_files(LogCore& log);
+  /// Writes a sealed segment's derived files again. kBusy when it is gone or the log is being cut.
+  static void save_indexes(LogCore& log, const SealedSegment& sealed,
+                           std::shared_ptr<SegmentIndexes> indexes, Done done);
+};
+
+}  // namespace oncelog

@@ -1,0 +1,26 @@
+// Appends of the shard's own.
+#include "txn/log/shard_append.h"
+
+namespace oncelog {
+
+void ShardAppend::start(LogCore& log, Buffer bytes, std::shared_ptr<void> owner, Then then) {
+  auto append = std::make_unique<ShardAppend>(log.shard(), std::move(owner), std::move(then));
+  append->options.origin = AppendOrigin::kCoordinator;
+  append->options.durability = Durability::kDurable;
+  append->may_wait = true;
+  Result<ValidatedAppend> input = log.validate(std::move(bytes), append->options);
+  if (!input.ok()) {
+    append.release()->answer(std::move(input).error());
+    return;
+  }
+  append->input = std::move(input).value();
+  log.append(*append.release());  // has it back in `answer`
+}
+
+void ShardAppend::answer(Result<AppendResult> outcome) {
+  const std::unique_ptr<ShardAppend> self(this);
+  shard_.at_round_end(std::move(owner_),
+                      [then = std::move(then_), status = outcome.status()] { then(status); });
+}
+
+}  // namespace oncelog

@@ -1,0 +1,383 @@
+// The public offset store: checks, builds records, and asks the log of the group.
+#include "oncelog/offset_store.h"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "storage/segment/file_names.h"
+#include "txn/offsets/offset_log.h"
+#include "txn/records/group_records.h"
+#include "txn/records/name_partition.h"
+#include "txn/shard/shard_calls.h"
+#include "txn/store/internal_logs.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::size_t kNameBytesMax = 32'767;  // what an int16 length can say
+
+Status check_options(const OffsetStoreOptions& options) {
+  if (options.partitions < 1 || options.partitions > kInternalPartitionsMax) {
+    return make_error(ErrorCode::kInvalidArgument, "the count of partitions is not in 1..1000");
+  }
+  const bool metadata_fits =
+      options.metadata_bytes_max >= 0 && options.metadata_bytes_max <= std::int64_t{kNameBytesMax};
+  if (!metadata_fits || options.retention_ms < 1) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "metadata_bytes_max is not in 0..32767, or retention_ms is below 1");
+  }
+  return {};
+}
+
+bool strings_fit(const GroupMetadata& group) {
+  const auto fits = [](const std::string& text) { return text.size() <= kNameBytesMax; };
+  return fits(group.protocol_type) && fits(group.protocol.value_or("")) &&
+         fits(group.leader.value_or("")) &&
+         std::all_of(group.members.begin(), group.members.end(), [&](const GroupMember& member) {
+           return fits(member.id) && fits(member.instance_id.value_or("")) &&
+                  fits(member.client_id) && fits(member.client_host);
+         });
+}
+
+GroupOffset answer_of(const TopicPartition& partition, const OffsetTable::Place& place) {
+  GroupOffset out;
+  out.partition = partition;
+  out.pending = place.pending > 0;
+  if (!place.committed) return out;
+  out.offset = place.committed->offset;
+  out.leader_epoch = place.committed->leader_epoch;
+  out.metadata = place.committed->metadata;
+  out.commit_ms = place.committed->commit_ms;
+  out.expire_ms = place.committed->expire_ms;
+  return out;
+}
+
+}  // namespace
+
+class OffsetStoreCore {
+ public:
+  OffsetStoreCore(std::shared_ptr<StoreCore> store, const OffsetStoreOptions& options)
+      : store_(std::move(store)), options_(options) {}
+
+  Status open();
+  const OffsetStoreOptions& options() const { return options_; }
+  Shard& shard() { return store_->shard(); }
+  TimestampMs now_ms() { return store_->clock().wall_ms(); }
+  const std::vector<std::unique_ptr<OffsetLog>>& logs() const { return logs_; }
+  Result<std::int32_t> partition_of(const std::string& group) const;
+  Result<OffsetLog*> log_of(const std::string& group) const;
+
+  struct Prepared {
+    OffsetLog* log = nullptr;
+    Buffer batch;
+    AppendOptions options;
+  };
+  Result<Prepared> prepare(const std::string& group, const std::vector<GroupOffset>& offsets,
+                           const OffsetCommit& how);
+  /// The record of a group itself; null: the one that takes it away.
+  Result<Prepared> prepare_group(const std::string& name, const GroupMetadata* group);
+  bool is_expired(const OffsetTable::Place& place, TimestampMs now_ms) const;
+
+ private:
+  OffsetLogValue value_of(const GroupOffset& offset, TimestampMs now_ms) const;
+
+  const std::shared_ptr<StoreCore> store_;
+  const OffsetStoreOptions options_;
+  std::vector<std::unique_ptr<OffsetLog>> logs_;  // by partition
+};
+
+Status OffsetStoreCore::open() {
+  logs_.resize(static_cast<std::size_t>(options_.partitions));
+  return open_internal_logs(
+      *store_, kOffsetsLogTopic, options_.partitions, [this](const std::shared_ptr<LogCore>& core) {
+        const std::int32_t partition = core->name().partition;
+        std::unique_ptr<OffsetLog>& log = logs_[static_cast<std::size_t>(partition)];
+        log = std::make_unique<OffsetLog>(core, store_);
+        Status status;
+        const Status read = log->look([&](const OffsetTable& table) {
+          const auto check = [&](const std::string& group) {
+            if (partition_of_name(group, options_.partitions) == partition) return;
+            status =
+                make_error(ErrorCode::kInvalidArgument,
+                           "the offsets log does not have " + std::to_string(options_.partitions) +
+                               " partitions: group \"" + group + "\" is here")
+                    .at(core->directory());
+          };
+          for (const auto& [group, places] : table.groups())
+            check(group);
+          for (const auto& [group, record] : table.group_records())
+            check(group);
+        });
+        return read.ok() ? status : read;
+      });
+}
+
+Result<std::int32_t> OffsetStoreCore::partition_of(const std::string& group) const {
+  const auto partition = partition_of_name(group, options_.partitions);
+  if (partition && !group.empty() && group.size() <= kNameBytesMax) return *partition;
+  return make_error(ErrorCode::kInvalidArgument, "a group's name has 1 to 32767 bytes of UTF-8");
+}
+
+Result<OffsetLog*> OffsetStoreCore::log_of(const std::string& group) const {
+  ONCELOG_TRY_ASSIGN(const std::int32_t partition, partition_of(group));
+  return logs_[static_cast<std::size_t>(partition)].get();
+}
+
+/// In the version that Kafka writes today; the one with an expiry where there is one.
+OffsetLogValue OffsetStoreCore::value_of(const GroupOffset& offset, TimestampMs now_ms) const {
+  OffsetLogValue value;
+  if (offset.expire_ms != kNoTimestamp) value.version = 1;
+  value.offset = offset.offset;
+  value.leader_epoch = offset.leader_epoch;
+  value.metadata = offset.metadata;
+  value.commit_ms = offset.commit_ms == kNoTimestamp ? now_ms : offset.commit_ms;
+  value.expire_ms = offset.expire_ms;
+  return value;
+}
+
+Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& group,
+                                                           const std::vector<GroupOffset>& offsets,
+                                                           const OffsetCommit& how) {
+  Prepared out;
+  ONCELOG_TRY_ASSIGN(out.log, log_of(group));
+  if (offsets.empty()) return make_error(ErrorCode::kInvalidArgument, "no offset to commit");
+  const bool transactional = how.producer.id != kNoProducerId;
+  RecordBatchBuilder batch({.producer = how.producer,
+                            .base_sequence = transactional ? 0 : kNoSequence,
+                            .transactional = transactional});
+  const TimestampMs now = now_ms();
+  for (const GroupOffset& offset : offsets) {
+    ONCELOG_TRY(check_topic_name(offset.partition.topic));
+    if (offset.offset < 0 || offset.partition.partition < 0) {
+      return make_error(ErrorCode::kInvalidArgument, "an offset or a partition is negative");
+    }
+    if (static_cast<std::int64_t>(offset.metadata.size()) > options_.metadata_bytes_max) {
+      return make_error(ErrorCode::kOffsetMetadataTooLarge,
+                        "the metadata of " + to_string(offset.partition) + " is longer than " +
+                            std::to_string(options_.metadata_bytes_max) + " bytes");
+    }
+    const std::string key = encode_offset_log_key({.group = group, .partition = offset.partition});
+    const std::string value = encode_offset_log_value(value_of(offset, now));
+    batch.add({.timestamp_ms = now, .key = key, .value = value});
+  }
+  out.batch = std::move(batch).finish();
+  out.options.origin = AppendOrigin::kCoordinator;
+  out.options.durability = Durability::kDurable;
+  out.options.guard = how.guard;
+  return out;
+}
+
+Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare_group(const std::string& name,
+                                                                 const GroupMetadata* group) {
+  Prepared out;
+  ONCELOG_TRY_ASSIGN(out.log, log_of(name));
+  std::optional<std::string> value;
+  if (group != nullptr) {
+    if (!strings_fit(*group)) {
+      return make_error(ErrorCode::kInvalidArgument,
+                        "a string of group \"" + name + "\" is longer than 32767 bytes");
+    }
+    value = encode_group_value(*group);
+  }
+  const std::string key =
+      encode_offset_log_key({.version = OffsetLogKey::kGroupVersion, .group = name});
+  RecordBatchBuilder batch;
+  batch.add({.timestamp_ms = now_ms(), .key = key, .value = value});
+  out.batch = std::move(batch).finish();
+  out.options.origin = AppendOrigin::kCoordinator;
+  out.options.durability = Durability::kDurable;
+  return out;
+}
+
+bool OffsetStoreCore::is_expired(const OffsetTable::Place& place, TimestampMs now_ms) const {
+  if (place.pending > 0 || !place.committed) return false;
+  const OffsetLogValue& value = *place.committed;
+  if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
+  // Compared, never subtracted: the time of a commit is whatever its writer said.
+  return value.commit_ms <= now_ms - options_.retention_ms;
+}
+
+namespace {
+
+void send_group(OffsetStoreCore& core, Result<OffsetStoreCore::Prepared> prepared,
+                std::function<void(Status)> done) {
+  if (!prepared.ok()) {
+    answer_once<Status>(core.shard(), std::move(done))(prepared.error());
+    return;
+  }
+  prepared->log->log().append(std::move(prepared->batch), prepared->options,
+                              [done = std::move(done)](const Result<AppendResult>& appended) {
+                                if (done) done(appended.status());
+                              });
+}
+
+Status send_group_and_wait(Result<OffsetStoreCore::Prepared> prepared) {
+  ONCELOG_TRY(prepared.status());
+  return prepared->log->log().append(std::move(prepared->batch), prepared->options).status();
+}
+
+}  // namespace
+
+Result<std::shared_ptr<OffsetStore>> OffsetStore::open(const std::shared_ptr<Store>& store,
+                                                       const OffsetStoreOptions& options) {
+  ONCELOG_TRY(check_options(options));
+  const auto core = std::make_shared<OffsetStoreCore>(StoreCore::of(*store), options);
+  ONCELOG_TRY(core->open());
+  return std::make_shared<OffsetStore>(core);
+}
+
+OffsetStore::OffsetStore(std::shared_ptr<OffsetStoreCore> core) : core_(std::move(core)) {}
+OffsetStore::~OffsetStore() = default;
+
+void OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
+                         const OffsetCommit& how, std::function<void(Status)> done) {
+  Result<OffsetStoreCore::Prepared> prepared = core_->prepare(group, offsets, how);
+  if (!prepared.ok()) {
+    answer_once<Status>(core_->shard(), std::move(done))(prepared.error());
+    return;
+  }
+  OffsetLog& log = *prepared->log;
+  const auto committing = std::make_shared<OffsetLog::Committing>(core_, log, group);
+  log.log().append(std::move(prepared->batch), prepared->options,
+                   [committing, done = std::move(done)](const Result<AppendResult>& appended) {
+                     if (done) done(appended.status());
+                   });
+}
+
+Status OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
+                           const OffsetCommit& how) {
+  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared, core_->prepare(group, offsets, how));
+  const OffsetLog::Committing committing(core_, *prepared.log, group);
+  return prepared.log->log().append(std::move(prepared.batch), prepared.options).status();
+}
+
+Result<VerificationToken> OffsetStore::start_verification(const std::string& group,
+                                                          const ProducerIdentity& producer,
+                                                          int transaction_version) {
+  ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
+  return log->log().start_verification(producer.id, producer.epoch, 0, transaction_version);
+}
+
+Result<std::vector<GroupOffset>> OffsetStore::offsets(const std::string& group) {
+  ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
+  std::vector<GroupOffset> out;
+  ONCELOG_TRY(log->look([&](const OffsetTable& table) {
+    const OffsetTable::Places* const places = table.find(group);
+    if (places == nullptr) return;
+    for (const auto& [partition, place] : *places)
+      out.push_back(answer_of(partition, place));
+  }));
+  return out;
+}
+
+Result<std::vector<GroupOffset>> OffsetStore::stable_offsets(const std::string& group) {
+  ONCELOG_TRY_ASSIGN(std::vector<GroupOffset> out, offsets(group));
+  for (const GroupOffset& offset : out) {
+    if (!offset.pending) continue;
+    return make_error(ErrorCode::kUnstableOffsetCommit, "an open transaction has an offset of " +
+                                                            to_string(offset.partition) +
+                                                            " for group \"" + group + '"');
+  }
+  return out;
+}
+
+Result<std::vector<std::string>> OffsetStore::groups() {
+  std::vector<std::string> out;
+  for (const std::unique_ptr<OffsetLog>& log : core_->logs()) {
+    ONCELOG_TRY(log->look([&](const OffsetTable& table) {
+      for (const auto& [group, places] : table.groups())
+        out.push_back(group);
+    }));
+  }
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+Status OffsetStore::remove(const std::string& group,
+                           const std::vector<TopicPartition>& partitions) {
+  ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
+  const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
+    OffsetLog::Keys keys;
+    const OffsetTable::Places* const places = table.find(group);
+    if (places == nullptr) return keys;
+    for (const auto& [partition, place] : *places) {
+      const bool named =
+          std::find(partitions.begin(), partitions.end(), partition) != partitions.end();
+      if (partitions.empty() || named) keys.emplace_back(group, partition);
+    }
+    return keys;
+  };
+  ONCELOG_TRY_ASSIGN(const std::size_t removed, log->remove(choose, core_->now_ms()));
+  if (removed > 0) return {};
+  return make_error(ErrorCode::kNotFound, "group \"" + group + "\" has no such offset");
+}
+
+Result<std::size_t> OffsetStore::expire(
+    const std::function<bool(const std::string& group)>& in_use) {
+  const TimestampMs now_ms = core_->now_ms();
+  const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting& is_committing) {
+    OffsetLog::Keys keys;
+    for (const auto& [group, places] : table.groups()) {
+      if (is_committing(group) || (in_use && in_use(group))) continue;
+      for (const auto& [partition, place] : places) {
+        if (core_->is_expired(place, now_ms)) keys.emplace_back(group, partition);
+      }
+    }
+    return keys;
+  };
+  std::size_t count = 0;
+  for (const std::unique_ptr<OffsetLog>& log : core_->logs()) {
+    ONCELOG_TRY_ASSIGN(const std::size_t removed, log->remove(choose, now_ms));
+    count += removed;
+  }
+  return count;
+}
+
+void OffsetStore::store_group(const GroupMetadata& group, std::function<void(Status)> done) {
+  send_group(*core_, core_->prepare_group(group.group, &group), std::move(done));
+}
+
+Status OffsetStore::store_group(const GroupMetadata& group) {
+  return send_group_and_wait(core_->prepare_group(group.group, &group));
+}
+
+void OffsetStore::forget_group(const std::string& group, std::function<void(Status)> done) {
+  send_group(*core_, core_->prepare_group(group, nullptr), std::move(done));
+}
+
+Status OffsetStore::forget_group(const std::string& group) {
+  return send_group_and_wait(core_->prepare_group(group, nullptr));
+}
+
+Result<std::vector<GroupMetadata>> OffsetStore::stored_groups() {
+  std::vector<GroupMetadata> out;
+  for (const std::unique_ptr<OffsetLog>& log : core_->logs()) {
+    Status understood;
+    ONCELOG_TRY(log->look([&](const OffsetTable& table) {
+      for (const auto& [name, record] : table.group_records()) {
+        Result<GroupMetadata> group =
+            decode_group_value(name, std::as_bytes(std::span(record.data(), record.size())));
+        if (group.ok()) {
+          out.push_back(*std::move(group));
+        } else {
+          understood = make_error(ErrorCode::kDamaged,
+                                  "the record of group \"" + name +
+                                      "\" cannot be understood: " + group.error().message)
+                           .at(log->log().directory());
+        }
+      }
+    }));
+    ONCELOG_TRY(understood);
+  }
+  std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.group < b.group; });
+  return out;
+}
+
+Result<TopicPartition> OffsetStore::log_of(const std::string& group) const {
+  ONCELOG_TRY_ASSIGN(const std::int32_t partition, core_->partition_of(group));
+  return TopicPartition{std::string(kOffsetsLogTopic), partition};
+}
+
+}  // namespace oncelog

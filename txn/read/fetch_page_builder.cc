@@ -1,0 +1,156 @@
+// Fetch pages: collecting batches, and showing an application what it may see of them.
+#include "txn/read/fetch_page_builder.h"
+
+#include <algorithm>
+#include <functional>
+#include <unordered_set>
+#include <utility>
+
+#include "oncelog/control_record.h"
+
+#include "storage/base/assert.h"
+#include "storage/format/legacy_batch.h"
+
+namespace oncelog {
+namespace {
+
+/// What a buffer grows by without asking for more than is needed now.
+constexpr std::size_t kMemoryStepBytes = std::size_t{4} << 20;
+
+/// From the first aligned address on.
+std::span<std::byte> aligned_part(std::vector<std::byte>& bytes) {
+  void* begin = bytes.data();
+  std::size_t size = bytes.size();
+  if (std::align(FetchPageBuilder::kMemoryAlignment, 1, begin, size) == nullptr) return {};
+  return std::span(bytes).last(size);
+}
+
+}  // namespace
+
+FetchPageBuilder::FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request)
+    : buffer_(buffer), request_(request) {
+  buffer_.rebuilt_.clear();
+  buffer_.batches_.clear();
+  buffer_.verdicts_.clear();
+  buffer_.aborted_.clear();
+}
+
+const BatchHeader& FetchPageBuilder::header(std::size_t i) const {
+  ONCELOG_ASSERT(i < count_);
+  return request_.file_ranges_only ? headers_.at(i) : buffer_.batches_[i].header();
+}
+
+std::span<std::byte> FetchPageBuilder::memory(std::size_t bytes, std::size_t bytes_wanted) {
+  const std::span<std::byte> memory = aligned_part(buffer_.bytes_);
+  if (memory.size() >= bytes) return memory;
+  const std::size_t much = std::max(kMemoryStepBytes, 2 * memory.size());
+  std::vector<std::byte> larger(std::max(bytes, std::min(bytes_wanted, much)) + kMemoryAlignment);
+  const std::span<std::byte> larger_memory = aligned_part(larger);
+  std::copy(memory.begin(), memory.end(), larger_memory.begin());
+  for (RecordBatchView& batch : buffer_.batches_) {
+    const std::byte* const begin = batch.bytes().data();
+    const std::less<> before;  // rebuilt batches lie elsewhere
+    if (before(begin, memory.data()) || !before(begin, memory.data() + memory.size())) continue;
+    const auto at = static_cast<std::size_t>(begin - memory.data());
+    batch = RecordBatchView::parse(larger_memory.subspan(at, batch.bytes().size())).value();
+  }
+  buffer_.bytes_.swap(larger);
+  return larger_memory;
+}
+
+void FetchPageBuilder::count_in(const BatchHeader& header) {
+  ++count_;
+  stored_bytes_ += header.size_bytes();
+  next_offset_ = header.next_offset();
+}
+
+void FetchPageBuilder::add(const RecordBatchView& batch) {
+  count_in(batch.header());
+  memory_used_ =
+      static_cast<std::size_t>(batch.bytes().data() - buffer_.bytes_.data()) + batch.bytes().size();
+  buffer_.batches_.push_back(batch);
+}
+
+Status FetchPageBuilder::add(const ScannedBatch& batch, const std::shared_ptr<File>& file) {
+  if (request_.file_ranges_only) {
+    const std::int64_t size = batch.header.size_bytes();
+    const bool adjoins = !ranges_.empty() && ranges_.back().file == file &&
+                         ranges_.back().position + ranges_.back().bytes == batch.position;
+    if (adjoins) {
+      ranges_.back().bytes += size;
+    } else {
+      ranges_.push_back({file, batch.position, size});
+    }
+    if (request_.verdicts) headers_.push_back(batch.header);
+  } else {
+    Buffer copy;
+    if (batch.header.magic < 2) {
+      ONCELOG_TRY_ASSIGN(copy, convert_legacy(batch.header, batch.bytes));
+    } else {
+      copy = Buffer::copy_of(batch.bytes);
+    }
+    ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(copy.bytes()));
+    buffer_.rebuilt_.push_back(std::move(copy));  // its bytes stay where they are
+    buffer_.batches_.push_back(view);
+  }
+  count_in(batch.header);
+  return {};
+}
+
+std::optional<std::int64_t> FetchPageBuilder::position_of(const Place& wanted) const {
+  const Place& end = buffer_.end_;
+  const bool same = end.view == wanted.view && end.generation == wanted.generation &&
+                    end.offset == wanted.offset && end.segment_base == wanted.segment_base;
+  return same ? std::optional(end.position) : std::nullopt;
+}
+
+FetchPage FetchPageBuilder::finish() {
+  FetchPage page;
+  page.batches_ = buffer_.batches_;
+  page.verdicts_ = buffer_.verdicts_;
+  page.aborted_ = buffer_.aborted_;
+  page.file_ranges_ = std::move(ranges_);
+  page.bytes = stored_bytes_;
+  return page;
+}
+
+Result<std::vector<VisibleRecord>> visible_records(const FetchPage& page, Offset from,
+                                                   Isolation isolation,
+                                                   std::vector<Records>& storage,
+                                                   const DecompressLimits& limits) {
+  // FETCH.md 4: a transaction joins the set when its first offset is reached and leaves it with its
+  // abort marker, so that one producer can abort several times within a page.
+  std::vector<AbortedRange> starting(page.aborted().begin(), page.aborted().end());
+  std::reverse(starting.begin(), starting.end());  // lowest first offset at the back
+  std::unordered_set<ProducerId> aborted;
+  std::vector<VisibleRecord> visible;
+  storage.clear();
+  storage.reserve(page.batches().size());
+  for (const RecordBatchView& batch : page.batches()) {
+    const BatchHeader& header = batch.header();
+    if (isolation == Isolation::kReadCommitted && header.has_producer()) {
+      while (!starting.empty() && starting.back().first_offset <= header.last_offset()) {
+        aborted.insert(starting.back().producer_id);
+        starting.pop_back();
+      }
+    }
+    const bool hidden = header.is_transactional() && aborted.contains(header.producer_id) &&
+                        isolation == Isolation::kReadCommitted && !header.is_control();
+    if (hidden || (!header.is_control() && header.last_offset() < from)) continue;
+    Result<Records> records = read_records(batch, limits);
+    if (!records.ok()) return std::move(records).error().with_offset(header.base_offset);
+    if (header.is_control()) {
+      if (records->records.empty()) continue;  // emptied by compaction
+      const Result<ControlType> type = decode_control_type(records->records.front().key);
+      if (type.ok() && *type == ControlType::kAbort) aborted.erase(header.producer_id);
+      continue;
+    }
+    storage.push_back(std::move(records).value());
+    for (const RecordView& record : storage.back().records) {
+      if (record.offset >= from) visible.push_back({&batch, record});
+    }
+  }
+  return visible;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,56 @@
+// Records of __consumer_offsets: up to where a group has consumed a partition.
+//
+// FORMAT  TXN_COORDINATOR.md 5. A record without a value takes the offset away. Keys of version 2
+// belong to the groups' own records: txn/records/group_records.h.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/text_files.h"
+#include "storage/format/message.h"
+
+namespace oncelog {
+
+inline constexpr std::string_view kOffsetsLogTopic = "__consumer_offsets";
+
+struct OffsetLogKey {
+  static constexpr std::int16_t kGroupVersion = 2;
+  std::int16_t version = 1;  ///< 0 and 1: an offset; 2: a group
+  std::string group = {};
+  TopicPartition partition = {};  ///< empty in version 2
+  bool is_offset() const { return version < kGroupVersion; }
+  friend bool operator==(const OffsetLogKey&, const OffsetLogKey&) = default;
+};
+
+/// REQUIRES: version 0 to 2, a group of at most 32,767 bytes.
+std::string encode_offset_log_key(const OffsetLogKey& key);
+/// kUnsupportedFormat for another version, which a reader of the log passes over; kInvalidRecord
+/// for broken bytes.
+Result<OffsetLogKey> decode_offset_log_key(std::span<const std::byte> bytes);
+
+struct OffsetLogValue {
+  std::int16_t version = 3;  ///< 0, 2: no epoch; 1: no epoch, but an expiry; 4: flexible
+  Offset offset = 0;
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;  ///< from version 3 on
+  std::string metadata = {};
+  TimestampMs commit_ms = kNoTimestamp;
+  TimestampMs expire_ms = kNoTimestamp;  ///< in version 1
+  Uuid topic_id = {};                    ///< in version 4; zeros: none
+  std::vector<TaggedField> unknown_fields = {};
+  friend bool operator==(const OffsetLogValue&, const OffsetLogValue&) = default;
+};
+
+/// REQUIRES: version 0 to 4, metadata of at most 32,767 bytes.
+std::string encode_offset_log_value(const OffsetLogValue& value);
+/// kUnsupportedFormat for a version that is not known, kInvalidRecord for broken bytes.
+Result<OffsetLogValue> decode_offset_log_value(std::span<const std::byte> bytes);
+
+}  // namespace oncelog

@@ -1,0 +1,155 @@
+// Records of the transaction log: keys and values.
+#include "txn/records/txn_log_records.h"
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int16_t kKeyVersion = 0;
+constexpr std::int16_t kFirstFlexible = 1;
+constexpr std::int16_t kLastVersion = 1;
+constexpr std::uint32_t kPreviousProducerIdTag = 0;
+constexpr std::uint32_t kNextProducerIdTag = 1;
+constexpr std::uint32_t kClientVersionTag = 2;
+
+MessageForm form_of(std::int16_t version) {
+  return version >= kFirstFlexible ? MessageForm::kFlexible : MessageForm::kPlain;
+}
+
+TransactionState read_state(MessageReader& in) {
+  const auto state = in.integer<std::int8_t>();
+  const bool known = state >= 0 && state <= std::int8_t{7};
+  if (!known) in.fail("transaction state " + std::to_string(state) + " is unknown");
+  return known ? static_cast<TransactionState>(state) : TransactionState::kEmpty;
+}
+
+std::optional<std::vector<TxnLogValue::Topic>> read_topics(MessageReader& in) {
+  const std::optional<std::size_t> count = in.array_count();
+  if (!count) return std::nullopt;
+  std::vector<TxnLogValue::Topic> topics;
+  for (std::size_t i = 0; i < *count && !in.failed(); ++i) {
+    TxnLogValue::Topic topic;
+    topic.name = in.string();
+    const std::size_t partitions = in.array_count().value_or(0);
+    for (std::size_t k = 0; k < partitions && !in.failed(); ++k)
+      topic.partitions.push_back(in.integer<std::int32_t>());
+    topic.unknown_fields = in.tagged_fields();
+    topics.push_back(std::move(topic));
+  }
+  return topics;
+}
+
+void write_topics(const std::optional<std::vector<TxnLogValue::Topic>>& topics,
+                  MessageWriter& out) {
+  if (!topics) {
+    out.array_count({});
+    return;
+  }
+  out.array_count(topics->size());
+  for (const TxnLogValue::Topic& topic : *topics) {
+    out.string(topic.name);
+    out.array_count(topic.partitions.size());
+    for (const std::int32_t partition : topic.partitions)
+      out.integer(partition);
+    out.tagged_fields(topic.unknown_fields);
+  }
+}
+
+/// Fields with their default are left out.
+std::vector<TaggedField> tagged_fields_of(const TxnLogValue& value) {
+  std::vector<TaggedField> fields = value.unknown_fields;
+  if (value.previous_producer_id != kNoProducerId)
+    fields.push_back({kPreviousProducerIdTag, MessageWriter::bytes_of(value.previous_producer_id)});
+  if (value.next_producer_id != kNoProducerId)
+    fields.push_back({kNextProducerIdTag, MessageWriter::bytes_of(value.next_producer_id)});
+  if (value.client_transaction_version != 0)
+    fields.push_back(
+        {kClientVersionTag, MessageWriter::bytes_of(value.client_transaction_version)});
+  return fields;
+}
+
+}  // namespace
+
+std::string_view to_string(TransactionState state) noexcept {
+  switch (state) {
+    case TransactionState::kEmpty:
+      return "Empty";
+    case TransactionState::kOngoing:
+      return "Ongoing";
+    case TransactionState::kPrepareCommit:
+      return "PrepareCommit";
+    case TransactionState::kPrepareAbort:
+      return "PrepareAbort";
+    case TransactionState::kCompleteCommit:
+      return "CompleteCommit";
+    case TransactionState::kCompleteAbort:
+      return "CompleteAbort";
+    case TransactionState::kDead:
+      return "Dead";
+    case TransactionState::kPrepareEpochFence:
+      return "PrepareEpochFence";
+  }
+  return "Unknown";
+}
+
+std::string encode_txn_log_key(std::string_view transactional_id) {
+  MessageWriter out(MessageForm::kPlain);
+  out.integer(kKeyVersion);
+  out.string(transactional_id);
+  return std::move(out).take();
+}
+
+Result<std::string> decode_txn_log_key(std::span<const std::byte> key) {
+  MessageReader in(key, MessageForm::kPlain);
+  const auto version = in.integer<std::int16_t>();
+  if (!in.failed() && version != kKeyVersion) {
+    return make_error(ErrorCode::kUnsupportedFormat,
+                      "key version " + std::to_string(version) + " of the transaction log");
+  }
+  std::string transactional_id = in.string();
+  ONCELOG_TRY(in.finish("key of the transaction log"));
+  return transactional_id;
+}
+
+std::string encode_txn_log_value(const TxnLogValue& value) {
+  ONCELOG_ASSERT(value.version >= 0 && value.version <= kLastVersion);
+  MessageWriter out(form_of(value.version));
+  out.integer(value.version);
+  out.integer(value.producer_id);
+  out.integer(value.producer_epoch);
+  out.integer(value.timeout_ms);
+  out.integer(static_cast<std::int8_t>(value.state));
+  write_topics(value.topics, out);
+  out.integer(value.last_update_ms);
+  out.integer(value.start_ms);
+  out.tagged_fields(tagged_fields_of(value));
+  return std::move(out).take();
+}
+
+Result<TxnLogValue> decode_txn_log_value(std::span<const std::byte> bytes) {
+  TxnLogValue value;
+  MessageReader in(bytes, MessageForm::kPlain);
+  value.version = in.integer<std::int16_t>();
+  if (value.version < 0 || value.version > kLastVersion) {
+    return make_error(ErrorCode::kUnsupportedFormat,
+                      "value version " + std::to_string(value.version) + " of the transaction log");
+  }
+  in.set_form(form_of(value.version));
+  value.producer_id = in.integer<ProducerId>();
+  value.producer_epoch = in.integer<ProducerEpoch>();
+  value.timeout_ms = in.integer<std::int32_t>();
+  value.state = read_state(in);
+  value.topics = read_topics(in);
+  value.last_update_ms = in.integer<TimestampMs>();
+  value.start_ms = in.integer<TimestampMs>();
+  std::vector<TaggedField> fields = in.tagged_fields();
+  value.previous_producer_id = in.integer_of(fields, kPreviousProducerIdTag, kNoProducerId);
+  value.next_producer_id = in.integer_of(fields, kNextProducerIdTag, kNoProducerId);
+  value.client_transaction_version = in.integer_of<std::int16_t>(fields, kClientVersionTag, 0);
+  value.unknown_fields = std::move(fields);
+  ONCELOG_TRY(in.finish("value of the transaction log"));
+  return value;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,86 @@
+// The read view: sequence lock and segment list.
+#include "txn/segment/read_view.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+
+std::size_t SegmentList::floor(Offset offset) const {
+  const auto above = std::upper_bound(
+      segments.begin(), segments.end(), offset,
+      [](Offset value, const std::shared_ptr<LogSegment>& s) { return value < s->base_offset(); });
+  if (above == segments.begin()) return segments.size();
+  return static_cast<std::size_t>(above - segments.begin()) - 1;
+}
+
+std::size_t SegmentList::next_with_aborted(std::size_t first, Offset to) const {
+  const auto begin = aborted_from_.begin() + static_cast<std::ptrdiff_t>(first);
+  const auto found =
+      std::find_if(begin, aborted_from_.end(), [to](Offset from) { return from < to; });
+  return static_cast<std::size_t>(found - aborted_from_.begin());
+}
+
+Error told_apart_from_cut(const Marks& marks, Error error) {
+  const bool of_bytes = error.code == ErrorCode::kNotFound || error.code == ErrorCode::kDamaged ||
+                        error.code == ErrorCode::kIo;
+  if (!marks.reloading || !of_bytes) return error;
+  return make_error(ErrorCode::kBusy, "the log is being cut, try again").at(std::move(error.path));
+}
+
+ReadView::ReadView()
+    : id_([] {
+        static std::atomic<std::uint64_t> views{0};
+        return views.fetch_add(1, std::memory_order_relaxed) + 1;
+      }()) {}
+
+Marks ReadView::marks() const {
+  while (true) {
+    const std::uint64_t before = sequence_.load(std::memory_order_acquire);
+    if ((before & 1) != 0) continue;
+    Marks marks;
+    marks.log_start = log_start_.load(std::memory_order_acquire);
+    marks.last_stable = last_stable_.load(std::memory_order_acquire);
+    marks.high_watermark = high_watermark_.load(std::memory_order_acquire);
+    marks.durable_end = durable_end_.load(std::memory_order_acquire);
+    marks.written_end = written_end_.load(std::memory_order_acquire);
+    marks.generation = generation_.load(std::memory_order_acquire);
+    marks.open = open_.load(std::memory_order_acquire);
+    marks.reloading = reloading_.load(std::memory_order_acquire);
+    if (sequence_.load(std::memory_order_acquire) == before) return marks;
+  }
+}
+
+void ReadView::publish(const Marks& marks) {
+  ONCELOG_ASSERT(marks.last_stable <= marks.high_watermark);  // I3
+  ONCELOG_ASSERT(marks.high_watermark <= marks.written_end);  // I3
+  ONCELOG_ASSERT(marks.durable_end <= marks.written_end);     // I2
+  const std::uint64_t sequence = sequence_.load(std::memory_order_relaxed);
+  sequence_.store(sequence + 1, std::memory_order_release);
+  log_start_.store(marks.log_start, std::memory_order_release);
+  last_stable_.store(marks.last_stable, std::memory_order_release);
+  high_watermark_.store(marks.high_watermark, std::memory_order_release);
+  durable_end_.store(marks.durable_end, std::memory_order_release);
+  written_end_.store(marks.written_end, std::memory_order_release);
+  generation_.store(marks.generation, std::memory_order_release);
+  open_.store(marks.open, std::memory_order_release);
+  reloading_.store(marks.reloading, std::memory_order_release);
+  sequence_.store(sequence + 2, std::memory_order_release);
+}
+
+void ReadView::publish_segments(const std::shared_ptr<SegmentList>& list) {
+  constexpr Offset kNever = std::numeric_limits<Offset>::max();
+  list->aborted_from_.clear();
+  for (const std::shared_ptr<LogSegment>& segment : list->segments) {
+    const SidecarSegment& facts = segment->facts();
+    list->aborted_from_.push_back(facts.aborted_count == 0 ? kNever : facts.aborted_from);
+  }
+  // The active one still grows: it is always asked.
+  if (!list->aborted_from_.empty()) list->aborted_from_.back() = 0;
+  list_.set(list);
+}
+
+}  // namespace oncelog

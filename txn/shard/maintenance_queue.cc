@@ -1,0 +1,42 @@
+// The lane of a store's upkeep.
+#include "txn/shard/maintenance_queue.h"
+
+#include <utility>
+
+namespace oncelog {
+Executor& UpkeepLane::executor() {
+  if (!has_tried_ && shard_.io().has_threads()) {
+    Result<std::unique_ptr<ThreadExecutor>> started =
+        ThreadExecutor::create(1, ThreadPriority::kLow);
+    if (started.ok()) executor_ = std::move(started).value();
+  }
+  has_tried_ = true;
+  return executor_ ? *executor_ : shard_.io().executor();
+}
+
+void UpkeepLane::ask_for_turn(Turn turn) {
+  if (!pace_) pace_.emplace(shard_.metrics());
+  waiting_.push_back(std::move(turn));
+  call_next();
+}
+
+void UpkeepLane::call_next() {
+  if (is_called_ || waiting_.empty()) return;
+  is_called_ = true;
+  shard_.post_at(free_at_ns_, [this] {
+    const Turn turn = std::move(waiting_.front());
+    waiting_.pop_front();
+    if (turn()) return;
+    is_called_ = false;
+    call_next();
+  });
+}
+
+void UpkeepLane::end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry) {
+  const std::int64_t pause_ns = pace_->pause_after(bytes, took_ns);
+  free_at_ns_ = shard_.metrics().now_ns() + (hurry ? 0 : pause_ns);
+  is_called_ = false;
+  call_next();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,444 @@
+// Shard: messages, the driver token, completions and callbacks.
+#include "txn/shard/shard.h"
+
+#include <algorithm>
+#include <bit>
+#include <chrono>
+#include <iterator>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/io/background_thread.h"
+
+namespace oncelog {
+namespace {
+
+constexpr int kRoundsMax = 8;                       // of one `poll`
+constexpr std::int64_t kDriverHasItNs = 1'000'000;  // the thread looks again for what is due
+
+thread_local bool running_callbacks = false;
+thread_local const Shard* driven = nullptr;  // whose round this thread is inside
+
+class MessageCallback final : public Shard::Callback {
+ public:
+  explicit MessageCallback(Shard::Message message) : message_(std::move(message)) {}
+  void run() override { message_(); }
+
+ private:
+  Shard::Message message_;
+};
+
+Error blocking_refused() {
+  return make_error(ErrorCode::kInvalidArgument, "a blocking call inside a completion callback");
+}
+
+}  // namespace
+
+Shard::Shard(std::shared_ptr<Io> io, std::unique_ptr<IoQueue> queue)
+    : io_(std::move(io)), queue_(std::move(queue)), metrics_(io_->clock()) {}
+
+Status Shard::start_thread() {
+  has_thread_ = true;  // before the thread reads it
+  Result<std::thread> started = start_background_thread("oncelog-shard", [this] { thread_main(); });
+  if (!started.ok()) {
+    has_thread_ = false;
+    return std::move(started).error();
+  }
+  thread_ = std::move(started).value();
+  return {};
+}
+
+Shard::~Shard() {
+  {
+    const std::lock_guard lock(token_mutex_);
+    stopping_ = true;
+    thread_called_.notify_one();
+  }
+  queue_->wake();
+  if (thread_.joinable()) thread_.join();
+  has_thread_ = false;
+  // Without a thread, or after it: end what is in flight, so that no buffer or task outlives us.
+  while (in_flight_count_ > 0 || background_count_ > 0 || mailbox_size_ > 0)
+    drive_once(-1, Runs::kNoCallbacks);
+  while (posters_ > 0)
+    std::this_thread::yield();
+}
+
+bool Shard::in_callback() {
+  return running_callbacks || driven != nullptr;
+}
+
+void Shard::set_tick(std::int64_t interval_ms, std::function<void()> tick) {
+  timers_.set_tick(interval_ms * 1'000'000, std::move(tick), io_->clock().monotonic_ns());
+}
+
+/// Whether the mailbox was empty: then the caller has to tell a driver.
+bool Shard::put(Message message) {
+  const std::lock_guard lock(mailbox_mutex_);
+  mailbox_.push_back(std::move(message));
+  mailbox_size_ = mailbox_.size();
+  return mailbox_.size() == 1;
+}
+
+void Shard::post(Message message) {
+  if (!put(std::move(message))) return;
+  // A sleeping driver is woken through its queue; without a driver the store's thread takes over,
+  // or the caller's event loop sees the queue's descriptor.
+  if (sleeping_) {
+    queue_->wake();
+    return;
+  }
+  const std::lock_guard lock(token_mutex_);
+  if (driving_) return;  // it looks at the mailbox again before it sleeps or lets go
+  if (has_thread_) {
+    thread_called_.notify_one();
+  } else {
+    queue_->wake();
+  }
+}
+
+Status Shard::run_blocking(const std::function<void(Waiter&)>& start) {
+  if (in_callback()) return blocking_refused();
+  Waiter waiter(*this);
+  if (put([&] { start(waiter); }) && sleeping_) queue_->wake();
+  while (!waiter.done_) {
+    std::unique_lock lock(token_mutex_);
+    if (waiter.done_) break;
+    if (driving_) {
+      sleep(waiter, std::move(lock));
+      continue;
+    }
+    driving_ = true;
+    lock.unlock();
+    while (!waiter.done_)
+      drive_once(-1, Runs::kNoCallbacks, &waiter);
+    lock.lock();
+    Waiter* const next = let_go(has_work(), callback_count_ > 0);
+    lock.unlock();
+    call(next);
+  }
+  return {};
+}
+
+/// Gives the token back and finds who goes on with what is left: a blocking caller, for whoever
+/// called this to wake when the mutex is free, else the thread or the event loop, which it tells.
+/// REQUIRES: token_mutex_ held by the driver.
+Shard::Waiter* Shard::let_go(bool work_is_left, bool callbacks_are_left) {
+  driving_ = false;
+  if (!has_thread_ && (work_is_left || callbacks_are_left)) queue_->wake();
+  const bool is_earlier = timers_.next_ns() < thread_waits_until_ns_;  // than when the thread looks
+  if (has_thread_ && (callbacks_are_left || is_earlier || (work_is_left && asleep_.empty()))) {
+    thread_called_.notify_one();
+  }
+  if (asleep_.empty()) return nullptr;
+  Waiter* const next = asleep_.back();
+  asleep_.pop_back();
+  next->place_ = Waiter::kAwake;
+  return next;
+}
+
+/// Returns when the caller was called. REQUIRES: `lock` holds token_mutex_, and someone drives.
+void Shard::sleep(Waiter& waiter, std::unique_lock<std::mutex> lock) {
+  waiter.called_ = false;
+  waiter.sign_ = next_sign_;
+  next_sign_ = std::rotl(next_sign_, 1);
+  waiter.place_ = asleep_.size();
+  asleep_.push_back(&waiter);
+  lock.unlock();
+  for (std::uint32_t heard = bell_.strokes(); !waiter.called_; heard = bell_.strokes())
+    bell_.wait(heard, waiter.sign_);
+}
+
+/// Wakes one that was taken from `asleep_`, if there is one.
+void Shard::call(Waiter* waiter) {
+  if (waiter == nullptr) return;
+  const std::uint32_t sign = waiter->sign_;
+  waiter->called_ = true;
+  bell_.ring(sign);
+}
+
+/// Lets the callers go on whose work has ended.
+void Shard::wake_finished() {
+  if (finished_.empty()) return;
+  std::uint32_t signs = 0;
+  {
+    const std::lock_guard lock(token_mutex_);
+    for (Waiter* const waiter : finished_) {
+      const bool sleeps = waiter->place_ != Waiter::kAwake;
+      if (sleeps) {
+        asleep_[waiter->place_] = asleep_.back();
+        asleep_[waiter->place_]->place_ = waiter->place_;
+        asleep_.pop_back();
+        signs |= waiter->sign_;
+      }
+      waiter->done_ = true;  // one that is awake may be gone from here on
+      if (sleeps) waiter->called_ = true;
+    }
+  }
+  if (signs != 0) bell_.ring(signs);
+  finished_.clear();
+}
+
+Status Shard::drain_callbacks() {
+  // Twice: a callback may call again, and that call is answered by the next message and callback.
+  for (int i = 0; i < 2; ++i) {
+    ONCELOG_TRY(run_blocking([](Waiter& waiter) { waiter.finish(); }));
+    drain_callbacks_once();
+  }
+  return {};
+}
+
+void Shard::drain_callbacks_once() {
+  if (!has_thread_) {
+    run_callbacks();
+    return;
+  }
+  Parker reached;
+  call_back([&reached] { reached.unpark(); });
+  reached.park();
+}
+
+void Shard::drop_callbacks() {
+  std::vector<std::unique_ptr<Callback>>
+      dropped;  // destroyed without the lock: they may own anything
+  const std::lock_guard lock(callback_mutex_);
+  dropped.swap(callbacks_);
+  callback_count_ = 0;
+}
+
+std::size_t Shard::poll(std::int64_t timeout_ns) {
+  if (in_callback()) return 0;
+  bool mine = false;
+  {
+    const std::lock_guard lock(token_mutex_);
+    mine = !driving_;  // else a blocking caller has it and hands it on
+    if (mine) driving_ = true;
+  }
+  std::size_t handled = 0;
+  if (mine) {
+    handled = drive_once(timeout_ns, Runs::kCallbacks);
+    // What completions submitted reaches the kernel by another round only. A caller that sleeps as
+    // long as it takes does so for that, too, unless there is something to call back.
+    for (int i = 1; i < kRoundsMax && unsubmitted_; ++i)
+      handled += drive_once(timeout_ns < 0 && callback_count_ == 0 ? -1 : 0, Runs::kCallbacks);
+    std::unique_lock lock(token_mutex_);
+    // Callbacks run below, and the queue's descriptor tells of operations that the kernel has.
+    Waiter* const next = let_go(mailbox_size_ > 0 || unsubmitted_, false);
+    lock.unlock();
+    call(next);
+  }
+  if (!has_thread_) run_callbacks();
+  return handled;
+}
+
+bool Shard::has_work() const {
+  return mailbox_size_ > 0 || in_flight_count_ > 0;
+}
+
+std::int64_t Shard::bounded_timeout(std::int64_t timeout_ns) const {
+  if (timers_.empty() || timeout_ns == 0) return timeout_ns;
+  const std::int64_t left =
+      std::max<std::int64_t>(timers_.next_ns() - io_->clock().monotonic_ns(), 1'000);
+  return timeout_ns < 0 ? left : std::min(timeout_ns, left);
+}
+
+std::size_t Shard::drive_once(std::int64_t timeout_ns, Runs runs, const Waiter* own) {
+  driven = this;
+  // A sync follows the write that it was submitted by, before messages begin another write beside
+  // it: the next group grows meanwhile.
+  queue_went_first_ = unsubmitted_ && in_flight_count_ == 1 && !queue_went_first_;
+  std::size_t handled = 0;
+  if (!queue_went_first_) {
+    handled = run_messages();
+    end_round(runs);
+  }
+  if (own != nullptr && own->done_) timeout_ns = 0;
+  if (handled > 0 && in_flight_count_ == 0) timeout_ns = 0;
+  if (!io_->has_threads() && background_count_ > 0 && handled == 0 && io_->executor().run_one()) {
+    timeout_ns = 0;
+    ++handled;
+  }
+  // The queue makes a single operation on this thread, and messages may wait as long as that takes.
+  const bool single_operation = unsubmitted_ && in_flight_count_ == 1;
+  if (timeout_ns != 0) {
+    sleeping_ = true;
+    if (mailbox_size_ > 0 && !single_operation) timeout_ns = 0;
+    if (runs == Runs::kCallbacks && callback_count_ > 0) timeout_ns = 0;
+  }
+  completed_.clear();
+  unsubmitted_ = false;
+  queue_->poll(completed_, bounded_timeout(timeout_ns));
+  sleeping_ = false;
+  handled += run_completions();
+  if (!timers_.empty()) timers_.run(io_->clock().monotonic_ns());
+  end_round(runs);
+  driven = nullptr;
+  return handled;
+}
+
+/// What the messages or completions that just ran gave rise to.
+void Shard::end_round(Runs runs) {
+  std::size_t ended = 0;
+  while (ended < at_round_end_.size()) {  // one may add others
+    const AtRoundEnd last = std::move(at_round_end_[ended++]);
+    last.message();
+  }
+  at_round_end_.clear();
+  queue_new_callbacks();
+  if (runs == Runs::kNoCallbacks && callback_count_ > 0 && has_thread_) {
+    const std::lock_guard lock(token_mutex_);
+    thread_called_.notify_one();
+  }
+  wake_finished();
+}
+
+std::size_t Shard::run_completions() {
+  // A completion's handler may submit; the vector must not change under it.
+  std::vector<IoCompletion> completed = std::exchange(completed_, {});
+  const std::size_t count = completed.size();
+  const std::int64_t now_ns = completed.empty() ? 0 : metrics_.now_ns();
+  for (IoCompletion& completion : completed) {
+    const auto place = static_cast<std::size_t>(completion.token);
+    ONCELOG_ASSERT(place < in_flight_.size());
+    ONCELOG_ASSERT(in_flight_[place].done);
+    const InFlight ended = std::exchange(in_flight_[place], {});
+    free_places_.push_back(place);
+    --in_flight_count_;
+    metrics_.count_io(completion.kind, ended.begun_ns, now_ns);
+    ended.done(std::move(completion));
+  }
+  completed.clear();
+  completed_ = std::move(completed);
+  return count;
+}
+
+std::size_t Shard::run_messages() {
+  {
+    const std::lock_guard lock(mailbox_mutex_);
+    running_.swap(mailbox_);
+    mailbox_size_ = 0;
+  }
+  const std::size_t count = running_.size();
+  for (Message& message : running_)
+    message();
+  running_.clear();
+  return count;
+}
+
+void Shard::run_callbacks() {
+  const std::lock_guard running(callback_run_mutex_);
+  {
+    const std::lock_guard lock(callback_mutex_);
+    run_now_.swap(callbacks_);
+    callback_count_ = 0;
+  }
+  running_callbacks = true;
+  for (std::unique_ptr<Callback>& callback : run_now_) {
+    callback->run();
+    callback = nullptr;  // what it holds may be the last reference to a log
+  }
+  running_callbacks = false;
+  run_now_.clear();
+}
+
+void Shard::submit(IoRequest request, std::shared_ptr<void> owner, IoDone done) {
+  if (free_places_.empty()) {
+    free_places_.push_back(in_flight_.size());
+    in_flight_.emplace_back();
+  }
+  const std::size_t place = free_places_.back();
+  free_places_.pop_back();
+  in_flight_[place] = {std::move(owner), std::move(done), metrics_.now_ns()};
+  ++in_flight_count_;
+  unsubmitted_ = true;
+  request.token = place;
+  queue_->submit(std::move(request));
+}
+
+void Shard::background(std::function<void()> work, Message then, Executor* executor) {
+  ++background_count_;
+  ++posters_;
+  Executor& runs = executor == nullptr ? io_->executor() : *executor;
+  runs.run([this, work = std::move(work), then = std::move(then)]() mutable {
+    work();
+    work = nullptr;  // what it holds may not outlive the shard, and the executor's copy would
+    post([this, then = std::move(then)] {
+      --background_count_;
+      then();
+    });
+    --posters_;
+  });
+}
+
+void Shard::call_back(std::unique_ptr<Callback> callback) {
+  if (driven == this) {
+    new_callbacks_.push_back(std::move(callback));
+    return;
+  }
+  {
+    const std::lock_guard lock(callback_mutex_);
+    callbacks_.push_back(std::move(callback));
+    callback_count_ = callbacks_.size();
+  }
+  announce_callbacks();
+}
+
+void Shard::call_back(Message callback) {
+  call_back(std::make_unique<MessageCallback>(std::move(callback)));
+}
+
+/// Queues those of the round that ends, all at once.
+void Shard::queue_new_callbacks() {
+  if (new_callbacks_.empty()) return;
+  const std::lock_guard lock(callback_mutex_);
+  std::move(new_callbacks_.begin(), new_callbacks_.end(), std::back_inserter(callbacks_));
+  callback_count_ = callbacks_.size();
+  new_callbacks_.clear();
+}
+
+void Shard::announce_callbacks() {
+  if (!has_thread_ || sleeping_) queue_->wake();
+  const std::lock_guard lock(token_mutex_);
+  thread_called_.notify_one();
+}
+
+void Shard::thread_main() {
+  std::unique_lock lock(token_mutex_);
+  while (true) {
+    const auto ready = [this] {
+      const bool is_earlier = timers_.next_ns() < thread_waits_until_ns_;
+      return callback_count_ > 0 || (!driving_ && (stopping_ || has_work() || is_earlier));
+    };
+    thread_waits_until_ns_ = timers_.next_ns();
+    std::int64_t wait_ns = bounded_timeout(-1);
+    if (driving_ && wait_ns >= 0) wait_ns = std::max(wait_ns, kDriverHasItNs);
+    if (wait_ns >= 0) {
+      thread_called_.wait_for(lock, std::chrono::nanoseconds(wait_ns), ready);
+    } else {
+      thread_called_.wait(lock, ready);
+    }
+    thread_waits_until_ns_ = 0;
+    if (!driving_) {
+      driving_ = true;
+      lock.unlock();
+      // Sleeps only while something is in flight: an idle shard's token is free for callers.
+      do
+        drive_once(has_work() ? -1 : 0, Runs::kCallbacks);
+      while (has_work() && callback_count_ == 0);
+      lock.lock();
+      if (Waiter* const next = let_go(false, false)) {  // this thread sees itself what is left
+        lock.unlock();
+        call(next);
+        lock.lock();
+      }
+    }
+    if (callback_count_ > 0) {
+      lock.unlock();
+      run_callbacks();
+      lock.lock();
+    }
+    if (stopping_ && !has_work() && callback_count_ == 0) return;
+  }
+}
+
+}  // namespace oncelog

@@ -1,0 +1,40 @@
+// Timers of a shard.
+#include "txn/shard/shard_timers.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace oncelog {
+
+void ShardTimers::set_tick(std::int64_t interval_ns, Message tick, std::int64_t now_ns) {
+  tick_interval_ns_ = interval_ns;
+  next_tick_ns_ = interval_ns > 0 ? now_ns + interval_ns : kNever;
+  tick_ = std::move(tick);
+  find_next();
+}
+
+void ShardTimers::add(std::int64_t at_ns, Message message) {
+  later_.emplace(at_ns, std::move(message));
+  find_next();
+}
+
+void ShardTimers::find_next() {
+  const std::int64_t later = later_.empty() ? kNever : later_.begin()->first;
+  next_ns_.store(std::min(next_tick_ns_, later), std::memory_order_relaxed);
+}
+
+void ShardTimers::run(std::int64_t now_ns) {
+  if (now_ns < next_ns()) return;
+  std::vector<Message> due;
+  while (!later_.empty() && later_.begin()->first <= now_ns)
+    due.push_back(std::move(later_.extract(later_.begin()).mapped()));
+  for (const Message& message : due)
+    message();
+  if (now_ns >= next_tick_ns_) {
+    next_tick_ns_ = now_ns + tick_interval_ns_;
+    tick_();
+  }
+  find_next();
+}
+
+}  // namespace oncelog

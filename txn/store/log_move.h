@@ -1,0 +1,87 @@
+// Moving a log to another data directory while it is used.
+//
+//   copy     to `<topic>-<partition>.<id>-future`, as a broker calls it, while appends go on: the
+//            segments first, and then again what has come since, until little is left
+//   place    appends wait: the rest, what a close would write, the offsets for the data directory;
+//            then the copy gets the log's name, durably. From here on it is the log
+//   retire   the old directory loses its name, durably, and then the mark goes that the new one has
+//            had since the beginning
+//
+// INVARIANTS  After a crash one of the two is the log. A `-future` directory with the mark is an
+// unfinished copy, and goes. Of two directories with the log's name the one with the mark is the
+// log: nothing was appended to the other since the copy was complete. A broker refuses to start
+// with two. THREADS  the caller's, but for `place`.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "oncelog/io.h"
+#include "oncelog/result.h"
+
+#include "txn/checkpoint/final_files.h"
+#include "txn/datadir/data_dir.h"
+#include "txn/log/log_core.h"
+#include "txn/log/log_place.h"
+
+namespace oncelog {
+
+/// The mark, a file in the log's new directory.
+inline constexpr std::string_view kMovedFile = "oncelog.moved";
+
+class LogMove {
+ public:
+  using IsWanted = std::function<Status()>;
+
+  LogMove(Io& io, LogCore& log, DataDir& from, DataDir& to);
+
+  /// Copies and places. `is_wanted` is asked again and again; its error ends the move. With an
+  /// error the log is where it was, unless `is_placed` says otherwise.
+  Status run(const IsWanted& is_wanted);
+  bool is_placed() const { return is_placed_; }
+  const std::string& directory() const { return target_; }  ///< the new one
+  /// REQUIRES: is_placed(). Returns what the old directory is called now: it is to be removed.
+  Result<std::string> retire();
+
+ private:
+  struct Copied {
+    std::shared_ptr<LogSegment> source;  // the object, which nothing else replaces while it is here
+    std::int64_t bytes = -1;             // -1: no file yet
+    bool has_indexes = false;
+  };
+  Status begin();
+  Status copy_ahead(const IsWanted& is_wanted);
+  Status copy_segments(const SegmentList& list, const IsWanted& is_wanted);
+  Status copy_segment(Copied& copy, const IsWanted& is_wanted);
+  Status drop_others(const SegmentList& list);
+  Status copy_saved_indexes(const IsWanted& is_wanted);
+  Status copy_indexes(Offset base);
+  Status copy_small_files();
+  Status copy_file(const std::string& name);
+  LogPlace::Placed place(const FinalFiles& last, const SegmentList& list);
+  Status complete(const FinalFiles& last, const SegmentList& list);
+  void give_up();
+
+  FileSystem& files_;
+  LogCore& log_;
+  DataDir& from_;
+  DataDir& to_;
+  const std::string id_;
+  const std::string source_;
+  const std::string target_;
+  std::string future_;  // where the copy is made
+  std::map<Offset, Copied> copied_;
+  std::set<std::string> small_files_;   // copied
+  std::uint64_t small_generation_ = 0;  // of the log, when they were
+  std::int64_t bytes_copied_ = 0;       // of segments
+  bool is_placed_ = false;
+  bool is_in_doubt_ = false;  // which of the two directories a crash would leave as the log
+};
+
+}  // namespace oncelog

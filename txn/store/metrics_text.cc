@@ -1,0 +1,198 @@
+// One group of lines per metric, as the format demands: name, help, type, samples.
+#include "txn/store/metrics_text.h"
+
+#include <concepts>
+#include <cstddef>
+#include <cstdio>
+#include <string_view>
+#include <utility>
+
+namespace oncelog {
+namespace {
+
+constexpr std::array<std::string_view, kStoreEventKinds> kEventNames{
+    "recovered",      "rolled",           "cut",  "damaged", "disk_full", "failed",
+    "space_returned", "directory_failed", "moved"};
+/// Histogram bounds: powers of two of nanoseconds, from about 1 us to 17 s.
+constexpr int kFirstBound = 10;
+constexpr int kLastBound = 34;
+
+/// name="value", with what the format wants escaped.
+std::string label(std::string_view name, std::string_view value) {
+  std::string out(name);
+  out += "=\"";
+  for (const char c : value) {
+    if (c == '\n') {
+      out += "\\n";
+      continue;
+    }
+    if (c == '"' || c == '\\') out += '\\';
+    out += c;
+  }
+  return out + '"';
+}
+
+std::string seconds(double value) {
+  std::array<char, 32> text{};
+  const int count = std::snprintf(text.data(), text.size(), "%.9g", value);
+  return {text.data(), static_cast<std::size_t>(count)};
+}
+
+class Page {
+ public:
+  void metric(std::string_view name, std::string_view type, std::string_view help) {
+    name_ = "oncelog_" + std::string(name);
+    text_ += "# HELP " + name_ + ' ' + std::string(help) + '\n';
+    text_ += "# TYPE " + name_ + ' ' + std::string(type) + '\n';
+  }
+  void sample(std::string_view labels, std::string_view value, std::string_view suffix = {}) {
+    text_ += name_;
+    text_ += suffix;
+    if (!labels.empty()) text_.append("{").append(labels).append("}");
+    text_.append(" ").append(value).append("\n");
+  }
+  template <std::integral Number>
+  void sample(std::string_view labels, Number value) {
+    sample(labels, std::to_string(value));
+  }
+  std::string take() { return std::move(text_); }
+
+ private:
+  std::string name_;
+  std::string text_;
+};
+
+void add_histogram(Page& page, std::string_view step, const LatencyHistogram& histogram) {
+  const std::string labels = label("step", step);
+  std::uint64_t below = 0;
+  std::size_t bucket = 0;
+  for (int power = kFirstBound; power <= kLastBound; ++power) {
+    const std::int64_t bound_ns = std::int64_t{1} << power;
+    for (;
+         bucket < LatencyHistogram::kBuckets && LatencyHistogram::bucket_end_ns(bucket) <= bound_ns;
+         ++bucket) {
+      below += histogram.counts[bucket];
+    }
+    page.sample(labels + ',' + label("le", seconds(static_cast<double>(bound_ns) / 1e9)),
+                std::to_string(below), "_bucket");
+  }
+  const std::string count = std::to_string(histogram.count());
+  page.sample(labels + ',' + label("le", "+Inf"), count, "_bucket");
+  page.sample(labels, seconds(static_cast<double>(histogram.sum_ns) / 1e9), "_sum");
+  page.sample(labels, count, "_count");
+}
+
+void add_counters(Page& page, const MetricsPage& metrics) {
+  const StoreMetrics& counters = metrics.counters;
+  page.metric("appends_total", "counter", "Appends that were accepted.");
+  page.sample({}, counters.appends);
+  page.metric("appended_bytes_total", "counter", "Bytes of accepted appends, as stored.");
+  page.sample({}, counters.appended_bytes);
+  page.metric("events_total", "counter", "What a listener is told, by kind.");
+  for (std::size_t i = 0; i < kEventNames.size(); ++i)
+    page.sample(label("event", kEventNames[i]), metrics.events[i]);
+  page.metric("append_step_seconds", "histogram",
+              "Times of an append's steps; validate, queue and wake_up of one append in sixteen.");
+  add_histogram(page, "validate", counters.validate);
+  add_histogram(page, "queue", counters.queue);
+  add_histogram(page, "write", counters.write);
+  add_histogram(page, "index", counters.index);
+  add_histogram(page, "sync", counters.sync);
+  add_histogram(page, "wake_up", counters.wake_up);
+}
+
+struct LogGauge {
+  std::string_view name;
+  std::string_view help;
+  std::int64_t (*value)(const LogGauges& log);
+};
+
+constexpr std::array<LogGauge, 13> kLogGauges{{
+    {"log_start_offset", "First offset that is served.",
+     [](const LogGauges& log) { return log.log_start; }},
+    {"log_end_offset", "Offset that the next record gets.",
+     [](const LogGauges& log) { return log.log_end; }},
+    {"log_high_watermark", "End of what readers may see.",
+     [](const LogGauges& log) { return log.high_watermark; }},
+    {"log_last_stable_offset_lag", "Offsets that read-committed readers wait for.",
+     [](const LogGauges& log) { return log.high_watermark - log.last_stable; }},
+    {"log_undurable_offsets", "Offsets written and not yet synced.",
+     [](const LogGauges& log) { return log.log_end - log.durable_end; }},
+    {"log_segments", "Segments.", [](const LogGauges& log) { return log.segments; }},
+    {"log_bytes", "Bytes of batches.", [](const LogGauges& log) { return log.bytes; }},
+    {"log_producers", "Producers remembered.", [](const LogGauges& log) { return log.producers; }},
+    {"log_producers_evicted", "Producers forgotten before their time, for their number.",
+     [](const LogGauges& log) { return static_cast<std::int64_t>(log.producers_evicted); }},
+    {"log_open_transactions", "Transactions without an end.",
+     [](const LogGauges& log) { return log.open_txns; }},
+    {"log_compaction_debt_bytes", "Bytes of segments that the next compaction pass would clean.",
+     [](const LogGauges& log) { return log.compaction_debt_bytes; }},
+    {"log_damaged", "1 for a log that is open read-only because durable bytes are bad.",
+     [](const LogGauges& log) { return std::int64_t{log.is_damaged}; }},
+    {"log_failed", "1 for a log that takes nothing until it is opened again.",
+     [](const LogGauges& log) { return std::int64_t{log.is_failed}; }},
+}};
+
+void add_logs(Page& page, const MetricsPage& metrics) {
+  std::vector<std::string> labels;
+  labels.reserve(metrics.logs.size());
+  for (const LogGauges& log : metrics.logs) {
+    labels.push_back(label("topic", log.name.topic) + ',' +
+                     label("partition", std::to_string(log.name.partition)));
+  }
+  for (const LogGauge& gauge : kLogGauges) {
+    page.metric(gauge.name, "gauge", gauge.help);
+    for (std::size_t i = 0; i < labels.size(); ++i)
+      page.sample(labels[i], gauge.value(metrics.logs[i]));
+  }
+  page.metric("log_oldest_open_transaction_seconds", "gauge",
+              "Age of the last write in the transaction that holds the last stable offset.");
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    const TimestampMs last = metrics.logs[i].oldest_txn_ms;
+    if (last == kNoTimestamp) continue;
+    page.sample(labels[i], seconds(static_cast<double>(metrics.now_ms - last) / 1000));
+  }
+}
+
+struct DirectoryGauge {
+  std::string_view name;
+  std::string_view help;
+  std::int64_t (*value)(const DataDirSummary& directory);
+};
+
+constexpr std::array<DirectoryGauge, 4> kDirectoryGauges{{
+    {"directory_free_bytes", "Free space where a data directory lies; -1: unknown.",
+     [](const DataDirSummary& directory) { return directory.free_bytes; }},
+    {"directory_reserve_bytes", "Space held for what has to work on a full disk.",
+     [](const DataDirSummary& directory) { return directory.reserve_bytes; }},
+    {"directory_full", "1 while appends are refused for lack of space.",
+     [](const DataDirSummary& directory) {
+       return std::int64_t{directory.state == DataDirSummary::State::kFull};
+     }},
+    {"directory_failed", "1 for a data directory whose logs are down.",
+     [](const DataDirSummary& directory) {
+       return std::int64_t{directory.state == DataDirSummary::State::kFailed};
+     }},
+}};
+
+void add_directories(Page& page, const MetricsPage& metrics) {
+  for (const DirectoryGauge& gauge : kDirectoryGauges) {
+    page.metric(gauge.name, "gauge", gauge.help);
+    for (const DataDirSummary& directory : metrics.directories)
+      page.sample(label("directory", directory.path), gauge.value(directory));
+  }
+  page.metric("damaged_logs", "gauge", "Logs that are read-only or did not open, for bad bytes.");
+  page.sample({}, metrics.damaged_logs);
+}
+
+}  // namespace
+
+std::string encode_metrics(const MetricsPage& page) {
+  Page out;
+  add_counters(out, page);
+  add_logs(out, page);
+  add_directories(out, page);
+  return out.take();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,30 @@
+// Metrics in the text format that Prometheus scrapes (exposition format 0.0.4).
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "oncelog/metrics.h"
+#include "oncelog/store.h"
+#include "oncelog/types.h"
+
+#include "txn/log/log_insight.h"
+#include "txn/shard/metrics_recorder.h"
+
+namespace oncelog {
+
+struct MetricsPage {
+  StoreMetrics counters;
+  std::array<std::uint64_t, kStoreEventKinds> events{};
+  std::vector<LogGauges> logs;
+  std::vector<DataDirSummary> directories;
+  std::int64_t damaged_logs = 0;  ///< that did not open for it, or are read-only
+  TimestampMs now_ms = 0;
+};
+
+std::string encode_metrics(const MetricsPage& page);
+
+}  // namespace oncelog
