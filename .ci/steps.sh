@@ -172,5 +172,5 @@ step_torture() {
 step_consumer() {
   configure release -DONCELOG_BUILD_TESTS=ON
   build release
-  tests/consumer/check.sh build/release
+  tests/install/consumer/check.sh build/release
 }

@@ -1,7 +1,7 @@
 // A client's bytes to the broker, on the simulated machine: seeds are requests of real clients.
 //
-// The broker lives on from one input to the next (tests/broker/fuzzed_broker.h). To see a finding
-// again that needs those before it, give the seed that the run printed: -seed=N.
+// The broker lives on from one input to the next (tests/tools/broker/fuzzed_broker.h). To see a
+// finding again that needs those before it, give the seed that the run printed: -seed=N.
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "fuzz/require.h"
-#include "tests/broker/fuzzed_broker.h"
+#include "tests/tools/broker/fuzzed_broker.h"
 
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv);
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);

@@ -11,7 +11,7 @@
 #include "storage/format/legacy_batch.h"
 #include "storage/segment/batch_probe.h"
 #include "storage/segment/segment_scanner.h"
-#include "tests/format/memory_file.h"
+#include "tests/storage/format/memory_file.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 

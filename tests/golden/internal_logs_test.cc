@@ -7,8 +7,8 @@
 
 #include "oncelog/fetch.h"
 
-#include "tests/format/hex.h"
 #include "tests/golden/replay.h"
+#include "tests/storage/format/hex.h"
 #include "tests/support/golden.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"

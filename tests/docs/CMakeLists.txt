@@ -1,0 +1,19 @@
+# README.md's examples are those that are compiled and run here.
+oncelog_add_tests(oncelog_readme_tests unit readme_test.cc)
+add_executable(oncelog_readme_example ${PROJECT_SOURCE_DIR}/docs/examples/append_and_fetch.cc)
+add_executable(oncelog_readme_transaction ${PROJECT_SOURCE_DIR}/docs/examples/transaction.cc)
+add_executable(oncelog_readme_replicas ${PROJECT_SOURCE_DIR}/docs/examples/replication.cc)
+foreach(example IN ITEMS oncelog_readme_example oncelog_readme_transaction oncelog_readme_replicas)
+  target_link_libraries(${example} PRIVATE oncelog oncelog_build_flags)
+endforeach()
+target_compile_definitions(oncelog_readme_tests PRIVATE
+  ONCELOG_README_EXAMPLE="$<TARGET_FILE:oncelog_readme_example>"
+  ONCELOG_README_TRANSACTION="$<TARGET_FILE:oncelog_readme_transaction>"
+  ONCELOG_README_REPLICAS="$<TARGET_FILE:oncelog_readme_replicas>")
+add_dependencies(oncelog_readme_tests
+  oncelog_readme_example oncelog_readme_transaction oncelog_readme_replicas)
+if(ONCELOG_BUILD_TOOLS)
+  target_compile_definitions(oncelog_readme_tests PRIVATE
+    ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")
+  add_dependencies(oncelog_readme_tests oncelog_program)
+endif()

@@ -1,0 +1,6 @@
+oncelog_add_tests(oncelog_golden_tests unit
+  golden_data_test.cc
+  internal_logs_test.cc
+  open_test.cc
+  replay_test.cc)
+target_link_libraries(oncelog_golden_tests PRIVATE oncelog_test_support)

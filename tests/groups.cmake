@@ -1,9 +1,0 @@
-# Consumer groups of the broker, on a clock of their own.
-if(ONCELOG_BUILD_TOOLS)
-  oncelog_add_tests(oncelog_groups_tests unit
-    groups/group_chaos_test.cc
-    groups/group_test.cc
-    groups/groups_test.cc)
-  target_link_libraries(oncelog_groups_tests PRIVATE
-    oncelog_tools oncelog_test_support oncelog_sim)
-endif()

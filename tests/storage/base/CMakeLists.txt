@@ -1,0 +1,1 @@
+oncelog_add_tests(oncelog_base_tests unit result_test.cc)

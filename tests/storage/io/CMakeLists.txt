@@ -1,0 +1,11 @@
+# The seam: its contract over the system's files and over the simulator, and what only one of them has.
+oncelog_add_tests(oncelog_io_tests unit
+  io_contract.cc
+  io_contract_test.cc
+  io_queue_contract_test.cc
+  io_threads_test.cc
+  sim_io_contract.cc
+  system_io_contract.cc
+  system_io_test.cc
+  transfer_test.cc)
+target_link_libraries(oncelog_io_tests PRIVATE oncelog_test_support)

@@ -1,0 +1,10 @@
+# The shared journal: format, ring, writer and replay, on the simulated disk.
+oncelog_add_tests(oncelog_journal_tests unit
+  journal_format_test.cc
+  ${PROJECT_SOURCE_DIR}/tests/recovery/journal/journal_lies_test.cc
+  journal_logs.cc
+  ${PROJECT_SOURCE_DIR}/tests/recovery/journal/journal_replay_test.cc
+  journal_ring_test.cc
+  journal_torture_test.cc
+  journal_writer_test.cc)
+target_link_libraries(oncelog_journal_tests PRIVATE oncelog_sim)

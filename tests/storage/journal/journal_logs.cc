@@ -1,0 +1,220 @@
+// Logs around a journal writer.
+#include "tests/storage/journal/journal_logs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/record_batch.h"
+
+#include "index/text_files.h"
+#include "storage/format/batch_header.h"
+#include "storage/journal/journal_file.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog::test {
+namespace {
+
+constexpr std::int64_t kSharedBytesMax = 4096;
+
+std::string directory_of(std::int32_t partition) {
+  return std::string(kJournalRoot) + '/' + to_string(TopicPartition{"t", partition});
+}
+
+std::string log_path(std::int32_t partition) {
+  return directory_of(partition) + '/' + file_name(FileKind::kLog, 0);
+}
+
+}  // namespace
+
+JournalLogName JournalledLog::name_of(std::int32_t partition) {
+  JournalLogName name;
+  name.topic_id.fill(static_cast<std::uint8_t>(partition + 1));
+  name.partition = {"t", partition};
+  return name;
+}
+
+JournalledLog::JournalledLog(SimIo& io, JournalWriter& journal, std::int32_t partition)
+    : journal_(journal), log_(journal.join(name_of(partition), *this)) {
+  file_ = io.files().open(log_path(partition), OpenMode::kReadWrite).value();
+}
+
+std::string JournalledLog::path() const {
+  return log_path(log_.name().partition.partition);
+}
+
+void JournalledLog::append(std::size_t bytes, std::uint64_t tag) {
+  RecordBatchBuilder builder;
+  builder.add({.timestamp_ms = 1, .value = std::to_string(tag) + std::string(bytes, 'x')});
+  Buffer batch = std::move(builder).finish();
+  set_base_offset(batch.mutable_bytes(), static_cast<Offset>(batches_.size()));
+  const std::size_t begin = bytes_.size();
+  bytes_.insert(bytes_.end(), batch.bytes().begin(), batch.bytes().end());
+  batches_.push_back({begin, bytes_.size(), decode_header(batch.bytes())->crc});
+  journal_.want_turn(log_);
+}
+
+void JournalledLog::take_turn(bool shared) {
+  if (written_ == bytes_.size()) return;
+  const auto first = std::find_if(batches_.begin(), batches_.end(),
+                                  [this](const Batch& batch) { return batch.begin == written_; });
+  const std::span<const std::byte> group = std::span(bytes_).subspan(written_);
+  const auto size = static_cast<std::int64_t>(group.size());
+  JournalWriter::Room room = JournalWriter::Room::kNo;
+  if (shared && size <= kSharedBytesMax && acknowledged_ == written_)
+    room = journal_.room_for(log_, size);
+  if (room == JournalWriter::Room::kLater) {
+    journal_.want_turn(log_);
+    return;
+  }
+  if (room == JournalWriter::Room::kYes) {
+    JournalEntry entry;
+    entry.position = static_cast<std::int64_t>(written_);
+    entry.end_offset = static_cast<Offset>(batches_.size());
+    if (first != batches_.begin()) {
+      entry.previous_position = static_cast<std::int64_t>((first - 1)->begin);
+      entry.previous_crc = (first - 1)->crc;
+    }
+    std::vector<Buffer> batches;
+    batches.push_back(Buffer::copy_of(group));
+    journal_.add(log_, entry, batches, entry.end_offset + 1);
+    ++shared_groups_;
+    ++frames_;
+  }
+  EXPECT_TRUE(file_->write_at(static_cast<std::int64_t>(written_), group).ok());
+  written_ = bytes_.size();
+  if (room == JournalWriter::Room::kNo) sync_file();
+}
+
+void JournalledLog::on_frame_done(Offset end_offset, std::int64_t mark, bool durable) {
+  EXPECT_EQ(mark, end_offset + 1);
+  --frames_;
+  if (!durable) {
+    sync_file();
+    return;
+  }
+  EXPECT_TRUE(journal_.is_open()) << "a sync of the file has failed, and taken this frame with it";
+  acknowledged_ = std::max(acknowledged_, batches_[static_cast<std::size_t>(end_offset) - 1].end);
+}
+
+void JournalledLog::sync_file() {
+  JournalWriter::on_sync_begun(log_);
+  const std::size_t covers = written_;
+  if (!file_->sync().ok()) return;
+  acknowledged_ = std::max(acknowledged_, covers);
+  journal_.on_synced(log_);
+}
+
+void JournalledLog::cut(std::size_t count, std::function<void(Status)> done) {
+  sync_file();
+  journal_.void_entries(
+      log_, kAllEntries, [this, count, done = std::move(done)](const Status& status) {
+        if (status.ok()) {
+          const std::size_t kept = batches_.size() - std::min(count, batches_.size());
+          const std::size_t end = kept < batches_.size() ? batches_[kept].begin : bytes_.size();
+          batches_.resize(kept);
+          bytes_.resize(end);
+          written_ = acknowledged_ = end;
+          EXPECT_TRUE(file_->truncate(static_cast<std::int64_t>(end)).ok());
+          EXPECT_TRUE(file_->sync().ok());
+        }
+        done(status);
+      });
+}
+
+JournalledLogs::JournalledLogs(std::shared_ptr<SimDisk> disk, std::uint64_t seed, std::size_t logs,
+                               std::int64_t journal_bytes)
+    : disk_(std::move(disk)) {
+  SimOptions options;
+  options.seed = seed;
+  io_ = std::make_shared<SimIo>(disk_, options);
+  queue_ = io_->make_queue().value();
+  JournalWriter::Driver driver;
+  driver.submit = [this](IoRequest request, std::function<void(IoCompletion &&)> done) {
+    request.token = next_token_++;
+    in_flight_.emplace(request.token, std::move(done));
+    queue_->submit(std::move(request));
+  };
+  driver.background = [this](std::function<Status()> work, std::function<void(Status)> then) {
+    io_->executor().run([this, work = std::move(work), then = std::move(then)] {
+      messages_.emplace_back([then, status = work()] { then(status); });
+    });
+  };
+  driver.at_round_end = [this](std::function<void()> last) {
+    at_round_end_.push_back(std::move(last));
+  };
+  JournalWriter::Options journal;
+  journal.directory = kJournalRoot;
+  journal.generation = seed * 2 + 1;
+  journal.bytes_max = journal_bytes;
+  journal.logs_min = 1;
+  journal_ = std::make_unique<JournalWriter>(io_->files(), driver, journal);
+  for (std::size_t i = 0; i < logs; ++i) {
+    const auto partition = static_cast<std::int32_t>(i);
+    const std::string path = log_path(partition);
+    if (!disk_->read_file(path).ok()) {
+      EXPECT_TRUE(disk_->write_file(path, {}).ok());
+      const std::string metadata =
+          encode_partition_metadata(Uuid{JournalledLog::name_of(partition).topic_id});
+      EXPECT_TRUE(disk_
+                      ->write_file(directory_of(partition) + "/partition.metadata",
+                                   std::as_bytes(std::span(metadata)))
+                      .ok());
+    }
+    logs_.push_back(std::make_unique<JournalledLog>(*io_, *journal_, partition));
+  }
+  journal_->start();
+  settle();
+}
+
+JournalledLogs::~JournalledLogs() {
+  io_->kill();
+  logs_.clear();
+  queue_.reset();
+}
+
+void JournalledLogs::end_round() {
+  for (; !at_round_end_.empty(); at_round_end_.pop_front())
+    at_round_end_.front()();
+}
+
+bool JournalledLogs::step() {
+  bool busy = io_->executor().run_one();
+  for (const std::function<void()>& message : std::exchange(messages_, {})) {
+    message();
+    busy = true;
+  }
+  end_round();
+  std::vector<IoCompletion> done;
+  queue_->poll(done, in_flight_.empty() || busy ? 0 : -1);
+  for (IoCompletion& completion : done) {
+    const auto entry = in_flight_.find(completion.token);
+    const auto then = std::move(entry->second);
+    in_flight_.erase(entry);
+    then(std::move(completion));
+  }
+  end_round();
+  return busy || !done.empty() || !in_flight_.empty();
+}
+
+void JournalledLogs::settle() {
+  while (step()) {
+  }
+}
+
+std::vector<std::byte> log_bytes(const SimDisk& disk, std::int32_t partition) {
+  const auto bytes = disk.read_file(log_path(partition));
+  return bytes.ok() ? *bytes : std::vector<std::byte>();
+}
+
+Result<JournalReplay> replay_on(const std::shared_ptr<SimDisk>& disk, const RootFacts& facts) {
+  SimIo io(disk);
+  ONCELOG_TRY_ASSIGN(
+      JournalReplay replay,
+      replay_journal(io.files(), kJournalRoot, [&facts](const TopicPartition&) { return facts; }));
+  ONCELOG_TRY(remove_journal_file(io.files(), kJournalRoot));
+  return replay;
+}
+
+}  // namespace oncelog::test

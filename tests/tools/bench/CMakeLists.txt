@@ -1,0 +1,13 @@
+# The measuring tool. Its tests run each command for a moment and assert no times.
+if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_tests(oncelog_bench_tests unit
+    command_test.cc
+    disk_facts_test.cc
+    histogram_test.cc
+    load_test.cc
+    report_test.cc)
+  target_link_libraries(oncelog_bench_tests PRIVATE oncelog_tools oncelog_test_support)
+  target_compile_definitions(oncelog_bench_tests PRIVATE
+    ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")
+  add_dependencies(oncelog_bench_tests oncelog_program oncelog_baseline)
+endif()

@@ -1,0 +1,15 @@
+# The broker of `oncelog serve`, without sockets, on the simulated machine.
+if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_tests(oncelog_broker_tests unit
+    captured_test.cc
+    excess_test.cc
+    produce_fetch_test.cc
+    server_test.cc
+    session_test.cc
+    sim_broker.cc
+    stream_test.cc
+    topics_test.cc
+    transactions_test.cc
+    wire_test.cc)
+  target_link_libraries(oncelog_broker_tests PRIVATE oncelog_tools)
+endif()

@@ -1,0 +1,101 @@
+// Requests as real clients sent them: read, and written again to the same bytes.
+#include <cstdlib>
+#include <map>
+#include <random>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/tools/broker/bytes.h"
+#include "tests/tools/broker/captured_requests.h"
+#include "tests/tools/broker/fuzzed_broker.h"
+#include "tools/broker/client.h"
+#include "tools/broker/groups/apis.h"
+#include "tools/broker/handlers.h"
+#include "tools/broker/protocol/messages/api_versions.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+/// The same request, written by us; empty when it cannot be read.
+template <class Request>
+std::vector<std::byte> written_again(const RequestHeader& header, Wire& in) {
+  Request request;
+  describe(in, request);
+  if (!in.ok()) return {};
+  return encode_request(header, std::move(request));
+}
+
+using Again = std::vector<std::byte> (*)(const RequestHeader&, Wire&);
+const std::map<std::int16_t, Again> kRequests{
+    {0, &written_again<ProduceRequest>},
+    {1, &written_again<FetchPartitionsRequest>},
+    {2, &written_again<ListOffsetsRequest>},
+    {3, &written_again<MetadataRequest>},
+    {8, &written_again<OffsetCommitRequest>},
+    {9, &written_again<OffsetFetchRequest>},
+    {10, &written_again<FindCoordinatorRequest>},
+    {11, &written_again<JoinGroupRequest>},
+    {12, &written_again<HeartbeatRequest>},
+    {13, &written_again<LeaveGroupRequest>},
+    {14, &written_again<SyncGroupRequest>},
+    {15, &written_again<DescribeGroupsRequest>},
+    {16, &written_again<ListGroupsRequest>},
+    {18, &written_again<ApiVersionsRequest>},
+    {19, &written_again<CreateTopicsRequest>},
+    {20, &written_again<DeleteTopicsRequest>},
+    {21, &written_again<DeleteRecordsRequest>},
+    {22, &written_again<InitProducerIdRequest>},
+    {23, &written_again<OffsetForLeaderEpochRequest>},
+    {24, &written_again<AddPartitionsToTxnRequest>},
+    {25, &written_again<AddOffsetsToTxnRequest>},
+    {26, &written_again<EndTxnRequest>},
+    {28, &written_again<TxnOffsetCommitRequest>},
+    {32, &written_again<DescribeConfigsRequest>},
+    {33, &written_again<AlterConfigsRequest>},
+    {37, &written_again<CreatePartitionsRequest>},
+    {42, &written_again<DeleteGroupsRequest>},
+};
+
+TEST(CapturedRequests, AreReadAndWrittenToTheSameBytes) {
+  const std::vector<std::filesystem::path> files = captured_files();
+  const std::vector<std::string> requests = captured_requests();
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    const auto bytes = std::as_bytes(std::span(requests[i]));
+    std::vector<std::byte> frame(bytes.begin(), bytes.end());
+    Wire in(frame, {});
+    std::int32_t length = 0;
+    in.int32(length);
+    RequestHeader header;
+    describe(in, header);
+    const Api* const api = find_api(header.api);
+    const auto again = kRequests.find(header.api);
+    ASSERT_TRUE(api != nullptr && again != kRequests.end()) << files[i];
+    ASSERT_LE(header.version, api->highest) << files[i];
+    in.become(api->format(header.version));
+    in.tags();
+    EXPECT_EQ(to_hex(again->second(header, in)), to_hex(frame)) << files[i];
+  }
+  EXPECT_GE(files.size(), 30U);
+}
+
+// The same as the fuzz target, for a moment and without its guidance.
+TEST(CapturedRequests, DoNoHarmWhenTheyAreChanged) {
+  const char* const given = std::getenv("ONCELOG_SEED");  // NOLINT(concurrency-mt-unsafe)
+  const std::uint64_t seed =
+      given != nullptr ? std::strtoull(given, nullptr, 10) : std::random_device{}();
+  SCOPED_TRACE("ONCELOG_SEED=" + std::to_string(seed));
+  std::mt19937_64 random(seed);
+  const std::vector<std::string> requests = captured_requests();
+  FuzzedBroker broker;
+  constexpr int kInputs = 3000;
+  for (int i = 0; i < kInputs; ++i) {
+    std::string bytes = requests[random() % requests.size()] + requests[random() % requests.size()];
+    for (std::uint64_t changes = random() % 6; changes > 0; --changes)
+      bytes[random() % bytes.size()] = static_cast<char>(random());
+    ASSERT_EQ(broker.feed(std::as_bytes(std::span(bytes))), "") << i;
+  }
+}
+
+}  // namespace
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,24 @@
+# The broker of `oncelog serve` with real clients. What is not installed is skipped, with a line.
+if(ONCELOG_BUILD_TOOLS)
+  pkg_check_modules(oncelog_rdkafka QUIET IMPORTED_TARGET rdkafka++)
+  set(rdkafka_sources
+    rdkafka_client.cc
+    rdkafka_test.cc
+    status_page_test.cc
+    under_fire_test.cc)
+  if(NOT oncelog_rdkafka_FOUND)
+    set(rdkafka_sources)
+  endif()
+  oncelog_add_tests(oncelog_broker_clients_tests unit
+    other_clients_test.cc
+    running_broker.cc
+    ${rdkafka_sources})
+  target_link_libraries(oncelog_broker_clients_tests PRIVATE oncelog_test_support)
+  target_compile_definitions(oncelog_broker_clients_tests PRIVATE
+    ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")
+  add_dependencies(oncelog_broker_clients_tests oncelog_program)
+  if(oncelog_rdkafka_FOUND)
+    target_link_libraries(oncelog_broker_clients_tests PRIVATE PkgConfig::oncelog_rdkafka)
+    target_compile_definitions(oncelog_broker_clients_tests PRIVATE ONCELOG_HAS_RDKAFKA)
+  endif()
+endif()

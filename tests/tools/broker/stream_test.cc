@@ -1,0 +1,110 @@
+// Requests out of a socket's bytes, and answers into one.
+#include <sys/socket.h>
+
+#include <array>
+#include <cstdio>
+#include <random>
+
+#include <gtest/gtest.h>
+
+#include "tests/tools/broker/bytes.h"
+#include "tests/tools/broker/sim_broker.h"
+#include "tools/broker/frame_reader.h"
+#include "tools/broker/net/descriptor.h"
+#include "tools/broker/net/output.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+std::vector<std::byte> framed(std::size_t size, char fill) {
+  std::vector<std::byte> bytes;
+  for (int shift = 24; shift >= 0; shift -= 8)
+    bytes.push_back(static_cast<std::byte>(size >> shift & 0xff));
+  bytes.resize(bytes.size() + size, static_cast<std::byte>(fill));
+  return bytes;
+}
+
+TEST(FrameReader, FindsRequestsHoweverTheyAreCut) {
+  SimClock clock;
+  SimLoop loop(clock);
+  const auto memory = std::make_shared<RequestMemory>(loop, std::size_t{1} << 30);
+  std::vector<std::byte> stream;
+  const std::vector<std::size_t> sizes{10, 70'000, 11, 200'000, 16'384, 12};
+  for (std::size_t i = 0; i < sizes.size(); ++i) {
+    const std::vector<std::byte> frame = framed(sizes[i], static_cast<char>('a' + i));
+    stream.insert(stream.end(), frame.begin(), frame.end());
+  }
+  for (const std::size_t piece : {std::size_t{1}, std::size_t{977}, std::size_t{50'000}}) {
+    FrameReader reader(*memory, 1 << 20);
+    std::vector<std::size_t> found;
+    for (std::size_t at = 0; at < stream.size();) {
+      const std::span<std::byte> room = reader.room();
+      const std::size_t count = std::min({piece, room.size(), stream.size() - at});
+      std::copy_n(stream.begin() + static_cast<std::ptrdiff_t>(at), count, room.begin());
+      reader.received(count);
+      at += count;
+      for (Frame frame; reader.next(frame) == FrameReader::Next::kFrame;) {
+        const auto expected = static_cast<std::byte>('a' + found.size());
+        EXPECT_EQ(frame.bytes().front(), expected);
+        EXPECT_EQ(frame.bytes().back(), expected);
+        found.push_back(frame.size);
+      }
+    }
+    EXPECT_EQ(found, sizes);
+    EXPECT_TRUE(reader.is_empty());
+  }
+  EXPECT_EQ(memory->used(), 0U);
+}
+
+TEST(FrameReader, RefusesLengthsThatNoRequestHas) {
+  SimClock clock;
+  SimLoop loop(clock);
+  const auto memory = std::make_shared<RequestMemory>(loop, 1 << 20);
+  for (const char* length : {"00000000", "00000009", "00010001", "ffffffff", "47455420"}) {
+    FrameReader reader(*memory, 1 << 16);
+    const std::vector<std::byte> bytes = from_hex(length);
+    std::copy(bytes.begin(), bytes.end(), reader.room().begin());
+    reader.received(bytes.size());
+    Frame frame;
+    EXPECT_EQ(reader.next(frame), FrameReader::Next::kBad) << length;
+  }
+}
+
+/// A file of the real machine with `bytes` bytes 'f'.
+std::shared_ptr<File> file_of(std::size_t bytes) {
+  const std::string path = ::testing::TempDir() + "oncelog_output_test";
+  const auto io = make_system_io({.backend = IoBackend::kPosix});
+  auto file = *(*io)->files().open(path, OpenMode::kCreate);
+  const std::vector<std::byte> content(bytes, std::byte{'f'});
+  EXPECT_TRUE(file->write_at(0, content).ok());
+  std::remove(path.c_str());
+  return file;
+}
+
+// What the reader does not take stays in the file, not in memory.
+TEST(Output, SendsBytesAndFilesInTheirOrderToASlowReader) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+  const Descriptor writer(ends[0]);
+  const Descriptor reader(ends[1]);
+  constexpr std::size_t kFileBytes = 3'000'000;
+  Encoded message;
+  message.bytes = from_hex("61 62");
+  message.files = {{1, {file_of(kFileBytes), 0, kFileBytes}}};
+  Output output;
+  output.add(message);
+  output.add({from_hex("63"), {}});
+
+  std::string got;
+  std::array<char, 100'000> chunk{};
+  while (!output.is_empty()) {
+    ASSERT_TRUE(output.send_to(writer.get()).ok());
+    for (ssize_t n = 0; (n = ::recv(reader.get(), chunk.data(), chunk.size(), 0)) > 0;)
+      got.append(chunk.data(), static_cast<std::size_t>(n));
+  }
+
+  EXPECT_EQ(got, "a" + std::string(kFileBytes, 'f') + "bc");
+}
+
+}  // namespace
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,18 @@
+# The torture tool's own parts: its oracle first of all, which must see what it is there to see.
+if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_tests(oncelog_torture_tests unit
+    broker_test.cc
+    check_test.cc
+    event_test.cc
+    history_test.cc
+    html_report_test.cc
+    sim_run_test.cc
+    txn_run_test.cc
+    violation_test.cc)
+  target_link_libraries(oncelog_torture_tests PRIVATE oncelog_test_support)
+  # Not a test: prints what a check costs.
+  add_executable(oncelog_torture_measure EXCLUDE_FROM_ALL
+    check_measure.cc)
+  target_link_libraries(oncelog_torture_measure PRIVATE
+    oncelog_test_support oncelog_build_flags oncelog_test_flags GTest::gtest)
+endif()

@@ -1,0 +1,86 @@
+// What happens to a log while a compaction pass is under way.
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/txn/compaction/compaction_support.h"
+#include "txn/shard/shard_calls.h"
+#include "txn/store/store_core.h"
+
+namespace oncelog::testing {
+namespace {
+
+/// A pass whose steps are made one by one.
+class Steps {
+ public:
+  explicit Steps(SimStore& store)
+      : store_(store), log_(StoreCore::of(store.store())->find({"t", 0}).open) {}
+
+  Result<CompactionStep> next() {
+    return wait_for<CompactionStep>(log_->shard(), [&](const LogUpkeep::StepDone& done) {
+      log_->upkeep().compact(run_, done);
+    });
+  }
+  /// The rest of the pass.
+  Result<CompactionStep> finish() {
+    while (true) {
+      Result<CompactionStep> step = next();
+      if (!step.ok() || step->done) return step;
+      store_.io().clock().advance_ms(1);
+    }
+  }
+
+ private:
+  SimStore& store_;
+  const std::shared_ptr<LogCore> log_;
+  const std::shared_ptr<CompactionRun> run_ = std::make_shared<CompactionRun>(CompactionOptions{});
+};
+
+// The pass went on, took what was cut for damage, and noted offsets as clean that were given again
+// (H-107).
+TEST(CompactionMeanwhile, ATruncationEndsThePass) {
+  SimStore store;
+  const std::shared_ptr<Log> log = store.open_log(compacted_options());
+  for (int i = 0; i < 60; ++i)  // nothing to clean: each key once
+    put(*log, "a" + std::to_string(i), std::string(100, 'x'));
+  ASSERT_TRUE(log->roll().ok());
+  const LogState state = log->state().value();
+  ASSERT_GT(state.segments.size(), 3U);
+  const Offset last_sealed = state.segments[state.segments.size() - 2].base_offset;
+  Steps pass(store);
+  ASSERT_TRUE(pass.next().ok());  // the keys are read
+
+  ASSERT_TRUE(log->truncate(last_sealed + 1).ok());
+
+  const Result<CompactionStep> ended = pass.finish();
+  ASSERT_FALSE(ended.ok());
+  EXPECT_EQ(ended.error().code, ErrorCode::kBusy) << to_string(ended.error());
+  for (int i = 0; i < 20; ++i)
+    put(*log, "k", "v");
+  ASSERT_TRUE(log->roll().ok());
+  must_compact(*log);
+  EXPECT_EQ(contents_of(*log).size(), static_cast<std::size_t>(last_sealed) + 2);
+}
+
+TEST(CompactionMeanwhile, ADeletionOfItsSegmentsIsNoErrorOfTheDisk) {
+  SimStore store;
+  const std::shared_ptr<Log> log = store.open_log(compacted_options());
+  for (int i = 0; i < 100; ++i)
+    put(*log, std::to_string(i % 7), std::string(100, 'x'));
+  ASSERT_TRUE(log->roll().ok());
+  Steps pass(store);
+  ASSERT_TRUE(pass.next().ok());
+  ASSERT_TRUE(log->delete_records(50).ok());
+  ASSERT_GT(log->apply_retention().value(), 1U);
+  ASSERT_EQ(log->apply_retention().value(), 0U);  // removes the files, too
+
+  const Result<CompactionStep> ended = pass.finish();
+
+  ASSERT_FALSE(ended.ok());
+  EXPECT_EQ(ended.error().code, ErrorCode::kBusy) << to_string(ended.error());
+}
+
+}  // namespace
+}  // namespace oncelog::testing

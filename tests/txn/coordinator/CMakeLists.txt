@@ -1,0 +1,8 @@
+# The transaction coordinator: its rules and the traps of its log.
+oncelog_add_tests(oncelog_coordinator_tests unit
+  coordinator_test.cc
+  coordinator_traps_test.cc
+  coordinator_use_test.cc
+  producer_ids_test.cc
+  transaction_rules_test.cc)
+target_link_libraries(oncelog_coordinator_tests PRIVATE oncelog_test_support)

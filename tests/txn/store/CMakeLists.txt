@@ -1,0 +1,12 @@
+# Stores as a whole, on real directories and on the simulated machine.
+oncelog_add_tests(oncelog_store_tests unit
+  data_directory_test.cc
+  driver_test.cc
+  event_loop_test.cc
+  lifetime_test.cc
+  many_files_test.cc
+  open_crash_test.cc
+  open_many_test.cc
+  store_support.cc
+  stress_test.cc)
+target_link_libraries(oncelog_store_tests PRIVATE oncelog_test_support)
