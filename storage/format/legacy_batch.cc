@@ -30,7 +30,7 @@ static_assert(kSize.end() + kLegacySizeMinV1 == kTimestamp.end() + 8);
 
 constexpr int kTimestampTypeBit = 0x08;
 
-Error corrupt(const std::string& what) {
+Error corrupt_legacy(const std::string& what) {
   return make_error(ErrorCode::kCorruptBatch, "legacy batch: " + what);
 }
 
@@ -62,7 +62,7 @@ Result<std::vector<std::byte>> open_wrapper(const LegacyBatchView& wrapper,
                                             const DecompressLimits& limits) {
   const auto codec = codec_from_bits(wrapper.codec_bits());
   if (!codec || *codec == Codec::kZstd) {
-    return corrupt("codec " + std::to_string(wrapper.codec_bits()) + " is unknown");
+    return corrupt_legacy("codec " + std::to_string(wrapper.codec_bits()) + " is unknown");
   }
   if (!wrapper.value()) return invalid("wrapper without a value", wrapper.offset());
   return decompress(
@@ -89,19 +89,19 @@ std::optional<std::string_view> text_of(const OptionalBytes& bytes) {
 }  // namespace
 
 Result<LegacyBatchView> LegacyBatchView::parse(std::span<const std::byte> bytes) {
-  if (bytes.size() < kAttributes.end()) return corrupt("cut short in its header");
+  if (bytes.size() < kAttributes.end()) return corrupt_legacy("cut short in its header");
   LegacyBatchView out;
   out.offset_ = load_be<Offset>(bytes, kOffset.offset);
   out.magic_ = load_be<std::int8_t>(bytes, kMagic.offset);
   if (out.magic_ != 0 && out.magic_ != 1) {
-    return corrupt("magic is " + std::to_string(out.magic_));
+    return corrupt_legacy("magic is " + std::to_string(out.magic_));
   }
   const auto size = load_be<std::int32_t>(bytes, kSize.offset);
   if (size < (out.magic_ == 0 ? kLegacySizeMinV0 : kLegacySizeMinV1)) {
-    return corrupt("size " + std::to_string(size) + " is too small");
+    return corrupt_legacy("size " + std::to_string(size) + " is too small");
   }
   const std::size_t total = kSize.end() + static_cast<std::size_t>(size);
-  if (total > bytes.size()) return corrupt("cut short in its body");
+  if (total > bytes.size()) return corrupt_legacy("cut short in its body");
   out.bytes_ = bytes.first(total);
   out.crc_ = load_be<std::uint32_t>(bytes, kCrc.offset);
   out.attributes_ = load_be<std::int8_t>(bytes, kAttributes.offset);

@@ -14,7 +14,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::size_t kPartsPerCall = 128;  // on the stack; more take another call
+constexpr std::size_t kPartsOnStack = 128;  // on the stack; more take another call
 
 const char* what_failed(IoRequest::Kind kind) {
   switch (kind) {
@@ -33,7 +33,7 @@ std::int64_t call(IoRequest& request, const Transfer& transfer) {
   const int fd = request.file->native_handle();
   const std::size_t begin = transfer.bytes_done();
   const std::int64_t position = request.position + static_cast<std::int64_t>(begin);
-  std::array<iovec, kPartsPerCall> parts{};
+  std::array<iovec, kPartsOnStack> parts{};
   const auto list = [&] { return static_cast<int>(list_parts(request.buffers, begin, parts)); };
   std::int64_t result = -1;
   switch (request.kind) {
