@@ -1,5 +1,6 @@
-// "Moving to a Kafka cluster, and back" of the README, with a model of what a broker does when it
-// loads its directories.
+// `checkpoint` and `repair --topic-id` write files that the model of Kafka's log loader accepts,
+// and leave a broker's own files unchanged. This covers file formats only: it is not a safe way to
+// move a partition into a cluster, whose replicas, producer ids and leader epochs are not modelled.
 #include <filesystem>
 #include <string>
 
@@ -33,7 +34,7 @@ class HandOver : public ::testing::Test {
       testing::must_append(*log, testing::make_batch({.value = std::to_string(i)}));
     ASSERT_TRUE(store->close().ok());
 
-    // Of the topic that was created, its empty directory is removed already.
+    // A broker's data directory without user partitions.
     test::write_files(
         {{"meta.properties", test::bytes_of("#\nversion=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n"
                                             "node.id=1\ndirectory.id=AAECAwQFBgcICQoLDA0ODw\n")},
@@ -71,7 +72,7 @@ class HandOver : public ::testing::Test {
   test::TempDirectory temp_;
 };
 
-TEST_F(HandOver, ABrokerLoadsAllAndGivesItBack) {
+TEST_F(HandOver, ACopyLoadsInTheLoaderModelAndReopensAfterwards) {
   const std::string id = "c2VudGhpc3RvcGljaWRzIQ";
   const std::string partition = (broker() / "orders-0").string();
 
