@@ -2,6 +2,8 @@
 #include "oncelog/result.h"
 
 #include <array>
+#include <cstdio>
+#include <cstdlib>
 #include <cstring>
 
 #include "storage/base/assert.h"
@@ -88,6 +90,17 @@ Error* Failure::copy(const Error& error) {
 }
 void Failure::drop(Error* error) noexcept {
   delete error;
+}
+
+void Failure::abort_on_misuse() const noexcept {
+  if (error_ == nullptr) {
+    std::fputs("oncelog: accessed the error of a successful result, or a moved-from result\n",
+               stderr);
+  } else {
+    std::fprintf(stderr, "oncelog: accessed the value of a failed Result: %s: %s\n",
+                 std::string(to_string(error_->code)).c_str(), to_string(*error_).c_str());
+  }
+  std::abort();
 }
 
 std::string to_string(const Error& error) {

@@ -3,12 +3,15 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <climits>
 #include <cstdio>
 #include <string_view>
 
@@ -180,6 +183,23 @@ Status PosixFileSystem::sync_file_system(const std::string& path) {
     result = ::syncfs(fd.get());
   } while (result != 0 && errno == EINTR);
   return done_or(result, "cannot sync file system", path);
+}
+
+std::size_t PosixFileSystem::descriptor_limit() {
+  rlimit limit{};
+  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : FileSystem::descriptor_limit();
+}
+
+Result<std::string> PosixFileSystem::absolute_path(const std::string& path) {
+  if (path.empty() || path.front() == '/') return path;
+  std::array<char, PATH_MAX> directory{};
+  if (::getcwd(directory.data(), directory.size()) == nullptr) {
+    return os_error(errno, "cannot determine the working directory", path);
+  }
+  std::string absolute = directory.data();
+  if (path == ".") return absolute;
+  if (absolute != "/") absolute += '/';
+  return absolute + path.substr(path.starts_with("./") ? 2 : 0);
 }
 
 }  // namespace oncelog

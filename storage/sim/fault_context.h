@@ -17,6 +17,7 @@ class FaultClock final : public Clock {
       : inner_(std::move(inner)), plan_(std::move(plan)) {}
   std::int64_t wall_ms() override { return inner_->clock().wall_ms() + plan_->wall_offset_ms(); }
   std::int64_t monotonic_ns() override { return inner_->clock().monotonic_ns(); }
+  void sleep_ns(std::int64_t duration_ns) override { inner_->clock().sleep_ns(duration_ns); }
 
  private:
   std::shared_ptr<Io> inner_;

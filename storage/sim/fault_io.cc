@@ -62,6 +62,13 @@ class FaultFileSystem final : public FileSystem {
     if (!outcome.status.ok() || outcome.skipped) return std::move(outcome.status);
     return files().sync_file_system(path);
   }
+  bool sync_file_system_reports_errors() override {
+    return files().sync_file_system_reports_errors();
+  }
+  std::size_t descriptor_limit() override { return files().descriptor_limit(); }
+  Result<std::string> absolute_path(const std::string& path) override {
+    return files().absolute_path(path);
+  }
 
  private:
   FileSystem& files() { return inner_->files(); }

@@ -27,6 +27,7 @@ class SimFileSystem final : public FileSystem {
   Status remove_directory(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
   Status sync_file_system(const std::string& path) override;
+  bool sync_file_system_reports_errors() override { return true; }
 
  private:
   Status begin(SimOperationKind kind, const std::string& path);

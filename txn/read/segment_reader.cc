@@ -261,7 +261,7 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
   options.begin = begin;
   options.end = size_;
   options.segment_base = segment_.base_offset();
-  options.check_crc = request_.verify_crc;
+  options.check_crc = request_.verify_crc && !request_.file_ranges_only;
   options.headers_only = request_.file_ranges_only;
   options.chunk_bytes = static_cast<std::size_t>(
       std::clamp<std::int64_t>(std::min(room(), size_ - begin), 1024, 1 << 20));

@@ -2,8 +2,6 @@
 #include "txn/shard/maintenance_throttle.h"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
 #include <utility>
 
 #include "storage/io/background_thread.h"
@@ -42,7 +40,7 @@ void UpkeepPace::rest(std::int64_t bytes) {
   const std::int64_t took_ns = std::min(metrics_.now_ns() - rested_until_ns_, kWorkMaxNs);
   const std::int64_t pause_ns = pause_after(bytes, took_ns);
   if (is_beside_appends()) {
-    std::this_thread::sleep_for(std::chrono::nanoseconds(pause_ns));
+    metrics_.clock().sleep_ns(pause_ns);
   } else {
     give_way();
   }

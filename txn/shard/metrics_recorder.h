@@ -30,6 +30,7 @@ class MetricsRecorder {
  public:
   explicit MetricsRecorder(Clock& clock) : clock_(clock) {}
 
+  Clock& clock() const { return clock_; }
   std::int64_t now_ns() const { return clock_.monotonic_ns(); }
   /// The driver only.
   void count_append(std::int64_t bytes);

@@ -112,9 +112,20 @@ class FileSystem {
   virtual Status remove_directory(const std::string& path) = 0;
   /// fsync of a directory: creates, renames and unlinks in it are durable.
   virtual Status sync_directory(const std::string& path) = 0;
-  /// syncfs: everything of the file system that holds `path`. Before Linux 5.8 it does not tell
-  /// that a write has failed.
+  /// syncfs: syncs the whole file system that contains `path`. Success proves durability only if
+  /// `sync_file_system_reports_errors()`.
   virtual Status sync_file_system(const std::string& path) = 0;
+
+  // A FileSystem that wraps another one should forward the following calls too.
+
+  /// Whether `sync_file_system` reports write-back errors. If not, the library syncs files
+  /// individually. The default checks that the running kernel is Linux 5.8 or later.
+  virtual bool sync_file_system_reports_errors();
+  /// The current limit on open files (the soft RLIMIT_NOFILE). The default is SIZE_MAX, no limit.
+  virtual std::size_t descriptor_limit();
+  /// A path to the same file that does not depend on the working directory. The file need not
+  /// exist, and symbolic links are not resolved. The default returns `path` unchanged.
+  virtual Result<std::string> absolute_path(const std::string& path);
 };
 
 }  // namespace oncelog

@@ -40,6 +40,9 @@ class Clock {
   virtual std::int64_t wall_ms() = 0;
   /// Nanoseconds since some fixed point; never goes back.
   virtual std::int64_t monotonic_ns() = 0;
+  /// Blocks the calling thread for `duration_ns`; returns at once unless that is positive. The
+  /// default sleeps in real time. A simulated clock advances instead.
+  virtual void sleep_ns(std::int64_t duration_ns);
 };
 
 /// The four together; what a Store runs on. Shared by everything that was opened with it.

@@ -35,7 +35,8 @@ struct IoCompletion {
 ///
 /// No order is kept between operations in flight: a caller that needs one waits for the first. A
 /// sync covers the writes whose completion was polled before it was submitted. Short writes are
-/// finished and EINTR/EAGAIN are resubmitted inside; a full ring queues; ECANCELED is a failure.
+/// finished, EINTR and EAGAIN are retried, and a full ring queues. A request that the kernel never
+/// started is retried too. A sync that ran and failed is never retried.
 ///
 /// THREADS  one driver at a time (need not be the same thread); `wake` from any thread.
 class IoQueue {

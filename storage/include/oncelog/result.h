@@ -116,9 +116,11 @@ class [[nodiscard]] Failure {
   explicit operator bool() const noexcept { return error_ != nullptr; }
   /// Aborts when there is none.
   Error& operator*() const {
-    if (error_ == nullptr) std::abort();
+    if (error_ == nullptr) abort_on_misuse();
     return *error_;
   }
+  /// Reports access to a missing value or error on stderr, with the error if any, and aborts.
+  [[noreturn]] void abort_on_misuse() const noexcept;
 
  private:
   static Error* keep(Error&& error);
@@ -155,7 +157,7 @@ class [[nodiscard]] Result {
   Result(Failure failure) noexcept : failure_(std::move(failure)) {}
   // NOLINTEND(google-explicit-constructor)
   bool ok() const noexcept { return value_.has_value(); }
-  /// REQUIRES: ok()
+  /// REQUIRES: ok(). Otherwise prints the error to stderr and aborts.
   const T& value() const& { return present(value_); }
   T& value() & { return present(value_); }
   T value() && { return std::move(present(value_)); }
@@ -172,8 +174,8 @@ class [[nodiscard]] Result {
  private:
   /// Aborts where a REQUIRES above is broken instead of reading what is not there.
   template <class Optional>
-  static auto& present(Optional& value) {
-    if (!value.has_value()) std::abort();
+  auto& present(Optional& value) const {
+    if (!value.has_value()) failure_.abort_on_misuse();
     return *value;
   }
   std::optional<T> value_;

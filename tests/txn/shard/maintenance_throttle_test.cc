@@ -57,13 +57,15 @@ TEST_F(UpkeepPaceTest, KnowsForASecondThatThereWereAppends) {
   EXPECT_FALSE(pace_.is_beside_appends());
 }
 
-// Waits of all kinds lie between two pieces. Without a limit this test would not end.
+// Waits of all kinds lie between two pieces.
 TEST_F(UpkeepPaceTest, NeverPausesForLong) {
   io_.clock().advance_ms(1'000'000);
   metrics_.count_append(1);
+  const std::int64_t before_ns = io_.clock().monotonic_ns();
 
   pace_.rest(kPieceBytes);
 
+  EXPECT_EQ(io_.clock().monotonic_ns() - before_ns, 10 * kMs);
   EXPECT_TRUE(pace_.is_beside_appends());
 }
 

@@ -20,9 +20,9 @@ struct FetchRequest {
   bool at_least_one = true;          ///< return one batch even when it is larger
   Isolation isolation = Isolation::kReadUncommitted;
   bool verdicts = false;  ///< compute each batch's transaction verdict
-  /// Check each batch's CRC right after its bytes were read, while the processor has them at hand:
-  /// far cheaper than `RecordBatchView::crc_matches` later. A batch that fails is damage.
-  bool verify_crc = false;
+  /// Verify each batch's CRC. A page ends before a corrupt batch, and a fetch that starts at it
+  /// fails with kDamaged. Other batches stay readable.
+  bool verify_crc = true;
   bool file_ranges_only = false;  ///< leave the bytes in the files (sendfile); no CRC is checked
 };
 
@@ -95,7 +95,8 @@ class FetchPage {
   std::span<const BatchVerdict> verdicts() const { return verdicts_; }
   /// kReadCommitted: transactions aborted within the page's range, by first offset; else empty.
   std::span<const AbortedRange> aborted() const { return aborted_; }
-  /// With `file_ranges_only`: where the batches lie, in order; else empty.
+  /// With `file_ranges_only`: the locations of the batches, in order; else empty. A page pins at
+  /// most 8 segment files, so it may end before `bytes_max` is reached.
   std::span<const FileRange> file_ranges() const { return file_ranges_; }
 
   Offset next_offset = 0;  ///< fetch here next; moves on even when nothing is to be delivered

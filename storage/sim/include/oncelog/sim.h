@@ -32,6 +32,9 @@ class SimClock final : public Clock {
   explicit SimClock(std::int64_t wall_ms = kStartMs) : wall_ns_(wall_ms * kNsPerMs) {}
   std::int64_t wall_ms() override { return wall_ns_ / kNsPerMs; }
   std::int64_t monotonic_ns() override { return monotonic_ns_; }
+  void sleep_ns(std::int64_t duration_ns) override {
+    if (duration_ns > 0) advance_ns(duration_ns);
+  }
   /// Lets the wall clock jump, back too; the monotonic one stays.
   void set_wall_ms(std::int64_t wall_ms) { wall_ns_ = wall_ms * kNsPerMs; }
   /// Both move on. REQUIRES: ms >= 0

@@ -1,0 +1,38 @@
+// Default implementations of the optional methods of File, FileSystem and Clock.
+#include <chrono>
+#include <limits>
+#include <thread>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/io.h"
+
+#include "storage/io/kernel_version.h"
+
+namespace oncelog {
+
+Status File::write_parts_at(std::int64_t position,
+                            std::span<const std::span<const std::byte>> parts) {
+  std::vector<std::byte> bytes;
+  for (const std::span<const std::byte> part : parts)
+    bytes.insert(bytes.end(), part.begin(), part.end());
+  return write_at(position, bytes);
+}
+
+bool FileSystem::sync_file_system_reports_errors() {
+  return syncfs_reports_errors();
+}
+
+std::size_t FileSystem::descriptor_limit() {
+  return std::numeric_limits<std::size_t>::max();
+}
+
+Result<std::string> FileSystem::absolute_path(const std::string& path) {
+  return path;
+}
+
+void Clock::sleep_ns(std::int64_t duration_ns) {
+  std::this_thread::sleep_for(std::chrono::nanoseconds(duration_ns));
+}
+
+}  // namespace oncelog
