@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
-#include <stdexcept>
 
 #include <nlohmann/json.hpp>
 
@@ -73,17 +72,6 @@ std::vector<GoldenCase> golden_recovery_cases() {
     if (fs::is_directory(path / "out")) out.back().out = path / "out";
   }
   return out;
-}
-
-TempDirectory::TempDirectory() {
-  std::string pattern = (fs::temp_directory_path() / "oncelog-test-XXXXXX").string();
-  if (::mkdtemp(pattern.data()) == nullptr) throw std::runtime_error("mkdtemp failed");
-  path_ = pattern;
-}
-
-TempDirectory::~TempDirectory() {
-  std::error_code ignored;
-  fs::remove_all(path_, ignored);
 }
 
 void copy_case(const GoldenCase& golden, const fs::path& target) {

@@ -16,6 +16,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "tests/support/directory_image.h"
+#include "tests/support/temp_directory.h"
 
 namespace oncelog::test {
 
@@ -43,20 +44,6 @@ std::optional<std::filesystem::path> shared_directory();
 std::vector<GoldenCase> golden_cases();
 /// Logs found after a crash or damage, by name.
 std::vector<GoldenCase> golden_recovery_cases();
-
-/// A directory that goes with the object.
-class TempDirectory {
- public:
-  TempDirectory();
-  TempDirectory(const TempDirectory&) = delete;
-  TempDirectory& operator=(const TempDirectory&) = delete;
-  ~TempDirectory();
-  const std::filesystem::path& path() const { return path_; }
-  std::string string() const { return path_.string(); }
-
- private:
-  std::filesystem::path path_;
-};
 
 /// Copies a case's data root, without expect.json, to `target` (created), writable.
 void copy_case(const GoldenCase& golden, const std::filesystem::path& target);

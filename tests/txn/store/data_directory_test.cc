@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 
 class StoreDirectory : public StoreTest {
  protected:
-  std::string file(const std::string& name) const { return directory_.path() + '/' + name; }
+  std::string file(const std::string& name) const { return data_dir() + '/' + name; }
   bool has_marker() const { return fs::exists(file(".kafka_cleanshutdown")); }
   /// A store with a log of three records, closed.
   void make_closed_store() const {
@@ -85,7 +85,7 @@ class OtherProcess {
 TEST_P(StoreDirectory,
        RefusesAStoreOfAnotherProcessWhoseFailureReleasesNothing) {  // H094, H095
   StoreOptions plain;
-  plain.data_dirs = {directory_.path()};
+  plain.data_dirs = {data_dir()};
   OtherProcess second(plain);  // forked while this process has one thread
   OtherProcess third(plain);
   OtherProcess last(plain);
@@ -170,7 +170,7 @@ TEST_P(StoreDirectory, WritesTheRootCheckpointsAtClose) {
   EXPECT_EQ(read_text(file("log-start-offset-checkpoint")), "0\n1\na 0 2\n");
   EXPECT_EQ(read_text(file("replication-offset-checkpoint")), "0\n1\nb 0 3\n");
   EXPECT_EQ(read_text(file(".kafka_cleanshutdown")), "{\"version\":0,\"brokerEpoch\":-1}");
-  for (const auto& entry : fs::recursive_directory_iterator(directory_.path()))
+  for (const auto& entry : fs::recursive_directory_iterator(data_dir()))
     EXPECT_NE(entry.path().extension(), ".tmp") << entry.path();
 }
 
@@ -272,7 +272,7 @@ TEST_P(StoreDirectory, PutsNewLogsWhereTheFewestAreAndFindsThemAgain) {
     std::size_t first = 0;
     for (const LogSummary& log : store->logs()) {
       directories.insert(log.directory);
-      first += log.directory.starts_with(directory_.path() + '/') ? 1U : 0U;
+      first += log.directory.starts_with(data_dir() + '/') ? 1U : 0U;
     }
     EXPECT_EQ(first, 2U);
     ASSERT_TRUE(store->close().ok());
@@ -311,7 +311,7 @@ TEST_P(StoreDirectory, OpensAllButTheDamagedLog) {
     ASSERT_TRUE(store->close().ok());
   }
   const std::string copy = directory_.path("copy");
-  fs::copy(directory_.path(), copy, fs::copy_options::recursive);
+  fs::copy(data_dir(), copy, fs::copy_options::recursive);
   fs::remove(copy + "/.kafka_cleanshutdown");
   const std::string victim = copy + "/t3-0/00000000000000000000.log";
   std::string bytes = read_text(victim);
@@ -426,14 +426,14 @@ TEST_P(StoreDirectory, ChecksItsOptions) {
   StoreOptions none = options();
   none.data_dirs.clear();
   StoreOptions twice = options();
-  twice.data_dirs = {directory_.path(), directory_.path()};
+  twice.data_dirs = {data_dir(), data_dir()};
   StoreOptions few = options();
   few.open_files_max = 7;
   StoreOptions threads = options();
   threads.recovery_threads = 0;
   for (const StoreOptions& bad : {none, twice, few, threads})
     EXPECT_EQ(code_of(Store::open(bad).status()), ErrorCode::kInvalidArgument);
-  EXPECT_FALSE(fs::exists(directory_.path()));
+  EXPECT_FALSE(fs::exists(data_dir()));
 }
 
 // Batches were stored under the codec and could not be read again.

@@ -146,7 +146,7 @@ TEST_P(StoreDriver, ClosesOnceForManyClosers) {
     for (std::thread& closer : closers)
       closer.join();
     ASSERT_EQ(bad, 0);
-    ASSERT_TRUE(fs::exists(directory_.path() + "/.kafka_cleanshutdown"));
+    ASSERT_TRUE(fs::exists(data_dir() + "/.kafka_cleanshutdown"));
   }
 }
 

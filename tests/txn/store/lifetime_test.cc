@@ -135,7 +135,7 @@ TEST_P(StoreLifetime, ReopensAfterItWentWithoutClose) {
     ASSERT_TRUE(append(*log).ok());
   store.reset();
   log.reset();
-  EXPECT_FALSE(fs::exists(directory_.path() + "/.kafka_cleanshutdown"));
+  EXPECT_FALSE(fs::exists(data_dir() + "/.kafka_cleanshutdown"));
 
   store = open();
   log = open_log(*store);
@@ -143,7 +143,7 @@ TEST_P(StoreLifetime, ReopensAfterItWentWithoutClose) {
   EXPECT_EQ(log->offsets().log_end, 10);
   EXPECT_EQ(read_offsets(*log, Isolation::kReadUncommitted).size(), 10U);
   EXPECT_TRUE(store->close().ok());
-  EXPECT_TRUE(fs::exists(directory_.path() + "/.kafka_cleanshutdown"));
+  EXPECT_TRUE(fs::exists(data_dir() + "/.kafka_cleanshutdown"));
 }
 
 // Once: `close` gave up the descriptor of the active segment under a page that

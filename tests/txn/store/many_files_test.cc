@@ -84,7 +84,7 @@ TEST_P(StoreFiles, KeepsNothingOfFailedOpens) {  // H099
   write_text(directory_.path("file"), "x");
   const auto files = [&] {
     std::size_t count = 0;
-    for ([[maybe_unused]] const auto& entry : fs::recursive_directory_iterator(directory_.path()))
+    for ([[maybe_unused]] const auto& entry : fs::recursive_directory_iterator(data_dir()))
       ++count;
     return count;
   };

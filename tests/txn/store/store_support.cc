@@ -15,20 +15,9 @@ namespace oncelog::testing {
 
 namespace fs = std::filesystem;
 
-TempDirectory::TempDirectory() {
-  std::string name = (fs::temp_directory_path() / "oncelog-store-XXXXXX").string();
-  if (::mkdtemp(name.data()) == nullptr) std::abort();
-  root_ = name;
-}
-
-TempDirectory::~TempDirectory() {
-  std::error_code ignored;
-  fs::remove_all(root_, ignored);
-}
-
 StoreOptions StoreTest::options(Driver driver) const {
   StoreOptions options;
-  options.data_dirs = {directory_.path()};
+  options.data_dirs = {data_dir()};
   options.driver = driver;
   options.background = false;
   test::use_tested_commit(options);

@@ -12,22 +12,10 @@
 
 #include "oncelog/store.h"
 
+#include "tests/support/temp_directory.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
-
-/// A directory that goes with this object.
-class TempDirectory {
- public:
-  TempDirectory();
-  TempDirectory(const TempDirectory&) = delete;
-  TempDirectory& operator=(const TempDirectory&) = delete;
-  ~TempDirectory();
-  std::string path(const std::string& name = "data") const { return (root_ / name).string(); }
-
- private:
-  std::filesystem::path root_;
-};
 
 /// Every test of a suite with this fixture runs on io_uring (or what it falls
 /// back to) and on posix.
@@ -37,7 +25,9 @@ class StoreTest : public ::testing::TestWithParam<IoBackend> {
   /// Fails the test when it cannot; then null.
   std::shared_ptr<Store> open(const StoreOptions& options) const;
   std::shared_ptr<Store> open() const { return open(options()); }
-  TempDirectory directory_;
+  /// The data directory that `options` names. Opening a store creates it.
+  std::string data_dir() const { return directory_.path("data"); }
+  test::TempDirectory directory_;
 };
 
 std::string backend_name(const ::testing::TestParamInfo<IoBackend>& info);
