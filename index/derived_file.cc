@@ -3,11 +3,13 @@
 
 #include <algorithm>
 
+#include "storage/segment/file_names.h"
+
 namespace oncelog {
 namespace {
 
 std::string temp_path(const std::string& directory, const std::string& name) {
-  return directory + '/' + std::string(kTempPrefix) + name;
+  return directory + '/' + temp_file_name(name);
 }
 
 /// Best effort: the first error is the one that matters, and a left temp file is harmless.
@@ -17,6 +19,10 @@ Status give_up(FileSystem& files, const std::string& temp, Status why) {
 }
 
 }  // namespace
+
+std::string temp_file_name(std::string_view name) {
+  return std::string(kTempPrefix).append(name).append(has_kafka_suffix(name) ? ".part" : "");
+}
 
 Status write_file(FileSystem& files, const std::string& path, std::span<const std::byte> bytes,
                   bool sync) {

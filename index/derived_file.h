@@ -1,7 +1,7 @@
 // Writing and reading the small files that the log can do without: whole or not at all.
 //
 // INVARIANTS  I8: a file appears complete or stays as it was: temp name, fsync, rename, fsync of
-// the directory. The temp name begins with "oncelog.tmp." so that a broker leaves it alone.
+// the directory.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/io.h"
@@ -17,6 +18,10 @@
 namespace oncelog {
 
 inline constexpr std::string_view kTempPrefix = "oncelog.tmp.";
+
+/// "oncelog.tmp.<name>", followed by ".part" if Kafka would otherwise try to load the file.
+/// Temporary files are recognised by the prefix alone.
+std::string temp_file_name(std::string_view name);
 
 /// Replaces `directory`/`name`. With `sync_directory` false the caller syncs the directory itself
 /// before it relies on the new name (one sync for several files).

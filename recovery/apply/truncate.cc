@@ -43,13 +43,6 @@ Result<bool> is_copy(FileSystem& files, const std::string& path, File& source, s
   return true;
 }
 
-/// The n-th name for kept bytes; the first one is the usual.
-std::string numbered(std::string name, int n) {
-  if (n == 0) return name;
-  name.insert(name.size() - suffix_of(FileKind::kLog).size(), "." + std::to_string(n));
-  return name;
-}
-
 Result<bool> exists(FileSystem& files, const std::string& path) {
   const Result<FileStat> stat = files.stat(path);
   if (stat.ok()) return true;
@@ -70,7 +63,7 @@ Result<std::string> keep_tail(FileSystem& files, const std::string& directory,
   ONCELOG_TRY_ASSIGN(const FileStat stat, source->stat());
   if (stat.size <= position) return std::string();
   for (int n = 0; n < kNamesMax; ++n) {
-    const std::string name = numbered(damaged_file_name(base_offset, position), n);
+    const std::string name = damaged_file_name(base_offset, position, n);
     const std::string path = path_in(directory, name);
     ONCELOG_TRY_ASSIGN(const bool taken, exists(files, path));
     if (taken) {
@@ -78,7 +71,7 @@ Result<std::string> keep_tail(FileSystem& files, const std::string& directory,
       if (same) return name;
       continue;
     }
-    const std::string temp = path_in(directory, std::string(kTempPrefix).append(name));
+    const std::string temp = path_in(directory, temp_file_name(name));
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> target, files.open(temp, OpenMode::kCreate));
     ONCELOG_TRY(target->truncate(0));
     ONCELOG_TRY(copy_bytes(*source, position, stat.size, *target));
@@ -93,7 +86,7 @@ Result<std::string> keep_tail(FileSystem& files, const std::string& directory,
 Result<std::string> keep_whole(FileSystem& files, const std::string& directory,
                                const std::string& log, Offset base_offset) {
   for (int n = 0; n < kNamesMax; ++n) {
-    const std::string name = numbered(damaged_file_name(base_offset, 0), n);
+    const std::string name = damaged_file_name(base_offset, 0, n);
     ONCELOG_TRY_ASSIGN(const bool taken, exists(files, path_in(directory, name)));
     if (taken) continue;
     // Its bytes may never have been synced.
@@ -112,7 +105,7 @@ Result<std::string> keep_file(FileSystem& files, const std::string& directory,
                      files.open(path_in(directory, temp), OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const FileStat stat, source->stat());
   for (int n = 0; n < kNamesMax; ++n) {
-    const std::string name = numbered(damaged_file_name(base_offset, position), n);
+    const std::string name = damaged_file_name(base_offset, position, n);
     const std::string path = path_in(directory, name);
     ONCELOG_TRY_ASSIGN(const bool taken, exists(files, path));
     if (taken) {
@@ -135,7 +128,7 @@ Status cut_log(FileSystem& files, const std::string& directory, const std::strin
     ONCELOG_TRY(file->truncate(size));
     return sync ? file->sync() : Status{};
   }
-  const std::string temp = path_in(directory, std::string(kTempPrefix).append(log));
+  const std::string temp = path_in(directory, temp_file_name(log));
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> target, files.open(temp, OpenMode::kCreate));
   ONCELOG_TRY(target->truncate(0));
   ONCELOG_TRY(copy_bytes(*file, 0, size, *target));

@@ -13,13 +13,13 @@
 
 namespace oncelog {
 
-/// Copies `log` from `position` on to "oncelog-damaged-<base>-<position>.log" and gives that name;
+/// Copies `log` from `position` on to "oncelog-damaged-<base>-<position>.bin" and gives that name;
 /// an equal copy that is there is enough, one that differs gets another number behind. Nothing is
 /// written, and the name is empty, when there are no bytes.
 Result<std::string> keep_tail(FileSystem& files, const std::string& directory,
                               const std::string& log, Offset base_offset, std::int64_t position);
 
-/// Renames `log` to "oncelog-damaged-<base>-0.log"; the caller syncs the directory.
+/// Renames `log` to "oncelog-damaged-<base>-0.bin"; the caller syncs the directory.
 Result<std::string> keep_whole(FileSystem& files, const std::string& directory,
                                const std::string& log, Offset base_offset);
 

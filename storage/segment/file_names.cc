@@ -11,6 +11,7 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kOffsetDigits = 20;
+constexpr std::string_view kDamagedPrefix = "oncelog-damaged-";
 constexpr std::array<FileKind, 5> kKinds{FileKind::kLog, FileKind::kOffsetIndex,
                                          FileKind::kTimeIndex, FileKind::kTxnIndex,
                                          FileKind::kSnapshot};
@@ -63,6 +64,10 @@ std::optional<TopicPartition> parse_partition(std::string_view text) {
   const std::optional<std::int32_t> partition = parse_digits<std::int32_t>(text.substr(dash + 1));
   if (!partition || !check_topic_name(topic).ok()) return std::nullopt;
   return TopicPartition{std::string(topic), *partition};
+}
+
+std::string damaged_suffix(int copy) {
+  return copy == 0 ? ".bin" : '.' + std::to_string(copy) + ".bin";
 }
 
 std::string padded(Offset offset) {
@@ -133,8 +138,21 @@ std::optional<PartitionFileName> parse_file_name(std::string_view name) {
   return out;
 }
 
-std::string damaged_file_name(Offset base_offset, std::int64_t position) {
-  return "oncelog-damaged-" + std::to_string(base_offset) + '-' + std::to_string(position) + ".log";
+bool has_kafka_suffix(std::string_view name) {
+  return name.ends_with(suffix_of(FileStage::kCleaned)) ||
+         name.ends_with(suffix_of(FileStage::kSwap)) ||
+         std::any_of(kKinds.begin(), kKinds.end(),
+                     [name](FileKind kind) { return name.ends_with(suffix_of(kind)); });
+}
+
+std::string damaged_file_name(Offset base_offset, std::int64_t position, int copy) {
+  return std::string(kDamagedPrefix) + std::to_string(base_offset) + '-' +
+         std::to_string(position) + damaged_suffix(copy);
+}
+
+std::optional<std::string> current_name_of_legacy_file(std::string_view name, int copy) {
+  if (!name.starts_with(kDamagedPrefix) || !remove_suffix(name, ".log")) return std::nullopt;
+  return std::string(name) + damaged_suffix(copy);
 }
 
 bool is_own_file_name(std::string_view name) {

@@ -48,8 +48,15 @@ std::string file_name(FileKind kind, Offset base_offset, FileStage stage = FileS
 /// Nothing for foreign names: not exactly 20 digits, above 2^63-1, another suffix.
 std::optional<PartitionFileName> parse_file_name(std::string_view name);
 
-/// "oncelog-damaged-<base>-<position>.log": bytes that a cut removed.
-std::string damaged_file_name(Offset base_offset, std::int64_t position);
+/// Whether Kafka parses an offset from a name with this suffix, and so fails to start if the name
+/// has none. ".deleted" is not such a suffix: Kafka deletes those files without parsing the name.
+bool has_kafka_suffix(std::string_view name);
+/// "oncelog-damaged-<base>-<position>.bin": bytes that recovery removed from the log. A `copy`
+/// above 0 gives an alternative ("....<copy>.bin") for when the name is taken.
+std::string damaged_file_name(Offset base_offset, std::int64_t position, int copy = 0);
+/// Maps an "oncelog-damaged-*.log" name of an earlier release to its current form; nothing for any
+/// other name. `copy` as above.
+std::optional<std::string> current_name_of_legacy_file(std::string_view name, int copy = 0);
 /// Whether a name is one that this library gives: "oncelog." or "oncelog-" in front.
 bool is_own_file_name(std::string_view name);
 /// Whether a name is one that Kafka gives to a text file of a partition, ".tmp" and ".deleted"

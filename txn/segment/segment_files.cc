@@ -57,7 +57,7 @@ Result<std::int64_t> cut_position(File& file, Offset base_offset, Offset offset)
 /// Writes the first `bytes` of a file under a new inode and puts it in its place.
 Status copy_prefix(FileSystem& files, const std::string& directory, const std::string& name,
                    File& from, std::int64_t bytes) {
-  const std::string temp = directory + '/' + std::string(kTempPrefix) + name;
+  const std::string temp = directory + '/' + temp_file_name(name);
   ONCELOG_TRY(remove_if_exists(files, temp));
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> to, files.open(temp, OpenMode::kCreateExclusive));
   ONCELOG_TRY(copy_bytes(from, 0, bytes, *to));

@@ -129,7 +129,7 @@ TEST(GoldenRecovery, ACutKeepsTheRemovedBytes) {
     EXPECT_EQ(log->report.kept_bytes, 819 - 335);
     const FileMap after = read_files(copy.directory);
     EXPECT_EQ(after.at("00000000000000000055.log").size(), 335U);
-    EXPECT_EQ(after.at("oncelog-damaged-55-335.log"),
+    EXPECT_EQ(after.at("oncelog-damaged-55-335.bin"),
               std::vector<std::byte>(log_bytes.begin() + 335, log_bytes.end()));
     return;
   }

@@ -51,7 +51,12 @@ TEST(FileNames, H096ForeignNamesAreNotParsed) {
 }
 
 TEST(FileNames, KnowsItsOwnNamesAndKafkasTextFiles) {
-  EXPECT_EQ(damaged_file_name(55, 335), "oncelog-damaged-55-335.log");
+  EXPECT_EQ(damaged_file_name(55, 335), "oncelog-damaged-55-335.bin");
+  EXPECT_EQ(damaged_file_name(55, 335, 2), "oncelog-damaged-55-335.2.bin");
+  EXPECT_EQ(current_name_of_legacy_file("oncelog-damaged-55-335.log"), damaged_file_name(55, 335));
+  EXPECT_EQ(current_name_of_legacy_file("oncelog-damaged-5-3.log", 1), damaged_file_name(5, 3, 1));
+  EXPECT_FALSE(current_name_of_legacy_file(damaged_file_name(55, 335)));
+  EXPECT_FALSE(current_name_of_legacy_file(file_name(FileKind::kLog, 0)));
   EXPECT_TRUE(is_own_file_name("oncelog.sidecar"));
   EXPECT_TRUE(is_own_file_name(damaged_file_name(0, 0)));
   EXPECT_FALSE(is_own_file_name("oncelogs"));

@@ -65,7 +65,7 @@ std::span<const PlantedFault> planted_faults() {
 WrapIo wrapper_of(std::string_view fault) {
   if (fault == "lying-fsync") return lying_about("*.log");
   if (fault == "cleaned-unsynced") return lying_about("*.cleaned");
-  if (fault == "snapshot-unsynced") return lying_about("oncelog.tmp.*.snapshot");
+  if (fault == "snapshot-unsynced") return lying_about("oncelog.tmp.*.snapshot.part");
   if (fault == "create-unsynced") return forgetting(ForgottenSync::kSyncAfterCreate);
   if (fault == "rename-unsynced") return forgetting(ForgottenSync::kSyncAfterRename);
   return nullptr;

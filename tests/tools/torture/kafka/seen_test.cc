@@ -76,7 +76,7 @@ TEST_F(SeenTest, AMissingTxnIndexBelowTheRecoveryPointIsNotNoticed) {  // SEEN 2
 
 TEST_F(SeenTest, NamesThatDoNotBeginWithADigitAreLeftAlone) {  // SEEN 28
   image_.files["oncelog.sidecar"] = bytes_of("x");
-  image_.files["oncelog-damaged-00000000000000000000-7.log"] = bytes_of("y");
+  image_.files["oncelog-damaged-00000000000000000000-7.bin"] = bytes_of("y");
 
   const kafka::Loaded loaded = load();
 
