@@ -20,7 +20,7 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-constexpr ProducerId kProducers = 1'000'000;
+constexpr ProducerId kTableProducers = 1'000'000;
 constexpr int kChecks = 200'000;
 constexpr double kCheckNsMax = 200;
 constexpr double kBytesMaxWithOne = 120;
@@ -28,7 +28,7 @@ constexpr double kBytesMaxWithFive = 240;
 
 /// Every producer appends one batch.
 Status append_one_each(ProducerState& state, Sequence sequence) {
-  for (ProducerId producer = 0; producer < kProducers; ++producer) {
+  for (ProducerId producer = 0; producer < kTableProducers; ++producer) {
     const ProducerInput input = producer_batch(producer, sequence, state.map_end());
     ONCELOG_TRY_ASSIGN(const ProducerDecision decision, state.check(std::span(&input, 1), {}));
     state.apply(std::get<ProducerUpdate>(decision));
@@ -58,17 +58,17 @@ Result<Outcome> measure_p11(const TargetOptions& options) {
   const auto before = static_cast<double>(resident_bytes());
   ProducerState state;
   ONCELOG_TRY(append_one_each(state, 0));
-  const double with_one = (static_cast<double>(resident_bytes()) - before) / kProducers;
+  const double with_one = (static_cast<double>(resident_bytes()) - before) / kTableProducers;
   for (Sequence sequence = 1; sequence < 5; ++sequence)
     ONCELOG_TRY(append_one_each(state, sequence));
-  const double with_five = (static_cast<double>(resident_bytes()) - before) / kProducers;
+  const double with_five = (static_cast<double>(resident_bytes()) - before) / kTableProducers;
 
   std::mt19937_64 random(1);
   std::vector<ProducerInput> inputs;
   inputs.reserve(kChecks);
   for (int i = 0; i < kChecks; ++i) {
     inputs.push_back(
-        producer_batch(static_cast<ProducerId>(random() % kProducers), 5, state.map_end()));
+        producer_batch(static_cast<ProducerId>(random() % kTableProducers), 5, state.map_end()));
   }
   std::vector<double> rounds;
   std::size_t refused = 0;

@@ -37,7 +37,7 @@ struct ProduceArguments {
 };
 
 /// Who writes: none, or a producer that goes on where the log knows it.
-struct Writer {
+struct ProducerPosition {
   ProducerIdentity identity;
   Sequence next_sequence = kNoSequence;
 };
@@ -55,8 +55,8 @@ ProducerId unused_producer_id(const std::vector<ProducerInfo>& by_id) {
   return free;
 }
 
-Result<Writer> make_writer(const Log& log, const ProduceArguments& options) {
-  Writer writer;
+Result<ProducerPosition> make_writer(const Log& log, const ProduceArguments& options) {
+  ProducerPosition writer;
   if (!options.transaction && !options.producer_id) return writer;
   ONCELOG_TRY_ASSIGN(const LogState state, log.state());
   writer.identity.epoch = static_cast<ProducerEpoch>(options.producer_epoch);
@@ -75,7 +75,8 @@ Result<Writer> make_writer(const Log& log, const ProduceArguments& options) {
 /// Collects lines into batches and appends them one by one.
 class LineAppender {
  public:
-  LineAppender(Log& log, const ProduceArguments& options, const Writer& writer, Clock& clock)
+  LineAppender(Log& log, const ProduceArguments& options, const ProducerPosition& writer,
+               Clock& clock)
       : log_(log), options_(options), writer_(writer), clock_(clock) {}
 
   Status run(LineReader& lines) {
@@ -166,7 +167,7 @@ class LineAppender {
 
   Log& log_;
   const ProduceArguments& options_;
-  Writer writer_;
+  ProducerPosition writer_;
   Clock& clock_;
   std::optional<RecordBatchBuilder> builder_;
   std::int64_t records_ = 0;
@@ -182,7 +183,7 @@ Status produce(Store& store, const TopicPartition& name, const ProduceArguments&
   LogOptions log_options;
   if (options.durability == "written") log_options.durability = Durability::kWritten;
   ONCELOG_TRY_ASSIGN(const auto log, store.open_log(name, log_options));
-  ONCELOG_TRY_ASSIGN(const Writer writer, make_writer(*log, options));
+  ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(*log, options));
   LineAppender appender(*log, options, writer, clock);
   LineReader lines(stdin, static_cast<std::size_t>(log_options.decompressed_bytes_max));
   Status status = appender.run(lines);

@@ -127,7 +127,7 @@ Status write_all(const std::string& directory, std::uint64_t seed, MarkSink& sin
 
 Mark read_mark(std::span<const std::byte> bytes) {
   Mark mark;
-  mark.event = decode(bytes);
+  mark.event = torture::decode(bytes);
   if (mark.event) return mark;
   for (const std::byte one : bytes)
     mark.complaint += static_cast<char>(one);
