@@ -14,7 +14,7 @@
 namespace oncelog {
 
 /// Of StoreEvent::Kind, which counts as numbers here.
-inline constexpr std::size_t kStoreEventKinds = 9;
+inline constexpr std::size_t kStoreEventKinds = 11;
 
 class LatencyRecorder {
  public:

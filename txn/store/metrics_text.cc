@@ -11,8 +11,8 @@ namespace oncelog {
 namespace {
 
 constexpr std::array<std::string_view, kStoreEventKinds> kEventNames{
-    "recovered",      "rolled",           "cut",  "damaged", "disk_full", "failed",
-    "space_returned", "directory_failed", "moved"};
+    "recovered",      "rolled",           "cut",   "damaged",          "disk_full",     "failed",
+    "space_returned", "directory_failed", "moved", "segments_deleted", "journal_failed"};
 /// Histogram bounds: powers of two of nanoseconds, from about 1 us to 17 s.
 constexpr int kFirstBound = 10;
 constexpr int kLastBound = 34;

@@ -33,6 +33,10 @@ EventNames names_of(StoreEvent::Kind kind) {
       return {"error", "directory_failed"};
     case StoreEvent::Kind::kMoved:
       return {"info", "moved"};
+    case StoreEvent::Kind::kSegmentsDeleted:
+      return {"info", "segments_deleted"};
+    case StoreEvent::Kind::kJournalFailed:
+      return {"error", "journal_failed"};
   }
   return {"info", "unknown"};
 }

@@ -1,4 +1,4 @@
-// What appends cost, step by step: counters and latency histograms that can be read at any time.
+// Counters and latency histograms of a store. No function in this header can fail.
 #pragma once
 
 #include <array>
@@ -7,48 +7,49 @@
 
 namespace oncelog {
 
-/// Durations of one step, counted in buckets whose bounds never change. A plain value.
+/// A snapshot of a latency distribution with fixed bucket bounds.
 struct LatencyHistogram {
-  /// Sixteen buckets for each power of two nanoseconds, up to about 17 s; the last has no end.
+  /// Sixteen buckets per power of two nanoseconds, up to about 17 s. The last one is unbounded.
   static constexpr std::size_t kBuckets = 497;
-  /// Where a bucket ends, in ns (exclusive; INT64_MAX for the last). REQUIRES: bucket < kBuckets.
+  /// The exclusive upper bound of a bucket; INT64_MAX for the last. REQUIRES: bucket < kBuckets.
   static std::int64_t bucket_end_ns(std::size_t bucket);
 
-  std::array<std::uint64_t, kBuckets> counts{};
+  std::array<std::uint64_t, kBuckets> counts{};  ///< samples per bucket, not cumulative
   std::int64_t sum_ns = 0;
 
+  /// The number of samples.
   std::uint64_t count() const;
-  /// What the part `part` (0..1) of the durations does not exceed, to within 6 %; 0 when empty.
+  /// The quantile `part` (0..1; 0.99 for p99), accurate to about 6 %. Returns 0 without samples.
   std::int64_t quantile_ns(double part) const;
-  /// What was counted after `earlier`, a snapshot of the same histogram.
+  /// The samples recorded after `earlier`, an older snapshot of the same histogram.
   LatencyHistogram since(const LatencyHistogram& earlier) const;
 };
 
-/// A store's counters since it was opened. Each is exact; read while appends run, they are not from
-/// one instant.
+/// Totals over all logs since the store was opened. Each counter is exact, but the snapshot as a
+/// whole is not atomic.
 struct StoreMetrics {
-  std::uint64_t appends = 0;         ///< accepted, all logs together
-  std::uint64_t appended_bytes = 0;  ///< of these, as stored
+  std::uint64_t appends = 0;         ///< accepted appends
+  std::uint64_t appended_bytes = 0;  ///< their size as stored
 
-  // The steps of an append in their order. Validation, queue and wake-up are those of one append in
-  // sixteen: to read the clock for each would cost more than some steps take.
-  LatencyHistogram validate;  ///< shape, CRC, records, recompression, on the caller's thread
-  LatencyHistogram queue;     ///< from there until its write begins
-  LatencyHistogram write;     ///< each write, of one append or of a group
-  LatencyHistogram index;     ///< index entries and headers of a write's appends, after it
+  // The stages of an append, in order. `validate`, `queue` and `wake_up` sample one append in
+  // sixteen, because reading the clock costs more than some stages.
+  LatencyHistogram validate;  ///< format and CRC checks and recompression, on the caller's thread
+  LatencyHistogram queue;     ///< from the end of validation to the start of the write
+  LatencyHistogram write;     ///< each write, which may contain several appends
+  LatencyHistogram index;     ///< index updates after each write
   LatencyHistogram sync;      ///< each sync
-  LatencyHistogram wake_up;   ///< from the acknowledgement until the caller goes on
+  LatencyHistogram wake_up;   ///< from the acknowledgement until the caller resumes
 
-  std::uint64_t segments_deleted = 0;  ///< by retention, for age, size or log start
-  /// Times that retention looked at a segment without a usable largest timestamp, none or one in
-  /// the future, and went by its last append. It grows as long as such a segment is there.
+  std::uint64_t segments_deleted = 0;  ///< by retention: for age, size or the log start offset
+  /// Retention checks that used a segment's modification time because its largest timestamp is
+  /// missing or in the future. It keeps growing while such a segment exists.
   std::uint64_t segments_untimed = 0;
-  std::uint64_t compactions = 0;            ///< passes that came to their end
-  std::uint64_t compaction_bytes_read = 0;  ///< of the segments that were cleaned
-  std::uint64_t compaction_bytes_written = 0;
-  std::uint64_t compaction_skips = 0;  ///< batches and segments that could not be read, each time
+  std::uint64_t compactions = 0;               ///< completed compaction passes
+  std::uint64_t compaction_bytes_read = 0;     ///< size of the segments that were compacted
+  std::uint64_t compaction_bytes_written = 0;  ///< size of their replacements
+  std::uint64_t compaction_skips = 0;  ///< unreadable batches and segments, counted in every pass
 
-  /// What was counted after `earlier`, a snapshot of the same store.
+  /// The difference from `earlier`, an older snapshot of the same store.
   StoreMetrics since(const StoreMetrics& earlier) const;
 };
 

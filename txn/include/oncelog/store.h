@@ -1,4 +1,4 @@
-// Data directories with many partition logs: where a caller starts.
+// The entry point of the library: a set of data directories and the partition logs in them.
 //
 //   auto store = oncelog::Store::open({.data_dirs = {"data"}});
 //   auto log = (*store)->open_log({.topic = "orders", .partition = 0}, oncelog::LogOptions{});
@@ -22,70 +22,79 @@ namespace oncelog {
 
 class StoreCore;
 
-/// Who drives the shard. Blocking calls drive it themselves in either mode.
+/// The thread that processes I/O completions and runs callbacks. Blocking calls make progress by
+/// themselves in either mode.
 enum class Driver : std::uint8_t {
-  kOwnThread,  ///< the store's thread
+  kOwnThread,  ///< a thread that the store starts
   kCaller,     ///< the caller's event loop, through `poll` and `native_handle`
 };
 
-/// What makes an acknowledged append durable.
+/// How an append is made durable before it is acknowledged.
 enum class CommitStrategy : std::uint8_t {
-  kPerLog,  ///< each log syncs its own file
-  /// Small commits of many logs share one write and one flush of `oncelog.journal`, and their files
-  /// are synced later. After a power cut a directory must be opened here, or repaired by `oncelog
-  /// recover`, before a broker may have it.
+  kPerLog,  ///< each log syncs its active segment
+  /// Small commits of many logs share one write and one sync of `oncelog.journal`, and the segments
+  /// are synced later. After a power loss, open the directory with oncelog or run `oncelog recover`
+  /// before Kafka uses it: Kafka does not replay the journal.
   kSharedJournal,
 };
 
-/// Something that happened; delivered like a callback.
+/// An operational event, delivered to `StoreOptions::listener` on the thread that runs callbacks.
 struct StoreEvent {
   enum class Kind : std::uint8_t {
-    kRecovered,
-    kRolled,
-    kCut,
-    kDamaged,
-    kDiskFull,
-    kFailed,
-    kSpaceReturned,    ///< a data directory that was full takes appends again
-    kDirectoryFailed,  ///< so have its logs, until the store is opened anew
-    kMoved,            ///< to another data directory
+    kRecovered,        ///< a log was opened; the message is its recovery report
+    kRolled,           ///< a log rolled to a new segment
+    kCut,              ///< recovery truncated the tail of a log
+    kDamaged,          ///< corruption was found in a log
+    kDiskFull,         ///< a log or data directory ran out of space
+    kFailed,           ///< a log, or a background task of a log, failed with an I/O error
+    kSpaceReturned,    ///< a data directory that was full accepts appends again
+    kDirectoryFailed,  ///< the logs of a data directory are offline until the store is reopened
+    kMoved,            ///< a log was moved to another data directory
+    kSegmentsDeleted,  ///< retention deleted segments; the message gives their offsets and size
+    /// The shared journal of a data directory is unusable. Appends remain durable, because each log
+    /// syncs its own segment instead.
+    kJournalFailed,
   };
   Kind kind = Kind::kRecovered;
-  TopicPartition log;  ///< without a topic: the message is of a data directory, and names it
+  TopicPartition log;  ///< the topic is empty for a data directory, which the message names
   std::string message;
   TimestampMs time_ms = kNoTimestamp;
 };
-/// One line without its end, of the form that all events have: time=... level=info|warn|error
-/// event=cut log=orders-0 message="...".
+/// Formats an event as one logfmt line without a newline:
+/// `time=... level=info|warn|error event=cut log=orders-0 message="..."`.
 std::string to_string(const StoreEvent& event);
 
 struct StoreOptions {
-  std::vector<std::string> data_dirs = {};  ///< created when missing; each is locked
-  std::shared_ptr<Io> io = nullptr;         ///< null: make_system_io()
+  /// Kafka's log.dirs. Each is created if missing, and locked. Relative paths are resolved against
+  /// the working directory at the time of `Store::open`.
+  std::vector<std::string> data_dirs = {};
+  std::shared_ptr<Io> io = nullptr;  ///< null: make_system_io()
   Driver driver = Driver::kOwnThread;
-  /// Checkpoints, flush.ms and idle syncs on a timer. False: only when asked for.
+  /// Enables periodic work: checkpoints, flush.ms, syncs of idle logs and disk health checks.
   bool background = true;
-  /// With `background`, how often each log is looked at for what `Log::apply_retention`,
-  /// `expire_producers` and `compact` do; 0: only these calls do it. A broker's values are 300000,
-  /// 600000 and 15000. One log is compacted at a time, when it is due, the dirtiest first.
+  /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
+  /// `compact` run on every open log; 0 disables one. Kafka's defaults are 300000, 600000 and
+  /// 15000. Logs that are due for compaction are compacted one at a time, the dirtiest first.
   std::int64_t retention_interval_ms = 0;
   std::int64_t producer_expiry_interval_ms = 0;
   std::int64_t compaction_interval_ms = 0;
-  std::size_t open_files_max = 1024;   ///< descriptors of sealed segments kept open, >= 8
-  std::uint32_t recovery_threads = 2;  ///< logs opened at the same time by `open_logs`, 1..64
-  std::int64_t broker_epoch = -1;      ///< written into the clean-shutdown marker
-  std::string cluster_id = {};         ///< for a new meta.properties; empty: made up
+  /// Maximum cached descriptors of sealed segments, >= 8. A low RLIMIT_NOFILE reduces it.
+  std::size_t open_files_max = 1024;
+  std::uint32_t recovery_threads = 2;  ///< logs that `open_logs` recovers concurrently, 1..64
+  std::int64_t broker_epoch = -1;      ///< written to the clean-shutdown marker
+  std::string cluster_id = {};         ///< for a new meta.properties; empty: generated
   std::int32_t node_id = 0;            ///< for a new meta.properties
+  /// Receives events. Like any callback, it must not make blocking calls of this library.
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
-  /// Size of a data directory's journal, >= 64 KiB. It bounds what is replayed after a power cut;
-  /// a smaller one has the logs' files synced more often.
+  /// Maximum size of each data directory's journal, >= 64 KiB. It bounds the replay after a crash;
+  /// with a smaller journal, segments are synced more often.
   std::int64_t journal_bytes_max = 256 << 20;
-  /// While fewer logs commit at the same time each syncs its own file, >= 1.
+  /// The journal is bypassed while fewer logs than this commit concurrently, >= 1.
   std::uint32_t journal_logs_min = 3;
-  /// With `background`: size of the file `oncelog.reserve` in each data directory, >= 0 (none). On
-  /// a full disk it is given back in pieces for transaction markers, checkpoints, retention,
-  /// opening and closing, and all other appends answer kDiskFull until it can be taken again.
+  /// With `background`, the size of the file `oncelog.reserve` in each data directory; 0 disables
+  /// it. On a full disk its space is released for transaction markers, checkpoints, retention,
+  /// startup and shutdown. Other appends fail with kDiskFull until the reserve is restored.
   std::int64_t reserve_bytes = 16 << 20;
 };
 
@@ -93,81 +102,137 @@ struct LogSummary {
   TopicPartition name;
   std::string directory;
   bool open = false;
-  bool failed = false;  ///< takes nothing until it is opened again
+  bool failed = false;  ///< open, but rejects writes until it is reopened
 };
 
 struct DataDirSummary {
   enum class State : std::uint8_t {
     kUsable,
-    kFull,    ///< appends answer kDiskFull until there is space
-    kFailed,  ///< could not be opened, or its files cannot be written any more; its logs are down
+    kFull,    ///< appends fail with kDiskFull until space is available
+    kFailed,  ///< could not be opened or is no longer writable; its logs are offline
   };
-  std::string path;
+  std::string path;  ///< as given in `StoreOptions::data_dirs`
   State state = State::kUsable;
   std::int64_t free_bytes = -1;    ///< of its file system; -1: unknown
-  std::int64_t reserve_bytes = 0;  ///< held in `oncelog.reserve` now
+  std::int64_t reserve_bytes = 0;  ///< current size of `oncelog.reserve`
 };
 
+/// The result of `Store::open_logs` for one log.
 struct OpenOutcome {
   TopicPartition name;
   Result<std::shared_ptr<Log>> log;
 };
 
-/// THREADS  every call from any thread, except that one thread at a time calls `poll`.
-/// LIFETIME  outlives its logs' pages; the last reference closes it without the clean marker: logs
-/// that are still open answer kNotOpen from then on, and queued callbacks run before it is gone
-/// (Driver::kCaller: are dropped). Inside a callback that happens a little later, on another
-/// thread.
+/// Owns the data directories and opens, moves and deletes the logs in them.
+///
+/// A call that fails for lack of descriptors or memory (kIo with EMFILE, ENFILE or ENOMEM) can be
+/// repeated. Such a shortage never fails a data directory.
+///
+/// THREADS  thread-safe, except that only one thread at a time may call `poll`.
+/// LIFETIME  must outlive the pages fetched from its logs. Destroying it without `close` is an
+/// unclean shutdown: it waits for running I/O and releases the directory locks, and logs that are
+/// still referenced return kNotOpen. Queued callbacks run first, or are dropped with
+/// Driver::kCaller. If a callback drops the last reference, this happens on another thread.
 class Store : public std::enable_shared_from_this<Store> {
  public:
-  /// Locks the directories (kLocked), reads their files, removes the clean marker durably. Opens no
-  /// log yet. Names that are no partition directory are left alone and reported in `notes`. Of
-  /// several directories one whose disk fails is left out; no log is created meanwhile, since it
-  /// may lie there.
+  /// Locks the data directories, replays journals left by a crash and durably removes the
+  /// clean-shutdown markers. It opens no log. Unknown directories are kept and listed in `notes`.
+  ///
+  /// A directory whose disk fails is taken offline with a kDirectoryFailed event, and the store
+  /// opens with the others. If the failed directory could not be read, no log can be created,
+  /// because it may exist there.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: an option is out of range, or the directories have different cluster ids.
+  /// - kLocked: another store or process has locked a directory.
+  /// - kAlreadyExists: two data directories contain the same partition.
+  /// - kDamaged: a meta.properties is invalid, or a corrupt journal leaves no usable directory.
+  /// - kIo, kDiskFull: a directory cannot be created or accessed, or all of them have failed.
   static Result<std::shared_ptr<Store>> open(const StoreOptions& options);
   explicit Store(std::shared_ptr<StoreCore> core);
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
   ~Store();
 
-  /// Opens (recovers) the log, or creates it in the data directory with the fewest logs.
-  /// kAlreadyExists when it is open; kDamaged, kIo when it does not open: other logs are not
-  /// concerned.
+  /// Opens and recovers a log, or creates it in the usable data directory with the fewest logs. A
+  /// failure does not affect other logs.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: the name or an option is invalid, or the caller is a callback.
+  /// - kAlreadyExists: the log is open, or is being opened or deleted.
+  /// - kDamaged: recovery found corruption; see `LogOptions::on_damage`.
+  /// - kIo, kDiskFull: I/O failed, or the log or its data directory is offline.
+  /// - kNotOpen: the store is closed.
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options);
-  /// Opens all logs present, several at a time.
+  /// Concurrently opens all logs that exist and are not open. A null `options_of` selects defaults.
+  ///
+  /// Errors, for each log:
+  /// - those of `open_log`.
+  /// - kNotFound: the log was deleted concurrently.
   std::vector<OpenOutcome> open_logs(
       const std::function<LogOptions(const TopicPartition&)>& options_of);
-  /// Every log present or open, by name.
+  /// All logs, open or not, sorted by name.
   std::vector<LogSummary> logs() const;
+  /// All data directories, including failed ones.
   std::vector<DataDirSummary> data_dirs() const;
-  /// Moves an open log to another data directory of the store while it is read and appended to;
-  /// appends wait for the last part only. After a crash at any moment one of the two directories is
-  /// the log. kNotFound, kNotOpen; kInvalidArgument for a directory that is none of the store's;
-  /// kBusy while it is moved already. After an error `Log::directory` tells where it is.
+  /// Moves an open log to another data directory. Fetches continue, and appends pause only for the
+  /// final step. The move is atomic across a crash. After an error, `Log::directory` returns the
+  /// current location.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: `data_dir` is not in `data_dirs`, or the caller is a callback.
+  /// - kNotFound: the log does not exist.
+  /// - kNotOpen: the log or the store is closed.
+  /// - kBusy: the log is being opened, moved or deleted.
+  /// - kDamaged: the log is read-only because of corruption.
+  /// - kIo, kDiskFull: copying failed, or the destination is offline.
   Status move_log(const TopicPartition& name, const std::string& data_dir);
-  /// Closes and removes a log. Pages that hold its files keep them until they go.
+  /// Closes a log and deletes its directory. Pages that were already fetched remain readable.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: the caller is a callback.
+  /// - kNotFound: the log does not exist.
+  /// - kBusy: the log is being opened, moved or deleted.
+  /// - kIo, kDiskFull: I/O failed or the directory is offline. The log may be partly deleted;
+  ///   repeat the call until it succeeds or returns kNotFound.
+  /// - kNotOpen: the store is closed.
   Status delete_log(const TopicPartition& name);
 
-  /// Driver::kCaller: does what is ready and runs callbacks; returns how many completions and
-  /// messages it handled. `timeout_ns`: as IoQueue::poll. `native_handle` is readable when there
-  /// is something to do (-1 in the simulator).
+  /// For Driver::kCaller: processes ready work and runs callbacks. Returns the number of
+  /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`.
   std::size_t poll(std::int64_t timeout_ns = 0);
+  /// A descriptor that is readable when `poll` has work; -1 in the simulator.
   int native_handle() const;
-  /// Writes the root checkpoints of all directories now; durable when it returns.
+  /// Durably writes the offset checkpoint files of all data directories.
+  ///
+  /// Errors:
+  /// - kIo, kDiskFull: the first failure; the other directories are still written.
+  /// - kNotOpen: the store is closed.
   Status checkpoint();
 
-  /// What appends did and took since the store was opened. Cheap; locks nothing.
+  /// Counters and latency histograms since the store was opened. Takes no lock.
   StoreMetrics metrics() const;
-  /// These, and gauges of every open log and data directory, in Prometheus' text format: for the
-  /// page that it scrapes. kInvalidArgument inside a callback.
+  /// Append metrics, event counts and gauges of every open log and data directory, in the
+  /// Prometheus text format.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: the caller is a callback.
+  /// - kNotOpen: the store is closed.
   Result<std::string> metrics_text() const;
+  /// Warnings from `open`, such as ignored directories and invalid checkpoint files.
   const std::vector<std::string>& notes() const;
+  /// The I/O backend in use; see `Io::description`.
   std::string io_description() const;
-  /// Closes all logs, writes the checkpoints and, when every log is clean, the clean marker.
+  /// Closes all logs, writes the checkpoints and releases the directory locks. A directory gets the
+  /// clean-shutdown marker if all its logs are clean. Further calls wait for the first and succeed.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: the caller is a callback. The store remains open.
+  /// - kIo, kDiskFull: the first failure of a log or directory. The store is closed regardless.
   Status close();
 
  private:
-  friend class StoreCore;  // for the parts that run on it: coordinator, offsets, clients
+  friend class StoreCore;  // gives the coordinator, offset store and clients access to `core_`
   std::shared_ptr<StoreCore> core_;
 };
 
