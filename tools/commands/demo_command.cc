@@ -209,7 +209,7 @@ void print_report(const Report& report, const std::string& directory) {
   if (!directory.empty()) print_line("kept in {}", directory);
 }
 
-Json report_json(const Report& report) {
+Json demo_json(const Report& report) {
   const CheckResult& check = report.check;
   return Json::object({{"ok", check.broken.empty()},
                        {"acknowledgedRecords", report.records},
@@ -262,7 +262,7 @@ int run_in(const std::string& directory, const DemoArguments& options) {
   }
   check_coverage(book, *report);
   if (options.json) {
-    print_line("{}", to_text(report_json(*report)));
+    print_line("{}", to_text(demo_json(*report)));
   } else {
     print_report(*report, options.directory);
   }

@@ -112,7 +112,7 @@ class PipelineRun {
   PipelineReport report_;
 };
 
-Json report_json(const PipelineReport& report, const PipelineArguments& options, bool ok) {
+Json demo_json(const PipelineReport& report, const PipelineArguments& options, bool ok) {
   const demo::PipelineCheck& check = report.check;
   return Json::object({{"ok", ok},
                        {"kills", options.kills},
@@ -146,7 +146,7 @@ int run_in(const std::string& directory, const PipelineArguments& options) {
   const bool once = check.repeated == 0 && check.broken.empty();
   const bool ok = check.missing == 0 && (once || options.at_least_once);
   if (options.json) {
-    print_line("{}", to_text(report_json(*report, options, ok)));
+    print_line("{}", to_text(demo_json(*report, options, ok)));
   } else {
     print_report(*report, options);
   }
