@@ -16,18 +16,6 @@ bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
 
 }  // namespace
 
-Offset limit_of(Isolation isolation, const Marks& marks) {
-  switch (isolation) {
-    case Isolation::kReadUncommitted:
-      return marks.high_watermark;
-    case Isolation::kReadCommitted:
-      return marks.last_stable;
-    case Isolation::kLogEnd:
-      return marks.written_end;
-  }
-  return marks.last_stable;
-}
-
 void AckQueue::add_poll(Offset offset, Isolation isolation, Done ready) {
   polls_.push_back({offset, isolation, std::move(ready)});
   if (polls_.size() <= kPollsMax) return;

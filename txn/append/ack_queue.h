@@ -65,7 +65,4 @@ class AckQueue {
   std::deque<Poll> polls_;
 };
 
-/// The exclusive upper bound of what `isolation` may read.
-Offset limit_of(Isolation isolation, const Marks& marks);
-
 }  // namespace oncelog

@@ -45,15 +45,10 @@ Status write_indexes_below(FileSystem& files, const std::string& directory, Offs
 
 }  // namespace
 
-LogCheckpoints::LogCheckpoints(const LogEnvironment& env, const TopicPartition& name,
-                               const LogDirectory& directory,
+LogCheckpoints::LogCheckpoints(const LogEnvironment& env, const LogMetadata& metadata,
                                std::function<std::shared_ptr<void>()> owner,
                                std::function<void()> on_idle)
-    : env_(env),
-      name_(name),
-      directory_(directory),
-      owner_(std::move(owner)),
-      on_idle_(std::move(on_idle)) {}
+    : env_(env), metadata_(metadata), owner_(std::move(owner)), on_idle_(std::move(on_idle)) {}
 
 void LogCheckpoints::load(const LoadedLog& loaded) {
   ONCELOG_ASSERT(!busy());
@@ -109,7 +104,7 @@ void LogCheckpoints::start_seal() {
   sealing_ = true;
   const Seal& seal = seals_.front();
   background(
-      [&files = *env_.files, directory = directory_.path(), segment = seal.segment,
+      [&files = *env_.files, directory = metadata_.directory(), segment = seal.segment,
        indexes = seal.indexes, end = seal.end, snapshot = seal.snapshot]() -> Status {
         if (snapshot) {
           ONCELOG_TRY(replace_file(files, directory, file_name(FileKind::kSnapshot, end), *snapshot,
@@ -140,7 +135,7 @@ void LogCheckpoints::finish_seal(const Status& status) {
   sealing_ = false;
   if (seals_.empty()) return;  // dropped meanwhile
   if (!status.ok()) {
-    env_.notify(StoreEvent::Kind::kFailed, name_,
+    env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
                 "cannot save indexes: " + to_string(status.error()));
     tell_sealed();
     return;  // tried again when the log next gets durable, and on close
@@ -161,7 +156,7 @@ bool LogCheckpoints::advance_recovery_point(Offset durable_end) {
   if (point <= loaded_end_) point = std::min(point, loaded_data_end_);
   if (point <= recovery_point_) return false;
   recovery_point_ = point;
-  env_.root->set_recovery_point(name_, point);
+  env_.root->set_recovery_point(metadata_.name(), point);
   return true;
 }
 
@@ -191,13 +186,14 @@ void LogCheckpoints::write_root(Done done) {
 void LogCheckpoints::save_log_start(Offset current, Offset start, Done done) {
   if (log_start_saves_ == 0) log_start_saved_ = log_start_wanted_ = current;
   log_start_wanted_ = std::max(log_start_wanted_, start);
-  env_.root->set_log_start(name_, log_start_wanted_);
+  env_.root->set_log_start(metadata_.name(), log_start_wanted_);
   ++log_start_saves_;
   write_root([this, start, done = std::move(done)](const Status& status) {
     --log_start_saves_;
     if (status.ok()) log_start_saved_ = std::max(log_start_saved_, start);
     // What was answered with an error is in no later checkpoint.
-    if (!status.ok() && log_start_saves_ == 0) env_.root->set_log_start(name_, log_start_saved_);
+    if (!status.ok() && log_start_saves_ == 0)
+      env_.root->set_log_start(metadata_.name(), log_start_saved_);
     done(status);
   });
 }
@@ -207,7 +203,7 @@ void LogCheckpoints::save_epochs(const LeaderEpochCache& epochs, Done done) {
   if (done) epochs_.waiting.push_back(std::move(done));
   run_repeated(epochs_, [this] {
     return std::function<Status()>(
-        [&files = *env_.files, directory = directory_.path(), text = epochs_text_] {
+        [&files = *env_.files, directory = metadata_.directory(), text = epochs_text_] {
           return replace_file(files, directory, std::string(kLeaderEpochFile),
                               std::as_bytes(std::span(text)));
         });
@@ -225,7 +221,7 @@ void LogCheckpoints::save_sidecar(const Sidecar& sidecar, std::shared_ptr<Segmen
   run_repeated(sidecar_, [this] {
     Checkpoint now = std::exchange(checkpoint_, {});
     if (now.base <= sealed_base_ && !seal_waits(now.base)) now.indexes = nullptr;  // all are saved
-    return std::function<Status()>([&files = *env_.files, directory = directory_.path(),
+    return std::function<Status()>([&files = *env_.files, directory = metadata_.directory(),
                                     now = std::move(now)] { return now.save(files, directory); });
   });
 }

@@ -22,17 +22,16 @@
 #include "recovery/plan/recover.h"
 #include "txn/append/ack_queue.h"
 #include "txn/segment/log_segment.h"
-#include "txn/state/log_directory.h"
 #include "txn/state/log_environment.h"
+#include "txn/state/log_metadata.h"
 
 namespace oncelog {
 
 class LogCheckpoints {
  public:
   /// `owner` keeps the log alive while a task runs; `on_idle` is called when the last one ended.
-  LogCheckpoints(const LogEnvironment& env, const TopicPartition& name,
-                 const LogDirectory& directory, std::function<std::shared_ptr<void>()> owner,
-                 std::function<void()> on_idle);
+  LogCheckpoints(const LogEnvironment& env, const LogMetadata& metadata,
+                 std::function<std::shared_ptr<void>()> owner, std::function<void()> on_idle);
 
   /// Starts from what recovery found.
   void load(const LoadedLog& loaded);
@@ -94,8 +93,7 @@ class LogCheckpoints {
   void tell_sealed();
 
   const LogEnvironment& env_;
-  const TopicPartition& name_;
-  const LogDirectory& directory_;
+  const LogMetadata& metadata_;
   const std::function<std::shared_ptr<void>()> owner_;
   const std::function<void()> on_idle_;
   std::deque<Seal> seals_;

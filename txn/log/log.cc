@@ -12,7 +12,6 @@
 #include "storage/io/background_thread.h"
 #include "storage/io/pause.h"
 #include "txn/log/log_core.h"
-#include "txn/log/log_insight.h"
 #include "txn/maintenance/log_copy.h"
 #include "txn/maintenance/log_scrub.h"
 #include "txn/shard/maintenance_throttle.h"
@@ -82,16 +81,15 @@ Result<ScrubReport> scrub_here(LogCore& core, const ScrubOptions& options) {
       {log.index_interval_bytes, log.segment_index_bytes},
       [&] { return core.view().marks().generation; },
       [&](const SealedSegment& sealed, const std::shared_ptr<SegmentIndexes>& indexes) {
-        return wait_for_status(core.shard(), [&](Done done) {
-          LogInsight::save_indexes(core, sealed, indexes, std::move(done));
-        });
+        return wait_for_status(
+            core.shard(), [&](Done done) { core.save_indexes(sealed, indexes, std::move(done)); });
       }};
   ScrubReport report;
   report.next_offset = options.from;
   for (;;) {
-    ONCELOG_TRY_ASSIGN(const std::vector<SealedSegment> segments,
-                       ask<std::vector<SealedSegment>>(
-                           core.shard(), [&] { return LogInsight::sealed_segments(core); }));
+    ONCELOG_TRY_ASSIGN(
+        const std::vector<SealedSegment> segments,
+        ask<std::vector<SealedSegment>>(core.shard(), [&] { return core.sealed_segments(); }));
     ONCELOG_TRY_ASSIGN(const bool done, scrub_segments(scrubbed, segments, options, report));
     if (done) return report;
   }
@@ -268,7 +266,7 @@ Result<std::size_t> Log::expire_producers() {
 
 Result<std::size_t> Log::apply_retention() {
   return wait_for<std::size_t>(core_->shard(), [&](std::function<void(Result<std::size_t>)> done) {
-    core_->upkeep().apply_retention(std::move(done));
+    core_->apply_retention(std::move(done));
   });
 }
 
@@ -301,9 +299,8 @@ Result<CompactionResult> Log::compact(const CompactionOptions& options) {
   while (true) {
     ONCELOG_TRY_ASSIGN(
         CompactionStep step,
-        wait_for<CompactionStep>(core_->shard(), [&](const LogUpkeep::StepDone& done) {
-          core_->upkeep().compact(run, done);
-        }));
+        wait_for<CompactionStep>(
+            core_->shard(), [&](const CompactionStepDone& done) { core_->compact(run, done); }));
     if (step.done) return std::move(step.result);
     if (step.wait_ns > 0)
       ONCELOG_TRY(pause(core_->shard().io(), std::min(step.wait_ns, kWaitMaxNs)));

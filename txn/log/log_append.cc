@@ -19,7 +19,6 @@
 #include "storage/format/batch_header.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/log_core.h"
-#include "txn/log/log_place.h"
 #include "txn/segment/segment_files.h"
 
 namespace oncelog {
@@ -88,11 +87,11 @@ void LogCore::append(AppendOp& op) {
                   .at(directory()));
     return;
   }
-  if (LogPlace::refuse_on_full_disk(*this, op)) return;
+  if (refuse_on_full_disk(op)) return;
   const bool later = state_ == State::kReloading || state_ == State::kFull;
   const auto bytes = static_cast<std::int64_t>(op.input.bytes.size());
   const std::int64_t queued = later ? deferred_bytes_ : writer_->queued_bytes();
-  const bool full = queued > 0 && queued + bytes > options_.queue_bytes_max;
+  const bool full = queued > 0 && queued + bytes > metadata_.options().queue_bytes_max;
   if (full && !op.may_wait) {
     op.answer(make_error(ErrorCode::kBusy, "the append queue is full").at(directory()));
   } else if (later) {
@@ -111,7 +110,7 @@ void LogCore::append(AppendOp& op) {
 /// Gives the batches their offsets and leader epochs; returns how many bytes are to be stored.
 Result<std::int64_t> LogCore::place_offsets(AppendOp& op) const {
   const Offset log_end = writer_->marks().accepted_end();
-  const std::optional<EpochEntry> latest = epochs_.latest();
+  const std::optional<EpochEntry> latest = metadata_.epochs().latest();
   const LeaderEpoch current = latest ? latest->epoch : kNoLeaderEpoch;
   const bool numbered = op.options.origin == AppendOrigin::kReplica;
   if (!numbered && op.options.leader_epoch && *op.options.leader_epoch != current) {
@@ -169,8 +168,8 @@ void LogCore::accept(AppendOp& op) {
     op.answer(std::move(decision).error());
     return;
   }
-  op.durable =
-      options_.durability == Durability::kDurable || op.options.durability == Durability::kDurable;
+  op.durable = metadata_.options().durability == Durability::kDurable ||
+               op.options.durability == Durability::kDurable;
   if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
     answer_duplicate(op, *duplicate);
     return;
@@ -188,7 +187,7 @@ void LogCore::answer_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
   op.result.first_offset = duplicate.first_offset;
   op.result.last_offset = duplicate.last_offset;
   op.result.duplicate = true;
-  if (options_.timestamp_type == TimestampType::kLogAppendTime) {
+  if (metadata_.options().timestamp_type == TimestampType::kLogAppendTime) {
     op.result.log_append_time = duplicate.timestamp;
   }
   if (op.options.durability == Durability::kDurable) writer_->request_sync();
@@ -208,25 +207,25 @@ void LogCore::roll_for(const AppendOp& op, std::int64_t bytes) {
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;
   // An empty active segment is left behind only when its base cannot hold the offset (H-053).
   const bool is_there = placer_.empty() && placer_.base_offset() == new_base;
-  if (!is_there && placer_.roll_needed(incoming, options_, *env_.clock)) {
+  if (!is_there && placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) {
     start_segment(new_base);
   }
 }
 
 /// Records the leader epochs that begin with these batches.
 void LogCore::add_epochs(const AppendOp& op) {
-  const std::optional<EpochEntry> latest = epochs_.latest();
+  const std::optional<EpochEntry> latest = metadata_.epochs().latest();
   const auto is_known = [&](const ProducerInput& batch) {
     const LeaderEpoch epoch = batch.header.leader_epoch;
     return epoch < 0 || (latest && latest->epoch == epoch);
   };
   if (std::all_of(op.batches.begin(), op.batches.end(), is_known)) return;
-  LeaderEpochCache epochs = epochs_;
+  LeaderEpochCache epochs = metadata_.epochs();
   for (const ProducerInput& batch : op.batches) {
     if (batch.header.leader_epoch < 0) continue;
     epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
   }
-  set_epochs(epochs);
+  metadata_.set_epochs(epochs);
   checkpoints_.save_epochs(epochs);
 }
 
@@ -240,7 +239,7 @@ void LogCore::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpd
     set_base_offset(rest, header.base_offset);
     set_leader_epoch(rest, header.leader_epoch);
     rest = rest.subspan(static_cast<std::size_t>(header.size_bytes()));
-    if (placer_.place(header, options_.index_interval_bytes)) op.indexed.push_back(i);
+    if (placer_.place(header, metadata_.options().index_interval_bytes)) op.indexed.push_back(i);
   }
   const Offset first = op.batches.front().header.base_offset;
   op.end = op.batches.back().header.next_offset();
@@ -253,7 +252,7 @@ void LogCore::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpd
                                   aborted.txn.last_offset, aborted.last_stable_offset});
     ++op.aborted;
   }
-  const bool flush = op.end - writer_->marks().durable_end() >= options_.flush_messages;
+  const bool flush = op.end - writer_->marks().durable_end() >= metadata_.options().flush_messages;
   writer_->enqueue_write(std::move(op.input.bytes), op.end, op.durable || flush);
   unwritten_.push_back(&op);
   if (op.options.origin != AppendOrigin::kCoordinator) ++unwritten_data_;
@@ -273,10 +272,11 @@ void LogCore::start_segment(Offset base) {
   facts.base_offset = base;
   RolledSegment rolled;
   rolled.segment = std::make_shared<LogSegment>(*env_.cache, directory() + '/' + file_stem(base),
-                                                facts, options_.segment_index_bytes);
+                                                facts, metadata_.options().segment_index_bytes);
   rolled.indexes = std::make_shared<SegmentIndexes>();
-  rolled.indexes->offset = std::make_unique<OffsetIndex>(base, options_.segment_index_bytes);
-  rolled.indexes->time = std::make_unique<TimeIndex>(base, options_.segment_index_bytes);
+  rolled.indexes->offset =
+      std::make_unique<OffsetIndex>(base, metadata_.options().segment_index_bytes);
+  rolled.indexes->time = std::make_unique<TimeIndex>(base, metadata_.options().segment_index_bytes);
   rolled.indexes->txn = std::make_unique<TxnIndex>(base);
   producers_.set_map_end(base);
   if (checkpoints_.wants_snapshot(base)) {
@@ -375,7 +375,7 @@ void LogCore::enter_segment(Result<std::shared_ptr<File>> file) {
   list->segments.push_back(rolled.segment);
   list_ = list;
   view_.publish_segments(list);
-  env_.notify(StoreEvent::Kind::kRolled, name_,
+  env_.notify(StoreEvent::Kind::kRolled, metadata_.name(),
               "segment " + std::to_string(rolled.segment->base_offset()));
   writer_->roll_done(std::move(file));
   if (rolled.done) rolled.done(list_->segments.back()->base_offset());

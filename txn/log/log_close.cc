@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "txn/log/log_core.h"
-#include "txn/log/log_insight.h"
 
 namespace oncelog {
 
@@ -65,7 +64,7 @@ void LogCore::write_final_files(const Done& done) {
   files_given_up_ = true;  // a reader that meets the closed file finds the log closed, too
   ++generation_;
   publish();
-  const auto last = std::make_shared<const FinalFiles>(LogInsight::final_files(*this));
+  const auto last = std::make_shared<const FinalFiles>(final_files());
   // Everything is synced. A page that outlives the log keeps its file, which then goes unasked.
   const bool is_pinned = list_->segments.back()->pinned_by_page();
   const std::shared_ptr<File> file = is_pinned ? nullptr : writer_->file();
@@ -77,7 +76,8 @@ void LogCore::write_final_files(const Done& done) {
       [this, done, last](const Status& status) {
         if (status.ok() && state_ == State::kClosing) {
           checkpoints_.advance_recovery_point(last->end);
-          last->tell(*env_.root, name_, checkpoints_.recovery_point());  // 0 too, as Kafka
+          last->tell(*env_.root, metadata_.name(),
+                     checkpoints_.recovery_point());  // 0 too, as Kafka
           closed_clean_ = true;
         }
         finish_close(status, done);

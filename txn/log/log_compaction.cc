@@ -42,22 +42,23 @@ Cleanable LogUpkeep::cleanable() const {
   CleaningLimits limits;
   limits.log_start = log_.log_start_;
   limits.log_end = marks.written_end;
-  limits.cleaned_to = log_.env_.root->cleaned_to(log_.name_);
+  limits.cleaned_to = log_.env_.root->cleaned_to(log_.metadata_.name());
   limits.safe_end = std::min(marks.last_stable, log_.checkpoints_.recovery_point());
   limits.now_ms = log_.env_.clock->wall_ms();
-  limits.lag_min_ms = log_.options_.min_compaction_lag_ms;
-  limits.lag_max_ms = log_.options_.max_compaction_lag_ms;
+  limits.lag_min_ms = log_.metadata_.options().min_compaction_lag_ms;
+  limits.lag_max_ms = log_.metadata_.options().max_compaction_lag_ms;
   return find_cleanable(segments, limits);
 }
 
 bool LogUpkeep::is_due(const Cleanable& range) const {
   return range.dirty_bytes > 0 &&
-         (range.overdue || range.dirty_ratio() > log_.options_.min_cleanable_dirty_ratio);
+         (range.overdue ||
+          range.dirty_ratio() > log_.metadata_.options().min_cleanable_dirty_ratio);
 }
 
 double LogUpkeep::compaction_wanted() const {
   const bool possible = log_.state_ == LogCore::State::kOpen && !log_.read_only_;
-  if (!possible || !log_.options_.cleanup_compact) return 0;
+  if (!possible || !log_.metadata_.options().cleanup_compact) return 0;
   const Cleanable range = cleanable();
   if (!is_due(range)) return 0;
   return range.overdue ? 1 + range.dirty_ratio() : range.dirty_ratio();
@@ -68,7 +69,7 @@ Status LogUpkeep::check_compaction(const std::shared_ptr<CompactionRun>& run) co
   if (log_.read_only_) {
     return make_error(ErrorCode::kDamaged, "the log is open read-only").at(log_.directory());
   }
-  if (!log_.options_.cleanup_compact) {
+  if (!log_.metadata_.options().cleanup_compact) {
     return make_error(ErrorCode::kPolicyViolation, "cleanup.policy has no \"compact\"")
         .at(log_.directory());
   }
@@ -186,7 +187,7 @@ void LogUpkeep::ask_producers(const std::shared_ptr<CompactionRun>& run, const S
   task.first_dirty = run->range.first_dirty;
   task.end = run->range.end;
   task.producers = std::move(run->producers);
-  task.options = log_.options_;
+  task.options = log_.metadata_.options();
   task.now_ms = log_.env_.clock->wall_ms();
   task.left_base = std::exchange(unfinished_base_, kNoOffset);
   if (log_.env_.shard->io().has_threads()) task.pace.emplace(log_.env_.shard->metrics());
@@ -198,7 +199,7 @@ void LogUpkeep::ask_producers(const std::shared_ptr<CompactionRun>& run, const S
 /// When the rate that is allowed lets the pass go on.
 std::int64_t LogUpkeep::due_in_ns(const CompactionRun& run) const {
   const std::int64_t passed_ns = log_.env_.clock->monotonic_ns() - run.begun_ns;
-  const auto rate = static_cast<double>(log_.options_.cleaner_bytes_per_second_max);
+  const auto rate = static_cast<double>(log_.metadata_.options().cleaner_bytes_per_second_max);
   const auto wanted_ns =
       static_cast<std::int64_t>(static_cast<double>(run.cleaner->bytes_moved()) * 1e9 / rate);
   return wanted_ns - passed_ns;
@@ -314,7 +315,8 @@ std::optional<std::size_t> LogUpkeep::place_of_sources() const {
 /// write there after a power cut.
 void LogUpkeep::void_entries(CleanedSegment cleaned, const StepDone& done) {
   JournalWriter* const journal = log_.env_.root->journal();
-  JournalLog* const entries = journal == nullptr ? nullptr : journal->find_log(log_.name_);
+  JournalLog* const entries =
+      journal == nullptr ? nullptr : journal->find_log(log_.metadata_.name());
   if (entries == nullptr) {
     begin_swap(std::move(cleaned), done);
     return;
@@ -396,7 +398,7 @@ void LogUpkeep::show_cleaned() {
   const Offset base = cleaned.facts.base_offset;
   swap_->segment =
       std::make_shared<LogSegment>(*log_.env_.cache, log_.directory() + '/' + file_stem(base),
-                                   cleaned.facts, log_.options_.segment_index_bytes);
+                                   cleaned.facts, log_.metadata_.options().segment_index_bytes);
   swap_->segment->set_suffix(std::string(suffix_of(FileStage::kSwap)));
   swap_->segment->pin(cleaned.file, cleaned.indexes);
   *place = swap_->segment;
@@ -474,11 +476,11 @@ void LogUpkeep::finish_pass(const CompactionRun& run, const StepDone& done) {
   last.result = run.cleaner->result();
   log_.env_.shard->metrics().count_compaction(last.result);
   for (std::size_t i = 0; i < std::min(last.result.skipped.size(), kSkipsTold); ++i) {
-    log_.env_.notify(StoreEvent::Kind::kDamaged, log_.name_,
+    log_.env_.notify(StoreEvent::Kind::kDamaged, log_.metadata_.name(),
                      "compaction left as it is: " + last.result.skipped[i].what);
   }
   // The checkpoint last: without it the same is cleaned again.
-  log_.env_.root->set_cleaned_to(log_.name_,
+  log_.env_.root->set_cleaned_to(log_.metadata_.name(),
                                  std::max(run.range.first_dirty, last.result.cleaned_to));
   log_.checkpoints_.write_root(
       [this, self = log_.shared_from_this(), last, done](const Status& written) {

@@ -34,7 +34,7 @@ void LogCore::assign_leader_epoch(LeaderEpoch epoch, Done done) {
   if (open.ok() && epoch < 0) {
     open = make_error(ErrorCode::kInvalidArgument, "a leader epoch is at least 0");
   }
-  const std::optional<EpochEntry> latest = epochs_.latest();
+  const std::optional<EpochEntry> latest = metadata_.epochs().latest();
   if (open.ok() && latest && epoch < latest->epoch) {
     open = make_error(ErrorCode::kFencedLeaderEpoch,
                       "the log's leader epoch is " + std::to_string(latest->epoch));
@@ -43,12 +43,12 @@ void LogCore::assign_leader_epoch(LeaderEpoch epoch, Done done) {
     done(open);
     return;
   }
-  LeaderEpochCache epochs = epochs_;
+  LeaderEpochCache epochs = metadata_.epochs();
   if (!epochs.assign(epoch, writer_->marks().accepted_end())) {
     done({});
     return;
   }
-  set_epochs(epochs);
+  metadata_.set_epochs(epochs);
   checkpoints_.save_epochs(epochs, std::move(done));
 }
 
@@ -104,7 +104,7 @@ Result<std::size_t> LogCore::expire_producers() {
 void LogCore::set_options(const LogOptions& options, Done done) {
   Status status = check_open();
   if (status.ok()) status = oncelog::validate(options);
-  if (status.ok() && options.segment_index_bytes != options_.segment_index_bytes) {
+  if (status.ok() && options.segment_index_bytes != metadata_.options().segment_index_bytes) {
     status = make_error(ErrorCode::kInvalidArgument,
                         "segment.index.bytes cannot change while the log is open");
   }
@@ -113,31 +113,27 @@ void LogCore::set_options(const LogOptions& options, Done done) {
     return;
   }
   const auto take = [this, options] {
-    {
-      const std::lock_guard lock(shared_mutex_);
-      options_ = options;
-      options_.txn_verification = options.txn_verification || must_verify_;
-    }
+    metadata_.set_options(options);
     // Compaction leaves gaps. A log that is being loaded anew will know it by itself.
-    if (options_.cleanup_compact && !list_->gaps.empty() && state_ == State::kOpen) {
+    if (metadata_.options().cleanup_compact && !list_->gaps.empty() && state_ == State::kOpen) {
       auto list = std::make_shared<SegmentList>(*list_);
       list->gaps.clear();
       list_ = list;
       view_.publish_segments(list);
     }
-    if (options_.effective_visibility() == Visibility::kEmbedder) embedder_moves_ = true;
+    if (metadata_.options().effective_visibility() == Visibility::kEmbedder) embedder_moves_ = true;
     writer_->set_options(writer_options());
-    producers_.set_options(producer_options_of(options_));
+    producers_.set_options(producer_options_of(metadata_.options()));
     update_high_watermark();
     publish();
-    if (options_.durability != Durability::kDurable || state_ != State::kOpen) return;
+    if (metadata_.options().durability != Durability::kDurable || state_ != State::kOpen) return;
     // In a durable log a sync is under way for all that it took: retries and sidecars wait for it.
     writer_->request_sync();
     writer_->pump();
   };
-  const bool weaker = options_.durability == Durability::kDurable &&
+  const bool weaker = metadata_.options().durability == Durability::kDurable &&
                       (options.durability == Durability::kWritten ||
-                       options.unsynced_bytes_max > options_.unsynced_bytes_max);
+                       options.unsynced_bytes_max > metadata_.options().unsynced_bytes_max);
   if (weaker && !read_only_ && state_ != State::kOpen) {
     // A sidecar written now would tell of bytes that are being cut.
     defer([this, options, done = std::move(done)] { set_options(options, done); });
@@ -158,10 +154,8 @@ void LogCore::set_options(const LogOptions& options, Done done) {
 }
 
 void LogCore::require_verification() {
-  must_verify_ = true;
-  const std::lock_guard lock(shared_mutex_);
-  options_.txn_verification = true;
-  producers_.set_options(producer_options_of(options_));
+  metadata_.require_verification();
+  producers_.set_options(producer_options_of(metadata_.options()));
 }
 
 std::vector<OngoingTxn> LogCore::undecided_txns() const {
@@ -202,7 +196,7 @@ Result<LogState> LogCore::state() {
           {txn.producer_id, txn.first_offset, txn.last_offset, txn.last_stable_offset});
     }
   }
-  for (const EpochEntry& entry : epochs_.entries()) {
+  for (const EpochEntry& entry : metadata_.epochs().entries()) {
     state.leader_epochs.push_back({entry.epoch, entry.start_offset});
   }
   const Marks marks = current_marks();

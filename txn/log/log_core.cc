@@ -7,8 +7,8 @@
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "txn/append/log_journal.h"
-#include "txn/log/log_place.h"
 #include "txn/segment/segment_files.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {
@@ -38,11 +38,13 @@ void keep_cached_batches(const ProducerState& before, ProducerState& loaded) {
 LogCore::LogCore(const LogEnvironment& env, TopicPartition name, std::string directory,
                  const LogOptions& options)
     : env_(env),
-      name_(std::move(name)),
-      directory_(std::move(directory)),
-      options_(options),
+      metadata_(std::move(name), std::move(directory), options),
+      reader_(view_, metadata_,
+              [this] {
+                return ask<std::vector<OngoingTxn>>(shard(), [this] { return undecided_txns(); });
+              }),
       checkpoints_(
-          env_, name_, directory_, [this] { return shared_from_this(); }, [this] { check_idle(); }),
+          env_, metadata_, [this] { return shared_from_this(); }, [this] { check_idle(); }),
       upkeep_(*this) {}
 
 RecoverOptions recover_options_of(const LogOptions& options) {
@@ -63,30 +65,15 @@ ProducerStateOptions producer_options_of(const LogOptions& options) {
   return producers;
 }
 
-LogOptions LogCore::options() const {
-  const std::lock_guard lock(shared_mutex_);
-  return options_;
-}
-
-LeaderEpochCache LogCore::epochs() const {
-  const std::lock_guard lock(shared_mutex_);
-  return epochs_;
-}
-
-void LogCore::set_epochs(const LeaderEpochCache& epochs) {
-  const std::lock_guard lock(shared_mutex_);
-  epochs_ = epochs;
-}
-
 SegmentWriter::Options LogCore::writer_options() const {
   SegmentWriter::Options options;
-  options.unsynced_bytes_max = options_.unsynced_bytes_max;
-  options.group_bytes_max = std::min<std::int64_t>(1 << 20, options_.unsynced_bytes_max);
-  options.sync_before_roll = options_.durability == Durability::kDurable;
+  options.unsynced_bytes_max = metadata_.options().unsynced_bytes_max;
+  options.group_bytes_max = std::min<std::int64_t>(1 << 20, metadata_.options().unsynced_bytes_max);
+  options.sync_before_roll = metadata_.options().durability == Durability::kDurable;
   // Zeros would take the space that markers need.
   const bool is_full = env_.root->reserve().is_full();
-  options.zeros.commits_before = is_full ? kUnlimited : options_.zero_ahead_commits;
-  options.zeros.file_bytes_max = options_.segment_bytes;
+  options.zeros.commits_before = is_full ? kUnlimited : metadata_.options().zero_ahead_commits;
+  options.zeros.file_bytes_max = metadata_.options().segment_bytes;
   return options;
 }
 
@@ -94,11 +81,11 @@ Status LogCore::install(LoadedLog loaded) {
   ONCELOG_ASSERT(!loaded.segments.empty());
   auto list = std::make_shared<SegmentList>();
   list->damaged = loaded.damaged;
-  list->gaps = options_.cleanup_compact ? std::vector<GapFinding>{} : loaded.report.gaps;
+  list->gaps = metadata_.options().cleanup_compact ? std::vector<GapFinding>{} : loaded.report.gaps;
   for (LoadedSegment& segment : loaded.segments) {
     const std::string stem = directory() + '/' + file_stem(segment.facts.base_offset);
     list->segments.push_back(std::make_shared<LogSegment>(*env_.cache, stem, segment.facts,
-                                                          options_.segment_index_bytes));
+                                                          metadata_.options().segment_index_bytes));
   }
   LoadedSegment& active = loaded.segments.back();
   auto indexes = std::make_shared<SegmentIndexes>();
@@ -113,7 +100,7 @@ Status LogCore::install(LoadedLog loaded) {
 
   const auto submit = [this](IoRequest request, Shard::IoDone done) {
     const bool has_markers_only = request.kind == IoRequest::Kind::kWrite && unwritten_data_ == 0;
-    if (has_markers_only) return LogPlace::write_markers(*this, std::move(request), done);
+    if (has_markers_only) return write_markers(std::move(request), done);
     env_.shard->submit(std::move(request), shared_from_this(), std::move(done));
   };
   const auto run_aside = [this](std::function<void()> work, std::function<void()> then) {
@@ -123,21 +110,22 @@ Status LogCore::install(LoadedLog loaded) {
   writer_ =
       std::make_unique<SegmentWriter>(*this, submit, run_aside, writer_options(),
                                       SegmentWriter::End{file, active.facts.size, loaded.log_end});
-  writer_->use_journal(journal_place(*env_.root, name_, loaded));
+  writer_->use_journal(journal_place(*env_.root, metadata_.name(), loaded));
   if (loaded_once_) keep_cached_batches(producers_, loaded.producers);
   upkeep_.on_reload();
   checkpoints_.load(loaded);
   producers_ = std::move(loaded.producers);
-  producers_.set_options(producer_options_of(options_));  // may have changed while it was loaded
-  set_epochs(loaded.epochs);
+  producers_.set_options(
+      producer_options_of(metadata_.options()));  // may have changed while it was loaded
+  metadata_.set_epochs(loaded.epochs);
   log_start_ = loaded.log_start;
   read_only_ = loaded.read_only;
   if (!loaded_once_) {
-    report_ = std::move(loaded.report);
-    topic_id_ = loaded.topic_id;
-    embedder_moves_ = options_.effective_visibility() == Visibility::kEmbedder;
-    high_watermark_ =
-        embedder_moves_ ? env_.root->facts_of(name_).high_watermark.value_or(0) : loaded.log_end;
+    metadata_.set_recovered(std::move(loaded.report), loaded.topic_id);
+    embedder_moves_ = metadata_.options().effective_visibility() == Visibility::kEmbedder;
+    high_watermark_ = embedder_moves_
+                          ? env_.root->facts_of(metadata_.name()).high_watermark.value_or(0)
+                          : loaded.log_end;
   } else if (!embedder_moves_) {
     high_watermark_ = loaded.log_end;
   }
@@ -201,8 +189,9 @@ void LogCore::publish() {
 void LogCore::update_high_watermark() {
   if (embedder_moves_) return;
   const Watermarks& marks = writer_->marks();
-  const Offset end = options_.effective_visibility() == Visibility::kDurable ? marks.durable_end()
-                                                                             : marks.written_end();
+  const Offset end = metadata_.options().effective_visibility() == Visibility::kDurable
+                         ? marks.durable_end()
+                         : marks.written_end();
   if (end <= high_watermark_ || state_ == State::kReloading) return;
   high_watermark_ = end;
   producers_.txns().on_high_watermark(end);
@@ -226,10 +215,10 @@ void LogCore::on_progress() {
 
 void LogCore::resume() {
   while (!waiting_.empty() && state_ == State::kOpen &&
-         writer_->queued_bytes() < options_.queue_bytes_max) {
+         writer_->queued_bytes() < metadata_.options().queue_bytes_max) {
     AppendOp& op = *waiting_.front();
     waiting_.pop_front();
-    if (!LogPlace::refuse_on_full_disk(*this, op)) accept(op);
+    if (!refuse_on_full_disk(op)) accept(op);
   }
 }
 
@@ -271,7 +260,7 @@ void LogCore::on_writer_failed(const Error& error) {
   if (full) {
     state_ = State::kReloading;
     env_.root->reserve().set_full();
-    env_.notify(StoreEvent::Kind::kDiskFull, name_, to_string(reason));
+    env_.notify(StoreEvent::Kind::kDiskFull, metadata_.name(), to_string(reason));
   } else {
     state_ = State::kFailed;
     has_failed_ = reason.code != ErrorCode::kNotOpen;
@@ -279,7 +268,7 @@ void LogCore::on_writer_failed(const Error& error) {
     const bool on_purpose = reason.code == ErrorCode::kNotOpen;  // abandoned: no failure (H-090)
     if (!on_purpose) {
       if (failure_.code != ErrorCode::kDiskFull) failure_.code = ErrorCode::kIo;
-      env_.notify(StoreEvent::Kind::kFailed, name_, to_string(reason));
+      env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(reason));
     }
   }
   acks_.fail(reason);

@@ -30,15 +30,16 @@
 #include "txn/append/append_path.h"
 #include "txn/append/append_placer.h"
 #include "txn/checkpoint/log_checkpoints.h"
+#include "txn/log/log_destination.h"
+#include "txn/log/log_gauges.h"
+#include "txn/maintenance/log_scrub.h"
 #include "txn/maintenance/log_upkeep.h"
+#include "txn/read/log_reader.h"
 #include "txn/segment/read_view.h"
-#include "txn/state/log_directory.h"
 #include "txn/state/log_environment.h"
+#include "txn/state/log_metadata.h"
 
 namespace oncelog {
-
-class FetchPageBuilder;
-class LogInsight;
 
 class LogCore final : public SegmentWriter::Owner, public std::enable_shared_from_this<LogCore> {
  public:
@@ -46,17 +47,21 @@ class LogCore final : public SegmentWriter::Owner, public std::enable_shared_fro
           const LogOptions& options);
 
   // ---- any thread
-  const TopicPartition& name() const { return name_; }
-  const std::string& directory() const { return directory_.path(); }
+  const TopicPartition& name() const { return metadata_.name(); }
+  const std::string& directory() const { return metadata_.directory(); }
   Shard& shard() const { return *env_.shard; }
   const ReadView& view() const { return view_; }
-  LogOptions options() const;
-  LeaderEpochCache epochs() const;
-  const RecoveryReport& report() const { return report_; }
-  std::string topic_id() const { return topic_id_ ? to_string(*topic_id_) : std::string(); }
+  LogOptions options() const { return metadata_.copy_options(); }
+  LeaderEpochCache epochs() const { return metadata_.copy_epochs(); }
+  const RecoveryReport& report() const { return metadata_.report(); }
+  std::string topic_id() const { return metadata_.topic_id(); }
   Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const;
-  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const;
-  Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const;
+  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+    return reader_.fetch(request, buffer);
+  }
+  Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const {
+    return reader_.offset_for_timestamp(timestamp, isolation);
+  }
 
   Status close_and_wait();  ///< returns after the last callback that was queued until then
   bool has_failed() const { return has_failed_; }  ///< takes nothing until it is opened again
@@ -78,7 +83,25 @@ class LogCore final : public SegmentWriter::Owner, public std::enable_shared_fro
   Result<VerificationToken> start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                Sequence sequence, int transaction_version);
   Result<std::size_t> expire_producers();
-  LogUpkeep& upkeep() { return upkeep_; }
+  void apply_retention(std::function<void(Result<std::size_t>)> done) {
+    upkeep_.apply_retention(std::move(done));
+  }
+  void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
+    upkeep_.compact(run, done);
+  }
+  double compaction_wanted() const { return upkeep_.compaction_wanted(); }
+  LogGauges gauges() const;
+  std::vector<SealedSegment> sealed_segments() const;
+  /// Rewrites a sealed segment's indexes. kBusy if it is gone or the log is being changed.
+  void save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
+                    Done done);
+  bool is_in(const DataDir& root) const { return env_.root == &root; }
+  /// The data directory became full, or has space again.
+  void on_space_changed();
+  /// The data directory failed: takes the log offline. No effect during a reload, so call again.
+  void fail(const Error& why);
+  /// Reloads the log from another directory. Appends wait; readers continue with the old files.
+  void hand_over(const LogDestination& move, const Done& done);
   Result<LogState> state();
   std::vector<OngoingTxn> undecided_txns() const;  ///< readers cannot see their markers yet
   const ProducerState& producers() const { return producers_; }
@@ -99,8 +122,6 @@ class LogCore final : public SegmentWriter::Owner, public std::enable_shared_fro
   void on_writer_failed(const Error& error) override;
 
  private:
-  friend class LogInsight;
-  friend class LogPlace;
   friend class LogUpkeep;
   enum class State : std::uint8_t { kOpen, kReloading, kFull, kClosing, kClosed, kFailed };
   // log_core.cc
@@ -109,7 +130,6 @@ class LogCore final : public SegmentWriter::Owner, public std::enable_shared_fro
   Offset data_end() const;
   Marks current_marks() const;
   void update_high_watermark();
-  void set_epochs(const LeaderEpochCache& epochs);
   void when_idle(std::function<void()> then);
   void check_idle();
   bool idle() const;
@@ -139,23 +159,26 @@ class LogCore final : public SegmentWriter::Owner, public std::enable_shared_fro
   void write_final_files(const Done& done);
   void finish_close(const Status& status, const Done& done);
   void end_close(const Status& status, const Done& done);
-  // log_fetch.cc
-  Result<FetchPage> fetch_once(const FetchRequest& request, FetchBuffer& buffer, const Marks& marks,
-                               const SegmentList& list) const;
-  Status add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const;
+  // log_place.cc, log_insight.cc
+  struct NextPlace {
+    DataDir* root = nullptr;
+    std::string path;
+    bool is_taken = false;
+  };
+  bool refuse_on_full_disk(AppendOp& op) const;
+  void write_markers(IoRequest request, const Shard::IoDone& done);
+  void hand_over_idle(const LogDestination& move, const Done& done);
+  void arrive();
+  FinalFiles final_files();
   // log_timers.cc
   void save_sidecar(Done done);
   void fill_producers(Sidecar& sidecar) const;
 
   LogEnvironment env_;  // constant, but for `root`, which only the driver uses
-  const TopicPartition name_;
-  LogDirectory directory_;
+  LogMetadata metadata_;
   ReadView view_;
-  mutable std::mutex shared_mutex_;  // options_ and epochs_ for other threads
-  LogOptions options_;
-  LeaderEpochCache epochs_;
-  RecoveryReport report_;  // of the opening; constant afterwards
-  std::optional<Uuid> topic_id_;
+  LogReader reader_;
+  std::shared_ptr<NextPlace> next_place_;
   State state_ = State::kClosed;
   Error failure_;
   std::uint64_t generation_ = 0;
@@ -183,7 +206,6 @@ class LogCore final : public SegmentWriter::Owner, public std::enable_shared_fro
   Offset high_watermark_ = 0;
   bool embedder_moves_ = false;
   bool read_only_ = false;
-  bool must_verify_ = false;  // see require_verification
   bool loaded_once_ = false;
   bool closed_clean_ = false;
   LogCheckpoints checkpoints_;

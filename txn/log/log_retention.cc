@@ -39,7 +39,8 @@ Status mark_segments_deleted(FileSystem& files, const std::string& directory,
 LogUpkeep::LogUpkeep(LogCore& log) : log_(log), removal_(*log.env_.files) {}
 
 bool LogUpkeep::is_expired(const LogSegment& segment, TimestampMs now_ms) const {
-  if (!log_.options_.cleanup_delete || log_.options_.retention_ms < 0) return false;
+  if (!log_.metadata_.options().cleanup_delete || log_.metadata_.options().retention_ms < 0)
+    return false;
   TimestampMs newest = segment.largest_timestamp();
   if (newest < 0 || newest > now_ms) {
     // No timestamp, or one in the future: the time of the last append decides (H-054).
@@ -48,7 +49,7 @@ bool LogUpkeep::is_expired(const LogSegment& segment, TimestampMs now_ms) const 
     if (!stat.ok()) return false;
     newest = stat->modified_ms;
   }
-  return now_ms - newest > log_.options_.retention_ms;
+  return now_ms - newest > log_.metadata_.options().retention_ms;
 }
 
 std::size_t LogUpkeep::deletable_segments() const {
@@ -60,7 +61,8 @@ std::size_t LogUpkeep::deletable_segments() const {
   RetentionLimits limits;
   limits.log_start = log_.log_start_;
   limits.safe_end = std::min(log_.high_watermark_, log_.checkpoints_.recovery_point());
-  if (log_.options_.cleanup_delete) limits.bytes_max = log_.options_.retention_bytes;
+  if (log_.metadata_.options().cleanup_delete)
+    limits.bytes_max = log_.metadata_.options().retention_bytes;
   return count_deletable(sealed, segments.back()->size(), limits,
                          [&](std::size_t index) { return is_expired(*segments[index], now_ms); });
 }
@@ -187,7 +189,7 @@ void LogUpkeep::publish_list(const std::shared_ptr<SegmentList>& list) {
 void LogUpkeep::add_deleted(std::vector<std::string>& paths) {
   const std::int64_t now_ms = log_.env_.clock->wall_ms();
   const std::int64_t due_ms =
-      now_ms + std::min(log_.options_.file_delete_delay_ms, kUnlimited - now_ms);
+      now_ms + std::min(log_.metadata_.options().file_delete_delay_ms, kUnlimited - now_ms);
   for (std::string& path : paths)
     deleted_.add(std::move(path), due_ms);
 }
@@ -212,7 +214,7 @@ void LogUpkeep::begin_removal() {
 void LogUpkeep::ask_to_remove() {
   log_.env_.lane->ask_for_turn([weak = log_.weak_from_this()] {
     const std::shared_ptr<LogCore> log = weak.lock();
-    return log != nullptr && log->upkeep().remove_some();
+    return log != nullptr && log->upkeep_.remove_some();
   });
 }
 

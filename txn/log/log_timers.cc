@@ -25,7 +25,7 @@ void LogCore::tick() {
   const std::int64_t idle_ns = now - last_append_ns_;
   if (marks.durable_end() == marks.accepted_end()) {
     last_flush_ns_ = now;
-  } else if (idle_ns >= kIdleNs || (now - last_flush_ns_) / kMs >= options_.flush_ms) {
+  } else if (idle_ns >= kIdleNs || (now - last_flush_ns_) / kMs >= metadata_.options().flush_ms) {
     writer_->request_sync();
     writer_->pump();
   }
@@ -47,7 +47,7 @@ void LogCore::tick() {
   if (much || (sidecar_stale_ && idle_ns >= kSidecarIdleNs)) save_sidecar({});
   if (embedder_moves_ && now - last_high_watermark_save_ns_ >= kHighWatermarkNs) {
     last_high_watermark_save_ns_ = now;
-    env_.root->set_high_watermark(name_, high_watermark_);
+    env_.root->set_high_watermark(metadata_.name(), high_watermark_);
     if (env_.root->dirty()) checkpoints_.write_root();
   }
   upkeep_.remove_due_files();
@@ -66,7 +66,7 @@ Sidecar LogCore::make_sidecar() const {
       active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
   sidecar.active.unsynced_bytes_max = unsynced_bytes_recorded_;
   sidecar.active.recovery_point =
-      env_.root->saved_recovery_point(name_).value_or(checkpoints_.recovery_point());
+      env_.root->saved_recovery_point(metadata_.name()).value_or(checkpoints_.recovery_point());
   sidecar.snapshots = checkpoints_.snapshots();
   upkeep_.list_replaced(sidecar);
   fill_producers(sidecar);

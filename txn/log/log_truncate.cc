@@ -12,7 +12,6 @@
 #include "storage/base/mutant.h"
 #include "txn/append/log_journal.h"
 #include "txn/log/log_core.h"
-#include "txn/log/log_place.h"
 #include "txn/segment/segment_files.h"
 
 namespace oncelog {
@@ -87,7 +86,7 @@ void LogCore::delete_records(Offset offset, std::function<void(Result<Offset>)> 
     return;
   }
   if (ONCELOG_MUTANT(kDeleteUnsaved)) {
-    env_.root->set_log_start(name_, start);
+    env_.root->set_log_start(metadata_.name(), start);
     raise_log_start(start);
     return done(start);
   }
@@ -108,9 +107,9 @@ void LogCore::raise_log_start(Offset start) {
   if (start <= log_start_ || state_ == State::kClosed) return;
   log_start_ = start;
   producers_.txns().on_log_start(start);
-  LeaderEpochCache epochs = epochs_;
+  LeaderEpochCache epochs = metadata_.epochs();
   if (epochs.truncate_from_start(start)) {
-    set_epochs(epochs);
+    metadata_.set_epochs(epochs);
     checkpoints_.save_epochs(epochs);
   }
   sidecar_stale_ = true;
@@ -135,12 +134,12 @@ void LogCore::truncate(Offset offset, bool fully, Done done) {
     return;
   }
   if (!fully && offset >= writer_->marks().accepted_end()) {
-    LeaderEpochCache epochs = epochs_;
+    LeaderEpochCache epochs = metadata_.epochs();
     if (!epochs.truncate_from_end(writer_->marks().accepted_end())) {
       done({});
       return;
     }
-    set_epochs(epochs);
+    metadata_.set_epochs(epochs);
     checkpoints_.save_epochs(epochs, std::move(done));
     return;
   }
@@ -189,22 +188,22 @@ void LogCore::cut_and_reload(Offset offset, bool fully, const Done& done) {
       std::min(checkpoints_.recovery_point(), restart ? offset : sure_to_stay(*list_, offset));
   root.log_start = restart ? offset : std::min(log_start_, offset);
   if (!ONCELOG_MUTANT(kFloorNotLowered)) {
-    env_.root->set_recovery_point(name_, *root.recovery_point);
+    env_.root->set_recovery_point(metadata_.name(), *root.recovery_point);
   }
   // Lowered only when the files are cut: a crash before would bring deleted records back. Raised at
   // once, so that the end may lie anywhere below it.
-  if (restart) env_.root->set_log_start(name_, std::max(log_start_, offset));
-  env_.root->lower_high_watermark(name_, std::min(high_watermark_, offset));
-  env_.root->lower_cleaned_to(name_, offset);
+  if (restart) env_.root->set_log_start(metadata_.name(), std::max(log_start_, offset));
+  env_.root->lower_high_watermark(metadata_.name(), std::min(high_watermark_, offset));
+  env_.root->lower_cleaned_to(metadata_.name(), offset);
   CutOptions cut;
   cut.offset = offset;
   for (const std::shared_ptr<LogSegment>& segment : list_->segments) {
     if (segment->pinned_by_page(offset)) cut.copy_always = true;
   }
-  const RecoverOptions recover = reload_options_of(options_, env_.clock->wall_ms());
+  const RecoverOptions recover = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
-      [&files = *env_.files, root_dir = env_.root, name = name_, directory = directory(), cut,
-       restart, root, recover]() -> Result<LoadedLog> {
+      [&files = *env_.files, root_dir = env_.root, name = metadata_.name(), directory = directory(),
+       cut, restart, root, recover]() -> Result<LoadedLog> {
         ONCELOG_TRY(root_dir->write());
         ONCELOG_TRY(forget_sidecar(files, directory));
         if (restart) {
@@ -250,11 +249,11 @@ void LogCore::reload(std::function<Result<LoadedLog>()> load, Offset log_end, co
         },
         finish);
   };
-  settle_journal(*env_.files, *env_.root, name_, background, load_files);
+  settle_journal(*env_.files, *env_.root, metadata_.name(), background, load_files);
 }
 
 void LogCore::finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done) {
-  LogPlace::arrive(*this);
+  arrive();
   if (state_ == State::kClosed) {
     done(check_open());
     return;
@@ -266,12 +265,12 @@ void LogCore::finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done
     const bool inside_batch = loaded->log_end < log_end && !loaded->read_only;
     if (inside_batch) {
       loaded->log_end = log_end;
-      loaded->epochs = epochs_;
+      loaded->epochs = metadata_.epochs();
       loaded->epochs.truncate_from_end(log_end);
     }
     const bool covered = loaded->sidecar_covers;
     status = install(std::move(loaded).value());
-    if (status.ok() && inside_batch) checkpoints_.save_epochs(epochs_);
+    if (status.ok() && inside_batch) checkpoints_.save_epochs(metadata_.epochs());
     if (status.ok() && !covered) {
       // I11: without a sidecar the next opening takes the log for a broker's.
       checkpoints_.save_sidecar(make_sidecar(), nullptr,
@@ -305,7 +304,7 @@ void LogCore::end_reload(const Status& status, const Done& done) {
   } else {
     has_failed_ = true;
     acks_.fail_polls(failure_);
-    env_.notify(StoreEvent::Kind::kFailed, name_, to_string(failure_));
+    env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(failure_));
   }
   done(status);
 }
@@ -337,7 +336,7 @@ void LogCore::recover_from_full() {
   for (const std::shared_ptr<LogSegment>& segment : list_->segments) {
     if (segment->pinned_by_page(end)) cut.copy_always = true;
   }
-  const RecoverOptions recover = reload_options_of(options_, env_.clock->wall_ms());
+  const RecoverOptions recover = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
       [&files = *env_.files, directory = directory(), cut, root, recover]() -> Result<LoadedLog> {
         ONCELOG_TRY(cut_segment_files(files, directory, cut));

@@ -50,6 +50,8 @@ struct CompactionStep {
   CompactionResult result = {};  ///< when it is done
 };
 
+using CompactionStepDone = std::function<void(Result<CompactionStep>)>;
+
 class LogUpkeep {
  public:
   explicit LogUpkeep(LogCore& log);

@@ -24,6 +24,18 @@ std::size_t SegmentList::next_with_aborted(std::size_t first, Offset to) const {
   return static_cast<std::size_t>(found - aborted_from_.begin());
 }
 
+Offset limit_of(Isolation isolation, const Marks& marks) {
+  switch (isolation) {
+    case Isolation::kReadUncommitted:
+      return marks.high_watermark;
+    case Isolation::kReadCommitted:
+      return marks.last_stable;
+    case Isolation::kLogEnd:
+      return marks.written_end;
+  }
+  return marks.last_stable;
+}
+
 Error told_apart_from_cut(const Marks& marks, Error error) {
   const bool of_bytes = error.code == ErrorCode::kNotFound || error.code == ErrorCode::kDamaged ||
                         error.code == ErrorCode::kIo;

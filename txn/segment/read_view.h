@@ -33,6 +33,9 @@ struct Marks {
   friend bool operator==(const Marks&, const Marks&) = default;
 };
 
+/// The exclusive upper bound of what `isolation` may read.
+Offset limit_of(Isolation isolation, const Marks& marks);
+
 /// The error of a read with these marks: missing or bad bytes of a file that is just being cut say
 /// nothing, that is kBusy.
 Error told_apart_from_cut(const Marks& marks, Error error);

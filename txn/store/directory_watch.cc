@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "txn/log/log_place.h"
-
 namespace oncelog {
 namespace {
 
@@ -53,7 +51,7 @@ bool DirectoryWatch::tell_of_space(Watched& one, const Logs& logs) {
           one.root.path() + (is_full ? ": appends are refused until there is space"
                                      : ": appends are taken again"));
   for (const std::shared_ptr<LogCore>& log : logs) {
-    if (LogPlace::is_in(*log, one.root)) LogPlace::on_space_changed(*log);
+    if (log->is_in(one.root)) log->on_space_changed();
   }
   return is_full;
 }
@@ -62,8 +60,8 @@ void DirectoryWatch::look_for_failures(Watched& one, const Logs& logs) {
   const Status failure = one.root.failure();
   std::size_t failed = 0;
   for (const std::shared_ptr<LogCore>& log : logs) {
-    if (!LogPlace::is_in(*log, one.root)) continue;
-    if (!failure.ok()) LogPlace::fail(*log, failure.error());
+    if (!log->is_in(one.root)) continue;
+    if (!failure.ok()) log->fail(failure.error());
     if (log->has_failed()) ++failed;
   }
   const bool is_new = failed > one.failed_logs || one.root.is_doubtful();

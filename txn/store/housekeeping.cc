@@ -23,7 +23,7 @@ Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& sha
     rounds_.push_back({interval_ns, now_ns, kResting, std::move(task), false});
   };
   add(options.retention_interval_ms,
-      [](LogCore& log) { log.upkeep().apply_retention([](const Result<std::size_t>&) {}); });
+      [](LogCore& log) { log.apply_retention([](const Result<std::size_t>&) {}); });
   for (Round& retention : rounds_)
     retention.makes_space = true;
   add(options.producer_expiry_interval_ms,
@@ -67,7 +67,7 @@ void Housekeeping::look_for_dirt(LogCore& log) {
   const std::shared_ptr<LogCore> core = log.shared_from_this();
   const auto is_core = [&](const std::weak_ptr<LogCore>& other) { return other.lock() == core; };
   if (std::any_of(failed_.begin(), failed_.end(), is_core)) return;
-  const double ratio = log.upkeep().compaction_wanted();
+  const double ratio = log.compaction_wanted();
   if (ratio <= dirtiest_ratio_) return;
   dirtiest_ratio_ = ratio;
   dirtiest_ = core;
@@ -88,7 +88,7 @@ void Housekeeping::compact_dirtiest(std::int64_t now_ns) {
 
 void Housekeeping::step() {
   stepping_ = true;
-  log_->upkeep().compact(run_, [this](const Result<CompactionStep>& ended) {
+  log_->compact(run_, [this](const Result<CompactionStep>& ended) {
     stepping_ = false;
     if (!ended.ok() || ended->done) {
       end_compaction(!ended.ok());

@@ -12,7 +12,6 @@
 #include "storage/segment/copy_bytes.h"
 #include "storage/segment/file_names.h"
 #include "txn/checkpoint/log_checkpoints.h"
-#include "txn/log/log_insight.h"
 #include "txn/segment/segment_files.h"
 #include "txn/shard/shard_calls.h"
 
@@ -52,14 +51,13 @@ Status LogMove::run(const IsWanted& is_wanted) {
   Status moved = begin();
   if (moved.ok()) moved = copy_ahead(is_wanted);
   if (moved.ok()) {
-    LogPlace::Move how;
+    LogDestination how;
     how.root = &to_;
     how.directory = target_;
     how.place = [this](const FinalFiles& last, const SegmentList& list) {
       return place(last, list);
     };
-    moved = wait_for_status(log_.shard(),
-                            [&](const Done& done) { LogPlace::hand_over(log_, how, done); });
+    moved = wait_for_status(log_.shard(), [&](const Done& done) { log_.hand_over(how, done); });
   }
   if (!is_placed_ && !is_in_doubt_) give_up();
   return moved;
@@ -141,9 +139,9 @@ Status LogMove::copy_segment(Copied& copy, const IsWanted& is_wanted) {
 }
 
 Status LogMove::copy_saved_indexes(const IsWanted& is_wanted) {
-  ONCELOG_TRY_ASSIGN(const std::vector<SealedSegment> sealed,
-                     ask<std::vector<SealedSegment>>(
-                         log_.shard(), [this] { return LogInsight::sealed_segments(log_); }));
+  ONCELOG_TRY_ASSIGN(
+      const std::vector<SealedSegment> sealed,
+      ask<std::vector<SealedSegment>>(log_.shard(), [this] { return log_.sealed_segments(); }));
   for (const SealedSegment& segment : sealed) {
     const auto copy = copied_.find(segment.facts.base_offset);
     if (copy == copied_.end() || copy->second.source != segment.segment) continue;
@@ -196,7 +194,7 @@ Status LogMove::copy_file(const std::string& name) {
 }
 
 /// Nothing changes in the log while this runs.
-LogPlace::Placed LogMove::place(const FinalFiles& last, const SegmentList& list) {
+LogDestination::Placed LogMove::place(const FinalFiles& last, const SegmentList& list) {
   if (Status ready = complete(last, list); !ready.ok()) return {std::move(ready), true};
   Status named = files_.rename(future_, target_);
   if (!named.ok()) return {std::move(named), true};

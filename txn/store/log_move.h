@@ -28,7 +28,6 @@
 #include "txn/checkpoint/final_files.h"
 #include "txn/datadir/data_dir.h"
 #include "txn/log/log_core.h"
-#include "txn/log/log_place.h"
 
 namespace oncelog {
 
@@ -64,7 +63,7 @@ class LogMove {
   Status copy_indexes(Offset base);
   Status copy_small_files();
   Status copy_file(const std::string& name);
-  LogPlace::Placed place(const FinalFiles& last, const SegmentList& list);
+  LogDestination::Placed place(const FinalFiles& last, const SegmentList& list);
   Status complete(const FinalFiles& last, const SegmentList& list);
   void give_up();
 

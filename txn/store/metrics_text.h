@@ -11,7 +11,7 @@
 #include "oncelog/store.h"
 #include "oncelog/types.h"
 
-#include "txn/log/log_insight.h"
+#include "txn/log/log_core.h"
 #include "txn/shard/metrics_recorder.h"
 
 namespace oncelog {

@@ -10,7 +10,6 @@
 #include "storage/io/background_thread.h"
 #include "storage/io/disk_share.h"
 #include "storage/segment/file_names.h"
-#include "txn/log/log_insight.h"
 #include "txn/store/metrics_text.h"
 
 namespace oncelog {
@@ -244,7 +243,7 @@ Result<std::string> StoreCore::metrics_text() {
   const auto look_at_some = [&](Shard::Waiter& waiter) {
     const std::size_t end = std::min(next + kLogsAtOnce, cores.size());
     for (; next < end; ++next) {
-      if (!cores[next]->is_closed()) page.logs.push_back(LogInsight::gauges(*cores[next]));
+      if (!cores[next]->is_closed()) page.logs.push_back(cores[next]->gauges());
     }
     waiter.finish();
   };

@@ -19,9 +19,8 @@ class Steps {
       : store_(store), log_(StoreCore::of(store.store())->find({"t", 0}).open) {}
 
   Result<CompactionStep> next() {
-    return wait_for<CompactionStep>(log_->shard(), [&](const LogUpkeep::StepDone& done) {
-      log_->upkeep().compact(run_, done);
-    });
+    return wait_for<CompactionStep>(
+        log_->shard(), [&](const CompactionStepDone& done) { log_->compact(run_, done); });
   }
   /// The rest of the pass.
   Result<CompactionStep> finish() {

@@ -1,10 +1,11 @@
-// Finding offsets by timestamp (FETCH.md 5).
+// Finding offsets by timestamp.
+#include "txn/read/timestamp_search.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "storage/format/legacy_batch.h"
 #include "storage/segment/segment_scanner.h"
-#include "txn/log/log_core.h"
 
 namespace oncelog {
 namespace {
@@ -51,6 +52,8 @@ Result<std::int64_t> start_near(const LogSegment& segment, Offset offset) {
   return indexes->offset->lookup(offset).position;
 }
 
+}  // namespace
+
 Result<TimestampOffset> find_at_or_after(const SegmentList& list, TimestampMs timestamp,
                                          Offset log_start, const DecompressLimits& limits) {
   for (const std::shared_ptr<LogSegment>& segment : list.segments) {
@@ -84,43 +87,6 @@ Result<TimestampOffset> find_maximum(const SegmentList& list, Offset log_start,
       **newest, begin, log_start, limits,
       [&](const BatchHeader& header) { return header.max_timestamp >= largest; },
       [&](const RecordView& record) { return record.timestamp >= largest; });
-}
-
-}  // namespace
-
-Result<TimestampOffset> LogCore::offset_for_timestamp(TimestampMs timestamp,
-                                                      Isolation isolation) const {
-  const Marks marks = view_.marks();
-  const std::shared_ptr<const SegmentList> list = view_.segments();
-  if (!marks.open || !list)
-    return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
-  const Offset limit = limit_of(isolation, marks);
-  const LeaderEpochCache epochs = this->epochs();
-  if (timestamp == kLatestTimestamp) {
-    const std::optional<EpochEntry> latest = epochs.latest();
-    return TimestampOffset{limit, kNoTimestamp, latest ? latest->epoch : kNoLeaderEpoch};
-  }
-  if (timestamp == kEarliestTimestamp) {
-    return TimestampOffset{marks.log_start, kNoTimestamp,
-                           epochs.epoch_at(marks.log_start).value_or(kNoLeaderEpoch)};
-  }
-  if (timestamp < 0 && timestamp != kMaxTimestamp) {
-    return make_error(ErrorCode::kInvalidArgument,
-                      "no such special timestamp: " + std::to_string(timestamp));
-  }
-  DecompressLimits limits;
-  limits.batch_bytes_max = options().decompressed_bytes_max;
-  Result<TimestampOffset> found = timestamp == kMaxTimestamp
-                                      ? find_maximum(*list, marks.log_start, limits)
-                                      : find_at_or_after(*list, timestamp, marks.log_start, limits);
-  if (!found.ok()) {
-    // A segment may have gone while it was read; the remaining ones are asked again.
-    if (view_.marks().generation != marks.generation)
-      return offset_for_timestamp(timestamp, isolation);
-    return told_apart_from_cut(marks, std::move(found).error());
-  }
-  if (found->offset >= limit) return TimestampOffset{};  // not visible yet (H-015)
-  return found;
 }
 
 }  // namespace oncelog

@@ -3,12 +3,14 @@
 // A reader holds no lock of the appends: it takes the marks, then the segment list, reads, and
 // takes the marks again; when something was removed meanwhile it starts over. Whole batches only:
 // one that reaches over the isolation's bound is withheld.
+#include "txn/read/log_reader.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "txn/log/log_core.h"
 #include "txn/read/fetch_page_builder.h"
 #include "txn/read/segment_reader.h"
+#include "txn/read/timestamp_search.h"
 
 namespace oncelog {
 namespace {
@@ -129,7 +131,7 @@ BatchVerdict verdict_of(const BatchHeader& header, const std::vector<AbortedRang
 
 }  // namespace
 
-Result<FetchPage> LogCore::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
   for (int i = 0;; ++i) {
     const Marks marks = view_.marks();
     const std::shared_ptr<const SegmentList> list = view_.segments();
@@ -143,8 +145,8 @@ Result<FetchPage> LogCore::fetch(const FetchRequest& request, FetchBuffer& buffe
   }
 }
 
-Result<FetchPage> LogCore::fetch_once(const FetchRequest& request, FetchBuffer& buffer,
-                                      const Marks& marks, const SegmentList& list) const {
+Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer& buffer,
+                                        const Marks& marks, const SegmentList& list) const {
   if (request.offset < marks.log_start || request.offset > marks.written_end) {
     return out_of_range(marks, request.offset, directory());
   }
@@ -179,15 +181,12 @@ Result<FetchPage> LogCore::fetch_once(const FetchRequest& request, FetchBuffer& 
   return page;
 }
 
-Status LogCore::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const {
+Status LogReader::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const {
   // Undecided transactions first: one that is aborted between the two questions is then in the
   // answer to the second. Its marker may lie in a segment that was begun since the page was read.
   std::vector<OngoingTxn> undecided;
   if (page.next_offset() > marks.last_stable) {
-    ONCELOG_TRY(shard().run_blocking([&](Shard::Waiter& waiter) {
-      undecided = undecided_txns();
-      waiter.finish();
-    }));
+    ONCELOG_TRY_ASSIGN(undecided, undecided_txns_());
   }
   const std::shared_ptr<const SegmentList> list = view_.segments();
   const std::size_t first = list ? list->floor(from) : 0;
@@ -197,6 +196,41 @@ Status LogCore::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& 
   for (std::size_t i = 0; i < page.count(); ++i)
     page.verdicts().push_back(verdict_of(page.header(i), page.aborted(), undecided));
   return {};
+}
+
+Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
+                                                        Isolation isolation) const {
+  const Marks marks = view_.marks();
+  const std::shared_ptr<const SegmentList> list = view_.segments();
+  if (!marks.open || !list)
+    return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
+  const Offset limit = limit_of(isolation, marks);
+  const LeaderEpochCache epochs = metadata_.copy_epochs();
+  if (timestamp == kLatestTimestamp) {
+    const std::optional<EpochEntry> latest = epochs.latest();
+    return TimestampOffset{limit, kNoTimestamp, latest ? latest->epoch : kNoLeaderEpoch};
+  }
+  if (timestamp == kEarliestTimestamp) {
+    return TimestampOffset{marks.log_start, kNoTimestamp,
+                           epochs.epoch_at(marks.log_start).value_or(kNoLeaderEpoch)};
+  }
+  if (timestamp < 0 && timestamp != kMaxTimestamp) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "no such special timestamp: " + std::to_string(timestamp));
+  }
+  DecompressLimits limits;
+  limits.batch_bytes_max = metadata_.copy_options().decompressed_bytes_max;
+  Result<TimestampOffset> found = timestamp == kMaxTimestamp
+                                      ? find_maximum(*list, marks.log_start, limits)
+                                      : find_at_or_after(*list, timestamp, marks.log_start, limits);
+  if (!found.ok()) {
+    // A segment may have gone while it was read; the remaining ones are asked again.
+    if (view_.marks().generation != marks.generation)
+      return offset_for_timestamp(timestamp, isolation);
+    return told_apart_from_cut(marks, std::move(found).error());
+  }
+  if (found->offset >= limit) return TimestampOffset{};  // not visible yet (H-015)
+  return found;
 }
 
 }  // namespace oncelog

@@ -1,17 +1,9 @@
-// What a log's shard tells of it, for scrubs and metrics.
-//
-// THREADS  the shard's driver.
+// The values that metrics report for one log.
 #pragma once
 
 #include <cstdint>
-#include <memory>
-#include <vector>
 
 #include "oncelog/types.h"
-
-#include "txn/checkpoint/final_files.h"
-#include "txn/log/log_core.h"
-#include "txn/maintenance/log_scrub.h"
 
 namespace oncelog {
 
@@ -33,17 +25,6 @@ struct LogGauges {
   std::int64_t compaction_debt_bytes = 0;  ///< in segments that the next pass would clean
   bool is_damaged = false;                 ///< open read-only, since durable bytes are bad
   bool is_failed = false;                  ///< takes nothing until it is opened again
-};
-
-class LogInsight {
- public:
-  static LogGauges gauges(const LogCore& log);
-  static std::vector<SealedSegment> sealed_segments(const LogCore& log);
-  /// REQUIRES: nothing queued or in flight.
-  static FinalFiles final_files(LogCore& log);
-  /// Writes a sealed segment's derived files again. kBusy when it is gone or the log is being cut.
-  static void save_indexes(LogCore& log, const SealedSegment& sealed,
-                           std::shared_ptr<SegmentIndexes> indexes, Done done);
 };
 
 }  // namespace oncelog

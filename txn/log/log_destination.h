@@ -1,0 +1,30 @@
+// The target of a log's move to another data directory.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "oncelog/result.h"
+
+#include "txn/checkpoint/final_files.h"
+#include "txn/datadir/data_dir.h"
+#include "txn/segment/read_view.h"
+
+namespace oncelog {
+
+struct LogDestination {
+  struct Placed {
+    Status status = {};
+    /// After an error: the log is still in its old directory. If false, it is unknown which
+    /// directory would be the log after a crash, and the log goes offline.
+    bool stays = true;
+  };
+
+  DataDir* root = nullptr;
+  std::string directory;
+  /// Completes the copy while the log does not change, and durably gives it its final name. Runs
+  /// on the executor.
+  std::function<Placed(const FinalFiles& last, const SegmentList& segments)> place;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,46 @@
+// The read path of a log: fetch by offset and lookup by timestamp.
+//
+// THREADS  any thread. It reads what the shard has published and takes no lock of the append path.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/fetch.h"
+#include "oncelog/log.h"
+#include "oncelog/result.h"
+
+#include "index/ongoing_txns.h"
+#include "txn/segment/read_view.h"
+#include "txn/state/log_metadata.h"
+
+namespace oncelog {
+
+class FetchPageBuilder;
+
+class LogReader {
+ public:
+  /// Returns the transactions whose markers readers cannot see yet. May wait for the shard.
+  using UndecidedTxns = std::function<Result<std::vector<OngoingTxn>>()>;
+
+  /// `view` and `metadata` outlive the reader.
+  LogReader(const ReadView& view, const LogMetadata& metadata, UndecidedTxns undecided_txns)
+      : view_(view), metadata_(metadata), undecided_txns_(std::move(undecided_txns)) {}
+
+  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const;
+  Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const;
+
+ private:
+  const std::string& directory() const { return metadata_.directory(); }
+  Result<FetchPage> fetch_once(const FetchRequest& request, FetchBuffer& buffer, const Marks& marks,
+                               const SegmentList& list) const;
+  Status add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const;
+
+  const ReadView& view_;
+  const LogMetadata& metadata_;
+  const UndecidedTxns undecided_txns_;
+};
+
+}  // namespace oncelog
