@@ -1,5 +1,4 @@
 // `oncelog torture`: tries to make the engine lose data.
-#include <charconv>
 #include <memory>
 #include <optional>
 #include <string>
@@ -7,6 +6,7 @@
 #include <vector>
 
 #include "tools/commands/commands.h"
+#include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_html.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
@@ -18,56 +18,23 @@
 namespace oncelog::tools {
 namespace {
 
-constexpr std::int64_t kSecondsDefault = 60;
-
 struct TortureArguments {
   std::optional<std::int64_t> seconds;
+  std::optional<std::int64_t> states;
   std::string seeds;
   std::int64_t threads = 2;
   std::string html;
   bool json = false;
 };
 
-struct SeedRange {
-  std::uint64_t first = 1;
-  std::optional<std::uint64_t> last;
-};
-
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
-/// "A..B", "A.." or "A".
-std::optional<SeedRange> parse_seeds(std::string_view text) {
-  SeedRange range;
-  if (text.empty()) return range;
-  const std::size_t dots = text.find("..");
-  const auto first = parse_number(text.substr(0, dots));
-  if (!first) return std::nullopt;
-  range.first = *first;
-  if (dots == std::string_view::npos) {
-    range.last = first;
-  } else if (dots + 2 < text.size()) {
-    range.last = parse_number(text.substr(dots + 2));
-    if (!range.last || *range.last < *first) return std::nullopt;
-  }
-  return range;
-}
-
 int run_sim(const TortureArguments& options) {
-  const std::optional<SeedRange> range = parse_seeds(options.seeds);
-  if (!range) {
-    print_error("--seeds takes A..B, A.. or A");
-    return kExitTrouble;
-  }
+  const Result<SeedRange> range = choose_seeds(options.seeds);
+  if (!range.ok()) return fail(range.error());
   torture::SeedsOptions seeds;
   seeds.first = range->first;
   seeds.last = range->last;
-  if (options.seconds) seeds.seconds = static_cast<double>(*options.seconds);
-  if (!options.seconds && !range->last) seeds.seconds = static_cast<double>(kSecondsDefault);
+  seeds.states = static_cast<std::uint64_t>(options.states.value_or(0));
+  if (options.seconds || !options.states) seeds.seconds = range->seconds(options.seconds);
   seeds.threads = static_cast<std::uint32_t>(options.threads);
   ProgressLine line;
   std::vector<std::pair<double, double>> curve{{0, 0}};
@@ -140,8 +107,10 @@ void add_torture(Cli& cli) {
            "crash state is recovered and checked. A failure is one JSON line with its seed. Exit\n"
            "code 1 when a promise was broken.",
            "oncelog torture sim --seeds 1..100 --json")
-      .number("--seconds", options->seconds, "how long (default: 60 without a last seed)", 1, 86400)
-      .text("--seeds", options->seeds, "A..B, or A.. to begin at A (default: 1..)")
+      .number("--seconds", options->seconds, kSecondsHelp, 1, 86400)
+      .number("--states", options->states,
+              "stop after this many crash states instead of 60 seconds", 1)
+      .text("--seeds", options->seeds, kSeedsHelp)
       .number("--threads", options->threads, "seeds run at the same time", 1, 64)
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_disk_report.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
@@ -22,8 +23,9 @@ using disk::Counts;
 
 struct TortureDiskArguments {
   std::string file_systems = "ext4,xfs,btrfs";
-  std::int64_t seconds = 60;
-  std::int64_t seed = 1;
+  std::optional<std::int64_t> seconds;
+  std::optional<std::int64_t> seed;
+  std::string seeds;
   std::int64_t lanes = 4;
   bool lie = false;
   bool json = false;
@@ -64,12 +66,14 @@ int exit_code_of(const disk::RunResult& result) {
   return result.interrupted ? kExitTrouble : kExitFine;
 }
 
-Result<disk::RunResult> run_plan(const TortureDiskArguments& options, DiskReport& plan) {
+Result<disk::RunResult> run_plan(const TortureDiskArguments& options, const SeedRange& range,
+                                 DiskReport& plan) {
   ProgressLine line;
   disk::RunOptions run;
   run.file_systems = plan.file_systems;
-  run.seconds = static_cast<double>(options.seconds);
-  run.seed = static_cast<std::uint64_t>(options.seed);
+  run.seconds = range.seconds(options.seconds);
+  run.seed = range.first;
+  run.last_seed = range.last.value_or(run.last_seed);
   run.lanes = static_cast<std::size_t>(options.lanes);
   run.lie = options.lie;
   run.table = options.table;
@@ -109,12 +113,17 @@ int run_disk(const TortureDiskArguments& options) {
     print_error("--fs takes some of ext4,xfs,btrfs");
     return kExitTrouble;
   }
-  report->seed = options.seed;
+  // A table draws nothing, and a recorded disk carries its own seed.
+  const bool seeded = !options.table && options.replay.empty();
+  const Result<SeedRange> range = seeded ? choose_seeds(options.seeds, options.seed)
+                                         : choose_seeds({}, options.seed.value_or(1));
+  if (!range.ok()) return fail(range.error());
+  report->seed = static_cast<std::int64_t>(range->first);
   report->lie = options.lie;
   for (const DiskReport::Skipped& skipped : report->skipped)
     print_error(std::string(to_string(skipped.kind)) + " is skipped: " + skipped.why);
   if (!report->file_systems.empty()) {
-    Result<disk::RunResult> done = run_plan(options, *report);
+    Result<disk::RunResult> done = run_plan(options, *range, *report);
     if (!done.ok()) return fail(done.error());
     report->result = std::move(done).value();
   }
@@ -140,8 +149,9 @@ void add_torture_disk(Command& torture) {
           "when a promise was broken or a state does not mount; with --lie that is expected.",
           "oncelog torture disk --fs ext4,xfs,btrfs --seconds 60")
       .text("--fs", options->file_systems, "some of ext4,xfs,btrfs (default: all)")
-      .number("--seconds", options->seconds, "how long", 1, 86400)
+      .number("--seconds", options->seconds, kSecondsHelp, 1, 86400)
       .flag("--lie", options->lie, "the disk ignores the last flushes: losses must be found")
+      .text("--seeds", options->seeds, kSeedsHelp)
       .number("--seed", options->seed, "of what is written and of where power is cut", 0)
       .number("--lanes", options->lanes, "file systems worked on at the same time", 1, 16)
       .text("--keep", options->keep,

@@ -1,7 +1,10 @@
 // `oncelog torture full`: a full disk under load, on a real file system.
+#include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
 #include "tools/common/text.h"
@@ -13,8 +16,9 @@ namespace {
 namespace full = torture::full;
 
 struct TortureFullArguments {
-  std::int64_t rounds = 200;
-  std::int64_t seed = 1;
+  std::optional<std::int64_t> rounds;
+  std::optional<std::int64_t> seed;
+  std::string seeds;
   bool json = false;
 };
 
@@ -50,10 +54,14 @@ int run(const TortureFullArguments& arguments) {
       print_line("{}", to_text(Json::object({{"mode", "full"}, {"skipped", true}})));
     return kExitFine;
   }
+  const Result<SeedRange> range = choose_seeds(arguments.seeds, arguments.seed);
+  if (!range.ok()) return fail(range.error());
   ProgressLine line;
   full::Options options;
-  options.rounds = arguments.rounds;
-  options.seed = static_cast<std::uint64_t>(arguments.seed);
+  options.rounds = arguments.rounds
+                       ? std::min(*arguments.rounds, range->count_or(*arguments.rounds))
+                       : range->count_or(options.rounds);
+  options.seed = range->first;
   options.progress = [&](const full::Tally& tally) {
     line.show(text("{:.0f} s: {} rounds, {} records acknowledged", tally.seconds, tally.rounds,
                    tally.acknowledged));
@@ -87,7 +95,10 @@ void add_torture_full(Command& torture) {
           "on\n"
           "stderr and exit code 0. Exit code 1 when a promise was broken.",
           "oncelog torture full --rounds 200")
-      .number("--rounds", arguments->rounds, "how often the disk is filled", 1, 1'000'000)
+      .number("--rounds", arguments->rounds,
+              "times to fill the disk, one per seed (default: 200, or all of --seeds)", 1,
+              1'000'000)
+      .text("--seeds", arguments->seeds, kSeedsHelp)
       .number("--seed", arguments->seed, "of pauses and kills", 0)
       .flag("--json", arguments->json, "print the summary as a JSON object")
       .action([arguments] { return run(*arguments); });

@@ -10,6 +10,7 @@
 
 #include "oncelog/io.h"
 
+#include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_html.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
@@ -24,8 +25,9 @@ using torture::KillResult;
 using torture::KillTally;
 
 struct TortureKillArguments {
-  std::int64_t seconds = 60;
-  std::int64_t seed = 1;
+  std::optional<std::int64_t> seconds;
+  std::optional<std::int64_t> seed;
+  std::string seeds;
   std::int64_t workers = 4;  // they wait for the disk most of the time
   std::string directory;
   std::string html;
@@ -80,9 +82,12 @@ void print_kills(const KillResult& result) {
 }
 
 int run_in(const std::string& directory, const TortureKillArguments& options) {
+  const Result<SeedRange> range = choose_seeds(options.seeds, options.seed);
+  if (!range.ok()) return fail(range.error());
   torture::KillOptions kills;
-  kills.seconds = static_cast<double>(options.seconds);
-  kills.first = static_cast<std::uint64_t>(options.seed);
+  kills.seconds = range->seconds(options.seconds);
+  kills.first = range->first;
+  kills.last = range->last.value_or(kills.last);
   kills.workers = static_cast<std::uint32_t>(options.workers);
   kills.directory = directory;
   ProgressLine line;
@@ -149,7 +154,8 @@ void add_torture_kill(Command& torture) {
           "failure is one JSON line that names the directory, which is kept. Exit code 1 when a\n"
           "promise was broken.",
           "oncelog torture kill --seconds 60")
-      .number("--seconds", options->seconds, "how long", 1, 86400)
+      .number("--seconds", options->seconds, kSecondsHelp, 1, 86400)
+      .text("--seeds", options->seeds, kSeedsHelp)
       .number("--seed", options->seed, "the first one; what happens when is left to chance", 0)
       .number("--workers", options->workers, "processes killed at the same time", 1, 64)
       .text("--dir", options->directory, "an empty directory (default: a temporary one)")

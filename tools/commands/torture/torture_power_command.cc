@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
 #include "tools/common/io_files.h"
@@ -24,7 +25,8 @@ struct TorturePowerArguments {
   std::optional<std::int64_t> collect;
   std::string ack;
   std::optional<std::int64_t> seconds;
-  std::int64_t seed = 1;
+  std::optional<std::int64_t> seed;
+  std::string seeds;
   bool json = false;
 };
 
@@ -37,7 +39,9 @@ void stop_writing(const Error& error) {
 }
 
 int run_write(const TorturePowerArguments& options) {
-  const auto seed = static_cast<std::uint64_t>(options.seed);
+  const Result<SeedRange> range = choose_seeds(options.seeds, options.seed);
+  if (!range.ok()) return fail(range.error());
+  const std::uint64_t seed = range->first;
   auto acks = torture::AckLink::open(options.ack, seed, stop_writing);
   if (!acks.ok()) {
     print_error(acks.error());
@@ -175,6 +179,8 @@ void add_torture_power(Command& torture) {
       .text("--ack", options->ack,
             "the record: a file on another disk, synced before each append; or host:port")
       .number("--seconds", options->seconds, "close cleanly then (default: write for ever)", 1)
+      .text("--seeds", options->seeds,
+            "as in other modes; a run uses the first seed (default: random)")
       .number("--seed", options->seed, "of what is written", 0)
       .flag("--json", options->json, "print the verdict as a JSON object")
       .action([options] { return run(*options); });

@@ -64,6 +64,9 @@ void print_failure(std::string_view mode, const Failure& failure) {
 
 Json summary_json(std::string_view mode, const SeedsResult& result) {
   const Tally& tally = result.tally;
+  Json failing = Json::array();
+  for (const std::uint64_t seed : tally.failing_seeds())
+    failing.push(seed);
   return Json::object({{"mode", mode},
                        {"seconds", rounded(result.seconds)},
                        {"first_seed", result.first},
@@ -72,6 +75,7 @@ Json summary_json(std::string_view mode, const SeedsResult& result) {
                        {"recoveries", tally.recoveries},
                        {"acked_checked", tally.acknowledged_checked},
                        {"violations", tally.violations},
+                       {"failing_seeds", failing},
                        {"states_per_minute", per_minute(tally.states, result.seconds)},
                        {"trace_hash", hexadecimal(result.trace_hash)},
                        {"coverage", coverage_json(tally)}});
@@ -101,6 +105,10 @@ void print_summary(const SeedsResult& result) {
   print_line("faults:                {}", faults);
   print_line("trace hash:            {}", hexadecimal(result.trace_hash));
   print_line("violations:            {}", tally.violations);
+  std::string failing;
+  for (const std::uint64_t seed : tally.failing_seeds())
+    failing += text(" {}", seed);
+  if (!failing.empty()) print_line("failing seeds:        {}", failing);
 }
 
 ProgressLine::ProgressLine() : on_terminal_(::isatty(STDERR_FILENO) == 1) {}

@@ -2,9 +2,11 @@
 #include <unistd.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/common/cli.h"
 #include "tools/common/io_files.h"
@@ -22,7 +24,8 @@ constexpr std::string_view kMutantsProgram = "oncelog-mutants";
 
 struct TortureSelfTestArguments {
   std::int64_t seeds = 400;
-  std::int64_t first_seed = 1;
+  std::optional<std::int64_t> first_seed;
+  std::string range;
   std::int64_t jobs = 2;
   std::string fault;
   bool json = false;
@@ -36,10 +39,11 @@ int run_beside(const TortureSelfTestArguments& options) {
                                  "self-test",
                                  "--seeds-max",
                                  std::to_string(options.seeds),
-                                 "--first-seed",
-                                 std::to_string(options.first_seed),
                                  "--jobs",
                                  std::to_string(options.jobs)};
+  if (options.first_seed)
+    words.insert(words.end(), {"--first-seed", std::to_string(*options.first_seed)});
+  if (!options.range.empty()) words.insert(words.end(), {"--seeds", options.range});
   if (!options.fault.empty()) words.insert(words.end(), {"--fault", options.fault});
   if (options.json) words.emplace_back("--json");
   std::vector<char*> arguments;
@@ -95,9 +99,11 @@ Json summary(const std::vector<FoundFault>& faults) {
 }
 
 int run_here(const TortureSelfTestArguments& options) {
+  const Result<SeedRange> range = choose_seeds(options.range, options.first_seed);
+  if (!range.ok()) return fail(range.error());
   torture::SelfTestOptions test;
-  test.seeds_max = static_cast<std::uint64_t>(options.seeds);
-  test.first_seed = static_cast<std::uint64_t>(options.first_seed);
+  test.seeds_max = static_cast<std::uint64_t>(range->count_or(options.seeds));
+  test.first_seed = range->first;
   test.jobs = static_cast<std::size_t>(options.jobs);
   if (!options.fault.empty()) test.only.push_back(options.fault);
   if (!options.json) {
@@ -127,6 +133,7 @@ void add_torture_self_test(Command& torture) {
           "with the tests, from beside this one. Exit code 1 when a fault is not found within its\n"
           "seeds, or something is found where none is planted.",
           "oncelog torture self-test")
+      .text("--seeds", options->range, kSeedsHelp)
       .number("--seeds-max", options->seeds, "seeds for each fault", 1, 1'000'000)
       .number("--first-seed", options->first_seed, "the first of them", 0)
       .number("--jobs", options->jobs, "faults looked for at the same time", 1, 64)

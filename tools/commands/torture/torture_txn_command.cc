@@ -2,7 +2,9 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <string>
 
+#include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
 #include "tools/common/text.h"
@@ -12,23 +14,28 @@ namespace oncelog::tools {
 namespace {
 
 struct TortureTxnArguments {
-  std::int64_t seconds = 60;
-  std::int64_t first = 1;
+  std::optional<std::int64_t> seconds;
+  std::optional<std::int64_t> first;
+  std::string seeds;
   std::optional<std::int64_t> only;
   bool json = false;
 };
 
 int run(const TortureTxnArguments& arguments) {
+  const Result<SeedRange> range =
+      choose_seeds(arguments.seeds, arguments.only ? arguments.only : arguments.first);
+  if (!range.ok()) return fail(range.error());
   using Clock = std::chrono::steady_clock;
   const auto begin = Clock::now();
-  const auto end = begin + std::chrono::seconds(arguments.seconds);
+  const auto end = begin + std::chrono::duration<double>(range->seconds(arguments.seconds));
   torture::TxnRunResult all;
   torture::TxnRunOptions options;
   if (arguments.only) options.trace = [](const std::string& line) { print_line("{}", line); };
-  std::int64_t seed = arguments.only.value_or(arguments.first);
-  std::uint64_t runs = 0;
-  for (; runs == 0 || (!arguments.only && Clock::now() < end); ++runs, ++seed) {
-    options.seed = static_cast<std::uint64_t>(seed);
+  const std::int64_t count = arguments.only ? 1 : range->count_or(INT64_MAX);
+  std::uint64_t seed = range->first;
+  std::int64_t runs = 0;
+  for (; runs == 0 || (runs < count && Clock::now() < end); ++runs, ++seed) {
+    options.seed = seed;
     const torture::TxnRunResult result = torture::run_txn_seed(options);
     all.add(result);
     for (const std::string& what : result.violations)
@@ -37,6 +44,7 @@ int run(const TortureTxnArguments& arguments) {
   if (arguments.json) {
     print_line("{}", to_text(Json::object({{"mode", "txn"},
                                            {"seeds", runs},
+                                           {"first_seed", range->first},
                                            {"transactions", all.transactions},
                                            {"commits", all.commits},
                                            {"crashes", all.crashes},
@@ -61,8 +69,9 @@ void add_torture_txn(Command& torture) {
            "zombies, requests that arrive in a later transaction, time-outs, and crashes at any\n"
            "operation. After each, the logs must show what was answered. Exit code 1 when not.",
            "oncelog torture txn --seconds 20")
-      .number("--seconds", arguments->seconds, "how long", 1, 86400)
+      .number("--seconds", arguments->seconds, kSecondsHelp, 1, 86400)
       .number("--first", arguments->first, "the seed to begin with", 0)
+      .text("--seeds", arguments->seeds, kSeedsHelp)
       .number("--seed", arguments->only, "this seed only, with a line for each step", 0)
       .flag("--json", arguments->json, "print the summary as a JSON object")
       .action([arguments] { return run(*arguments); });

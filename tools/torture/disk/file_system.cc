@@ -162,7 +162,7 @@ Result<Mount> Mount::mount(FileSystemKind kind, const std::string& device,
 
 Status Mount::unmount() {
   using Clock = std::chrono::steady_clock;
-  const auto deadline = Clock::now() + std::chrono::seconds(10);
+  const auto deadline = Clock::now() + std::chrono::seconds(60);
   while (::umount2(directory_.c_str(), 0) != 0) {
     if (errno != EBUSY || Clock::now() > deadline)
       return os_error(errno, "cannot unmount", directory_);

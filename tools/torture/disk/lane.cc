@@ -41,9 +41,10 @@ class Lane {
     ONCELOG_TRY_ASSIGN(rig_, Rig::make(options_.directory));
     if (options_.table) return table();
     if (!options_.replay.empty()) return replay();
-    for (std::uint64_t round = 0; !is_over(); ++round) {
+    for (std::uint64_t round = 0; round == 0 || !is_over(); ++round) {
       kind_ = options_.file_systems[(options_.first + round) % options_.file_systems.size()];
       seed_ = options_.seed + round * options_.seed_step;
+      if (seed_ > options_.last_seed) break;
       saved_.clear();
       ONCELOG_TRY(run_round());
     }

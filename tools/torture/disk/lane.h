@@ -16,6 +16,7 @@ struct LaneOptions {
   std::size_t first = 0;        ///< which of them comes first
   std::uint64_t seed = 1;       ///< of its first round
   std::uint64_t seed_step = 1;  ///< from round to round
+  std::uint64_t last_seed = UINT64_MAX;
   double seconds = 60;
   double round_seconds = 6;
   bool lie = false;

@@ -77,6 +77,7 @@ class Run {
     options.first = number + lane.lives;
     // Another life must not do the same again.
     options.seed = options_.seed + number + 1000 * lane.lives;
+    options.last_seed = options_.last_seed;
     options.seed_step = lanes_.size();
     options.seconds = options_.seconds - seconds_since(start_);
     const double turns = 2 * static_cast<double>(options_.file_systems.size());

@@ -34,6 +34,7 @@ struct RunOptions {
   std::vector<FileSystemKind> file_systems;  ///< that are available; see file_system.h
   double seconds = 60;
   std::uint64_t seed = 1;
+  std::uint64_t last_seed = UINT64_MAX;
   std::size_t lanes = 4;  ///< more than processors: mounts wait for the disk
   bool lie = false;
   bool table = false;  ///< only RunResult::cells

@@ -85,14 +85,12 @@ class SharedBoard {
 
 class Rounds {
  public:
-  Rounds(const SmallDisk& disk, SharedBoard& board, std::uint64_t seed)
-      : data_(disk.directory() + "/data"),
-        ballast_(disk.directory() + "/ballast"),
-        board_(board),
-        random_(seed) {}
+  Rounds(const SmallDisk& disk, SharedBoard& board)
+      : data_(disk.directory() + "/data"), ballast_(disk.directory() + "/ballast"), board_(board) {}
 
   /// One time full, and one time with space. False when a promise was broken.
-  Result<bool> run() {
+  Result<bool> run(std::uint64_t seed) {
+    random_ = sim::Random(seed);
     ONCELOG_TRY(live());
     if (!comes_true([this] { return board_->is_ready.load(); })) return false;
     pause(random_.below(60));
@@ -176,7 +174,7 @@ class Rounds {
   const std::string data_;
   Ballast ballast_;
   SharedBoard& board_;
-  sim::Random random_;
+  sim::Random random_{0};
   std::optional<Child> writer_;  // killed when it goes
   Tally tally_;
   std::string violation_;
@@ -202,9 +200,10 @@ Result<Tally> run_rounds(const Options& options) {
     tally.seconds = std::chrono::duration<double>(Clock::now() - begun).count();
     return tally;
   };
-  Rounds rounds(disk, board, options.seed);
+  Rounds rounds(disk, board);
   for (std::int64_t i = 0; i < options.rounds; ++i) {
-    ONCELOG_TRY_ASSIGN(const bool is_right, rounds.run());
+    ONCELOG_TRY_ASSIGN(const bool is_right,
+                       rounds.run(options.seed + static_cast<std::uint64_t>(i)));
     if (options.progress) options.progress(told(rounds));
     if (!is_right) break;
   }

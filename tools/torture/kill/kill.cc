@@ -81,7 +81,8 @@ class Worker {
     if (!channel.ok()) return 1;
     const auto start = SteadyClock::now();
     const std::size_t descriptors = open_descriptors();
-    for (std::uint64_t seed = options_.first + number_; seconds_since(start) < options_.seconds;
+    for (std::uint64_t seed = options_.first + number_;
+         seed <= options_.last && seconds_since(start) < options_.seconds;
          seed += options_.workers) {
       if (seed % kTxnEvery == 0 && !options_.tell) {
         run_txn_world(seed, channel.value());

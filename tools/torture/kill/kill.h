@@ -14,8 +14,9 @@
 namespace oncelog::torture {
 
 struct KillOptions {
-  double seconds = 60;        ///< after which no life is begun
-  std::uint64_t first = 1;    ///< seed
+  double seconds = 60;      ///< after which no life is begun
+  std::uint64_t first = 1;  ///< seed
+  std::uint64_t last = UINT64_MAX;
   std::string directory;      ///< is there; each world has a folder in it, which goes when all held
   std::uint32_t workers = 2;  ///< processes that each kill one world at a time; 1..64
   /// Called a few times a second.

@@ -12,7 +12,7 @@ namespace oncelog::torture {
 /// Tries again for a while where it is locked: the ring of a dead process lets go of its files a
 /// little after the process.
 inline Status open_when_free(const std::function<Status()>& open) {
-  const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   Status opened = open();
   while (!opened.ok() && opened.error().code == ErrorCode::kLocked &&
          std::chrono::steady_clock::now() < give_up) {

@@ -13,6 +13,7 @@
 #include <netinet/tcp.h>
 
 #include "storage/io/os_error.h"
+#include "storage/io/unique_fd.h"
 
 namespace oncelog::torture {
 namespace {
@@ -20,21 +21,6 @@ namespace {
 /// A writer whose machine lost power says nothing: it is asked for after some silence.
 constexpr int kSilenceSeconds = 10;
 constexpr int kProbes = 3;
-
-/// Closes what it holds.
-class Descriptor {
- public:
-  explicit Descriptor(int value) : value_(value) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() {
-    if (value_ >= 0) ::close(value_);
-  }
-  int get() const { return value_; }
-
- private:
-  int value_;
-};
 
 void ask_when_silent(int connection) {
   const int yes = 1;
@@ -82,7 +68,7 @@ Collector::~Collector() {
 }
 
 Result<std::uint64_t> Collector::collect(const std::string& path) const {
-  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+  const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   if (file.get() < 0) return os_error(errno, "cannot open the file for acknowledgements", path);
   struct stat facts {};
   if (::fstat(file.get(), &facts) != 0 || facts.st_size != 0)
@@ -93,7 +79,7 @@ Result<std::uint64_t> Collector::collect(const std::string& path) const {
     accepted = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
   } while (accepted < 0 && errno == EINTR);
   if (accepted < 0) return os_error(errno, "cannot accept a connection", {});
-  const Descriptor connection(accepted);
+  const UniqueFd connection(accepted);
   ask_when_silent(connection.get());
   std::uint64_t total = 0;
   while (true) {

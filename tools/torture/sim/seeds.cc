@@ -49,6 +49,7 @@ class Pool {
     const std::lock_guard lock(mutex_);
     if (options_.seconds > 0 && seconds_since(start_) >= options_.seconds) return std::nullopt;
     if (options_.last && next_ > *options_.last) return std::nullopt;
+    if (options_.states > 0 && so_far_.states >= options_.states) return std::nullopt;
     return next_++;
   }
 

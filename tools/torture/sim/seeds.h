@@ -16,6 +16,7 @@ struct SeedsOptions {
   std::uint64_t first = 1;
   std::optional<std::uint64_t> last = {};  ///< nothing: until the time is over
   double seconds = 0;                      ///< after which no seed is begun; 0: no limit
+  std::uint64_t states = 0;                ///< crash states after which no seed starts; 0: no limit
   std::uint32_t threads = 2;               ///< 1..64
   std::function<std::shared_ptr<Io>(std::shared_ptr<Io>)> wrap_io = nullptr;  ///< any thread
   /// Called by one of the threads a few times a second.
@@ -30,7 +31,7 @@ struct SeedsResult {
   double seconds = 0;
 };
 
-/// REQUIRES: a limit, by `last` or `seconds`.
+/// REQUIRES: a limit, by `last`, `seconds` or `states`.
 SeedsResult run_seeds(const SeedsOptions& options);
 
 }  // namespace oncelog::torture

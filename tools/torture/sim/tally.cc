@@ -32,13 +32,22 @@ void Tally::add(const Tally& other) {
   for (std::size_t i = 0; i < operations.size(); ++i)
     operations[i] += other.operations[i];
   for (const Failure& failure : other.failures) {
-    if (failures.size() < kFailuresMax) failures.push_back(failure);
+    if (failures.size() < kFailuresMax || failures.back().seed != failure.seed)
+      failures.push_back(failure);
   }
 }
 
 void Tally::fail(Failure failure) {
   ++violations;
   if (failures.size() < kFailuresMax) failures.push_back(std::move(failure));
+}
+
+std::vector<std::uint64_t> Tally::failing_seeds() const {
+  std::vector<std::uint64_t> seeds;
+  for (const Failure& failure : failures) {
+    if (seeds.empty() || seeds.back() != failure.seed) seeds.push_back(failure.seed);
+  }
+  return seeds;
 }
 
 std::uint64_t Tally::operations_median() const {

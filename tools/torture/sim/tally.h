@@ -22,7 +22,7 @@ struct Failure {
 
 struct Tally {
   static constexpr std::size_t kOperationsMax = 512;  ///< more count as so many
-  static constexpr std::size_t kFailuresMax = 20;     ///< kept with their text; all are counted
+  static constexpr std::size_t kFailuresMax = 20;     ///< after that, only the first of each seed
 
   std::uint64_t states = 0;      ///< recovered, and every promise checked
   std::uint64_t recoveries = 0;  ///< times that the engine opened what a crash left
@@ -39,6 +39,7 @@ struct Tally {
 
   void add(const Tally& other);
   void fail(Failure failure);
+  std::vector<std::uint64_t> failing_seeds() const;
   std::uint64_t operations_median() const;
 };
 
