@@ -1,7 +1,9 @@
-// Matching with one step back per star.
+// Matches with fnmatch, escaping every special character except * and ?.
 #include "storage/sim/glob.h"
 
-#include <cstddef>
+#include <string>
+
+#include <fnmatch.h>
 
 namespace oncelog::sim {
 
@@ -11,27 +13,13 @@ std::string_view base_name(std::string_view path) {
   return path.substr(path.rfind('/') + 1);
 }
 
-/// Goes back to the last '*' on a mismatch: linear in practice, quadratic at worst.
 bool glob_matches(std::string_view glob, std::string_view text) {
-  std::size_t in_glob = 0;
-  std::size_t in_text = 0;
-  std::size_t star = std::string_view::npos;
-  std::size_t star_text = 0;
-  while (in_text < text.size()) {
-    if (in_glob < glob.size() && glob[in_glob] == '*') {
-      star = in_glob++;
-      star_text = in_text;
-    } else if (in_glob < glob.size() && (glob[in_glob] == '?' || glob[in_glob] == text[in_text])) {
-      ++in_glob;
-      ++in_text;
-    } else if (star != std::string_view::npos) {
-      in_glob = star + 1;
-      in_text = ++star_text;
-    } else {
-      return false;
-    }
+  std::string pattern;
+  for (const char c : glob) {
+    if (c == '[' || c == '\\') pattern += '\\';
+    pattern += c;
   }
-  return glob.substr(in_glob).find_first_not_of('*') == std::string_view::npos;
+  return ::fnmatch(pattern.c_str(), std::string(text).c_str(), 0) == 0;
 }
 
 }  // namespace oncelog::sim
