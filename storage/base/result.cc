@@ -4,9 +4,9 @@
 #include <array>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 
 #include "storage/base/assert.h"
+#include "storage/base/errno_text.h"
 
 namespace oncelog {
 namespace {
@@ -109,11 +109,7 @@ std::string to_string(const Error& error) {
   out += error.message.empty() ? std::string(to_string(error.code)) : error.message;
   if (error.position >= 0) out += ", byte " + std::to_string(error.position);
   if (error.offset >= 0) out += ", offset " + std::to_string(error.offset);
-  if (error.sys_errno != 0) {
-    std::array<char, 128> text{};
-    // The GNU strerror_r returns the text, which may or may not be in the buffer.
-    out += std::string(" (") + strerror_r(error.sys_errno, text.data(), text.size()) + ")";
-  }
+  if (error.sys_errno != 0) out += " (" + errno_text(error.sys_errno) + ")";
   return out;
 }
 

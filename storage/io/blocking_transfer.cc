@@ -25,10 +25,10 @@ const char* what_failed(IoRequest::Kind kind) {
     case IoRequest::Kind::kRead:
       return "cannot read";
   }
-  return "cannot do";
+  return "I/O failed";
 }
 
-/// One system call for what is left: the bytes it moved, or a negative errno.
+/// One system call for what is left: the bytes it moved, or -1 with errno set.
 std::int64_t call(IoRequest& request, const Transfer& transfer) {
   const int fd = request.file->native_handle();
   const std::size_t begin = transfer.bytes_done();
@@ -47,7 +47,7 @@ std::int64_t call(IoRequest& request, const Transfer& transfer) {
       result = ::preadv(fd, parts.data(), list(), position);
       break;
   }
-  return result < 0 ? -errno : result;
+  return result;
 }
 
 }  // namespace
@@ -72,9 +72,8 @@ Error transfer_error(const IoRequest& request, const Transfer& transfer) {
     if (!still_open.ok()) return std::move(still_open).error();
   }
   Error error = os_error(number, what_failed(request.kind), request.file->path());
-  if (request.kind != IoRequest::Kind::kSync) {
-    error.position = request.position + static_cast<std::int64_t>(transfer.bytes_done());
-  }
+  if (request.kind == IoRequest::Kind::kSync) return as_sync_failure(std::move(error));
+  error.position = request.position + static_cast<std::int64_t>(transfer.bytes_done());
   return error;
 }
 
@@ -84,7 +83,7 @@ IoCompletion execute(IoRequest request, Transfer transfer) {
   completion.token = request.token;
   Transfer::Next next = transfer.needs_os() ? Transfer::Next::kContinue : Transfer::Next::kDone;
   while (next == Transfer::Next::kContinue)
-    next = transfer.advance(call(request, transfer));
+    next = transfer.advance_blocking(call(request, transfer));
   if (next == Transfer::Next::kFail) {
     completion.status = transfer_error(request, transfer);
   } else if (request.kind == IoRequest::Kind::kRead) {

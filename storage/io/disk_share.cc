@@ -47,7 +47,7 @@ Status wait_for_writeback(const File& file, std::int64_t position, std::int64_t 
   while (::sync_file_range(descriptor, position, bytes, SYNC_FILE_RANGE_WAIT_BEFORE) != 0) {
     if (errno == EINTR) continue;
     if (errno == EOPNOTSUPP || errno == ENOSYS) return {};  // then nothing was begun
-    return os_error(errno, "writeback failed", file.path());
+    return as_sync_failure(os_error(errno, "writeback failed", file.path()));
   }
   return {};
 }

@@ -4,6 +4,9 @@
 #include <cerrno>
 #include <utility>
 
+#include "storage/base/errno_text.h"
+#include "storage/io/shortage.h"
+
 namespace oncelog {
 
 ErrorCode code_of_errno(int number) noexcept {
@@ -24,6 +27,13 @@ ErrorCode code_of_errno(int number) noexcept {
 Error os_error(int number, std::string message, std::string path) {
   Error error = make_error(code_of_errno(number), std::move(message)).at(std::move(path));
   error.sys_errno = number;
+  return error;
+}
+
+Error as_sync_failure(Error error) {
+  if (!is_shortage(error)) return error;
+  error.message += ": " + errno_text(error.sys_errno);
+  error.sys_errno = EIO;
   return error;
 }
 

@@ -8,8 +8,7 @@
 
 namespace oncelog {
 
-/// Returns when `duration_ns` have passed. Blocks; an error where no queue is to be had, and so no
-/// time passes.
+/// Blocks for `duration_ns`. Fails only in a simulated process that has ended.
 Status pause(Io& io, std::int64_t duration_ns);
 
 }  // namespace oncelog

@@ -91,7 +91,7 @@ Result<std::size_t> PosixFile::read_at(std::int64_t position, std::span<std::byt
     const ssize_t result = ::pread(fd_.get(), rest.data(), rest.size(), at);
     // A device may want larger blocks, and a file may end inside one.
     if (result < 0 && errno == EINVAL && stop_direct_reads()) continue;
-    const Transfer::Next next = transfer.advance(result < 0 ? -errno : result);
+    const Transfer::Next next = transfer.advance_blocking(result);
     if (next == Transfer::Next::kDone) break;
     if (next == Transfer::Next::kFail) {
       return failed(transfer.error_number(), "cannot read").at(path_, at);
@@ -107,7 +107,7 @@ Status PosixFile::write_at(std::int64_t position, std::span<const std::byte> byt
     const std::span<const std::byte> rest = bytes.subspan(transfer.bytes_done());
     const std::int64_t at = position + static_cast<std::int64_t>(transfer.bytes_done());
     const ssize_t result = ::pwrite(fd_.get(), rest.data(), rest.size(), at);
-    const Transfer::Next next = transfer.advance(result < 0 ? -errno : result);
+    const Transfer::Next next = transfer.advance_blocking(result);
     if (next == Transfer::Next::kDone) break;
     if (next == Transfer::Next::kFail) {
       return failed(transfer.error_number(), "cannot write").at(path_, at);
@@ -188,7 +188,7 @@ Status PosixFile::start_writeback(std::int64_t position, std::int64_t bytes) {
 Status PosixFile::sync() {
   ONCELOG_TRY(check_call(0, 0));
   const int number = retry_interrupted([&] { return ::fdatasync(fd_.get()); });
-  if (number != 0) return failed(number, "cannot sync");
+  if (number != 0) return as_sync_failure(failed(number, "cannot sync"));
   return {};
 }
 
@@ -209,7 +209,8 @@ Status PosixFile::set_modified_ms(std::int64_t modified_ms) {
   times[0].tv_nsec = UTIME_OMIT;  // of the last access
   times[1].tv_sec = modified_ms / 1000;
   times[1].tv_nsec = (modified_ms % 1000) * 1'000'000;
-  if (::futimens(fd_.get(), times.data()) != 0) return failed(errno, "cannot set the time");
+  if (::futimens(fd_.get(), times.data()) != 0)
+    return failed(errno, "cannot set the modification time");
   return {};
 }
 
@@ -247,7 +248,8 @@ Status PosixFile::lock() {
 Result<bool> PosixFile::is_locked() {
   ONCELOG_TRY(check_call(0, 0));
   struct flock lock = whole_file(F_WRLCK);
-  if (::fcntl(fd_.get(), F_OFD_GETLK, &lock) != 0) return failed(errno, "cannot ask for a lock");
+  if (::fcntl(fd_.get(), F_OFD_GETLK, &lock) != 0)
+    return failed(errno, "cannot query the file lock");
   return lock.l_type != F_UNLCK;
 }
 
@@ -259,15 +261,18 @@ Status PosixFile::close() {
   // File systems that fail in close(2) do so when any descriptor of the file is closed, and tell
   // the first one only; so close a duplicate and read its answer, then give up the file itself.
   const int duplicate = ::fcntl(fd_.get(), F_DUPFD_CLOEXEC, kDescriptorMin);
-  const int duplicate_errno = duplicate < 0 ? errno : 0;
-  const int close_errno = duplicate >= 0 && ::close(duplicate) != 0 ? errno : 0;
+  int close_errno = duplicate >= 0 && ::close(duplicate) != 0 ? errno : 0;
+  // Without a free descriptor, a sync reports the same deferred write errors.
+  if (duplicate < 0 && writable_) {
+    close_errno = retry_interrupted([&] { return ::fdatasync(fd_.get()); });
+  }
   const int replace_errno =
       retry_interrupted([&] { return ::dup3(placeholder_->get(), fd_.get(), O_CLOEXEC); });
-  if (close_errno != 0) return os_error(close_errno, "closing failed", path_);
-  if (duplicate_errno != 0) {
-    return os_error(duplicate_errno, "cannot tell whether closing worked", path_);
+  if (close_errno != 0) return as_sync_failure(os_error(close_errno, "cannot close", path_));
+  // EBADF: RLIMIT_NOFILE was lowered below this descriptor. The destructor releases it.
+  if (replace_errno != 0 && replace_errno != EBADF) {
+    return os_error(replace_errno, "cannot release the descriptor", path_);
   }
-  if (replace_errno != 0) return os_error(replace_errno, "cannot give up the descriptor", path_);
   return {};
 }
 

@@ -85,6 +85,11 @@ Status done_or(int result, const char* what, const std::string& path) {
   return {};
 }
 
+Status synced_or(int result, const char* what, const std::string& path) {
+  if (result != 0) return as_sync_failure(os_error(errno, what, path));
+  return {};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<PosixFileSystem>> PosixFileSystem::create() {
@@ -173,7 +178,7 @@ Status PosixFileSystem::sync_directory(const std::string& path) {
   do {
     result = ::fsync(fd.get());
   } while (result != 0 && errno == EINTR);
-  return done_or(result, "cannot sync directory", path);
+  return synced_or(result, "cannot sync directory", path);
 }
 
 Status PosixFileSystem::sync_file_system(const std::string& path) {
@@ -182,7 +187,7 @@ Status PosixFileSystem::sync_file_system(const std::string& path) {
   do {
     result = ::syncfs(fd.get());
   } while (result != 0 && errno == EINTR);
-  return done_or(result, "cannot sync file system", path);
+  return synced_or(result, "cannot sync file system", path);
 }
 
 std::size_t PosixFileSystem::descriptor_limit() {

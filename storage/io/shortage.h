@@ -7,11 +7,16 @@
 
 namespace oncelog {
 
+/// True when the process or the system has no free descriptor.
+inline bool is_descriptor_shortage(const Error& error) noexcept {
+  return error.sys_errno == EMFILE || error.sys_errno == ENFILE;
+}
+
 /// True when a call failed for lack of descriptors or memory, so that it may be retried.
 ///
-/// Never ask this of a failed fsync: whatever its errno, the kernel may have dropped dirty pages.
+/// False for an fsync that ran and failed: see `as_sync_failure` in os_error.h.
 inline bool is_shortage(const Error& error) noexcept {
-  return error.sys_errno == EMFILE || error.sys_errno == ENFILE || error.sys_errno == ENOMEM;
+  return is_descriptor_shortage(error) || error.sys_errno == ENOMEM;
 }
 
 }  // namespace oncelog

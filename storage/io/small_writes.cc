@@ -13,6 +13,7 @@ namespace {
 
 /// Some microseconds: about as long as the thread takes for the write that it has in hand.
 constexpr int kLooksMax = 2000;
+constexpr int kRoundsPerStartAttempt = 256;
 
 IoCompletion make_small_write(IoRequest request) {
   const Transfer transfer(request.kind, request_bytes(request));
@@ -51,11 +52,13 @@ void SmallWrites::make(std::vector<IoCompletion>& done) {
 
 /// Lets the thread take from what was added, too. False when there is none, or it is held up.
 bool SmallWrites::share() {
-  if (alone_) return false;
+  if (rounds_alone_ > 0 && --rounds_alone_ > 0) return false;
   if (!thread_.joinable()) {
     Result<std::thread> started = start_background_thread("oncelog-writes", [this] { help(); });
-    alone_ = !started.ok();
-    if (alone_) return false;
+    if (!started.ok()) {
+      rounds_alone_ = kRoundsPerStartAttempt;
+      return false;
+    }
     thread_ = std::move(started).value();
   }
   {

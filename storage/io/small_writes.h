@@ -56,7 +56,7 @@ class SmallWrites {
   // driver only
   std::vector<IoRequest> added_;
   std::size_t lent_ = 0;  // made by the thread, or being made, and not yet taken
-  bool alone_ = false;    // the system allows no thread
+  int rounds_alone_ = 0;  // until the next attempt to start the thread
 
   std::vector<IoRequest> shared_;     // the driver's to change unless `helping_`
   std::atomic<std::size_t> next_{0};  // in shared_: whoever counts it up makes that one

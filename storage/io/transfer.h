@@ -17,12 +17,14 @@ class Transfer {
  public:
   enum class Next : std::uint8_t {
     kDone,      ///< nothing is left; a read may have met the end of the file
-    kContinue,  ///< send what is left (the same again after EINTR or EAGAIN)
+    kContinue,  ///< send what is left (the same again after a retriable error)
     kFail,      ///< see error_number()
   };
 
   /// Interruptions in a row, without progress, after which the operation fails with that errno.
   static constexpr int kRetriesMax = 100;
+  /// Pause before a blocking read or write is repeated after ENOMEM.
+  static constexpr int kMemoryBackOffMs = 10;
 
   /// `bytes_wanted` is 0 for a sync.
   Transfer(IoRequest::Kind kind, std::size_t bytes_wanted) noexcept
@@ -31,6 +33,11 @@ class Transfer {
   /// `result` as io_uring gives it: a count of bytes, or a negative errno. A write that moves
   /// nothing fails with EIO: repeating it could go on for ever.
   Next advance(std::int64_t result) noexcept;
+  /// The same for the return value and errno of a blocking system call. Backs off after ENOMEM.
+  Next advance_blocking(std::int64_t returned) noexcept;
+  /// Whether an io_uring completion reports a failure of the ring instead of the file, so that the
+  /// request must be repeated without calling `advance`.
+  bool is_ring_failure(std::int64_t result) const noexcept;
 
   /// Whether the OS must be asked at all: an empty read or write is done before it begins.
   bool needs_os() const noexcept { return kind_ == IoRequest::Kind::kSync || bytes_wanted_ > 0; }

@@ -150,6 +150,7 @@ std::size_t UringIoQueue::take_operation(IoRequest request, const Transfer& tran
   free_operations_.pop_back();
   operations_[index].request = std::move(request);
   operations_[index].transfer = transfer;
+  operations_[index].resubmitted = false;
   return index;
 }
 
@@ -275,6 +276,14 @@ void UringIoQueue::finish(std::size_t index, std::int64_t result, std::vector<Io
   Operation& operation = operations_[index];
   take_over(&operation);
   --in_kernel_;
+  if (operation.transfer.is_ring_failure(result)) {
+    if (std::exchange(operation.resubmitted, true)) {
+      make_here(index, done);
+    } else {
+      waiting_.push_front(index);
+    }
+    return;
+  }
   switch (operation.transfer.advance(result)) {
     case Transfer::Next::kDone:
       release(index, {}, done);
@@ -303,9 +312,7 @@ void UringIoQueue::make_small_writes(std::vector<IoCompletion>& done) {
   busy_here_ = false;
 }
 
-void UringIoQueue::make_here(std::vector<IoCompletion>& done) {
-  const std::size_t index = waiting_.front();
-  waiting_.pop_front();
+void UringIoQueue::make_here(std::size_t index, std::vector<IoCompletion>& done) {
   Operation& operation = operations_[index];
   busy_here_ = true;
   done.push_back(execute(std::move(operation.request), operation.transfer));
@@ -326,7 +333,8 @@ std::size_t UringIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t tim
   do {
     const bool sleeps = !finished();
     if (sleeps && in_kernel_ == 0 && waiting_.size() == 1) {
-      make_here(done);
+      make_here(waiting_.front(), done);
+      waiting_.pop_front();
     } else {
       enter(sleeps ? &deadline : nullptr);
     }
@@ -336,6 +344,7 @@ std::size_t UringIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t tim
   // What came back to be sent again, and the eventfd, must not wait for the next poll: the caller
   // may sleep on the ring's descriptor.
   enter(nullptr);
+  if (io_uring_sq_ready(&ring_) > 0) wake();  // the kernel was short of memory: poll again
   const std::size_t taken = done.size() - before;
   in_flight_ -= taken;
   return taken;

@@ -10,6 +10,9 @@
 // single operation that it would sleep for, by blocking calls. Syncs, reads and large writes run at
 // the same time in the ring.
 //
+// A request that the ring fails to run (Transfer::is_ring_failure) is submitted once more, and then
+// executed by a blocking call, which needs no kernel thread.
+//
 // `wake` writes to an eventfd that the ring itself reads, so that the ring's descriptor is the only
 // thing to sleep on. No thread of the kernel polls for us and no flag binds the ring to a thread:
 // the driver of a shard changes.
@@ -60,6 +63,7 @@ class UringIoQueue final : public IoQueue {
     IoRequest request;
     Transfer transfer{IoRequest::Kind::kSync, 0};
     std::vector<iovec> iovecs;
+    bool resubmitted = false;  // after a failure of the ring
   };
 
   UringIoQueue() = default;
@@ -75,9 +79,9 @@ class UringIoQueue final : public IoQueue {
   /// Takes all completions; whether `wake` was among them.
   bool reap(std::vector<IoCompletion>& done);
   void finish(std::size_t index, std::int64_t result, std::vector<IoCompletion>& done);
-  /// Makes small writes, or the oldest operation that waits, by blocking calls.
+  /// Makes small writes, or one operation that is not in the kernel, by blocking calls.
   void make_small_writes(std::vector<IoCompletion>& done);
-  void make_here(std::vector<IoCompletion>& done);
+  void make_here(std::size_t index, std::vector<IoCompletion>& done);
   void release(std::size_t index, Status status, std::vector<IoCompletion>& done);
 
   io_uring ring_{};

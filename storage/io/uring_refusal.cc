@@ -3,7 +3,8 @@
 
 #include <cerrno>
 #include <fstream>
-#include <system_error>
+
+#include "storage/base/errno_text.h"
 
 namespace oncelog {
 
@@ -26,7 +27,7 @@ std::string uring_refusal(int number, int disabled_sysctl) {
     case ENOMEM:
       return "ENOMEM: the limit of locked memory (RLIMIT_MEMLOCK) is too small";
     default:
-      return std::generic_category().message(number);
+      return errno_text(number);
   }
 }
 

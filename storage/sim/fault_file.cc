@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "storage/io/os_error.h"
 #include "storage/io/transfer.h"
 #include "storage/sim/errno_error.h"
 #include "storage/sim/page.h"
@@ -106,9 +107,9 @@ Status FaultFile::start_writeback(std::int64_t position, std::int64_t bytes) {
 
 Status FaultFile::sync() {
   FaultOutcome outcome = fault_on(*context_, FaultPoint::kFsync, path());
-  if (!outcome.status.ok()) lose_unsynced();
-  if (!outcome.status.ok() || outcome.skipped) return std::move(outcome.status);
-  return inner_->sync();
+  if (outcome.status.ok()) return outcome.skipped ? Status() : inner_->sync();
+  lose_unsynced();
+  return as_sync_failure(std::move(outcome.status).error());
 }
 
 Result<FileStat> FaultFile::stat() {

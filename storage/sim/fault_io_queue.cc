@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "storage/io/os_error.h"
 #include "storage/sim/errno_error.h"
 
 namespace oncelog::sim {
@@ -126,10 +127,9 @@ void FaultIoQueue::go_on_after(std::uint64_t token, const std::optional<FaultRul
   if (operation.transfer.advance(fault.answer) != Transfer::Next::kFail) return go_on(token);
   const bool is_sync = request.kind == IoRequest::Kind::kSync;
   if (is_sync) operation.file->lose_unsynced();
-  finish(token,
-         errno_error(operation.transfer.error_number(), operation.file->path(),
-                     is_sync ? -1 : request.position),
-         0);
+  const Error error = errno_error(operation.transfer.error_number(), operation.file->path(),
+                                  is_sync ? -1 : request.position);
+  finish(token, is_sync ? as_sync_failure(error) : error, 0);
 }
 
 bool FaultIoQueue::release_held() {

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "storage/io/os_error.h"
 #include "storage/sim/errno_error.h"
 
 namespace oncelog::sim {
@@ -95,7 +96,7 @@ Status SimFile::apply_sync(const Status& begun, std::uint64_t sequence) {
     process_->disk().lose_unsynced(inode_, sequence);
     losses_told_ = process_->disk().file(inode_).losses();
   }
-  return begun;
+  return as_sync_failure(begun.error());
 }
 
 void SimFile::lose_unsynced() {

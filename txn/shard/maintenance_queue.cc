@@ -5,12 +5,11 @@
 
 namespace oncelog {
 Executor& UpkeepLane::executor() {
-  if (!has_tried_ && shard_.io().has_threads()) {
+  if (!executor_ && shard_.io().has_threads()) {
     Result<std::unique_ptr<ThreadExecutor>> started =
         ThreadExecutor::create(1, ThreadPriority::kLow);
     if (started.ok()) executor_ = std::move(started).value();
   }
-  has_tried_ = true;
   return executor_ ? *executor_ : shard_.io().executor();
 }
 

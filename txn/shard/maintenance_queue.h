@@ -39,7 +39,6 @@ class UpkeepLane {
   Shard& shard_;
   std::optional<UpkeepPace> pace_;  // of removals, from the first one on
   std::unique_ptr<ThreadExecutor> executor_;
-  bool has_tried_ = false;  // to start it
   std::deque<Turn> waiting_;
   bool is_called_ = false;       // somebody has his turn, or will be given it
   std::int64_t free_at_ns_ = 0;  // then the next one has

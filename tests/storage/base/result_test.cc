@@ -54,8 +54,8 @@ TEST(Result, ACopyKeepsItsErrorWhenTheOtherIsUsedUp) {
 TEST(ResultDeathTest, ItsValueIsNotReadWhenThereIsNone) {
   const Result<int> result(make_error(ErrorCode::kIo, "no disk"));
 
-  EXPECT_DEATH(static_cast<void>(result.value()), "");
-  EXPECT_DEATH(static_cast<void>(Status{}.error()), "");
+  EXPECT_DEATH(static_cast<void>(result.value()), "KAFKA_STORAGE_ERROR: no disk");
+  EXPECT_DEATH(static_cast<void>(Status{}.error()), "error of a successful result");
 }
 
 TEST(ErrorCode, HasKafkasNameAndNumber) {

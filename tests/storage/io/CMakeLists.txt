@@ -4,6 +4,7 @@ oncelog_add_tests(oncelog_io_tests unit
   io_contract_test.cc
   io_queue_contract_test.cc
   io_threads_test.cc
+  shortage_test.cc
   sim_io_contract.cc
   system_io_contract.cc
   system_io_test.cc

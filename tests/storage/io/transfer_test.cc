@@ -72,7 +72,8 @@ TEST(Transfer, EveryErrnoFailsExceptInterruptionsH086) {
   for (const Kind kind : {Kind::kRead, Kind::kWrite, Kind::kSync}) {
     for (int number = 1; number <= kErrnoMax; ++number) {
       Transfer transfer(kind, kind == Kind::kSync ? 0 : 10);
-      const bool again = number == EINTR || number == EAGAIN;
+      const bool again =
+          number == EINTR || number == EAGAIN || (number == ENOMEM && kind != Kind::kSync);
 
       const Next next = transfer.advance(-number);
 

@@ -1,0 +1,15 @@
+// strerror in the C locale.
+#include "storage/base/errno_text.h"
+
+#include <clocale>
+#include <cstring>
+
+namespace oncelog {
+
+std::string errno_text(int number) {
+  static auto* const kLocale = ::newlocale(LC_ALL_MASK, "C", nullptr);
+  if (kLocale == nullptr) return "errno " + std::to_string(number);
+  return ::strerror_l(number, kLocale);
+}
+
+}  // namespace oncelog
