@@ -1,13 +1,11 @@
-// Shard: messages, the driver token, completions and callbacks.
+// Shard: the mailbox, the driver token and the order of a round.
 #include "txn/shard/shard.h"
 
 #include <algorithm>
 #include <bit>
 #include <chrono>
-#include <iterator>
 #include <utility>
 
-#include "storage/base/assert.h"
 #include "storage/io/background_thread.h"
 
 namespace oncelog {
@@ -16,7 +14,6 @@ namespace {
 constexpr int kRoundsMax = 8;                       // of one `poll`
 constexpr std::int64_t kDriverHasItNs = 1'000'000;  // the thread looks again for what is due
 
-thread_local bool running_callbacks = false;
 thread_local const Shard* driven = nullptr;  // whose round this thread is inside
 
 class MessageCallback final : public Shard::Callback {
@@ -35,7 +32,10 @@ Error blocking_refused() {
 }  // namespace
 
 Shard::Shard(std::shared_ptr<Io> io, std::unique_ptr<IoQueue> queue)
-    : io_(std::move(io)), queue_(std::move(queue)), metrics_(io_->clock()) {}
+    : io_(std::move(io)),
+      queue_(std::move(queue)),
+      metrics_(io_->clock()),
+      in_flight_(*queue_, metrics_) {}
 
 Status Shard::start_thread() {
   has_thread_ = true;  // before the thread reads it
@@ -58,14 +58,14 @@ Shard::~Shard() {
   if (thread_.joinable()) thread_.join();
   has_thread_ = false;
   // Without a thread, or after it: end what is in flight, so that no buffer or task outlives us.
-  while (in_flight_count_ > 0 || background_count_ > 0 || mailbox_size_ > 0)
+  while (in_flight_.count() > 0 || background_count_ > 0 || mailbox_size_ > 0)
     drive_once(-1, Runs::kNoCallbacks);
   while (posters_ > 0)
     std::this_thread::yield();
 }
 
 bool Shard::in_callback() {
-  return running_callbacks || driven != nullptr;
+  return CallbackQueue::is_running_here() || driven != nullptr;
 }
 
 void Shard::set_tick(std::int64_t interval_ms, std::function<void()> tick) {
@@ -74,7 +74,7 @@ void Shard::set_tick(std::int64_t interval_ms, std::function<void()> tick) {
 
 /// Whether the mailbox was empty: then the caller has to tell a driver.
 bool Shard::put(Message message) {
-  const std::lock_guard lock(mailbox_mutex_);
+  const MutexLock lock(mailbox_mutex_);
   mailbox_.push_back(std::move(message));
   mailbox_size_ = mailbox_.size();
   return mailbox_.size() == 1;
@@ -113,7 +113,7 @@ Status Shard::run_blocking(const std::function<void(Waiter&)>& start) {
     while (!waiter.done_)
       drive_once(-1, Runs::kNoCallbacks, &waiter);
     lock.lock();
-    Waiter* const next = let_go(has_work(), callback_count_ > 0);
+    Waiter* const next = let_go(has_work(), !callbacks_.empty());
     lock.unlock();
     call(next);
   }
@@ -190,20 +190,12 @@ Status Shard::drain_callbacks() {
 
 void Shard::drain_callbacks_once() {
   if (!has_thread_) {
-    run_callbacks();
+    callbacks_.run_all();
     return;
   }
   Parker reached;
   call_back([&reached] { reached.unpark(); });
   reached.park();
-}
-
-void Shard::drop_callbacks() {
-  std::vector<std::unique_ptr<Callback>>
-      dropped;  // destroyed without the lock: they may own anything
-  const std::lock_guard lock(callback_mutex_);
-  dropped.swap(callbacks_);
-  callback_count_ = 0;
 }
 
 std::size_t Shard::poll(std::int64_t timeout_ns) {
@@ -219,20 +211,20 @@ std::size_t Shard::poll(std::int64_t timeout_ns) {
     handled = drive_once(timeout_ns, Runs::kCallbacks);
     // What completions submitted reaches the kernel by another round only. A caller that sleeps as
     // long as it takes does so for that, too, unless there is something to call back.
-    for (int i = 1; i < kRoundsMax && unsubmitted_; ++i)
-      handled += drive_once(timeout_ns < 0 && callback_count_ == 0 ? -1 : 0, Runs::kCallbacks);
+    for (int i = 1; i < kRoundsMax && in_flight_.has_unsubmitted(); ++i)
+      handled += drive_once(timeout_ns < 0 && callbacks_.empty() ? -1 : 0, Runs::kCallbacks);
     std::unique_lock lock(token_mutex_);
     // Callbacks run below, and the queue's descriptor tells of operations that the kernel has.
-    Waiter* const next = let_go(mailbox_size_ > 0 || unsubmitted_, false);
+    Waiter* const next = let_go(mailbox_size_ > 0 || in_flight_.has_unsubmitted(), false);
     lock.unlock();
     call(next);
   }
-  if (!has_thread_) run_callbacks();
+  if (!has_thread_) callbacks_.run_all();
   return handled;
 }
 
 bool Shard::has_work() const {
-  return mailbox_size_ > 0 || in_flight_count_ > 0;
+  return mailbox_size_ > 0 || in_flight_.count() > 0;
 }
 
 std::int64_t Shard::bounded_timeout(std::int64_t timeout_ns) const {
@@ -246,30 +238,28 @@ std::size_t Shard::drive_once(std::int64_t timeout_ns, Runs runs, const Waiter* 
   driven = this;
   // A sync follows the write that it was submitted by, before messages begin another write beside
   // it: the next group grows meanwhile.
-  queue_went_first_ = unsubmitted_ && in_flight_count_ == 1 && !queue_went_first_;
+  queue_went_first_ = in_flight_.has_unsubmitted() && in_flight_.count() == 1 && !queue_went_first_;
   std::size_t handled = 0;
   if (!queue_went_first_) {
     handled = run_messages();
     end_round(runs);
   }
   if (own != nullptr && own->done_) timeout_ns = 0;
-  if (handled > 0 && in_flight_count_ == 0) timeout_ns = 0;
+  if (handled > 0 && in_flight_.count() == 0) timeout_ns = 0;
   if (!io_->has_threads() && background_count_ > 0 && handled == 0 && io_->executor().run_one()) {
     timeout_ns = 0;
     ++handled;
   }
   // The queue makes a single operation on this thread, and messages may wait as long as that takes.
-  const bool single_operation = unsubmitted_ && in_flight_count_ == 1;
+  const bool single_operation = in_flight_.has_unsubmitted() && in_flight_.count() == 1;
   if (timeout_ns != 0) {
     sleeping_ = true;
     if (mailbox_size_ > 0 && !single_operation) timeout_ns = 0;
-    if (runs == Runs::kCallbacks && callback_count_ > 0) timeout_ns = 0;
+    if (runs == Runs::kCallbacks && !callbacks_.empty()) timeout_ns = 0;
   }
-  completed_.clear();
-  unsubmitted_ = false;
-  queue_->poll(completed_, bounded_timeout(timeout_ns));
+  in_flight_.poll(bounded_timeout(timeout_ns));
   sleeping_ = false;
-  handled += run_completions();
+  handled += in_flight_.run_handlers();
   if (!timers_.empty()) timers_.run(io_->clock().monotonic_ns());
   end_round(runs);
   driven = nullptr;
@@ -284,37 +274,17 @@ void Shard::end_round(Runs runs) {
     last.message();
   }
   at_round_end_.clear();
-  queue_new_callbacks();
-  if (runs == Runs::kNoCallbacks && callback_count_ > 0 && has_thread_) {
+  callbacks_.publish_staged();
+  if (runs == Runs::kNoCallbacks && !callbacks_.empty() && has_thread_) {
     const std::lock_guard lock(token_mutex_);
     thread_called_.notify_one();
   }
   wake_finished();
 }
 
-std::size_t Shard::run_completions() {
-  // A completion's handler may submit; the vector must not change under it.
-  std::vector<IoCompletion> completed = std::exchange(completed_, {});
-  const std::size_t count = completed.size();
-  const std::int64_t now_ns = completed.empty() ? 0 : metrics_.now_ns();
-  for (IoCompletion& completion : completed) {
-    const auto place = static_cast<std::size_t>(completion.token);
-    ONCELOG_ASSERT(place < in_flight_.size());
-    ONCELOG_ASSERT(in_flight_[place].done);
-    const InFlight ended = std::exchange(in_flight_[place], {});
-    free_places_.push_back(place);
-    --in_flight_count_;
-    metrics_.count_io(completion.kind, ended.begun_ns, now_ns);
-    ended.done(std::move(completion));
-  }
-  completed.clear();
-  completed_ = std::move(completed);
-  return count;
-}
-
 std::size_t Shard::run_messages() {
   {
-    const std::lock_guard lock(mailbox_mutex_);
+    const MutexLock lock(mailbox_mutex_);
     running_.swap(mailbox_);
     mailbox_size_ = 0;
   }
@@ -323,36 +293,6 @@ std::size_t Shard::run_messages() {
     message();
   running_.clear();
   return count;
-}
-
-void Shard::run_callbacks() {
-  const std::lock_guard running(callback_run_mutex_);
-  {
-    const std::lock_guard lock(callback_mutex_);
-    run_now_.swap(callbacks_);
-    callback_count_ = 0;
-  }
-  running_callbacks = true;
-  for (std::unique_ptr<Callback>& callback : run_now_) {
-    callback->run();
-    callback = nullptr;  // what it holds may be the last reference to a log
-  }
-  running_callbacks = false;
-  run_now_.clear();
-}
-
-void Shard::submit(IoRequest request, std::shared_ptr<void> owner, IoDone done) {
-  if (free_places_.empty()) {
-    free_places_.push_back(in_flight_.size());
-    in_flight_.emplace_back();
-  }
-  const std::size_t place = free_places_.back();
-  free_places_.pop_back();
-  in_flight_[place] = {std::move(owner), std::move(done), metrics_.now_ns()};
-  ++in_flight_count_;
-  unsubmitted_ = true;
-  request.token = place;
-  queue_->submit(std::move(request));
 }
 
 void Shard::background(std::function<void()> work, Message then, Executor* executor) {
@@ -372,28 +312,15 @@ void Shard::background(std::function<void()> work, Message then, Executor* execu
 
 void Shard::call_back(std::unique_ptr<Callback> callback) {
   if (driven == this) {
-    new_callbacks_.push_back(std::move(callback));
+    callbacks_.stage(std::move(callback));
     return;
   }
-  {
-    const std::lock_guard lock(callback_mutex_);
-    callbacks_.push_back(std::move(callback));
-    callback_count_ = callbacks_.size();
-  }
+  callbacks_.push(std::move(callback));
   announce_callbacks();
 }
 
 void Shard::call_back(Message callback) {
   call_back(std::make_unique<MessageCallback>(std::move(callback)));
-}
-
-/// Queues those of the round that ends, all at once.
-void Shard::queue_new_callbacks() {
-  if (new_callbacks_.empty()) return;
-  const std::lock_guard lock(callback_mutex_);
-  std::move(new_callbacks_.begin(), new_callbacks_.end(), std::back_inserter(callbacks_));
-  callback_count_ = callbacks_.size();
-  new_callbacks_.clear();
 }
 
 void Shard::announce_callbacks() {
@@ -407,7 +334,7 @@ void Shard::thread_main() {
   while (true) {
     const auto ready = [this] {
       const bool is_earlier = timers_.next_ns() < thread_waits_until_ns_;
-      return callback_count_ > 0 || (!driving_ && (stopping_ || has_work() || is_earlier));
+      return !callbacks_.empty() || (!driving_ && (stopping_ || has_work() || is_earlier));
     };
     thread_waits_until_ns_ = timers_.next_ns();
     std::int64_t wait_ns = bounded_timeout(-1);
@@ -424,7 +351,7 @@ void Shard::thread_main() {
       // Sleeps only while something is in flight: an idle shard's token is free for callers.
       do
         drive_once(has_work() ? -1 : 0, Runs::kCallbacks);
-      while (has_work() && callback_count_ == 0);
+      while (has_work() && callbacks_.empty());
       lock.lock();
       if (Waiter* const next = let_go(false, false)) {  // this thread sees itself what is left
         lock.unlock();
@@ -432,12 +359,12 @@ void Shard::thread_main() {
         lock.lock();
       }
     }
-    if (callback_count_ > 0) {
+    if (!callbacks_.empty()) {
       lock.unlock();
-      run_callbacks();
+      callbacks_.run_all();
       lock.lock();
     }
-    if (stopping_ && !has_work() && callback_count_ == 0) return;
+    if (stopping_ && !has_work() && callbacks_.empty()) return;
   }
 }
 

@@ -43,7 +43,10 @@
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
+#include "storage/base/thread_annotations.h"
 #include "storage/io/parker.h"
+#include "txn/shard/callback_queue.h"
+#include "txn/shard/in_flight_io.h"
 #include "txn/shard/metrics_recorder.h"
 #include "txn/shard/shard_callback.h"
 #include "txn/shard/shard_timers.h"
@@ -70,7 +73,7 @@ class Shard {
   /// the store's thread, or here when there is none. kInvalidArgument inside a callback.
   Status drain_callbacks();
   /// Destroys callbacks that nobody will run: without a thread, when the store goes away.
-  void drop_callbacks();
+  void drop_callbacks() { callbacks_.drop_all(); }
   /// Driver::kCaller: one round, then callbacks. 0 inside a callback.
   std::size_t poll(std::int64_t timeout_ns);
   int native_handle() const { return queue_->native_handle(); }
@@ -81,9 +84,11 @@ class Shard {
   Status start_thread();
 
   // ---- driver only
-  using IoDone = std::function<void(IoCompletion&&)>;
+  using IoDone = InFlightIo::Done;
   /// Keeps `owner` until `done` has run.
-  void submit(IoRequest request, std::shared_ptr<void> owner, IoDone done);
+  void submit(IoRequest request, std::shared_ptr<void> owner, IoDone done) {
+    in_flight_.submit(std::move(request), std::move(owner), std::move(done));
+  }
   /// Runs `work` on the executor, or on that one, and then `then` as a message.
   void background(std::function<void()> work, Message then, Executor* executor = nullptr);
   /// Runs `message` at that time of the monotonic clock or soon after; not if the shard goes first.
@@ -106,11 +111,6 @@ class Shard {
   static bool in_callback();
 
  private:
-  struct InFlight {
-    std::shared_ptr<void> owner;
-    IoDone done;
-    std::int64_t begun_ns = 0;
-  };
   struct AtRoundEnd {
     std::shared_ptr<void> owner;
     Message message;
@@ -121,13 +121,10 @@ class Shard {
   std::size_t drive_once(std::int64_t timeout_ns, Runs runs, const Waiter* own = nullptr);
   bool put(Message message);
   std::size_t run_messages();
-  std::size_t run_completions();
   void end_round(Runs runs);
   void sleep(Waiter& waiter, std::unique_lock<std::mutex> lock);
   void call(Waiter* waiter);
   void wake_finished();
-  void queue_new_callbacks();
-  void run_callbacks();
   void drain_callbacks_once();
   void thread_main();
   bool has_work() const;
@@ -139,8 +136,8 @@ class Shard {
   std::unique_ptr<IoQueue> queue_;
   MetricsRecorder metrics_;
 
-  std::mutex mailbox_mutex_;
-  std::vector<Message> mailbox_;  // guarded by mailbox_mutex_
+  Mutex mailbox_mutex_;
+  std::vector<Message> mailbox_ ONCELOG_GUARDED_BY(mailbox_mutex_);
   std::atomic<std::size_t> mailbox_size_{0};
   std::atomic<bool> sleeping_{false};  // the driver is in, or about to enter, a sleeping poll
 
@@ -152,24 +149,15 @@ class Shard {
   std::uint32_t next_sign_ = 1;  // guarded by token_mutex_; several callers may have the same
   Bell bell_;                    // where they sleep
 
-  std::mutex callback_run_mutex_;  // held while callbacks run; taken before callback_mutex_
-  std::vector<std::unique_ptr<Callback>> run_now_;  // guarded by callback_run_mutex_
-  std::mutex callback_mutex_;
-  std::vector<std::unique_ptr<Callback>> callbacks_;  // guarded by callback_mutex_
-  std::atomic<std::size_t> callback_count_{0};
+  CallbackQueue callbacks_;
 
   // driver only
-  std::vector<InFlight> in_flight_;  // a request's token is its place here
-  std::vector<std::size_t> free_places_;
-  std::atomic<std::size_t> in_flight_count_{0};
+  InFlightIo in_flight_;
   std::size_t background_count_ = 0;
   std::atomic<std::size_t> posters_{0};  // executor tasks that still touch this shard
   std::vector<Message> running_;
-  std::vector<IoCompletion> completed_;
   std::vector<AtRoundEnd> at_round_end_;
-  std::vector<Waiter*> finished_;                         // blocking calls that ended in this round
-  std::vector<std::unique_ptr<Callback>> new_callbacks_;  // of this round
-  bool unsubmitted_ = false;       // the queue may hold operations that `poll` has not handed over
+  std::vector<Waiter*> finished_;  // blocking calls that ended in this round
   bool queue_went_first_ = false;  // in the last round
 
   ShardTimers timers_;

@@ -1,0 +1,41 @@
+// Matches I/O completions with their handlers.
+#include "txn/shard/in_flight_io.h"
+
+#include <utility>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+
+void InFlightIo::submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done&& done) {
+  if (free_slots_.empty()) {
+    free_slots_.push_back(slots_.size());
+    slots_.emplace_back();
+  }
+  const std::size_t slot = free_slots_.back();
+  free_slots_.pop_back();
+  slots_[slot] = {std::move(owner), std::move(done), metrics_.now_ns()};
+  ++count_;
+  unsubmitted_ = true;
+  request.token = slot;
+  queue_.submit(std::move(request));
+}
+
+std::size_t InFlightIo::run_handlers() {
+  const std::size_t handled = completed_.size();
+  const std::int64_t now_ns = completed_.empty() ? 0 : metrics_.now_ns();
+  for (IoCompletion& completion : completed_) {
+    const auto slot = static_cast<std::size_t>(completion.token);
+    ONCELOG_ASSERT(slot < slots_.size());
+    ONCELOG_ASSERT(slots_[slot].done);
+    const Slot ended = std::exchange(slots_[slot], {});
+    free_slots_.push_back(slot);
+    --count_;
+    metrics_.count_io(completion.kind, ended.begun_ns, now_ns);
+    ended.done(std::move(completion));
+  }
+  completed_.clear();
+  return handled;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,56 @@
+// The I/O requests that a shard has submitted, each with its completion handler.
+//
+// THREADS  the shard's driver only; `count` from any thread.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "oncelog/io_queue.h"
+
+#include "txn/shard/metrics_recorder.h"
+
+namespace oncelog {
+
+class InFlightIo {
+ public:
+  using Done = std::function<void(IoCompletion&&)>;
+
+  /// `queue` and `metrics` outlive this object.
+  InFlightIo(IoQueue& queue, MetricsRecorder& metrics) : queue_(queue), metrics_(metrics) {}
+
+  /// Overwrites the request's token. Keeps `owner` alive until `done` has run.
+  void submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done&& done);
+  /// Polls the queue and keeps the completions for `run_handlers`.
+  void poll(std::int64_t timeout_ns) {
+    unsubmitted_ = false;
+    queue_.poll(completed_, timeout_ns);
+  }
+  /// Returns the number of handlers run. A handler may submit, but not poll.
+  std::size_t run_handlers();
+
+  std::size_t count() const { return count_; }
+  /// Whether the queue may hold requests that no `poll` has passed to the kernel yet.
+  bool has_unsubmitted() const { return unsubmitted_; }
+
+ private:
+  struct Slot {
+    std::shared_ptr<void> owner;
+    Done done;
+    std::int64_t begun_ns = 0;
+  };
+
+  IoQueue& queue_;
+  MetricsRecorder& metrics_;
+  std::vector<Slot> slots_;  // indexed by token
+  std::vector<std::size_t> free_slots_;
+  std::vector<IoCompletion> completed_;
+  std::atomic<std::size_t> count_{0};
+  bool unsubmitted_ = false;
+};
+
+}  // namespace oncelog
