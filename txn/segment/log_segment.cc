@@ -1,6 +1,7 @@
 // Segments of an open log and the cache of sealed ones.
 #include "txn/segment/log_segment.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 #include <vector>
@@ -101,15 +102,30 @@ Result<ReadableSegmentPtr> SegmentCache::open(const LogSegment& segment, bool wi
 }
 
 ReadableSegmentPtr SegmentCache::keep(const LogSegment& segment, ReadableSegment open) {
-  std::vector<ReadableSegmentPtr> closed;  // destroyed after the lock
+  const std::size_t capacity = std::min(segments_max_, files_.descriptor_limit() / 4);
+  ReadableSegmentPtr replaced;             // destroyed after the lock
+  std::vector<ReadableSegmentPtr> closed;  // likewise
   auto kept = std::make_shared<const ReadableSegment>(open);
-  const std::lock_guard lock(mutex_);
-  closed.push_back(segment.set_cached(std::move(open)));
+  const MutexLock lock(mutex_);
+  replaced = segment.set_cached(std::move(open));
   if (by_segment_.contains(&segment)) return kept;
   entries_.push_front(&segment);
   by_segment_.emplace(&segment, entries_.begin());
+  closed = evict_down_to(capacity);
+  return kept;
+}
+
+bool SegmentCache::shrink() {
+  std::vector<ReadableSegmentPtr> closed;  // destroyed after the lock
+  const MutexLock lock(mutex_);
+  closed = evict_down_to(entries_.size() / 2);
+  return !closed.empty();
+}
+
+std::vector<ReadableSegmentPtr> SegmentCache::evict_down_to(std::size_t count) {
+  std::vector<ReadableSegmentPtr> closed;
   std::size_t spared_max = entries_.size();  // they may all be read all the time
-  while (entries_.size() > segments_max_) {
+  while (entries_.size() > count) {
     const LogSegment* const oldest = entries_.back();
     if (spared_max > 0 && oldest->read_.exchange(false, std::memory_order_relaxed)) {
       --spared_max;
@@ -120,12 +136,12 @@ ReadableSegmentPtr SegmentCache::keep(const LogSegment& segment, ReadableSegment
     by_segment_.erase(oldest);
     entries_.pop_back();
   }
-  return kept;
+  return closed;
 }
 
 void SegmentCache::forget(const LogSegment& segment) {
   ReadableSegmentPtr closed;  // destroyed after the lock
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = by_segment_.find(&segment);
   if (found == by_segment_.end()) return;
   closed = segment.set_cached({});

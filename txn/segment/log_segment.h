@@ -15,6 +15,7 @@
 #include <mutex>
 #include <string>
 #include <unordered_map>
+#include <vector>
 
 #include "oncelog/io.h"
 #include "oncelog/result.h"
@@ -24,6 +25,7 @@
 #include "index/sidecar.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
+#include "storage/base/thread_annotations.h"
 #include "txn/segment/shared_slot.h"
 
 namespace oncelog {
@@ -45,7 +47,8 @@ class LogSegment;
 
 /// Keeps files and indexes of sealed segments open, a bounded number of them. Readers that find
 /// theirs open do not come here; they leave a mark on the segment, and one that was not marked
-/// since the last look is closed first.
+/// since the last look is closed first. The cache uses at most a quarter of the current descriptor
+/// limit; active segments and the application need the rest.
 ///
 /// THREADS  any thread.
 class SegmentCache {
@@ -56,17 +59,21 @@ class SegmentCache {
   /// Opens the file, and loads the indexes if asked for, as far as that is not done.
   Result<ReadableSegmentPtr> open(const LogSegment& segment, bool with_indexes);
   void forget(const LogSegment& segment);
+  /// Evicts half of the segments to free descriptors. Returns false if the cache was empty.
+  bool shrink();
 
  private:
   using Entries = std::list<const LogSegment*>;
 
   ReadableSegmentPtr keep(const LogSegment& segment, ReadableSegment open);
+  /// Returns the evicted files, for the caller to close after releasing the lock.
+  std::vector<ReadableSegmentPtr> evict_down_to(std::size_t count) ONCELOG_REQUIRES(mutex_);
 
   FileSystem& files_;
   const std::size_t segments_max_;
-  std::mutex mutex_;
-  Entries entries_;  // newest first; guarded by mutex_
-  std::unordered_map<const LogSegment*, Entries::iterator> by_segment_;  // guarded by mutex_
+  Mutex mutex_;
+  Entries entries_ ONCELOG_GUARDED_BY(mutex_);  // newest first
+  std::unordered_map<const LogSegment*, Entries::iterator> by_segment_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 class LogSegment {
