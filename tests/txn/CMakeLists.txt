@@ -29,6 +29,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   log/log_truncate_test.cc
   maintenance/log_retention_test.cc
   maintenance/retention_test.cc
+  read/fetch_corruption_test.cc
   read/log_fetch_pages_test.cc
   read/log_fetch_test.cc
   records/internal_records_test.cc

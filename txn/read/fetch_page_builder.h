@@ -20,12 +20,15 @@ namespace oncelog {
 class FetchPageBuilder {
  public:
   static constexpr std::size_t kMemoryAlignment = 64;
+  /// Each file range holds a descriptor that the segment cache cannot reclaim.
+  static constexpr std::size_t kFileRangesMax = 8;
 
   /// Ends the buffer's last page.
   FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request);
 
   std::size_t count() const { return count_; }
   std::int64_t stored_bytes() const { return stored_bytes_; }
+  bool has_room_for_file() const { return ranges_.size() < kFileRangesMax; }
   /// Behind the last batch taken. REQUIRES: count() > 0.
   Offset next_offset() const { return next_offset_; }
   /// REQUIRES: i < count(), and the request asks for verdicts when it wants file ranges only.

@@ -6,6 +6,8 @@
 #include "txn/read/log_reader.h"
 
 #include <algorithm>
+#include <limits>
+#include <unordered_map>
 #include <utility>
 
 #include "txn/read/fetch_page_builder.h"
@@ -34,14 +36,15 @@ struct Barrier {
 
 std::optional<Barrier> next_barrier(const SegmentList& list, Offset offset) {
   std::optional<Barrier> nearest;
-  const auto take = [&](Offset first, Offset last, bool damaged) {
-    if (last < offset) return;
-    if (!nearest || first < nearest->first) nearest = Barrier{first, last, damaged};
+  const auto take = [&](const auto& ranges, bool damaged) {
+    const auto next =
+        std::partition_point(ranges.begin(), ranges.end(),
+                             [offset](const auto& range) { return range.last_offset < offset; });
+    if (next == ranges.end() || (nearest && nearest->first <= next->first_offset)) return;
+    nearest = Barrier{next->first_offset, next->last_offset, damaged};
   };
-  for (const GapFinding& gap : list.gaps)
-    take(gap.first_offset, gap.last_offset, false);
-  for (const DamagedRange& range : list.damaged)
-    take(range.first_offset, range.last_offset, true);
+  take(list.gaps, false);
+  take(list.damaged, true);
   return nearest;
 }
 
@@ -85,6 +88,9 @@ Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchR
         page.set_end(place);
       }
       gathered.bytes_needed = read.bytes_needed;
+      if (page.count() == 0) {  // skip a compaction gap that ends at a withheld batch
+        gathered.next_offset = std::max(gathered.next_offset, std::min(read.withheld_from, stop));
+      }
       if (read.full || read.stopped) break;
     }
     // Nothing of this segment is left, so a reader need not stay below the next one (H-103).
@@ -114,19 +120,35 @@ Status collect_aborted(const SegmentList& list, std::size_t first_segment, Offse
   return {};
 }
 
-BatchVerdict verdict_of(const BatchHeader& header, const std::vector<AbortedRange>& aborted,
-                        const std::vector<OngoingTxn>& open) {
-  const auto covers = [&](const auto& txn) {
-    return txn.producer_id == header.producer_id && txn.first_offset <= header.base_offset;
+/// Gives each batch its verdict in one pass over the page and its aborted transactions.
+void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder& page) {
+  struct Transactions {
+    Offset aborted_until = kNoOffset;  // the last abort marker of those begun so far
+    Offset open_from = std::numeric_limits<Offset>::max();
   };
-  const auto ends = [&](const AbortedRange& txn) {
-    return covers(txn) && header.last_offset() < txn.last_offset;
+  std::unordered_map<ProducerId, Transactions> producers;
+  for (const OngoingTxn& txn : undecided) {
+    Offset& from = producers[txn.producer_id].open_from;
+    from = std::min(from, txn.first_offset);
+  }
+  const auto verdict_of = [&producers](const BatchHeader& header) {
+    if (header.is_control()) return BatchVerdict::kControl;
+    if (!header.is_transactional()) return BatchVerdict::kNonTransactional;
+    const auto found = producers.find(header.producer_id);
+    if (found == producers.end()) return BatchVerdict::kCommitted;
+    if (header.last_offset() < found->second.aborted_until) return BatchVerdict::kAborted;
+    return header.base_offset >= found->second.open_from ? BatchVerdict::kOpen
+                                                         : BatchVerdict::kCommitted;
   };
-  if (header.is_control()) return BatchVerdict::kControl;
-  if (!header.is_transactional()) return BatchVerdict::kNonTransactional;
-  if (std::any_of(aborted.begin(), aborted.end(), ends)) return BatchVerdict::kAborted;
-  if (std::any_of(open.begin(), open.end(), covers)) return BatchVerdict::kOpen;
-  return BatchVerdict::kCommitted;
+  auto next = page.aborted().begin();
+  for (std::size_t i = 0; i < page.count(); ++i) {
+    for (; next != page.aborted().end() && next->first_offset <= page.header(i).base_offset;
+         ++next) {
+      Offset& until = producers[next->producer_id].aborted_until;
+      until = std::max(until, next->last_offset);
+    }
+    page.verdicts().push_back(verdict_of(page.header(i)));
+  }
 }
 
 }  // namespace
@@ -193,8 +215,7 @@ Status LogReader::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder
   if (!list || first == list->segments.size())
     return make_error(ErrorCode::kBusy, "the log was cut meanwhile, try again").at(directory());
   ONCELOG_TRY(collect_aborted(*list, first, from, page));
-  for (std::size_t i = 0; i < page.count(); ++i)
-    page.verdicts().push_back(verdict_of(page.header(i), page.aborted(), undecided));
+  assign_verdicts(undecided, page);
   return {};
 }
 

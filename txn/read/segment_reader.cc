@@ -27,77 +27,6 @@ std::int64_t size_of(std::span<const std::byte> batch) {
   return std::int64_t{length} + std::int64_t{kBatchLogOverheadBytes};
 }
 
-/// Finds where the first batch that reaches an offset begins, whatever the index says: an entry
-/// that does not lead to a batch costs a scan from the start, never an answer.
-class BatchLocator {
- public:
-  BatchLocator(const LogSegment& segment, const ReadableSegment& open, std::int64_t size)
-      : segment_(segment), file_(*open.file), index_(*open.indexes->offset), size_(size) {}
-
-  /// -1: no batch of this segment reaches `offset`. kDamaged when it may have been where bytes are
-  /// bad.
-  Result<std::int64_t> find(Offset offset) const {
-    const std::int64_t hint = index_.lookup(offset).position;
-    if (hint > 0) {
-      ONCELOG_TRY_ASSIGN(const Found found, scan(hint, offset));
-      const bool is_astray = found.position == hint && found.base_offset > offset;
-      if (found.position >= 0 && !is_astray) return found.position;
-      const bool reaches_offset = segment_.next_offset() > offset;
-      if (!reaches_offset && !found.bad_spot) return -1;
-    }
-    return scan_all(offset);
-  }
-
- private:
-  struct Found {
-    std::int64_t position = -1;  // -1: none
-    Offset base_offset = 0;
-    std::optional<BadSpot> bad_spot;
-  };
-
-  /// From the start, over damage with the help of the index.
-  Result<std::int64_t> scan_all(Offset offset) const {
-    ONCELOG_TRY_ASSIGN(Found found, scan(0, offset));
-    while (found.position < 0 && found.bad_spot) {
-      const BadSpot bad = *found.bad_spot;
-      const std::optional<OffsetIndexEntry> behind = index_.first_from_position(bad.position + 1);
-      bool lost = !behind;
-      if (behind) {
-        ONCELOG_TRY_ASSIGN(found, scan(behind->position, offset));
-        lost = found.position == behind->position && found.base_offset > offset;
-      }
-      if (lost) {
-        return make_error(ErrorCode::kDamaged, bad.what)
-            .at(file_.path(), bad.position)
-            .with_offset(bad.expected_offset);
-      }
-    }
-    return found.position;
-  }
-
-  Result<Found> scan(std::int64_t begin, Offset offset) const {
-    ScanOptions options;
-    options.begin = begin;
-    options.end = size_;
-    options.segment_base = segment_.base_offset();
-    options.headers_only = true;
-    options.chunk_bytes = std::size_t{kHeaderChunkBytes};
-    SegmentScanner scanner(file_, options);
-    while (true) {
-      ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
-      if (!batch) return Found{-1, 0, scanner.bad_spot()};
-      if (batch->header.last_offset() >= offset) {
-        return Found{batch->position, batch->header.base_offset, {}};
-      }
-    }
-  }
-
-  const LogSegment& segment_;
-  File& file_;
-  const OffsetIndex& index_;
-  const std::int64_t size_;
-};
-
 }  // namespace
 
 SegmentReader::SegmentReader(const LogSegment& segment, const FetchRequest& request, Offset stop,
@@ -110,6 +39,10 @@ SegmentReader::SegmentReader(const LogSegment& segment, const FetchRequest& requ
       expected_(segment.base_offset()) {}
 
 Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
+  if (!page_.has_room_for_file()) {
+    result_.full = true;
+    return result_;
+  }
   ONCELOG_TRY_ASSIGN(open_, segment_.open(!begin));
   const bool in_place = !request_.file_ranges_only;
   if (!begin && in_place) {
@@ -118,9 +51,14 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
     if (done) return result_;
     if (result_.position >= 0) return scan(position_);
   }
-  if (!begin) {
-    ONCELOG_TRY_ASSIGN(begin, BatchLocator(segment_, *open_, size_).find(request_.offset));
-    if (*begin < 0) return result_;
+  if (begin) {
+    expected_ = std::max(segment_.base_offset(), request_.offset);
+  } else {
+    ONCELOG_TRY_ASSIGN(const BatchLocator::Location found,
+                       locator().find(*open_->indexes->offset, request_.offset));
+    if (found.position < 0) return result_;
+    begin = found.position;
+    expected_ = found.base_offset;
   }
   if (in_place) {
     ONCELOG_TRY_ASSIGN(const bool done, walk(*begin, *begin, false));
@@ -135,7 +73,6 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
 Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_hint) {
   position_ = begin;
   near_ = near;
-  expected_ = segment_.base_offset();
   take_memory();
   while (position_ < size_) {
     if (page_.count() > 0 && room() < kHeaderBytes) {
@@ -153,12 +90,16 @@ Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_
       ONCELOG_TRY_ASSIGN(partial, decode_header(bytes));
     }
     const BatchHeader& header = batch ? batch->header() : partial;
-    const bool is_astray =
-        is_hint && position_ == begin && begin > 0 && header.base_offset > request_.offset;
+    // Before the wanted offset, a gap may also come from a corrupt header that was skipped.
+    const bool is_astray = is_hint && page_.count() == 0 && position_ > 0 &&
+                           (position_ == begin || verifies()) &&
+                           header.base_offset > request_.offset;
     switch (is_astray ? Judgement::kUnusual : judge(header)) {
       case Judgement::kUnusual:
         return false;
       case Judgement::kStop:
+        if (verifies() && page_.count() == 0) return false;  // the header may be corrupt
+        result_.withheld_from = header.base_offset;
         result_.stopped = true;
         return true;
       case Judgement::kFull:
@@ -177,7 +118,7 @@ Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_
       if (!is_there) return false;
       continue;
     }
-    if (request_.verify_crc && !batch->crc_matches()) return false;
+    if (verifies() && !is_intact(*batch)) return false;
     page_.add(*batch);
     pass(header);
     result_.position = position_;
@@ -187,7 +128,19 @@ Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_
     }
   }
   const bool reaches_offset = segment_.next_offset() > request_.offset;
-  return !is_hint || begin == 0 || result_.position >= 0 || !reaches_offset;
+  return !is_hint || result_.position >= 0 || !reaches_offset;
+}
+
+/// Verifies the batch at `position_`. After a read error the slow path decides.
+bool SegmentReader::is_intact(const RecordBatchView& batch) const {
+  if (!batch.crc_matches()) return false;
+  const BatchHeader& header = batch.header();
+  if (header.base_offset == expected_) return true;
+  const std::size_t end = memory_at_ + batch.bytes().size();
+  const Result<Offset> successor = end + sizeof(Offset) <= memory_end_
+                                       ? load_be<Offset>(memory_, end)
+                                       : locator().offset_at(position_ + header.size_bytes());
+  return successor.ok() && !is_displaced(header, expected_, *successor);
 }
 
 /// What is in memory of the batch at `position_`, its header at least. Empty when no batch v2 can
@@ -261,7 +214,8 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
   options.begin = begin;
   options.end = size_;
   options.segment_base = segment_.base_offset();
-  options.check_crc = request_.verify_crc && !request_.file_ranges_only;
+  options.expected_offset = expected_;
+  options.check_crc = verifies();
   options.headers_only = request_.file_ranges_only;
   options.chunk_bytes = static_cast<std::size_t>(
       std::clamp<std::int64_t>(std::min(room(), size_ - begin), 1024, 1 << 20));
@@ -271,18 +225,18 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
   }
   SegmentScanner scanner(*file, options);
   while (true) {
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
+    ONCELOG_TRY_ASSIGN(const BatchLocator::Step step, locator().next(scanner));
+    const std::optional<ScannedBatch>& batch = step.batch;
     if (!batch) {
-      if (!scanner.bad_spot()) return result_;
+      if (!step.corruption) return result_;
       if (page_.count() > 0) {  // what lies before it is good; the next fetch meets it first
         result_.stopped = true;
         return result_;
       }
-      return make_error(ErrorCode::kDamaged, scanner.bad_spot()->what)
-          .at(file->path(), scanner.position())
-          .with_offset(scanner.next_offset());
+      return locator().error_of(*step.corruption);
     }
     if (batch->header.last_offset() >= stop_) {
+      result_.withheld_from = batch->header.base_offset;
       result_.stopped = true;
       return result_;
     }

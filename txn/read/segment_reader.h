@@ -13,6 +13,7 @@
 
 #include "oncelog/fetch.h"
 
+#include "txn/read/batch_locator.h"
 #include "txn/read/fetch_page_builder.h"
 #include "txn/segment/log_segment.h"
 
@@ -20,10 +21,11 @@ namespace oncelog {
 
 /// How the reading of a segment ended: at its end, unless one of the flags is set.
 struct SegmentRead {
-  bool full = false;              ///< the page has no room for the next batch
-  bool stopped = false;           ///< at the stop offset, or at damage behind what was taken
-  std::int64_t bytes_needed = 0;  ///< size of a first batch that does not fit
-  std::int64_t position = -1;     ///< in the file, behind the last batch taken; -1: none was
+  bool full = false;                 ///< the page has no room for the next batch
+  bool stopped = false;              ///< at the stop offset, or at damage behind what was taken
+  std::int64_t bytes_needed = 0;     ///< size of a first batch that does not fit
+  std::int64_t position = -1;        ///< in the file, behind the last batch taken; -1: none was
+  Offset withheld_from = kNoOffset;  ///< base offset of the batch that reached the stop offset
 };
 
 /// For one `read`. LIFETIME  borrows what it is given.
@@ -33,9 +35,9 @@ class SegmentReader {
   SegmentReader(const LogSegment& segment, const FetchRequest& request, Offset stop,
                 FetchPageBuilder& page);
 
-  /// Takes batches from the first on that reaches the request's offset. `begin` is a batch border
-  /// at or before it; without one the index is asked. kDamaged when bytes are bad and the page
-  /// holds nothing from before them; I/O errors.
+  /// Takes batches from the first on that reaches the request's offset. `begin` is the position
+  /// of that batch, if it starts at or after the offset; without one the index is asked. kDamaged
+  /// when bytes are bad and the page holds nothing from before them; I/O errors.
   Result<SegmentRead> read(std::optional<std::int64_t> begin);
 
  private:
@@ -45,6 +47,9 @@ class SegmentReader {
   Result<std::span<const std::byte>> next_bytes();
   Result<bool> fill(std::int64_t bytes);
   Judgement judge(const BatchHeader& header) const;
+  bool verifies() const { return request_.verify_crc && !request_.file_ranges_only; }
+  bool is_intact(const RecordBatchView& batch) const;
+  BatchLocator locator() const { return {segment_, *open_->file, size_, verifies()}; }
   void pass(const BatchHeader& header);
   void take_memory();
   std::int64_t room() const { return request_.bytes_max - page_.stored_bytes(); }

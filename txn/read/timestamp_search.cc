@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/format/batch_header.h"
 #include "storage/format/legacy_batch.h"
 #include "storage/segment/segment_scanner.h"
 
@@ -20,7 +21,7 @@ Result<TimestampOffset> find_record(const LogSegment& segment, std::int64_t begi
   options.begin = begin;
   options.end = segment.size();
   options.segment_base = segment.base_offset();
-  options.check_crc = false;
+  options.check_crc = false;  // only of the batches that are decoded
   options.limits = limits;
   options.chunk_bytes = 64 << 10;
   SegmentScanner scanner(*file, options);
@@ -32,6 +33,11 @@ Result<TimestampOffset> find_record(const LogSegment& segment, std::int64_t begi
           .at(file->path(), scanner.position());
     }
     if (batch->header.last_offset() < from || !want_batch(batch->header)) continue;
+    if (batch->header.magic == 2 && batch_crc(batch->bytes) != batch->header.crc) {
+      return make_error(ErrorCode::kDamaged, "CRC does not match")
+          .at(file->path(), batch->position)
+          .with_offset(batch->header.base_offset);
+    }
     Result<Records> records = read_records_of(batch->bytes, limits);
     if (!records.ok()) {
       return std::move(records)

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <numeric>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -18,6 +19,8 @@ std::size_t SegmentList::floor(Offset offset) const {
 }
 
 std::size_t SegmentList::next_with_aborted(std::size_t first, Offset to) const {
+  const std::size_t sealed = aborted_from_onwards_.size();
+  if (first < sealed && aborted_from_onwards_[first] >= to) first = sealed;
   const auto begin = aborted_from_.begin() + static_cast<std::ptrdiff_t>(first);
   const auto found =
       std::find_if(begin, aborted_from_.end(), [to](Offset from) { return from < to; });
@@ -92,6 +95,11 @@ void ReadView::publish_segments(const std::shared_ptr<SegmentList>& list) {
   }
   // The active one still grows: it is always asked.
   if (!list->aborted_from_.empty()) list->aborted_from_.back() = 0;
+  std::vector<Offset>& onwards = list->aborted_from_onwards_;
+  onwards = list->aborted_from_;
+  if (!onwards.empty()) onwards.pop_back();
+  std::partial_sum(onwards.rbegin(), onwards.rend(), onwards.rbegin(),
+                   [](Offset a, Offset b) { return std::min(a, b); });
   list_.set(list);
 }
 

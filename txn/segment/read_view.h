@@ -56,6 +56,8 @@ struct SegmentList {
   /// Smallest first offset of the aborted transactions that ended in a segment. In one row: a fetch
   /// may have to pass thousands of segments.
   std::vector<Offset> aborted_from_;
+  /// For each sealed segment, the minimum of `aborted_from_` over it and all later sealed segments.
+  std::vector<Offset> aborted_from_onwards_;
 };
 
 class ReadView {

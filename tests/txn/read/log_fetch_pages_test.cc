@@ -39,6 +39,7 @@ TEST(LogFetch, ChecksCrcsWhenAsked) {
   rot(store, 0, static_cast<std::size_t>(3 * batch_bytes() - 1));
   FetchBuffer buffer;
   FetchRequest request;
+  request.verify_crc = false;
   EXPECT_EQ(log->fetch(request, buffer)->batches().size(), 4U) << "left to the reader";
 
   request.verify_crc = true;
@@ -74,6 +75,44 @@ TEST(LogFetch, SaysThatAnOffsetLiesInBytesThatRotted) {
         EXPECT_EQ(page->next_offset, offset < 3 ? 3 : 6);
       }
     }
+  }
+}
+
+TEST(LogFetch, AdvancesOverAGapThatEndsAtTheLastStableOffset) {
+  SimStore store;
+  const std::shared_ptr<Log> log = store.open_log();
+  const BatchSpec open{.producer_id = 1, .epoch = 0, .sequence = 0, .transactional = true};
+  must_append(*log, numbered(make_batch({}), 0), as_replica());
+  must_append(*log, numbered(make_batch(open), 10), as_replica());
+
+  for (int mode = 0; mode < 3; ++mode) {
+    FetchBuffer buffer;
+    const FetchRequest request{.offset = 1,
+                               .isolation = Isolation::kReadCommitted,
+                               .verify_crc = mode == 1,
+                               .file_ranges_only = mode == 2};
+    const FetchPage page = log->fetch(request, buffer).value();
+
+    EXPECT_EQ(page.bytes, 0);
+    EXPECT_EQ(page.next_offset, 10);
+  }
+}
+
+TEST(LogFetch, PinsABoundedNumberOfFiles) {
+  SimStore store;
+  const std::shared_ptr<Log> log = store.open_log();
+  for (int i = 0; i < 20; ++i) {
+    must_append(*log, make_batch({}));
+    ASSERT_TRUE(log->roll().ok());
+  }
+  FetchBuffer buffer;
+  FetchRequest request{.file_ranges_only = true};
+
+  for (const Offset end : {8, 16, 20}) {
+    const FetchPage page = log->fetch(request, buffer).value();
+    EXPECT_EQ(std::ssize(page.file_ranges()), end - request.offset);
+    EXPECT_EQ(page.next_offset, end);
+    request.offset = end;
   }
 }
 
