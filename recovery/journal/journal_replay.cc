@@ -94,6 +94,10 @@ class Replaying {
 };
 
 bool Replaying::is_wanted(const JournalEntry& entry) const {
+  if (!options_.skipped.empty() &&
+      options_.skipped.contains({std::string(entry.topic), entry.partition})) {
+    return false;
+  }
   if (options_.only == nullptr) return true;
   return options_.only->topic_id == entry.topic_id &&
          options_.only->partition.partition == entry.partition;
@@ -153,7 +157,9 @@ Status Replaying::take_some(JournalReader& reader) {
 }
 
 Status Replaying::apply(JournalReader& reader) {
-  closed_by_other_ = files_.stat(root_ + '/' + std::string(kCleanShutdownFile)).ok();
+  const Result<FileStat> marker = files_.stat(root_ + '/' + std::string(kCleanShutdownFile));
+  if (!marker.ok() && marker.error().code != ErrorCode::kNotFound) return marker.error();
+  closed_by_other_ = marker.ok();
   for (auto& [key, log] : logs_)
     log.seen = 0;
   std::vector<JournalTarget*> packed;

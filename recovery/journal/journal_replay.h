@@ -17,6 +17,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -65,6 +66,7 @@ struct JournalReplayOptions {
   /// See JournalReader: for a journal that is in use.
   std::uint64_t sequence_end = std::numeric_limits<std::uint64_t>::max();
   std::optional<JournalHeader> from = {};
+  std::set<TopicPartition> skipped = {};  ///< logs whose entries are not replayed
 };
 
 /// Replays `root`/oncelog.journal. Nothing to do when it is missing. kDamaged when its header is no

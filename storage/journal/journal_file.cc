@@ -44,8 +44,11 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
     static_cast<void>(files.unlink(temp));
     return std::move(made).error();
   }
-  ONCELOG_TRY(files.sync_directory(directory));
-  return files.open(journal_path(directory), OpenMode::kCreate);
+  made = files.sync_directory(directory);
+  Result<std::shared_ptr<File>> opened =
+      made.ok() ? files.open(journal_path(directory), OpenMode::kCreate) : made.error();
+  if (!opened.ok()) static_cast<void>(files.unlink(journal_path(directory)));  // it has no entries
+  return opened;
 }
 
 Status remove_journal_file(FileSystem& files, const std::string& directory) {

@@ -4,6 +4,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
+#include "storage/io/shortage.h"
 #include "storage/journal/journal_writer.h"
 
 namespace oncelog {
@@ -48,8 +49,10 @@ void JournalWriter::grow() {
         if (grown.ok()) {
           growing_ = false;
           ring_.grow(end);
+        } else if (is_shortage(grown.error())) {
+          if (state_ == State::kOpen) wants_retry_ = true;
         } else if (grown.error().code != ErrorCode::kDiskFull) {
-          fail();
+          fail(grown.error());
         }  // without more space it stays as large as it is, and `growing_` stays set
         check_end();
       });
@@ -106,7 +109,7 @@ void JournalWriter::finish_header(const JournalHeader& next, const Status& statu
   header_in_flight_ = false;
   want_round();  // frames wait for it
   if (!status.ok()) {
-    fail();
+    fail(status.error());
     return;
   }
   frames_.erase(
@@ -183,6 +186,7 @@ bool JournalWriter::is_stuck() const {
 }
 
 void JournalWriter::tick() {
+  if (wants_retry_) retry_after_shortage();
   idle_ticks_ = ticked_sequence_ == next_sequence_ ? idle_ticks_ + 1 : 0;
   ticked_sequence_ = next_sequence_;
   if (idle_ticks_ < kIdleTicks || state_ != State::kOpen) return;
@@ -191,6 +195,7 @@ void JournalWriter::tick() {
 }
 
 void JournalWriter::close(std::function<void(Status)> done) {
+  wants_retry_ = false;
   closed_ = std::move(done);
   check_end();
 }

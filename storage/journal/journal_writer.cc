@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/io/shortage.h"
 
 namespace oncelog {
 namespace {
@@ -45,10 +46,12 @@ void JournalWriter::start() {
       },
       [this, file, size](const Status& made) {
         --busy_;
-        if (made.ok()) {  // else every log syncs its own file, as without a journal
+        if (made.ok()) {
           file_ = std::move(*file);
           ring_.grow(size);
           state_ = State::kOpen;
+        } else {
+          note_failure(made.error());
         }
         check_end();
       });
@@ -176,7 +179,7 @@ void JournalWriter::finish_frame(const Status& status) {
   frame_in_flight_ = false;
   flying_.frame.reset();
   want_round();  // the next one may be waiting
-  if (!status.ok()) fail();
+  if (!status.ok()) fail(status.error());
   // Another sync of the file that failed meanwhile may have taken this frame's pages with it.
   const bool durable = state_ == State::kOpen;
   for (const End& end : std::exchange(flying_.ends, {})) {
@@ -217,10 +220,35 @@ void JournalWriter::write_durably(Buffer bytes, std::int64_t position,
   });
 }
 
+void JournalWriter::note_failure(const Error& cause) {
+  wants_retry_ = is_shortage(cause);
+  if (!wants_retry_ && driver_.on_failure) driver_.on_failure(cause);
+}
+
+/// A file with a failed write is never written again: it is removed, and a new one replaces it.
+void JournalWriter::retry_after_shortage() {
+  if (state_ == State::kFailed) {
+    check_end();
+    return;
+  }
+  wants_retry_ = false;
+  growing_ = false;
+  if (state_ == State::kOpen) return;
+  ++header_.generation;
+  header_.start_position = kJournalDataBegin;
+  header_.start_sequence = next_sequence_;
+  header_.is_plain = true;
+  ring_ = JournalRing(kJournalDataBegin);
+  frames_.clear();
+  last_void_ = 0;
+  start();
+}
+
 /// From here on every log syncs its own file.
-void JournalWriter::fail() {
+void JournalWriter::fail(const Error& cause) {
   if (state_ != State::kOpen) return;
   state_ = State::kFailed;
+  note_failure(cause);
   building_.frame.reset();
   for (const End& end : std::exchange(building_.ends, {})) {
     if (end.log->client_ != nullptr) end.log->client_->on_frame_done(end.offset, end.mark, false);

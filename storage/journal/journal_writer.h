@@ -53,6 +53,8 @@ class JournalWriter {
     Background background;
     /// Runs a function when what came together has been looked at.
     std::function<void(std::function<void()>)> at_round_end;
+    /// Optional. Reports that the journal is permanently unusable.
+    std::function<void(const Error&)> on_failure = nullptr;
   };
 
   JournalWriter(FileSystem& files, Driver driver, const Options& options);
@@ -102,7 +104,7 @@ class JournalWriter {
   /// made before a failed log is loaded anew.
   void void_entries(JournalLog& log, Offset end, std::function<void(Status)> done);
 
-  /// About every 50 ms: an idle journal is emptied.
+  /// About every 50 ms: empties an idle journal, and resumes after a shortage.
   void tick();
   /// All logs are closed: removes the file when nothing depends on it.
   void close(std::function<void(Status)> done);
@@ -150,7 +152,9 @@ class JournalWriter {
   void submit_frame();
   void finish_frame(const Status& status);
   void write_durably(Buffer bytes, std::int64_t position, std::function<void(Status)> done);
-  void fail();
+  void fail(const Error& cause);
+  void note_failure(const Error& cause);
+  void retry_after_shortage();
   void hold(JournalLog& log, std::uint64_t sequence);
   void release(JournalLog& log, std::uint64_t first_frame);
   // journal_space.cc
@@ -189,8 +193,9 @@ class JournalWriter {
   bool header_in_flight_ = false;
   bool growing_ = false;
   bool removing_ = false;
-  std::size_t busy_ = 0;  // operations and background work
-  int rounds_apart_ = 0;  // in a row, with so few logs that each may sync its own file
+  bool wants_retry_ = false;  // a step failed for lack of descriptors or memory
+  std::size_t busy_ = 0;      // operations and background work
+  int rounds_apart_ = 0;      // in a row, with so few logs that each may sync its own file
   int idle_ticks_ = 0;
   std::uint64_t ticked_sequence_ = 0;
   std::function<void(Status)> closed_;
