@@ -159,10 +159,8 @@ Status DataDir::begin(const std::string& cluster_id, std::int32_t node_id) {
 
 Status DataDir::replay_journal(const JournalReplayOptions& options,
                                std::vector<std::string>& notes) {
-  ONCELOG_TRY_ASSIGN(JournalReplay replay,
-                     oncelog::replay_journal(
-                         files_, options_.path,
-                         [this](const TopicPartition& name) { return facts_of(name); }, options));
+  const auto facts = [this](const TopicPartition& name) { return facts_of(name); };
+  ONCELOG_TRY_ASSIGN(const JournalReplay replay, left_journal_->replay(facts, options));
   if (!replay.found) return {};
   for (const std::string& note : replay.notes)
     notes.push_back(options_.path + ": " + note);
@@ -175,9 +173,7 @@ Status DataDir::replay_journal(const JournalReplayOptions& options,
                       ": " + log.note);
     }
   }
-  const bool is_durable = replay.unsynced.empty();
-  left_journal_->keep(std::move(replay.unsynced));
-  return is_durable ? left_journal_->settle() : Status{};
+  return {};
 }
 
 void DataDir::forget_replay(const TopicPartition& name) {
@@ -237,10 +233,14 @@ void DataDir::set_high_watermark(const TopicPartition& name, Offset offset) {
 }
 
 bool DataDir::lower_high_watermark(const TopicPartition& name, Offset offset) {
-  const std::optional<Offset> saved = facts_of(name).high_watermark;
-  if (!saved || *saved <= offset) return false;
-  set_high_watermark(name, offset);
-  return true;
+  if (facts_of(name).high_watermark.value_or(offset) > offset) {
+    set_high_watermark(name, offset);
+    return true;
+  }
+  // An earlier call may have lowered it in memory and then failed to write the file.
+  const std::lock_guard lock(mutex_);
+  const auto saved = high_watermarks_.saved.find(name);
+  return saved != high_watermarks_.saved.end() && saved->second > offset;
 }
 
 std::optional<Offset> DataDir::cleaned_to(const TopicPartition& name) const {

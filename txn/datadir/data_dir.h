@@ -57,7 +57,7 @@ class DataDir {
   RootFacts facts_of(const TopicPartition& name) const;
   /// Brings the logs' files up to what a journal holds that a crash has left. It is removed when
   /// all that is durable: see `left_journal`. Before `begin`. Errors of reading and writing;
-  /// kDamaged for a journal without a header.
+  /// kDamaged for a journal without a header. Success does not cover `left_journal().failures()`.
   Status replay_journal(const JournalReplayOptions& options, std::vector<std::string>& notes);
   /// To be settled before files of a log are cut or replaced.
   LeftJournal& left_journal() const { return *left_journal_; }

@@ -7,6 +7,7 @@
 
 #include "index/derived_file.h"
 #include "storage/io/disk_share.h"
+#include "storage/io/shortage.h"
 
 namespace oncelog {
 namespace {
@@ -50,7 +51,9 @@ Result<std::int64_t> FileRemoval::step() {
   for (int i = 0; i < kFilesPerStep && freed < kRemovalPieceBytes && !waiting_.empty(); ++i) {
     std::string path = std::move(waiting_.front());
     waiting_.pop_front();
-    ONCELOG_TRY_ASSIGN(const State state, remove_some(path, freed));
+    const Result<State> removed = remove_some(path, freed);
+    if (!removed.ok() && is_shortage(removed.error())) open_.push_back(path);
+    ONCELOG_TRY_ASSIGN(const State state, removed);
     if (state == State::kShortened) {
       waiting_.push_front(std::move(path));
     } else if (state == State::kOpen) {

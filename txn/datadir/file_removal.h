@@ -23,7 +23,8 @@ class FileRemoval {
 
   void add(std::vector<std::string> paths);
   /// Frees about one piece, and says how many bytes. After an error the file that it was about is
-  /// given up, and the next step goes on with the others.
+  /// given up, and the next step goes on with the others. After a shortage it waits for
+  /// `try_again`.
   Result<std::int64_t> step();
   /// Whether there is nothing to do now; somebody may still have a file open.
   bool empty() const { return waiting_.empty(); }

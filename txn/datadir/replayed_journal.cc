@@ -1,47 +1,150 @@
-// A left journal: synced file by file, so that a store that ends does not wait for all of them.
+// Replays a journal left by a crash, then syncs the segments one at a time.
 #include "txn/datadir/replayed_journal.h"
 
-#include <utility>
+#include <cstddef>
 
+#include "index/text_files.h"
+#include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"
+#include "storage/segment/file_names.h"
+#include "txn/datadir/journal_filter.h"
 
 namespace oncelog {
 namespace {
 
-/// The next opening replays what the file lacks.
-Error for_good(Error why) {
-  why.message += "; what a crash left in the journal is not in this file: open the store again";
-  return why;
+/// Each skipped log restarts the replay. More failures than this count as a failed disk.
+constexpr std::size_t kSkippedLogsMax = 8;
+
+Error restore_failure(Error cause) {
+  cause.message +=
+      "; the log's records are kept in the journal: open the store again to restore them";
+  return cause;
 }
 
 }  // namespace
 
-void LeftJournal::keep(std::vector<std::shared_ptr<File>> unsynced) {
-  const std::lock_guard lock(mutex_);
-  unsynced_ = std::move(unsynced);
-  is_there_ = true;
+/// The log whose directory is, or contains, `path`.
+std::optional<TopicPartition> LeftJournal::owner_of(const std::string& path) const {
+  std::string prefix = directory_ + '/';
+  if (!path.starts_with(prefix)) {
+    const Result<std::string> absolute = files_.absolute_path(prefix);
+    if (!absolute.ok() || !path.starts_with(*absolute)) return std::nullopt;
+    prefix = *absolute;
+  }
+  const std::string rest = path.substr(prefix.size());
+  const auto name = parse_directory_name(rest.substr(0, rest.find('/')));
+  if (!name) return std::nullopt;
+  return name->partition;
 }
 
-Status LeftJournal::settle() {
-  while (is_there_) {
-    const std::lock_guard lock(mutex_);
-    if (is_abandoned_) return make_error(ErrorCode::kNotOpen, "the store has ended").at(directory_);
-    ONCELOG_TRY(failure_);
-    if (!unsynced_.empty()) {
-      if (Status synced = unsynced_.back()->sync(); !synced.ok())
-        failure_ = for_good(synced.error());
-      unsynced_.pop_back();
-    } else if (is_there_) {
-      ONCELOG_TRY(remove_journal_file(files_, directory_));
-      is_there_ = false;
-    }
+bool LeftJournal::can_isolate(const Error& error) const {
+  if (error.code != ErrorCode::kIo || is_shortage(error)) return false;
+  // A clean-shutdown marker proves that Kafka has used the logs since the crash. Startup removes
+  // it, so a postponed replay could overwrite Kafka's data.
+  const Result<FileStat> marker = files_.stat(directory_ + '/' + std::string(kCleanShutdownFile));
+  return !marker.ok() && marker.error().code == ErrorCode::kNotFound;
+}
+
+Result<JournalReplay> LeftJournal::replay(
+    const std::function<RootFacts(const TopicPartition&)>& facts_of, JournalReplayOptions options) {
+  std::map<TopicPartition, Status> held;
+  Result<JournalReplay> replayed = replay_journal(files_, directory_, facts_of, options);
+  for (std::size_t i = 0; !replayed.ok() && i < kSkippedLogsMax; ++i) {
+    const std::optional<TopicPartition> owner = owner_of(replayed.error().path);
+    if (!owner || !can_isolate(replayed.error())) break;
+    held[*owner] = restore_failure(replayed.error());
+    options.skipped.insert(*owner);
+    replayed = replay_journal(files_, directory_, facts_of, options);
   }
+  if (!replayed.ok() || !replayed->found) return replayed;
+  for (const ReplayedLog& log : replayed->logs)
+    held.try_emplace(log.name);
+  const bool is_durable = replayed->unsynced.empty();
+  {
+    const MutexLock io_lock(io_mutex_);
+    const MutexLock lock(logs_mutex_);
+    unsynced_.swap(replayed->unsynced);
+    held_ = std::move(held);
+    is_there_ = true;
+  }
+  // A replay that must not be repeated has synced everything, and its entries are removed now.
+  if (is_durable) ONCELOG_TRY(settle_healthy_logs());
+  return replayed;
+}
+
+bool LeftJournal::holds(const TopicPartition& name) const {
+  const MutexLock lock(logs_mutex_);
+  return held_.contains(name);
+}
+
+std::map<TopicPartition, Error> LeftJournal::failures() const {
+  std::map<TopicPartition, Error> failed;
+  const MutexLock lock(logs_mutex_);
+  for (const auto& [name, status] : held_) {
+    if (!status.ok()) failed.emplace(name, status.error());
+  }
+  return failed;
+}
+
+Status LeftJournal::failure(const TopicPartition& name) const {
+  if (!is_there_) return {};
+  const MutexLock lock(logs_mutex_);
+  const auto found = held_.find(name);
+  return found == held_.end() ? Status{} : found->second;
+}
+
+void LeftJournal::sync_segment(File& segment) {
+  const Status synced = segment.sync();
+  if (synced.ok()) return;
+  const std::optional<TopicPartition> owner = owner_of(segment.path());
+  const MutexLock lock(logs_mutex_);
+  for (auto& [name, status] : held_) {
+    if (!owner || name == *owner) status = restore_failure(synced.error());
+  }
+}
+
+Status LeftJournal::settle_healthy_logs() {
+  const MutexLock io_lock(io_mutex_);
+  if (!is_there_) return {};
+  for (; !unsynced_.empty() && !is_abandoned_; unsynced_.pop_back())
+    sync_segment(*unsynced_.back());
+  if (is_abandoned_) return make_error(ErrorCode::kNotOpen, "the store is closed").at(directory_);
+  std::set<TopicPartition> failed;
+  {
+    const MutexLock lock(logs_mutex_);
+    for (const auto& [name, status] : held_) {
+      if (!status.ok()) failed.insert(name);
+    }
+    if (!failed.empty() && failed.size() == held_.size()) return {};
+  }
+  ONCELOG_TRY(failed.empty() ? remove_journal_file(files_, directory_)
+                             : filter_journal(files_, directory_, failed));
+  const MutexLock lock(logs_mutex_);
+  std::erase_if(held_, [](const auto& log) { return log.second.ok(); });
+  is_there_ = !failed.empty();
   return {};
+}
+
+Status LeftJournal::settle(const TopicPartition& name) {
+  if (!holds(name)) return {};
+  ONCELOG_TRY(settle_healthy_logs());
+  return failure(name);
+}
+
+Status LeftJournal::settle_all() {
+  ONCELOG_TRY(settle_healthy_logs());
+  const MutexLock lock(logs_mutex_);
+  return held_.empty() ? Status{} : held_.begin()->second;
+}
+
+void LeftJournal::forget(const TopicPartition& name) {
+  const MutexLock lock(logs_mutex_);
+  held_.erase(name);
 }
 
 void LeftJournal::abandon() {
   is_abandoned_ = true;
-  const std::lock_guard lock(mutex_);  // who removes the journal has done so
+  const MutexLock io_lock(io_mutex_);
   unsynced_.clear();
 }
 

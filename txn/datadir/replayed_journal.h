@@ -1,48 +1,77 @@
-// The journal that a crash has left, between its replay and its end.
+// The journal left by a crash, from its replay until its removal.
 //
-// What it holds is in the logs' files again, but only in the page cache: the store serves, and the
-// files are synced meanwhile. Another crash finds the journal and begins anew.
+// After the replay its entries are in the segments, but only in the page cache. The store serves
+// while the segments are synced; after another crash the journal is replayed again.
 //
-// INVARIANTS  J5 and J7 of storage/JOURNAL.md: the journal goes when all that it holds is durable
-// without it, and until then no log is cut and no segment gets another's place.
-// THREADS  any thread; `settle` and `abandon` block.
+// A log whose segment cannot be written or synced is offline until the store is reopened. The
+// journal is then reduced to the entries of such logs, which releases all others.
+//
+// INVARIANTS  J5, J7: entries are removed only when they are durable in their segments. While the
+// journal holds entries of a log, that log is not truncated and none of its segments is replaced.
+// THREADS  any thread. `replay`, `abandon` and the `settle` functions block.
 #pragma once
 
 #include <atomic>
+#include <functional>
+#include <map>
 #include <memory>
-#include <mutex>
+#include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "recovery/journal/journal_replay.h"
+#include "storage/base/thread_annotations.h"
 
 namespace oncelog {
 
 class LeftJournal {
  public:
-  /// `directory`: the data root.
   LeftJournal(FileSystem& files, std::string directory)
       : files_(files), directory_(std::move(directory)) {}
 
-  /// Once, before any log is opened. `unsynced`: JournalReplay::unsynced.
-  void keep(std::vector<std::shared_ptr<File>> unsynced);
+  /// Replays the journal, if any. Call it once, before a log is opened. Success does not cover the
+  /// logs in `failures`.
+  Result<JournalReplay> replay(const std::function<RootFacts(const TopicPartition&)>& facts_of,
+                               JournalReplayOptions options);
   bool is_there() const { return is_there_; }
-  /// Syncs the files and removes the journal; returns at once when that is done. After a failed
-  /// sync it fails for good: what the file lacks is in the journal, and the next opening replays
-  /// it.
-  Status settle();
-  /// The store ends as if its process did: the journal stays if it is still there.
+  /// Whether another replay would write to the log.
+  bool holds(const TopicPartition& name) const;
+  /// The logs that could not be restored.
+  std::map<TopicPartition, Error> failures() const;
+  Status failure(const TopicPartition& name) const;
+
+  /// Syncs the segments and removes the entries of all logs that have not failed. Returns only
+  /// errors of the journal file, after which it can be repeated.
+  Status settle_healthy_logs();
+  /// Succeeds when the journal no longer holds this log.
+  Status settle(const TopicPartition& name);
+  /// Succeeds when the journal has been removed.
+  Status settle_all();
+  /// REQUIRES: the log has been durably deleted.
+  void forget(const TopicPartition& name);
+  /// Stops settling and keeps the journal for the next startup.
   void abandon();
 
  private:
+  std::optional<TopicPartition> owner_of(const std::string& path) const;
+  bool can_isolate(const Error& error) const;
+  void sync_segment(File& segment);
+
   FileSystem& files_;
   const std::string directory_;
   std::atomic<bool> is_there_{false};
   std::atomic<bool> is_abandoned_{false};
-  std::mutex mutex_;                             // held while one is synced and the journal removed
-  std::vector<std::shared_ptr<File>> unsynced_;  // guarded by mutex_
-  Status failure_;                               // guarded by mutex_
+  Mutex io_mutex_;  // held across I/O; taken before logs_mutex_
+  std::vector<std::shared_ptr<File>> unsynced_ ONCELOG_GUARDED_BY(io_mutex_);
+  mutable Mutex logs_mutex_;
+  /// The logs with entries in the journal, and whether restoring them has failed.
+  std::map<TopicPartition, Status> held_ ONCELOG_GUARDED_BY(logs_mutex_);
 };
 
 }  // namespace oncelog

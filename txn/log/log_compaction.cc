@@ -219,12 +219,12 @@ void LogUpkeep::step(const std::shared_ptr<CompactionRun>& run, const StepDone& 
   }
   auto next = std::make_shared<std::optional<Result<Cleaner::Next>>>();
   log_.checkpoints_.background(
-      [run, next, root = log_.env_.root]() -> Status {
+      [run, next, root = log_.env_.root, name = log_.name()]() -> Status {
         *next = run->cleaner->step();
         const Result<Cleaner::Next>& stepped = **next;
         if (!stepped.ok() || *stepped != Cleaner::Next::kSwap) return {};
         // A replay of what a crash has left would write to the old segments' places.
-        const Status settled = root->left_journal().settle();
+        const Status settled = root->left_journal().settle(name);
         if (!settled.ok()) *next = settled.error();
         return {};
       },

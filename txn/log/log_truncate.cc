@@ -159,7 +159,7 @@ void LogCore::cut_and_reload(Offset offset, bool fully, const Done& done) {
     defer([this, offset, fully, done] { truncate(offset, fully, done); });
     return;
   }
-  if (env_.root->left_journal().is_there()) {  // its replay would bring back what goes
+  if (env_.root->left_journal().holds(name())) {  // its replay would bring back what goes
     auto settled = std::make_shared<Status>();
     const Done fail = [settled, done](const Status&) { done(*settled); };
     const auto go_on = [this, self = shared_from_this(), settled, offset, fully, done, fail] {
@@ -167,7 +167,8 @@ void LogCore::cut_and_reload(Offset offset, bool fully, const Done& done) {
       end_reload({}, fail);  // nothing has changed: the log goes on
     };
     env_.shard->background(
-        [root = env_.root, settled] { *settled = root->left_journal().settle(); }, go_on);
+        [root = env_.root, log = name(), settled] { *settled = root->left_journal().settle(log); },
+        go_on);
     return;
   }
   unfinished_cut_ = [this, offset, fully] { cut_and_reload(offset, fully, [](const Status&) {}); };

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/io/shortage.h"
+
 namespace oncelog {
 namespace {
 
@@ -16,8 +18,8 @@ constexpr std::size_t kProbesMax = 3;
 
 }  // namespace
 
-DirectoryWatch::DirectoryWatch(Shard& shard, Clock& clock, Notify notify)
-    : shard_(shard), clock_(clock), notify_(std::move(notify)) {}
+DirectoryWatch::DirectoryWatch(Shard& shard, Clock& clock, const EventSink& events)
+    : shard_(shard), clock_(clock), events_(events) {}
 
 void DirectoryWatch::add(DataDir& root) {
   watched_.push_back(std::make_unique<Watched>(root));
@@ -47,9 +49,9 @@ bool DirectoryWatch::tell_of_space(Watched& one, const Logs& logs) {
   if (is_full == one.is_full) return false;
   one.is_full = is_full;
   one.next_ns = std::min(one.next_ns, clock_.monotonic_ns() + kFullNs);
-  notify_(is_full ? StoreEvent::Kind::kDiskFull : StoreEvent::Kind::kSpaceReturned,
-          one.root.path() + (is_full ? ": appends are refused until there is space"
-                                     : ": appends are taken again"));
+  events_.emit(is_full ? StoreEvent::Kind::kDiskFull : StoreEvent::Kind::kSpaceReturned, {},
+               one.root.path() + (is_full ? ": the disk is full; appends are rejected"
+                                          : ": space is available; appends are accepted"));
   for (const std::shared_ptr<LogCore>& log : logs) {
     if (log->is_in(one.root)) log->on_space_changed();
   }
@@ -61,7 +63,8 @@ void DirectoryWatch::look_for_failures(Watched& one, const Logs& logs) {
   std::size_t failed = 0;
   for (const std::shared_ptr<LogCore>& log : logs) {
     if (!log->is_in(one.root)) continue;
-    if (!failure.ok()) log->fail(failure.error());
+    const Status offline = failure.ok() ? one.root.left_journal().failure(log->name()) : failure;
+    if (!offline.ok()) log->fail(offline.error());
     if (log->has_failed()) ++failed;
   }
   const bool is_new = failed > one.failed_logs || one.root.is_doubtful();
@@ -99,9 +102,11 @@ void DirectoryWatch::end_probe(Watched& one, const Status& probed) {
     one.failed_probes = 0;
     return;
   }
+  if (is_shortage(probed.error())) return;  // inconclusive: the directory is probed again
   if (++one.failed_probes < kProbesMax) return;
   one.root.fail(probed.error());
-  notify_(StoreEvent::Kind::kDirectoryFailed, one.root.path() + ": " + to_string(probed.error()));
+  events_.emit(StoreEvent::Kind::kDirectoryFailed, {},
+               one.root.path() + ": the data directory is offline: " + to_string(probed.error()));
 }
 
 void DirectoryWatch::run(Watched& one, std::function<Status()> work,

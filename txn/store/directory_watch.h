@@ -3,7 +3,7 @@
 //
 // A directory has failed when its own files could not be written several times in a row. That is
 // tried as soon as one of its logs has failed, or one of its checkpoints. A log whose file is bad
-// while the rest can be written fails alone.
+// while the rest can be written fails alone. A lack of descriptors or memory never counts.
 // THREADS  the shard's driver.
 #pragma once
 
@@ -19,16 +19,16 @@
 #include "txn/datadir/data_dir.h"
 #include "txn/log/log_core.h"
 #include "txn/shard/shard.h"
+#include "txn/store/event_sink.h"
 
 namespace oncelog {
 
 class DirectoryWatch {
  public:
   using Logs = std::vector<std::shared_ptr<LogCore>>;
-  using Notify = std::function<void(StoreEvent::Kind, std::string message)>;
 
   /// `shard` need not be made yet.
-  DirectoryWatch(Shard& shard, Clock& clock, Notify notify);
+  DirectoryWatch(Shard& shard, Clock& clock, const EventSink& events);
   DirectoryWatch(const DirectoryWatch&) = delete;
   DirectoryWatch& operator=(const DirectoryWatch&) = delete;
   ~DirectoryWatch() = default;
@@ -38,7 +38,6 @@ class DirectoryWatch {
   bool tick(const Logs& logs);
   /// Touches no directory any more when `then` is called.
   void stop(std::function<void()> then);
-  bool is_stopped() const { return is_stopped_; }
 
  private:
   struct Watched {
@@ -59,7 +58,7 @@ class DirectoryWatch {
 
   Shard& shard_;
   Clock& clock_;
-  const Notify notify_;
+  const EventSink& events_;
   std::vector<std::unique_ptr<Watched>> watched_;
   std::size_t busy_ = 0;
   std::function<void()> when_idle_;

@@ -208,6 +208,16 @@ LogDestination::Placed LogMove::place(const FinalFiles& last, const SegmentList&
   return {std::move(named), !is_in_doubt_};
 }
 
+std::function<Status()> LogMove::pending_rollback() const {
+  if (!is_in_doubt_) return nullptr;
+  return [&files = files_, &to = to_, name = log_.name(), target = target_,
+          future = future_]() -> Status {
+    ONCELOG_TRY(skip_if_gone(files.rename(target, future)));
+    ONCELOG_TRY(files.sync_directory(to.path()));
+    return to.forget(name);
+  };
+}
+
 Status LogMove::complete(const FinalFiles& last, const SegmentList& list) {
   ONCELOG_TRY(copy_segments(list, [] { return Status(); }));
   for (auto& [base, copy] : copied_) {

@@ -20,19 +20,16 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <string_view>
 
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
 #include "txn/checkpoint/final_files.h"
 #include "txn/datadir/data_dir.h"
+#include "txn/datadir/partition_directory.h"
 #include "txn/log/log_core.h"
 
 namespace oncelog {
-
-/// The mark, a file in the log's new directory.
-inline constexpr std::string_view kMovedFile = "oncelog.moved";
 
 class LogMove {
  public:
@@ -45,6 +42,9 @@ class LogMove {
   Status run(const IsWanted& is_wanted);
   bool is_placed() const { return is_placed_; }
   const std::string& directory() const { return target_; }  ///< the new one
+  /// Null unless a failed move could not be rolled back, so that a crash might make the copy the
+  /// log. The function completes the rollback, and must succeed before the log is written again.
+  std::function<Status()> pending_rollback() const;
   /// REQUIRES: is_placed(). Returns what the old directory is called now: it is to be removed.
   Result<std::string> retire();
 

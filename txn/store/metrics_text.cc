@@ -1,9 +1,9 @@
 // One group of lines per metric, as the format demands: name, help, type, samples.
 #include "txn/store/metrics_text.h"
 
+#include <charconv>
 #include <concepts>
 #include <cstddef>
-#include <cstdio>
 #include <string_view>
 #include <utility>
 
@@ -34,8 +34,10 @@ std::string label(std::string_view name, std::string_view value) {
 
 std::string seconds(double value) {
   std::array<char, 32> text{};
-  const int count = std::snprintf(text.data(), text.size(), "%.9g", value);
-  return {text.data(), static_cast<std::size_t>(count)};
+  // Unlike printf, to_chars ignores the locale.
+  const std::to_chars_result end =
+      std::to_chars(text.begin(), text.end(), value, std::chars_format::general, 9);
+  return {text.data(), end.ptr};
 }
 
 class Page {
@@ -88,11 +90,11 @@ void add_counters(Page& page, const MetricsPage& metrics) {
   page.sample({}, counters.appends);
   page.metric("appended_bytes_total", "counter", "Bytes of accepted appends, as stored.");
   page.sample({}, counters.appended_bytes);
-  page.metric("events_total", "counter", "What a listener is told, by kind.");
+  page.metric("events_total", "counter", "Store events, by kind.");
   for (std::size_t i = 0; i < kEventNames.size(); ++i)
     page.sample(label("event", kEventNames[i]), metrics.events[i]);
   page.metric("append_step_seconds", "histogram",
-              "Times of an append's steps; validate, queue and wake_up of one append in sixteen.");
+              "Latency of each append stage; validate, queue and wake_up are sampled 1 in 16.");
   add_histogram(page, "validate", counters.validate);
   add_histogram(page, "queue", counters.queue);
   add_histogram(page, "write", counters.write);
@@ -112,24 +114,25 @@ constexpr std::array<LogGauge, 13> kLogGauges{{
      [](const LogGauges& log) { return log.log_start; }},
     {"log_end_offset", "Offset that the next record gets.",
      [](const LogGauges& log) { return log.log_end; }},
-    {"log_high_watermark", "End of what readers may see.",
+    {"log_high_watermark", "Offset up to which consumers can fetch.",
      [](const LogGauges& log) { return log.high_watermark; }},
-    {"log_last_stable_offset_lag", "Offsets that read-committed readers wait for.",
+    {"log_last_stable_offset_lag", "High watermark minus last stable offset.",
      [](const LogGauges& log) { return log.high_watermark - log.last_stable; }},
     {"log_undurable_offsets", "Offsets written and not yet synced.",
      [](const LogGauges& log) { return log.log_end - log.durable_end; }},
-    {"log_segments", "Segments.", [](const LogGauges& log) { return log.segments; }},
-    {"log_bytes", "Bytes of batches.", [](const LogGauges& log) { return log.bytes; }},
-    {"log_producers", "Producers remembered.", [](const LogGauges& log) { return log.producers; }},
-    {"log_producers_evicted", "Producers forgotten before their time, for their number.",
+    {"log_segments", "Number of segments.", [](const LogGauges& log) { return log.segments; }},
+    {"log_bytes", "Size of all segments.", [](const LogGauges& log) { return log.bytes; }},
+    {"log_producers", "Producer ids with state.",
+     [](const LogGauges& log) { return log.producers; }},
+    {"log_producers_evicted", "Producer ids evicted before expiry because of producers_max.",
      [](const LogGauges& log) { return static_cast<std::int64_t>(log.producers_evicted); }},
-    {"log_open_transactions", "Transactions without an end.",
+    {"log_open_transactions", "Transactions that are not yet committed or aborted.",
      [](const LogGauges& log) { return log.open_txns; }},
     {"log_compaction_debt_bytes", "Bytes of segments that the next compaction pass would clean.",
      [](const LogGauges& log) { return log.compaction_debt_bytes; }},
-    {"log_damaged", "1 for a log that is open read-only because durable bytes are bad.",
+    {"log_damaged", "1 for a log that is read-only because of corruption.",
      [](const LogGauges& log) { return std::int64_t{log.is_damaged}; }},
-    {"log_failed", "1 for a log that takes nothing until it is opened again.",
+    {"log_failed", "1 for a log that rejects writes until it is reopened.",
      [](const LogGauges& log) { return std::int64_t{log.is_failed}; }},
 }};
 
@@ -161,15 +164,15 @@ struct DirectoryGauge {
 };
 
 constexpr std::array<DirectoryGauge, 4> kDirectoryGauges{{
-    {"directory_free_bytes", "Free space where a data directory lies; -1: unknown.",
+    {"directory_free_bytes", "Free space on the file system of a data directory; -1 if unknown.",
      [](const DataDirSummary& directory) { return directory.free_bytes; }},
-    {"directory_reserve_bytes", "Space held for what has to work on a full disk.",
+    {"directory_reserve_bytes", "Space reserved for markers and checkpoints on a full disk.",
      [](const DataDirSummary& directory) { return directory.reserve_bytes; }},
-    {"directory_full", "1 while appends are refused for lack of space.",
+    {"directory_full", "1 while appends are rejected for lack of space.",
      [](const DataDirSummary& directory) {
        return std::int64_t{directory.state == DataDirSummary::State::kFull};
      }},
-    {"directory_failed", "1 for a data directory whose logs are down.",
+    {"directory_failed", "1 for a data directory whose logs are offline.",
      [](const DataDirSummary& directory) {
        return std::int64_t{directory.state == DataDirSummary::State::kFailed};
      }},
@@ -181,7 +184,8 @@ void add_directories(Page& page, const MetricsPage& metrics) {
     for (const DataDirSummary& directory : metrics.directories)
       page.sample(label("directory", directory.path), gauge.value(directory));
   }
-  page.metric("damaged_logs", "gauge", "Logs that are read-only or did not open, for bad bytes.");
+  page.metric("damaged_logs", "gauge",
+              "Logs that are read-only or failed to open because of corruption.");
   page.sample({}, metrics.damaged_logs);
 }
 

@@ -1,15 +1,18 @@
-// Store core: directories, opening, creating and deleting logs.
+// The operations of a store that involve several of its parts.
 #include "txn/store/store_core.h"
 
 #include <algorithm>
-#include <cerrno>
+#include <limits>
+#include <set>
 #include <thread>
+#include <type_traits>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "storage/io/background_thread.h"
-#include "storage/io/disk_share.h"
-#include "storage/segment/file_names.h"
+#include "storage/io/shortage.h"
+#include "storage/io/system_clock.h"
+#include "txn/datadir/partition_directory.h"
+#include "txn/store/log_move.h"
 #include "txn/store/metrics_text.h"
 
 namespace oncelog {
@@ -18,75 +21,78 @@ namespace {
 constexpr std::int64_t kTickMs = 50;
 constexpr std::int64_t kJournalBytesMin = 64 << 10;
 
-Status check_options(const StoreOptions& options) {
+template <class Number>
+Status check_store_option(const std::string& name, Number value, std::type_identity_t<Number> min,
+                          std::type_identity_t<Number> max = std::numeric_limits<Number>::max()) {
+  if (value >= min && value <= max) return {};
+  const std::string bound =
+      value < min ? "at least " + std::to_string(min) : "at most " + std::to_string(max);
+  return make_error(ErrorCode::kInvalidArgument,
+                    name + " must be " + bound + ", got " + std::to_string(value));
+}
+
+Status check_store_options(const StoreOptions& options) {
   if (options.data_dirs.empty()) {
     return make_error(ErrorCode::kInvalidArgument, "data_dirs is empty");
   }
   std::set<std::string> seen;
   for (const std::string& directory : options.data_dirs) {
-    if (directory.empty()) return make_error(ErrorCode::kInvalidArgument, "a data_dir is empty");
+    if (directory.empty()) {
+      return make_error(ErrorCode::kInvalidArgument, "data_dirs contains an empty path");
+    }
     if (!seen.insert(directory).second) {
-      return make_error(ErrorCode::kInvalidArgument, "a data_dir is given twice").at(directory);
+      return make_error(ErrorCode::kInvalidArgument, "listed twice in data_dirs").at(directory);
     }
   }
-  if (options.open_files_max < 8) {
-    return make_error(ErrorCode::kInvalidArgument, "open_files_max is below 8");
+  ONCELOG_TRY(check_store_option("open_files_max", options.open_files_max, 8));
+  ONCELOG_TRY(check_store_option("journal_bytes_max", options.journal_bytes_max, kJournalBytesMin));
+  ONCELOG_TRY(check_store_option("retention_interval_ms", options.retention_interval_ms, 0));
+  ONCELOG_TRY(
+      check_store_option("producer_expiry_interval_ms", options.producer_expiry_interval_ms, 0));
+  ONCELOG_TRY(check_store_option("compaction_interval_ms", options.compaction_interval_ms, 0));
+  ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
+  return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
+}
+
+Status check_not_in_callback() {
+  if (!Shard::in_callback()) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    "blocking calls are not allowed inside a completion callback");
+}
+
+/// A callback may drop the last reference, on the thread that the destructor would join.
+void destroy_store_core(StoreCore* core) {
+  if (Shard::in_callback()) {
+    StoreCore::run_detached([core] { delete core; });
+  } else {
+    delete core;
   }
-  if (options.journal_bytes_max < kJournalBytesMin) {
-    return make_error(ErrorCode::kInvalidArgument, "journal_bytes_max is below 64 KiB");
-  }
-  if (options.retention_interval_ms < 0 || options.producer_expiry_interval_ms < 0 ||
-      options.compaction_interval_ms < 0) {
-    return make_error(ErrorCode::kInvalidArgument, "an interval is negative");
-  }
-  if (options.reserve_bytes < 0) {
-    return make_error(ErrorCode::kInvalidArgument, "reserve_bytes is negative");
-  }
-  if (options.recovery_threads < 1 || options.recovery_threads > 64) {
-    return make_error(ErrorCode::kInvalidArgument, "recovery_threads is not in 1..64");
-  }
-  return {};
 }
 
 }  // namespace
 
-StoreCore::StoreCore(StoreOptions options, std::shared_ptr<Io> io, std::unique_ptr<IoQueue> queue)
+StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
+                     std::unique_ptr<IoQueue> queue)
     : options_(std::move(options)),
       io_(std::move(io)),
+      events_(options_, shard_),
+      directories_(options_, *io_, shard_, events_),
       cache_(io_->files(), options_.open_files_max),
       housekeeping_(options_, io_->clock(), shard_),
-      directory_watch_(shard_, io_->clock(),
-                       [this](StoreEvent::Kind kind, std::string message) {
-                         notify(kind, {}, std::move(message));
-                       }),
+      registry_(shard_),
+      opener_(log_environment(), directories_, registry_, events_, options_.recovery_threads),
       shard_(io_, std::move(queue)) {}
 
-void StoreCore::elsewhere(const std::function<void()>& task) {
-  Result<std::thread> started = start_background_thread("oncelog-end", task);
-  if (started.ok()) {
-    started->detach();
-  } else {
-    task();
-  }
-}
-
 Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) {
-  ONCELOG_TRY(check_options(options));
-  std::shared_ptr<Io> io = options.io;
-  if (!io) {
-    ONCELOG_TRY_ASSIGN(io, make_system_io());
-  }
+  ONCELOG_TRY(check_store_options(options));
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> inner, options.io ? options.io : make_system_io());
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreIo> io,
+                     StoreIo::create(std::move(inner), options.data_dirs));
   ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, io->make_queue());
-  // The last log may go inside a callback, on the very thread that the core would join.
   const std::shared_ptr<StoreCore> core(new StoreCore(options, std::move(io), std::move(queue)),
-                                        [](StoreCore* ended) {
-                                          if (Shard::in_callback()) {
-                                            elsewhere([ended] { delete ended; });
-                                          } else {
-                                            delete ended;
-                                          }
-                                        });
-  ONCELOG_TRY(core->open_directories());
+                                        destroy_store_core);
+  ONCELOG_TRY_ASSIGN(const auto found, core->directories_.open());
+  core->registry_.add(found);
   if (options.background) core->shard_.set_tick(kTickMs, [raw = core.get()] { raw->tick(); });
   if (options.driver == Driver::kOwnThread && core->io_->has_threads()) {
     ONCELOG_TRY(core->shard_.start_thread());
@@ -94,153 +100,181 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) 
   return core;
 }
 
-Status StoreCore::open_directories() {
-  // All are locked and read before anything is changed, so that a failed open leaves clean
-  // directories clean.
-  Leftovers leftovers;
-  for (const std::string& path : options_.data_dirs)
-    ONCELOG_TRY(open_directory(path, leftovers));
-  if (roots_.empty()) return failed_dirs_.front().error;
-  ONCELOG_TRY(check_cluster());
-  std::string cluster_id = options_.cluster_id;
-  for (const std::unique_ptr<DataDir>& root : roots_) {
-    if (root->meta()) cluster_id = root->meta()->cluster_id;
+void StoreCore::run_detached(const std::function<void()>& task) {
+  constexpr std::int64_t kRetryNs = 10'000'000;
+  for (;; SystemClock().sleep_ns(kRetryNs)) {
+    Result<std::thread> started = start_background_thread("oncelog-end", task);
+    if (!started.ok()) continue;
+    started->detach();
+    return;
   }
-  if (cluster_id.empty()) {
-    cluster_id = to_string(
-        make_uuid(options_.data_dirs.front(), io_->clock().wall_ms(), io_->clock().monotonic_ns()));
+}
+
+LogEnvironment StoreCore::log_environment() {
+  LogEnvironment environment;
+  environment.shard = &shard_;
+  environment.cache = &cache_;
+  environment.lane = &housekeeping_.lane();
+  environment.files = &io_->files();
+  environment.clock = &io_->clock();
+  environment.notify = std::bind_front(&EventSink::emit, &events_);
+  return environment;
+}
+
+void StoreCore::tick() {
+  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
+  for (const std::shared_ptr<LogCore>& core : cores)
+    core->tick();
+  if (const std::shared_ptr<StoreWatcher> observer = watcher()) observer->on_tick();
+  if (directories_.tick(cores)) housekeeping_.hurry();
+  housekeeping_.tick(cores);
+}
+
+Result<std::shared_ptr<Log>> StoreCore::make_handle(const LogOpener::Opened& opened) {
+  ONCELOG_TRY(opened.status());
+  return std::make_shared<Log>(*opened, shared_from_this());
+}
+
+Result<std::shared_ptr<Log>> StoreCore::open_log(const TopicPartition& name,
+                                                 const LogOptions& options) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  return make_handle(opener_.open(name, options));
+}
+
+std::vector<OpenOutcome> StoreCore::open_logs(const LogOpener::OptionsOf& options_of) {
+  std::vector<TopicPartition> names;
+  for (const LogSummary& summary : logs()) {
+    if (!summary.open) names.push_back(summary.name);
   }
-  JournalReplayOptions replay;
-  // None of the descriptors that segments may have is in use yet.
-  replay.unsynced_files_max = options_.open_files_max / 2;
-  replay.in_parallel = [this](std::size_t count, const std::function<void(std::size_t)>& task) {
-    in_parallel(count, task, 1);  // who reads ahead hardly takes a processor
+  return open_logs(names, options_of, LogOpener::IfMissing::kFail);
+}
+
+std::vector<OpenOutcome> StoreCore::open_logs(const std::vector<TopicPartition>& names,
+                                              const LogOpener::OptionsOf& options_of,
+                                              LogOpener::IfMissing if_missing) {
+  const CallGate::Call call(calls_);
+  Status allowed = check_not_in_callback();
+  if (allowed.ok()) allowed = call.status();
+  const std::vector<LogOpener::Opened> opened =
+      allowed.ok() ? opener_.open_all(names, options_of, if_missing)
+                   : std::vector<LogOpener::Opened>(names.size(), allowed.error());
+  std::vector<OpenOutcome> outcomes;
+  outcomes.reserve(names.size());
+  for (std::size_t i = 0; i < names.size(); ++i)
+    outcomes.push_back({names[i], make_handle(opened.at(i))});
+  return outcomes;
+}
+
+Status StoreCore::move_log(const TopicPartition& name, const std::string& data_dir) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  ONCELOG_TRY_ASSIGN(DataDir* const to, directories_.find_online(data_dir));
+  ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_move(name));
+  Status moved = move_claimed(name, log, *to);
+  registry_.end_move(name, log);
+  return moved;
+}
+
+Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to) {
+  DataDir& from = *log.location.root;
+  if (&from == &to) return {};
+  ONCELOG_TRY(log.run_cleanup());
+  // The copy is made from the segments, so no record may depend on the journal left by a crash.
+  ONCELOG_TRY(from.left_journal().settle(name));
+  // An earlier move away from `to` may have failed before it voided its entries.
+  ONCELOG_TRY(directories_.journal(to).void_entries(name));
+  LogMove move(*io_, *log.core, from, to);
+  Status moved = move.run([this]() -> Status { return CallGate::Call(calls_).status(); });
+  log.cleanup = move.pending_rollback();
+  if (!move.is_placed()) return moved;
+  log.location = {&to, move.directory()};
+  events_.emit(StoreEvent::Kind::kMoved, name, "moved to " + move.directory());
+  // The move is committed: the marker identifies the new directory even if the old one remains.
+  const Result<std::string> retired = move.retire();
+  if (!retired.ok() && is_shortage(retired.error())) {
+    log.cleanup = [this, &from] { return io_->files().sync_directory(from.path()); };
+  }
+  Status removed = retired.status();
+  if (removed.ok()) removed = directories_.journal(from).void_entries(name);
+  if (removed.ok()) removed = remove_partition_directory(io_->files(), *retired);
+  if (!removed.ok()) {
+    events_.emit(StoreEvent::Kind::kFailed, name,
+                 "the log was moved, but its old directory remains until the next startup: " +
+                     to_string(removed.error()));
+  }
+  return moved;
+}
+
+Status StoreCore::delete_log(const TopicPartition& name) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_delete(name));
+  const Result<std::string> renamed = delete_claimed(name, log);
+  registry_.end_delete(name, log);
+  ONCELOG_TRY(renamed.status());
+  // The name is free again: a new log gets a directory of its own.
+  ONCELOG_TRY(remove_partition_directory(io_->files(), *renamed));
+  return shard_.drain_callbacks();
+}
+
+/// Durably renames the log's directory for deletion, and returns its new path.
+Result<std::string> StoreCore::delete_claimed(const TopicPartition& name, RegisteredLog& log) {
+  ONCELOG_TRY(log.run_cleanup());
+  if (!log.exists()) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
+  DataDir& root = *log.location.root;
+  ONCELOG_TRY(root.failure());
+  log.is_unclean = true;
+  if (log.core) ONCELOG_TRY(abandon_log(*log.core, "the log was deleted"));
+  ONCELOG_TRY_ASSIGN(std::string renamed,
+                     mark_partition_directory(*io_, log.location, name, DirectoryState::kDeleting));
+  log = {};
+  const auto commit = [this, &root, name]() -> Status {
+    ONCELOG_TRY(io_->files().sync_directory(root.path()));
+    ONCELOG_TRY(directories_.journal(root).forget(name));
+    return root.forget(name);  // a new log of this name starts at offset 0
   };
-  for (const std::unique_ptr<DataDir>& root : roots_) {
-    // The clean marker tells whose the logs are now; `begin` takes it away.
-    ONCELOG_TRY(root->replay_journal(replay, notes_));
-    ONCELOG_TRY(root->begin(cluster_id, options_.node_id));
-    // An earlier process may have made, renamed or deleted a log and died before it synced that.
-    ONCELOG_TRY(io_->files().sync_directory(root->path()));
-  }
-  remove(leftovers);
-  ONCELOG_TRY(watch_directories());
-  for (const std::unique_ptr<DataDir>& root : roots_)
-    start_journal(*root);
-  return {};
-}
-
-Status StoreCore::check_cluster() const {
-  const DataDir* first = nullptr;
-  for (const std::unique_ptr<DataDir>& root : roots_) {
-    if (!root->meta()) continue;
-    if (first == nullptr) first = root.get();
-    if (root->meta()->cluster_id != first->meta()->cluster_id) {
-      return make_error(ErrorCode::kInvalidArgument,
-                        "meta.properties names another cluster than that of " + first->path())
-          .at(root->path());
-    }
-  }
-  return {};
-}
-
-Status StoreCore::scan(DataDir& root, Leftovers& leftovers) {
-  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, io_->files().list(root.path()));
-  for (const DirEntry& entry : entries) {
-    const std::string path = root.path() + '/' + entry.name;
-    const bool unfinished = entry.type == FileType::kRegular && entry.name.starts_with(kTempPrefix);
-    if (unfinished) leftovers.files.push_back(path);
-    if (entry.type != FileType::kDirectory) continue;
-    const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
-    if (!name || is_broker_directory(entry.name)) {
-      notes_.push_back(path + ": no partition directory, left alone");
-      continue;
-    }
-    if (name->state == DirectoryState::kDeleting) {
-      leftovers.directories.push_back(path);
-      continue;
-    }
-    if (name->state == DirectoryState::kFuture && is_unfinished_move(path)) {
-      leftovers.directories.push_back(path);
-      continue;
-    }
-    if (name->state != DirectoryState::kLive) {
-      notes_.push_back(path + ": set aside, not served");
-      continue;
-    }
-    Entry log;
-    log.place = {&root, path};
-    const auto [at, inserted] = logs_.emplace(name->partition, std::move(log));
-    if (!inserted) ONCELOG_TRY(choose_moved(at->second.place, {&root, path}, leftovers));
-  }
-  return {};
-}
-
-void StoreCore::remove(const Leftovers& leftovers) {
-  const auto note = [&](const Status& removed) {
-    if (!removed.ok()) notes_.push_back(to_string(removed.error()));
+  const Status committed = commit();
+  if (committed.ok()) return renamed;
+  log.cleanup = [this, commit, renamed]() -> Status {
+    ONCELOG_TRY(commit());
+    static_cast<void>(remove_partition_directory(io_->files(), renamed));  // or at the next startup
+    return {};
   };
-  for (const std::string& path : leftovers.directories)
-    note(remove_directory_tree(path));
-  for (const std::string& path : leftovers.files)
-    note(remove_if_exists(io_->files(), path));
-  for (const Place& place : leftovers.moved)
-    note(set_aside(place));
+  return committed.error();
 }
 
-Status StoreCore::remove_directory_tree(const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, io_->files().list(directory));
-  for (const DirEntry& entry : entries) {
-    if (entry.type == FileType::kDirectory) {
-      return make_error(ErrorCode::kAlreadyExists, "a directory inside a partition: not removed")
-          .at(directory + '/' + entry.name);
-    }
-    ONCELOG_TRY(remove_gently(io_->files(), directory + '/' + entry.name));
-  }
-  Status removed = io_->files().remove_directory(directory);
-  // The partition may live elsewhere and its directory be a link.
-  const bool link = !removed.ok() && removed.error().sys_errno == ENOTDIR;
-  return link ? io_->files().unlink(directory) : removed;
+/// Closes the log without writing anything, and waits for its running I/O.
+Status StoreCore::abandon_log(LogCore& log, const std::string& reason) {
+  const Error error = make_error(ErrorCode::kNotOpen, reason).at(log.directory());
+  return shard_.run_blocking([&](Shard::Waiter& waiter) {
+    log.abandon(error);
+    log.when_abandoned([&waiter] { waiter.finish(); });
+  });
 }
 
-LogEnvironment StoreCore::environment(DataDir& root) {
-  LogEnvironment env;
-  env.shard = &shard_;
-  env.cache = &cache_;
-  env.lane = &housekeeping_.lane();
-  env.root = &root;
-  env.files = &io_->files();
-  env.clock = &io_->clock();
-  env.notify = [this](StoreEvent::Kind kind, const TopicPartition& name, std::string message) {
-    notify(kind, name, std::move(message));
-  };
-  return env;
-}
-
-void StoreCore::notify(StoreEvent::Kind kind, const TopicPartition& name, std::string message) {
-  shard_.metrics().count_event(static_cast<std::size_t>(kind));
-  if (!options_.listener) return;
-  StoreEvent event{kind, name, std::move(message), io_->clock().wall_ms()};
-  shard_.call_back([this, event = std::move(event)] { options_.listener(event); });
+Status StoreCore::checkpoint() {
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  return directories_.write_checkpoints();
 }
 
 Result<std::string> StoreCore::metrics_text() {
-  constexpr std::size_t kLogsAtOnce = 64;  // appends wait while the shard looks at them
-  const Call call(*this);
+  constexpr std::size_t kLogsAtOnce = 64;  // appends wait while the shard reads the gauges
+  const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
   MetricsPage page;
   page.counters = metrics();
   for (std::size_t kind = 0; kind < kStoreEventKinds; ++kind)
     page.events.at(kind) = shard_.metrics().events(kind);
   page.directories = data_dirs();
-  {
-    const std::lock_guard lock(mutex_);
-    page.damaged_logs = std::count_if(logs_.begin(), logs_.end(),
-                                      [](const auto& log) { return log.second.damaged; });
-  }
-  const std::vector<std::shared_ptr<LogCore>> cores = open_cores();
+  page.damaged_logs = registry_.damaged_count();
+  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
   std::size_t next = 0;
-  const auto look_at_some = [&](Shard::Waiter& waiter) {
+  const auto read_gauges = [&](Shard::Waiter& waiter) {
     const std::size_t end = std::min(next + kLogsAtOnce, cores.size());
     for (; next < end; ++next) {
       if (!cores[next]->is_closed()) page.logs.push_back(cores[next]->gauges());
@@ -248,76 +282,34 @@ Result<std::string> StoreCore::metrics_text() {
     waiter.finish();
   };
   while (next < cores.size())
-    ONCELOG_TRY(shard_.run_blocking(look_at_some));
+    ONCELOG_TRY(shard_.run_blocking(read_gauges));
   page.now_ms = io_->clock().wall_ms();
   return encode_metrics(page);
 }
 
-void StoreCore::tick() {
-  for (const std::unique_ptr<DataDir>& root : roots_) {
-    if (root->journal() != nullptr) root->journal()->tick();
+Status StoreCore::close() {
+  ONCELOG_TRY(check_not_in_callback());
+  const MutexLock lock(close_mutex_);
+  if (!calls_.close()) return {};
+  Status logs_closed;
+  for (const std::shared_ptr<LogCore>& core : registry_.cores()) {
+    Status closed = core->close_and_wait();
+    if (logs_closed.ok()) logs_closed = std::move(closed);
   }
-  const std::vector<std::shared_ptr<LogCore>> cores = open_cores();
-  for (const std::shared_ptr<LogCore>& core : cores)
-    core->tick();
-  if (const std::shared_ptr<StoreWatcher> told = watcher()) told->on_tick();
-  if (directory_watch_.tick(cores)) housekeeping_.hurry();
-  housekeeping_.tick(cores);
+  const Status directories_closed = directories_.close(registry_.unclean_directories());
+  return logs_closed.ok() ? directories_closed : logs_closed;
 }
 
-Status StoreCore::watch(const std::shared_ptr<StoreWatcher>& watcher) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (!watcher_.expired()) {
-      return make_error(ErrorCode::kAlreadyExists, "the store has a transaction coordinator");
-    }
-    watcher_ = watcher;
-  }
-  shard_.post([watcher, open = open_cores()] {
-    for (const std::shared_ptr<LogCore>& core : open)
-      watcher->on_log_opened(*core);
-  });
-  return {};
-}
-
-void StoreCore::unwatch(const StoreWatcher& watcher) {
-  const std::lock_guard lock(mutex_);
-  if (watcher_.lock().get() == &watcher) watcher_.reset();  // else another one has come
-}
-
-std::shared_ptr<StoreWatcher> StoreCore::watcher() const {
-  const std::lock_guard lock(mutex_);
-  return watcher_.lock();
-}
-
-StoreCore::Presence StoreCore::find(const TopicPartition& name) const {
-  const std::lock_guard lock(mutex_);
-  const auto found = logs_.find(name);
-  if (found == logs_.end()) return {};
-  const std::shared_ptr<LogCore>& core = found->second.core;
-  const bool open = core != nullptr && !core->is_closed() && !found->second.opening;
-  return {true, open ? core : nullptr};
-}
-
-std::vector<std::shared_ptr<LogCore>> StoreCore::open_cores() const {
-  const std::lock_guard lock(mutex_);
-  std::vector<std::shared_ptr<LogCore>> cores;
-  for (const auto& [name, entry] : logs_) {
-    if (entry.core) cores.push_back(entry.core);
-  }
-  return cores;
-}
-
-std::vector<LogSummary> StoreCore::logs() const {
-  const std::lock_guard lock(mutex_);
-  std::vector<LogSummary> summaries;
-  for (const auto& [name, entry] : logs_) {
-    if (entry.place.root == nullptr) continue;  // being created
-    const bool open = entry.core != nullptr && !entry.core->is_closed();
-    const bool failed = open && entry.core->has_failed();
-    summaries.push_back({name, entry.place.directory, open, failed});
-  }
-  return summaries;
+void StoreCore::shut_down() {
+  const MutexLock lock(close_mutex_);
+  const bool was_open = calls_.close();
+  directories_.abandon_replays();
+  for (const std::shared_ptr<LogCore>& core : registry_.cores())
+    static_cast<void>(abandon_log(*core, "the store is closed"));
+  if (was_open) directories_.abandon();
+  if (options_.driver == Driver::kOwnThread) static_cast<void>(shard_.drain_callbacks());
+  shard_.drop_callbacks();
+  registry_.clear();
 }
 
 }  // namespace oncelog

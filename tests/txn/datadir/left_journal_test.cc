@@ -104,12 +104,10 @@ TEST_F(LeftJournal, StaysWhenAFileCannotBeSynced) {
   store_.open();
   settle();
   EXPECT_TRUE(is_journal_there());
-  log_ = store_.open_log();
 
-  const Status cut = log_->truncate(2);
-  ASSERT_FALSE(cut.ok());
-  EXPECT_NE(cut.error().message.find("open the store again"), std::string::npos);
-  log_.reset();
+  const Status opened = store_.store().open_log({"t", 0}, {}).status();
+  ASSERT_FALSE(opened.ok());
+  EXPECT_NE(opened.error().message.find("open the store again"), std::string::npos);
   EXPECT_FALSE(store_.store().close().ok());
 
   EXPECT_FALSE(store_.disk().read_file("data/.kafka_cleanshutdown").ok());

@@ -10,3 +10,11 @@ oncelog_add_tests(oncelog_store_tests unit
   store_support.cc
   stress_test.cc)
 target_link_libraries(oncelog_store_tests PRIVATE oncelog_test_support)
+
+# Failing disks, shortages and process state.
+oncelog_add_tests(oncelog_store_fault_tests unit
+  directory_lock_test.cc
+  failure_isolation_test.cc
+  process_state_test.cc
+  store_shortage_test.cc)
+target_link_libraries(oncelog_store_fault_tests PRIVATE oncelog_test_support oncelog_sim)

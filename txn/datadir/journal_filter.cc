@@ -1,0 +1,75 @@
+// Copies selected journal entries to a new file.
+#include "txn/datadir/journal_filter.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "index/derived_file.h"
+#include "storage/journal/journal_frame.h"
+#include "storage/journal/journal_reader.h"
+
+namespace oncelog {
+namespace {
+
+Status copy_journal_entries(JournalReader& reader, const std::set<TopicPartition>& kept,
+                            const JournalHeader& header, File& target) {
+  JournalFrame frame;
+  std::int64_t position = header.start_position;
+  std::uint64_t sequence = header.start_sequence;
+  const auto write_frame = [&]() -> Status {
+    if (frame.empty()) return {};
+    ONCELOG_TRY(target.write_at(position, frame.finish(header.generation, sequence++).bytes()));
+    position += journal_frame_bytes(frame.content_bytes());
+    frame.reset();
+    return {};
+  };
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());
+    if (!entry) return write_frame();
+    if (!kept.contains({std::string(entry->topic), entry->partition})) continue;
+    const auto bytes =
+        static_cast<std::int64_t>(kJournalEntryBytes + entry->topic.size() + entry->batches.size());
+    if (journal_frame_bytes(frame.content_bytes() + bytes) > kJournalFrameBytesMax) {
+      ONCELOG_TRY(write_frame());
+    }
+    std::vector<Buffer> batches;
+    batches.push_back(Buffer::copy_of(entry->batches));
+    frame.add(*entry, batches);
+  }
+}
+
+Status write_filtered_journal(FileSystem& files, JournalReader& reader, const std::string& path,
+                              const std::set<TopicPartition>& kept) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> target, files.open(path, OpenMode::kCreate));
+  ONCELOG_TRY(target->truncate(0));
+  JournalHeader header;
+  header.generation = reader.header().generation + 1;
+  header.is_plain = reader.header().is_plain;
+  for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes)
+    ONCELOG_TRY(target->write_at(at, encode_journal_header(header)));
+  ONCELOG_TRY(copy_journal_entries(reader, kept, header, *target));
+  ONCELOG_TRY(target->sync());
+  return target->close();
+}
+
+}  // namespace
+
+Status filter_journal(FileSystem& files, const std::string& directory,
+                      const std::set<TopicPartition>& kept) {
+  const std::string name(kJournalFile);
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> source,
+                     files.open(directory + '/' + name, OpenMode::kReadDirect));
+  ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(std::move(source)));
+  const std::string temporary = directory + '/' + temp_file_name(name);
+  if (Status written = write_filtered_journal(files, reader, temporary, kept); !written.ok()) {
+    static_cast<void>(files.unlink(temporary));  // otherwise the next startup removes it
+    return written;
+  }
+  ONCELOG_TRY(place_file(files, directory, name));
+  return files.sync_directory(directory);
+}
+
+}  // namespace oncelog

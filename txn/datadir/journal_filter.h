@@ -1,0 +1,19 @@
+// Rewrites a journal left by a crash so that it contains only some logs.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+namespace oncelog {
+
+/// Atomically and durably replaces the journal of `directory` by one with the entries of `kept`, in
+/// their original order. After an error either version may survive a crash; the call can be
+/// repeated. REQUIRES: the entries of all other logs are durable in their segments.
+Status filter_journal(FileSystem& files, const std::string& directory,
+                      const std::set<TopicPartition>& kept);
+
+}  // namespace oncelog

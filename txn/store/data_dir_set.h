@@ -1,0 +1,84 @@
+// The data directories of a store, from locking to unlocking, with their journals and health.
+//
+// INVARIANTS  Nothing modifies a directory after its lock is released: background work is awaited
+// and the file system is fenced first.
+// THREADS  `open` runs before the shard is driven, and the set is constant afterwards. `tick` runs
+// on the shard's driver, everything else on any thread.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "oncelog/store.h"
+
+#include "txn/datadir/data_dir.h"
+#include "txn/datadir/partition_directory.h"
+#include "txn/datadir/startup_scan.h"
+#include "txn/datadir/store_io.h"
+#include "txn/shard/shard.h"
+#include "txn/store/directory_journal.h"
+#include "txn/store/directory_watch.h"
+#include "txn/store/event_sink.h"
+
+namespace oncelog {
+
+class DataDirSet {
+ public:
+  /// Borrows all arguments. `shard` may be constructed later.
+  DataDirSet(const StoreOptions& options, StoreIo& io, Shard& shard, const EventSink& events);
+
+  /// Locks and prepares the directories and returns their logs. Errors: see Store::open.
+  Result<std::map<TopicPartition, LogLocation>> open();
+  /// Returns whether a directory became full since the last tick.
+  bool tick(const DirectoryWatch::Logs& open_logs);
+
+  /// The directories that could be read, whether or not they have failed since.
+  const std::vector<std::unique_ptr<DataDir>>& roots() const { return roots_; }
+  /// kInvalidArgument for an unknown path; the cause if the directory has failed.
+  Result<DataDir*> find_online(const std::string& path) const;
+  /// The usable directory with the fewest logs. kIo if a directory could not be read.
+  Result<DataDir*> choose_for_new_log(std::map<const DataDir*, std::size_t> log_counts) const;
+  /// REQUIRES: `root` did not fail during `open`.
+  DirectoryJournal& journal(const DataDir& root) { return journals_.at(&root); }
+  std::vector<DataDirSummary> summaries() const;
+  const std::vector<std::string>& notes() const { return notes_; }
+  Status write_checkpoints();
+
+  /// Writes the checkpoints, marks all directories but `unclean` as cleanly shut down, and unlocks.
+  /// REQUIRES: all logs are closed.
+  Status close(const std::set<const DataDir*>& unclean);
+  /// Stops syncing replayed segments, so that an unclean shutdown need not wait for all of them.
+  void abandon_replays();
+  /// Unlocks without writing checkpoints. REQUIRES: all logs are closed or abandoned.
+  void abandon();
+
+ private:
+  struct Unreadable {
+    std::string path;
+    Error error;
+  };
+  Status lock_and_scan(const std::string& path, StartupScan& scan);
+  Result<std::string> choose_cluster_id() const;
+  Status prepare(DataDir& root, const std::string& cluster_id);
+  Status isolate_failure(DataDir& root, Status status);
+  void report_failure(const std::string& path, const Error& error) const;
+  void stop_background_work();
+  Status unlock();
+
+  const StoreOptions& options_;
+  StoreIo& io_;
+  Shard& shard_;
+  const EventSink& events_;
+  std::vector<std::unique_ptr<DataDir>> roots_;
+  std::vector<DataDir*> started_;  // the roots that did not fail during `open`
+  std::vector<Unreadable> unreadable_;
+  std::map<const DataDir*, DirectoryJournal> journals_;  // one for each of `started_`
+  std::vector<std::string> notes_;
+  DirectoryWatch watch_;
+};
+
+}  // namespace oncelog

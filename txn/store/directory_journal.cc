@@ -1,0 +1,200 @@
+// Connects a data directory's journal to the shard.
+#include "txn/store/directory_journal.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "storage/io/shortage.h"
+#include "txn/append/ack_queue.h"
+#include "txn/append/log_journal.h"
+#include "txn/shard/shard_calls.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kSettleRetryNs = 500'000'000;
+
+JournalWriter::Options journal_options(Clock& clock, const std::string& directory,
+                                       const StoreOptions& store) {
+  JournalWriter::Options options;
+  options.directory = directory;
+  const Uuid id = make_uuid(directory, clock.wall_ms(), clock.monotonic_ns());
+  for (std::size_t i = 0; i < sizeof(options.generation); ++i)
+    options.generation = options.generation << 8 | id.bytes[i];
+  options.bytes_max = store.journal_bytes_max / kJournalBlockBytes * kJournalBlockBytes;
+  options.logs_min = store.journal_logs_min;
+  return options;
+}
+
+Error journal_stopped() {
+  return make_error(ErrorCode::kNotOpen, "the store is closed");
+}
+
+}  // namespace
+
+void DirectoryJournal::start(const StoreOptions& options) {
+  if (options.commit == CommitStrategy::kSharedJournal) {
+    Io& io = shard_.io();
+    root_.set_journal(std::make_unique<JournalWriter>(
+        io.files(), make_driver(), journal_options(io.clock(), root_.path(), options)));
+  }
+  if (root_.left_journal().is_there()) {
+    settle_left_journal();
+  } else if (root_.journal() != nullptr) {
+    root_.journal()->start();
+  }
+}
+
+void DirectoryJournal::tick() {
+  if (state_ != State::kRunning) return;
+  if (root_.journal() != nullptr) root_.journal()->tick();
+  if (retry_at_ns_ && shard_.io().clock().monotonic_ns() >= *retry_at_ns_) settle_left_journal();
+}
+
+void DirectoryJournal::settle_left_journal() {
+  retry_at_ns_.reset();
+  background()([this] { return root_.left_journal().settle_healthy_logs(); },
+               [this](const Status& settled) { on_left_journal_settled(settled); });
+}
+
+void DirectoryJournal::on_left_journal_settled(const Status& settled) {
+  const bool is_abandoned = !settled.ok() && settled.error().code == ErrorCode::kNotOpen;
+  if (state_ != State::kRunning || is_abandoned) return;
+  if (!std::exchange(has_reported_logs_, true)) {
+    for (const auto& [name, error] : root_.left_journal().failures())
+      events_.emit(StoreEvent::Kind::kFailed, name, "the log is offline: " + to_string(error));
+  }
+  if (!settled.ok() && is_shortage(settled.error())) {
+    retry_at_ns_ = shard_.io().clock().monotonic_ns() + kSettleRetryNs;
+  } else if (!settled.ok()) {
+    report_failure(settled.error());
+  } else if (root_.left_journal().is_there()) {
+    report_failure(make_error(ErrorCode::kIo, "it is kept for logs that could not be restored"));
+  } else if (root_.journal() != nullptr) {
+    root_.journal()->start();
+  }
+}
+
+void DirectoryJournal::report_failure(const Error& error) const {
+  if (state_ == State::kStopped) return;
+  events_.emit(StoreEvent::Kind::kJournalFailed, {},
+               root_.path() +
+                   ": the journal is disabled until the store is reopened, and each log " +
+                   "syncs its own segment: " + to_string(error));
+}
+
+JournalWriter::Driver DirectoryJournal::make_driver() {
+  JournalWriter::Driver driver;
+  driver.submit = [this](IoRequest request, Shard::IoDone done) {
+    submit(std::move(request), std::move(done));
+  };
+  driver.background = background();
+  driver.at_round_end = [this](std::function<void()> task) { run_after_round(std::move(task)); };
+  driver.on_failure = [this](const Error& error) { report_failure(error); };
+  return driver;
+}
+
+JournalWriter::Background DirectoryJournal::background() {
+  return [this](std::function<Status()> work, const Done& then) {
+    if (state_ == State::kStopped) {
+      shard_.post([then] { then(journal_stopped()); });
+      return;
+    }
+    ++pending_;
+    const auto status = std::make_shared<Status>();
+    shard_.background([status, task = std::move(work)] { *status = task(); },
+                      [this, status, then] {
+                        then(std::move(*status));
+                        finish_operation();
+                      });
+  };
+}
+
+void DirectoryJournal::submit(IoRequest request, Shard::IoDone done) {
+  if (state_ == State::kStopped) {
+    shard_.post([then = std::move(done)] {
+      IoCompletion rejected;
+      rejected.status = journal_stopped();
+      then(std::move(rejected));
+    });
+    return;
+  }
+  ++pending_;
+  shard_.submit(std::move(request), nullptr, [this, then = std::move(done)](IoCompletion&& ended) {
+    then(std::move(ended));
+    finish_operation();
+  });
+}
+
+/// Posts first, so that the callers that a frame has just acknowledged get their next appends into
+/// the next frame. Then waits for the logs that start their groups at the end of that round.
+void DirectoryJournal::run_after_round(std::function<void()> task) {
+  ++pending_;
+  const auto counted = [this, run = std::move(task)] {
+    run();
+    finish_operation();
+  };
+  const auto after_groups = [this, counted] { shard_.at_round_end(nullptr, counted); };
+  shard_.post([this, after_groups] { shard_.at_round_end(nullptr, after_groups); });
+}
+
+void DirectoryJournal::finish_operation() {
+  if (--pending_ > 0 || !on_stopped_) return;
+  state_ = State::kStopped;
+  std::exchange(on_stopped_, nullptr)();
+}
+
+Status DirectoryJournal::settle(const TopicPartition& name) {
+  ONCELOG_TRY(root_.left_journal().settle(name));
+  if (root_.journal() == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    settle_journal(shard_.io().files(), root_, name, background(), done);
+  });
+}
+
+Status DirectoryJournal::void_entries(const TopicPartition& name) {
+  ONCELOG_TRY(root_.left_journal().settle(name));
+  JournalWriter* const journal = root_.journal();
+  if (journal == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    if (JournalLog* const log = journal->find_log(name)) {
+      journal->void_entries(*log, kAllEntries, done);
+    } else {
+      done({});
+    }
+  });
+}
+
+Status DirectoryJournal::forget(const TopicPartition& name) {
+  root_.left_journal().forget(name);
+  JournalWriter* const journal = root_.journal();
+  if (journal == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    if (JournalLog* const log = journal->find_log(name)) journal->forget(*log);
+    done({});
+  });
+}
+
+Status DirectoryJournal::close() {
+  ONCELOG_TRY(root_.left_journal().settle_all());
+  JournalWriter* const journal = root_.journal();
+  if (journal == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    state_ = State::kStopping;
+    journal->close(done);
+  });
+}
+
+void DirectoryJournal::stop() {
+  static_cast<void>(shard_.run_blocking([this](Shard::Waiter& waiter) {
+    state_ = pending_ == 0 ? State::kStopped : State::kStopping;
+    if (pending_ == 0) {
+      waiter.finish();
+    } else {
+      on_stopped_ = [&waiter] { waiter.finish(); };
+    }
+  }));
+}
+
+}  // namespace oncelog

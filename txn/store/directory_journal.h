@@ -1,0 +1,68 @@
+// Runs the journal of one data directory: settles the one left by a crash, then starts a new one.
+//
+// INVARIANTS  All journal I/O is counted in `pending_`, and none starts after `stop` has returned.
+// THREADS  `start` runs before the shard is driven and `tick` on its driver, which owns all fields.
+// The other functions block, and may be called from any thread outside a callback.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "oncelog/store.h"
+
+#include "storage/journal/journal_writer.h"
+#include "txn/datadir/data_dir.h"
+#include "txn/shard/shard.h"
+#include "txn/store/event_sink.h"
+
+namespace oncelog {
+
+class DirectoryJournal {
+ public:
+  /// Borrows all arguments.
+  DirectoryJournal(DataDir& root, Shard& shard, const EventSink& events)
+      : root_(root), shard_(shard), events_(events) {}
+  DirectoryJournal(const DirectoryJournal&) = delete;
+  DirectoryJournal& operator=(const DirectoryJournal&) = delete;
+  ~DirectoryJournal() = default;
+
+  void start(const StoreOptions& options);
+  void tick();
+
+  /// Restores a closed log's entries to its segments and voids them, so that it can be recovered.
+  Status settle(const TopicPartition& name);
+  /// Voids the entries of a log that is stored in another data directory. It keeps its topic id, so
+  /// a replay would apply them if the log moved back.
+  Status void_entries(const TopicPartition& name);
+  /// Releases the entries of a log. REQUIRES: the log has been durably deleted.
+  Status forget(const TopicPartition& name);
+
+  /// Removes the journal unless a failed log needs it. REQUIRES: all logs are closed.
+  Status close();
+  /// Waits for queued and running journal I/O. REQUIRES: all logs are closed or abandoned.
+  void stop();
+
+ private:
+  enum class State : std::uint8_t { kRunning, kStopping, kStopped };
+  JournalWriter::Driver make_driver();
+  JournalWriter::Background background();
+  void submit(IoRequest request, Shard::IoDone done);
+  void run_after_round(std::function<void()> task);
+  void finish_operation();
+  void settle_left_journal();
+  void on_left_journal_settled(const Status& settled);
+  void report_failure(const Error& error) const;
+
+  DataDir& root_;
+  Shard& shard_;
+  const EventSink& events_;
+  State state_ = State::kRunning;
+  std::size_t pending_ = 0;
+  std::function<void()> on_stopped_;
+  std::optional<std::int64_t> retry_at_ns_;
+  bool has_reported_logs_ = false;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,61 @@
+// Creates and recovers logs, one at a time or in bulk.
+//
+// A bulk open runs in phases: recover all logs, sync each file system once, rename the new sidecars
+// into place and sync again. Syncing every file would dominate the time to open small logs.
+//
+// INVARIANTS
+//   I11  A log is returned only when it, and a sidecar that covers it, are durable.
+//   A new sidecar gets its final name only after the data that it covers is durable.
+// THREADS  any thread outside a callback; all functions block. It has no mutable state.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "oncelog/store.h"
+
+#include "recovery/plan/recover.h"
+#include "txn/log/log_core.h"
+#include "txn/state/log_environment.h"
+#include "txn/store/data_dir_set.h"
+#include "txn/store/event_sink.h"
+#include "txn/store/log_registry.h"
+
+namespace oncelog {
+
+class LogOpener {
+ public:
+  using Opened = Result<std::shared_ptr<LogCore>>;
+  using OptionsOf = std::function<LogOptions(const TopicPartition&)>;
+  enum class IfMissing : std::uint8_t { kFail, kCreate };
+
+  /// Borrows the references. Each log gets a copy of `environment` with its own `root`.
+  LogOpener(LogEnvironment environment, DataDirSet& directories, LogRegistry& registry,
+            const EventSink& events, std::uint32_t threads);
+
+  /// Creates the log if it is missing. Errors: see Store::open_log.
+  Opened open(const TopicPartition& name, const LogOptions& options) const;
+  /// Returns one result per name, in order.
+  std::vector<Opened> open_all(const std::vector<TopicPartition>& names,
+                               const OptionsOf& options_of, IfMissing if_missing) const;
+
+ private:
+  struct Opening;
+  Result<Opening> begin(const TopicPartition& name, const LogOptions& options) const;
+  Status create_and_load(Opening& opening, IfMissing if_missing) const;
+  Status create(Opening& opening) const;
+  Result<LoadedLog> recover(Opening& opening) const;
+  Status load(Opening& opening) const;
+  void sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync) const;
+  Opened finish(Opening& opening) const;
+
+  const LogEnvironment environment_;
+  DataDirSet& directories_;
+  LogRegistry& registry_;
+  const EventSink& events_;
+  const std::uint32_t threads_;
+};
+
+}  // namespace oncelog

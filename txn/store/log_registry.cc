@@ -1,0 +1,178 @@
+// Claims on log names, and queries over all logs.
+#include "txn/store/log_registry.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace oncelog {
+
+Status RegisteredLog::run_cleanup() {
+  if (cleanup) ONCELOG_TRY(cleanup());
+  cleanup = nullptr;
+  return {};
+}
+
+void LogRegistry::add(const std::map<TopicPartition, LogLocation>& found) {
+  const MutexLock lock(mutex_);
+  for (const auto& [name, location] : found)
+    entries_[name].log.location = location;
+}
+
+void LogRegistry::clear() {
+  std::map<TopicPartition, Entry> removed;  // destroyed after the lock is released
+  const MutexLock lock(mutex_);
+  removed.swap(entries_);
+}
+
+Result<LogRegistry::Entry*> LogRegistry::find_unclaimed(const TopicPartition& name) {
+  const auto found = entries_.find(name);
+  if (found == entries_.end()) {
+    return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
+  }
+  if (found->second.claim == Claim::kNone) return &found->second;
+  return make_error(ErrorCode::kBusy, "the log is being opened, moved or deleted")
+      .at(to_string(name));
+}
+
+void LogRegistry::release(const TopicPartition& name, const RegisteredLog& log) {
+  Entry replaced{log, Claim::kNone};  // destroyed after the lock is released
+  const MutexLock lock(mutex_);
+  std::swap(entries_.at(name), replaced);
+  if (!log.exists() && !log.cleanup) entries_.erase(name);
+}
+
+Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name) {
+  std::shared_ptr<LogCore> closed;  // destroyed after the lock is released
+  const MutexLock lock(mutex_);
+  Entry& entry = entries_[name];
+  if (entry.claim != Claim::kNone || entry.log.is_open()) {
+    return make_error(ErrorCode::kAlreadyExists, entry.claim == Claim::kNone
+                                                     ? "the log is already open"
+                                                     : "the log is being opened, moved or deleted")
+        .at(to_string(name));
+  }
+  closed.swap(entry.log.core);
+  entry.claim = Claim::kOpen;
+  return entry.log;
+}
+
+void LogRegistry::end_open(const TopicPartition& name, const RegisteredLog& log) {
+  release(name, log);
+  const std::shared_ptr<StoreWatcher> observer = watcher();
+  if (!observer || !log.core) return;
+  shard_.post([observer, core = log.core] { observer->on_log_opened(*core); });
+}
+
+Result<RegisteredLog> LogRegistry::begin_move(const TopicPartition& name) {
+  const MutexLock lock(mutex_);
+  ONCELOG_TRY_ASSIGN(Entry* const entry, find_unclaimed(name));
+  if (!entry->log.is_open()) {
+    return make_error(ErrorCode::kNotOpen, "a log must be open to be moved").at(to_string(name));
+  }
+  entry->claim = Claim::kMove;
+  return entry->log;
+}
+
+void LogRegistry::end_move(const TopicPartition& name, const RegisteredLog& log) {
+  release(name, log);
+}
+
+Result<RegisteredLog> LogRegistry::begin_delete(const TopicPartition& name) {
+  const MutexLock lock(mutex_);
+  ONCELOG_TRY_ASSIGN(Entry* const entry, find_unclaimed(name));
+  entry->claim = Claim::kDelete;
+  return entry->log;
+}
+
+void LogRegistry::end_delete(const TopicPartition& name, const RegisteredLog& log) {
+  release(name, log);
+  const std::shared_ptr<StoreWatcher> observer = watcher();
+  if (!observer || log.exists()) return;
+  shard_.post([observer, name] { observer->on_log_deleted(name); });
+}
+
+LogRegistry::Presence LogRegistry::find(const TopicPartition& name) const {
+  const MutexLock lock(mutex_);
+  const auto found = entries_.find(name);
+  if (found == entries_.end()) return {};
+  const auto& [log, claim] = found->second;
+  const bool is_open = log.is_open() && claim != Claim::kDelete;
+  return {log.exists() || claim == Claim::kOpen, is_open ? log.core : nullptr};
+}
+
+std::vector<std::shared_ptr<LogCore>> LogRegistry::cores() const {
+  std::vector<std::shared_ptr<LogCore>> opened;
+  const MutexLock lock(mutex_);
+  for (const auto& [name, entry] : entries_) {
+    if (entry.log.core) opened.push_back(entry.log.core);
+  }
+  return opened;
+}
+
+std::vector<LogSummary> LogRegistry::summaries() const {
+  std::vector<LogSummary> all;
+  const MutexLock lock(mutex_);
+  for (const auto& [name, entry] : entries_) {
+    const RegisteredLog& log = entry.log;
+    if (!log.exists()) continue;
+    const bool is_open = log.is_open();
+    all.push_back({name, log.location.directory, is_open, is_open && log.core->has_failed()});
+  }
+  return all;
+}
+
+std::map<const DataDir*, std::size_t> LogRegistry::count_by_directory() const {
+  std::map<const DataDir*, std::size_t> counts;
+  const MutexLock lock(mutex_);
+  for (const auto& [name, entry] : entries_)
+    ++counts[entry.log.location.root];
+  return counts;
+}
+
+std::int64_t LogRegistry::damaged_count() const {
+  const MutexLock lock(mutex_);
+  return std::count_if(entries_.begin(), entries_.end(),
+                       [](const auto& entry) { return entry.second.log.is_damaged; });
+}
+
+std::set<const DataDir*> LogRegistry::unclean_directories() const {
+  std::set<const DataDir*> unclean;
+  const MutexLock lock(mutex_);
+  for (const auto& [name, entry] : entries_) {
+    const RegisteredLog& log = entry.log;
+    if (!log.exists()) continue;
+    // A log that was never opened is as clean as its directory was at startup.
+    const bool is_clean =
+        log.core ? log.core->closed_clean() : !log.is_unclean && log.location.root->was_clean();
+    if (!is_clean) unclean.insert(log.location.root);
+  }
+  return unclean;
+}
+
+Status LogRegistry::watch(const std::shared_ptr<StoreWatcher>& observer) {
+  {
+    const MutexLock lock(mutex_);
+    if (!watcher_.expired()) {
+      return make_error(ErrorCode::kAlreadyExists,
+                        "the store already has a transaction coordinator");
+    }
+    watcher_ = observer;
+  }
+  shard_.post([observer, opened = cores()] {
+    for (const std::shared_ptr<LogCore>& core : opened)
+      observer->on_log_opened(*core);
+  });
+  return {};
+}
+
+void LogRegistry::unwatch(const StoreWatcher& observer) {
+  const MutexLock lock(mutex_);
+  if (watcher_.lock().get() == &observer) watcher_.reset();  // otherwise it has been replaced
+}
+
+std::shared_ptr<StoreWatcher> LogRegistry::watcher() const {
+  const MutexLock lock(mutex_);
+  return watcher_.lock();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,94 @@
+// The logs of a store: where each is stored, whether it is open, and which operation has claimed
+// it.
+//
+// INVARIANTS  A name is claimed by at most one open, move or deletion, from `begin_*` to `end_*`.
+// THREADS  any thread. The mutex is never held across I/O.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "oncelog/store.h"
+
+#include "storage/base/thread_annotations.h"
+#include "txn/datadir/partition_directory.h"
+#include "txn/log/log_core.h"
+#include "txn/shard/shard.h"
+#include "txn/store/store_watcher.h"
+
+namespace oncelog {
+
+/// The state of a log name. An operation claims a copy, updates it and hands it back.
+struct RegisteredLog {
+  LogLocation location;
+  std::shared_ptr<LogCore> core;  ///< null or closed: the log is not open
+  bool is_damaged = false;        ///< at the last attempt to open it
+  bool is_unclean = false;   ///< prevents the clean-shutdown marker unless `core` closes cleanly
+  bool is_modified = false;  ///< by this store, so the marker found at startup does not apply
+  /// The remaining steps of a creation, move or deletion that failed halfway. They must succeed
+  /// before the name is used again, or a crash could leave the partition in two data directories.
+  std::function<Status()> cleanup;
+
+  bool exists() const { return location.root != nullptr; }
+  bool is_open() const { return core != nullptr && !core->is_closed(); }
+  /// Runs `cleanup`, if any, and clears it on success.
+  Status run_cleanup();
+};
+
+class LogRegistry {
+ public:
+  /// `shard` delivers notifications to the watcher. It may be constructed later.
+  explicit LogRegistry(Shard& shard) : shard_(shard) {}
+
+  void add(const std::map<TopicPartition, LogLocation>& found);
+  void clear();
+
+  /// Also claims a name without a log. kAlreadyExists if the log is open or claimed.
+  Result<RegisteredLog> begin_open(const TopicPartition& name);
+  void end_open(const TopicPartition& name, const RegisteredLog& log);
+  /// kNotFound, kBusy, kNotOpen. The log remains visible to `find`.
+  Result<RegisteredLog> begin_move(const TopicPartition& name);
+  void end_move(const TopicPartition& name, const RegisteredLog& log);
+  /// kNotFound, kBusy. Also claims a name of which only a cleanup remains.
+  Result<RegisteredLog> begin_delete(const TopicPartition& name);
+  void end_delete(const TopicPartition& name, const RegisteredLog& log);
+
+  struct Presence {
+    bool exists = false;
+    std::shared_ptr<LogCore> open;  ///< null if the log is not open
+  };
+  Presence find(const TopicPartition& name) const;
+  /// The logs that have been opened, sorted by name. Some may have been closed since.
+  std::vector<std::shared_ptr<LogCore>> cores() const;
+  std::vector<LogSummary> summaries() const;
+  std::map<const DataDir*, std::size_t> count_by_directory() const;
+  std::int64_t damaged_count() const;
+  /// The directories that must not get a clean-shutdown marker. REQUIRES: all logs are closed.
+  std::set<const DataDir*> unclean_directories() const;
+
+  /// Also notifies `observer` of the logs that are already open. kAlreadyExists for a second one.
+  Status watch(const std::shared_ptr<StoreWatcher>& observer);
+  void unwatch(const StoreWatcher& observer);
+  std::shared_ptr<StoreWatcher> watcher() const;  ///< null if there is none
+
+ private:
+  enum class Claim : std::uint8_t { kNone, kOpen, kMove, kDelete };
+  struct Entry {
+    RegisteredLog log;
+    Claim claim = Claim::kNone;
+  };
+  Result<Entry*> find_unclaimed(const TopicPartition& name) ONCELOG_REQUIRES(mutex_);
+  void release(const TopicPartition& name, const RegisteredLog& log) ONCELOG_EXCLUDES(mutex_);
+
+  Shard& shard_;
+  mutable Mutex mutex_;
+  std::map<TopicPartition, Entry> entries_ ONCELOG_GUARDED_BY(mutex_);
+  std::weak_ptr<StoreWatcher> watcher_ ONCELOG_GUARDED_BY(mutex_);
+};
+
+}  // namespace oncelog
