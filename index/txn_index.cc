@@ -4,6 +4,8 @@
 // offset (8 bytes each).
 #include "index/txn_index.h"
 
+#include <algorithm>
+
 #include "index/damaged.h"
 #include "storage/base/endian.h"
 
@@ -27,12 +29,39 @@ void TxnIndex::append(const AbortedTxn& txn) {
 
 void TxnIndex::push_back(const AbortedTxn& txn) {
   entries_.push_back(txn);
-  const std::size_t count = size();
-  if (count % kGroupEntries != 0) return;
-  Offset smallest = txn.first_offset;
-  for (std::size_t i = count - kGroupEntries; i < count; ++i)
-    smallest = std::min(smallest, entries_[i].first_offset);
-  group_firsts_.push_back(smallest);
+  std::size_t count = size();  // of the level below
+  for (std::size_t level = 0; level < kGroupLevels && count % kGroupEntries == 0; ++level) {
+    Offset smallest = txn.first_offset;
+    for (std::size_t i = count - kGroupEntries; i < count; ++i) {
+      smallest =
+          std::min(smallest, level == 0 ? entries_[i].first_offset : group_firsts_[level - 1][i]);
+    }
+    group_firsts_[level].push_back(smallest);
+    count /= kGroupEntries;
+  }
+}
+
+std::size_t TxnIndex::count_ended_before(Offset offset) const {
+  return entries_.count_leading(
+      [offset](const AbortedTxn& txn) { return txn.last_offset < offset; });
+}
+
+std::size_t TxnIndex::skip_from(std::size_t i, Offset to) const {
+  std::size_t end = i + 1;
+  std::size_t width = 1;
+  for (const AppendOnlyArray<Offset>& firsts : group_firsts_) {
+    width *= kGroupEntries;
+    const std::size_t group = i / width;
+    if (group >= firsts.size() || firsts[group] < to) break;
+    end = (group + 1) * width;
+  }
+  return end;
+}
+
+std::optional<AbortedTxn> TxnIndex::find(Offset last_offset) const {
+  const std::size_t i = count_ended_before(last_offset);
+  if (i == size() || entries_[i].last_offset != last_offset) return std::nullopt;
+  return entries_[i];
 }
 
 Offset TxnIndex::smallest_first_offset() const {

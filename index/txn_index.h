@@ -4,10 +4,11 @@
 // marker; its first offset may be in an earlier one. THREADS  one writer, any readers.
 #pragma once
 
-#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -43,21 +44,23 @@ class TxnIndex {
   /// Calls `visit` with the entries that overlap [from, to), in file order: last_offset >= from and
   /// first_offset < to. Steps over groups of entries that all begin behind the range, so that one
   /// transaction which was open for long does not make it look at all that ended meanwhile.
+  /// Returns the number of entries and groups examined.
   template <class Visit>
-  void for_each_overlap(Offset from, Offset to, Visit visit) const {
+  std::size_t for_each_overlap(Offset from, Offset to, Visit visit) const {
     const std::size_t count = size();
-    const std::size_t ended_before =
-        entries_.count_leading([from](const AbortedTxn& txn) { return txn.last_offset < from; });
-    for (std::size_t i = ended_before; i < count;) {
-      const std::size_t group = i / kGroupEntries;
-      const std::size_t end = std::min(count, (group + 1) * kGroupEntries);
-      const bool skip = group < group_firsts_.size() && group_firsts_[group] >= to;
-      for (; i < end && !skip; ++i) {
-        if (entries_[i].first_offset < to) visit(entries_[i]);
+    std::size_t steps = 0;
+    for (std::size_t i = count_ended_before(from); i < count; ++steps) {
+      if (entries_[i].first_offset < to) {
+        visit(entries_[i++]);
+      } else {
+        i = skip_from(i, to);
       }
-      i = end;
     }
+    return steps;
   }
+
+  /// The entry whose abort marker has this offset.
+  std::optional<AbortedTxn> find(Offset last_offset) const;
 
   /// kNoOffset when there are no entries.
   Offset smallest_first_offset() const;
@@ -73,12 +76,17 @@ class TxnIndex {
 
  private:
   static constexpr std::size_t kGroupEntries = 64;
+  static constexpr std::size_t kGroupLevels = 3;
 
   void push_back(const AbortedTxn& txn);
+  std::size_t count_ended_before(Offset offset) const;
+  /// The end of the largest group around entry `i` in which nothing starts below `to`, or `i + 1`.
+  std::size_t skip_from(std::size_t i, Offset to) const;
 
   Offset base_offset_;
   AppendOnlyArray<AbortedTxn> entries_;
-  AppendOnlyArray<Offset> group_firsts_;  // smallest first offset of each full group of entries
+  // Level k holds the smallest first offset of each full group of 64^(k+1) entries.
+  std::array<AppendOnlyArray<Offset>, kGroupLevels> group_firsts_;
 };
 
 }  // namespace oncelog

@@ -1,53 +1,58 @@
-// The order of the analysis, and its parts that read no batches.
+// The order of the analysis, and its single scan.
 #include "recovery/analysis/analysis.h"
 
-#include <algorithm>
+#include <utility>
 
-#include "index/derived_file.h"
 #include "recovery/analysis/analyse_names.h"
-#include "storage/format/batch_header.h"
+#include "recovery/analysis/offset_overflow.h"
+#include "recovery/analysis/text_file_load.h"
+#include "recovery/plan/file_slice.h"
+#include "storage/segment/file_names.h"
 
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kTextFileBytesMax = 16 << 20;
-constexpr std::size_t kFirstBatchBytes = 16 << 10;  // a larger one takes a second read
-
-std::string text_of(const std::vector<std::byte>& bytes) {
-  std::string text(bytes.size(), '\0');
-  std::transform(bytes.begin(), bytes.end(), text.begin(),
-                 [](std::byte b) { return static_cast<char>(std::to_integer<unsigned char>(b)); });
-  return text;
+/// How many of the newest segments stay open; older ones are opened for each read. A read-only
+/// analysis holds more, because a running writer may replace or delete them.
+constexpr std::size_t held_segments_max(AnalysisMode mode) {
+  return mode == AnalysisMode::kLook ? 256 : 8;
 }
 
-ReplayOptions replay_options(const RootFacts& root, const RecoverOptions& options) {
-  return {options.producers, options.now_ms, root.high_watermark.value_or(0)};
-}
-
-/// Whether the last batch of a segment, if it has one, carries a leader epoch.
-bool has_epoch(const SidecarSegment& segment) {
-  if (segment.last_batch_position < 0) return false;
-  const auto header = decode_header(segment.last_batch_header);
-  return header.ok() && header->leader_epoch >= 0;
+RecoveryPlanPtr empty_plan(const std::string& directory, const RootFacts& root,
+                           const RecoverOptions& options) {
+  RecoveryPlanPtr plan(new RecoveryPlan);
+  plan->directory = directory;
+  plan->root = root;
+  plan->options = options;
+  plan->producers = ProducerState(options.producers);
+  plan->report.clean = root.clean;
+  return plan;
 }
 
 }  // namespace
 
 Analysis::Analysis(FileSystem& files, const std::string& directory, const RootFacts& root,
                    const RecoverOptions& options, AnalysisMode mode)
-    : files_(files), mode_(mode), plan_(new RecoveryPlan), replay_(replay_options(root, options)) {
-  plan_->directory = directory;
-  plan_->root = root;
-  plan_->options = options;
-  plan_->producers = ProducerState(options.producers);
-  plan_->report.clean = root.clean;
+    : files_(files),
+      mode_(mode),
+      plan_(empty_plan(directory, root, options)),
+      tail_(*plan_, mode),
+      indexes_(files, *plan_, mode),
+      epochs_(*plan_),
+      producers_(files, *plan_) {
   if (options.clock != nullptr) phase_begin_ns_ = options.clock->monotonic_ns();
+}
+
+void Analysis::distrust(const DistrustedFiles& files) {
+  if (files.epochs) epochs_.distrust();
+  producers_.distrust(files.snapshots);
 }
 
 Result<RecoveryPlanPtr> Analysis::run() {
   ONCELOG_TRY(list());
   ONCELOG_TRY(open_segments());
-  ONCELOG_TRY(read_small_files());
+  ONCELOG_TRY(epochs_.load(files_));
+  ONCELOG_TRY(read_topic_id());
   ONCELOG_TRY_ASSIGN(plan_->sidecar, read_sidecar(files_, plan_->directory));
   ONCELOG_TRY(notice_what_is_cached());  // before anything of the logs is read
   const std::vector<OpenSegment> opened = opened_segments(*plan_);
@@ -55,18 +60,15 @@ Result<RecoveryPlanPtr> Analysis::run() {
                                                    {&plan_->names, opened, plan_->root.clean,
                                                     plan_->root.recovery_point},
                                                    std::move(plan_->sidecar)));
-  ONCELOG_TRY(set_floor());
+  ONCELOG_TRY(tail_.set_floor());
   end_phase("list", static_cast<std::int64_t>(plan_->names.segments.size()), 0);
-  at_checkpoint_ = can_start_at_checkpoint();
   ONCELOG_TRY(scan());
-  drop_empty_segments_behind_a_gap();
-  tell_gaps_from_compaction();
-  ONCELOG_TRY(adopt_snapshots_up_to(plan_->log_end));
-  end_of_log();
+  tail_.end_of_scan();
+  ONCELOG_TRY(producers_.adopt_snapshots_up_to(plan_->log_end));
+  tail_.end_of_log();
   end_phase("scan", static_cast<std::int64_t>(plan_->segments_kept), plan_->report.bytes_scanned);
-  ONCELOG_TRY(choose_snapshots());
-  finish_producers();
-  finish_epochs();
+  ONCELOG_TRY(producers_.finish());
+  epochs_.finish();
   end_phase("producers", static_cast<std::int64_t>(plan_->snapshots.size()), 0);
   finish_report();
   return std::move(plan_);
@@ -94,9 +96,13 @@ Status Analysis::open_segments() {
     SegmentPlan segment;
     segment.files = names;
     segment.open.base_offset = names.base_offset;
-    ONCELOG_TRY_ASSIGN(segment.open.log, files_.open(path_of(names.log), OpenMode::kRead));
+    const std::string path = plan_->path_of(names.log);
+    ONCELOG_TRY_ASSIGN(segment.open.log, files_.open(path, OpenMode::kRead));
     ONCELOG_TRY_ASSIGN(const FileStat stat, segment.open.log->stat());
-    ONCELOG_TRY(check_segment_size(stat, path_of(names.log)));
+    ONCELOG_TRY(check_segment_size(stat, path));
+    if (plan_->names.segments.size() - plan_->segments.size() > held_segments_max(mode_)) {
+      segment.open.log = make_file_slice(files_, path, 0, stat.size);
+    }
     segment.open.size = stat.size;
     segment.device = stat.device;
     segment.facts.base_offset = names.base_offset;
@@ -107,46 +113,14 @@ Status Analysis::open_segments() {
   return {};
 }
 
-Result<std::vector<std::byte>> Analysis::read_derived(const std::string& name) const {
-  return read_whole_file(files_, path_of(name), kDerivedFileBytesMax);
-}
-
-/// The epoch history and the topic id. Neither keeps a log from opening.
-Status Analysis::read_small_files() {
-  const auto read = [&](std::string_view name) {
-    return read_whole_file(files_, path_of(std::string(name)), kTextFileBytesMax);
-  };
-  const auto note = [&](std::string_view name, const Error& error) {
-    Error what = error;
-    what.path.clear();  // the name says it
-    plan_->small_file_faults.push_back({std::string(name), to_string(what)});
-    plan_->report.notes.push_back(std::string(name) + ": " + to_string(what));
-  };
-  if (const auto bytes = read(kLeaderEpochFile); bytes.ok()) {
-    const Result<LeaderEpochCache> epochs = LeaderEpochCache::decode(text_of(*bytes));
-    epochs_trusted_ = epochs.ok() && !distrusted_.epochs;
-    epochs_damaged_ = !epochs_trusted_;
-    if (epochs_trusted_) {
-      epochs_on_disk_ = *epochs;
-      plan_->epochs_on_disk = *epochs;
-    } else if (!epochs.ok()) {
-      note(kLeaderEpochFile, epochs.error());
-    }
-  } else if (bytes.error().code == ErrorCode::kDamaged) {
-    note(kLeaderEpochFile, bytes.error());
-  } else if (bytes.error().code != ErrorCode::kNotFound) {
-    return bytes.error();
-  }
-  plan_->epochs = epochs_on_disk_;
-  if (const auto bytes = read(kPartitionMetadataFile); bytes.ok()) {
-    const Result<Uuid> id = decode_partition_metadata(text_of(*bytes));
-    if (id.ok()) {
-      plan_->topic_id = *id;
-    } else {
-      note(kPartitionMetadataFile, id.error());
-    }
-  } else if (bytes.error().code != ErrorCode::kNotFound) {
-    note(kPartitionMetadataFile, bytes.error());
+Status Analysis::read_topic_id() {
+  ONCELOG_TRY_ASSIGN(const auto text, load_partition_text(files_, *plan_, kPartitionMetadataFile));
+  if (!text) return {};
+  const Result<Uuid> id = decode_partition_metadata(*text);
+  if (id.ok()) {
+    plan_->topic_id = *id;
+  } else {
+    note_invalid_text(*plan_, kPartitionMetadataFile, id.error());
   }
   return {};
 }
@@ -169,38 +143,125 @@ Status Analysis::notice_what_is_cached() {
   return {};
 }
 
-/// D and W. A later segment proves the earlier ones durable only in a log of ours that bounds what
-/// it leaves unsynced: without a bound a segment may be begun before the one before it is synced.
-Status Analysis::set_floor() {
-  window_bytes_ = plan_->sidecar.window_bytes();
-  floor_ = std::max({plan_->root.recovery_point.value_or(0), plan_->sidecar.floor(),
-                     plan_->root.journal_end.value_or(0)});
-  if (plan_->sidecar.sidecar && !plan_->sidecar.foreign_writer && window_bytes_ >= 0) {
-    for (std::size_t i = plan_->segments.size(); i-- > 1;) {
-      const OpenSegment& segment = plan_->segments[i].open;
-      ScanOptions options;
-      options.segment_base = segment.base_offset;
-      options.chunk_bytes = kFirstBatchBytes;
-      SegmentScanner scanner(*segment.log, options);
-      ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-      if (!batch) continue;
-      floor_ = std::max(floor_, segment.base_offset);
-      break;
-    }
+/// Takes the segments below the sidecar's checkpoint from the sidecar. False if a derived file that
+/// only a full scan can rebuild is missing or invalid. REQUIRES: the sidecar covers the log.
+Result<bool> Analysis::take_covered_segments() {
+  const Sidecar& sidecar = *plan_->sidecar.sidecar;
+  if (!epochs_.confirm_up_to(sidecar.active.segment) &&
+      sidecar.active.offset != plan_->segments.front().open.base_offset) {
+    return false;
   }
-  plan_->report.durable_floor = floor_;
+  auto listed = sidecar.sealed.begin();
+  std::size_t i = 0;
+  for (; plan_->segments[i].open.base_offset < sidecar.active.segment.base_offset; ++i) {
+    SegmentPlan& segment = plan_->segments[i];
+    while (listed->base_offset < segment.open.base_offset)
+      ++listed;
+    segment.facts = *listed;
+    segment.next_offset =
+        listed->last_offset == kNoOffset ? listed->base_offset : listed->last_offset + 1;
+    ONCELOG_TRY_ASSIGN(const bool usable, indexes_.check_covered_indexes(i));
+    if (!usable) return false;
+  }
+  return indexes_.check_aborted_at_checkpoint(i);
+}
+
+Status Analysis::scan() {
+  using SidecarUse = ProducerRecovery::SidecarUse;
+  SidecarUse use = SidecarUse::kNever;
+  std::size_t first = 0;
+  if (!reads_everything_ && plan_->sidecar.covers) {
+    ONCELOG_TRY_ASSIGN(const bool taken, take_covered_segments());
+    use = taken ? SidecarUse::kAtStart : SidecarUse::kWhenReached;
+    if (taken)
+      first = plan_->segments_up_to(plan_->sidecar.sidecar->active.segment.base_offset) - 1;
+  }
+  ONCELOG_TRY(producers_.begin(use));
+  bool more = true;
+  for (std::size_t i = first; more && i < plan_->segments.size(); ++i) {
+    ONCELOG_TRY_ASSIGN(more, scan_segment(i, i == first && use == SidecarUse::kAtStart));
+  }
   return {};
 }
 
-/// Below the checkpoint the epoch file is all that knows the epochs, so it must be good.
-bool Analysis::can_start_at_checkpoint() {
-  if (reads_everything_ || !plan_->sidecar.covers || plan_->segments.empty()) return false;
-  // An empty file is a good one, but not when the last batch below the checkpoint has an epoch.
-  if (epochs_on_disk_.entries().empty() && has_epoch(plan_->sidecar.sidecar->active.segment)) {
-    epochs_trusted_ = false;
+/// False if the log is truncated in this segment.
+Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
+  using Next = TailClassifier::Next;
+  producers_.enter_segment(i);
+  ONCELOG_TRY_ASSIGN(SegmentPass pass,
+                     at_checkpoint ? indexes_.begin_pass_at_checkpoint(i) : indexes_.begin_pass(i));
+  TailClassifier::Resume resume{Next::kResume, pass.build.facts().size};
+  while (resume.next == Next::kResume) {
+    SegmentPlan& segment = plan_->segments[i];
+    ScanOptions options;
+    options.begin = resume.position;
+    options.end = segment.open.size;
+    options.segment_base = segment.open.base_offset;
+    options.expected_offset = pass.build.next_offset();
+    SegmentScanner scanner(*segment.open.log, options);
+    ONCELOG_TRY(read_batches(i, scanner, pass));
+    plan_->report.bytes_scanned += scanner.position() - options.begin;
+    plan_->log_end = scanner.next_offset();
+    segment.facts = pass.build.facts();
+    segment.next_offset = pass.build.next_offset();
+    segment.scanned = true;
+    ONCELOG_TRY_ASSIGN(const auto overflow, find_offset_overflow(*plan_, i, scanner.bad_spot()));
+    if (overflow) {
+      resume.position = overflow->position;
+      plan_split(files_, *plan_, i, *overflow);  // invalidates `segment` and `scanner`
+      continue;
+    }
+    ONCELOG_TRY_ASSIGN(resume, tail_.judge(i, scanner, epochs_.next_epoch_min()));
+    if (resume.next == Next::kResume) {
+      segment.has_hole = true;
+      pass.build.index_next();
+    }
   }
-  return epochs_trusted_ ||
-         plan_->sidecar.sidecar->active.offset == plan_->segments.front().open.base_offset;
+  // A crash brought deleted segments back. Without the markers in the gap, a completed transaction
+  // would stay open forever.
+  if (resume.next == Next::kAfterDeletedGap) producers_.forget();
+  const bool more = resume.next != Next::kStop;
+  ONCELOG_TRY(finish_segment(i, pass, more && i + 1 < plan_->segments.size()));
+  return more;
+}
+
+Status Analysis::read_batches(std::size_t i, SegmentScanner& scanner, SegmentPass& pass) {
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+    if (!batch) return {};
+    ONCELOG_TRY(check_overlap(i, *batch));
+    ONCELOG_TRY(producers_.adopt_snapshots_up_to(batch->header.base_offset));
+    if (hooks_ != nullptr) ONCELOG_TRY(hooks_->on_batch(plan_->segments[i], *batch));
+    ++plan_->report.batches_scanned;
+    tail_.add(batch->header, pass.build.next_offset());
+    pass.add(*batch);
+    epochs_.add(batch->header);
+    producers_.add(*batch, pass.aborted);
+  }
+}
+
+/// Two segments that hold the same offsets cannot both be right.
+Status Analysis::check_overlap(std::size_t i, const ScannedBatch& batch) const {
+  if (i + 1 >= plan_->segments.size()) return {};
+  const SegmentPlan& next = plan_->segments[i + 1];
+  if (batch.header.last_offset() < next.open.base_offset) return {};
+  const std::string& name = plan_->segments[i].files.log;
+  return make_error(ErrorCode::kDamaged, "segments overlap: " + name + " reaches offset " +
+                                             std::to_string(batch.header.last_offset()) + ", but " +
+                                             next.files.log + " begins at " +
+                                             std::to_string(next.open.base_offset))
+      .at(plan_->path_of(name), batch.position)
+      .with_offset(batch.header.base_offset);
+}
+
+Status Analysis::finish_segment(std::size_t i, SegmentPass& pass, bool sealed) {
+  ONCELOG_TRY(indexes_.finish_pass(i, pass, sealed));
+  SegmentPlan& segment = plan_->segments[i];
+  const Offset durable = plan_->root.recovery_point.value_or(0);
+  segment.needs_sync = !plan_->root.clean && segment.next_offset > durable;
+  if (hooks_ != nullptr) hooks_->on_segment(segment, pass, sealed);
+  if (segment.facts.last_batch_position >= 0) indexes_.release_indexes_below(i);
+  return {};
 }
 
 void Analysis::finish_report() {
@@ -208,14 +269,15 @@ void Analysis::finish_report() {
   if (!plan_->root.journal_note.empty()) report.notes.push_back(plan_->root.journal_note);
   const std::vector<std::string>& from_sidecar = plan_->sidecar.notes;
   report.notes.insert(report.notes.end(), from_sidecar.begin(), from_sidecar.end());
-  const std::vector<std::string>& from_replay = replay_.notes();
+  const std::vector<std::string>& from_replay = producers_.notes();
   report.notes.insert(report.notes.end(), from_replay.begin(), from_replay.end());
   for (const Offset offset : plan_->snapshot_removals)
     report.removed.push_back(file_name(FileKind::kSnapshot, offset));
   for (std::size_t i = plan_->segments_kept; i < plan_->segments.size(); ++i)
     report.removed.push_back(plan_->segments[i].files.log);
   if (plan_->lowers_floor && !plan_->refusal) {
-    report.notes.push_back("the durable floor is lowered from " + std::to_string(floor_) + " to " +
+    report.notes.push_back("the durable floor is lowered from " +
+                           std::to_string(report.durable_floor) + " to " +
                            std::to_string(plan_->log_end));
   }
 }

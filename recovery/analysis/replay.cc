@@ -55,7 +55,27 @@ bool Replay::is_expired(const ProducerEntry& entry) const {
   return entry.last_timestamp <= options_.now_ms - age_max;
 }
 
+/// Updates only the saved producers. Without expiry the table holds every producer ever seen, so
+/// rebuilding it for each snapshot would be quadratic.
+void Replay::merge(const ProducerList& saved) {
+  const std::vector<OngoingTxn> open = state_.txns().open();
+  state_.txns().clear();
+  for (const auto& [producer_id, entry] : saved) {
+    const std::optional<ProducerEntry> replayed = state_.find(producer_id);
+    state_.restore(producer_id, replayed ? completed(entry, *replayed) : entry);
+  }
+  for (const OngoingTxn& txn : open) {
+    const std::optional<ProducerEntry> entry = state_.find(txn.producer_id);
+    if (entry && entry->txn_first_offset == txn.first_offset) state_.txns().start(txn);
+  }
+}
+
 void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
+  if (!complete && options_.now_ms <= 0) {
+    merge(saved);
+    state_.set_map_end(offset);
+    return;
+  }
   std::unordered_map<ProducerId, ProducerEntry> kept;
   std::unordered_set<ProducerId> expired;
   for (const auto& [producer_id, entry] : saved) {

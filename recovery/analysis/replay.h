@@ -52,6 +52,7 @@ class Replay {
 
  private:
   bool is_expired(const ProducerEntry& entry) const;
+  void merge(const ProducerList& saved);
   void note(std::string text);
 
   ReplayOptions options_;

@@ -11,8 +11,10 @@
 #include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/analysis.h"
+#include "recovery/apply/split.h"
 #include "recovery/apply/truncate.h"
 #include "recovery/plan/plan.h"
+#include "recovery/plan/plan_invariants.h"
 #include "recovery/plan/recover.h"
 #include "storage/base/mutant.h"
 #include "storage/io/disk_share.h"
@@ -20,6 +22,16 @@
 
 namespace oncelog {
 namespace {
+
+/// The order of removal. A .swap file that outlived the file that invalidates it (a .cleaned file,
+/// or its corrupt .log.swap) would be installed by the next recovery.
+enum class Leftover : std::uint8_t { kSwapIndex, kSwapLog, kOther };
+
+Leftover leftover_kind(const std::string& name) {
+  const std::optional<PartitionFileName> parsed = parse_file_name(name);
+  if (!parsed || parsed->stage != FileStage::kSwap) return Leftover::kOther;
+  return parsed->kind == FileKind::kLog ? Leftover::kSwapLog : Leftover::kSwapIndex;
+}
 
 class Effects {
  public:
@@ -34,10 +46,14 @@ class Effects {
   Status run_unsynced();
 
  private:
+  Status remove_leftover(const std::string& name);
+  Status remove_leftovers();
+  Status remove_sidecar();
+  Status split_segments();
   Status finish_names();
   Status remove(const std::string& name);
   Status drop_segments();
-  Status drop_segment(std::size_t i, bool keep);
+  Status drop_segment(std::size_t i);
   Status cut_logs(bool sync);
   Status write_derived_files();
   Status write_indexes(const SegmentPlan& segment);
@@ -58,11 +74,53 @@ Status Effects::remove(const std::string& name) {
   return name.empty() ? Status{} : remove_if_exists(files_, path_of(name));
 }
 
+Status Effects::remove_leftover(const std::string& name) {
+  const std::optional<PartitionFileName> parsed = parse_file_name(name);
+  if (!parsed || !plan_.names.set_aside.contains(name)) {
+    return remove_gently(files_, path_of(name));  // other logs may be open
+  }
+  ONCELOG_TRY_ASSIGN(std::string kept,
+                     keep_whole(files_, plan_.directory, name, parsed->base_offset));
+  plan_.report.kept_files.push_back(std::move(kept));
+  return {};
+}
+
+Status Effects::remove_leftovers() {
+  for (const Leftover kind : {Leftover::kSwapIndex, Leftover::kSwapLog, Leftover::kOther}) {
+    bool removed = false;
+    for (const std::string& name : plan_.names.removals) {
+      if (leftover_kind(name) != kind) continue;
+      ONCELOG_TRY(remove_leftover(name));
+      removed = true;
+    }
+    if (removed && kind != Leftover::kOther) ONCELOG_TRY(files_.sync_directory(plan_.directory));
+  }
+  return {};
+}
+
+Status Effects::remove_sidecar() {
+  if (!plan_.removes_sidecar) return {};
+  ONCELOG_TRY(remove(std::string(kSidecarFile)));
+  return files_.sync_directory(plan_.directory);
+}
+
+Status Effects::split_segments() {
+  if (plan_.splits.empty()) return {};
+  // With the sidecar, the next recovery would take the gap between two pieces for lost batches.
+  ONCELOG_TRY(remove_sidecar());
+  for (const SplitPlan& split : plan_.splits)
+    ONCELOG_TRY(split_segment(files_, plan_.directory, split));
+  for (SegmentPlan& segment : plan_.segments) {
+    if (segment.split_from.empty()) continue;
+    segment.files = {segment.files.base_offset, segment.files.log, {}, {}, {}};
+    segment.on_disk_from = 0;
+  }
+  return {};
+}
+
 /// Interrupted replacements and deletions. From here on files have their final names.
 Status Effects::finish_names() {
-  for (const std::string& name : plan_.names.removals) {
-    ONCELOG_TRY(remove_gently(files_, path_of(name)));  // other logs may be open
-  }
+  ONCELOG_TRY(remove_leftovers());
   if (!plan_.names.renames.empty()) ONCELOG_TRY(files_.sync_directory(plan_.directory));
   for (const FileRename& rename : plan_.names.renames) {
     ONCELOG_TRY(files_.rename(path_of(rename.from), path_of(rename.to)));
@@ -85,17 +143,16 @@ Status Effects::finish_names() {
 /// From the highest base down, so that what is left at any moment still ends in the bad spot.
 Status Effects::drop_segments() {
   if (plan_.segments_kept == plan_.segments.size()) return {};
-  const bool keep = plan_.cut && plan_.cut->keep_bytes;
   for (std::size_t i = plan_.segments.size(); i-- > plan_.segments_kept;) {
-    ONCELOG_TRY(drop_segment(i, keep));
+    ONCELOG_TRY(drop_segment(i));
   }
   return files_.sync_directory(plan_.directory);
 }
 
-Status Effects::drop_segment(std::size_t i, bool keep) {
+Status Effects::drop_segment(std::size_t i) {
   const SegmentPlan& segment = plan_.segments[i];
   // A file at the cut's own segment keeps only what lies behind the cut; whole ones get a new name.
-  const bool whole = keep && segment.open.size > 0;
+  const bool whole = plan_.sets_aside(i);
   ONCELOG_TRY(remove(segment.files.offset_index));
   ONCELOG_TRY(remove(segment.files.time_index));
   ONCELOG_TRY(remove(segment.files.txn_index));
@@ -263,10 +320,10 @@ bool Effects::is_unordered() const {
       });
   const bool names = !plan_.names.removals.empty() || !plan_.names.renames.empty();
   const bool keeps_bytes = plan_.cut && plan_.cut->keep_bytes;
-  return !names && !plan_.read_only && !keeps_bytes && !plan_.lowers_floor &&
-         !plan_.removes_sidecar && plan_.segments_kept == plan_.segments.size() &&
-         plan_.segments_kept > 0 && !writes && !plan_.write_epochs && !plan_.write_snapshot &&
-         !plan_.write_topic_id;
+  return !names && plan_.splits.empty() && !plan_.read_only && !keeps_bytes &&
+         !plan_.lowers_floor && !plan_.removes_sidecar &&
+         plan_.segments_kept == plan_.segments.size() && plan_.segments_kept > 0 && !writes &&
+         !plan_.write_epochs && !plan_.write_snapshot && !plan_.write_topic_id;
 }
 
 Result<bool> Effects::is_on(std::uint64_t device) const {
@@ -290,6 +347,7 @@ Status Effects::run_unsynced() {
 
 Status Effects::run(const RecoveryEffects& effects) {
   ONCELOG_TRY(finish_names());
+  ONCELOG_TRY(split_segments());
   // Nothing else is touched in a log that is only to be read.
   if (plan_.read_only) return {};
   if (plan_.cut && plan_.cut->keep_bytes) {
@@ -305,10 +363,7 @@ Status Effects::run(const RecoveryEffects& effects) {
   if (plan_.lowers_floor && effects.before_cut) {
     ONCELOG_TRY(effects.before_cut(plan_.log_end));
   }
-  if (plan_.removes_sidecar) {
-    ONCELOG_TRY(remove(std::string(kSidecarFile)));
-    ONCELOG_TRY(files_.sync_directory(plan_.directory));
-  }
+  ONCELOG_TRY(remove_sidecar());
   ONCELOG_TRY(remove_snapshots());
   ONCELOG_TRY(drop_segments());
   ONCELOG_TRY(cut_logs(true));
@@ -343,6 +398,7 @@ Result<RecoveryPlanPtr> analyse(FileSystem& files, const std::string& directory,
 
 Result<LoadedLog> apply(FileSystem& files, RecoveryPlanPtr plan, const RecoveryEffects& effects) {
   if (plan->refusal) return *std::move(plan->refusal);
+  assert_plan_invariants(*plan);
   const auto now = [&] {
     return plan->options.clock != nullptr ? plan->options.clock->monotonic_ns() : 0;
   };
@@ -363,6 +419,13 @@ Result<LoadedLog> load_read_only(FileSystem& files, const std::string& directory
                                  const RootFacts& root, const RecoverOptions& options) {
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      Analysis(files, directory, root, options, AnalysisMode::kLook).run());
+  if (!plan->splits.empty()) {
+    const std::vector<SplitPiece>& pieces = plan->splits.front().pieces;
+    return make_error(ErrorCode::kUnsupportedFormat,
+                      "segment offset overflow; open or repair the log to split the segment")
+        .at(plan->path_of(file_name(FileKind::kLog, pieces[0].base_offset)), pieces[1].position)
+        .with_offset(pieces[1].base_offset);
+  }
   return to_loaded_log(std::move(*plan));
 }
 

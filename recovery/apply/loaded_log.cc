@@ -92,9 +92,13 @@ const RecoveryReport& report_of(const RecoveryPlan& plan) {
 std::vector<std::string> actions_of(const RecoveryPlan& plan) {
   std::vector<std::string> out;
   for (const std::string& name : plan.names.removals)
-    out.push_back("remove " + name);
+    out.push_back((plan.names.set_aside.contains(name) ? "set aside " : "remove ") + name);
   for (const FileRename& rename : plan.names.renames)
     out.push_back("rename " + rename.from + " to " + rename.to);
+  for (const SplitPlan& split : plan.splits) {
+    out.push_back("split " + file_name(FileKind::kLog, split.pieces.front().base_offset) +
+                  " into " + std::to_string(split.pieces.size()) + " segments");
+  }
   if (plan.read_only) return out;
   if (plan.lowers_floor) {
     out.push_back("lower the recovery point to " + std::to_string(plan.log_end));
@@ -103,7 +107,7 @@ std::vector<std::string> actions_of(const RecoveryPlan& plan) {
   for (const Offset offset : plan.snapshot_removals)
     out.push_back("remove " + file_name(FileKind::kSnapshot, offset));
   for (std::size_t i = plan.segments.size(); i-- > plan.segments_kept;) {
-    const bool keep = plan.cut && plan.cut->keep_bytes && plan.segments[i].open.size > 0;
+    const bool keep = plan.sets_aside(i);
     out.push_back((keep ? "set aside " : "remove ") + plan.segments[i].files.log);
   }
   for (std::size_t i = 0; i < plan.segments_kept; ++i) {

@@ -68,8 +68,10 @@ Result<std::string> keep_tail(FileSystem& files, const std::string& directory,
     ONCELOG_TRY_ASSIGN(const bool taken, exists(files, path));
     if (taken) {
       ONCELOG_TRY_ASSIGN(const bool same, is_copy(files, path, *source, position, stat.size));
-      if (same) return name;
-      continue;
+      if (!same) continue;
+      // The process that renamed it may have died before syncing the directory.
+      ONCELOG_TRY(files.sync_directory(directory));
+      return name;
     }
     const std::string temp = path_in(directory, temp_file_name(name));
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> target, files.open(temp, OpenMode::kCreate));

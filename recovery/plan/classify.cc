@@ -109,6 +109,7 @@ Result<std::map<Offset, Offset>> usable_swaps(Sorted& names, const SwapScan& sca
     if (!end && names.live.contains({base, FileKind::kLog})) {
       plan.notes.push_back(file_name(name.kind, base, name.stage) +
                            ": replacement does not check, the original is kept");
+      plan.set_aside.insert(file_name(name.kind, base, name.stage));
       remove_kinds(names.swap, base, plan, true);
       continue;
     }
@@ -120,11 +121,14 @@ Result<std::map<Offset, Offset>> usable_swaps(Sorted& names, const SwapScan& sca
 /// Removes the originals that replacements cover. The one of the same base goes by the rename; its
 /// indexes go here, for a replacement without an aborted index must not inherit one.
 void remove_covered(const std::map<Offset, Offset>& ends, Sorted& names, DirectoryPlan& plan) {
+  const std::vector<Offset> bases = bases_of(names.live);
   for (const auto& [base, end] : ends) {
-    for (const Offset live : bases_of(names.live)) {
-      if (live > base && live < end && !ends.contains(live)) {
-        remove_kinds(names.live, live, plan, true);
-      }
+    for (auto live = std::ranges::upper_bound(bases, base); live != bases.end() && *live < end;
+         ++live) {
+      if (ends.contains(*live)) continue;
+      // Compaction never replaces the active segment, and no CRC covers the offset in `end`.
+      if (end > bases.back()) plan.set_aside.insert(file_name(FileKind::kLog, *live));
+      remove_kinds(names.live, *live, plan, true);
     }
     names.live.erase({base, FileKind::kLog});
     remove_kinds(names.live, base, plan, false);

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -38,6 +39,7 @@ struct DirectoryPlan {
   std::vector<SegmentFiles> segments;  ///< ascending by base
   std::vector<Offset> snapshots;       ///< ascending
   std::vector<std::string> removals;   ///< first, then the directory is synced
+  std::set<std::string> set_aside;     ///< removals that may hold the only copy of a batch
   std::vector<FileRename> renames;     ///< then these, then the directory is synced again
   std::vector<std::string> foreign;    ///< left alone
   std::vector<std::string> notes;

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "recovery/plan/classify.h"
@@ -35,6 +36,20 @@ struct SegmentPlan {
   bool write_offset_index = false;
   bool write_time_index = false;
   bool write_txn_index = false;
+  std::string split_from;  ///< the file that holds this piece until `apply` splits it; or empty
+  /// Cache of `is_covered_by_a_batch`: the ascending [first, last] offset runs of the batches.
+  mutable std::optional<std::vector<std::pair<Offset, Offset>>> offset_runs;
+};
+
+struct SplitPiece {
+  Offset base_offset = 0;
+  std::int64_t position = 0;  ///< of its first byte in the file being split
+};
+
+/// A segment with an offset overflow. The first piece keeps the segment's base offset.
+struct SplitPlan {
+  std::vector<SplitPiece> pieces;
+  std::int64_t size = 0;  ///< of the original file
 };
 
 /// Where the log is cut: in `segments[segment]` at `position`; later segments go.
@@ -57,6 +72,7 @@ struct RecoveryPlan {
   DirectoryPlan names;
   SidecarFindings sidecar;
   std::vector<SegmentPlan> segments;  ///< all that are there, those behind a cut too
+  std::vector<SplitPlan> splits;      ///< `segments` already lists their pieces
   std::optional<CutPlan> cut;
   std::size_t segments_kept = 0;    ///< the first so many stay; the others go
   bool reset_to_log_start = false;  ///< the log ends below its start: an empty segment there
@@ -83,8 +99,13 @@ struct RecoveryPlan {
   std::vector<Offset> state_snapshots;
   RecoveryReport report;
 
+  std::string path_of(const std::string& name) const { return directory + '/' + name; }
+  /// The number of segments whose base offset is at most `offset`.
+  std::size_t segments_up_to(Offset offset) const;
+  /// Whether segment `i`, which leaves the log, is renamed to oncelog-damaged-* instead of deleted.
+  bool sets_aside(std::size_t i) const;
   bool is_state_snapshot(Offset offset) const;
-  /// Whether a valid batch holds the offset; reads the headers of one segment.
+  /// Whether a valid batch holds the offset; reads the headers of a segment at most once.
   Result<bool> is_covered_by_a_batch(Offset offset) const;
 };
 

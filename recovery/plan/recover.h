@@ -114,7 +114,8 @@ Result<LoadedLog> apply(FileSystem& files, RecoveryPlanPtr plan,
                         const RecoveryEffects& effects = {});
 
 /// The loaded log as the directory stands, without changing anything: for offline tools. Damage
-/// does not fail it; `damaged` and the report say what is missing.
+/// does not fail it; `damaged` and the report say what is missing. kUnsupportedFormat if a segment
+/// must be split first.
 Result<LoadedLog> load_read_only(FileSystem& files, const std::string& directory,
                                  const RootFacts& root, const RecoverOptions& options);
 

@@ -17,9 +17,8 @@ namespace {
 constexpr std::int64_t kSidecarBytesMax = std::int64_t{1} << 31;
 
 const OpenSegment* find(std::span<const OpenSegment> segments, Offset base) {
-  const auto it = std::find_if(segments.begin(), segments.end(),
-                               [base](const OpenSegment& s) { return s.base_offset == base; });
-  return it == segments.end() ? nullptr : &*it;
+  const auto it = std::ranges::lower_bound(segments, base, {}, &OpenSegment::base_offset);
+  return it == segments.end() || it->base_offset != base ? nullptr : &*it;
 }
 
 /// Whether the last batch header stands where the sidecar says; `size` bytes must be there.
@@ -69,10 +68,9 @@ bool Weighing::was_foreign_writer_here() {
     const bool just_made = segment.base_offset == sidecar.active.offset && segment.size == 0 &&
                            &segment == &query_.segments.back();
     if (just_made) break;
-    const bool listed =
-        segment.base_offset == sidecar.active.segment.base_offset ||
-        std::any_of(sidecar.sealed.begin(), sidecar.sealed.end(),
-                    [&](const SidecarSegment& s) { return s.base_offset == segment.base_offset; });
+    const bool listed = segment.base_offset == sidecar.active.segment.base_offset ||
+                        std::ranges::binary_search(sidecar.sealed, segment.base_offset, {},
+                                                   &SidecarSegment::base_offset);
     if (!listed) {
       out_.notes.push_back("segment " + std::to_string(segment.base_offset) +
                            " was made by another writer: the sidecar does not list it");

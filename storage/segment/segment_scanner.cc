@@ -169,7 +169,8 @@ std::optional<BadSpot> SegmentScanner::check_sizes(std::span<const std::byte> he
 }
 
 std::optional<BadSpot> SegmentScanner::check_header(const BatchHeader& header) const {
-  const HeaderFault fault = fault_of(header, options_.segment_base, next_offset_);
+  const Offset segment_base = options_.allow_overflow ? header.base_offset : options_.segment_base;
+  const HeaderFault fault = fault_of(header, segment_base, next_offset_);
   if (fault == HeaderFault::kNone) return std::nullopt;
   const std::string base = "base offset " + std::to_string(header.base_offset);
   switch (fault) {

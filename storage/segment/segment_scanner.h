@@ -67,6 +67,7 @@ struct ScanOptions {
   bool headers_only = false;          ///< jump over bodies of batches v2; no CRC
   std::size_t chunk_bytes = 1 << 20;  ///< read size; small ones suit `headers_only`
   DecompressLimits limits = {};       ///< for wrappers of magic 0 and 1
+  bool allow_overflow = false;        ///< accept offsets more than 2^31-1 above `segment_base`
 };
 
 /// Walks batches in file order until the end or the first bad spot.

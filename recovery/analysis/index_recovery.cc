@@ -1,20 +1,19 @@
-// Which derived files of a segment are kept, and which are written again.
+// Decides which indexes of a segment are kept and which are rebuilt.
+#include "recovery/analysis/index_recovery.h"
+
 #include <algorithm>
 #include <array>
 
-#include "recovery/analysis/analysis.h"
+#include "index/derived_file.h"
+#include "recovery/analysis/replay.h"
 #include "storage/base/endian.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
 namespace {
 
-bool has_entry(const TxnIndex& index, ProducerId producer_id, Offset last_offset) {
-  for (std::size_t i = 0; i < index.size(); ++i) {
-    const AbortedTxn entry = index.entry(i);
-    if (entry.last_offset == last_offset) return entry.producer_id == producer_id;
-  }
-  return false;
+SegmentBuildOptions build_options(const RecoverOptions& options) {
+  return {options.index_interval_bytes, options.segment_index_bytes};
 }
 
 std::unique_ptr<TxnIndex> make_txn_index(Offset base, const std::vector<AbortedTxn>& entries) {
@@ -26,9 +25,107 @@ std::unique_ptr<TxnIndex> make_txn_index(Offset base, const std::vector<AbortedT
 
 }  // namespace
 
-Status Analysis::finish_segment(std::size_t i, SegmentPass& pass) {
-  SegmentPlan& segment = plan_->segments[i];
-  const bool sealed = !stopped_ && i + 1 < plan_->segments.size();
+void SegmentPass::add(const ScannedBatch& batch) {
+  build.add(batch);
+  if (offset_check) offset_check->add(batch);
+  if (time_check) time_check->add(batch);
+  if (!batch.header.is_control() || !batch.header.has_producer()) return;
+  const auto marker = marker_of(batch);
+  if (marker.ok() && *marker && (*marker)->type == ControlType::kAbort) {
+    abort_markers.emplace_back(batch.header.base_offset, batch.header.producer_id);
+  }
+}
+
+Result<std::vector<std::byte>> IndexRecovery::read_derived(const std::string& name) const {
+  return read_whole_file(files_, plan_.path_of(name), kDerivedFileBytesMax);
+}
+
+/// A missing file (no name) gets no check, an oversized one a check that has failed.
+template <class Check>
+Status IndexRecovery::start_check(const std::string& name, Offset base,
+                             std::optional<Check>& check) const {
+  if (name.empty()) return {};
+  const Result<std::vector<std::byte>> bytes = read_derived(name);
+  if (bytes.ok()) {
+    check.emplace(*bytes, base);
+  } else if (bytes.error().code == ErrorCode::kDamaged) {
+    check.emplace(IndexFault{bytes.error().position, bytes.error().message});
+  } else {
+    return bytes.error();
+  }
+  return {};
+}
+
+Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
+  const SegmentPlan& segment = plan_.segments[i];
+  SegmentPass pass(SegmentBuild(segment.open.base_offset, build_options(plan_.options)));
+  const Offset base = segment.open.base_offset;
+  ONCELOG_TRY(start_check(segment.files.offset_index, base, pass.offset_check));
+  ONCELOG_TRY(start_check(segment.files.time_index, base, pass.time_check));
+  // What we open we write our way, and a sidecar says that we did. In a directory of others the
+  // older form is no fault.
+  const bool others = mode_ == AnalysisMode::kLook && !plan_.sidecar.sidecar;
+  if (others && pass.offset_check) pass.offset_check->accept_older_form();
+  if (others && pass.time_check) pass.time_check->accept_older_form();
+  return pass;
+}
+
+/// The index files as they were at the checkpoint or later: entries above it are derived again.
+/// Where they cannot be used, or are of an earlier time, the headers below it are read for new
+/// ones.
+Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
+  SegmentPlan& segment = plan_.segments[i];
+  const SidecarSegment& facts = plan_.sidecar.sidecar->active.segment;
+  const Offset base = facts.base_offset;
+  SegmentBuild rebuilt(base, build_options(plan_.options));
+  ScanOptions options;
+  options.end = facts.size;
+  options.segment_base = base;
+  options.headers_only = true;
+  options.chunk_bytes = 4096;
+  SegmentScanner scanner(*segment.open.log, options);
+  std::optional<OffsetIndexCheck> offset_file;
+  std::optional<TimeIndexCheck> time_file;
+  ONCELOG_TRY(start_check(segment.files.offset_index, base, offset_file));
+  ONCELOG_TRY(start_check(segment.files.time_index, base, time_file));
+  segment.write_offset_index = offset_file && offset_file->fault();
+  segment.write_time_index = time_file && time_file->fault();
+  std::unique_ptr<OffsetIndex> offsets;
+  std::unique_ptr<TimeIndex> times;
+  if (offset_file && time_file && !offset_file->fault() && !time_file->fault()) {
+    offsets = std::make_unique<OffsetIndex>(base, plan_.options.segment_index_bytes);
+    times = std::make_unique<TimeIndex>(base, plan_.options.segment_index_bytes);
+    for (const OffsetIndexEntry& entry : offset_file->entries()) {
+      if (entry.position >= facts.size || entry.offset > facts.last_offset) break;
+      if (!offsets->is_full()) offsets->append(entry.offset, entry.position);
+    }
+    for (const TimeIndexEntry& entry : time_file->entries()) {
+      if (entry.timestamp < 0 || entry.timestamp > facts.largest_timestamp) break;
+      if (entry.offset > facts.largest_timestamp_offset) break;
+      times->maybe_append(entry.timestamp, entry.offset, true);
+    }
+    const std::int64_t behind = offsets->bytes_behind(facts.last_batch_position);
+    const bool older = behind > plan_.options.index_interval_bytes && !offsets->is_full();
+    if (older) offsets = nullptr;
+  }
+  if (offsets == nullptr) {
+    for (;;) {
+      ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+      // Nothing here is checked, and no entry may lie above what follows the checkpoint.
+      if (!batch || batch->header.last_offset() > facts.last_offset) break;
+      rebuilt.add(*batch);
+    }
+    offsets = rebuilt.take_offset_index();
+    times = rebuilt.take_time_index();
+  }
+  SegmentPass pass(
+      SegmentBuild(facts, std::move(offsets), std::move(times), build_options(plan_.options)));
+  pass.from_beginning = false;
+  return pass;
+}
+
+Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed) {
+  SegmentPlan& segment = plan_.segments[i];
   const auto name = [&](FileKind kind) { return file_name(kind, segment.open.base_offset); };
   const bool empty = segment.facts.last_batch_position < 0;
   if (sealed) pass.build.close_time_index();
@@ -37,11 +134,11 @@ Status Analysis::finish_segment(std::size_t i, SegmentPass& pass) {
   } else if (pass.from_beginning) {
     const auto decide = [&](auto& check, std::size_t rebuilt_size, FileKind kind) {
       if (!check) {
-        if (sealed && !empty) plan_->report.rebuilt.push_back(name(kind));
+        if (sealed && !empty) plan_.report.rebuilt.push_back(name(kind));
         return sealed && !empty;
       }
       const bool lost = sealed && check->entries().empty() && rebuilt_size > 0;
-      if (check->fault() || lost) plan_->report.rebuilt.push_back(name(kind));
+      if (check->fault() || lost) plan_.report.rebuilt.push_back(name(kind));
       return check->fault().has_value() || lost || check->zero_tail();
     };
     // A recovery that begins at the checkpoint writes these anew. One that reads everything has to
@@ -57,7 +154,7 @@ Status Analysis::finish_segment(std::size_t i, SegmentPass& pass) {
         rolled_since;
   } else {
     const auto report = [&](bool rebuilt, FileKind kind) {
-      if (rebuilt) plan_->report.rebuilt.push_back(name(kind));
+      if (rebuilt) plan_.report.rebuilt.push_back(name(kind));
     };
     report(segment.write_offset_index, FileKind::kOffsetIndex);
     report(segment.write_time_index, FileKind::kTimeIndex);
@@ -70,24 +167,25 @@ Status Analysis::finish_segment(std::size_t i, SegmentPass& pass) {
   ONCELOG_TRY(finish_txn_index(i, pass));
   segment.facts.aborted_count = static_cast<std::uint32_t>(segment.txn_index->size());
   segment.facts.aborted_from = segment.txn_index->smallest_first_offset();
-  const Offset durable = plan_->root.recovery_point.value_or(0);
-  segment.needs_sync = !plan_->root.clean && segment.next_offset > durable;
-  if (hooks_ != nullptr) hooks_->on_segment(segment, pass, sealed);
-  if (!empty) release_indexes_below(i);
+  if (!segment.split_from.empty()) {  // the split deletes the original's indexes
+    segment.write_offset_index = true;
+    segment.write_time_index = true;
+    segment.write_txn_index = !segment.txn_index->empty();
+  }
   return {};
 }
 
 /// Whether the sidecar's checkpoint lies in the segment.
-bool Analysis::holds_checkpoint(Offset base) const {
-  const std::optional<Sidecar>& sidecar = plan_->sidecar.sidecar;
+bool IndexRecovery::holds_checkpoint(Offset base) const {
+  const std::optional<Sidecar>& sidecar = plan_.sidecar.sidecar;
   return sidecar && sidecar->active.segment.base_offset == base;
 }
 
 /// The active segment's indexes stay in memory, those of sealed ones only to be written. The last
 /// segment with a batch may turn out to be the active one.
-void Analysis::release_indexes_below(std::size_t i) {
+void IndexRecovery::release_indexes_below(std::size_t i) {
   for (std::size_t j = i; j-- > 0;) {
-    SegmentPlan& segment = plan_->segments[j];
+    SegmentPlan& segment = plan_.segments[j];
     if (segment.released) return;
     segment.released = true;
     if (segment.has_hole) continue;
@@ -97,14 +195,14 @@ void Analysis::release_indexes_below(std::size_t i) {
   }
 }
 
-Result<std::unique_ptr<TxnIndex>> Analysis::read_txn_index(const std::string& name,
+Result<std::unique_ptr<TxnIndex>> IndexRecovery::read_txn_index(const std::string& name,
                                                            Offset base) const {
   ONCELOG_TRY_ASSIGN(const auto bytes, read_derived(name));
   return TxnIndex::decode(bytes, base);
 }
 
-Status Analysis::finish_txn_index(std::size_t i, SegmentPass& pass) {
-  SegmentPlan& segment = plan_->segments[i];
+Status IndexRecovery::finish_txn_index(std::size_t i, SegmentPass& pass) {
+  SegmentPlan& segment = plan_.segments[i];
   const Offset base = segment.open.base_offset;
   std::unique_ptr<TxnIndex> file;
   if (!segment.files.txn_index.empty()) {
@@ -123,7 +221,7 @@ Status Analysis::finish_txn_index(std::size_t i, SegmentPass& pass) {
     // Entries below the checkpoint are the sidecar's; those above were derived again.
     std::vector<AbortedTxn> all;
     for (std::size_t k = 0; k < file->size(); ++k) {
-      if (file->entry(k).last_offset < plan_->sidecar.sidecar->active.offset) {
+      if (file->entry(k).last_offset < plan_.sidecar.sidecar->active.offset) {
         all.push_back(file->entry(k));
       }
     }
@@ -142,35 +240,29 @@ Status Analysis::finish_txn_index(std::size_t i, SegmentPass& pass) {
   }
   segment.txn_index = std::move(rebuilt);
   segment.write_txn_index = !keep;
-  if (!keep) plan_->report.rebuilt.push_back(file_name(FileKind::kTxnIndex, base));
+  if (!keep) plan_.report.rebuilt.push_back(file_name(FileKind::kTxnIndex, base));
   return {};
 }
 
 /// Whether the file says what the log says, or what compaction leaves: an entry keeps the first
 /// offset of data that is gone, and stays while its marker does.
-Result<bool> Analysis::explains(const TxnIndex& file, const TxnIndex& rebuilt, SegmentPass& pass) {
+Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebuilt, SegmentPass& pass) {
   for (std::size_t i = 0; i < rebuilt.size(); ++i) {
     const AbortedTxn entry = rebuilt.entry(i);
-    if (has_entry(file, entry.producer_id, entry.last_offset)) continue;
+    const std::optional<AbortedTxn> saved = file.find(entry.last_offset);
+    if (saved && saved->producer_id == entry.producer_id) continue;
     pass.txn_fault = "no entry for the abort at offset " + std::to_string(entry.last_offset);
     return false;
   }
-  std::size_t next = 0;
   for (std::size_t i = 0; i < file.size(); ++i) {
     const AbortedTxn entry = file.entry(i);
+    const std::optional<AbortedTxn> same = rebuilt.find(entry.last_offset);
+    if (same && entry == *same) continue;
     pass.txn_fault = "entry " + std::to_string(i);
     pass.txn_fault_position = static_cast<std::int64_t>(i * kTxnIndexEntryBytes);
-    while (next < rebuilt.size() && rebuilt.entry(next).last_offset < entry.last_offset)
-      ++next;
-    std::optional<AbortedTxn> same;
-    if (next < rebuilt.size() && rebuilt.entry(next).last_offset == entry.last_offset) {
-      same = rebuilt.entry(next);
-    }
-    if (same && entry == *same) continue;
     if (!same && pass.from_beginning) {
-      const std::pair<ProducerId, Offset> marker{entry.producer_id, entry.last_offset};
-      const auto& markers = pass.abort_markers;
-      if (std::find(markers.begin(), markers.end(), marker) == markers.end()) return false;
+      const std::pair<Offset, ProducerId> marker{entry.last_offset, entry.producer_id};
+      if (!std::ranges::binary_search(pass.abort_markers, marker)) return false;
     }
     if (same &&
         (entry.producer_id != same->producer_id || entry.first_offset > same->first_offset ||
@@ -178,12 +270,12 @@ Result<bool> Analysis::explains(const TxnIndex& file, const TxnIndex& rebuilt, S
       return false;
     }
     if (!same || entry.first_offset != same->first_offset) {
-      ONCELOG_TRY_ASSIGN(const bool covered, plan_->is_covered_by_a_batch(entry.first_offset));
+      ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(entry.first_offset));
       if (covered) return false;
     }
     if (same && entry.last_stable_offset != same->last_stable_offset) {
       ONCELOG_TRY_ASSIGN(const bool covered,
-                         plan_->is_covered_by_a_batch(entry.last_stable_offset));
+                         plan_.is_covered_by_a_batch(entry.last_stable_offset));
       if (covered) return false;
     }
   }
@@ -195,9 +287,9 @@ Result<bool> Analysis::explains(const TxnIndex& file, const TxnIndex& rebuilt, S
 /// Entries of the checkpoint's segment below the checkpoint cannot be derived from what is scanned
 /// above it: they must be in the file. A crash while a log was closed can leave the sidecar without
 /// the index that was written beside it.
-Status Analysis::check_aborted_at_checkpoint(std::size_t i) {
-  const SidecarCheckpoint& checkpoint = plan_->sidecar.sidecar->active;
-  const SegmentPlan& segment = plan_->segments[i];
+Result<bool> IndexRecovery::check_aborted_at_checkpoint(std::size_t i) {
+  const SidecarCheckpoint& checkpoint = plan_.sidecar.sidecar->active;
+  const SegmentPlan& segment = plan_.segments[i];
   std::uint32_t found = 0;
   if (!segment.files.txn_index.empty()) {
     const Result<std::unique_ptr<TxnIndex>> file =
@@ -207,17 +299,16 @@ Status Analysis::check_aborted_at_checkpoint(std::size_t i) {
       if ((*file)->entry(k).last_offset < checkpoint.offset) ++found;
     }
   }
-  if (found == checkpoint.segment.aborted_count) return {};
-  plan_->report.notes.push_back(
+  if (found == checkpoint.segment.aborted_count) return true;
+  plan_.report.notes.push_back(
       file_name(FileKind::kTxnIndex, segment.open.base_offset) +
       ": not all the entries that the sidecar counts, everything is read");
-  at_checkpoint_ = false;
-  return {};
+  return false;
 }
 
 /// The greatest timestamp by the last entry of a time index; nothing when there is none.
-Result<std::optional<TimestampMs>> Analysis::last_timestamp_in(const std::string& name) const {
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path_of(name), OpenMode::kRead));
+Result<std::optional<TimestampMs>> IndexRecovery::last_timestamp_in(const std::string& name) const {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(plan_.path_of(name), OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   std::array<std::byte, kTimeIndexEntryBytes> entry{};
   const auto entry_bytes = static_cast<std::int64_t>(entry.size());
@@ -229,23 +320,25 @@ Result<std::optional<TimestampMs>> Analysis::last_timestamp_in(const std::string
 
 /// Derived files of a sealed segment whose .log the sidecar vouches for: there, and of a size that
 /// fits. Otherwise they are built from a scan of that segment alone; an aborted index cannot be.
-Status Analysis::check_covered_indexes(std::size_t i) {
-  SegmentPlan& segment = plan_->segments[i];
-  const auto size_of = [&](const std::string& name) -> std::int64_t {
-    if (name.empty()) return -1;
-    const Result<FileStat> stat = files_.stat(path_of(name));
-    return stat.ok() ? stat->size : -1;
+Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
+  SegmentPlan& segment = plan_.segments[i];
+  const auto size_of = [&](const std::string& name) -> Result<std::int64_t> {
+    constexpr std::int64_t kMissing = -1;
+    if (name.empty()) return kMissing;
+    const Result<FileStat> stat = files_.stat(plan_.path_of(name));
+    if (stat.ok()) return stat->size;
+    if (stat.error().code == ErrorCode::kNotFound) return kMissing;
+    return stat.error();
   };
-  const std::int64_t txn_bytes = std::max<std::int64_t>(size_of(segment.files.txn_index), 0);
-  if (txn_bytes !=
+  ONCELOG_TRY_ASSIGN(const std::int64_t txn_bytes, size_of(segment.files.txn_index));
+  if (std::max<std::int64_t>(txn_bytes, 0) !=
       std::int64_t{segment.facts.aborted_count} * static_cast<std::int64_t>(kTxnIndexEntryBytes)) {
-    plan_->report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
+    plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
                                   ": not of the size that the sidecar says, everything is read");
-    at_checkpoint_ = false;
-    return {};
+    return false;
   }
-  const std::int64_t offset_bytes = size_of(segment.files.offset_index);
-  const std::int64_t time_bytes = size_of(segment.files.time_index);
+  ONCELOG_TRY_ASSIGN(const std::int64_t offset_bytes, size_of(segment.files.offset_index));
+  ONCELOG_TRY_ASSIGN(const std::int64_t time_bytes, size_of(segment.files.time_index));
   const auto fits = [](std::int64_t bytes, std::size_t entry_bytes) {
     return bytes >= 0 && bytes <= kDerivedFileBytesMax &&
            bytes % static_cast<std::int64_t>(entry_bytes) == 0;
@@ -256,9 +349,9 @@ Status Analysis::check_covered_indexes(std::size_t i) {
     ONCELOG_TRY_ASSIGN(const auto last, last_timestamp_in(segment.files.time_index));
     times_fit = last == segment.facts.largest_timestamp;
   }
-  if (offsets_fit && times_fit) return {};
+  if (offsets_fit && times_fit) return true;
   SegmentBuild build(segment.open.base_offset,
-                     {plan_->options.index_interval_bytes, plan_->options.segment_index_bytes});
+                     build_options(plan_.options));
   ScanOptions options;
   options.segment_base = segment.open.base_offset;
   SegmentScanner scanner(*segment.open.log, options);
@@ -266,23 +359,22 @@ Status Analysis::check_covered_indexes(std::size_t i) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) break;
     build.add(*batch);
-    ++plan_->report.batches_scanned;
+    ++plan_.report.batches_scanned;
   }
-  plan_->report.bytes_scanned += scanner.position();
+  plan_.report.bytes_scanned += scanner.position();
   if (scanner.bad_spot() || scanner.position() != segment.facts.size) {
-    at_checkpoint_ = false;
-    return {};
+    return false;
   }
   build.close_time_index();
   const auto rebuild = [&](FileKind kind) {
-    plan_->report.rebuilt.push_back(file_name(kind, segment.open.base_offset));
+    plan_.report.rebuilt.push_back(file_name(kind, segment.open.base_offset));
     return true;
   };
   segment.write_offset_index = !offsets_fit && rebuild(FileKind::kOffsetIndex);
   segment.write_time_index = !times_fit && rebuild(FileKind::kTimeIndex);
   if (!offsets_fit) segment.offset_index = build.take_offset_index();
   if (!times_fit) segment.time_index = build.take_time_index();
-  return {};
+  return true;
 }
 
 }  // namespace oncelog

@@ -1,0 +1,85 @@
+// Recovers the leader epoch history.
+#include "recovery/analysis/epoch_recovery.h"
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+
+#include "recovery/analysis/text_file_load.h"
+#include "storage/format/batch_header.h"
+
+namespace oncelog {
+namespace {
+
+/// Whether the last batch of a segment, if it has one, carries a leader epoch.
+bool has_epoch(const SidecarSegment& segment) {
+  if (segment.last_batch_position < 0) return false;
+  const auto header = decode_header(segment.last_batch_header);
+  return header.ok() && header->leader_epoch >= 0;
+}
+
+/// What a batch adds to a history: an epoch above its latest.
+void add_epoch(LeaderEpochCache& epochs, const EpochEntry& entry) {
+  const std::optional<EpochEntry> latest = epochs.latest();
+  if (!latest || entry.epoch > latest->epoch) epochs.assign(entry.epoch, entry.start_offset);
+}
+
+}  // namespace
+
+Status EpochRecovery::load(FileSystem& files) {
+  ONCELOG_TRY_ASSIGN(const auto text, load_partition_text(files, plan_, kLeaderEpochFile));
+  if (!text) return {};
+  const Result<LeaderEpochCache> epochs = LeaderEpochCache::decode(*text);
+  if (!epochs.ok()) {
+    note_invalid_text(plan_, kLeaderEpochFile, epochs.error());
+    corrupt_ = true;
+  }
+  if (corrupt_) return {};
+  trusted_ = true;
+  on_disk_ = *epochs;
+  plan_.epochs_on_disk = on_disk_;
+  plan_.epochs = on_disk_;
+  return {};
+}
+
+bool EpochRecovery::confirm_up_to(const SidecarSegment& checkpoint) {
+  if (on_disk_.entries().empty() && has_epoch(checkpoint)) trusted_ = false;
+  return trusted_;
+}
+
+void EpochRecovery::add(const BatchHeader& header) {
+  if (header.magic != 2 || header.leader_epoch < 0) return;
+  last_epoch_ = header.leader_epoch;
+  add_epoch(derived_, {header.leader_epoch, header.base_offset});
+}
+
+/// The CRC does not cover a batch's epoch, so the file caps it.
+LeaderEpoch EpochRecovery::next_epoch_min() const {
+  const std::optional<EpochEntry> latest = on_disk_.latest();
+  return trusted_ && latest ? std::min(last_epoch_, latest->epoch) : last_epoch_;
+}
+
+void EpochRecovery::finish() {
+  LeaderEpochCache& epochs = plan_.epochs;
+  if (plan_.reset_to_log_start) {
+    epochs.clear();
+  } else {
+    // A log whose records were all deleted keeps the epoch that it ended with, at its end.
+    const bool all_deleted = plan_.log_end > 0 && plan_.log_start == plan_.log_end;
+    if (!all_deleted) {
+      epochs.truncate_from_end(plan_.log_end);
+    } else if (plan_.log_end < std::numeric_limits<Offset>::max()) {
+      epochs.truncate_from_end(plan_.log_end + 1);
+    }
+    for (const EpochEntry& entry : derived_.entries())
+      add_epoch(epochs, entry);
+    epochs.truncate_from_start(plan_.log_start);
+  }
+  const bool differs = epochs.entries() != on_disk_.entries();
+  if (!trusted_ && !epochs.entries().empty()) {
+    plan_.report.rebuilt.emplace_back(kLeaderEpochFile);
+  }
+  plan_.write_epochs = differs || corrupt_;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,38 @@
+// Recovers the leader epoch history from its checkpoint file and the scanned batches.
+// THREADS  one thread. Borrows the plan.
+#pragma once
+
+#include "oncelog/file_system.h"
+#include "oncelog/record_batch.h"
+
+#include "index/leader_epoch_cache.h"
+#include "recovery/plan/plan.h"
+
+namespace oncelog {
+
+class EpochRecovery {
+ public:
+  explicit EpochRecovery(RecoveryPlan& plan) : plan_(plan) {}
+
+  /// Treats the file as corrupt even if it decodes. Call before `load`.
+  void distrust() { corrupt_ = true; }
+  Status load(FileSystem& files);
+  /// Whether the file can replace a scan of the batches below the sidecar's checkpoint. If not, it
+  /// is no longer trusted.
+  bool confirm_up_to(const SidecarSegment& checkpoint);
+  void add(const BatchHeader& header);
+  /// The lowest epoch that a batch after those added may have.
+  LeaderEpoch next_epoch_min() const;
+  /// Sets the plan's history. REQUIRES: its log start and end are final.
+  void finish();
+
+ private:
+  RecoveryPlan& plan_;
+  bool trusted_ = false;  // the file exists and is valid
+  bool corrupt_ = false;  // the file exists and is not
+  LeaderEpochCache on_disk_;
+  LeaderEpochCache derived_;  // from the scanned batches
+  LeaderEpoch last_epoch_ = kNoLeaderEpoch;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,75 @@
+// Checks each segment's offset, time and transaction index, and decides which are rebuilt.
+// THREADS  one thread. Borrows the plan.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "recovery/analysis/analysis_mode.h"
+#include "recovery/analysis/segment_build.h"
+#include "recovery/plan/index_check.h"
+#include "recovery/plan/plan.h"
+#include "storage/segment/segment_scanner.h"
+
+namespace oncelog {
+
+/// Larger ones are no files of a log: positions in it have 31 bits.
+inline constexpr std::int64_t kDerivedFileBytesMax = std::int64_t{1} << 31;
+
+/// What a pass over one segment found besides its facts.
+struct SegmentPass {
+  explicit SegmentPass(SegmentBuild segment_build) : build(std::move(segment_build)) {}
+
+  /// Feeds the next batch to the rebuilt indexes and to the checks of the files.
+  void add(const ScannedBatch& batch);
+
+  SegmentBuild build;
+  std::optional<OffsetIndexCheck> offset_check;  ///< of the file, when there is one
+  std::optional<TimeIndexCheck> time_check;
+  std::vector<AbortedTxn> aborted;                           ///< in marker order
+  std::vector<std::pair<Offset, ProducerId>> abort_markers;  ///< ascending
+  bool from_beginning = true;
+  std::string txn_fault;  ///< of the aborted index file, when it has to be written again
+  std::int64_t txn_fault_position = -1;
+};
+
+class IndexRecovery {
+ public:
+  IndexRecovery(FileSystem& files, RecoveryPlan& plan, AnalysisMode mode)
+      : files_(files), plan_(plan), mode_(mode) {}
+
+  /// For a sealed segment that the sidecar covers. False: the whole log must be scanned.
+  Result<bool> check_covered_indexes(std::size_t i);
+  /// The same for the segment that holds the sidecar's checkpoint.
+  Result<bool> check_aborted_at_checkpoint(std::size_t i);
+  /// Starts a pass at the first byte of segment `i`.
+  Result<SegmentPass> begin_pass(std::size_t i);
+  /// Starts a pass at the sidecar's checkpoint, which is in segment `i`.
+  Result<SegmentPass> begin_pass_at_checkpoint(std::size_t i);
+  /// Moves the indexes into the plan and marks those that must be written.
+  Status finish_pass(std::size_t i, SegmentPass& pass, bool sealed);
+  /// Frees the indexes of earlier segments that are neither written nor served from memory.
+  void release_indexes_below(std::size_t i);
+
+ private:
+  Result<std::vector<std::byte>> read_derived(const std::string& name) const;
+  template <class Check>
+  Status start_check(const std::string& name, Offset base, std::optional<Check>& check) const;
+  bool holds_checkpoint(Offset base) const;
+  /// kDamaged when it is oversized or does not decode.
+  Result<std::unique_ptr<TxnIndex>> read_txn_index(const std::string& name, Offset base) const;
+  Status finish_txn_index(std::size_t i, SegmentPass& pass);
+  Result<bool> explains(const TxnIndex& file, const TxnIndex& rebuilt, SegmentPass& pass);
+  Result<std::optional<TimestampMs>> last_timestamp_in(const std::string& name) const;
+
+  FileSystem& files_;
+  RecoveryPlan& plan_;
+  AnalysisMode mode_;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,156 @@
+// Recovers producer state and chooses the snapshots to keep.
+#include "recovery/analysis/producer_recovery.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "index/producer_snapshot.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::size_t kSnapshotsKeptMin = 2;
+
+ReplayOptions replay_options(const RootFacts& root, const RecoverOptions& options) {
+  return {options.producers, options.now_ms, root.high_watermark.value_or(0)};
+}
+
+}  // namespace
+
+ProducerRecovery::ProducerRecovery(FileSystem& files, RecoveryPlan& plan)
+    : files_(files), plan_(plan), replay_(replay_options(plan.root, plan.options)) {}
+
+void ProducerRecovery::distrust(const std::vector<Offset>& snapshots) {
+  bad_snapshots_.insert(snapshots.begin(), snapshots.end());
+}
+
+Status ProducerRecovery::begin(SidecarUse use) {
+  sidecar_use_ = use;
+  choose_state_snapshots();
+  if (at_checkpoint()) {
+    replay_.adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
+  } else if (!plan_.segments.empty()) {
+    ONCELOG_TRY(adopt_snapshots_up_to(plan_.segments.front().open.base_offset));
+  }
+  return {};
+}
+
+/// What was replayed knows nothing of the batches that a missing segment held: a transaction that
+/// ended there seems open. So it happens when power goes while segments are deleted and an earlier
+/// one comes back. The snapshot at the base knows them.
+void ProducerRecovery::enter_segment(std::size_t i) {
+  if (i == 0 || !at_checkpoint()) return;
+  const Offset base = plan_.segments[i].open.base_offset;
+  if (base == plan_.segments[i - 1].next_offset) return;
+  behind_gap_ = true;
+  const std::vector<Offset>& snapshots = plan_.state_snapshots;
+  while (next_snapshot_ < snapshots.size() && snapshots[next_snapshot_] < base)
+    ++next_snapshot_;
+}
+
+void ProducerRecovery::choose_state_snapshots() {
+  plan_.state_snapshots.clear();
+  std::vector<Offset> bases;
+  for (const SegmentPlan& segment : plan_.segments)
+    bases.push_back(segment.open.base_offset);
+  const Offset last_base = bases.empty() ? 0 : bases.back();
+  std::optional<Offset> greatest;
+  for (const Offset offset : plan_.names.snapshots) {
+    if (std::binary_search(bases.begin(), bases.end(), offset)) {
+      plan_.state_snapshots.push_back(offset);
+    } else if (offset >= last_base) {
+      greatest = offset;
+    }
+  }
+  if (greatest) plan_.state_snapshots.push_back(*greatest);
+  std::sort(plan_.state_snapshots.begin(), plan_.state_snapshots.end());
+}
+
+/// Nothing when the snapshot cannot be used; then it is listed as bad.
+Result<std::optional<ProducerList>> ProducerRecovery::load_snapshot(Offset offset) {
+  const std::string name = file_name(FileKind::kSnapshot, offset);
+  if (bad_snapshots_.contains(offset)) return std::optional<ProducerList>();
+  Result<ProducerList> list = load_producer_snapshot(files_, plan_.path_of(name), offset);
+  if (list.ok()) return std::optional<ProducerList>(std::move(list).value());
+  if (list.error().code != ErrorCode::kDamaged) return std::move(list).error();
+  bad_snapshots_.insert(offset);
+  plan_.report.notes.push_back(name + ": damaged snapshot, set aside: " + list.error().message);
+  return std::optional<ProducerList>();
+}
+
+Status ProducerRecovery::adopt_snapshots_up_to(Offset offset) {
+  if (at_checkpoint() && !behind_gap_) return {};
+  while (next_snapshot_ < plan_.state_snapshots.size() &&
+         plan_.state_snapshots[next_snapshot_] <= offset) {
+    const Offset at = plan_.state_snapshots[next_snapshot_++];
+    adopt_sidecar_up_to(at);
+    ONCELOG_TRY_ASSIGN(const auto list, load_snapshot(at));
+    if (!list) continue;
+    replay_.adopt(*list, at, false);
+    plan_.report.snapshot_used = at;
+  }
+  adopt_sidecar_up_to(offset);
+  return {};
+}
+
+/// Where everything is read because a derived file was lost, the sidecar still knows all producers
+/// at its checkpoint: the next opening begins there, and must come to the same.
+void ProducerRecovery::adopt_sidecar_up_to(Offset offset) {
+  const bool usable = sidecar_use_ == SidecarUse::kWhenReached;
+  if (sidecar_adopted_ || !usable || plan_.sidecar.sidecar->active.offset > offset) return;
+  sidecar_adopted_ = true;
+  replay_.adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
+}
+
+/// What becomes of the snapshot files. Kafka deletes those at or below the log start, above the end
+/// and stray ones; the two newest good ones stay whatever the log start is.
+Status ProducerRecovery::choose_snapshots() {
+  const Offset end = plan_.log_end;
+  if (at_checkpoint()) {
+    // Not read so far; the newest ones must be known to be good.
+    std::size_t good = 0;
+    for (std::size_t i = plan_.state_snapshots.size(); i-- > 0 && good < kSnapshotsKeptMin;) {
+      if (plan_.state_snapshots[i] > end) continue;
+      ONCELOG_TRY_ASSIGN(const auto list, load_snapshot(plan_.state_snapshots[i]));
+      if (list) ++good;
+    }
+  }
+  std::vector<Offset> good;
+  for (const Offset offset : plan_.state_snapshots) {
+    if (!plan_.reset_to_log_start && offset <= end && !bad_snapshots_.contains(offset))
+      good.push_back(offset);
+  }
+  const auto newest =
+      good.end() - static_cast<std::ptrdiff_t>(std::min(good.size(), kSnapshotsKeptMin));
+  good.erase(good.begin(), std::upper_bound(good.begin(), newest, plan_.log_start));
+  plan_.snapshots = good;
+  for (const Offset offset : plan_.names.snapshots) {
+    if (!std::binary_search(good.begin(), good.end(), offset)) {
+      plan_.snapshot_removals.push_back(offset);
+    }
+  }
+  return {};
+}
+
+Status ProducerRecovery::finish() {
+  if (!plan_.splits.empty()) choose_state_snapshots();  // there are new base offsets
+  ONCELOG_TRY(choose_snapshots());
+  RecoveryReport& report = plan_.report;
+  report.sidecar_used = at_checkpoint();
+  if (plan_.reset_to_log_start) {
+    plan_.producers.set_map_end(plan_.log_end);
+    report.snapshot_used = kNoOffset;
+    return {};
+  }
+  plan_.producers = replay_.take_state();
+  plan_.producers.txns().on_log_start(plan_.log_start);
+  plan_.producers.set_map_end(plan_.log_end);
+  const bool from_the_start =
+      !plan_.segments.empty() && plan_.segments.front().open.base_offset == 0;
+  report.duplicate_window_full =
+      at_checkpoint() || from_the_start || plan_.producers.producers().empty();
+  return {};
+}
+
+}  // namespace oncelog

@@ -1,0 +1,64 @@
+// Recovers producer state from the sidecar, snapshots and the scanned batches, and decides which
+// snapshot files are kept.
+// THREADS  one thread. Borrows the plan.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "recovery/analysis/replay.h"
+#include "recovery/plan/plan.h"
+#include "storage/segment/segment_scanner.h"
+
+namespace oncelog {
+
+class ProducerRecovery {
+ public:
+  /// How the producers saved in the sidecar are used.
+  enum class SidecarUse : std::uint8_t {
+    kNever,
+    kAtStart,      ///< the scan starts at the sidecar's checkpoint
+    kWhenReached,  ///< the scan starts below it
+  };
+
+  ProducerRecovery(FileSystem& files, RecoveryPlan& plan);
+
+  /// Treats these snapshots as corrupt even if they decode.
+  void distrust(const std::vector<Offset>& snapshots);
+  /// Call once, before the scan.
+  Status begin(SidecarUse use);
+  /// Call before the first batch of segment `i`.
+  void enter_segment(std::size_t i);
+  /// Call before each batch, with its base offset, and with the log end after the last one.
+  Status adopt_snapshots_up_to(Offset offset);
+  /// Appends the transactions that the batch aborts to `aborted`.
+  void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
+    replay_.add(batch, aborted);
+  }
+  void forget() { replay_.forget(); }
+  /// Sets the plan's producers and snapshots. REQUIRES: its log start and end are final.
+  Status finish();
+  const std::vector<std::string>& notes() const { return replay_.notes(); }
+
+ private:
+  bool at_checkpoint() const { return sidecar_use_ == SidecarUse::kAtStart; }
+  void choose_state_snapshots();
+  Result<std::optional<ProducerList>> load_snapshot(Offset offset);
+  void adopt_sidecar_up_to(Offset offset);
+  Status choose_snapshots();
+
+  FileSystem& files_;
+  RecoveryPlan& plan_;
+  Replay replay_;
+  SidecarUse sidecar_use_ = SidecarUse::kNever;
+  bool sidecar_adopted_ = false;
+  bool behind_gap_ = false;  // past a missing segment, where only snapshots have the full state
+  std::size_t next_snapshot_ = 0;
+  std::set<Offset> bad_snapshots_;
+};
+
+}  // namespace oncelog
