@@ -288,10 +288,12 @@ Status Effects::write_unproved(const SegmentPlan& segment, File& file) const {
 Status Effects::sync_logs() {
   for (std::size_t i = 0; i < plan_.segments_kept; ++i) {
     const SegmentPlan& segment = plan_.segments[i];
-    if (!segment.needs_sync || ONCELOG_MUTANT(kTailServedUnsynced)) continue;
+    // A truncation of the last segment may be visible without being durable.
+    const bool unclean_end = !plan_.root.clean && i + 1 == plan_.segments_kept;
+    if (!(segment.needs_sync || unclean_end) || ONCELOG_MUTANT(kTailServedUnsynced)) continue;
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                        files_.open(path_of(segment.files.log), OpenMode::kReadWrite));
-    ONCELOG_TRY(write_unproved(segment, *file));
+    if (segment.needs_sync) ONCELOG_TRY(write_unproved(segment, *file));
     ONCELOG_TRY(file->sync());
   }
   return {};
