@@ -43,6 +43,7 @@ void ProducerRecovery::enter_segment(std::size_t i) {
   if (i == 0 || !at_checkpoint()) return;
   const Offset base = plan_.segments[i].open.base_offset;
   if (base == plan_.segments[i - 1].next_offset) return;
+  if (base <= plan_.sidecar.sidecar->active.segment.base_offset) return;  // the sidecar is newer
   behind_gap_ = true;
   const std::vector<Offset>& snapshots = plan_.state_snapshots;
   while (next_snapshot_ < snapshots.size() && snapshots[next_snapshot_] < base)
