@@ -108,7 +108,10 @@ Result<TailClassifier::Resume> TailClassifier::judge(std::size_t i, const Segmen
         successor > findings.sidecar->active.offset) {
       plan_.sidecar.must_go = true;
     }
-    if (successor <= plan_.root.log_start.value_or(0)) return Resume{Next::kAfterDeletedGap, 0};
+    if (successor <= plan_.root.log_start.value_or(0)) {
+      plan_.deleted_below = successor;
+      return Resume{Next::kAfterDeletedGap, 0};
+    }
   }
   return Resume{};
 }

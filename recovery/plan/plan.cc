@@ -46,7 +46,7 @@ bool RecoveryPlan::sets_aside(std::size_t i) const {
 
 Result<bool> RecoveryPlan::is_covered_by_a_batch(Offset offset) const {
   const std::size_t count = segments_up_to(offset);
-  if (count == 0) return false;
+  if (count == 0 || offset < deleted_below) return false;
   const SegmentPlan& holder = segments[count - 1];
   if (!holder.offset_runs) {
     ONCELOG_TRY_ASSIGN(holder.offset_runs, read_offset_runs(holder.open));

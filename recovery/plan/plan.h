@@ -82,6 +82,7 @@ struct RecoveryPlan {
   bool read_only = false;
   std::vector<DamagedRange> damaged;
 
+  Offset deleted_below = 0;  ///< segments below it were deleted, and a crash brought them back
   Offset log_start = 0;
   Offset log_end = 0;
   ProducerState producers;
