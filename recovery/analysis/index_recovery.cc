@@ -43,7 +43,7 @@ Result<std::vector<std::byte>> IndexRecovery::read_derived(const std::string& na
 /// A missing file (no name) gets no check, an oversized one a check that has failed.
 template <class Check>
 Status IndexRecovery::start_check(const std::string& name, Offset base,
-                             std::optional<Check>& check) const {
+                                  std::optional<Check>& check) const {
   if (name.empty()) return {};
   const Result<std::vector<std::byte>> bytes = read_derived(name);
   if (bytes.ok()) {
@@ -196,7 +196,7 @@ void IndexRecovery::release_indexes_below(std::size_t i) {
 }
 
 Result<std::unique_ptr<TxnIndex>> IndexRecovery::read_txn_index(const std::string& name,
-                                                           Offset base) const {
+                                                                Offset base) const {
   ONCELOG_TRY_ASSIGN(const auto bytes, read_derived(name));
   return TxnIndex::decode(bytes, base);
 }
@@ -246,7 +246,8 @@ Status IndexRecovery::finish_txn_index(std::size_t i, SegmentPass& pass) {
 
 /// Whether the file says what the log says, or what compaction leaves: an entry keeps the first
 /// offset of data that is gone, and stays while its marker does.
-Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebuilt, SegmentPass& pass) {
+Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebuilt,
+                                     SegmentPass& pass) {
   for (std::size_t i = 0; i < rebuilt.size(); ++i) {
     const AbortedTxn entry = rebuilt.entry(i);
     const std::optional<AbortedTxn> saved = file.find(entry.last_offset);
@@ -274,8 +275,7 @@ Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebui
       if (covered) return false;
     }
     if (same && entry.last_stable_offset != same->last_stable_offset) {
-      ONCELOG_TRY_ASSIGN(const bool covered,
-                         plan_.is_covered_by_a_batch(entry.last_stable_offset));
+      ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(entry.last_stable_offset));
       if (covered) return false;
     }
   }
@@ -300,15 +300,15 @@ Result<bool> IndexRecovery::check_aborted_at_checkpoint(std::size_t i) {
     }
   }
   if (found == checkpoint.segment.aborted_count) return true;
-  plan_.report.notes.push_back(
-      file_name(FileKind::kTxnIndex, segment.open.base_offset) +
-      ": not all the entries that the sidecar counts, everything is read");
+  plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
+                               ": not all the entries that the sidecar counts, everything is read");
   return false;
 }
 
 /// The greatest timestamp by the last entry of a time index; nothing when there is none.
 Result<std::optional<TimestampMs>> IndexRecovery::last_timestamp_in(const std::string& name) const {
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(plan_.path_of(name), OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
+                     files_.open(plan_.path_of(name), OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   std::array<std::byte, kTimeIndexEntryBytes> entry{};
   const auto entry_bytes = static_cast<std::int64_t>(entry.size());
@@ -334,24 +334,23 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
   if (std::max<std::int64_t>(txn_bytes, 0) !=
       std::int64_t{segment.facts.aborted_count} * static_cast<std::int64_t>(kTxnIndexEntryBytes)) {
     plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
-                                  ": not of the size that the sidecar says, everything is read");
+                                 ": not of the size that the sidecar says, everything is read");
     return false;
   }
   ONCELOG_TRY_ASSIGN(const std::int64_t offset_bytes, size_of(segment.files.offset_index));
   ONCELOG_TRY_ASSIGN(const std::int64_t time_bytes, size_of(segment.files.time_index));
-  const auto fits = [](std::int64_t bytes, std::size_t entry_bytes) {
-    return bytes >= 0 && bytes <= kDerivedFileBytesMax &&
-           bytes % static_cast<std::int64_t>(entry_bytes) == 0;
+  const auto fits = [&](std::int64_t bytes, std::size_t entry_bytes) {
+    if (bytes < 0) return segment.facts.last_batch_position < 0;  // an empty segment needs none
+    return bytes <= kDerivedFileBytesMax && bytes % static_cast<std::int64_t>(entry_bytes) == 0;
   };
   const bool offsets_fit = fits(offset_bytes, kOffsetIndexEntryBytes);
   bool times_fit = fits(time_bytes, kTimeIndexEntryBytes);
-  if (times_fit && segment.facts.largest_timestamp >= 0) {
+  if (times_fit && time_bytes >= 0 && segment.facts.largest_timestamp >= 0) {
     ONCELOG_TRY_ASSIGN(const auto last, last_timestamp_in(segment.files.time_index));
     times_fit = last == segment.facts.largest_timestamp;
   }
   if (offsets_fit && times_fit) return true;
-  SegmentBuild build(segment.open.base_offset,
-                     build_options(plan_.options));
+  SegmentBuild build(segment.open.base_offset, build_options(plan_.options));
   ScanOptions options;
   options.segment_base = segment.open.base_offset;
   SegmentScanner scanner(*segment.open.log, options);
