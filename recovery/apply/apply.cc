@@ -48,6 +48,7 @@ class Effects {
  private:
   Status remove_leftover(const std::string& name);
   Status remove_leftovers();
+  Status install_swaps();
   Status remove_sidecar();
   Status split_segments();
   Status finish_names();
@@ -93,7 +94,21 @@ Status Effects::remove_leftovers() {
       ONCELOG_TRY(remove_leftover(name));
       removed = true;
     }
-    if (removed && kind != Leftover::kOther) ONCELOG_TRY(files_.sync_directory(plan_.directory));
+    if (removed) ONCELOG_TRY(files_.sync_directory(plan_.directory));
+  }
+  return {};
+}
+
+/// Logs first: an index that got its name before its log would be taken for the original's.
+Status Effects::install_swaps() {
+  for (const Leftover kind : {Leftover::kSwapLog, Leftover::kSwapIndex}) {
+    bool renamed = false;
+    for (const FileRename& rename : plan_.names.renames) {
+      if (leftover_kind(rename.from) != kind) continue;
+      ONCELOG_TRY(files_.rename(path_of(rename.from), path_of(rename.to)));
+      renamed = true;
+    }
+    if (renamed) ONCELOG_TRY(files_.sync_directory(plan_.directory));
   }
   return {};
 }
@@ -120,14 +135,14 @@ Status Effects::split_segments() {
 
 /// Interrupted replacements and deletions. From here on files have their final names.
 Status Effects::finish_names() {
-  ONCELOG_TRY(remove_leftovers());
-  if (!plan_.names.renames.empty()) ONCELOG_TRY(files_.sync_directory(plan_.directory));
-  for (const FileRename& rename : plan_.names.renames) {
-    ONCELOG_TRY(files_.rename(path_of(rename.from), path_of(rename.to)));
-  }
-  if (!plan_.names.renames.empty() || !plan_.names.removals.empty()) {
+  const DirectoryPlan& names = plan_.names;
+  // The plan relies on renames and deletions that a dead process may not have synced.
+  const auto is_temp = [](const std::string& name) { return name.starts_with(kTempPrefix); };
+  if (!names.renames.empty() || !std::ranges::all_of(names.removals, is_temp)) {
     ONCELOG_TRY(files_.sync_directory(plan_.directory));
   }
+  ONCELOG_TRY(remove_leftovers());
+  ONCELOG_TRY(install_swaps());
   for (SegmentPlan& segment : plan_.segments) {
     const auto final_name = [&](std::string& name, FileKind kind) {
       if (!name.empty()) name = file_name(kind, segment.open.base_offset);
