@@ -29,7 +29,7 @@ void append_one(const Arguments& arguments) {
   const std::int64_t end = now_ns() + arguments.number("ms", 1000) * 1'000'000;
   std::vector<double> micros;
   std::int64_t position = 0;
-  for (std::int64_t before = now_ns(); before < end;) {
+  for (std::int64_t before = now_ns(); micros.empty() || before < end;) {
     iovec part{block.data(), static_cast<std::size_t>(bytes)};
     if (::pwritev2(file, &part, 1, position, RWF_DSYNC) != bytes) fail("pwritev2");
     position = position + 2 * bytes > file_bytes ? 0 : position + bytes;
@@ -57,7 +57,7 @@ void append_group(const Arguments& arguments) {
   const std::int64_t end = begin + arguments.number("ms", 1000) * 1'000'000;
   std::int64_t position = 0;
   std::int64_t appended = 0;
-  for (; now_ns() < end; appended += records) {
+  for (; appended == 0 || now_ns() < end; appended += records) {
     for (std::int64_t i = 0; i < records; ++i)
       std::memcpy(static_cast<char*>(group.data()) + i * record_bytes, record.data(),
                   record.size());
@@ -78,7 +78,7 @@ void write_buffered(const Arguments& arguments) {
   const std::int64_t begin = now_ns();
   const std::int64_t end = begin + arguments.number("ms", 1000) * 1'000'000;
   std::int64_t position = 0;
-  for (; now_ns() < end; position += static_cast<std::int64_t>(bytes.size())) {
+  for (; position == 0 || now_ns() < end; position += static_cast<std::int64_t>(bytes.size())) {
     if (::pwrite(file, bytes.data(), bytes.size(), position) < 0) fail(path);
   }
   const double seconds = static_cast<double>(now_ns() - begin) / 1e9;

@@ -97,7 +97,7 @@ void append_threads(const Arguments& arguments) {
   callers.reserve(threads);
   for (std::vector<double>& own : micros) {
     callers.emplace_back([&log, &record, &own, end] {
-      for (std::int64_t before = now_ns(); before < end;) {
+      for (std::int64_t before = now_ns(); own.empty() || before < end;) {
         log.append(record);
         const std::int64_t after = now_ns();
         own.push_back(static_cast<double>(after - before) / 1000);

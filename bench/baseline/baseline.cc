@@ -64,6 +64,12 @@ std::int64_t Arguments::number(const std::string& name, std::int64_t otherwise) 
 int run_mode(const std::vector<Mode>& modes, int argc, char** argv) {
   for (const Mode& mode : modes) {
     if (argc < 2 || std::strcmp(argv[1], mode.name) != 0) continue;
+    // An ignored option would silently measure something else than the caller asked for.
+    for (int i = 2; i < argc; i += 2) {
+      if (std::strstr(mode.help, (std::string(argv[i]) + ' ').c_str()) != nullptr) continue;
+      errno = 0;
+      fail(std::string(mode.name) + " has no option " + argv[i]);
+    }
     mode.run(Arguments(argc - 2, argv + 2));
     return 0;
   }

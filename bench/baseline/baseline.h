@@ -31,7 +31,7 @@ double quantile(std::vector<double>& values, double p);
 
 struct Mode {
   const char* name;
-  const char* help;  ///< its options, and what it prints
+  const char* help;  ///< every option that it accepts, and the figures that it prints
   void (*run)(const Arguments& arguments);
 };
 

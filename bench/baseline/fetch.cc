@@ -65,7 +65,7 @@ void read_one(const Arguments& arguments) {
   std::uniform_int_distribution<std::int64_t> blocks(0, std::max(file.size / bytes - 1, {}));
   const std::int64_t end = now_ns() + arguments.number("ms", 1000) * 1'000'000;
   std::vector<double> micros;
-  for (std::int64_t before = now_ns(); before < end;) {
+  for (std::int64_t before = now_ns(); micros.empty() || before < end;) {
     if (::pread(file.descriptor, block.data(), static_cast<std::size_t>(bytes),
                 blocks(random) * bytes) <= 0) {
       fail("pread");
@@ -81,11 +81,10 @@ void read_one(const Arguments& arguments) {
 }  // namespace
 
 std::vector<Mode> fetch_modes() {
-  return {
-      {"read-crc",
-       "--file F [--chunk 262144]: mb_per_second of processor time, reading and hashing", read_crc},
-      {"read-one", "--file F [--bytes 4096] [--ms 1000]: p50_us, p99_us of a read anywhere",
-       read_one}};
+  return {{"read-crc", "--file F [--chunk 262144]: mb_per_second of CPU time, reading and hashing",
+           read_crc},
+          {"read-one", "--file F [--bytes 4096] [--ms 1000]: p50_us, p99_us of a random read",
+           read_one}};
 }
 
 }  // namespace oncelog::baseline

@@ -77,7 +77,7 @@ void append_files(const Arguments& arguments) {
   double acknowledged = 0;
   const std::int64_t begin = now_ns();
   const std::int64_t end = begin + arguments.number("ms", 1000) * 1'000'000;
-  while (now_ns() < end) {
+  while (acknowledged == 0 || now_ns() < end) {
     for (const std::size_t file : ready) {
       flying[file] = std::exchange(waiting[file], 0);
       io_uring_sqe* write = next_entry(ring);
@@ -209,7 +209,7 @@ void journal_rate(const Arguments& arguments) {
     const std::int64_t end = begin + arguments.number("ms", 10'000) * 1'000'000;
     std::int64_t position = 0;
     std::int64_t done = 0;
-    for (std::int64_t now = begin; now < end; now = now_ns()) {
+    for (std::int64_t now = begin; done == 0 || now < end; now = now_ns()) {
       const auto due = static_cast<std::int64_t>(static_cast<double>(now - begin) / ns_each);
       const std::int64_t count = std::min(due - done, group_max);
       if (count == 0) {
@@ -250,27 +250,6 @@ void journal_rate(const Arguments& arguments) {
               p99, quantile(micros, 0.9999), micros.size());
 }
 
-/// A file that is not in the page cache, from its beginning to its end.
-void read_cold(const Arguments& arguments) {
-  const std::string path = arguments.text("file");
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) fail(path);
-  if (::fdatasync(file) != 0) fail(path);
-  static_cast<void>(::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED));
-  std::vector<char> piece(kMiB);
-  const std::int64_t begin = now_ns();
-  std::int64_t bytes = arguments.number("mib", 1 << 20) * kMiB;
-  std::int64_t at = 0;
-  while (at < bytes) {
-    const ::ssize_t got = ::pread(file, piece.data(), piece.size(), at);
-    if (got < 0) fail(path);
-    if (got == 0) break;
-    at += got;
-  }
-  std::printf("{\"ms\": %.3f, \"bytes\": %lld}\n", static_cast<double>(now_ns() - begin) / 1e6,
-              static_cast<long long>(at));
-}
-
 }  // namespace
 
 std::vector<Mode> journal_modes() {
@@ -278,9 +257,8 @@ std::vector<Mode> journal_modes() {
            append_files},
           {"journal-rate",
            "--dir D [--files 1024] [--rate 100000] [--ms 10000] [--writeback-mib 8] "
-           "[--sync-mib 32]: p50_us, p99_us, p9999_us",
-           journal_rate},
-          {"read-cold", "--file F [--mib N]: ms", read_cold}};
+           "[--sync-mib 32] [--journal-mib 256]: p50_us, p99_us, p9999_us",
+           journal_rate}};
 }
 
 }  // namespace oncelog::baseline

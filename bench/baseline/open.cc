@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -33,7 +34,7 @@ void read_cold(const Arguments& arguments) {
     if (count <= 0) fail(path);
     position += count;
   }
-  const double ms = static_cast<double>(now_ns() - before) / 1e6;
+  const double ms = static_cast<double>(std::max<std::int64_t>(now_ns() - before, 1)) / 1e6;
   std::printf("{\"ms\": %.3f, \"mb_per_second\": %.1f}\n", ms,
               static_cast<double>(position - begin) / 1e3 / ms);
 }

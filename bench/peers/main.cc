@@ -26,7 +26,7 @@ void measure(Engine& engine, const Arguments& arguments) {
   std::atomic<std::uint64_t> next_key{0};
   std::vector<std::vector<double>> micros(threads);
   const auto caller = [&](std::vector<double>& own) {
-    for (std::int64_t before = now_ns(); before < end;) {
+    for (std::int64_t before = now_ns(); own.empty() || before < end;) {
       engine.commit(next_key.fetch_add(static_cast<std::uint64_t>(records)), records, value);
       const std::int64_t after = now_ns();
       own.push_back(static_cast<double>(after - before) / 1000);

@@ -37,7 +37,7 @@ struct AppendArguments {
 Result<Concurrency> concurrency_of(const AppendArguments& arguments) {
   if (arguments.callers && arguments.in_flight) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "--callers wait for each append and --in-flight does not: give one of them");
+                      "--callers and --in-flight are mutually exclusive");
   }
   const std::int64_t fitting = kBytesInFlightMax / arguments.work.batch_bytes();
   if (arguments.in_flight) {
@@ -82,19 +82,19 @@ bench::Report report_of(const AppendArguments& arguments, const Concurrency& con
   const AppendWork& work = arguments.work;
   bench::Report report;
   report.title = "oncelog bench append";
-  report.options = {{"load", arguments.load.times.rate > 0
-                                 ? text("{} appends a second, timed from when each was due",
-                                        arguments.load.times.rate)
-                                 : std::string("as fast as answers come")},
-                    {"callers", concurrency.callers > 0
-                                    ? text("{}, each waits for its append", concurrency.callers)
-                                    : text("up to {} appends in flight", concurrency.in_flight)},
-                    {"batches", text("{} x {} bytes{}{}", work.records, work.record_bytes,
-                                     work.codec == Codec::kNone ? "" : ", " + arguments.codec,
-                                     work.transactional ? ", in transactions" : "")},
-                    {"logs", text("{}, {}", work.partitions, arguments.durability)},
-                    {"time", times_text(arguments.load.times)},
-                    {"I/O", run.io}};
+  report.options = {
+      {"load", arguments.load.times.rate > 0
+                   ? text("open loop, {} appends per second", arguments.load.times.rate)
+                   : std::string("closed loop")},
+      {"callers", concurrency.callers > 0
+                      ? text("{}, blocking", concurrency.callers)
+                      : text("up to {} appends in flight", concurrency.in_flight)},
+      {"batches", text("{} x {} bytes{}{}", work.records, work.record_bytes,
+                       work.codec == Codec::kNone ? "" : ", " + arguments.codec,
+                       work.transactional ? ", in transactions" : "")},
+      {"logs", text("{}, {}", work.partitions, arguments.durability)},
+      {"time", times_text(arguments.load.times)},
+      {"I/O", run.io}};
   report.measured.push_back({"appends", std::move(run.result)});
   report.steps = bench::steps_of(run.metrics);
   return report;
@@ -144,29 +144,28 @@ void add_bench_append(Command& bench) {
   AppendWork& work = arguments->work;
   Command command = bench.add(
       "append",
-      "Measure appends to fresh logs in a scratch directory. Without --rate each caller "
-      "appends\n"
-      "again when it is answered; with it appends are due at that rate and their time counts\n"
-      "from then, so that a stall shows in all that it held up.",
+      "Measure append throughput and latency.\n"
+      "Without --rate, each caller appends again as soon as it is acknowledged. With\n"
+      "--rate, latency counts from the scheduled time, which avoids coordinated omission.",
       "oncelog bench append --rate 20000 --partitions 16 --html append.html");
   command
-      .number("--rate", arguments->load.times.rate,
-              "appends per second that are due; 0: no schedule", 0, 10'000'000)
-      .number("--callers", arguments->callers, "threads that wait for each append (default 1)", 1,
+      .number("--rate", arguments->load.times.rate, "appends per second; 0 for a closed loop", 0,
+              10'000'000)
+      .number("--callers", arguments->callers, "threads making blocking appends (default 1)", 1,
               4096)
       .number("--in-flight", arguments->in_flight,
-              "appends under way at a time, begun by one thread that waits for none", 1,
-              kInFlightMax)
-      .number("--partitions", work.partitions, "logs, appended to in turn", 1, 100'000)
-      .number("--record-bytes", work.record_bytes, "value of each record", 1, 1 << 20)
+              "concurrent asynchronous appends, submitted by one thread", 1, kInFlightMax)
+      .number("--partitions", work.partitions, "partitions, used round-robin", 1, 100'000)
+      .number("--record-bytes", work.record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", work.records, "records per batch", 1, 100'000)
       .choice("--codec", arguments->codec, {"none", "gzip", "snappy", "lz4", "zstd"},
               "compression by the caller, outside the measured time")
       .choice("--durability", arguments->durability, {"durable", "written"},
-              "answered when on the disk, or when in the page cache")
+              "acknowledge after fsync (durable) or after the write to the page cache (written)")
       .flag("--transactional", work.transactional,
-            "from idempotent producers, with a commit marker after every hundred batches");
-  add_load_options(command, arguments->load, "where the scratch directory goes: the disk measured");
+            "use transactional producers, which commit every 100 batches");
+  add_load_options(command, arguments->load,
+                   "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run_append(*arguments); });
 }
 

@@ -39,7 +39,7 @@ Result<double> AppendLoop::run(std::chrono::milliseconds time) {
   const auto begin = Clock::now();
   while (!free_places_.empty())
     append_next();
-  while (Clock::now() < begin + time && status_.ok())
+  while ((answered_ == 0 || Clock::now() < begin + time) && status_.ok())
     store_.poll(-1);
   const std::chrono::duration<double> seconds = Clock::now() - begin;
   const double per_second = static_cast<double>(answered_) / seconds.count();

@@ -60,7 +60,8 @@ Result<Json> run_program(std::string_view program, const std::vector<std::string
   std::vector<std::string> words{path};
   words.insert(words.end(), arguments.begin(), arguments.end());
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return make_error(ErrorCode::kIo, "cannot make a pipe");
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0)
+    return make_error(ErrorCode::kIo, "cannot create a pipe");
   const ::pid_t child = ::fork();
   if (child == 0) become(path, std::move(words), ends[1]);
   ::close(ends[1]);
@@ -90,7 +91,7 @@ Result<double> run_baseline(const std::vector<std::string>& arguments, std::stri
   ONCELOG_TRY_ASSIGN(const Json answer, run_program(kBaselineProgram, arguments));
   if (answer.find(figure) != nullptr) return number_in(answer, figure);
   return make_error(ErrorCode::kInvalidArgument,
-                    "the baseline gave no number for " + std::string(figure));
+                    "the output of oncelog-baseline has no field " + std::string(figure));
 }
 
 }  // namespace oncelog::tools::bench

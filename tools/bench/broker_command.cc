@@ -41,7 +41,8 @@ struct BrokerArguments {
 
 Status kafka_status(broker::KafkaError error) {
   if (error == broker::KafkaError::kNone) return {};
-  return make_error(ErrorCode::kIo, text("Kafka's error {}", static_cast<int>(error)));
+  return make_error(ErrorCode::kIo,
+                    text("the broker returned Kafka error code {}", static_cast<int>(error)));
 }
 
 /// One connection that sends a batch when the last one is acknowledged.
@@ -190,19 +191,20 @@ int run_broker(const BrokerArguments& arguments) {
 void add_bench_broker(Command& bench) {
   const auto arguments = std::make_shared<BrokerArguments>();
   AppendWork& work = arguments->work;
-  Command command = bench.add(
-      "broker",
-      "Measure a Kafka broker: connections that produce with acks=all, or fetch, each as fast\n"
-      "as it is answered. To compare with: `bench append` with as many callers.",
-      "oncelog bench broker --callers 200 --idle 1000 --partitions 8");
-  command.text("--host", arguments->host, "of the broker (default 127.0.0.1)")
-      .number("--port", arguments->port, "of the broker", 1, 65535)
-      .text("--topic", arguments->topic, "made when missing (default: bench)")
-      .choice("--load", arguments->load_kind, {"produce", "fetch"}, "what the connections do")
-      .number("--callers", arguments->callers, "connections that do it", 1, 4096)
-      .number("--idle", arguments->idle, "connections that do nothing", 0, 100'000)
-      .number("--partitions", work.partitions, "of the topic, used in turn", 1, 10'000)
-      .number("--record-bytes", work.record_bytes, "value of each record", 1, 1 << 20)
+  Command command =
+      bench.add("broker",
+                "Measure produce or fetch requests to a Kafka broker.\n"
+                "Each connection has one request in flight; produce uses acks=all. Compare with\n"
+                "`bench append` with the same number of callers.",
+                "oncelog bench broker --callers 200 --idle 1000 --partitions 8");
+  command.text("--host", arguments->host, "broker host (default 127.0.0.1)")
+      .number("--port", arguments->port, "broker port", 1, 65535)
+      .text("--topic", arguments->topic, "topic, created if missing (default: bench)")
+      .choice("--load", arguments->load_kind, {"produce", "fetch"}, "request type")
+      .number("--callers", arguments->callers, "active connections", 1, 4096)
+      .number("--idle", arguments->idle, "additional idle connections", 0, 100'000)
+      .number("--partitions", work.partitions, "partitions, used round-robin", 1, 10'000)
+      .number("--record-bytes", work.record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", work.records, "records per batch", 1, 100'000);
   add_load_options(command, arguments->load, "not used");
   command.action([arguments] {

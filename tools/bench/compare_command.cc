@@ -174,18 +174,17 @@ void add_bench_compare(Command& bench) {
   const auto arguments = std::make_shared<CompareArguments>();
   bench
       .add("compare",
-           "Measure durable commits by threads that wait for each: a log without format, checksum "
-           "or\n"
-           "index (what the disk allows), oncelog, and where they were built in RocksDB with "
-           "synced\n"
-           "writes and SQLite with a write-ahead log and synchronous=FULL. They run in turns.",
+           "Compare durable commits with a raw log, RocksDB and SQLite.\n"
+           "The raw log has no format, checksum or index and shows the limit of the disk.\n"
+           "RocksDB (synced writes) and SQLite (WAL, synchronous=FULL) run if their libraries\n"
+           "were installed at build time. Runs are interleaved.",
            "oncelog bench compare --threads 64 --dir /var/tmp")
-      .number("--threads", arguments->threads, "callers", 1, 1024)
-      .number("--record-bytes", arguments->record_bytes, "value of each record", 1, 1 << 20)
+      .number("--threads", arguments->threads, "committing threads", 1, 1024)
+      .number("--record-bytes", arguments->record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", arguments->records, "records per commit", 1, 10'000)
       .number("--ms", arguments->run_ms, "length of a run, milliseconds", 10, 3'600'000)
-      .number("--rounds", arguments->rounds, "runs of each", 1, 1000)
-      .text("--dir", arguments->directory, "where the scratch directory goes: the disk measured")
+      .number("--rounds", arguments->rounds, "runs per engine", 1, 1000)
+      .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run_compare(*arguments); });
 }

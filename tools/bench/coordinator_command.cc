@@ -194,11 +194,11 @@ Result<Measured> measure(const CoordinatorArguments& arguments) {
   bench::LoadResult result = run_async(load, operations);
   ONCELOG_TRY(result.status);
   const StoreMetrics during = store->metrics().since(before);
-  measured.syncs_per_commit =
-      static_cast<double>(during.sync.count()) / static_cast<double>(commits.load());
+  measured.syncs_per_commit = static_cast<double>(during.sync.count()) /
+                              static_cast<double>(std::max<std::uint64_t>(commits.load(), 1));
   measured.report.title = "oncelog bench coordinator";
   measured.report.options = {
-      {"producers", text("{}, each with a transaction at a time", arguments.producers)},
+      {"producers", text("{}, one transaction in flight each", arguments.producers)},
       {"transaction",
        text("a batch of {} bytes to each of {} of {} logs, then the commit",
             arguments.work.record_bytes, arguments.logs_per_txn, arguments.work.partitions)},
@@ -247,19 +247,22 @@ void add_bench_coordinator(Command& bench) {
   arguments->work.partitions = 3;
   Command command = bench.add(
       "coordinator",
-      "Measure transactions through the coordinator: each adds its partitions, writes a batch to\n"
-      "each, and commits. The time is that from the first call to the answer of the commit, which\n"
-      "comes when the decision is on the disk. Syncs are those of all logs together.",
+      "Measure transactions through the transaction coordinator.\n"
+      "Each transaction adds its partitions, writes one batch to each and commits. Latency\n"
+      "ends when the commit decision is durable. Syncs are counted over all logs.",
       "oncelog bench coordinator --producers 1000 --partitions 100");
   command.number("--producers", arguments->producers, "transactions in flight", 1, 100'000)
-      .number("--partitions", arguments->work.partitions, "logs with data", 1, 10'000)
-      .number("--per-txn", arguments->logs_per_txn, "logs that a transaction writes to", 1, 1000)
-      .number("--state-partitions", arguments->state_logs, "logs of the coordinator", 1, 1000)
+      .number("--partitions", arguments->work.partitions, "data partitions", 1, 10'000)
+      .number("--per-txn", arguments->logs_per_txn, "partitions per transaction", 1, 1000)
+      .number("--state-partitions", arguments->state_logs, "partitions of __transaction_state", 1,
+              1000)
       .number("--ids", arguments->ids,
-              "make so many transactional ids first, and measure opening the coordinator with them",
-              0, 10'000'000)
-      .number("--record-bytes", arguments->work.record_bytes, "value of each record", 1, 1 << 20);
-  add_load_options(command, arguments->load, "where the scratch directory goes: the disk measured");
+              "create this many transactional ids first and measure the time to load them", 0,
+              10'000'000)
+      .number("--record-bytes", arguments->work.record_bytes, "size of each record value", 1,
+              1 << 20);
+  add_load_options(command, arguments->load,
+                   "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run(*arguments); });
 }
 

@@ -35,7 +35,7 @@ std::vector<std::string> flush_sentences(const bench::DiskFacts& facts, const Js
   const Json& flush = answer["flush"];
   const Json& direct = row_of(answer, "written", "direct");
   if (flush.is_null() || direct.is_null()) {
-    return {"this file system has no direct I/O, without which flushes tell nothing"};
+    return {"flushes cannot be assessed: this file system does not support O_DIRECT"};
   }
   return judge_flushes(facts, {.write_us = bench::number_in(direct, "write_us"),
                                .flush_us = bench::number_in(direct, "flush_us"),
@@ -49,11 +49,10 @@ std::vector<std::string> settings(const Json& answer) {
   const Result<std::shared_ptr<Io>> io = make_system_io();
   const double growing = bench::number_in(row_of(answer, "growing", "buffered"), "p50_us");
   const double written = bench::number_in(row_of(answer, "written", "buffered"), "p50_us");
-  return {
-      "I/O by " + (io.ok() ? (*io)->description() : to_string(io.error())),
-      text("writes zeros ahead of a busy log's end, so that a durable write takes {:.0f} µs and "
-           "not {:.0f} µs as where the file grows",
-           written, growing)};
+  return {"I/O backend: " + (io.ok() ? (*io)->description() : to_string(io.error())),
+          text("prewrites zeros past the end of a busy log: a durable write takes {:.0f} µs "
+               "instead of {:.0f} µs in a growing file",
+               written, growing)};
 }
 
 void print_disk(const bench::DiskFacts& facts, const Json& answer) {
@@ -98,7 +97,7 @@ int run_disk(const DiskArguments& arguments) {
   print_line("\nflushes:");
   for (const std::string& sentence : flushes)
     print_line("  {}", sentence);
-  print_line("\nwhat oncelog does here:");
+  print_line("\noncelog on this disk:");
   for (const std::string& sentence : chosen)
     print_line("  {}", sentence);
   return kExitFine;
@@ -109,13 +108,13 @@ int run_disk(const DiskArguments& arguments) {
 void add_bench_disk(Command& bench) {
   const auto arguments = std::make_shared<DiskArguments>();
   bench
-      .add(
-          "disk",
-          "Measure the disk under a directory: durable writes into growing, allocated and written\n"
-          "files, through the page cache and around it, and flushes after little and much data.\n"
-          "Says whether the flushes look real. Writes up to 400 MiB there and removes them.",
-          "oncelog bench disk /var/lib/kafka")
-      .path("DIR", arguments->directory, "a directory on that disk")
+      .add("disk",
+           "Measure the write and flush latency of a disk.\n"
+           "Times durable writes to growing, preallocated and prewritten files, buffered and\n"
+           "with O_DIRECT, and reports whether the device appears to honour flushes. Writes up\n"
+           "to 400 MiB of temporary files.",
+           "oncelog bench disk /var/lib/kafka")
+      .path("DIR", arguments->directory, "a directory on the disk to measure")
       .number("--ms", arguments->run_ms, "time for the durable writes, milliseconds", 10, 3'600'000)
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run_disk(*arguments); });

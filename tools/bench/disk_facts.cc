@@ -61,7 +61,7 @@ DiskFacts facts_of(const std::string& directory) {
 
 std::vector<std::string> judge_flushes(const DiskFacts& facts, const FlushFigures& figures) {
   if (facts.write_cache == "write through") {
-    return {"the device says that it has no cache that loses data: flushes have nothing to do"};
+    return {"the device reports no volatile write cache, so flushes are no-ops"};
   }
   std::vector<std::string> out;
   if (figures.after_much_us - figures.after_little_us < figures.much_mib * kUsPerMibMin) {
@@ -74,10 +74,10 @@ std::vector<std::string> judge_flushes(const DiskFacts& facts, const FlushFigure
         text("suspicious: a flush takes {:.0f} µs, less than the write before it, {:.0f} µs",
              figures.flush_us, figures.write_us));
   }
-  if (out.empty()) return {"flushes take longer the more there is to write, as real ones do"};
+  if (out.empty()) return {"flush time grows with the amount of data, as expected of real flushes"};
   out.emplace_back(
-      "so either the cache survives a power cut, or flushes are not carried out; from inside that "
-      "cannot be told: `oncelog torture power` finds out by a real power cut");
+      "either the write cache has power-loss protection or the device ignores flushes; "
+      "use `oncelog torture power` with a real power loss to distinguish the two");
   return out;
 }
 

@@ -32,6 +32,7 @@ struct FetchArguments {
   std::int64_t page_bytes = 1 << 20;
   std::int64_t threads = 1;
   bool verify_crc = false;
+  bool no_verify_crc = false;
   bench::LoadArguments load;
 };
 
@@ -74,7 +75,7 @@ class FetchCaller {
   FetchCaller(const Log& log, const FetchArguments& arguments, std::uint64_t seed)
       : log_(log), random_(seed), anywhere_(arguments.order == "random") {
     request_.bytes_max = arguments.page_bytes;
-    request_.verify_crc = arguments.verify_crc;
+    request_.verify_crc = !arguments.no_verify_crc;
     const bool committed = arguments.isolation == "committed";
     request_.isolation = committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
     const LogOffsets offsets = log.offsets();
@@ -122,7 +123,8 @@ Result<FetchRun> measure_fetches(const FetchArguments& arguments) {
   const LogOffsets offsets = opened.log->offsets();
   const bool committed = arguments.isolation == "committed";
   if ((committed ? offsets.last_stable : offsets.high_watermark) <= offsets.log_start) {
-    return make_error(ErrorCode::kInvalidArgument, "the log shows nothing to its readers")
+    return make_error(ErrorCode::kInvalidArgument,
+                      "the log has no records visible at this isolation level")
         .at(opened.log->directory());
   }
   std::vector<std::unique_ptr<FetchCaller>> readers;
@@ -157,9 +159,9 @@ bench::Report report_of(const FetchArguments& arguments, FetchRun run) {
                                            shape.records, shape.value_bytes)
                                     : arguments.log},
       {"fetches", text("{}, read-{}, up to {} bytes, {} on average{}",
-                       arguments.order == "random" ? "anywhere" : "in order", arguments.isolation,
+                       arguments.order == "random" ? "random" : "sequential", arguments.isolation,
                        arguments.page_bytes, static_cast<std::int64_t>(run.page_bytes),
-                       arguments.verify_crc ? ", CRCs checked" : "")},
+                       arguments.no_verify_crc ? "" : ", CRCs checked")},
       {"threads", text("{}", arguments.threads)},
       {"read", text("{:.1f} MB/s", run.mb_per_second())},
       {"time", times_text(arguments.load.times)}};
@@ -173,7 +175,7 @@ Json json_of(const FetchArguments& arguments, const FetchRun& run) {
                        {"isolation", arguments.isolation},
                        {"page_bytes_max", arguments.page_bytes},
                        {"page_bytes", run.page_bytes},
-                       {"verify_crc", arguments.verify_crc},
+                       {"verify_crc", !arguments.no_verify_crc},
                        {"threads", arguments.threads},
                        {"run_ms", arguments.load.times.run_ms},
                        {"fetches_per_second", run.result.per_second()},
@@ -182,6 +184,10 @@ Json json_of(const FetchArguments& arguments, const FetchRun& run) {
 }
 
 int run_fetch(const FetchArguments& arguments) {
+  if (arguments.verify_crc && arguments.no_verify_crc) {
+    return fail(make_error(ErrorCode::kInvalidArgument,
+                           "--verify-crc and --no-verify-crc are mutually exclusive"));
+  }
   Result<FetchRun> run = measure_fetches(arguments);
   if (!run.ok()) return fail(run.error());
   const Json json = json_of(arguments, *run);
@@ -193,22 +199,25 @@ int run_fetch(const FetchArguments& arguments) {
 
 void add_bench_fetch(Command& bench) {
   const auto arguments = std::make_shared<FetchArguments>();
-  Command command = bench.add(
-      "fetch",
-      "Measure fetches from a log that is made for it, or from one that is there: that is\n"
-      "opened and closed as a writer would. What was just written is read from the page cache.",
-      "oncelog bench fetch --order random --page-bytes 4096 --threads 2");
-  command.text("--log", arguments->log, "a partition directory to read; without it a log is made")
-      .number("--log-mib", arguments->log_mib, "size of the log that is made", 1, 1 << 20)
-      .number("--records", arguments->shape.records, "its records per batch", 1, 100'000)
-      .number("--record-bytes", arguments->shape.value_bytes, "value of each record", 0, 1 << 20)
+  Command command =
+      bench.add("fetch",
+                "Measure fetch throughput and latency.\n"
+                "Reads a generated log from the page cache, or an existing log given with --log.\n"
+                "An existing log is opened for writing, so recovery may modify it.",
+                "oncelog bench fetch --order random --page-bytes 4096 --threads 2");
+  command.text("--log", arguments->log, "partition directory to read (default: generate a log)")
+      .number("--log-mib", arguments->log_mib, "size of the generated log", 1, 1 << 20)
+      .number("--records", arguments->shape.records, "records per generated batch", 1, 100'000)
+      .number("--record-bytes", arguments->shape.value_bytes, "size of each record value", 0,
+              1 << 20)
       .choice("--order", arguments->order, {"sequential", "random"},
-              "each thread from its own place on, or each fetch anywhere")
-      .choice("--isolation", arguments->isolation, {"committed", "uncommitted"}, "what is shown")
-      .number("--page-bytes", arguments->page_bytes, "most bytes of a fetch", 1, 1 << 30)
-      .flag("--verify-crc", arguments->verify_crc, "check the CRC of every batch")
-      .number("--threads", arguments->threads, "readers", 1, 4096);
-  add_load_options(command, arguments->load, "where the log that is made goes");
+              "read sequentially from a random start, or at random offsets")
+      .choice("--isolation", arguments->isolation, {"committed", "uncommitted"}, "isolation level")
+      .number("--page-bytes", arguments->page_bytes, "maximum bytes per fetch", 1, 1 << 30)
+      .flag("--verify-crc", arguments->verify_crc, "verify batch CRCs (the default)")
+      .flag("--no-verify-crc", arguments->no_verify_crc, "skip CRC verification")
+      .number("--threads", arguments->threads, "reader threads", 1, 4096);
+  add_load_options(command, arguments->load, "directory for the generated log");
   command.action([arguments] { return run_fetch(*arguments); });
 }
 

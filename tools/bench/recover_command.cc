@@ -55,10 +55,10 @@ Json json_of(const bench::Opened& opened) {
 }
 
 void print(const bench::Opened& opened) {
-  print_line(
-      "{} logs opened in {:.1f} ms, {:.1f} MiB read again; {} descriptors, {:.1f} MiB resident",
-      opened.logs, opened.seconds * 1e3, static_cast<double>(opened.bytes_scanned) / (1 << 20),
-      opened.descriptors, static_cast<double>(opened.resident_bytes) / (1 << 20));
+  print_line("{} logs opened in {:.1f} ms, {:.1f} MiB scanned; {} descriptors, {:.1f} MiB resident",
+             opened.logs, opened.seconds * 1e3,
+             static_cast<double>(opened.bytes_scanned) / (1 << 20), opened.descriptors,
+             static_cast<double>(opened.resident_bytes) / (1 << 20));
   for (const RecoveryPhase& phase : opened.phases) {
     print_line("  {:<10} {:>9.1f} ms  {} files, {} bytes", phase.name,
                static_cast<double>(phase.duration_ns) / 1e6, phase.files, phase.bytes);
@@ -104,20 +104,20 @@ int run(const RecoverArguments& arguments) {
 void add_bench_recover(Command& bench) {
   const auto arguments = std::make_shared<RecoverArguments>();
   bench
-      .add(
-          "recover",
-          "Write logs, go away as a killed process does, open them again, and print how long each\n"
-          "phase of recovery took. Nothing is closed afterwards, so every round finds the same.",
-          "oncelog bench recover --saved-mib 10240 --tail-kib 65536 --cold")
-      .text("--dir", arguments->directory, "where the scratch directory goes: the disk measured")
+      .add("recover",
+           "Measure each phase of crash recovery.\n"
+           "Writes logs, abandons them as a killed process would, and reopens them. They are\n"
+           "never closed cleanly, so every round starts from the same state.",
+           "oncelog bench recover --saved-mib 10240 --tail-kib 65536 --cold")
+      .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
       .text("--existing", arguments->existing, "open the logs of this data directory instead")
-      .number("--logs", arguments->logs, "how many logs", 1, 1'000'000)
-      .number("--saved-mib", arguments->saved_mib, "size of each below its last checkpoint", 0)
-      .number("--tail-kib", arguments->tail_kib, "size of each above it", 0)
+      .number("--logs", arguments->logs, "number of logs", 1, 1'000'000)
+      .number("--saved-mib", arguments->saved_mib, "data per log before its last checkpoint", 0)
+      .number("--tail-kib", arguments->tail_kib, "data per log after its last checkpoint", 0)
       .number("--batch-bytes", arguments->batch_bytes, "size of a batch", 100, 1 << 20)
       .number("--segment-mib", arguments->segment_mib, "size of a segment", 1, 2047)
-      .number("--rounds", arguments->rounds, "how often they are opened", 1)
-      .flag("--cold", arguments->cold, "drop what the page cache holds of them before each round")
+      .number("--rounds", arguments->rounds, "number of recoveries to measure", 1)
+      .flag("--cold", arguments->cold, "evict the logs from the page cache before each round")
       .flag("--no-sidecar", arguments->no_sidecar, "remove the checkpoints before each round")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });

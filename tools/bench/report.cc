@@ -91,7 +91,7 @@ std::string latency_chart(const std::vector<Measured>& measured) {
     }
     curves.push_back(std::move(curve));
   }
-  if (most == 0) return "<p>Nothing ended within the measured time.</p>";
+  if (most == 0) return "<p>No operation completed within the measured time.</p>";
   return html::line_chart("Latency by percentile", percentile_axis(furthest),
                           latency_axis(least, most), curves);
 }
@@ -177,7 +177,7 @@ void print_report(const Report& report) {
     print_line("{:<14} {}", name, value);
   print_line("");
   print_line("{:<14} {:>10} {:>10} {:>10} {:>10} {:>10} {:>10} {:>10}", "", "per second", "50 %",
-             "90 %", "99 %", "99.9 %", "99.99 %", "most");
+             "90 %", "99 %", "99.9 %", "99.99 %", "max");
   for (const Measured& part : report.measured) {
     const Histogram& latency = part.result.latency;
     std::string line = text("{:<14} {:>10.0f}", part.name, part.result.per_second());
@@ -189,7 +189,7 @@ void print_report(const Report& report) {
     }
     print_line("{}", line);
     if (part.result.unbegun > 0) {
-      print_line("{} more were due and had not begun when the load ended", part.result.unbegun);
+      print_line("{} scheduled operations had not started when the run ended", part.result.unbegun);
     }
   }
   if (!report.steps.empty()) print_line("\n{:<14} {:>10} {:>10}", "step, µs", "50 %", "99 %");
@@ -205,15 +205,14 @@ std::string to_html(const Report& report) {
   for (const auto& [name, value] : report.options)
     fact(name, value);
   for (const Measured& part : report.measured) {
-    fact(part.name, text("{:.0f} per second; half within {}, 99 % within {}",
-                         part.result.per_second(), duration_text(part.result.latency.quantile(0.5)),
+    fact(part.name, text("{:.0f} per second; p50 {}, p99 {}", part.result.per_second(),
+                         duration_text(part.result.latency.quantile(0.5)),
                          duration_text(part.result.latency.quantile(0.99))));
   }
   out += "</dl>" + html::element("h2", "Latency by percentile") + latency_chart(report.measured) +
          html::element("h2", "Operations per second over time") + throughput_chart(report.measured);
   if (!report.steps.empty()) {
-    out += html::element("h2", "Where the time goes: the median of each step") +
-           steps_chart(report.steps);
+    out += html::element("h2", "Median time of each step") + steps_chart(report.steps);
   }
   return html::page(report.title, out);
 }

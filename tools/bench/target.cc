@@ -31,7 +31,8 @@ Result<Outcome> measure_pairs(int rounds, std::string unit,
   outcome.unit = std::move(unit);
   outcome.ours = median(std::move(our_figures));
   outcome.baseline = median(std::move(baseline_figures));
-  if (outcome.baseline <= 0) return make_error(ErrorCode::kInvalidArgument, "a baseline of 0");
+  if (outcome.baseline <= 0)
+    return make_error(ErrorCode::kInvalidArgument, "the baseline measured 0 " + outcome.unit);
   outcome.value = outcome.ours / outcome.baseline;
   return outcome;
 }

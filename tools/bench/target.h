@@ -1,10 +1,11 @@
-// The promises of speed that `oncelog bench targets` checks: what is measured, against what, and
+// The performance targets that `oncelog bench targets` checks: what is measured, against what, and
 // the limit. One file of targets per area, each with its own loads.
 //
 // A figure counts as a ratio of medians: ours and the baseline run in turns in one call, so that a
 // machine whose speed drifts does so for both.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -15,8 +16,15 @@
 namespace oncelog::tools::bench {
 
 struct TargetOptions {
-  std::string directory;  ///< scratch space on the disk to be measured; exists, left as found
+  std::string directory;  ///< scratch space on the disk to be measured; the caller removes it
   int rounds = 5;         ///< pairs of runs, >= 1
+  bool smoke = false;     ///< use tiny sizes: the run only shows that the benchmark works
+
+  std::int64_t size(std::int64_t full, std::int64_t tiny) const { return smoke ? tiny : full; }
+  /// The duration of one timed run. Every run completes at least one operation.
+  std::chrono::milliseconds run_time() const { return std::chrono::milliseconds(size(1000, 20)); }
+  /// The same, as the value of a baseline's `--ms`.
+  std::string run_ms() const { return std::to_string(run_time().count()); }
 };
 
 /// One target's outcome. `value` is what the limit bounds: usually ours / baseline.
@@ -31,6 +39,7 @@ struct Outcome {
 struct Target {
   enum class Bound : std::uint8_t { kAtMost, kAtLeast };
   std::string id;    ///< "P1"
+  std::string name;  ///< "append-latency"
   std::string work;  ///< one line: what runs, against what
   Bound bound = Bound::kAtMost;
   double limit = 0;

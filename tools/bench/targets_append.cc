@@ -21,14 +21,16 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-constexpr auto kRun = std::chrono::milliseconds(1000);
-constexpr std::string_view kRunMs = "1000";
 constexpr std::size_t kValueBytes = 1024;
 constexpr std::size_t kInFlight = 64;
 constexpr int kNeighbours = 2;
 
 double micros(SteadyClock::duration time) {
   return std::chrono::duration<double, std::micro>(time).count();
+}
+
+std::string raw_file_mib(const TargetOptions& options) {
+  return std::to_string(options.size(256, 4));
 }
 
 Buffer batch_of(int records) {
@@ -59,10 +61,10 @@ struct OneLog {
 };
 
 /// Median time of a durable append of 1 KiB by one blocking caller.
-Result<double> blocking_p50(Log& log) {
+Result<double> blocking_p50(const TargetOptions& options, Log& log) {
   std::vector<double> times;
-  const auto end = SteadyClock::now() + kRun;
-  for (auto before = SteadyClock::now(); before < end;) {
+  const auto end = SteadyClock::now() + options.run_time();
+  for (auto before = SteadyClock::now(); times.empty() || before < end;) {
     ONCELOG_TRY(log.append(batch_of(1)).status());
     const auto after = SteadyClock::now();
     times.push_back(micros(after - before));
@@ -72,7 +74,7 @@ Result<double> blocking_p50(Log& log) {
 }
 
 /// Durable appends of 1 KiB per second by as many blocking callers as `kInFlight`.
-Result<double> blocking_rate(Log& log) {
+Result<double> blocking_rate(const TargetOptions& options, Log& log) {
   std::atomic<std::int64_t> appended{0};
   std::atomic<bool> failed{false};
   const auto begin = SteadyClock::now();
@@ -80,7 +82,7 @@ Result<double> blocking_rate(Log& log) {
   for (std::size_t i = 0; i < kInFlight; ++i) {
     callers.emplace_back([&] {
       std::int64_t own = 0;
-      for (; SteadyClock::now() < begin + kRun && !failed; ++own) {
+      for (; (own == 0 || SteadyClock::now() < begin + options.run_time()) && !failed; ++own) {
         if (!log.append(batch_of(1)).ok()) failed = true;
       }
       appended += own;
@@ -93,20 +95,25 @@ Result<double> blocking_rate(Log& log) {
 }
 
 /// The same with all in flight from one thread. The log begins anew afterwards.
-Result<double> loop_rate(const OneLog& one, int records) {
+Result<double> loop_rate(const TargetOptions& options, const OneLog& one, int records) {
   AppendLoop loop(*one.store, *one.log, batch_of(records), kInFlight);
-  ONCELOG_TRY_ASSIGN(const double per_second, loop.run(kRun));
+  ONCELOG_TRY_ASSIGN(const double per_second, loop.run(options.run_time()));
   ONCELOG_TRY(one.log->truncate_fully(0));
   return per_second;
 }
 
 Result<double> rocksdb_rate(const TargetOptions& options) {
+  ONCELOG_TRY_ASSIGN(const Json engines, run_program("oncelog-peers", {"engines"}));
+  if (!engines["rocksdb"].as_bool()) {
+    return make_error(
+        ErrorCode::kUnsupported,
+        "oncelog-peers was built without RocksDB; install librocksdb-dev and rebuild");
+  }
   const std::string directory = options.directory + "/rocksdb";
   std::filesystem::create_directory(directory);
-  const Result<Json> answer =
-      run_program("oncelog-peers",
-                  {"rocksdb", "--dir", directory, "--threads", std::to_string(kInFlight),
-                   "--record-bytes", std::to_string(kValueBytes), "--ms", std::string(kRunMs)});
+  const Result<Json> answer = run_program(
+      "oncelog-peers", {"rocksdb", "--dir", directory, "--threads", std::to_string(kInFlight),
+                        "--record-bytes", std::to_string(kValueBytes), "--ms", options.run_ms()});
   std::filesystem::remove_all(directory);
   if (!answer.ok()) return answer.error();
   return number_in(*answer, "per_second");
@@ -116,9 +123,11 @@ Result<Outcome> measure_p1(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(options, "p1", Driver::kOwnThread));
   const std::string file = options.directory + "/p1.raw";
   return measure_pairs(
-      options.rounds, "us", [&] { return blocking_p50(*one.log); },
+      options.rounds, "us", [&] { return blocking_p50(options, *one.log); },
       [&] {
-        return run_baseline({"append-one", "--file", file, "--ms", std::string(kRunMs)}, "p50_us");
+        return run_baseline({"append-one", "--file-mib", raw_file_mib(options), "--file", file,
+                             "--ms", options.run_ms()},
+                            "p50_us");
       });
 }
 
@@ -126,10 +135,10 @@ Result<Outcome> measure_p2(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(options, "p2", Driver::kCaller));
   const std::string file = options.directory + "/p2.raw";
   return measure_pairs(
-      options.rounds, "appends/s", [&] { return loop_rate(one, 1); },
+      options.rounds, "appends/s", [&] { return loop_rate(options, one, 1); },
       [&] {
-        return run_baseline({"append-group", "--file", file, "--records", std::to_string(kInFlight),
-                             "--ms", std::string(kRunMs)},
+        return run_baseline({"append-group", "--file-mib", raw_file_mib(options), "--file", file,
+                             "--records", std::to_string(kInFlight), "--ms", options.run_ms()},
                             "per_second");
       });
 }
@@ -137,14 +146,14 @@ Result<Outcome> measure_p2(const TargetOptions& options) {
 Result<Outcome> measure_p3(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(options, "p3", Driver::kCaller));
   return measure_pairs(
-      options.rounds, "appends/s", [&] { return loop_rate(one, 1); },
+      options.rounds, "appends/s", [&] { return loop_rate(options, one, 1); },
       [&] { return rocksdb_rate(options); });
 }
 
 Result<Outcome> measure_p3_blocking(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(options, "p3b", Driver::kOwnThread));
   return measure_pairs(
-      options.rounds, "appends/s", [&] { return blocking_rate(*one.log); },
+      options.rounds, "appends/s", [&] { return blocking_rate(options, *one.log); },
       [&] { return rocksdb_rate(options); });
 }
 
@@ -157,12 +166,12 @@ Result<Outcome> measure_p5(const TargetOptions& options) {
   return measure_pairs(
       options.rounds, "MB/s",
       [&]() -> Result<double> {
-        ONCELOG_TRY_ASSIGN(const double per_second, loop_rate(one, kRecords));
+        ONCELOG_TRY_ASSIGN(const double per_second, loop_rate(options, one, kRecords));
         return per_second * static_cast<double>(batch_bytes) / 1e6;
       },
       [&] {
         return run_baseline({"write-buffered", "--file", file, "--bytes",
-                             std::to_string(batch_bytes), "--ms", std::string(kRunMs)},
+                             std::to_string(batch_bytes), "--ms", options.run_ms()},
                             "mb_per_second");
       });
 }
@@ -181,30 +190,38 @@ Result<Outcome> beside_others(const TargetOptions& options, const std::string& u
 
 Result<Outcome> measure_p14(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(options, "p14", Driver::kOwnThread));
-  return beside_others(options, "us", [&] { return blocking_p50(*one.log); });
+  return beside_others(options, "us", [&] { return blocking_p50(options, *one.log); });
 }
 
 Result<Outcome> measure_p14_rate(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(options, "p14b", Driver::kCaller));
-  return beside_others(options, "appends/s", [&] { return loop_rate(one, 1); });
+  return beside_others(options, "appends/s", [&] { return loop_rate(options, one, 1); });
 }
 
 }  // namespace
 
 std::vector<Target> append_targets() {
   using Bound = Target::Bound;
-  return {{"P1", "p50 of a durable 1 KiB append, one blocking caller, against one direct write",
+  return {{"P1", "append-latency",
+           "p50 of a durable 1 KiB append by one blocking caller, vs. one O_DIRECT write",
            Bound::kAtMost, 1.4, measure_p1},
-          {"P2", "durable 1 KiB appends, 64 in flight, against direct writes of 64 KiB",
-           Bound::kAtLeast, 0.6, measure_p2},
-          {"P3", "the same against RocksDB, synced, 64 threads", Bound::kAtLeast, 8, measure_p3},
-          {"P3b", "durable 1 KiB appends of 64 blocking callers against the same RocksDB",
+          {"P2", "append-throughput",
+           "durable 1 KiB appends, 64 in flight, vs. O_DIRECT writes of 64 KiB", Bound::kAtLeast,
+           0.6, measure_p2},
+          {"P3", "append-vs-rocksdb",
+           "durable 1 KiB appends, 64 in flight, vs. synced RocksDB writes by 64 threads",
+           Bound::kAtLeast, 8, measure_p3},
+          {"P3b", "blocking-append-vs-rocksdb",
+           "durable 1 KiB appends by 64 blocking callers, vs. synced RocksDB writes",
            Bound::kAtLeast, 3.5, measure_p3_blocking},
-          {"P5", "written appends of 10 x 1 KiB, against bare writes of the same bytes",
-           Bound::kAtLeast, 0.7, measure_p5},
-          {"P14", "P1 beside two processes that compute, against itself alone", Bound::kAtMost, 2,
+          {"P5", "buffered-append-throughput",
+           "unsynced appends of 10 x 1 KiB, vs. buffered writes of the same bytes", Bound::kAtLeast,
+           0.7, measure_p5},
+          {"P14", "append-latency-busy-cpu",
+           "append-latency with two CPU-bound processes running, vs. without", Bound::kAtMost, 2,
            measure_p14},
-          {"P14b", "P2 beside two processes that compute, against itself alone", Bound::kAtLeast,
+          {"P14b", "append-throughput-busy-cpu",
+           "append-throughput with two CPU-bound processes running, vs. without", Bound::kAtLeast,
            0.5, measure_p14_rate}};
 }
 

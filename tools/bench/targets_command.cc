@@ -22,6 +22,8 @@ struct TargetsArguments {
   std::string directory = ".";
   std::int64_t rounds = 5;
   bool json = false;
+  bool list = false;
+  bool smoke = false;
 };
 
 std::vector<Target> all_targets() {
@@ -37,7 +39,7 @@ std::vector<Target> all_targets() {
   return all;
 }
 
-/// The targets named in "P1,P4", in their order; all for an empty text.
+/// The targets in a comma-separated list of names or ids; all if it is empty.
 Result<std::vector<Target>> choose(const std::string& only) {
   std::vector<Target> all = all_targets();
   if (only.empty()) return all;
@@ -45,10 +47,12 @@ Result<std::vector<Target>> choose(const std::string& only) {
   for (std::size_t begin = 0; begin <= only.size();) {
     const std::size_t end = std::min(only.find(',', begin), only.size());
     const std::string id = only.substr(begin, end - begin);
-    const auto found =
-        std::find_if(all.begin(), all.end(), [&](const Target& target) { return target.id == id; });
+    const auto found = std::find_if(all.begin(), all.end(), [&](const Target& target) {
+      return target.name == id || target.id == id;
+    });
     if (found == all.end()) {
-      return make_error(ErrorCode::kInvalidArgument, "--only: there is no target '" + id + "'");
+      return make_error(ErrorCode::kInvalidArgument,
+                        "--only: unknown target '" + id + "'; see --list");
     }
     chosen.push_back(*found);
     begin = end + 1;
@@ -56,16 +60,18 @@ Result<std::vector<Target>> choose(const std::string& only) {
   return chosen;
 }
 
-void print_row(const Target& target, const Outcome& outcome) {
+void print_row(const Target& target, const Outcome& outcome, bool smoke) {
+  const char* const verdict = target.holds(outcome) ? "met" : "MISSED";
   const bool at_most = target.bound == Target::Bound::kAtMost;
-  print_line("{:<4} {:>12.1f} {:>12.1f} {:<10} {:>8.2f} {} {:<6g} {}  {}", target.id, outcome.ours,
-             outcome.baseline, outcome.unit, outcome.value, at_most ? "<=" : ">=", target.limit,
-             target.holds(outcome) ? "holds" : "FAILS", target.work);
+  print_line("{:<26} {:>12.1f} {:>12.1f} {:<10} {:>8.2f} {} {:<6g} {:<6}  {}", target.name,
+             outcome.ours, outcome.baseline, outcome.unit, outcome.value,
+             at_most ? "<=" : ">=", target.limit, smoke ? "ran" : verdict, target.work);
   if (!outcome.notes.empty()) print_line("     {}", outcome.notes);
 }
 
 Json row_of(const Target& target, const Outcome& outcome) {
   return Json::object({{"id", target.id},
+                       {"name", target.name},
                        {"work", target.work},
                        {"unit", outcome.unit},
                        {"ours", outcome.ours},
@@ -77,31 +83,55 @@ Json row_of(const Target& target, const Outcome& outcome) {
                        {"notes", outcome.notes}});
 }
 
+int list_targets(const std::vector<Target>& targets, bool json) {
+  Json::Array rows;
+  for (const Target& target : targets) {
+    if (!json) print_line("{:<26} {:<4} {}", target.name, target.id, target.work);
+    rows.push_back(Json::object({{"id", target.id}, {"name", target.name}, {"work", target.work}}));
+  }
+  if (json) print_line("{}", to_text(Json::object({{"targets", std::move(rows)}})));
+  return kExitFine;
+}
+
+/// Runs a target in a directory of its own, so that its files are gone before the next one starts.
+Result<Outcome> measure_target(const Target& target, const std::string& parent,
+                               const TargetsArguments& arguments) {
+  ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(parent, "target"));
+  const int rounds = arguments.smoke ? 1 : static_cast<int>(arguments.rounds);
+  Result<Outcome> outcome = target.measure({own.path(), rounds, arguments.smoke});
+  if (outcome.ok()) return outcome;
+  Error error = outcome.error();
+  error.message = target.name + ": " + error.message;
+  return error;
+}
+
 int run(const TargetsArguments& arguments) {
   const Result<std::vector<Target>> targets = choose(arguments.only);
   if (!targets.ok()) return fail(targets.error());
+  if (arguments.list) return list_targets(*targets, arguments.json);
   const Result<TemporaryDirectory> scratch =
       TemporaryDirectory::make_in(arguments.directory, "oncelog-bench");
   if (!scratch.ok()) return fail(scratch.error());
   if (!arguments.json) {
-    print_line("{:<4} {:>12} {:>12} {:<10} {:>8}    {:<6}", "", "ours", "baseline", "", "ratio",
+    print_line("{:<26} {:>12} {:>12} {:<10} {:>8}    {:<6}", "", "oncelog", "baseline", "", "ratio",
                "target");
   }
   int code = kExitFine;
   Json::Array rows;
   for (const Target& target : *targets) {
-    const auto outcome = target.measure({scratch->path(), static_cast<int>(arguments.rounds)});
+    const auto outcome = measure_target(target, scratch->path(), arguments);
     if (!outcome.ok()) {
       code = std::max(code, fail(outcome.error()));
       continue;
     }
-    if (!target.holds(*outcome)) code = std::max<int>(code, kExitDamaged);
-    if (!arguments.json) print_row(target, *outcome);
+    if (!arguments.smoke && !target.holds(*outcome)) code = std::max<int>(code, kExitDamaged);
+    if (!arguments.json) print_row(target, *outcome, arguments.smoke);
     rows.push_back(row_of(target, *outcome));
   }
   if (arguments.json) {
-    print_line("{}",
-               to_text(Json::object({{"holds", code == kExitFine}, {"targets", std::move(rows)}})));
+    print_line("{}", to_text(Json::object({{"holds", code == kExitFine},
+                                           {"smoke", arguments.smoke},
+                                           {"targets", std::move(rows)}})));
   }
   return code;
 }
@@ -111,16 +141,17 @@ int run(const TargetsArguments& arguments) {
 void add_bench_targets(Command& bench) {
   const auto arguments = std::make_shared<TargetsArguments>();
   bench
-      .add(
-          "targets",
-          "Measure what we promise about speed: for each promise our figure, the baseline's, the\n"
-          "ratio and whether it holds. Both run in turns, so the ratio counts and not the figure.\n"
-          "Needs the program oncelog-baseline, which is built with the tests. Exit code 1 when a\n"
-          "promise does not hold.",
-          "oncelog bench targets --only P1,P2 --dir /var/tmp")
-      .text("--only", arguments->only, "these only, e.g. P1,P4")
-      .text("--dir", arguments->directory, "where scratch files go: the disk that is measured")
-      .number("--rounds", arguments->rounds, "pairs of runs for each", 1, 1000)
+      .add("targets",
+           "Check the performance targets.\n"
+           "Prints oncelog's figure, the baseline's, their ratio and the limit. Runs are\n"
+           "interleaved, so the ratio is more stable than either figure. Requires\n"
+           "oncelog-baseline, which ./test builds. Exits with 1 if a target is missed.",
+           "oncelog bench targets --only append-latency,fetch-latency --dir /var/tmp")
+      .text("--only", arguments->only, "comma-separated target names or ids (default: all)")
+      .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
+      .number("--rounds", arguments->rounds, "pairs of runs per target", 1, 1000)
+      .flag("--list", arguments->list, "list the targets without running them")
+      .flag("--smoke", arguments->smoke, "run one tiny round of each target and ignore the limits")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

@@ -20,8 +20,6 @@ namespace {
 
 using ReadClock = std::chrono::steady_clock;
 
-constexpr auto kReadTime = std::chrono::milliseconds(1000);
-constexpr std::string_view kReadMs = "1000";
 constexpr std::int64_t kReadMiB = 1 << 20;
 
 double seconds_since(ReadClock::time_point begin) {
@@ -72,7 +70,8 @@ Result<double> read_whole_log(const Log& log, FetchBuffer& buffer) {
 Result<Outcome> measure_p6(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const HotLog opened, open_hot_log(options.directory + "/p6"));
   ONCELOG_TRY(
-      fill_log(*opened.log, {.bytes = 1024 * kReadMiB, .records = 10, .value_bytes = 1024}));
+      fill_log(*opened.log,
+               {.bytes = options.size(1024, 4) * kReadMiB, .records = 10, .value_bytes = 1024}));
   ONCELOG_TRY(opened.log->flush());
   FetchBuffer buffer;
   ONCELOG_TRY_ASSIGN(
@@ -87,15 +86,21 @@ Result<Outcome> measure_p6(const TargetOptions& options) {
 }
 
 /// Median time of fetches like `request`, each at an offset that is drawn anew.
-Result<double> random_fetch_p50(const Log& log, FetchRequest request, FetchBuffer& buffer) {
+Result<double> random_fetch_p50(const TargetOptions& options, const Log& log, FetchRequest request,
+                                FetchBuffer& buffer) {
   std::mt19937_64 random(1);
-  std::uniform_int_distribution<Offset> offsets(0, log.offsets().high_watermark - 1);
+  const Offset visible_end = request.isolation == Isolation::kReadCommitted
+                                 ? log.offsets().last_stable
+                                 : log.offsets().high_watermark;
+  std::uniform_int_distribution<Offset> offsets(0, visible_end - 1);
   std::vector<double> micros;
-  const auto end = ReadClock::now() + kReadTime;
-  for (auto before = ReadClock::now(); before < end;) {
+  const auto end = ReadClock::now() + options.run_time();
+  for (auto before = ReadClock::now(); micros.empty() || before < end;) {
     request.offset = offsets(random);
     ONCELOG_TRY_ASSIGN(const FetchPage page, log.fetch(request, buffer));
-    if (page.batches().empty()) return make_error(ErrorCode::kIo, "a fetch found nothing");
+    if (page.batches().empty())
+      return make_error(ErrorCode::kIo,
+                        text("the fetch at offset {} returned no batch", request.offset));
     const auto after = ReadClock::now();
     micros.push_back(std::chrono::duration<double, std::micro>(after - before).count());
     before = after;
@@ -105,7 +110,8 @@ Result<double> random_fetch_p50(const Log& log, FetchRequest request, FetchBuffe
 
 Result<Outcome> measure_p7(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const HotLog opened, open_hot_log(options.directory + "/p7"));
-  ONCELOG_TRY(fill_log(*opened.log, {.bytes = 256 * kReadMiB, .records = 1, .value_bytes = 950}));
+  ONCELOG_TRY(fill_log(
+      *opened.log, {.bytes = options.size(256, 1) * kReadMiB, .records = 1, .value_bytes = 950}));
   ONCELOG_TRY(opened.log->flush());
   FetchBuffer buffer;
   FetchRequest request;
@@ -113,11 +119,11 @@ Result<Outcome> measure_p7(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(
       const Outcome outcome,
       measure_pairs(
-          options.rounds, "us", [&] { return random_fetch_p50(*opened.log, request, buffer); },
+          options.rounds, "us",
+          [&] { return random_fetch_p50(options, *opened.log, request, buffer); },
           [&] {
             return run_baseline(
-                {"read-one", "--file", opened.first_file(), "--ms", std::string(kReadMs)},
-                "p50_us");
+                {"read-one", "--file", opened.first_file(), "--ms", options.run_ms()}, "p50_us");
           }));
   ONCELOG_TRY(opened.store->close());
   return outcome;
@@ -125,14 +131,16 @@ Result<Outcome> measure_p7(const TargetOptions& options) {
 
 Result<Outcome> measure_p12(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(HotLog opened, open_hot_log(options.directory + "/p12"));
-  ONCELOG_TRY(fill_aborted(*opened.log, {.segments = 1000, .per_segment = 1000, .open = 50}));
+  ONCELOG_TRY(fill_aborted(
+      *opened.log,
+      {.segments = options.size(1000, 4), .per_segment = options.size(1000, 50), .open = 50}));
   FetchBuffer buffer;
   FetchRequest undecided;  // the first transaction is open, so nothing behind it is committed
   undecided.bytes_max = 4096;
   undecided.verdicts = true;
   std::vector<double> while_open;
   for (int i = 0; i < options.rounds; ++i) {
-    ONCELOG_TRY_ASSIGN(const double p50, random_fetch_p50(*opened.log, undecided, buffer));
+    ONCELOG_TRY_ASSIGN(const double p50, random_fetch_p50(options, *opened.log, undecided, buffer));
     while_open.push_back(p50);
   }
   ONCELOG_TRY(abort_first(*opened.log));
@@ -149,7 +157,7 @@ Result<Outcome> measure_p12(const TargetOptions& options) {
   const std::size_t found = page.aborted().size();
   std::vector<double> ended;
   for (int i = 0; i < options.rounds; ++i) {
-    ONCELOG_TRY_ASSIGN(const double p50, random_fetch_p50(*opened.log, committed, buffer));
+    ONCELOG_TRY_ASSIGN(const double p50, random_fetch_p50(options, *opened.log, committed, buffer));
     ended.push_back(p50);
   }
   ONCELOG_TRY(opened.store->close());
@@ -169,12 +177,15 @@ Result<Outcome> measure_p12(const TargetOptions& options) {
 
 std::vector<Target> fetch_targets() {
   using enum Target::Bound;
-  return {{"P6", "read-committed fetch of 1 GiB, CRC checked, against reading and hashing the file",
+  return {{"P6", "fetch-throughput",
+           "read_committed fetch of 1 GiB with CRC checks, vs. reading and hashing the file",
            kAtLeast, 0.85, measure_p6},
-          {"P7", "p50 of a fetch anywhere, 1 KiB batches, against one read of 4 KiB", kAtMost, 3,
+          {"P7", "fetch-latency",
+           "p50 of a fetch at a random offset, 1 KiB batches, vs. one 4 KiB read", kAtMost, 3,
            measure_p7},
-          {"P12", "p50 of a fetch among 1,000,000 aborted transactions in 1,000 segments", kAtMost,
-           50, measure_p12}};
+          {"P12", "fetch-with-aborts",
+           "p50 of a fetch among 1,000,000 aborted transactions in 1,000 segments", kAtMost, 50,
+           measure_p12}};
 }
 
 }  // namespace oncelog::tools::bench

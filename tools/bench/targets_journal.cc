@@ -46,7 +46,8 @@ struct Logs {
   std::vector<std::shared_ptr<Log>> logs;
 };
 
-Result<Logs> open_logs(const std::string& directory, int count, std::int64_t journal_bytes) {
+Result<Logs> open_logs(const std::string& directory, std::int64_t count,
+                       std::int64_t journal_bytes) {
   StoreOptions options;
   options.data_dirs = {directory};
   options.commit = CommitStrategy::kSharedJournal;
@@ -121,12 +122,14 @@ Status fill_journal(const Logs& logs, const std::string& directory, std::int64_t
 
 Result<Outcome> measure_p4(const TargetOptions& options) {
   const std::string directory = options.directory + "/p4";
-  ONCELOG_TRY_ASSIGN(Logs logs, open_logs(directory, 256, 256 * kMiB));
-  const auto ours = [&] { return ClosedLoop(logs).run(64, std::chrono::milliseconds(1000)); };
-  ONCELOG_TRY(fill_journal(logs, directory, 256 * kMiB));
+  const std::int64_t files = options.size(256, 16);
+  const std::int64_t journal_mib = options.size(256, 2);
+  ONCELOG_TRY_ASSIGN(Logs logs, open_logs(directory, files, journal_mib * kMiB));
+  const auto ours = [&] { return ClosedLoop(logs).run(64, options.run_time()); };
+  ONCELOG_TRY(fill_journal(logs, directory, journal_mib * kMiB));
   const auto baseline = [&] {
-    return run_baseline({"append-files", "--dir", directory + ".raw", "--files", "256",
-                         "--outstanding", "64", "--ms", "1000"},
+    return run_baseline({"append-files", "--dir", directory + ".raw", "--files",
+                         std::to_string(files), "--outstanding", "64", "--ms", options.run_ms()},
                         "per_second");
   };
   ONCELOG_TRY_ASSIGN(Outcome outcome, measure_pairs(options.rounds, "appends/s", ours, baseline));
@@ -191,22 +194,26 @@ Result<Outcome> measure_p15(const TargetOptions& options) {
   constexpr double kRate = 100'000;
   constexpr double kWorstUs = 100'000;
   const std::string directory = options.directory + "/p15";
-  ONCELOG_TRY_ASSIGN(Logs logs, open_logs(directory, 1024, 256 * kMiB));
-  ONCELOG_TRY(fill_journal(logs, directory, 256 * kMiB));  // as the baseline's is
+  const std::int64_t files = options.size(1024, 16);
+  const std::int64_t journal_mib = options.size(256, 2);
+  const std::chrono::milliseconds time(options.size(10'000, 20));
+  ONCELOG_TRY_ASSIGN(Logs logs, open_logs(directory, files, journal_mib * kMiB));
+  ONCELOG_TRY(fill_journal(logs, directory, journal_mib * kMiB));  // as the baseline's is
   std::vector<double> p50;
   std::vector<double> worst;
   const auto ours = [&]() -> Result<double> {
-    ONCELOG_TRY_ASSIGN(std::vector<double> micros,
-                       FixedRate(logs).run(kRate, std::chrono::seconds(10)));
+    ONCELOG_TRY_ASSIGN(std::vector<double> micros, FixedRate(logs).run(kRate, time));
     p50.push_back(quantile(micros, 0.5));
     worst.push_back(quantile(micros, 0.9999));
     return quantile(micros, 0.99);
   };
   std::vector<double> baseline_p50;
   const auto baseline = [&]() -> Result<double> {
-    ONCELOG_TRY_ASSIGN(const Json answer,
-                       run_program(kBaselineProgram, {"journal-rate", "--dir", directory + ".raw",
-                                                      "--files", "1024", "--ms", "10000"}));
+    ONCELOG_TRY_ASSIGN(
+        const Json answer,
+        run_program(kBaselineProgram, {"journal-rate", "--dir", directory + ".raw", "--files",
+                                       std::to_string(files), "--ms", std::to_string(time.count()),
+                                       "--journal-mib", std::to_string(journal_mib)}));
     baseline_p50.push_back(number_in(answer, "p50_us"));
     return number_in(answer, "p99_us");
   };
@@ -214,7 +221,7 @@ Result<Outcome> measure_p15(const TargetOptions& options) {
   const double half = median(p50);
   const double baseline_half = median(baseline_p50);
   const double least_worst = *std::min_element(worst.begin(), worst.end());
-  outcome.notes = "p50 " + std::to_string(half) + " against " + std::to_string(baseline_half) +
+  outcome.notes = "p50 " + std::to_string(half) + " vs. " + std::to_string(baseline_half) +
                   " us, p99.99 of the best round " + std::to_string(least_worst) + " us";
   outcome.value = std::max(outcome.value, half / baseline_half);
   if (least_worst > kWorstUs) outcome.value = std::max(outcome.value, least_worst / kWorstUs * 1.5);
@@ -224,16 +231,19 @@ Result<Outcome> measure_p15(const TargetOptions& options) {
 }
 
 /// A data directory as a killed process leaves it, with 512 MiB in its journal.
-Status leave_journal(const std::string& directory) {
+Status leave_journal(const TargetOptions& options, const std::string& directory) {
   std::error_code ignored;
   fs::remove_all(directory, ignored);
   // So large that nothing makes room in it.
-  ONCELOG_TRY_ASSIGN(Logs logs, open_logs(directory, 256, 1200 * kMiB));
+  ONCELOG_TRY_ASSIGN(Logs logs,
+                     open_logs(directory, options.size(256, 16), options.size(1200, 64) * kMiB));
   const fs::path journal = fs::path(directory) / kJournalFile;
   ClosedLoop load(logs);
   for (;;) {
-    ONCELOG_TRY(load.run(1024, std::chrono::milliseconds(100)).status());
-    if (fs::file_size(journal, ignored) >= static_cast<std::uintmax_t>(1030 * kMiB)) return {};
+    ONCELOG_TRY(load.run(1024, std::chrono::milliseconds(options.size(100, 10))).status());
+    if (options.smoke ||
+        fs::file_size(journal, ignored) >= static_cast<std::uintmax_t>(1030 * kMiB))
+      return {};
   }
 }
 
@@ -276,13 +286,14 @@ Result<Outcome> measure_open(const TargetOptions& options, bool power_cut) {
   const std::string directory = options.directory + "/p16";
   const std::string journal = directory + '/' + std::string(kJournalFile);
   const auto baseline = [&]() -> Result<double> {
-    ONCELOG_TRY(leave_journal(directory));
-    return run_baseline({"read-cold", "--file", journal, "--mib", "512"}, "ms");
+    ONCELOG_TRY(leave_journal(options, directory));
+    return run_baseline({"read-cold", "--file", journal, "--bytes", std::to_string(512 * kMiB)},
+                        "ms");
   };
   const auto ours = [&]() -> Result<double> {
-    ONCELOG_TRY(leave_journal(directory));
+    ONCELOG_TRY(leave_journal(options, directory));
     if (power_cut) ONCELOG_TRY(cut_to_journal(directory));
-    ONCELOG_TRY(run_baseline({"read-cold", "--file", journal, "--mib", "0"}, "ms").status());
+    ONCELOG_TRY(run_baseline({"read-cold", "--file", journal, "--bytes", "0"}, "ms").status());
     return time_to_open(directory);
   };
   return measure_pairs(options.rounds, "ms", ours, baseline);
@@ -291,16 +302,20 @@ Result<Outcome> measure_open(const TargetOptions& options, bool power_cut) {
 }  // namespace
 
 std::vector<Target> journal_targets() {
-  return {{"P4", "durable 1 KiB appends to 256 logs, 64 in flight, against one fdatasync per file",
-           Target::Bound::kAtLeast, 5, measure_p4},
-          {"P15", "p50 and p99 of 100,000 appends/s to 1,024 logs, against a journal of bare I/O",
-           Target::Bound::kAtMost, 1.5, measure_p15},
-          {"P16a", "opening with 512 MiB in the journal after a kill, against reading it cold",
-           Target::Bound::kAtMost, 1.5,
-           [](const TargetOptions& options) { return measure_open(options, false); }},
-          {"P16b", "the same after a power cut, when the logs' files lack all of it",
-           Target::Bound::kAtMost, 3.5,
-           [](const TargetOptions& options) { return measure_open(options, true); }}};
+  return {
+      {"P4", "journal-throughput",
+       "durable 1 KiB appends to 256 logs, 64 in flight, vs. one fdatasync per file",
+       Target::Bound::kAtLeast, 5, measure_p4},
+      {"P15", "journal-latency",
+       "p50 and p99 of 100,000 appends/s to 1,024 logs, vs. a journal of raw I/O",
+       Target::Bound::kAtMost, 1.5, measure_p15},
+      {"P16a", "journal-replay-kill",
+       "open with a 512 MiB journal after a kill, vs. a cold read of it", Target::Bound::kAtMost,
+       1.5, [](const TargetOptions& options) { return measure_open(options, false); }},
+      {"P16b", "journal-replay-power-loss",
+       "open with a 512 MiB journal after a power loss, vs. a cold read of it",
+       Target::Bound::kAtMost, 3.5,
+       [](const TargetOptions& options) { return measure_open(options, true); }}};
 }
 
 }  // namespace oncelog::tools::bench

@@ -50,21 +50,21 @@ Result<double> open_cold_ms(const Scratch& scratch) {
   return opened.seconds * 1e3;
 }
 
-/// A log of `saved_bytes`, and 60 MiB behind the checkpoint that its last clean close wrote.
-Status leave_log_with_tail(const Scratch& scratch, std::int64_t saved_bytes) {
-  return leave_logs({.root = scratch.path(),
-                     .saved_bytes = saved_bytes - 128 * kMebibyte,
-                     .tail_bytes = 64 * kMebibyte});
+/// A log just short of `bytes`, with `tail_bytes` after the checkpoint of its last clean close.
+Status leave_log_with_tail(const Scratch& scratch, std::int64_t bytes, std::int64_t tail_bytes) {
+  return leave_logs(
+      {.root = scratch.path(), .saved_bytes = bytes - 2 * tail_bytes, .tail_bytes = tail_bytes});
 }
 
 Result<Outcome> measure_p8(const TargetOptions& options) {
   const Scratch large(options.directory + "/p8");
   const Scratch small(options.directory + "/p8-small");
-  ONCELOG_TRY(leave_log_with_tail(large, 10 * kGibibyte));
-  ONCELOG_TRY(leave_log_with_tail(small, kGibibyte));
+  const std::int64_t tail_bytes = options.size(64, 1) * kMebibyte;
+  ONCELOG_TRY(leave_log_with_tail(large, options.size(10 * kGibibyte, 8 * kMebibyte), tail_bytes));
+  ONCELOG_TRY(leave_log_with_tail(small, options.size(kGibibyte, 4 * kMebibyte), tail_bytes));
   const std::string file = last_segment(large.log());
   const auto size = static_cast<std::int64_t>(std::filesystem::file_size(file));
-  const std::string from = std::to_string(size - 64 * kMebibyte);
+  const std::string from = std::to_string(size - tail_bytes);
   std::vector<double> small_ms;
   ONCELOG_TRY_ASSIGN(Outcome outcome,
                      measure_pairs(
@@ -79,14 +79,15 @@ Result<Outcome> measure_p8(const TargetOptions& options) {
                          }));
   outcome.value = (outcome.ours - kAllowedMs) / outcome.baseline;
   const double one_gib = median(std::move(small_ms));
-  outcome.notes = text("ratio without {} ms; the same tail behind 1 GiB: {:.1f} ms, {:.2f} of it",
+  outcome.notes = text("the ratio excludes {} ms; a 1 GiB log takes {:.1f} ms (10 GiB: {:.2f} x)",
                        kAllowedMs, one_gib, outcome.ours / one_gib);
   return outcome;
 }
 
 Result<Outcome> measure_p9(const TargetOptions& options) {
   const Scratch scratch(options.directory + "/p9");
-  ONCELOG_TRY(leave_logs({.root = scratch.path(), .tail_bytes = kGibibyte - 16 * kMebibyte}));
+  ONCELOG_TRY(leave_logs(
+      {.root = scratch.path(), .tail_bytes = options.size(kGibibyte - 16 * kMebibyte, kMebibyte)}));
   const std::string file = last_segment(scratch.log());
   const double megabytes = static_cast<double>(std::filesystem::file_size(file)) / 1e6;
   return measure_pairs(
@@ -101,7 +102,9 @@ Result<Outcome> measure_p9(const TargetOptions& options) {
       });
 }
 
-constexpr int kManyLogs = 10'000;
+int many_logs(const TargetOptions& options) {
+  return static_cast<int>(options.size(10'000, 10));
+}
 
 /// Opens the logs in a process of their own, whose memory is theirs alone.
 Result<Json> open_many(const Scratch& scratch, int rounds) {
@@ -114,15 +117,17 @@ Result<Json> open_many(const Scratch& scratch, int rounds) {
   return answer;
 }
 
-Status leave_many_logs(const Scratch& scratch) {
+Status leave_many_logs(const TargetOptions& options, const Scratch& scratch) {
   allow_many_files();
-  return leave_logs(
-      {.root = scratch.path(), .logs = kManyLogs, .tail_bytes = 4096, .batch_bytes = 1024});
+  return leave_logs({.root = scratch.path(),
+                     .logs = many_logs(options),
+                     .tail_bytes = 4096,
+                     .batch_bytes = 1024});
 }
 
 Result<Outcome> measure_p10(const TargetOptions& options) {
   const Scratch scratch(options.directory + "/p10");
-  ONCELOG_TRY(leave_many_logs(scratch));
+  ONCELOG_TRY(leave_many_logs(options, scratch));
   std::vector<double> seconds;
   std::int64_t descriptors = 0;
   std::int64_t resident = 0;
@@ -143,12 +148,13 @@ Result<Outcome> measure_p10(const TargetOptions& options) {
 
 Result<Outcome> measure_p13(const TargetOptions& options) {
   const Scratch scratch(options.directory + "/p13");
-  ONCELOG_TRY(leave_many_logs(scratch));
+  ONCELOG_TRY(leave_many_logs(options, scratch));
   ONCELOG_TRY_ASSIGN(const Json answer, open_many(scratch, 1));
   const Json& opened = answer["rounds"].items().front();
   Outcome outcome;
   outcome.unit = "KiB";
-  outcome.ours = static_cast<double>(opened["residentBytes"].as_integer()) / 1024 / kManyLogs;
+  outcome.ours =
+      static_cast<double>(opened["residentBytes"].as_integer()) / 1024 / many_logs(options);
   outcome.value = outcome.ours;
   outcome.notes = "resident size of the whole process / logs";
   return outcome;
@@ -158,12 +164,15 @@ Result<Outcome> measure_p13(const TargetOptions& options) {
 
 std::vector<Target> open_targets() {
   return {
-      {"P8", "open 10 GiB with 64 MiB since the checkpoint, cold, against reading those 64 MiB",
+      {"P8", "recovery-from-checkpoint",
+       "cold open of 10 GiB with 64 MiB after the checkpoint, vs. reading those 64 MiB",
        Target::Bound::kAtMost, 1.2, measure_p8},
-      {"P9", "open 1 GiB without a sidecar, cold, all checked, against reading it",
+      {"P9", "recovery-full-scan", "cold open of 1 GiB without a sidecar, vs. reading it",
        Target::Bound::kAtLeast, 0.85, measure_p9},
-      {"P10", "open 10,000 small logs after a kill", Target::Bound::kAtMost, 3, measure_p10},
-      {"P13", "memory of each of 10,000 open logs", Target::Bound::kAtMost, 20, measure_p13},
+      {"P10", "open-many-logs", "open 10,000 small logs after a kill", Target::Bound::kAtMost, 3,
+       measure_p10},
+      {"P13", "memory-per-log", "memory per log with 10,000 logs open", Target::Bound::kAtMost, 20,
+       measure_p13},
   };
 }
 

@@ -34,11 +34,11 @@ double upkeep_seconds_since(UpkeepClock::time_point begin) {
 
 /// A log of which half goes by compaction, everywhere: every second record has one of few keys.
 struct KeyedLog {
-  std::int64_t bytes = 256 * kUpkeepMiB;
+  std::int64_t bytes;
   std::int64_t value_bytes = 1000;
   LogOptions options;
 
-  KeyedLog() {
+  explicit KeyedLog(const TargetOptions& target) : bytes(target.size(256, 2) * kUpkeepMiB) {
     options.segment_bytes = kUpkeepSegmentBytes;
     options.durability = Durability::kWritten;
     options.cleanup_compact = true;
@@ -113,7 +113,7 @@ Result<std::shared_ptr<Store>> open_upkeep_store(const TargetOptions& options,
 Result<Outcome> measure_u1(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, make_system_io());
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_upkeep_store(options, "u1"));
-  const KeyedLog wanted;
+  const KeyedLog wanted(options);
   ONCELOG_TRY_ASSIGN(const Compacted first, compact_once(*store, wanted));
   const std::string source = options.directory + "/u1.raw";
   {
@@ -138,7 +138,7 @@ Result<Outcome> measure_u1(const TargetOptions& options) {
 /// Many keys in a budget that they do not fit: what a pass takes besides must not follow the log.
 Result<Outcome> measure_u2(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_upkeep_store(options, "u2"));
-  KeyedLog wanted;
+  KeyedLog wanted(options);
   wanted.value_bytes = 100;
   wanted.options.cleaner_memory_bytes_max = 16 * kUpkeepMiB;
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Log> log, make_keyed_log(*store, wanted));
@@ -181,16 +181,18 @@ using Upkeep = std::function<Status(Log&)>;
 
 /// p99 of durable appends that are due at a fixed rate, in microseconds; beside them `upkeep` of
 /// another log of the store, as long as that takes, but for a second at most times.
-Result<double> append_p99(const ScratchStore& scratch, const AppendWork& work, const KeyedLog& log,
-                          const Upkeep& upkeep) {
-  constexpr LoadTimes kTimes{.rate = kAppendsPerSecond, .warm_up_ms = 100, .run_ms = 1000};
+Result<double> append_p99(const TargetOptions& options, const ScratchStore& scratch,
+                          const AppendWork& work, const KeyedLog& log, const Upkeep& upkeep) {
+  const LoadTimes times{.rate = kAppendsPerSecond,
+                        .warm_up_ms = options.size(100, 0),
+                        .run_ms = options.run_time().count()};
   constexpr Concurrency kCallers{.callers = 16};  // so that one is free when an append is due
   std::shared_ptr<Log> other;
   if (upkeep) {
     ONCELOG_TRY_ASSIGN(other, make_keyed_log(scratch.store(), log));
     ONCELOG_TRY(wait_until_sealed(*other));  // its making is not what is measured
   }
-  Load load(real_clock(), kTimes);
+  Load load(real_clock(), times);
   Status kept;
   std::thread beside;
   if (upkeep) {
@@ -215,8 +217,8 @@ Result<Outcome> measure_beside(const TargetOptions& options, const KeyedLog& log
   const AppendWork work;
   ONCELOG_TRY_ASSIGN(const ScratchStore scratch, ScratchStore::open(options.directory, work));
   return measure_pairs(
-      options.rounds, "us", [&] { return append_p99(scratch, work, log, upkeep); },
-      [&] { return append_p99(scratch, work, log, nullptr); });
+      options.rounds, "us", [&] { return append_p99(options, scratch, work, log, upkeep); },
+      [&] { return append_p99(options, scratch, work, log, nullptr); });
 }
 
 /// Retention answers when the files that were due before are gone: what gives their space back is
@@ -226,14 +228,14 @@ Status wait_for_removals(Log& log) {
 }
 
 Result<Outcome> measure_u3(const TargetOptions& options) {
-  return measure_beside(options, {}, [](Log& log) -> Status {
+  return measure_beside(options, KeyedLog(options), [](Log& log) -> Status {
     ONCELOG_TRY(log.compact().status());
     return wait_for_removals(log);
   });
 }
 
 Result<Outcome> measure_u4(const TargetOptions& options) {
-  KeyedLog log;
+  KeyedLog log(options);
   log.options.cleanup_compact = false;
   log.options.retention_bytes = 0;
   log.options.segment_bytes = 256 << 10;  // a thousand files go
@@ -244,11 +246,12 @@ Result<Outcome> measure_u4(const TargetOptions& options) {
 }
 
 Result<Outcome> measure_u5(const TargetOptions& options) {
-  return measure_beside(options, {}, [](Log& log) -> Status {
+  return measure_beside(options, KeyedLog(options), [&options](Log& log) -> Status {
     // One takes a tenth of a second, which is too short for a 99th percentile.
     const auto begin = UpkeepClock::now();
-    while (upkeep_seconds_since(begin) < 1)
+    do {
       ONCELOG_TRY(log.scrub().status());
+    } while (UpkeepClock::now() - begin < options.run_time());
     return {};
   });
 }
@@ -258,14 +261,19 @@ Result<Outcome> measure_u5(const TargetOptions& options) {
 std::vector<Target> upkeep_targets() {
   constexpr auto kAtMost = Target::Bound::kAtMost;
   return {
-      {"U1", "compaction of 256 MiB, half of it superseded, against reading and writing as much",
+      {"U1", "compaction-throughput",
+       "compaction of 256 MiB, half superseded, vs. reading and writing the same bytes",
        Target::Bound::kAtLeast, 0.3, measure_u1},
-      {"U2", "memory of a compaction with more keys than its budget holds, against the budget",
-       kAtMost, 2, measure_u2},
-      {"U3", "p99 of 2,000 durable appends/s during a compaction, against without", kAtMost, 2,
-       measure_u3},
-      {"U4", "the same while retention deletes 1,000 segments", kAtMost, 2, measure_u4},
-      {"U5", "the same during a scrub", kAtMost, 2, measure_u5},
+      {"U2", "compaction-memory",
+       "memory of a compaction whose keys exceed its budget, vs. the budget", kAtMost, 2,
+       measure_u2},
+      {"U3", "append-during-compaction",
+       "p99 of 2,000 durable appends/s during a compaction, vs. without", kAtMost, 2, measure_u3},
+      {"U4", "append-during-retention",
+       "p99 of 2,000 durable appends/s while 1,000 segments are deleted, vs. without", kAtMost, 2,
+       measure_u4},
+      {"U5", "append-during-scrub", "p99 of 2,000 durable appends/s during a scrub, vs. without",
+       kAtMost, 2, measure_u5},
   };
 }
 

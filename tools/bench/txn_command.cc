@@ -86,9 +86,8 @@ Result<bench::Report> measure_txns(const TxnArguments& arguments) {
   report.title = "oncelog bench txn";
   report.options = {
       {"load", arguments.load.times.rate > 0
-                   ? text("{} transactions a second, timed from when each was due",
-                          arguments.load.times.rate)
-                   : std::string("as fast as they are committed")},
+                   ? text("open loop, {} transactions per second", arguments.load.times.rate)
+                   : std::string("closed loop")},
       {"producers", text("{}", arguments.callers)},
       {"transaction", text("{} batches of {} x {} bytes over {} logs, then their markers",
                            arguments.batches, arguments.work.records, arguments.work.record_bytes,
@@ -127,22 +126,22 @@ void add_bench_txn(Command& bench) {
   arguments->work.transactional = true;
   arguments->work.batches_per_marker = 0;
   arguments->work.partitions = 4;
-  Command command = bench.add(
-      "txn",
-      "Measure transactions: batches to several logs at a time, and when all are on the disk "
-      "a\n"
-      "commit marker into each of these. The time is that from the first batch to the last\n"
-      "marker's answer.",
-      "oncelog bench txn --batches 20 --partitions 8 --callers 4");
-  command.number("--batches", arguments->batches, "batches of each transaction", 1, 10'000)
-      .number("--partitions", arguments->work.partitions, "logs, appended to in turn", 1, 10'000)
-      .number("--callers", arguments->callers, "producers, each with a transaction at a time", 1,
-              4096)
-      .number("--rate", arguments->load.times.rate,
-              "transactions per second that are due; 0: no schedule", 0, 1'000'000)
-      .number("--record-bytes", arguments->work.record_bytes, "value of each record", 1, 1 << 20)
+  Command command =
+      bench.add("txn",
+                "Measure transactional appends without a coordinator.\n"
+                "Each transaction appends batches to several logs, then a commit marker to each.\n"
+                "Latency ends when the last marker is acknowledged.",
+                "oncelog bench txn --batches 20 --partitions 8 --callers 4");
+  command.number("--batches", arguments->batches, "batches per transaction", 1, 10'000)
+      .number("--partitions", arguments->work.partitions, "partitions, used round-robin", 1, 10'000)
+      .number("--callers", arguments->callers, "concurrent producers", 1, 4096)
+      .number("--rate", arguments->load.times.rate, "transactions per second; 0 for a closed loop",
+              0, 1'000'000)
+      .number("--record-bytes", arguments->work.record_bytes, "size of each record value", 1,
+              1 << 20)
       .number("--records", arguments->work.records, "records per batch", 1, 100'000);
-  add_load_options(command, arguments->load, "where the scratch directory goes: the disk measured");
+  add_load_options(command, arguments->load,
+                   "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run_txn(*arguments); });
 }
 

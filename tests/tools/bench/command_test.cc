@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -10,14 +11,38 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/waiting.h"
 #include "tests/tools/run_program.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {
 
 namespace fs = std::filesystem;
+
+double number_at(const Json& value) {
+  return value.visit([](const auto& held) -> double {
+    if constexpr (std::is_arithmetic_v<std::decay_t<decltype(held)>>) {
+      return static_cast<double>(held);
+    }
+    return -1;
+  });
+}
+
+/// Whether a run was long enough to complete an operation and to sample each step of an append.
+bool has_samples(const Json& summary) {
+  for (const char* rate :
+       {"appends_per_second", "commits_per_second", "fetches_per_second", "syncs_per_commit"}) {
+    if (summary.find(rate) != nullptr && number_at(summary[rate]) <= 0) return false;
+  }
+  for (const char* step : {"validate", "queue", "write", "index", "sync", "wake-up"}) {
+    const bool expected = summary.find("steps") != nullptr && summary["callers"].as_integer() > 0;
+    if (expected && number_at(summary["steps"][step]["samples"]) <= 0) return false;
+  }
+  return number_at(summary["latency_us"]["p50"]) > 0;
+}
 
 class BenchCommands : public ::testing::Test {
  protected:
@@ -30,25 +55,27 @@ class BenchCommands : public ::testing::Test {
     EXPECT_TRUE(parsed.ok()) << run.out;
     return parsed.ok() ? *parsed : Json();
   }
+  /// The same for a timed load, with as long a measurement as this machine needs to get samples.
+  Json measure_load(const std::string& arguments) const {
+    Json summary;
+    EXPECT_TRUE(test::with_growing_window(50,
+                                          [&](std::int64_t ms) {
+                                            summary = measure(
+                                                arguments + " --warm-up 0.01 --seconds " +
+                                                text("{:g}", static_cast<double>(ms) / 1000));
+                                            return HasFailure() || has_samples(summary);
+                                          }))
+        << arguments << ": " << to_text(summary);
+    return summary;
+  }
   std::string at(const std::string& name) const { return directory_.path() + "/" + name; }
   bool left_nothing() const { return fs::is_empty(directory_.path()); }
 
   TemporaryDirectory directory_ = TemporaryDirectory::make("oncelog-bench-test").value();
 };
 
-const std::string kMoment = " --seconds 0.2 --warm-up 0.05";
-
-double number_at(const Json& value) {
-  return value.visit([](const auto& held) -> double {
-    if constexpr (std::is_arithmetic_v<std::decay_t<decltype(held)>>) {
-      return static_cast<double>(held);
-    }
-    return -1;
-  });
-}
-
 TEST_F(BenchCommands, AppendMeasuresBlockingCallers) {
-  const Json summary = measure("append --callers 2 --partitions 3 --records 2" + kMoment);
+  const Json summary = measure_load("append --callers 2 --partitions 3 --records 2");
 
   EXPECT_EQ(summary["command"].as_string(), "append");
   EXPECT_EQ(summary["callers"].as_integer(), 2);
@@ -65,14 +92,14 @@ TEST_F(BenchCommands, AppendMeasuresWhatIsInFlight) {
   for (const std::string options :
        {"--in-flight 16", "--rate 2000", "--rate 500 --callers 2", "--in-flight 4 --transactional",
         "--codec lz4 --durability written --in-flight 8"}) {
-    const Json summary = measure("append " + options + kMoment);
+    const Json summary = measure_load("append " + options);
 
     EXPECT_GT(number_at(summary["appends_per_second"]), 0) << options;
   }
 }
 
 TEST_F(BenchCommands, AppendWritesACurveAndAPage) {
-  measure("append --hdr " + at("x.hdr") + " --html " + at("x.html") + kMoment);
+  measure_load("append --hdr " + at("x.hdr") + " --html " + at("x.html"));
 
   std::ifstream hdr(at("x.hdr"));
   std::string head;
@@ -85,7 +112,7 @@ TEST_F(BenchCommands, AppendWritesACurveAndAPage) {
 }
 
 TEST_F(BenchCommands, TxnMeasuresCommits) {
-  const Json summary = measure("txn --batches 5 --partitions 2 --callers 2" + kMoment);
+  const Json summary = measure_load("txn --batches 5 --partitions 2 --callers 2");
 
   EXPECT_EQ(summary["command"].as_string(), "txn");
   EXPECT_GT(number_at(summary["commits_per_second"]), 0);
@@ -95,7 +122,7 @@ TEST_F(BenchCommands, TxnMeasuresCommits) {
 
 TEST_F(BenchCommands, CoordinatorMeasuresCommitsAndItsState) {
   const Json summary =
-      measure("coordinator --producers 20 --partitions 5 --per-txn 2 --ids 500" + kMoment);
+      measure_load("coordinator --producers 20 --partitions 5 --per-txn 2 --ids 500");
 
   EXPECT_GT(number_at(summary["commits_per_second"]), 0);
   EXPECT_GT(number_at(summary["syncs_per_commit"]), 0);
@@ -105,8 +132,9 @@ TEST_F(BenchCommands, CoordinatorMeasuresCommitsAndItsState) {
 
 TEST_F(BenchCommands, FetchReadsALogThatItMakesInOrderAndAnywhere) {
   for (const std::string options :
-       {"--verify-crc --threads 2", "--order random --page-bytes 100 --isolation uncommitted"}) {
-    const Json summary = measure("fetch --log-mib 2 " + options + kMoment);
+       {"--verify-crc --threads 2",
+        "--order random --page-bytes 100 --isolation uncommitted --no-verify-crc"}) {
+    const Json summary = measure_load("fetch --log-mib 2 " + options);
 
     EXPECT_EQ(summary["command"].as_string(), "fetch");
     EXPECT_GT(number_at(summary["fetches_per_second"]), 0) << options;
@@ -117,12 +145,12 @@ TEST_F(BenchCommands, FetchReadsALogThatItMakesInOrderAndAnywhere) {
 }
 
 TEST_F(BenchCommands, FetchReadsALogThatIsThere) {
-  EXPECT_EQ(run_program("bench fetch --log " + at("t-0") + kMoment).exit_code, 2);
+  EXPECT_EQ(run_program("bench fetch --log " + at("t-0")).exit_code, 2);
   EXPECT_TRUE(left_nothing());
   std::ofstream(at("lines")) << "one\ntwo\n";
   ASSERT_EQ(run_program("produce " + at("t-0") + " <" + at("lines")).exit_code, 0);
 
-  const Json summary = measure("fetch --log " + at("t-0") + kMoment);
+  const Json summary = measure_load("fetch --log " + at("t-0"));
 
   EXPECT_GT(number_at(summary["fetches_per_second"]), 0);
   EXPECT_TRUE(fs::exists(at("t-0/00000000000000000000.log")));
@@ -157,8 +185,26 @@ TEST_F(BenchCommands, TargetsGiveBothFiguresAndWhatFollows) {
   EXPECT_TRUE(left_nothing());
 }
 
+// recovery-full-scan reads a field of the cold-read baseline. fetch-with-aborts leaves transactions
+// open, so it must not draw read_committed offsets past the last stable offset.
+TEST_F(BenchCommands, TargetsAreSelectedByNameOrIdAndRunAtATinySize) {
+  const Json summary = measure("targets --smoke --only recovery-full-scan,P12");
+
+  const auto& targets = summary["targets"].items();
+  ASSERT_EQ(targets.size(), 2U);
+  EXPECT_EQ(targets[0]["id"].as_string(), "P9");
+  EXPECT_GT(number_at(targets[0]["baseline"]), 0);
+  EXPECT_EQ(targets[1]["name"].as_string(), "fetch-with-aborts");
+  EXPECT_GT(number_at(targets[1]["ours"]), 0);
+  EXPECT_TRUE(left_nothing());
+}
+
 TEST_F(BenchCommands, CompareNamesWhatItRanAndWhatIsMissing) {
-  const Json summary = measure("compare --threads 2 --ms 50 --rounds 1");
+  Json summary;
+  ASSERT_TRUE(test::with_growing_window(50, [&](std::int64_t ms) {
+    summary = measure("compare --threads 2 --rounds 1 --ms " + std::to_string(ms));
+    return HasFailure() || number_at(summary["engines"].items()[1]["per_second"]) > 0;
+  }));
 
   const auto& engines = summary["engines"].items();
   ASSERT_GE(engines.size(), 2U);
@@ -188,9 +234,9 @@ TEST_F(BenchCommands, RefuseWrongUsageWithOneLine) {
        {"", "fly", "append --callers 1 --in-flight 1",
         "append --in-flight 1000 --record-bytes 1000000", "append --seconds 0",
         "append --codec rar", "append --dir /nowhere", "txn --dir /nowhere", "fetch --dir /nowhere",
-        "fetch --log /tmp", "compare --dir /nowhere", "recover --dir /nowhere",
-        "targets --dir /nowhere", "targets --only P1,P99", "disk", "disk /nowhere",
-        "append --seconds 0.05 --warm-up 0 --html /nowhere/x.html"}) {
+        "fetch --log /tmp", "fetch --verify-crc --no-verify-crc", "compare --dir /nowhere",
+        "recover --dir /nowhere", "targets --dir /nowhere", "targets --only P1,P99", "disk",
+        "disk /nowhere", "append --seconds 0.05 --warm-up 0 --html /nowhere/x.html"}) {
     const ProgramRun run = run_program("bench " + arguments);
 
     EXPECT_EQ(run.exit_code, 2) << arguments;

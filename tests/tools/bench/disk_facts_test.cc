@@ -38,7 +38,7 @@ TEST(FlushVerdict, SuspectsAFlushThatTakesNoLongerForMoreData) {
                                                            .much_mib = 128}));
 
   EXPECT_NE(verdict.find("suspicious: after 128 MiB"), std::string::npos) << verdict;
-  EXPECT_NE(verdict.find("cannot be told"), std::string::npos) << verdict;
+  EXPECT_NE(verdict.find("oncelog torture power"), std::string::npos) << verdict;
 }
 
 TEST(FlushVerdict, SuspectsAFlushThatIsShorterThanAWrite) {

@@ -41,7 +41,7 @@ TEST(BenchReport, IsAPageAlsoWhenNothingEnded) {
   report.measured.front().result = {};
   report.steps.clear();
 
-  EXPECT_TRUE(contains(to_html(report), "Nothing ended within the measured time"));
+  EXPECT_TRUE(contains(to_html(report), "No operation completed within the measured time"));
 }
 
 TEST(BenchReport, LeavesOutStepsThatWereNotMet) {
