@@ -3,11 +3,13 @@
 
 #include <utility>
 
+#include "tests/support/waiting.h"
+
 namespace oncelog {
 namespace {
 
 constexpr std::int64_t kPollNs = 1'000'000'000;
-constexpr int kPollsMax = 60;
+constexpr int kPollsMax = test::kHangMs / 1000;
 
 }  // namespace
 

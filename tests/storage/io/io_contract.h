@@ -1,7 +1,7 @@
 // What every implementation of the seam is tested with: the contract suites run over each of them.
 //
 // An implementation joins by one .cc file with INSTANTIATE_TEST_SUITE_P(Name, IoContract, ...) that
-// is linked with ${ONCELOG_IO_CONTRACT} (tests/io.cmake).
+// is a source of oncelog_io_tests.
 #pragma once
 
 #include <cstddef>
@@ -48,12 +48,15 @@ class IoContract : public ::testing::TestWithParam<IoImplementation> {
   std::shared_ptr<File> write_file(std::string_view name, std::string_view content);
   std::string content(File& file);
   std::unique_ptr<IoQueue> make_queue();
-  /// Polls until `count` completions are there; gives up, and fails, after a minute.
+  /// Polls until `count` completions are there; fails if the queue hangs.
   std::vector<IoCompletion> collect(IoQueue& queue, std::size_t count);
 
   std::shared_ptr<Io> io_;
   std::string root_;
 };
+
+/// The part of the contract that needs threads or file descriptors, which the simulator lacks.
+class SystemIoContract : public IoContract {};
 
 inline std::vector<std::byte> bytes_of(std::string_view text) {
   std::vector<std::byte> bytes(text.size());

@@ -185,8 +185,7 @@ TEST_P(IoContract, ErrorsNameThePath) {
 }
 
 // H099
-TEST_P(IoContract, FailedCallsLeakNoDescriptor) {
-  if (!GetParam().open_descriptors) GTEST_SKIP() << "no descriptors here";
+TEST_P(SystemIoContract, FailedCallsLeakNoDescriptor) {
   ASSERT_TRUE(files().make_directory(path("d")).ok());
   write_file("a", "abc");
   const std::size_t before = GetParam().open_descriptors();
@@ -203,8 +202,7 @@ TEST_P(IoContract, FailedCallsLeakNoDescriptor) {
 }
 
 // H099
-TEST_P(IoContract, FilesGiveTheirDescriptorsBack) {
-  if (!GetParam().open_descriptors) GTEST_SKIP() << "no descriptors here";
+TEST_P(SystemIoContract, FilesGiveTheirDescriptorsBack) {
   write_file("a", "abc");
   const std::size_t before = GetParam().open_descriptors();
 

@@ -14,6 +14,7 @@
 #include <poll.h>
 
 #include "tests/storage/io/io_contract.h"
+#include "tests/support/waiting.h"
 
 namespace oncelog {
 namespace {
@@ -248,9 +249,8 @@ TEST_P(IoContract, AWakeIsUsedUpByOnePoll) {
   EXPECT_GE(io_->clock().monotonic_ns() - before, 20 * kMillisecondNs);
 }
 
-TEST_P(IoContract, TheDescriptorIsReadableWhenPollHasSomethingToDo) {
+TEST_P(SystemIoContract, TheDescriptorIsReadableWhenPollHasSomethingToDo) {
   const auto queue = make_queue();
-  if (queue->native_handle() < 0) GTEST_SKIP() << "no descriptors here";
   const auto file = open("a");
   std::vector<IoCompletion> done;
   const auto readable = [&](int timeout_ms) {
@@ -261,13 +261,13 @@ TEST_P(IoContract, TheDescriptorIsReadableWhenPollHasSomethingToDo) {
   for (std::uint64_t round = 0; round < 50; ++round) {
     EXPECT_FALSE(readable(0)) << "idle, round " << round;
     queue->wake();
-    EXPECT_TRUE(readable(10'000));
+    EXPECT_TRUE(readable(test::kHangMs));
     queue->poll(done, 0);
     EXPECT_FALSE(readable(0)) << "after the wake, round " << round;
     queue->submit(write_request(round, file, 0, buffers_of({"abc"})));
     std::size_t taken = queue->poll(done, 0);
     if (taken == 0) {
-      EXPECT_TRUE(readable(10'000));
+      EXPECT_TRUE(readable(test::kHangMs));
       taken = queue->poll(done, 0);
     }
     EXPECT_EQ(taken, 1U);
@@ -275,8 +275,7 @@ TEST_P(IoContract, TheDescriptorIsReadableWhenPollHasSomethingToDo) {
   EXPECT_EQ(done.size(), 50U);
 }
 
-TEST_P(IoContract, AnotherThreadWakesASleepingPoll) {
-  if (!io_->has_threads()) GTEST_SKIP() << "no threads here";
+TEST_P(SystemIoContract, AnotherThreadWakesASleepingPoll) {
   constexpr int kWakes = 200;
   const auto queue = make_queue();
   std::atomic<int> polled{0};
@@ -299,8 +298,7 @@ TEST_P(IoContract, AnotherThreadWakesASleepingPoll) {
 }
 
 // A blocking caller drives the shard, hands it on and may end before its operations do.
-TEST_P(IoContract, OperationsOutliveTheThreadThatSubmittedThem) {
-  if (!io_->has_threads()) GTEST_SKIP() << "no threads here";
+TEST_P(SystemIoContract, OperationsOutliveTheThreadThatSubmittedThem) {
   constexpr int kRounds = 100;
   constexpr std::uint64_t kWrites = 16;
   const auto file = open("a");
@@ -424,9 +422,8 @@ TEST_P(IoContract, DestroyedAmongManyWritesItFinishesThemAndLetsTheirBuffersGo) 
 }
 
 // An event loop sleeps on the descriptor as soon as a poll returns, whatever is in flight then.
-TEST_P(IoContract, TheDescriptorTellsOfEachOfManyWrites) {
+TEST_P(SystemIoContract, TheDescriptorTellsOfEachOfManyWrites) {
   const auto queue = make_queue();
-  if (queue->native_handle() < 0) GTEST_SKIP() << "no descriptors here";
   std::vector<std::shared_ptr<File>> files;
   for (std::uint64_t i = 0; i < ManyWrites::kCount; ++i)
     files.push_back(open(std::to_string(i)));
@@ -438,15 +435,15 @@ TEST_P(IoContract, TheDescriptorTellsOfEachOfManyWrites) {
     queue->poll(done, 0);
     while (queue->in_flight() > 0) {
       pollfd wanted{queue->native_handle(), POLLIN, 0};
-      ASSERT_EQ(::poll(&wanted, 1, 10'000), 1) << queue->in_flight() << " left, round " << round;
+      ASSERT_EQ(::poll(&wanted, 1, test::kHangMs), 1)
+          << queue->in_flight() << " left, round " << round;
       queue->poll(done, 0);
     }
     EXPECT_EQ(done.size(), ManyWrites::kCount);
   }
 }
 
-TEST_P(IoContract, AQueueGivesItsDescriptorsBack) {
-  if (!GetParam().open_descriptors) GTEST_SKIP() << "no descriptors here";
+TEST_P(SystemIoContract, AQueueGivesItsDescriptorsBack) {
   make_queue().reset();
   const std::size_t before = GetParam().open_descriptors();
 

@@ -119,8 +119,7 @@ TEST(Bell, WakesAllThatWereCalledByOneOfTheirSigns) {
 }
 
 // A closed descriptor number that is used again would send a late write into the wrong file.
-TEST_P(IoContract, AFileClosedUnderItsUsersNeverTouchesAnother) {
-  if (!io_->has_threads()) GTEST_SKIP() << "no threads here";
+TEST_P(SystemIoContract, AFileClosedUnderItsUsersNeverTouchesAnother) {
   for (int round = 0; round < 50; ++round) {
     const std::string name = "closed" + std::to_string(round);
     const auto file = open(name);
@@ -150,8 +149,7 @@ TEST_P(IoContract, AFileClosedUnderItsUsersNeverTouchesAnother) {
   }
 }
 
-TEST_P(IoContract, ASignalDoesNotEndASleepingPoll) {
-  if (!io_->has_threads()) GTEST_SKIP() << "no threads here";
+TEST_P(SystemIoContract, ASignalDoesNotEndASleepingPoll) {
   struct sigaction action {};
   struct sigaction before {};
   action.sa_handler = [](int) {};  // without SA_RESTART: calls return EINTR
@@ -179,8 +177,7 @@ TEST_P(IoContract, ASignalDoesNotEndASleepingPoll) {
 }
 
 // The driver of a shard changes: what one thread submits another polls.
-TEST_P(IoContract, TheDriverMayChangeWithEveryCall) {
-  if (!io_->has_threads()) GTEST_SKIP() << "no threads here";
+TEST_P(SystemIoContract, TheDriverMayChangeWithEveryCall) {
   constexpr std::uint64_t kRounds = 200;
   const auto file = open("a");
   const auto queue = make_queue();

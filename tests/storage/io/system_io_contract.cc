@@ -48,6 +48,10 @@ INSTANTIATE_TEST_SUITE_P(System, IoContract,
                          ::testing::Values(implementation("posix", IoBackend::kPosix),
                                            implementation("uring", IoBackend::kUring)),
                          name_of);
+INSTANTIATE_TEST_SUITE_P(System, SystemIoContract,
+                         ::testing::Values(implementation("posix", IoBackend::kPosix),
+                                           implementation("uring", IoBackend::kUring)),
+                         name_of);
 
 }  // namespace
 }  // namespace oncelog

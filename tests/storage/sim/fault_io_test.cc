@@ -11,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/storage/sim/sim_fixture.h"
+#include "tests/support/temp_directory.h"
 
 namespace oncelog {
 namespace {
@@ -245,7 +246,8 @@ TEST(FaultIo, WorksOnTheRealDisk) {
   ASSERT_TRUE(plan->add(rule).ok());
   ASSERT_TRUE(plan->add(rule_on(FaultPoint::kFsync)).ok());
   FaultIo io(*system, plan);
-  const std::string path = (std::filesystem::temp_directory_path() / "oncelog-fault-io").string();
+  const test::TempDirectory directory;
+  const std::string path = directory.path("file");
   const auto file = open(io, path);
   const auto queue = queue_of(io);
   std::vector<IoCompletion> done;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <cstdlib>
 #include <future>
 #include <iostream>
@@ -15,6 +14,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 
+#include "tests/support/waiting.h"
 #include "tests/tools/broker/captured_requests.h"
 #include "tests/tools/broker/requests.h"
 #include "tools/common/io_files.h"
@@ -93,7 +93,7 @@ KafkaError produce(Client& client, const std::string& topic, const std::string& 
 
 std::vector<std::string> fetch(Client& client, const std::string& topic, Offset offset) {
   const auto answer =
-      client.call<FetchPartitionsResponse>(kFetch, 11, fetch_from(topic, offset, 5'000));
+      client.call<FetchPartitionsResponse>(kFetch, 11, fetch_from(topic, offset, test::kHangMs));
   return answer.ok() ? values_of(answer->topics.at(0).partitions.at(0))
                      : std::vector<std::string>{to_string(answer.error())};
 }
@@ -167,16 +167,15 @@ TEST(Server, StopsWhileTopicsAreMade) {
 TEST(Server, ServesWritersWhileAnotherNeverFinishesItsRequest) {
   Server::Limits limits;
   limits.memory_bytes_max = 1 << 20;
+  // No ordinary timeout frees the memory: the producer is served only if the other is evicted.
+  limits.connection.silence_ms = limits.connection.idle_ms = 86'400'000;
   const RunningBroker broker(limits);
   Client client = broker.client();
   create(client, "orders");
   const Descriptor silent = send_bytes(broker.port(), std::string("\x00\x10\x00\x00", 4));
   ASSERT_TRUE(client.call<MetadataResponse>(kMetadata, 8, MetadataRequest{}).ok());
 
-  const auto begin = std::chrono::steady_clock::now();
   EXPECT_EQ(produce(client, "orders", std::string(50'000, 'x')), KafkaError::kNone);
-
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds(10));
 }
 
 TEST(Server, TakesAsManyConnectionsAsAllowed) {
@@ -226,11 +225,10 @@ TEST(Server, KeepsServingWhileOthersSendNonsense) {
   });
 
   Offset records = 0;
-  for (; !stopped; ++records) {
+  for (; records == 0 || !stopped; ++records) {
     ASSERT_EQ(produce(client, "honest", std::to_string(records)), KafkaError::kNone);
     ASSERT_EQ(fetch(client, "honest", records).at(0), std::to_string(records));
   }
-  EXPECT_GT(records, 0);
   std::cout << wanted << " requests with mistakes, " << records << " records beside them\n";
 }
 

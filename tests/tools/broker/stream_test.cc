@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/temp_directory.h"
 #include "tests/tools/broker/bytes.h"
 #include "tests/tools/broker/sim_broker.h"
 #include "tools/broker/frame_reader.h"
@@ -72,7 +73,8 @@ TEST(FrameReader, RefusesLengthsThatNoRequestHas) {
 
 /// A file of the real machine with `bytes` bytes 'f'.
 std::shared_ptr<File> file_of(std::size_t bytes) {
-  const std::string path = ::testing::TempDir() + "oncelog_output_test";
+  const test::TempDirectory directory;
+  const std::string path = directory.path("file");
   const auto io = make_system_io({.backend = IoBackend::kPosix});
   auto file = *(*io)->files().open(path, OpenMode::kCreate);
   const std::vector<std::byte> content(bytes, std::byte{'f'});

@@ -38,11 +38,16 @@ bool needs_simulation(const std::string& name) {
          text.find("\"op\":\"disk_capacity\"") != std::string::npos;
 }
 
+std::vector<std::string> real_directory_script_names() {
+  std::vector<std::string> names = script_names();
+  std::erase_if(names, needs_simulation);
+  return names;
+}
+
+class RealScripts : public ::testing::TestWithParam<std::string> {};
 class Scripts : public ::testing::TestWithParam<std::string> {};
 
-TEST_P(Scripts, HoldOnARealDirectory) {
-  if (needs_simulation(GetParam())) GTEST_SKIP() << "needs the simulated disk";
-
+TEST_P(RealScripts, HoldOnARealDirectory) {
   const ProgramRun run = run_program("script " + path_of(GetParam()));
 
   EXPECT_EQ(run.exit_code, 0) << run.errors;
@@ -62,6 +67,8 @@ std::string test_name(const ::testing::TestParamInfo<std::string>& info) {
   return name;
 }
 
+INSTANTIATE_TEST_SUITE_P(Traps, RealScripts, ::testing::ValuesIn(real_directory_script_names()),
+                         test_name);
 INSTANTIATE_TEST_SUITE_P(Traps, Scripts, ::testing::ValuesIn(script_names()), test_name);
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "oncelog/producer.h"
 
 #include "tests/support/golden.h"
+#include "tests/support/waiting.h"
 #include "tests/txn/client/clients_support.h"
 
 namespace oncelog::testing {
@@ -67,7 +68,7 @@ TEST(Consumer, IsToldThatNothingMoreCanComeFromALog) {
   ASSERT_TRUE(faults->add({.on = FaultPoint::kFsync, .file = "*.log"}).ok());
   ASSERT_EQ(refusal(**log, make_batch({})), ErrorCode::kIo);
 
-  EXPECT_EQ(code_of((*consumer)->poll(10'000).status()), ErrorCode::kIo);
+  EXPECT_EQ(code_of((*consumer)->poll(test::kHangMs).status()), ErrorCode::kIo);
 }
 
 TEST(Producer, LetsRecordsLingerForEver) {

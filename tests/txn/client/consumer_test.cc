@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/golden.h"
+#include "tests/support/waiting.h"
 #include "tests/txn/client/clients_support.h"
 
 namespace oncelog::testing {
@@ -138,7 +139,7 @@ TEST(Consumer, WaitsForWhatIsStillToCome) {
 
   std::thread writer([&] { must_append(**log, make_batch({})); });
   // Long enough that only a lost wake-up takes it.
-  const auto records = (*consumer)->poll(60'000);
+  const auto records = (*consumer)->poll(test::kHangMs);
   writer.join();
 
   ASSERT_TRUE(records.ok());

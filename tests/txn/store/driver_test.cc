@@ -125,7 +125,7 @@ TEST_P(StoreDriver, DeliversEventsOfAnIdleStore) {
   const std::shared_ptr<Log> log = open_log(*store);
 
   std::future<StoreEvent::Kind> arrived = event.get_future();
-  ASSERT_EQ(arrived.wait_for(std::chrono::seconds(10)), std::future_status::ready);
+  ASSERT_EQ(arrived.wait_for(std::chrono::milliseconds(test::kHangMs)), std::future_status::ready);
   EXPECT_EQ(arrived.get(), StoreEvent::Kind::kRecovered);
 }
 
@@ -208,13 +208,13 @@ TEST_P(StoreDriver, LeavesTheStoresThreadAsleepWhenIdle) {
   const std::shared_ptr<Store> store = open();
   const std::shared_ptr<Log> log = open_log(*store);
   ASSERT_TRUE(append(*log).ok());
-  std::this_thread::sleep_for(std::chrono::milliseconds(100));
 
-  const long before = switches_of_store_thread();
-  std::this_thread::sleep_for(std::chrono::milliseconds(200));
-
-  ASSERT_GE(before, 0);
-  EXPECT_EQ(switches_of_store_thread(), before);
+  // Work that the append left behind may take any time. A thread that polls never becomes quiet.
+  EXPECT_TRUE(eventually([] {
+    const long before = switches_of_store_thread();
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    return before >= 0 && switches_of_store_thread() == before;
+  }));
 }
 
 }  // namespace

@@ -15,10 +15,8 @@ class StoreEventLoop : public StoreTest {};
 INSTANTIATE_TEST_SUITE_P(Backends, StoreEventLoop,
                          ::testing::Values(IoBackend::kAutomatic, IoBackend::kPosix), backend_name);
 
-constexpr int kPatienceMs = 10'000;
-
 /// Whether the handle became readable within `timeout_ms`.
-bool readable(const Store& store, int timeout_ms = kPatienceMs) {
+bool readable(const Store& store, int timeout_ms = test::kHangMs) {
   pollfd waiting{store.native_handle(), POLLIN, 0};
   return ::poll(&waiting, 1, timeout_ms) == 1;
 }
@@ -83,7 +81,6 @@ TEST_P(StoreEventLoop, SharesTheShardWithBlockingCallers) {
       for (int i = 0; i < kAppends; ++i) {
         if ((i + t) % 2 == 0) {
           failed += append(*log).ok() ? 0 : 1;
-          ++acked;
           continue;
         }
         log->append(make_batch({}), {}, [&](const Result<AppendResult>& result) {
@@ -95,16 +92,8 @@ TEST_P(StoreEventLoop, SharesTheShardWithBlockingCallers) {
     });
   }
 
-  // The last acknowledgement may be that of a blocking caller, which wakes
-  // nobody: bounded waits.
-  while (acked < kThreads * kAppends) {
-    const int before = acked;
-    if (!readable(*store, kPatienceMs) && acked == before) {
-      ADD_FAILURE() << "nobody woke the loop at " << before;
-      break;
-    }
-    store->poll();
-  }
+  // Only callbacks are counted: the acknowledgement of a blocking caller does not wake the loop.
+  EXPECT_TRUE(run_loop(*store, [&] { return acked == kThreads * kAppends / 2; })) << acked;
   for (std::thread& thread : threads)
     thread.join();
 

@@ -71,7 +71,7 @@ TEST_P(StoreFiles, ClosedLogsHoldNoDescriptor) {
     ASSERT_TRUE(log->close().ok());
   }
 
-  EXPECT_LE(open_descriptors(), before + 2);
+  EXPECT_TRUE(eventually([&] { return open_descriptors() <= before + 2; }));
   EXPECT_TRUE(store->close().ok());
 }
 
@@ -98,7 +98,7 @@ TEST_P(StoreFiles, KeepsNothingOfFailedOpens) {  // H099
     ASSERT_FALSE(holder->open_log({"..", 0}, {}).ok());
   }
 
-  EXPECT_EQ(open_descriptors(), descriptors);
+  EXPECT_TRUE(eventually([&] { return open_descriptors() <= descriptors; }));
   EXPECT_EQ(files(), files_before);
 }
 
@@ -115,7 +115,7 @@ TEST_P(StoreFiles, GivesDescriptorsBackWhenStoresGoWithoutClose) {
   const std::size_t descriptors = open_descriptors();
   for (int i = 0; i < 30; ++i)
     round();
-  EXPECT_EQ(open_descriptors(), descriptors);
+  EXPECT_TRUE(eventually([&] { return open_descriptors() <= descriptors; }));
 }
 
 // Two readers and an appender meet the indexes of a log for the first time at

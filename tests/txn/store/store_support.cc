@@ -6,7 +6,6 @@
 #include <fstream>
 #include <iostream>
 #include <sstream>
-#include <thread>
 #include <utility>
 
 #include "tests/support/commit_strategy.h"
@@ -83,15 +82,6 @@ std::uint64_t test_seed() {
       given != nullptr ? std::strtoull(given, nullptr, 10) : static_cast<std::uint64_t>(now);
   std::cout << "ONCELOG_SEED=" << seed << '\n';
   return seed;
-}
-
-bool eventually(const std::function<bool()>& condition) {
-  constexpr int kTries = 10'000;
-  for (int i = 0; i < kTries; ++i) {
-    if (condition()) return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
-  return condition();
 }
 
 }  // namespace oncelog::testing

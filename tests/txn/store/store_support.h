@@ -13,6 +13,7 @@
 #include "oncelog/store.h"
 
 #include "tests/support/temp_directory.h"
+#include "tests/support/waiting.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
@@ -43,7 +44,7 @@ void write_text(const std::string& path, const std::string& text);
 std::size_t open_descriptors();
 /// ONCELOG_SEED, or a seed of the clock; printed.
 std::uint64_t test_seed();
-/// Polls `condition` for up to ten seconds; what it said last.
-bool eventually(const std::function<bool()>& condition);
+
+using test::eventually;
 
 }  // namespace oncelog::testing

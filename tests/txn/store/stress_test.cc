@@ -2,7 +2,6 @@
 // rolls, cuts, deletes of records and closes, on many threads; and what must
 // hold of every answer.
 #include <atomic>
-#include <chrono>
 #include <map>
 #include <mutex>
 #include <random>
@@ -179,14 +178,16 @@ void check_kept(const Log& log, const Victim& victim) {
 void run_stress(const std::shared_ptr<Store>& store, std::vector<Victim>& victims,
                 std::uint64_t seed) {
   constexpr int kRounds = 150;
+  std::atomic<std::uint64_t> steps{0};
   std::vector<std::thread> threads;
   const auto start = [&](std::uint64_t kind, const auto& step) {
-    threads.emplace_back([&victims, kind, seed, step] {
+    threads.emplace_back([&victims, &steps, kind, seed, step] {
       on_blocking_thread = true;
       std::mt19937_64 random(seed * 31 + kind);
       for (int i = 0; i < kRounds; ++i) {
         Victim& victim = victims[random() % victims.size()];
         step(victim, std::to_string(kind) + '-' + std::to_string(i) + '-', random);
+        ++steps;
       }
     });
   };
@@ -198,10 +199,10 @@ void run_stress(const std::shared_ptr<Store>& store, std::vector<Victim>& victim
   start(5,
         [](Victim& victim, const std::string&, auto& random) { read_somewhere(victim, random); });
   start(6, [](Victim& victim, const std::string&, auto& random) { administer(victim, random); });
+  const std::uint64_t close_at = std::mt19937_64(seed)() % (threads.size() * kRounds);
   threads.emplace_back([&] {
     on_blocking_thread = true;
-    std::mt19937_64 random(seed);
-    std::this_thread::sleep_for(std::chrono::milliseconds(random() % 50));
+    EXPECT_TRUE(eventually([&] { return steps >= close_at; }));
     close_victim(victims.front());
   });
   for (std::thread& thread : threads)

@@ -12,6 +12,7 @@ const {Kafka, Partitioners, logLevel} = require('kafkajs');
 
 const [command, broker, topic, ...rest] = process.argv.slice(2);
 const kafka = new Kafka({clientId: 'kafkajs', brokers: [broker], logLevel: logLevel.NOTHING,
+                         connectionTimeout: 180000, requestTimeout: 180000,
                          retry: {initialRetryTime: 50, retries: 20}});
 const createPartitioner = Partitioners.DefaultPartitioner;
 const messages = values => values.map(value => ({key: value, value}));
@@ -112,6 +113,12 @@ const commands = {
     }).catch(reject));
     await consumer.disconnect();
     await producer.disconnect();
+    // A commit is acknowledged before its markers are written, and kafkajs cannot ask for stable
+    // offsets. Initializing the transactional id again waits for the markers.
+    const successor = transactional(id);
+    await successor.connect();
+    await successor.transaction();
+    await successor.disconnect();
   },
 
   async consume(isolation, end) {

@@ -42,12 +42,13 @@ TEST_F(Kcat, KeepsKeysHeadersAndTombstones) {
   EXPECT_EQ(output.text, "a 1 1 [colour=red,empty=]\nb -1  [colour=red,empty=]\n");
 }
 
+// The commit is acknowledged before its marker is written, so the first reader waits for a count.
 TEST_F(Kcat, ProducesInATransaction) {
   const RunningBroker broker;
   const Output output =
       run_shell("set -e\nprintf 'a\\nb\\n' | " + kcat(broker) + "-P -t t -X transactional.id=tx\n" +
-                kcat(broker) + "-C -t t -e -q -X isolation.level=read_committed\n" + kcat(broker) +
-                "-C -t t -e -q -X isolation.level=read_uncommitted");
+                kcat(broker) + "-C -t t -c 2 -q -X isolation.level=read_committed\n" +
+                kcat(broker) + "-C -t t -e -q -X isolation.level=read_uncommitted");
 
   EXPECT_EQ(output.text.substr(output.text.size() - 8), "a\nb\na\nb\n") << output.text;
 }
@@ -122,12 +123,6 @@ TEST(PythonKafka, SpeaksTheOldProtocol) {
 
   EXPECT_EQ(output.text, "a\nb\nc\n");
 }
-
-#ifndef ONCELOG_HAS_RDKAFKA
-TEST(RdKafka, IsTried) {
-  GTEST_SKIP() << "no librdkafka: install Debian's package librdkafka-dev, and build again";
-}
-#endif
 
 TEST(Serve, EndsCleanlyWhenItIsAskedTo) {
   RunningBroker broker;

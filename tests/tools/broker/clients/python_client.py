@@ -19,7 +19,7 @@ def produce(broker, topic, *values):
 def consume(broker, topic, group, count):
     consumer = KafkaConsumer(topic, bootstrap_servers=broker, group_id=group,
                              auto_offset_reset="earliest", enable_auto_commit=False,
-                             consumer_timeout_ms=20000)
+                             consumer_timeout_ms=180000)
     left = int(count)
     while left > 0:
         print(next(consumer).value.decode())

@@ -6,10 +6,10 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/waiting.h"
+
 namespace oncelog::tools {
 namespace {
-
-constexpr int kTimeoutMs = 30'000;
 
 std::unique_ptr<RdKafka::Conf> configuration(const std::string& broker, Settings settings) {
   std::unique_ptr<RdKafka::Conf> conf(RdKafka::Conf::create(RdKafka::Conf::CONF_GLOBAL));
@@ -97,11 +97,11 @@ Outcome RdConsumer::rewind() {
   Places places;
   RdKafka::ErrorCode code = consumer_->assignment(places.get());
   if (code == RdKafka::ERR_NO_ERROR && !places.get().empty())
-    code = consumer_->committed(places.get(), kTimeoutMs);
+    code = consumer_->committed(places.get(), test::kHangMs);
   for (RdKafka::TopicPartition* const place : places.get()) {
     if (code != RdKafka::ERR_NO_ERROR) break;
     if (place->offset() < 0) place->set_offset(RdKafka::Topic::OFFSET_BEGINNING);
-    code = consumer_->seek(*place, kTimeoutMs);
+    code = consumer_->seek(*place, test::kHangMs);
   }
   return Outcome(code);
 }
@@ -131,16 +131,16 @@ Outcome RdProducer::flush(int timeout_ms) {
   return Outcome(producer_->flush(timeout_ms));
 }
 Outcome RdProducer::init() {
-  return Outcome(producer_->init_transactions(kTimeoutMs));
+  return Outcome(producer_->init_transactions(test::kHangMs));
 }
 Outcome RdProducer::begin() {
   return Outcome(producer_->begin_transaction());
 }
 Outcome RdProducer::commit() {
-  return Outcome(producer_->commit_transaction(kTimeoutMs));
+  return Outcome(producer_->commit_transaction(test::kHangMs));
 }
 Outcome RdProducer::abort() {
-  return Outcome(producer_->abort_transaction(kTimeoutMs));
+  return Outcome(producer_->abort_transaction(test::kHangMs));
 }
 
 Outcome RdProducer::send_offsets(RdConsumer& consumer, const std::vector<Message>& read) {
@@ -152,7 +152,7 @@ Outcome RdProducer::send_offsets(RdConsumer& consumer, const std::vector<Message
     places.get().push_back(
         RdKafka::TopicPartition::create(partition.first, partition.second, offset));
   const std::unique_ptr<RdKafka::ConsumerGroupMetadata> group(consumer.handle().groupMetadata());
-  return Outcome(producer_->send_offsets_to_transaction(places.get(), group.get(), kTimeoutMs));
+  return Outcome(producer_->send_offsets_to_transaction(places.get(), group.get(), test::kHangMs));
 }
 
 }  // namespace oncelog::tools

@@ -8,6 +8,8 @@
 
 #include <librdkafka/rdkafkacpp.h>
 
+#include "tests/support/waiting.h"
+
 namespace oncelog::tools {
 
 using Settings = std::map<std::string, std::string>;
@@ -62,7 +64,7 @@ class RdProducer {
 
   /// Waits for room in the queue. `partition` -1: by the key.
   Outcome send(const std::string& topic, const std::string& value, std::int32_t partition = -1);
-  Outcome flush(int timeout_ms = 30'000);
+  Outcome flush(int timeout_ms = test::kHangMs);
   Outcome init();
   Outcome begin();
   /// Where the consumer goes on, as part of the transaction: behind `read`.

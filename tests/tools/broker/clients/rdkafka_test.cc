@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/waiting.h"
 #include "tests/tools/broker/clients/rdkafka_client.h"
 #include "tests/tools/broker/clients/running_broker.h"
 
@@ -25,7 +26,7 @@ Values read_all(const RunningBroker& broker, const std::string& topic, std::size
                 const std::string& isolation = "read_committed") {
   RdConsumer consumer(broker.address(), {{"group.id", "reader"}, {"isolation.level", isolation}});
   consumer.subscribe(topic);
-  Values out = values_of(consumer.read(count, 20'000));
+  Values out = values_of(consumer.read(count, test::kHangMs));
   const Values more = values_of(consumer.read(1, 200));
   out.insert(out.end(), more.begin(), more.end());
   return out;
@@ -90,7 +91,7 @@ void transform(const RunningBroker& broker, std::size_t count, bool commit) {
   consumer.subscribe("from");
   RdProducer producer(broker.address(), {{"transactional.id", "copier"}});
   ASSERT_TRUE(fine(producer.init()));
-  const std::vector<Message> read = consumer.read(count, 20'000);
+  const std::vector<Message> read = consumer.read(count, test::kHangMs);
   ASSERT_EQ(read.size(), count);
   ASSERT_TRUE(fine(producer.begin()));
   for (const Message& message : read)
@@ -122,20 +123,20 @@ TEST(RdKafka, MembersOfAGroupShareThePartitions) {
   ASSERT_TRUE(fine(producer.flush()));
   RdConsumer one(broker.address(), {});
   one.subscribe("shared");
-  EXPECT_EQ(one.read(4, 20'000).size(), 4U);
+  EXPECT_EQ(one.read(4, test::kHangMs).size(), 4U);
   {
     RdConsumer two(broker.address(), {});
     two.subscribe("shared");
-    for (int i = 0; i < 200 && (one.assigned() != 2 || two.assigned() != 2); ++i) {
+    EXPECT_TRUE(test::eventually([&] {
       one.read(1, 50);
       two.read(1, 50);
-    }
-    EXPECT_EQ(one.assigned(), 2U);
-    EXPECT_EQ(two.assigned(), 2U);
+      return one.assigned() == 2 && two.assigned() == 2;
+    }));
   }
-  for (int i = 0; i < 200 && one.assigned() != 4; ++i)
+  EXPECT_TRUE(test::eventually([&] {
     one.read(1, 50);
-  EXPECT_EQ(one.assigned(), 4U) << "the second has left";
+    return one.assigned() == 4;
+  })) << "the second has left";
 }
 
 TEST(RdKafka, AGroupGoesOnOverTheEndOfTheBroker) {
@@ -144,14 +145,14 @@ TEST(RdKafka, AGroupGoesOnOverTheEndOfTheBroker) {
   RdConsumer consumer(broker.address(), {});
   consumer.subscribe("letters");
   ASSERT_TRUE(fine(producer.send("letters", "a")));
-  EXPECT_EQ(values_of(consumer.read(1, 20'000)), Values{"a"});
+  EXPECT_EQ(values_of(consumer.read(1, test::kHangMs)), Values{"a"});
   ASSERT_TRUE(fine(Outcome(consumer.handle().commitSync())));
 
   broker.kill();
   broker.start();
   ASSERT_TRUE(fine(producer.send("letters", "b")));
 
-  EXPECT_EQ(values_of(consumer.read(1, 20'000)), Values{"b"});
+  EXPECT_EQ(values_of(consumer.read(1, test::kHangMs)), Values{"b"});
   ASSERT_TRUE(fine(Outcome(consumer.handle().commitSync())));
 }
 

@@ -15,6 +15,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/source_dir.h"
+#include "tests/support/waiting.h"
 
 namespace oncelog::tools {
 namespace {
@@ -108,7 +109,9 @@ Output run_shell(const std::string& command) {
     std::fclose(file);
   }
   Output output;
-  std::FILE* const pipe = ::popen(("timeout 60 bash " + script + " 2>&1").c_str(), "r");
+  std::FILE* const pipe = ::popen(
+      ("timeout " + std::to_string(test::kHangMs / 1000) + " bash " + script + " 2>&1").c_str(),
+      "r");
   if (pipe == nullptr) return output;
   std::array<char, 65536> part{};
   while (const std::size_t got = std::fread(part.data(), 1, part.size(), pipe))

@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 
+#include "tests/support/waiting.h"
 #include "tests/tools/broker/clients/rdkafka_client.h"
 #include "tests/tools/broker/clients/running_broker.h"
 
@@ -47,7 +48,7 @@ class StatusPage : public ::testing::Test {
     ASSERT_TRUE(writer_.flush().ok);
     RdConsumer reader(broker_.address(), {{"group.id", "readers"}});
     reader.subscribe("orders");
-    ASSERT_EQ(reader.read(1, 20'000).size(), 1U);
+    ASSERT_EQ(reader.read(1, test::kHangMs).size(), 1U);
     ASSERT_EQ(reader.handle().commitSync(), RdKafka::ERR_NO_ERROR);
     ASSERT_TRUE(billing_.init().ok && billing_.begin().ok && billing_.send("orders", "4").ok &&
                 billing_.flush().ok);

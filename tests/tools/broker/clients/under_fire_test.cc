@@ -2,7 +2,7 @@
 //
 // One thread writes numbers, one copies them in transactions that carry its group's offsets, and
 // the test ends the broker by SIGKILL at random moments. In the end kafkajs reads the copies.
-// ONCELOG_FIRE_S says for how many seconds (default 16); three of them have a kill at least.
+// ONCELOG_FIRE_S sets a minimum duration in seconds, for longer runs.
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
@@ -17,6 +17,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/waiting.h"
 #include "tests/tools/broker/clients/rdkafka_client.h"
 #include "tests/tools/broker/clients/running_broker.h"
 
@@ -24,6 +25,7 @@ namespace oncelog::tools {
 namespace {
 
 constexpr int kTriesMax = 100;
+constexpr int kKillsMin = 12;
 
 /// Asks again as long as librdkafka says that it helps.
 Outcome settle(const std::function<Outcome()>& call) {
@@ -56,7 +58,7 @@ class Writer {
         note(producer_.send("numbers", std::to_string(written_++)));
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
-    note(producer_.flush(60'000));
+    note(producer_.flush());
   }
   void note(const Outcome& outcome) {
     if (!outcome.ok) trouble_ = outcome.text;
@@ -134,7 +136,7 @@ class Copier {
   const std::string broker_;
   std::atomic<bool> finishing_ = false;
   bool finished_ = false;
-  int transactions_ = 0;
+  std::atomic<int> transactions_ = 0;
   int aborted_ = 0;
   int instances_ = 0;
   std::thread thread_;
@@ -143,7 +145,7 @@ class Copier {
 TEST(UnderFire, EachRecordIsCopiedOnceWhileTheBrokerIsKilled) {
   if (!has_kafkajs()) GTEST_SKIP() << kNoKafkajs;
   const char* const wanted = std::getenv("ONCELOG_FIRE_S");
-  const std::chrono::seconds duration(wanted != nullptr ? std::stoi(wanted) : 16);
+  const std::chrono::seconds duration(wanted != nullptr ? std::stoi(wanted) : 0);
   const unsigned seed = std::random_device{}();
   std::cout << "seed " << seed << '\n';
   std::mt19937 random(seed);
@@ -153,8 +155,13 @@ TEST(UnderFire, EachRecordIsCopiedOnceWhileTheBrokerIsKilled) {
 
   int kills = 0;
   const auto end = std::chrono::steady_clock::now() + duration;
-  while (std::int64_t{kills} * 3 < duration.count() || std::chrono::steady_clock::now() < end) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(300 + random() % 1700));
+  while (kills < kKillsMin || std::chrono::steady_clock::now() < end) {
+    // Every second kill waits until the copier is at work again; the others may hit its recovery.
+    if (kills % 2 == 0) {
+      const int before = copier.transactions();
+      EXPECT_TRUE(test::eventually([&] { return copier.transactions() > before; }));
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(random() % 500));
     broker.kill();
     broker.start();
     ++kills;

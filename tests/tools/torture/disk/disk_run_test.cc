@@ -1,8 +1,13 @@
 // `oncelog torture disk` on this machine's file systems, or a clear line where it cannot be.
+#include <sys/syscall.h>
+
+#include <cerrno>
 #include <string>
 
 #include <gtest/gtest.h>
 
+#include "tests/storage/io/sandbox.h"
+#include "tests/support/waiting.h"
 #include "tests/tools/run_program.h"
 #include "tests/tools/torture/own_temporary_files.h"
 #include "tools/common/json.h"
@@ -23,6 +28,17 @@ Json summary_of(const ProgramRun& run) {
   return parsed.ok() ? *parsed : Json();
 }
 
+/// Repeats the command for longer and longer until it fails or its summary has a positive `count`.
+ProgramRun run_disk_until(const std::string& arguments, const char* count) {
+  ProgramRun run;
+  EXPECT_TRUE(test::with_growing_window(3000, [&](std::int64_t ms) {
+    run = run_program("torture disk --seed 1 --json " + arguments + " --seconds " +
+                      std::to_string(ms / 1000));
+    return run.exit_code != 0 || summary_of(run)[count].as_integer() > 0;
+  }));
+  return run;
+}
+
 class DiskRun : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -39,7 +55,7 @@ class DiskRun : public ::testing::Test {
 };
 
 TEST_F(DiskRun, FindsNothingBrokenOnAnyFileSystem) {
-  const ProgramRun run = run_program("torture disk --fs " + names_ + " --seconds 8 --json");
+  const ProgramRun run = run_disk_until("--fs " + names_, "acked_checked");
 
   EXPECT_EQ(run.exit_code, 0) << run.out << run.errors;
   const Json summary = summary_of(run);
@@ -52,7 +68,7 @@ TEST_F(DiskRun, FindsNothingBrokenOnAnyFileSystem) {
 
 TEST_F(DiskRun, FindsOutADiskThatLiesAboutFlushes) {
   const std::string one = names_.substr(0, names_.find(','));
-  const ProgramRun run = run_program("torture disk --lie --fs " + one + " --seconds 6 --json");
+  const ProgramRun run = run_disk_until("--lie --fs " + one, "states_violated");
 
   EXPECT_EQ(run.exit_code, 1) << run.out << run.errors;
   EXPECT_GT(summary_of(run)["states_violated"].as_integer(), 0);
@@ -67,14 +83,17 @@ TEST(DiskCommand, RefusesAFileSystemThatItDoesNotKnow) {
 }
 
 TEST(DiskCommand, SaysWhyItIsSkippedAndThatNothingIsWrong) {
-  if (!why_no_disks() && !why_unavailable(FileSystemKind::kExt4))
-    GTEST_SKIP() << "everything that it needs is here";
+  const int code = run_in_child([] {
+    refuse_call(SYS_unshare, EPERM);  // as in an unprivileged container
+    const ProgramRun run = run_program("torture disk --fs ext4 --seconds 1 --json");
+    return ::oncelog::check(run.exit_code == 0 &&
+                                run.errors.find("ext4 is skipped: ") != std::string::npos &&
+                                summary_of(run)["skipped"].as_bool(),
+                            run.out + run.errors);
+  });
 
-  const ProgramRun run = run_program("torture disk --fs ext4 --seconds 1 --json");
-
-  EXPECT_EQ(run.exit_code, 0);
-  EXPECT_NE(run.errors.find("ext4 is skipped: "), std::string::npos);
-  EXPECT_TRUE(summary_of(run)["skipped"].as_bool());
+  if (code == kSandboxSkipped) GTEST_SKIP() << "no seccomp";
+  EXPECT_EQ(code, 0);
 }
 
 }  // namespace

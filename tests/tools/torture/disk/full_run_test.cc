@@ -1,8 +1,12 @@
 // `oncelog torture full` on this machine, or a clear line where it cannot be.
+#include <sys/syscall.h>
+
+#include <cerrno>
 #include <string>
 
 #include <gtest/gtest.h>
 
+#include "tests/storage/io/sandbox.h"
 #include "tests/tools/run_program.h"
 #include "tests/tools/torture/own_temporary_files.h"
 #include "tools/torture/full/rounds.h"
@@ -18,7 +22,7 @@ TEST(FullRun, BreaksNoPromiseOnAFullDisk) {
   if (const auto why = why_not_here()) GTEST_SKIP() << "no real disk here: " << *why;
   const OwnTemporaryFiles temporary_files;
 
-  const ProgramRun run = run_program("torture full --rounds 6 --json");
+  const ProgramRun run = run_program("torture full --seed 1 --rounds 6 --json");
 
   EXPECT_EQ(run.exit_code, 0) << run.out << run.errors;
   EXPECT_NE(run.out.find("\"rounds\":6"), std::string::npos) << run.out;
@@ -26,12 +30,15 @@ TEST(FullRun, BreaksNoPromiseOnAFullDisk) {
 }
 
 TEST(FullRun, SaysWhyItIsSkipped) {
-  if (!why_not_here()) GTEST_SKIP() << "everything that it needs is here";
+  const int code = run_in_child([] {
+    refuse_call(SYS_unshare, EPERM);  // as in an unprivileged container
+    const ProgramRun run = run_program("torture full --rounds 1");
+    return ::oncelog::check(run.exit_code == 0 && run.errors.find("skipped: ") != std::string::npos,
+                            run.out + run.errors);
+  });
 
-  const ProgramRun run = run_program("torture full --rounds 1");
-
-  EXPECT_EQ(run.exit_code, 0);
-  EXPECT_NE(run.errors.find("skipped: "), std::string::npos);
+  if (code == kSandboxSkipped) GTEST_SKIP() << "no seccomp";
+  EXPECT_EQ(code, 0);
 }
 
 }  // namespace

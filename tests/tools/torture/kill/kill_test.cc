@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/golden.h"
+#include "tests/support/waiting.h"
 #include "tools/torture/kill/child.h"
 #include "tools/torture/kill/messages.h"
 #include "tools/torture/kill/txn_process.h"
@@ -34,20 +35,31 @@ std::string lines_of(const KillResult& result) {
   return out;
 }
 
-TEST(Kill, FindsNothingInTwoSecondsAndLeavesNothingBehind) {
+/// Repeats the run for longer and longer until it finds a violation or has done `enough`.
+Result<KillResult> run_kills_until(KillOptions options,
+                                   bool (*enough)(const KillTally&) = nullptr) {
+  Result<KillResult> result = KillResult{};
+  EXPECT_TRUE(test::with_growing_window(1000, [&](std::int64_t ms) {
+    options.seconds = static_cast<double>(ms) / 1000;
+    result = run_kills(options);
+    return !result.ok() || result->tally.violations > 0 || !result->failures.empty() ||
+           (enough != nullptr && enough(result->tally));
+  }));
+  return result;
+}
+
+TEST(Kill, FindsNothingAndLeavesNothingBehind) {
   if (ring_is_missing()) GTEST_SKIP() << "io_uring is refused here";
   const test::TempDirectory folder;
   KillOptions options;
-  options.seconds = 2;
   options.directory = folder.string();
 
-  const Result<KillResult> result = run_kills(options);
+  const Result<KillResult> result = run_kills_until(options, [](const KillTally& tally) {
+    return tally.kills > 10 && tally.states > 5 && tally.acknowledged_checked > 0;
+  });
 
   ASSERT_TRUE(result.ok()) << to_string(result.error());
   EXPECT_EQ(result->tally.violations, 0U) << lines_of(*result);
-  EXPECT_GT(result->tally.kills, 10U);
-  EXPECT_GT(result->tally.states, 5U);
-  EXPECT_GT(result->tally.acknowledged_checked, 0U);
   EXPECT_TRUE(fs::is_empty(folder.string()));
 }
 
@@ -79,12 +91,11 @@ TEST(Kill, FindsAWriterThatAcknowledgesWhatNeverWas) {
   if (ring_is_missing()) GTEST_SKIP() << "io_uring is refused here";
   const test::TempDirectory folder;
   KillOptions options;
-  options.seconds = 2;
   options.workers = 1;
   options.directory = folder.string();
   options.tell = Liar();
 
-  const Result<KillResult> result = run_kills(options);
+  const Result<KillResult> result = run_kills_until(options);
 
   ASSERT_TRUE(result.ok()) << to_string(result.error());
   EXPECT_GT(result->tally.violations, 0U);
@@ -97,7 +108,6 @@ TEST(Kill, FindsAProcessThatAborts) {
   if (ring_is_missing()) GTEST_SKIP() << "io_uring is refused here";
   const test::TempDirectory folder;
   KillOptions options;
-  options.seconds = 1;
   options.workers = 1;
   options.directory = folder.string();
   options.tell = [](const Event& event, EventSink& to) {
@@ -105,7 +115,7 @@ TEST(Kill, FindsAProcessThatAborts) {
     to.record(event);
   };
 
-  const Result<KillResult> result = run_kills(options);
+  const Result<KillResult> result = run_kills_until(options);
 
   ASSERT_TRUE(result.ok()) << to_string(result.error());
   ASSERT_FALSE(result->failures.empty());
@@ -168,8 +178,9 @@ TEST(KillChannel, KeepsWhatAKilledProcessSaid) {
   });
   ASSERT_TRUE(child.ok());
   char ring = 0;
-  ASSERT_EQ(child.value().listen(Child::Clock::now() + std::chrono::seconds(30), ring),
-            Child::Heard::kRing);
+  ASSERT_EQ(
+      child.value().listen(Child::Clock::now() + std::chrono::milliseconds(test::kHangMs), ring),
+      Child::Heard::kRing);
 
   child.value().kill();
   const int status = child.value().wait();

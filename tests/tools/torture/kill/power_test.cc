@@ -4,7 +4,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -12,11 +11,11 @@
 #include <functional>
 #include <sstream>
 #include <string>
-#include <thread>
 
 #include <gtest/gtest.h>
 
 #include "tests/support/golden.h"
+#include "tests/support/waiting.h"
 #include "tools/torture/power/collector.h"
 
 namespace oncelog::torture {
@@ -41,15 +40,16 @@ bool write_until_killed(const std::string& directory, const std::string& where,
     ::_exit(1);
   }
   constexpr std::uintmax_t kEnough = 64 << 10;
-  const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-  std::error_code error;
-  while (std::chrono::steady_clock::now() < give_up) {
-    const std::uintmax_t size = fs::file_size(record, error);
-    if (!error && size >= kEnough) break;
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
-  }
-  ::kill(child, SIGKILL);
   int status = 0;
+  bool exited = false;
+  EXPECT_TRUE(test::eventually([&] {
+    exited = ::waitpid(child, &status, WNOHANG) == child;
+    std::error_code error;
+    const std::uintmax_t size = fs::file_size(record, error);
+    return exited || (!error && size >= kEnough);
+  }));
+  if (exited) return false;
+  ::kill(child, SIGKILL);
   ::waitpid(child, &status, 0);
   return WIFSIGNALED(status);
 }
