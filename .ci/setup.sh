@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2034  # the package lists are for the scripts that source this
 # Shared by ./run, ./test and .ci/run: Debian packages and the release build. Sourced, not run.
 
 # ccache is used where it is there: a first build only takes longer with it.
@@ -21,12 +22,27 @@ install_clients() {
     echo "npm could not install $KAFKAJS: its tests are skipped" >&2
 }
 
+APT_LOCK_WAIT_S=1800
+
+# run_apt LOG COMMAND...: repeats the command while another process holds one of apt's locks.
+# DPkg::Lock::Timeout would cover neither `apt-get update` nor the lock on the download cache.
+run_apt() {
+  local log=$1 give_up=$((SECONDS + APT_LOCK_WAIT_S)) announced=
+  until "${@:2}" </dev/null >"$log" 2>&1; do
+    grep -qE 'Could not get lock|locked by another process' "$log" || return 1
+    [[ $SECONDS -lt $give_up ]] || return 1
+    [[ -n $announced ]] || echo "apt is locked by another process; waiting up to $APT_LOCK_WAIT_S s"
+    announced=yes
+    sleep 2
+  done
+}
+
 # install_packages NAME...: asks apt for those that are not installed; says nothing when none is.
 install_packages() {
   local -a missing=()
   local name
   if ! command -v dpkg-query >/dev/null; then
-    echo "not a Debian system: taking for granted that these are installed: $*" >&2
+    echo "not a Debian system: assuming that these are installed: $*" >&2
     return 0
   fi
   local installed
@@ -36,7 +52,7 @@ install_packages() {
   done
   [[ ${#missing[@]} -gt 0 ]] || return 0
 
-  local -a apt=(env DEBIAN_FRONTEND=noninteractive apt-get -o Dpkg::Use-Pty=0 -q)
+  local -a apt=(env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -o Dpkg::Use-Pty=0 -q)
   if [[ $EUID -ne 0 ]]; then
     command -v sudo >/dev/null || {
       echo "missing packages, and neither root nor sudo to install them: ${missing[*]}" >&2
@@ -48,8 +64,9 @@ install_packages() {
   local log
   log=$(mktemp)
   # A stale package list is enough when the mirror cannot be reached but has the packages cached.
-  "${apt[@]}" update </dev/null >"$log" 2>&1 || echo "apt-get update failed; trying with the present lists" >&2
-  if ! "${apt[@]}" install -y --no-install-recommends "${missing[@]}" </dev/null >>"$log" 2>&1; then
+  run_apt "$log" "${apt[@]}" update ||
+    echo "apt-get update failed; trying with the present lists" >&2
+  if ! run_apt "$log" "${apt[@]}" install -y --no-install-recommends "${missing[@]}"; then
     tail -n 30 "$log" >&2
     rm -f "$log"
     echo "apt-get could not install: ${missing[*]}" >&2
@@ -61,6 +78,7 @@ install_packages() {
 # cache_holds BUILD -DNAME=VALUE...: whether all of these are what BUILD was configured with last.
 cache_holds() {
   local argument
+  [[ -f $1/CMakeCache.txt ]] || return 1
   for argument in "${@:2}"; do
     grep -qxF -- "${argument#-D}" <(sed 's/:[A-Z]*=/=/' "$1/CMakeCache.txt") || return 1
   done
@@ -84,6 +102,7 @@ configure() {
     fresh=(--fresh)
   fi
   mkdir -p "$build"
+  rm -f "$stamp"
   echo "configuring $build"
   if ! cmake --preset "$preset" "${fresh[@]}" "${@:2}" >"$build/configure.log" 2>&1; then
     cat "$build/configure.log" >&2
@@ -92,7 +111,7 @@ configure() {
   printf '%s\n' "$wanted" >"$stamp"
 }
 
-# build PRESET [TARGET...]: builds; on a terminal with ninja's progress, else nearly silent.
+# build PRESET [TARGET...]: builds; on a terminal with ninja's progress, else printing only errors.
 build() {
   local build=build/$1
   local -a command=(cmake --build "$build" -j "$(nproc)")
@@ -101,6 +120,6 @@ build() {
     "${command[@]}"
   else
     echo "building $build"
-    "${command[@]}" -- --quiet | sed '/^ninja: no work to do\.$/d'
+    "${command[@]}" -- --quiet -k 0 | sed '/^ninja: no work to do\.$/d'
   fi
 }

@@ -6,6 +6,11 @@
 # without it notices what a source forgot to include.
 option(ONCELOG_PRECOMPILE "Read the standard library's headers once for many sources" OFF)
 
+if(ONCELOG_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # Otherwise clang rejects a precompiled header that ccache restored into a new build folder.
+  target_compile_options(oncelog_build_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
+endif()
+
 set(ONCELOG_COMMON_HEADERS
   <algorithm> <array> <atomic> <cstdint> <deque> <functional> <limits> <map> <memory> <mutex>
   <optional> <set> <span> <string> <string_view> <thread> <unordered_map> <utility> <variant>

@@ -1,0 +1,240 @@
+#!/usr/bin/env python3
+"""Runs clang-tidy on new files and on the changed lines of existing non-test files.
+
+The base for "new" and "changed" is ONCELOG_LINT_BASE, else the point where HEAD left origin/main,
+else the commit in .ci/lint-baseline. If the clone lacks that commit, every file is checked and only
+the old tests and old findings listed in .ci/lint-baseline are exempt. There is no time limit.
+
+Most of clang-tidy's time goes to the standard headers, so related sources are concatenated and
+checked together. Unlike #include, concatenation keeps the checks that look only at the main file.
+"""
+
+import argparse
+import functools
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections import defaultdict, namedtuple
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+BASELINE = ROOT / ".ci/lint-baseline"
+SOURCES = ("*.cc", "*.h")
+EVERY_LINE = range(sys.maxsize)
+DIAGNOSTIC = re.compile(r"^(?:(.+?):(\d+):\d+: )?(?:warning|error): (.*) \[([\w.,-]+)\]$", re.M)
+
+Finding = namedtuple("Finding", "path line message check")
+Command = namedtuple("Command", "target flags")
+
+
+def git(*arguments, check=True):
+    """Returns git's output. The clone may belong to another user."""
+    command = ["git", "-c", "safe.directory=*", *arguments]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    if check and done.returncode != 0:
+        sys.exit(f"git {' '.join(arguments)}: {done.stderr}")
+    return done.stdout.strip() if done.returncode == 0 else ""
+
+
+def read_baseline():
+    """Returns the recorded commit and the exempt (path, check) pairs."""
+    rows = [tuple(row.split()) for row in BASELINE.read_text().splitlines() if row and row[0] != "#"]
+    return rows[0][1], set(rows[1:])
+
+
+def write_baseline(base, exempt):
+    BASELINE.write_text(
+        "# The default base of .ci/lint.py, then the tests (*) and findings that predate it.\n"
+        "# The list is used only in clones without that commit. Written by `lint.py --record`.\n"
+        f"commit {base}\n" + "".join(f"{path} {check}\n" for path, check in sorted(exempt))
+    )
+
+
+def find_base(recorded):
+    """Returns the commit to compare with, or "" if the clone has none."""
+    if given := os.environ.get("ONCELOG_LINT_BASE"):
+        return git("rev-parse", "--verify", given + "^{commit}")
+    fork = git("merge-base", "origin/main", "HEAD", check=False)
+    if fork and fork != git("rev-parse", "HEAD"):
+        return fork
+    return git("rev-parse", "--verify", recorded + "^{commit}", check=False)
+
+
+def changed_lines(base):
+    """Maps each file to check to its line numbers. Moves and edits of includes do not count."""
+    untracked = git("ls-files", "--others", "--exclude-standard", "--", *SOURCES).splitlines()
+    changed = dict.fromkeys(untracked, EVERY_LINE)
+    options = ["-U0", "-M", "-l0", "--no-prefix", "--no-color", "--no-ext-diff", "--diff-filter=d"]
+    for patch in git("diff", *options, base, "--", *SOURCES).split("\ndiff --git "):
+        head, *hunks = patch.split("\n@@ ")
+        if not hunks:
+            continue
+        path = head.split("\n+++ ")[1].strip()
+        if "\n--- /dev/null" in head:
+            changed[path] = EVERY_LINE
+        elif not path.startswith("tests/"):
+            for hunk in hunks:
+                first = int(re.search(r"\+(\d+)", hunk)[1])
+                added = [line[1:] for line in hunk.split("\n") if line.startswith("+")]
+                for number, line in enumerate(added, first):
+                    if line and not line.startswith("#include"):
+                        changed.setdefault(path, set()).add(number)
+    return changed
+
+
+def read_commands(build):
+    """Maps each compiled source to its first target and the flags that affect parsing."""
+    commands = {}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        words = shlex.split(entry["command"])
+        output = words.index("-o")
+        flags = tuple(word for word in words[1:output] if not word.startswith("-W"))
+        target = words[output + 1].split(".dir/")[0]
+        commands.setdefault(os.path.relpath(entry["file"]), Command(target, flags))
+    return commands
+
+
+def make_groups(selected, files, commands):
+    """Returns (flags, paths) pairs that together cover every selected file."""
+    by_include_name = {path.split("/include/")[-1]: path for path in files}
+
+    @functools.cache
+    def includes(path):
+        names = re.findall(r'^#include ["<](.*?)[">]', Path(path).read_text(), re.M)
+        return {by_include_name[name] for name in names if name in by_include_name}
+
+    groups = defaultdict(list)
+    covered = set()
+
+    def cover(path):
+        if path not in covered:
+            covered.add(path)
+            for header in includes(path):
+                cover(header)
+
+    # Sources come first: a header needs an entry only if no selected source includes it.
+    for path in sorted(selected, key=lambda name: (name.endswith(".h"), name)):
+        if path in covered:
+            continue
+        nearest = max(commands, key=lambda other: len(os.path.commonprefix([path, other])))
+        is_test = path.startswith("tests/")
+        groups[commands[nearest], "tests" if is_test else os.path.dirname(path)].append(path)
+        cover(path)
+    return [(command.flags, paths) for (command, _), paths in groups.items()]
+
+
+def concatenate(paths):
+    """Returns the text of a group and the (path, line) that each of its lines came from."""
+    text, origins, included = [], [], set()
+    for path in paths:
+        is_header = path.endswith(".h")
+        lines = [f'#include "{ROOT / path}"'] if is_header else Path(path).read_text().split("\n")
+        for number, line in enumerate(lines, 1):
+            # An include that an earlier file had would be reported as a duplicate.
+            text.append("" if line.split("//")[0].strip() in included else line)
+            origins.append((path, number))
+        included |= {line.split("//")[0].strip() for line in lines if line.startswith("#include")}
+    return "\n".join(text) + "\n", origins
+
+
+def check_group(flags, paths, checks, scratch):
+    """Returns the findings in a group, and the output of runs that could not check their file."""
+    text, origins = concatenate(paths)
+    source = scratch / (paths[0] + ".group.cc")
+    source.parent.mkdir(parents=True, exist_ok=True)
+    source.write_text(text)
+    options = ["--quiet", f"--checks={checks}", "--warnings-as-errors=-*", "--header-filter=.*"]
+    command = ["clang-tidy", *options, source, "--", *flags]
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
+    # clang-tidy reports an invalid configuration only on stderr and continues with its defaults.
+    if done.returncode != 0 or "Error parsing" in done.stderr:
+        if len(paths) == 1:
+            return [], [f"{paths[0]}: clang-tidy failed\n{done.stdout}{done.stderr}"]
+        # File-local names may collide in a group.
+        print(f"splitting the group of {paths[0]}, which does not compile", flush=True)
+        middle = len(paths) // 2
+        left = check_group(flags, paths[:middle], checks, scratch)
+        right = check_group(flags, paths[middle:], checks, scratch)
+        return left[0] + right[0], left[1] + right[1]
+    findings = []
+    for file, line, message, check in DIAGNOSTIC.findall(done.stdout):
+        if file == str(source):
+            findings.append(Finding(*origins[int(line) - 1], message, check))
+        else:
+            path = os.path.relpath(file) if file else paths[0]
+            findings.append(Finding(path, int(line or 1), message, check))
+    return findings, []
+
+
+def check_groups(groups, checks, jobs):
+    findings, failures = set(), []
+    with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(jobs) as pool:
+        scratch = Path(folder)
+        for config in git("ls-files", "--", "*.clang-tidy").splitlines():
+            (scratch / config).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(config, scratch / config)
+        largest_first = sorted(groups, key=lambda group: -len(group[1]))
+        for found, failed in pool.map(lambda g: check_group(*g, checks, scratch), largest_first):
+            findings.update(found)
+            failures += failed
+    return findings, failures
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
+    parser.add_argument("prefixes", nargs="*", help="check only paths that start with these")
+    parser.add_argument("--build", default="build/lint", help="folder of compile_commands.json")
+    parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--analyzer", action="store_true", help="run clang-analyzer-* instead")
+    mode.add_argument("--list", action="store_true", help="print the groups without checking them")
+    mode.add_argument("--record", action="store_true", help="also rewrite .ci/lint-baseline")
+    return parser.parse_args()
+
+
+def main():
+    arguments = parse_arguments()
+    os.chdir(ROOT)
+    files = git("ls-files", "--cached", "--others", "--exclude-standard", "--", *SOURCES)
+    files = set(filter(os.path.exists, files.splitlines()))
+    recorded, exempt = read_baseline()
+    if base := find_base(recorded):
+        lines, exempt = changed_lines(base), set()
+    else:
+        lines = {path: EVERY_LINE for path in files if (path, "*") not in exempt}
+    selected = {path for path in lines if path.startswith(tuple(arguments.prefixes) or "")}
+    if arguments.record:
+        if not base or arguments.prefixes:
+            sys.exit("--record needs a base commit and takes no prefixes")
+        selected |= {path for path in files if not path.startswith("tests/")}
+
+    groups = make_groups(selected, files, read_commands(Path(arguments.build)))
+    scope = f"base {base[:12]}" if base else "no base commit in this clone"
+    print(f"clang-tidy: {len(selected)} files in {len(groups)} groups ({scope})", flush=True)
+    if arguments.list:
+        print("\n".join(" ".join(paths) for _, paths in groups))
+        return 0
+
+    checks = "-*,clang-analyzer-*" if arguments.analyzer else "-clang-analyzer-*"
+    findings, failures = check_groups(groups, checks, arguments.jobs)
+    findings = {f for f in findings if f.path in selected and (f.path, f.check) not in exempt}
+    new = {f for f in findings if f.line in lines.get(f.path, ())}
+    if arguments.record and not failures:
+        old_tests = {(path, "*") for path in files - selected}
+        write_baseline(base, old_tests | {(f.path, f.check) for f in findings - new})
+    for failure in failures:
+        print(failure)
+    for f in sorted(new):
+        print(f"{f.path}:{f.line}: error: {f.message} [{f.check}]")
+    print(f"clang-tidy: {len(new)} findings; {len(failures)} files could not be checked")
+    return 1 if new or failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
