@@ -20,10 +20,9 @@
 #include "storage/segment/watermarks.h"
 #include "txn/append/append_op.h"
 #include "txn/segment/read_view.h"
+#include "txn/state/log_tasks.h"
 
 namespace oncelog {
-
-using Done = std::function<void(Status)>;
 
 class AckQueue {
  public:

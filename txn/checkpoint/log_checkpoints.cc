@@ -45,13 +45,11 @@ Status write_indexes_below(FileSystem& files, const std::string& directory, Offs
 
 }  // namespace
 
-LogCheckpoints::LogCheckpoints(const LogEnvironment& env, const LogMetadata& metadata,
-                               std::function<std::shared_ptr<void>()> owner,
-                               std::function<void()> on_idle)
-    : env_(env), metadata_(metadata), owner_(std::move(owner)), on_idle_(std::move(on_idle)) {}
+LogCheckpoints::LogCheckpoints(const LogContext& log)
+    : env_(log.env), metadata_(log.metadata), tasks_(log.tasks) {}
 
 void LogCheckpoints::load(const LoadedLog& loaded) {
-  ONCELOG_ASSERT(!busy());
+  ONCELOG_ASSERT(!tasks_.busy());
   seals_.clear();
   sealed_base_ = kNoOffset;
   snapshots_ = loaded.snapshots;
@@ -62,22 +60,6 @@ void LogCheckpoints::load(const LoadedLog& loaded) {
   loaded_data_end_ = active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
   loaded_end_ = loaded.log_end;
   last_error_.reset();
-}
-
-void LogCheckpoints::background(std::function<Status()> work, Done done, Executor* executor) {
-  ++running_;
-  auto status = std::make_shared<Status>();
-  env_.shard->background(
-      [status, root = env_.root, work = std::move(work)] {
-        *status = root->reserve().run(Reserve::Use::kLog, work);
-      },
-      [this, owner = owner_(), status, done = std::move(done)] {
-        --running_;
-        if (!status->ok()) last_error_ = status->error();
-        done(std::move(*status));
-        if (running_ == 0) on_idle_();
-      },
-      executor);
 }
 
 void LogCheckpoints::add_seal(Seal seal) {
@@ -103,7 +85,7 @@ void LogCheckpoints::start_seal() {
   if (sidecar_.running) return;  // it may be writing the same files; then it calls again
   sealing_ = true;
   const Seal& seal = seals_.front();
-  background(
+  tasks_.run(
       [&files = *env_.files, directory = metadata_.directory(), segment = seal.segment,
        indexes = seal.indexes, end = seal.end, snapshot = seal.snapshot]() -> Status {
         if (snapshot) {
@@ -135,6 +117,7 @@ void LogCheckpoints::finish_seal(const Status& status) {
   sealing_ = false;
   if (seals_.empty()) return;  // dropped meanwhile
   if (!status.ok()) {
+    last_error_ = status.error();
     env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
                 "cannot save indexes: " + to_string(status.error()));
     tell_sealed();
@@ -167,7 +150,7 @@ void LogCheckpoints::run_repeated(Repeated& repeated,
   repeated.running = true;
   repeated.wanted = false;
   std::vector<Done> waiting = std::exchange(repeated.waiting, {});
-  background(make_work(),
+  tasks_.run(make_work(),
              [this, &repeated, make_work, waiting = std::move(waiting)](const Status& status) {
                repeated.running = false;
                if (repeated.wanted) run_repeated(repeated, make_work);

@@ -20,8 +20,8 @@
 #include "index/leader_epoch_cache.h"
 #include "index/sidecar.h"
 #include "recovery/plan/recover.h"
-#include "txn/append/ack_queue.h"
 #include "txn/segment/log_segment.h"
+#include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
 #include "txn/state/log_metadata.h"
 
@@ -29,9 +29,7 @@ namespace oncelog {
 
 class LogCheckpoints {
  public:
-  /// `owner` keeps the log alive while a task runs; `on_idle` is called when the last one ended.
-  LogCheckpoints(const LogEnvironment& env, const LogMetadata& metadata,
-                 std::function<std::shared_ptr<void>()> owner, std::function<void()> on_idle);
+  explicit LogCheckpoints(const LogContext& log);
 
   /// Starts from what recovery found.
   void load(const LoadedLog& loaded);
@@ -79,11 +77,8 @@ class LogCheckpoints {
   /// which its checkpoint lies, when that is the active one: what they say of the part below the
   /// checkpoint is saved first, or the next opening would have to read that part for it.
   void save_sidecar(const Sidecar& sidecar, std::shared_ptr<SegmentIndexes> indexes, Done done);
-  /// Runs `work` on the executor, or on that one; `busy` until it ended.
-  void background(std::function<Status()> work, Done done, Executor* executor = nullptr);
 
-  bool busy() const { return running_ > 0; }
-  /// Something could not be written; the log still serves.
+  /// Why the files of a sealed segment could not be written.
   const std::optional<Error>& last_error() const { return last_error_; }
 
  private:
@@ -94,12 +89,10 @@ class LogCheckpoints {
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
-  const std::function<std::shared_ptr<void>()> owner_;
-  const std::function<void()> on_idle_;
+  LogTasks& tasks_;
   std::deque<Seal> seals_;
   bool sealing_ = false;
   std::vector<std::function<void()>> seal_waiters_;
-  std::size_t running_ = 0;
   std::size_t log_start_saves_ = 0;  // in progress; the next two are theirs
   Offset log_start_wanted_ = 0;      // the highest
   Offset log_start_saved_ = 0;       // the highest that is durable

@@ -1,81 +1,40 @@
-// Log core: taking over a loaded log, publishing, waiting for quiet, failing.
+// Log core: construction, load, options and close.
 #include "txn/log/log_core.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "storage/base/assert.h"
-#include "storage/segment/file_names.h"
 #include "txn/append/log_journal.h"
+#include "txn/log/log_description.h"
 #include "txn/segment/segment_files.h"
 #include "txn/shard/shard_calls.h"
+#include "txn/state/recovery_options.h"
 
 namespace oncelog {
-namespace {
 
-/// Keeps what memory knew of a producer's older batches when the files (a snapshot holds one batch
-/// per producer) brought back the same last batch.
-void keep_cached_batches(const ProducerState& before, ProducerState& loaded) {
-  std::vector<std::pair<ProducerId, ProducerEntry>> restored;
-  for (const auto& [id, entry] : loaded.producers()) {
-    const std::optional<ProducerEntry> old = before.find(id);
-    if (!old || old->epoch != entry.epoch || entry.batch_count == 0) continue;
-    ProducerEntry merged = entry;
-    merged.batch_count = 0;
-    for (const ProducerBatch& batch : old->cached()) {
-      if (batch.last_offset <= entry.cached().back().last_offset) merged.add(batch);
-    }
-    const bool same_end =
-        merged.batch_count > entry.batch_count && merged.cached().back() == entry.cached().back();
-    if (same_end) restored.emplace_back(id, merged);
-  }
-  for (const auto& [id, entry] : restored)
-    loaded.replace_batches(id, entry);
-}
-
-}  // namespace
-
-LogCore::LogCore(const LogEnvironment& env, TopicPartition name, std::string directory,
+LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
                  const LogOptions& options)
-    : env_(env),
+    : env_(std::move(env)),
       metadata_(std::move(name), std::move(directory), options),
-      reader_(view_, metadata_,
+      lifecycle_(metadata_, [this] { reloader_.recover(); }),
+      tasks_(env_, [this] { return tail_.is_idle(); }),
+      reader_(segments_.view(), metadata_,
               [this] {
                 return ask<std::vector<OngoingTxn>>(shard(), [this] { return undecided_txns(); });
               }),
-      checkpoints_(
-          env_, metadata_, [this] { return shared_from_this(); }, [this] { check_idle(); }),
-      upkeep_(*this) {}
-
-RecoverOptions recover_options_of(const LogOptions& options) {
-  RecoverOptions recover;
-  recover.on_damage = options.on_damage;
-  recover.on_holed_tail = options.on_holed_tail;
-  recover.index_interval_bytes = options.index_interval_bytes;
-  recover.segment_index_bytes = options.segment_index_bytes;
-  recover.producers = producer_options_of(options);
-  return recover;
-}
-
-ProducerStateOptions producer_options_of(const LogOptions& options) {
-  ProducerStateOptions producers;
-  producers.expiration_ms = options.producer_expiration_ms;
-  producers.producers_max = options.producers_max;
-  producers.verification = options.txn_verification;
-  return producers;
-}
-
-SegmentWriter::Options LogCore::writer_options() const {
-  SegmentWriter::Options options;
-  options.unsynced_bytes_max = metadata_.options().unsynced_bytes_max;
-  options.group_bytes_max = std::min<std::int64_t>(1 << 20, metadata_.options().unsynced_bytes_max);
-  options.sync_before_roll = metadata_.options().durability == Durability::kDurable;
-  // Zeros would take the space that markers need.
-  const bool is_full = env_.root->reserve().is_full();
-  options.zeros.commits_before = is_full ? kUnlimited : metadata_.options().zero_ahead_commits;
-  options.zeros.file_bytes_max = metadata_.options().segment_bytes;
-  return options;
-}
+      checkpoints_(context()),
+      sidecar_(context(), checkpoints_),
+      tail_(context()),
+      roller_(context(), checkpoints_, sidecar_, tail_),
+      appender_(context(), checkpoints_, sidecar_, tail_, roller_),
+      checkpointer_(context(), checkpoints_, sidecar_, tail_),
+      reaper_(context()),
+      retention_(context(), checkpoints_, sidecar_, tail_, roller_, reaper_),
+      swapper_(context(),
+               {checkpoints_, sidecar_, tail_, appender_, checkpointer_, reaper_, retention_}),
+      compactor_(context(), checkpoints_, tail_, checkpointer_, swapper_),
+      reloader_(context(), checkpoints_, tail_, appender_, checkpointer_,
+                [this](LoadedLog loaded) { return install(std::move(loaded)); }) {}
 
 Status LogCore::install(LoadedLog loaded) {
   ONCELOG_ASSERT(!loaded.segments.empty());
@@ -98,217 +57,275 @@ Status LogCore::install(LoadedLog loaded) {
                      env_.files->open(segment->path(".log"), mode));
   segment->pin(file, indexes);
 
-  const auto submit = [this](IoRequest request, Shard::IoDone done) {
-    const bool has_markers_only = request.kind == IoRequest::Kind::kWrite && unwritten_data_ == 0;
-    if (has_markers_only) return write_markers(std::move(request), done);
-    env_.shard->submit(std::move(request), shared_from_this(), std::move(done));
-  };
-  const auto run_aside = [this](std::function<void()> work, std::function<void()> then) {
-    env_.shard->background(std::move(work),
-                           [self = shared_from_this(), then = std::move(then)] { then(); });
-  };
-  writer_ =
-      std::make_unique<SegmentWriter>(*this, submit, run_aside, writer_options(),
-                                      SegmentWriter::End{file, active.facts.size, loaded.log_end});
-  writer_->use_journal(journal_place(*env_.root, metadata_.name(), loaded));
-  if (loaded_once_) keep_cached_batches(producers_, loaded.producers);
-  upkeep_.on_reload();
-  checkpoints_.load(loaded);
-  producers_ = std::move(loaded.producers);
-  producers_.set_options(
-      producer_options_of(metadata_.options()));  // may have changed while it was loaded
-  metadata_.set_epochs(loaded.epochs);
-  log_start_ = loaded.log_start;
-  read_only_ = loaded.read_only;
-  if (!loaded_once_) {
+  JournalPlace journal = journal_place(*env_.root, name(), loaded);
+  Offset high_watermark = segments_.high_watermark();
+  if (segments_.list() == nullptr) {  // the first load
+    tasks_.set_owner(weak_from_this());
     metadata_.set_recovered(std::move(loaded.report), loaded.topic_id);
-    embedder_moves_ = metadata_.options().effective_visibility() == Visibility::kEmbedder;
-    high_watermark_ = embedder_moves_
-                          ? env_.root->facts_of(metadata_.name()).high_watermark.value_or(0)
-                          : loaded.log_end;
-  } else if (!embedder_moves_) {
-    high_watermark_ = loaded.log_end;
+    lifecycle_.transition(LogPhase::kOpen);
+    if (metadata_.options().effective_visibility() == Visibility::kEmbedder) {
+      segments_.let_embedder_move();
+      high_watermark = env_.root->facts_of(name()).high_watermark.value_or(0);
+    }
   }
-  high_watermark_ = std::clamp(high_watermark_, log_start_, loaded.log_end);
-  producers_.txns().on_high_watermark(high_watermark_);
-  placer_ = AppendPlacer(active.facts, *indexes, env_.clock->wall_ms());
-  accept_indexes_ = indexes;
-  acks_.restart(loaded.log_end);
-  list_ = list;
-  ++generation_;
-  if (!loaded_once_) state_ = State::kOpen;
-  readable_end_ = kUnlimited;
-  loaded_once_ = true;
-  sidecar_stale_ = true;
-  sidecar_offset_ = data_end();
-  view_.publish_segments(list);
-  publish();
+  if (!segments_.embedder_moves()) high_watermark = loaded.log_end;
+  reaper_.on_reload();
+  compactor_.on_reload();
+  checkpoints_.load(loaded);
+  metadata_.set_epochs(loaded.epochs);
+  lifecycle_.set_read_only(loaded.read_only);
+  segments_.load(list, loaded.log_start,
+                 std::clamp(high_watermark, loaded.log_start, loaded.log_end));
+  appender_.load({file, active.facts.size, loaded.log_end}, std::move(journal),
+                 std::move(loaded.producers));
+  sidecar_.mark_stale();
+  sidecar_.set_end_offset(segments_.data_end());
+  tail_.publish();
   return {};
 }
 
-Status LogCore::check_open() const {
-  switch (state_) {
-    case State::kOpen:
-    case State::kReloading:
-    case State::kFull:
-      return {};
-    case State::kFailed:
-      return failure_;
-    case State::kClosing:
-    case State::kClosed:
-      break;
+void LogCore::tick() {
+  if (!lifecycle_.is_open() || lifecycle_.read_only()) return;
+  checkpointer_.tick(appender_.last_append_ns());
+  reaper_.remove_due_files();
+}
+
+Result<LogState> LogCore::state() const {
+  ONCELOG_TRY(lifecycle_.check_open());
+  return describe_log(metadata_, segments_, tail_, checkpoints_);
+}
+
+LogGauges LogCore::gauges() const {
+  return measure_log(metadata_, lifecycle_, segments_, tail_, compactor_);
+}
+
+void LogCore::hand_over(const LogDestination& move, const Done& done) {
+  reloader_.hand_over(
+      move, [this] { return final_files(); }, done);
+}
+
+std::vector<OngoingTxn> LogCore::undecided_txns() const {
+  return tail_.producers().txns().undecided(segments_.view().marks().written_end);
+}
+
+Result<VerificationToken> LogCore::start_verification(ProducerId producer_id, ProducerEpoch epoch,
+                                                      Sequence sequence, int transaction_version) {
+  ONCELOG_TRY(lifecycle_.check_open());
+  return tail_.producers().start_verification(producer_id, epoch, sequence, transaction_version,
+                                              env_.clock->wall_ms());
+}
+
+void LogCore::require_verification() {
+  metadata_.require_verification();
+  tail_.producers().set_options(producer_options_of(metadata_.options()));
+}
+
+Result<std::size_t> LogCore::expire_producers() {
+  ONCELOG_TRY(lifecycle_.check_open());
+  return tail_.producers().expire(env_.clock->wall_ms());
+}
+
+std::vector<SealedSegment> LogCore::sealed_segments() const {
+  std::vector<SealedSegment> out;
+  const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
+  out.reserve(segments.size());
+  for (std::size_t i = 0; i + 1 < segments.size(); ++i)
+    out.push_back({segments[i], segments[i]->facts(), segments[i]->pinned_indexes() == nullptr});
+  return out;
+}
+
+void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
+                           Done done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open);
+    return;
   }
-  return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
-}
-
-/// Behind the last batch in the files: below the log end after a cut inside a batch.
-Offset LogCore::data_end() const {
-  const SidecarSegment& active = list_->segments.back()->facts();
-  return active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
-}
-
-Marks LogCore::current_marks() const {
-  Marks marks;
-  marks.log_start = log_start_;
-  marks.high_watermark = high_watermark_;
-  marks.last_stable = producers_.txns().last_stable(log_start_, high_watermark_);
-  marks.durable_end = std::min(writer_->marks().durable_end(), readable_end_);
-  marks.written_end = std::min(writer_->marks().written_end(), readable_end_);
-  marks.generation = generation_;
-  marks.open = state_ != State::kClosed && !files_given_up_;
-  marks.reloading = state_ == State::kReloading;
-  return marks;
-}
-
-void LogCore::publish() {
-  const Marks marks = current_marks();
-  view_.publish(marks);
-  acks_.advance(writer_->marks(), marks);
-}
-
-void LogCore::update_high_watermark() {
-  if (embedder_moves_) return;
-  const Watermarks& marks = writer_->marks();
-  const Offset end = metadata_.options().effective_visibility() == Visibility::kDurable
-                         ? marks.durable_end()
-                         : marks.written_end();
-  if (end <= high_watermark_ || state_ == State::kReloading) return;
-  high_watermark_ = end;
-  producers_.txns().on_high_watermark(end);
-}
-
-void LogCore::on_progress() {
-  if (state_ != State::kFailed && !writer_->failed()) {
-    update_high_watermark();
-    publish();
-    checkpoints_.on_durable(writer_->marks().durable_end());
-    resume();
+  const auto end = segments_.all().end() - 1;  // the active one
+  const bool is_there = std::find(segments_.all().begin(), end, sealed.segment) != end;
+  const bool is_open = lifecycle_.is_open() && !lifecycle_.read_only();
+  if (!is_there || !is_open || compactor_.is_compacting()) {
+    done(make_error(ErrorCode::kBusy, "the log is being changed").at(directory()));
+    return;
   }
-  if (writer_->gathers()) {
-    // From a message, so that whoever drives next, after callbacks, has work.
-    env_.shard->post([this, self = shared_from_this()] {
-      env_.shard->at_round_end(self, [this] { writer_->pump(); });
+  tasks_.run([&files = *env_.files, directory = directory(), base = sealed.facts.base_offset,
+              indexes = std::move(
+                  indexes)] { return write_index_files(files, directory, base, *indexes); },
+             [this, segment = sealed.segment, done = std::move(done)](const Status& status) {
+               env_.cache->forget(*segment);  // readers may have met the old ones
+               done(status);
+             });
+}
+
+void LogCore::set_options(const LogOptions& options, Done done) {
+  Status status = lifecycle_.check_open();
+  if (status.ok()) status = oncelog::validate(options);
+  if (status.ok() && options.segment_index_bytes != metadata_.options().segment_index_bytes) {
+    status = make_error(ErrorCode::kInvalidArgument,
+                        "segment.index.bytes cannot change while the log is open");
+  }
+  if (!status.ok()) {
+    done(status);
+    return;
+  }
+  const bool weaker = metadata_.options().durability == Durability::kDurable &&
+                      (options.durability == Durability::kWritten ||
+                       options.unsynced_bytes_max > metadata_.options().unsynced_bytes_max);
+  if (weaker && !lifecycle_.read_only() && !lifecycle_.is_open()) {
+    // A sidecar written now would tell of bytes that are being cut.
+    lifecycle_.defer([this, options, done = std::move(done)] { set_options(options, done); });
+    return;
+  }
+  if (!weaker || lifecycle_.read_only()) {
+    apply_options(options);
+    done({});
+    return;
+  }
+  // What a crash may leave behind is recorded before it can happen.
+  const bool unlimited = options.durability == Durability::kWritten;
+  sidecar_.set_unsynced_bytes_max(unlimited ? kUnsyncedUnlimited : options.unsynced_bytes_max);
+  checkpointer_.save_sidecar(
+      [this, self = tasks_.keep_alive(), options, done = std::move(done)](const Status& saved) {
+        if (saved.ok()) apply_options(options);
+        done(saved);
+      });
+}
+
+void LogCore::apply_options(const LogOptions& options) {
+  metadata_.set_options(options);
+  // Compaction leaves gaps. A log that is being loaded anew will know it by itself.
+  if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&
+      lifecycle_.is_open()) {
+    auto list = std::make_shared<SegmentList>(*segments_.list());
+    list->gaps.clear();
+    segments_.replace(list);
+  }
+  if (metadata_.options().effective_visibility() == Visibility::kEmbedder)
+    segments_.let_embedder_move();
+  appender_.update_writer_options();
+  tail_.producers().set_options(producer_options_of(metadata_.options()));
+  tail_.update_high_watermark();
+  tail_.publish();
+  if (metadata_.options().durability != Durability::kDurable || !lifecycle_.is_open()) return;
+  // In a durable log a sync is under way for all that it took: retries and sidecars wait for it.
+  tail_.start_sync();
+}
+
+void LogCore::on_space_changed() {
+  if (lifecycle_.is_open()) appender_.update_writer_options();
+  const bool is_full = env_.root->reserve().is_full();
+  if (lifecycle_.is(LogPhase::kSuspended) && !is_full) reloader_.recover();
+}
+
+void LogCore::fail(const Error& why) {
+  if (!lifecycle_.is_open() && !lifecycle_.is(LogPhase::kSuspended)) return;
+  appender_.stop(why);
+}
+
+Status LogCore::close_and_wait() {
+  Status closed;
+  ONCELOG_TRY(shard().run_blocking([&](Shard::Waiter& waiter) {
+    close([&](const Status& status) {
+      closed = status;
+      waiter.finish();
     });
+  }));
+  // No completion runs after this call has returned.
+  const Status drained = shard().drain_callbacks();
+  return closed.ok() ? drained : closed;
+}
+
+void LogCore::close(Done done) {
+  if (lifecycle_.is_closing()) {
+    lifecycle_.begin_close(std::move(done));
+    return;
   }
-  check_idle();
-}
-
-void LogCore::resume() {
-  while (!waiting_.empty() && state_ == State::kOpen &&
-         writer_->queued_bytes() < metadata_.options().queue_bytes_max) {
-    AppendOp& op = *waiting_.front();
-    waiting_.pop_front();
-    if (!refuse_on_full_disk(op)) accept(op);
+  if (lifecycle_.is(LogPhase::kClosed)) {
+    done({});
+    return;
   }
+  if (lifecycle_.is(LogPhase::kReloading)) {
+    lifecycle_.defer([this, done = std::move(done)] { close(done); });
+    return;
+  }
+  lifecycle_.begin_close(std::move(done));
+  if (lifecycle_.is(LogPhase::kFailed) || lifecycle_.is(LogPhase::kSuspended) ||
+      lifecycle_.read_only()) {
+    const Status why = lifecycle_.read_only() ? Status{} : Status(lifecycle_.failure());
+    tasks_.when_idle([this, why] { finish_close(why); });
+    return;
+  }
+  lifecycle_.transition(LogPhase::kClosing);
+  appender_.refuse_waiting(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
+  tail_.writer().request_sync();
+  tail_.writer().request_trim();
+  tail_.writer().pump();
+  tasks_.when_idle([this] {
+    // Segments that were rolled away from come first. One try: what fails is the close's error.
+    if (lifecycle_.is(LogPhase::kClosing)) checkpoints_.on_durable(tail_.ends().durable_end());
+    tasks_.when_idle([this] { write_final_files(); });
+  });
 }
 
-bool LogCore::idle() const {
-  const bool writer_idle = writer_->failed() ? writer_->quiet() : writer_->idle();
-  return writer_idle && !checkpoints_.busy();
+void LogCore::write_final_files() {
+  if (!lifecycle_.is(LogPhase::kClosing)) {  // failed or abandoned meanwhile
+    finish_close(lifecycle_.failure());
+    return;
+  }
+  if (checkpoints_.has_seals()) {
+    finish_close(checkpoints_.last_error().value_or(
+        make_error(ErrorCode::kIo, "indexes could not be saved").at(directory())));
+    return;
+  }
+  segments_.stop_reads();  // a reader that meets the closed file finds the log closed, too
+  tail_.publish();
+  const auto last = std::make_shared<const FinalFiles>(final_files());
+  // Everything is synced. A page that outlives the log keeps its file, which then goes unasked.
+  const bool is_pinned = segments_.active()->pinned_by_page();
+  const std::shared_ptr<File> file = is_pinned ? nullptr : tail_.writer().file();
+  tasks_.run(
+      [&files = *env_.files, directory = directory(), last, file]() -> Status {
+        ONCELOG_TRY(last->write(files, directory));
+        return file ? file->close() : Status{};
+      },
+      [this, last](const Status& status) {
+        if (status.ok() && lifecycle_.is(LogPhase::kClosing)) {
+          checkpoints_.advance_recovery_point(last->end);
+          last->tell(*env_.root, metadata_.name(),
+                     checkpoints_.recovery_point());  // 0 too, as Kafka
+          closed_clean_ = true;
+        }
+        finish_close(status);
+      });
 }
 
-/// Runs `then` once nothing is queued, in flight or being saved.
-void LogCore::when_idle(std::function<void()> then) {
-  idle_waiters_.push_back(std::move(then));
-  check_idle();
-}
-
-void LogCore::check_idle() {
-  if (idle_waiters_.empty() || !idle()) return;
-  // From the mailbox: we may be deep inside the writer, which the waiter may replace.
-  for (std::function<void()>& waiter : std::exchange(idle_waiters_, {})) {
-    env_.shard->post([self = shared_from_this(), waiter = std::move(waiter)] {
-      if (self->idle()) {
-        waiter();
-      } else {
-        self->when_idle(waiter);
-      }
+void LogCore::finish_close(const Status& status) {
+  tail_.acks().fail_polls(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
+  lifecycle_.transition(LogPhase::kClosed);
+  tail_.publish();
+  for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
+    segment->unpin();
+    env_.cache->forget(*segment);
+  }
+  tail_.writer()
+      .release_files();  // a closed log stays known to its store, and there may be thousands
+  const Done finish = [this, status](const Status& removed) {
+    checkpoints_.write_root([this, status, removed](const Status& saved) {
+      if (!saved.ok()) closed_clean_ = false;
+      lifecycle_.end_close(!status.ok() ? status : !saved.ok() ? saved : removed);
     });
-  }
-}
-
-void LogCore::on_writer_failed(const Error& error) {
-  if (state_ == State::kFailed || state_ == State::kClosed) return;
-  Error reason = error;
-  if (reason.path.empty()) reason.path = directory();
-  RingQueue<AppendOp*> unwritten = std::exchange(unwritten_, {});
-  RingQueue<RolledSegment> rolled = std::exchange(rolled_to_, {});
-  checkpoints_.drop_seals();
-  const bool full =
-      error.code == ErrorCode::kDiskFull && (state_ == State::kOpen || state_ == State::kReloading);
-  unwritten_data_ = 0;
-  if (full) {
-    state_ = State::kReloading;
-    env_.root->reserve().set_full();
-    env_.notify(StoreEvent::Kind::kDiskFull, metadata_.name(), to_string(reason));
-  } else {
-    state_ = State::kFailed;
-    has_failed_ = reason.code != ErrorCode::kNotOpen;
-    failure_ = reason;
-    const bool on_purpose = reason.code == ErrorCode::kNotOpen;  // abandoned: no failure (H-090)
-    if (!on_purpose) {
-      if (failure_.code != ErrorCode::kDiskFull) failure_.code = ErrorCode::kIo;
-      env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(reason));
-    }
-  }
-  acks_.fail(reason);
-  for (; !unwritten.empty(); unwritten.pop_front())
-    unwritten.front()->answer(reason);
-  refuse_waiting(reason);
-  for (; !rolled.empty(); rolled.pop_front()) {
-    if (rolled.front().done) rolled.front().done(reason);
-  }
-  if (full) {
-    when_idle([this] { recover_from_full(); });
-  } else {
-    acks_.fail_polls(reason);
-    run_deferred();
-    check_idle();  // who waits may have waited for just this
-  }
-}
-
-/// Answers the callers that wait for room.
-void LogCore::refuse_waiting(const Error& why) {
-  RingQueue<AppendOp*> waiting = std::exchange(waiting_, {});
-  for (; !waiting.empty(); waiting.pop_front())
-    waiting.front()->answer(why);
-}
-
-void LogCore::run_deferred() {
-  for (std::function<void()>& message : std::exchange(deferred_, {}))
-    message();
+    lifecycle_.run_deferred();
+  };
+  reaper_.remove_last_files(compactor_.unfinished_files(), finish);
 }
 
 void LogCore::abandon(const Error& why) {
-  if (state_ == State::kClosed) return;
-  const std::shared_ptr<LogCore> self = shared_from_this();
-  writer_->abandon(why);
-  on_writer_failed(why);
-  state_ = State::kClosed;
-  ++generation_;
-  publish();
-  when_idle([this] { writer_->release_files(); });
-  if (!closing_) ended_ = true;  // else `end_close` says so
+  if (lifecycle_.is(LogPhase::kClosed)) return;
+  const std::shared_ptr<void> self = tasks_.keep_alive();
+  appender_.stop(why);
+  lifecycle_.transition(LogPhase::kClosed);
+  tail_.publish_generation();
+  tasks_.when_idle([this] { tail_.writer().release_files(); });
+  if (!lifecycle_.is_closing()) lifecycle_.end_close({});
 }
 
 }  // namespace oncelog

@@ -1,100 +1,137 @@
-// A log as its shard sees it: everything behind `Log`. Split by path, each in a log_*.cc.
+// A log as its shard sees it. Owns the parts of the log, routes calls to them, and coordinates the
+// operations that involve all of them: load, option changes and close.
 //
-//   append: validate, place, check, enqueue, apply | write, index, publish, sync, acknowledge
+// Each part refers only to parts declared before it.
 //
-// INVARIANTS
-//   I2, I3  see Watermarks and ReadView.
-//   I4  an index entry's position is the start of a batch below the written end.
-//   I7  after the first failed write or sync nothing is acknowledged until the log is loaded anew.
-// STATES
-//   kOpen -> kReloading (truncate, disk full) -> kOpen | kFull | kFailed
-//   kOpen -> kClosing -> kClosed;  any -> kFailed (on_writer_failed) -> kClosed
-// THREADS  members marked "any thread"; all else the shard's driver.
+// THREADS  the shard's driver, except where marked.
 #pragma once
 
-#include <atomic>
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/log.h"
+#include "oncelog/log_options.h"
+#include "oncelog/log_state.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
 
-#include "index/leader_epoch_cache.h"
 #include "index/producer_state.h"
+#include "index/sidecar.h"
 #include "recovery/plan/recover.h"
-#include "storage/writer/segment_writer.h"
-#include "txn/append/ack_queue.h"
-#include "txn/append/append_path.h"
-#include "txn/append/append_placer.h"
+#include "txn/append/append_op.h"
+#include "txn/append/appender.h"
+#include "txn/append/log_tail.h"
+#include "txn/append/segment_roller.h"
+#include "txn/checkpoint/final_files.h"
 #include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/sidecar_builder.h"
 #include "txn/log/log_destination.h"
 #include "txn/log/log_gauges.h"
+#include "txn/log/log_reloader.h"
+#include "txn/maintenance/checkpointer.h"
+#include "txn/maintenance/compactor.h"
+#include "txn/maintenance/file_reaper.h"
 #include "txn/maintenance/log_scrub.h"
-#include "txn/maintenance/log_upkeep.h"
+#include "txn/maintenance/retention.h"
+#include "txn/maintenance/segment_swapper.h"
 #include "txn/read/log_reader.h"
 #include "txn/segment/read_view.h"
+#include "txn/segment/segment_set.h"
+#include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
+#include "txn/state/log_lifecycle.h"
 #include "txn/state/log_metadata.h"
+#include "txn/state/log_tasks.h"
+#include "txn/state/recovery_options.h"
 
 namespace oncelog {
 
-class LogCore final : public SegmentWriter::Owner, public std::enable_shared_from_this<LogCore> {
+class LogCore final : public std::enable_shared_from_this<LogCore> {
  public:
-  LogCore(const LogEnvironment& env, TopicPartition name, std::string directory,
+  LogCore(LogEnvironment env, TopicPartition name, std::string directory,
           const LogOptions& options);
 
   // ---- any thread
   const TopicPartition& name() const { return metadata_.name(); }
   const std::string& directory() const { return metadata_.directory(); }
   Shard& shard() const { return *env_.shard; }
-  const ReadView& view() const { return view_; }
+  const ReadView& view() const { return segments_.view(); }
   LogOptions options() const { return metadata_.copy_options(); }
   LeaderEpochCache epochs() const { return metadata_.copy_epochs(); }
   const RecoveryReport& report() const { return metadata_.report(); }
   std::string topic_id() const { return metadata_.topic_id(); }
-  Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const;
+  Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const {
+    return appender_.validate(std::move(bytes), append);
+  }
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const {
     return reader_.fetch(request, buffer);
   }
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const {
     return reader_.offset_for_timestamp(timestamp, isolation);
   }
+  /// Returns after the last callback that was queued until then.
+  Status close_and_wait();
+  /// The log is offline until it is reopened.
+  bool has_failed() const { return lifecycle_.has_failed(); }
+  bool is_closed() const { return lifecycle_.has_ended(); }  ///< or abandoned
+  bool closed_clean() const { return closed_clean_; }        ///< REQUIRES: is_closed().
 
-  Status close_and_wait();  ///< returns after the last callback that was queued until then
-  bool has_failed() const { return has_failed_; }  ///< takes nothing until it is opened again
-  bool is_closed() const { return ended_; }        ///< or abandoned, with nothing left to do for it
-  bool closed_clean() const { return closed_clean_; }  ///< REQUIRES: is_closed().
-
-  // ---- driver
-  /// Takes over what recovery loaded and opens the active file for writing. I/O errors. A log that
-  /// is loaded anew stays kReloading until its sidecar is on the disk. First by whoever opens it.
+  // ---- opening; the first call may come from any thread
+  /// Takes the recovered state and opens the active segment. An I/O error changes nothing.
   Status install(LoadedLog loaded);
-  void append(AppendOp& op);  ///< keeps a pointer to it until it is answered
-  void when(Offset offset, Isolation isolation, Done ready);
-  Result<Offset> set_high_watermark(Offset offset);
-  void assign_leader_epoch(LeaderEpoch epoch, Done done);
-  void delete_records(Offset offset, std::function<void(Result<Offset>)> done);
-  void truncate(Offset offset, bool fully, Done done);
-  void roll(std::function<void(Result<Offset>)> done);
-  void flush(Done done);
+  void set_recorded_unsynced_bytes(std::int64_t bytes) { sidecar_.set_unsynced_bytes_max(bytes); }
+  Sidecar make_sidecar() const { return checkpointer_.make_sidecar(); }
+
+  // ---- appends and replication
+  void append(AppendOp& op) { appender_.append(op); }
+  void flush(Done done) { tail_.flush(std::move(done)); }
+  void roll(std::function<void(Result<Offset>)> done) { roller_.roll(std::move(done)); }
+  void when(Offset offset, Isolation isolation, Done ready) {
+    tail_.when(offset, isolation, std::move(ready));
+  }
+  Result<Offset> set_high_watermark(Offset offset) { return tail_.set_high_watermark(offset); }
+  void assign_leader_epoch(LeaderEpoch epoch, Done done) {
+    appender_.assign_leader_epoch(epoch, std::move(done));
+  }
+  void truncate(Offset offset, bool fully, Done done) {
+    reloader_.truncate(offset, fully, std::move(done));
+  }
+
+  // ---- producers
+  const ProducerState& producers() const { return tail_.producers(); }
+  /// The transactions whose markers readers cannot see yet.
+  std::vector<OngoingTxn> undecided_txns() const;
   Result<VerificationToken> start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                Sequence sequence, int transaction_version);
+  void require_verification();  ///< the store has a transaction coordinator
   Result<std::size_t> expire_producers();
-  void apply_retention(std::function<void(Result<std::size_t>)> done) {
-    upkeep_.apply_retention(std::move(done));
+
+  // ---- maintenance
+  void tick();
+  void delete_records(Offset offset, std::function<void(Result<Offset>)> done) {
+    retention_.delete_records(offset, std::move(done));
+  }
+  void apply_retention(Retention::SegmentsDone done) {
+    retention_.apply_retention(std::move(done));
   }
   void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
-    upkeep_.compact(run, done);
+    compactor_.compact(run, done);
   }
-  double compaction_wanted() const { return upkeep_.compaction_wanted(); }
-  LogGauges gauges() const;
+  double compaction_wanted() const { return compactor_.compaction_wanted(); }
   std::vector<SealedSegment> sealed_segments() const;
   /// Rewrites a sealed segment's indexes. kBusy if it is gone or the log is being changed.
   void save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
                     Done done);
+  void set_options(const LogOptions& options, Done done);
+  Result<LogState> state() const;
+  LogGauges gauges() const;
+
+  // ---- the data directory
   bool is_in(const DataDir& root) const { return env_.root == &root; }
   /// The data directory became full, or has space again.
   void on_space_changed();
@@ -102,121 +139,39 @@ class LogCore final : public SegmentWriter::Owner, public std::enable_shared_fro
   void fail(const Error& why);
   /// Reloads the log from another directory. Appends wait; readers continue with the old files.
   void hand_over(const LogDestination& move, const Done& done);
-  Result<LogState> state();
-  std::vector<OngoingTxn> undecided_txns() const;  ///< readers cannot see their markers yet
-  const ProducerState& producers() const { return producers_; }
-  void set_options(const LogOptions& options, Done done);
-  void require_verification();  ///< from now on: the store has a transaction coordinator
-  void close(Done done);
-  void abandon(const Error& why);  ///< the store goes away or the log is deleted: write nothing
-  /// Calls `then` once nothing of an abandoned log is in flight.
-  void when_abandoned(std::function<void()> then) { when_idle(std::move(then)); }
-  /// W as the sidecar on the disk has it.
-  void set_recorded_unsynced_bytes(std::int64_t bytes) { unsynced_bytes_recorded_ = bytes; }
-  void tick();                   ///< flush.ms, idle checkpoint, sidecar, high watermark
-  Sidecar make_sidecar() const;  ///< as of now. REQUIRES: nothing queued or in flight.
 
-  void on_writes_done(std::size_t count) override;
-  void on_progress() override;
-  void on_roll_needed(Offset base) override;
-  void on_writer_failed(const Error& error) override;
+  // ---- closing
+  void close(Done done);
+  /// Ends the log without writing anything: it is deleted, or the store is destroyed.
+  void abandon(const Error& why);
+  /// Calls `then` once nothing of an abandoned log is in flight.
+  void when_abandoned(std::function<void()> then) { tasks_.when_idle(std::move(then)); }
 
  private:
-  friend class LogUpkeep;
-  enum class State : std::uint8_t { kOpen, kReloading, kFull, kClosing, kClosed, kFailed };
-  // log_core.cc
-  Status check_open() const;
-  void publish();
-  Offset data_end() const;
-  Marks current_marks() const;
-  void update_high_watermark();
-  void when_idle(std::function<void()> then);
-  void check_idle();
-  bool idle() const;
-  void resume();
-  void run_deferred();
-  void refuse_waiting(const Error& why);
-  SegmentWriter::Options writer_options() const;
-  // log_append.cc
-  void accept(AppendOp& op);
-  Result<std::int64_t> place_offsets(AppendOp& op) const;
-  void answer_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
-  void roll_for(const AppendOp& op, std::int64_t bytes);
-  void add_epochs(const AppendOp& op);
-  void store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update);
-  bool must_be_listed(Offset base) const;
-  void start_segment(Offset base);
-  void finish_roll(Result<std::shared_ptr<File>> file);
-  void enter_segment(Result<std::shared_ptr<File>> file);
-  void cut_and_reload(Offset offset, bool fully, const Done& done);
-  void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done);
-  void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
-  void end_reload(const Status& status, const Done& done);
-  void recover_from_full();
-  void raise_log_start(Offset start);
-  void defer(std::function<void()> call);
-  // log_close.cc
-  void write_final_files(const Done& done);
-  void finish_close(const Status& status, const Done& done);
-  void end_close(const Status& status, const Done& done);
-  // log_place.cc, log_insight.cc
-  struct NextPlace {
-    DataDir* root = nullptr;
-    std::string path;
-    bool is_taken = false;
-  };
-  bool refuse_on_full_disk(AppendOp& op) const;
-  void write_markers(IoRequest request, const Shard::IoDone& done);
-  void hand_over_idle(const LogDestination& move, const Done& done);
-  void arrive();
-  FinalFiles final_files();
-  // log_timers.cc
-  void save_sidecar(Done done);
-  void fill_producers(Sidecar& sidecar) const;
+  LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_}; }
+  FinalFiles final_files() { return checkpointer_.final_files(retention_.left_deleted()); }
+  void apply_options(const LogOptions& options);
+  void write_final_files();
+  void finish_close(const Status& status);
 
-  LogEnvironment env_;  // constant, but for `root`, which only the driver uses
+  SegmentSet segments_;
+  LogEnvironment env_;  // constant except for `root`, which only the driver uses
   LogMetadata metadata_;
-  ReadView view_;
+  LogLifecycle lifecycle_;
+  LogTasks tasks_;
   LogReader reader_;
-  std::shared_ptr<NextPlace> next_place_;
-  State state_ = State::kClosed;
-  Error failure_;
-  std::uint64_t generation_ = 0;
-  Offset readable_end_ = kUnlimited;  // lower while files are cut: nothing above is read
-  std::shared_ptr<const SegmentList> list_;
-  std::unique_ptr<SegmentWriter> writer_;
-  ProducerState producers_;
-  AppendPlacer placer_;
-  std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepted batches go to
-  RingQueue<RolledSegment> rolled_to_;
-  RingQueue<AppendOp*> unwritten_;  // accepted, in order
-  std::size_t unwritten_data_ = 0;  // of these: not a coordinator's
-  AckQueue acks_{0};
-  RingQueue<AppendOp*> waiting_;  // blocked callers, in order
-  std::vector<std::function<void()>> idle_waiters_;
-  std::vector<std::function<void()>> deferred_;  // what came while reloading
-  std::int64_t deferred_bytes_ = 0;              // of the appends among them
-  std::function<void()> unfinished_cut_;         // begun, and stopped by a full disk: goes first
-  bool closing_ = false;                         // from the first `close` to its answer
-  std::vector<Done> closers_;                    // the others that wait for that answer
-  bool files_given_up_ = false;                  // readers may not start any more
-  std::atomic<bool> ended_{false};               // see is_closed
-  std::atomic<bool> has_failed_{false};
-  Offset log_start_ = 0;
-  Offset high_watermark_ = 0;
-  bool embedder_moves_ = false;
-  bool read_only_ = false;
-  bool loaded_once_ = false;
-  bool closed_clean_ = false;
   LogCheckpoints checkpoints_;
-  LogUpkeep upkeep_;
-  std::int64_t bytes_since_sidecar_ = 0;
-  std::int64_t last_append_ns_ = 0;
-  std::int64_t last_flush_ns_ = 0;
-  std::int64_t last_high_watermark_save_ns_ = 0;
-  bool sidecar_stale_ = false;
-  std::int64_t unsynced_bytes_recorded_ = kUnsyncedUnlimited;  // W in the sidecar
-  Offset sidecar_offset_ = 0;                                  // where the newest one ends
+  SidecarBuilder sidecar_;
+  LogTail tail_;
+  SegmentRoller roller_;
+  Appender appender_;
+  Checkpointer checkpointer_;
+  FileReaper reaper_;
+  Retention retention_;
+  SegmentSwapper swapper_;
+  Compactor compactor_;
+  LogReloader reloader_;
+  bool closed_clean_ = false;
 };
 
 }  // namespace oncelog

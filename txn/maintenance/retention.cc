@@ -1,24 +1,241 @@
-// The retention decision. Sums of sizes are 64 bits: a log is larger than any of its files (H-108).
+// Retention and delete_records of an open log.
 #include "txn/maintenance/retention.h"
 
-namespace oncelog {
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+#include <utility>
 
-std::size_t count_deletable(const std::vector<RetentionSegment>& segments,
-                            std::int64_t active_bytes, const RetentionLimits& limits,
-                            const std::function<bool(std::size_t)>& is_expired) {
-  std::int64_t total = active_bytes;
-  for (const RetentionSegment& segment : segments)
-    total += segment.bytes;
+#include "storage/base/mutant.h"
+#include "storage/segment/file_names.h"
+#include "txn/maintenance/retention_rules.h"
+#include "txn/segment/segment_files.h"
+
+namespace oncelog {
+namespace {
+
+/// What one background task renames: others wait for its thread.
+constexpr std::size_t kSegmentsPerTask = 64;
+
+Status mark_segments_deleted(FileSystem& files, const std::string& directory,
+                             const std::vector<std::shared_ptr<LogSegment>>& gone,
+                             std::vector<std::string>& renamed) {
+  constexpr std::array kSnapshotOnly{FileKind::kSnapshot};
+  for (const std::shared_ptr<LogSegment>& segment : gone) {
+    segment->set_suffix(std::string(suffix_of(FileStage::kDeleted)));
+    const Offset base = segment->base_offset();
+    ONCELOG_TRY(mark_deleted(files, directory, base, kSegmentFileKinds, renamed));
+    ONCELOG_TRY(mark_deleted(files, directory, base, kSnapshotOnly, renamed));
+  }
+  return files.sync_directory(directory);
+}
+
+}  // namespace
+
+Retention::Retention(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
+                     LogTail& tail, SegmentRoller& roller, FileReaper& reaper)
+    : env_(log.env),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      checkpoints_(checkpoints),
+      sidecar_(sidecar),
+      tail_(tail),
+      roller_(roller),
+      reaper_(reaper) {}
+
+bool Retention::is_expired(const LogSegment& segment, TimestampMs now_ms) const {
+  if (!metadata_.options().cleanup_delete || metadata_.options().retention_ms < 0) return false;
+  TimestampMs newest = segment.largest_timestamp();
+  if (newest < 0 || newest > now_ms) {
+    // No timestamp, or one in the future: the time of the last append decides (H-054).
+    env_.shard->metrics().count_untimed_segment();
+    const Result<FileStat> stat = env_.files->stat(segment.path(".log"));
+    if (!stat.ok()) return false;
+    newest = stat->modified_ms;
+  }
+  return now_ms - newest > metadata_.options().retention_ms;
+}
+
+std::size_t Retention::deletable_segments() const {
+  const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
+  const TimestampMs now_ms = env_.clock->wall_ms();
+  std::vector<RetentionSegment> sealed;
+  for (std::size_t i = 0; i + 1 < segments.size(); ++i)
+    sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
+  RetentionLimits limits;
+  limits.log_start = segments_.log_start();
+  limits.safe_end = std::min(segments_.high_watermark(), checkpoints_.recovery_point());
+  if (metadata_.options().cleanup_delete) limits.bytes_max = metadata_.options().retention_bytes;
+  return count_deletable(sealed, segments.back()->size(), limits,
+                         [&](std::size_t index) { return is_expired(*segments[index], now_ms); });
+}
+
+void Retention::apply_retention(SegmentsDone done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open.error());
+    return;
+  }
+  if (lifecycle_.is(LogPhase::kSuspended)) {  // what may go would make space
+    lifecycle_.defer([this, done = std::move(done)] { apply_retention(done); });
+    return;
+  }
+  if (!lifecycle_.is_open() || lifecycle_.read_only()) {
+    done(std::size_t{0});
+    return;
+  }
+  const TimestampMs now_ms = env_.clock->wall_ms();
+  reaper_.begin_removal();
+  if (reaper_.is_removing()) {
+    reaper_.when_removed([this, done](const Status& gone) {
+      if (gone.ok()) {
+        apply_retention(done);
+      } else {
+        done(Error(gone.error()));
+      }
+    });
+    return;
+  }
+  // Old enough as a whole: the active segment is rolled away from first, so that it can go too.
+  const std::size_t deletable = deletable_segments();
+  const LogSegment& active = *segments_.active();
+  const bool all_old =
+      deletable + 1 == segments_.all().size() && active.size() > 0 && tail_.writer().idle() &&
+      active.next_offset() <= segments_.high_watermark() && is_expired(active, now_ms);
+  if (!all_old) {
+    drop_segments(deletable, std::move(done));
+    return;
+  }
+  roller_.roll([this, self = tasks_.keep_alive(), done](const Result<Offset>& rolled) {
+    if (!rolled.ok()) {
+      done(rolled.error());
+      return;
+    }
+    // Its derived files are saved first; the recovery point passes it then.
+    tasks_.when_idle([this, self, done] {
+      const bool open = lifecycle_.is_open();  // not closed or being cut meanwhile
+      drop_segments(open ? deletable_segments() : 0, done);
+    });
+  });
+}
+
+void Retention::drop_segments(std::size_t count, SegmentsDone done) {
+  if (count == 0) {
+    done(std::size_t{0});
+    return;
+  }
+  const Offset start = std::max(segments_.log_start(), segments_.all()[count]->base_offset());
+  checkpoints_.save_log_start(
+      segments_.log_start(), start,
+      [this, self = tasks_.keep_alive(), start, done = std::move(done)](Status saved) {
+        if (!saved.ok()) {
+          done(std::move(saved).error());
+          return;
+        }
+        raise_log_start(start);
+        drop_segments_below(start, 0, done);
+      });
+}
+
+/// Goes on until nothing is left below `start`. REQUIRES: the log start, `start` or above, is
+/// durable.
+void Retention::drop_segments_below(Offset start, std::size_t dropped, const SegmentsDone& done) {
+  if (paused_) {
+    after_pause_.emplace_back([this, self = tasks_.keep_alive(), start, dropped, done] {
+      drop_segments_below(start, dropped, done);
+    });
+    return;
+  }
+  const bool open = lifecycle_.is_open();  // not closed or being cut meanwhile
+  auto list = std::make_shared<SegmentList>(*segments_.list());
   std::size_t count = 0;
-  for (const RetentionSegment& segment : segments) {
-    if (segment.next_base > limits.safe_end) break;
-    const bool below_start = segment.next_base <= limits.log_start;
-    const bool too_much = limits.bytes_max >= 0 && total - segment.bytes >= limits.bytes_max;
-    if (!below_start && !too_much && !is_expired(count)) break;
-    total -= segment.bytes;
+  while (open && count < kSegmentsPerTask && count + 1 < list->segments.size() &&
+         list->segments[count + 1]->base_offset() <= start) {
     ++count;
   }
-  return count;
+  if (count == 0) {  // or another pass was faster
+    env_.shard->metrics().count_deleted_segments(dropped);
+    done(dropped);
+    return;
+  }
+  const auto first = list->segments.begin();
+  std::vector<std::shared_ptr<LogSegment>> gone(first, first + static_cast<std::ptrdiff_t>(count));
+  list->segments.erase(first, first + static_cast<std::ptrdiff_t>(count));
+  tail_.publish_list(list);
+  auto renamed = std::make_shared<std::vector<std::string>>();
+  tasks_.run([&files = *env_.files, directory = metadata_.directory(), gone,
+              renamed] { return mark_segments_deleted(files, directory, gone, *renamed); },
+             [this, gone, renamed, start, total = dropped + count, done](const Status& status) {
+               reaper_.add_deleted(*renamed);
+               for (const std::shared_ptr<LogSegment>& segment : gone)
+                 checkpoints_.forget_snapshot_file(segment->base_offset());
+               if (status.ok()) {
+                 drop_segments_below(start, total, done);
+               } else {
+                 left_deleted_ = true;
+                 done(Error(status.error()));
+               }
+             });
+}
+
+void Retention::delete_records(Offset offset, std::function<void(Result<Offset>)> done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open.error());
+    return;
+  }
+  if (!lifecycle_.is_open()) {
+    lifecycle_.defer([this, offset, done = std::move(done)] { delete_records(offset, done); });
+    return;
+  }
+  const Offset start = offset == -1 ? segments_.high_watermark() : offset;
+  if (start < 0 || start > segments_.high_watermark()) {
+    done(make_error(ErrorCode::kOffsetOutOfRange,
+                    "the high watermark is " + std::to_string(segments_.high_watermark()))
+             .at(metadata_.directory())
+             .with_offset(start));
+    return;
+  }
+  if (start <= segments_.log_start()) {
+    done(segments_.log_start());
+    return;
+  }
+  if (ONCELOG_MUTANT(kDeleteUnsaved)) {
+    env_.root->set_log_start(metadata_.name(), start);
+    raise_log_start(start);
+    return done(start);
+  }
+  checkpoints_.save_log_start(
+      segments_.log_start(), start,
+      [this, self = tasks_.keep_alive(), start, done = std::move(done)](Status saved) {
+        if (saved.ok()) {
+          raise_log_start(start);
+          done(start);
+        } else {
+          done(std::move(saved).error());
+        }
+      });
+}
+
+/// REQUIRES: `start` is durable, so that what readers see from now on cannot come back.
+void Retention::raise_log_start(Offset start) {
+  if (start <= segments_.log_start() || lifecycle_.is(LogPhase::kClosed)) return;
+  segments_.set_log_start(start);
+  tail_.producers().txns().on_log_start(start);
+  LeaderEpochCache epochs = metadata_.epochs();
+  if (epochs.truncate_from_start(start)) {
+    metadata_.set_epochs(epochs);
+    checkpoints_.save_epochs(epochs);
+  }
+  sidecar_.mark_stale();
+  tail_.publish();
+}
+
+void Retention::resume() {
+  paused_ = false;
+  for (const std::function<void()>& waiting : std::exchange(after_pause_, {}))
+    waiting();
 }
 
 }  // namespace oncelog

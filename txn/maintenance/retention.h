@@ -1,33 +1,71 @@
-// Which sealed segments a retention pass may delete: the decision alone (RETENTION_COMPACTION.md
-// 1).
+// Advances the log start offset and deletes segments by age, size or log start, oldest first.
+//
+// INVARIANTS
+//   Nothing at or above the high watermark or the recovery point is deleted.
+//   The log start is durable before the first file is renamed, so it never moves back.
+// THREADS  the shard's driver.
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <vector>
 
+#include "oncelog/result.h"
 #include "oncelog/types.h"
+
+#include "txn/append/log_tail.h"
+#include "txn/append/segment_roller.h"
+#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/sidecar_builder.h"
+#include "txn/maintenance/file_reaper.h"
+#include "txn/segment/segment_set.h"
+#include "txn/state/log_context.h"
+#include "txn/state/log_environment.h"
+#include "txn/state/log_lifecycle.h"
+#include "txn/state/log_metadata.h"
+#include "txn/state/log_tasks.h"
 
 namespace oncelog {
 
-struct RetentionSegment {
-  Offset next_base = 0;  ///< base offset of the segment behind it
-  std::int64_t bytes = 0;
-};
+class Retention {
+ public:
+  using SegmentsDone = std::function<void(Result<std::size_t>)>;
 
-struct RetentionLimits {
-  Offset log_start = 0;
-  /// Nothing at or above it goes: the least of the high watermark and the recovery point (H-046).
-  Offset safe_end = 0;
-  std::int64_t bytes_max = -1;  ///< of the whole log; -1: any size
-};
+  Retention(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
+            LogTail& tail, SegmentRoller& roller, FileReaper& reaper);
 
-/// How many of the oldest segments go: each lies below the log start, or is more than `bytes_max`
-/// without it still holds, or is expired; the first that stays ends the pass. `segments` are the
-/// sealed ones in offset order; `active_bytes` counts, but the active segment never goes.
-std::size_t count_deletable(const std::vector<RetentionSegment>& segments,
-                            std::int64_t active_bytes, const RetentionLimits& limits,
-                            const std::function<bool(std::size_t)>& is_expired);
+  /// Returns the number of deleted segments.
+  void apply_retention(SegmentsDone done);
+  /// Returns the new log start offset.
+  void delete_records(Offset offset, std::function<void(Result<Offset>)> done);
+  /// Whether a failed deletion may have left segments below the log start on disk.
+  bool left_deleted() const { return left_deleted_; }
+
+  /// Holds back segment deletion while a compaction swap renames files.
+  void pause() { paused_ = true; }
+  void resume();
+
+ private:
+  bool is_expired(const LogSegment& segment, TimestampMs now_ms) const;
+  std::size_t deletable_segments() const;
+  void drop_segments(std::size_t count, SegmentsDone done);
+  void drop_segments_below(Offset start, std::size_t dropped, const SegmentsDone& done);
+  void raise_log_start(Offset start);
+
+  const LogEnvironment& env_;
+  LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  SegmentSet& segments_;
+  LogCheckpoints& checkpoints_;
+  SidecarBuilder& sidecar_;
+  LogTail& tail_;
+  SegmentRoller& roller_;
+  FileReaper& reaper_;
+
+  bool left_deleted_ = false;
+  bool paused_ = false;
+  std::vector<std::function<void()>> after_pause_;
+};
 
 }  // namespace oncelog

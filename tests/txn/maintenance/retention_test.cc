@@ -1,12 +1,12 @@
 // The retention decision by itself.
-#include "txn/maintenance/retention.h"
-
 #include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <vector>
 
 #include <gtest/gtest.h>
+
+#include "txn/maintenance/retention_rules.h"
 
 namespace oncelog {
 namespace {

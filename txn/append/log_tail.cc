@@ -1,0 +1,131 @@
+// The log tail: publishing marks, flushes and long polls.
+#include "txn/append/log_tail.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "txn/state/recovery_options.h"
+
+namespace oncelog {
+namespace {
+
+/// Keeps what memory knew of a producer's older batches when the files (a snapshot holds one batch
+/// per producer) brought back the same last batch.
+void keep_cached_batches(const ProducerState& before, ProducerState& loaded) {
+  std::vector<std::pair<ProducerId, ProducerEntry>> restored;
+  for (const auto& [id, entry] : loaded.producers()) {
+    const std::optional<ProducerEntry> old = before.find(id);
+    if (!old || old->epoch != entry.epoch || entry.batch_count == 0) continue;
+    ProducerEntry merged = entry;
+    merged.batch_count = 0;
+    for (const ProducerBatch& batch : old->cached()) {
+      if (batch.last_offset <= entry.cached().back().last_offset) merged.add(batch);
+    }
+    const bool same_end =
+        merged.batch_count > entry.batch_count && merged.cached().back() == entry.cached().back();
+    if (same_end) restored.emplace_back(id, merged);
+  }
+  for (const auto& [id, entry] : restored)
+    loaded.replace_batches(id, entry);
+}
+
+}  // namespace
+
+LogTail::LogTail(const LogContext& log)
+    : metadata_(log.metadata), lifecycle_(log.lifecycle), segments_(log.segments) {}
+
+void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producers) {
+  if (writer_) keep_cached_batches(producers_, producers);
+  writer_ = std::move(writer);
+  producers_ = std::move(producers);
+  // The options may have changed during the load.
+  producers_.set_options(producer_options_of(metadata_.options()));
+  producers_.txns().on_high_watermark(segments_.high_watermark());
+  acks_.restart(ends().accepted_end());
+}
+
+Marks LogTail::current_marks() const {
+  Marks marks = segments_.marks(ends(), producers_.txns());
+  marks.open = marks.open && !lifecycle_.is(LogPhase::kClosed);
+  marks.reloading = lifecycle_.is(LogPhase::kReloading);
+  return marks;
+}
+
+void LogTail::publish_generation() {
+  segments_.next_generation();
+  publish();
+}
+
+void LogTail::start_sync() {
+  writer_->request_sync();
+  writer_->pump();
+}
+
+void LogTail::publish() {
+  const Marks marks = current_marks();
+  segments_.publish(marks);
+  acks_.advance(ends(), marks);
+}
+
+/// Readers that have the list before it find out: the generation moves before and after.
+void LogTail::publish_list(const std::shared_ptr<SegmentList>& list) {
+  publish_generation();
+  segments_.replace(list);
+  publish_generation();
+}
+
+void LogTail::update_high_watermark() {
+  if (segments_.embedder_moves()) return;
+  const Watermarks& marks = ends();
+  const Offset end = metadata_.options().effective_visibility() == Visibility::kDurable
+                         ? marks.durable_end()
+                         : marks.written_end();
+  if (end <= segments_.high_watermark() || lifecycle_.is(LogPhase::kReloading)) return;
+  segments_.set_high_watermark(end);
+  producers_.txns().on_high_watermark(end);
+}
+
+Result<Offset> LogTail::set_high_watermark(Offset offset) {
+  ONCELOG_TRY(lifecycle_.check_open());
+  segments_.let_embedder_move();
+  // Never back: readers may have seen what lies below it.
+  segments_.set_high_watermark(
+      std::max(segments_.high_watermark(), std::min(offset, current_marks().written_end)));
+  producers_.txns().on_high_watermark(segments_.high_watermark());
+  publish();
+  return segments_.high_watermark();
+}
+
+void LogTail::flush(Done done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open);
+    return;
+  }
+  if (!lifecycle_.is_open()) {
+    lifecycle_.defer([this, done = std::move(done)] { flush(done); });
+    return;
+  }
+  acks_.add_flush(ends().accepted_end(), std::move(done));
+  writer_->request_sync();
+  publish();
+  writer_->pump();
+}
+
+void LogTail::when(Offset offset, Isolation isolation, Done ready) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    ready(open);
+    return;
+  }
+  acks_.add_poll(offset, isolation, std::move(ready));
+  publish();
+}
+
+void LogTail::fill_producers(Sidecar& sidecar) const {
+  sidecar.producers = list_producers(producers_);
+  sidecar.active.last_stable_offset =
+      producers_.txns().first_unstable(segments_.log_start()).value_or(ends().accepted_end());
+}
+
+}  // namespace oncelog

@@ -1,0 +1,163 @@
+// Rolling: the decision, the new file, and sealing the old segment.
+#include "txn/append/segment_roller.h"
+
+#include <algorithm>
+#include <string>
+
+#include "index/producer_snapshot.h"
+#include "storage/base/assert.h"
+#include "txn/segment/segment_files.h"
+
+namespace oncelog {
+
+SegmentRoller::SegmentRoller(const LogContext& log, LogCheckpoints& checkpoints,
+                             SidecarBuilder& sidecar, LogTail& tail)
+    : env_(log.env),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      checkpoints_(checkpoints),
+      sidecar_(sidecar),
+      tail_(tail) {}
+
+void SegmentRoller::load() {
+  accept_indexes_ = segments_.active()->pinned_indexes();
+  placer_ = AppendPlacer(segments_.active()->facts(), *accept_indexes_, env_.clock->wall_ms());
+}
+
+void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
+  if (const Status open = lifecycle_.check_writable(); !open.ok()) {
+    done(open.error());
+    return;
+  }
+  if (!lifecycle_.is_open()) {
+    lifecycle_.defer([this, done = std::move(done)] { roll(done); });
+    return;
+  }
+  if (placer_.empty()) {
+    done(placer_.base_offset());
+    return;
+  }
+  start_segment(checkpoints_.base_for(tail_.ends().accepted_end()));
+  rolled_to_.back().done = std::move(done);
+  tail_.writer().pump();
+}
+
+/// Starts a new segment when the append does not fit into the one that appends go to.
+void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
+  AppendPlacer::Incoming incoming;
+  incoming.bytes = bytes;
+  incoming.last_offset = op.batches.back().header.last_offset();
+  incoming.max_timestamp = op.input.max_timestamp;
+  const Offset first = op.batches.front().header.base_offset;
+  Offset new_base = checkpoints_.base_for(std::max(first, tail_.ends().accepted_end()));
+  if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;
+  // An empty active segment is left behind only when its base cannot hold the offset (H-053).
+  const bool is_there = placer_.empty() && placer_.base_offset() == new_base;
+  if (!is_there && placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) {
+    start_segment(new_base);
+  }
+}
+
+/// I11: a segment is in the sidecar before its first byte when its base alone would mislead
+/// recovery: behind a gap, which means lost batches elsewhere, and where the sidecar ends, at or
+/// below which a segment that is not listed was made by another writer.
+bool SegmentRoller::must_be_listed(Offset base) const {
+  const Offset data_end = checkpoints_.base_for(tail_.ends().accepted_end());
+  return base > data_end || base == sidecar_.end_offset();
+}
+
+void SegmentRoller::start_segment(Offset base) {
+  SidecarSegment facts;
+  facts.base_offset = base;
+  RolledSegment rolled;
+  rolled.segment =
+      std::make_shared<LogSegment>(*env_.cache, metadata_.directory() + '/' + file_stem(base),
+                                   facts, metadata_.options().segment_index_bytes);
+  rolled.indexes = std::make_shared<SegmentIndexes>();
+  rolled.indexes->offset =
+      std::make_unique<OffsetIndex>(base, metadata_.options().segment_index_bytes);
+  rolled.indexes->time = std::make_unique<TimeIndex>(base, metadata_.options().segment_index_bytes);
+  rolled.indexes->txn = std::make_unique<TxnIndex>(base);
+  tail_.producers().set_map_end(base);
+  if (checkpoints_.wants_snapshot(base)) {
+    rolled.snapshot = encode_producer_snapshot(tail_.producers());
+    checkpoints_.take_snapshot(base);
+  }
+  const bool listed = must_be_listed(base);
+  tail_.writer().enqueue_roll(base, listed);
+  if (listed) {
+    rolled.listed_by = std::make_unique<Sidecar>();
+    tail_.fill_producers(*rolled.listed_by);
+    sidecar_.set_end_offset(base);
+  }
+  placer_ = AppendPlacer(facts, *rolled.indexes, env_.clock->wall_ms());
+  accept_indexes_ = rolled.indexes;
+  rolled_to_.push_back(std::move(rolled));
+}
+
+void SegmentRoller::on_roll_needed(Offset base) {
+  ONCELOG_ASSERT(!rolled_to_.empty() && rolled_to_.front().segment->base_offset() == base);
+  auto file = std::make_shared<Result<std::shared_ptr<File>>>(std::shared_ptr<File>());
+  env_.shard->background(
+      [&files = *env_.files, root = env_.root, directory = metadata_.directory(), base, file] {
+        *file = root->reserve().run(Reserve::Use::kLog,
+                                    [&] { return create_segment_file(files, directory, base); });
+      },
+      [this, self = tasks_.keep_alive(), file] { finish_roll(std::move(*file)); });
+}
+
+/// The new file is there. Nothing is written to it yet, and before it everything is synced where
+/// the sidecar has to list it.
+void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
+  if (!file.ok() || tail_.writer().failed() || !rolled_to_.front().listed_by) {
+    enter_segment(std::move(file));
+    return;
+  }
+  const RolledSegment& rolled = rolled_to_.front();
+  Sidecar sidecar = sidecar_.build();
+  sidecar.producers = std::move(rolled.listed_by->producers);
+  sidecar.active.last_stable_offset = rolled.listed_by->active.last_stable_offset;
+  sidecar.sealed.push_back(std::exchange(sidecar.active.segment, {}));
+  sidecar.active.segment.base_offset = rolled.segment->base_offset();
+  sidecar.active.offset = rolled.segment->base_offset();
+  checkpoints_.save_sidecar(sidecar, nullptr, [this, file = std::move(file)](const Status& saved) {
+    if (saved.ok()) {
+      enter_segment(file);
+    } else {
+      enter_segment(saved.error());
+    }
+  });
+}
+
+/// The active segment is sealed, and the one that was created becomes the active one.
+void SegmentRoller::enter_segment(Result<std::shared_ptr<File>> file) {
+  if (!file.ok() || tail_.writer().failed()) {
+    tail_.writer().roll_done(std::move(file));
+    return;
+  }
+  RolledSegment rolled = std::move(rolled_to_.front());
+  rolled_to_.pop_front();
+  const std::shared_ptr<LogSegment>& old = segments_.active();
+  const SidecarSegment& facts = old->facts();
+  LogCheckpoints::Seal seal;
+  seal.segment = old;
+  seal.indexes = old->pinned_indexes();
+  seal.indexes->time->maybe_append(facts.largest_timestamp, facts.largest_timestamp_offset, true);
+  seal.end = rolled.segment->base_offset();
+  seal.snapshot = std::move(rolled.snapshot);
+  checkpoints_.add_seal(std::move(seal));
+  old->pin(nullptr, old->pinned_indexes());  // the file goes to the cache: few stay open (H-098)
+
+  rolled.segment->pin(*file, rolled.indexes);
+  auto list = std::make_shared<SegmentList>(*segments_.list());
+  list->segments.push_back(rolled.segment);
+  segments_.replace(list);
+  env_.notify(StoreEvent::Kind::kRolled, metadata_.name(),
+              "segment " + std::to_string(rolled.segment->base_offset()));
+  tail_.writer().roll_done(std::move(file));
+  if (rolled.done) rolled.done(segments_.active()->base_offset());
+}
+
+}  // namespace oncelog

@@ -1,0 +1,87 @@
+// Assigns accepted batches to segments, and rolls to new segments.
+//
+// A roll is decided when a batch is accepted. Its file is created when the writer reaches it, so
+// several rolls may be pending.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/sidecar.h"
+#include "storage/base/ring_queue.h"
+#include "txn/append/append_op.h"
+#include "txn/append/append_placer.h"
+#include "txn/append/log_tail.h"
+#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/sidecar_builder.h"
+#include "txn/segment/segment_set.h"
+#include "txn/state/log_context.h"
+#include "txn/state/log_environment.h"
+#include "txn/state/log_lifecycle.h"
+#include "txn/state/log_metadata.h"
+#include "txn/state/log_tasks.h"
+
+namespace oncelog {
+
+class SegmentRoller {
+ public:
+  /// A segment that accepts batches and has no file yet.
+  struct RolledSegment {
+    std::shared_ptr<LogSegment> segment;
+    std::shared_ptr<SegmentIndexes> indexes;
+    std::optional<std::vector<std::byte>> snapshot;  ///< producer state at its base, if changed
+    std::function<void(Result<Offset>)> done;        ///< of an explicit roll
+    /// Producer state at its base, if the sidecar must list the segment before its first byte.
+    std::unique_ptr<Sidecar> listed_by;
+  };
+
+  SegmentRoller(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
+                LogTail& tail);
+
+  /// Continues in the active segment of a recovered log.
+  void load();
+  /// Starts a new segment unless the current one is empty. Returns the active base offset.
+  void roll(std::function<void(Result<Offset>)> done);
+  void roll_for(const AppendOp& op, std::int64_t bytes);
+  /// Accounts for one batch. Returns whether it gets an index entry.
+  bool place(const BatchHeader& header) {
+    return placer_.place(header, metadata_.options().index_interval_bytes);
+  }
+  void add_aborted(const AbortedTxn& txn) { accept_indexes_->txn->append(txn); }
+
+  /// The writer has reached the oldest pending roll.
+  void on_roll_needed(Offset base);
+  /// The writer has failed: returns the rolls that it will not reach.
+  RingQueue<RolledSegment> take_pending() { return std::exchange(rolled_to_, {}); }
+
+ private:
+  bool must_be_listed(Offset base) const;
+  void start_segment(Offset base);
+  void finish_roll(Result<std::shared_ptr<File>> file);
+  void enter_segment(Result<std::shared_ptr<File>> file);
+
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  SegmentSet& segments_;
+  LogCheckpoints& checkpoints_;
+  SidecarBuilder& sidecar_;
+  LogTail& tail_;
+
+  AppendPlacer placer_;
+  std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepts batches
+  RingQueue<RolledSegment> rolled_to_;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,62 @@
+// Builds the sidecar of a log, and tracks how far the stored one lags behind.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "oncelog/types.h"
+
+#include "index/sidecar.h"
+#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/segment/segment_set.h"
+#include "txn/state/log_context.h"
+#include "txn/state/log_environment.h"
+#include "txn/state/log_metadata.h"
+
+namespace oncelog {
+
+class SidecarBuilder {
+ public:
+  SidecarBuilder(const LogContext& log, const LogCheckpoints& checkpoints);
+
+  /// The sidecar of the written segments, without producer state.
+  Sidecar build() const;
+
+  /// The bound on unsynced bytes that later sidecars record.
+  void set_unsynced_bytes_max(std::int64_t bytes) { unsynced_bytes_max_ = bytes; }
+  /// Where the newest sidecar ends.
+  Offset end_offset() const { return end_offset_; }
+  void set_end_offset(Offset offset) { end_offset_ = offset; }
+
+  bool is_stale() const { return is_stale_; }
+  void mark_stale() { is_stale_ = true; }
+  std::int64_t bytes_since_save() const { return bytes_since_save_; }
+  void on_written(std::int64_t bytes) { bytes_since_save_ += bytes; }
+  void on_save_started(Offset end);
+
+  /// Until `end_swap`, sidecars list both a compacted segment and those that it replaces.
+  void begin_swap(std::vector<SidecarSegment> replaced, const SidecarSegment& cleaned);
+  /// The compacted segment is in the log's segment list now.
+  void on_swap_visible() { cleaned_.reset(); }
+  void end_swap();
+
+ private:
+  void list_replaced(Sidecar& sidecar) const;
+
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  const SegmentSet& segments_;
+  const LogCheckpoints& checkpoints_;
+
+  std::int64_t unsynced_bytes_max_ = kUnsyncedUnlimited;
+  Offset end_offset_ = 0;
+  bool is_stale_ = false;
+  std::int64_t bytes_since_save_ = 0;
+  std::vector<SidecarSegment> replaced_;
+  std::optional<SidecarSegment> cleaned_;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,366 @@
+// Truncation, recovery in place and moves.
+#include "txn/log/log_reloader.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "oncelog/log_options.h"
+
+#include "index/derived_file.h"
+#include "storage/base/mutant.h"
+#include "txn/append/log_journal.h"
+#include "txn/segment/segment_files.h"
+#include "txn/state/recovery_options.h"
+
+namespace oncelog {
+namespace {
+
+RecoverOptions reload_options_of(const LogOptions& options, TimestampMs now_ms) {
+  RecoverOptions recover = recover_options_of(options);
+  recover.now_ms = now_ms;
+  recover.on_damage = OnDamage::kFail;
+  return recover;
+}
+
+Result<LoadedLog> load_again(FileSystem& files, const std::string& directory, const RootFacts& root,
+                             const RecoverOptions& options) {
+  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, directory, root, options));
+  return apply(files, std::move(plan));
+}
+
+/// For readers: without the segments whose files are about to go.
+std::shared_ptr<SegmentList> list_below(Offset offset, const SegmentList& all, SegmentCache& cache,
+                                        const std::string& directory) {
+  auto list = std::make_shared<SegmentList>(all);
+  std::vector<std::shared_ptr<LogSegment>>& segments = list->segments;
+  while (!segments.empty() && segments.back()->base_offset() >= offset)
+    segments.pop_back();
+  if (!segments.empty()) return list;
+  SidecarSegment nothing;
+  nothing.base_offset = offset;
+  segments.push_back(
+      std::make_shared<LogSegment>(cache, directory + '/' + file_stem(offset), nothing, 0));
+  return list;
+}
+
+/// An offset below which batches stay when the log is cut. One that reaches over the cut goes
+/// whole, so nothing of its segment is sure to, and compaction may have left the one before it to
+/// end below its base, or empty.
+Offset sure_to_stay(const SegmentList& list, Offset cut) {
+  std::size_t i = list.floor(cut);
+  while (i > 0 && list.segments[i - 1]->size() == 0)
+    --i;
+  const Offset base = list.segments[i]->base_offset();
+  return i == 0 ? base : std::min(base, list.segments[i - 1]->next_offset());
+}
+
+Status forget_sidecar(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY(remove_if_exists(files, directory + '/' + std::string(kSidecarFile)));
+  return files.sync_directory(directory);
+}
+
+}  // namespace
+
+LogReloader::LogReloader(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail,
+                         Appender& appender, Checkpointer& checkpointer, Install install)
+    : env_(log.env),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      checkpoints_(checkpoints),
+      tail_(tail),
+      appender_(appender),
+      checkpointer_(checkpointer),
+      install_(std::move(install)) {}
+
+void LogReloader::truncate(Offset offset, bool fully, Done done) {
+  if (const Status open = lifecycle_.check_writable(); !open.ok()) {
+    done(open);
+    return;
+  }
+  if (offset < 0) {
+    done(make_error(ErrorCode::kOffsetOutOfRange, "a negative offset").with_offset(offset));
+    return;
+  }
+  if (!lifecycle_.is_open()) {
+    lifecycle_.defer(
+        [this, offset, fully, done = std::move(done)] { truncate(offset, fully, done); });
+    return;
+  }
+  if (!fully && offset >= tail_.ends().accepted_end()) {
+    LeaderEpochCache epochs = metadata_.epochs();
+    if (!epochs.truncate_from_end(tail_.ends().accepted_end())) {
+      done({});
+      return;
+    }
+    metadata_.set_epochs(epochs);
+    checkpoints_.save_epochs(epochs, std::move(done));
+    return;
+  }
+  lifecycle_.transition(LogPhase::kReloading);
+  // The sidecar goes, and with it what tells of batches that a power cut took.
+  tail_.start_sync();
+  tasks_.when_idle(
+      [this, offset, fully, done = std::move(done)] { cut_and_reload(offset, fully, done); });
+}
+
+void LogReloader::cut_and_reload(Offset offset, bool fully, const Done& done) {
+  if (!lifecycle_.is(LogPhase::kReloading)) {
+    done(lifecycle_.is(LogPhase::kFailed) ? Status(lifecycle_.failure()) : lifecycle_.check_open());
+    return;
+  }
+  if (tail_.writer().failed()) {  // the disk got full meanwhile: first back to the acknowledged end
+    lifecycle_.defer([this, offset, fully, done] { truncate(offset, fully, done); });
+    return;
+  }
+  if (env_.root->left_journal().holds(metadata_.name())) {  // its replay would bring back what goes
+    auto settled = std::make_shared<Status>();
+    const Done fail = [settled, done](const Status&) { done(*settled); };
+    const auto go_on = [this, self = tasks_.keep_alive(), settled, offset, fully, done, fail] {
+      if (settled->ok() || !lifecycle_.is(LogPhase::kReloading))
+        return cut_and_reload(offset, fully, done);
+      end_reload({}, fail);  // nothing has changed: the log goes on
+    };
+    env_.shard->background([root = env_.root, name = metadata_.name(),
+                            settled] { *settled = root->left_journal().settle(name); },
+                           go_on);
+    return;
+  }
+  unfinished_cut_ = [this, offset, fully] { cut_and_reload(offset, fully, [](const Status&) {}); };
+  const bool restart = fully || offset < segments_.all().front()->base_offset();
+  checkpoints_.drop_seals();
+  segments_.limit_reads(restart ? segments_.log_start() : std::max(offset, segments_.log_start()));
+  hide_segments_from(restart ? segments_.log_start() : offset);
+
+  RootFacts root;
+  // Never higher than it was: until the files are cut, this vouches for them.
+  root.recovery_point = std::min(checkpoints_.recovery_point(),
+                                 restart ? offset : sure_to_stay(*segments_.list(), offset));
+  root.log_start = restart ? offset : std::min(segments_.log_start(), offset);
+  if (!ONCELOG_MUTANT(kFloorNotLowered)) {
+    env_.root->set_recovery_point(metadata_.name(), *root.recovery_point);
+  }
+  // Lowered only when the files are cut: a crash before would bring deleted records back. Raised at
+  // once, so that the end may lie anywhere below it.
+  if (restart) env_.root->set_log_start(metadata_.name(), std::max(segments_.log_start(), offset));
+  env_.root->lower_high_watermark(metadata_.name(), std::min(segments_.high_watermark(), offset));
+  env_.root->lower_cleaned_to(metadata_.name(), offset);
+  CutOptions cut;
+  cut.offset = offset;
+  cut.copy_always = segments_.is_pinned_by_page(cut.offset);
+  const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
+  reload(
+      [&files = *env_.files, root_dir = env_.root, name = metadata_.name(),
+       directory = metadata_.directory(), cut, restart, root, options]() -> Result<LoadedLog> {
+        ONCELOG_TRY(root_dir->write());
+        ONCELOG_TRY(forget_sidecar(files, directory));
+        if (restart) {
+          const std::string no_epochs = LeaderEpochCache().encode();
+          ONCELOG_TRY(replace_file(files, directory, std::string(kLeaderEpochFile),
+                                   std::as_bytes(std::span(no_epochs))));
+          ONCELOG_TRY(restart_segment_files(files, directory, cut.offset));
+        } else {
+          ONCELOG_TRY(cut_segment_files(files, directory, cut));
+        }
+        root_dir->set_log_start(name, *root.log_start);
+        ONCELOG_TRY(root_dir->write());
+        return load_again(files, directory, root, options);
+      },
+      offset, done);
+}
+
+void LogReloader::recover() {
+  if (lifecycle_.is(LogPhase::kClosed) || lifecycle_.is(LogPhase::kFailed)) return;
+  lifecycle_.transition(LogPhase::kReloading);
+  // Some of the files may be cut and others not: there is no way back, only on.
+  if (const std::function<void()> cut = unfinished_cut_) return cut();
+  // The acknowledged end: what was answered with success or what readers could see, never lower.
+  const Offset end =
+      std::max({tail_.acks().acked_end(), segments_.high_watermark(), tail_.ends().durable_end()});
+  segments_.limit_reads(end);
+  hide_segments_from(end);
+  RootFacts root;
+  root.recovery_point = checkpoints_.recovery_point();
+  root.log_start = segments_.log_start();
+  CutOptions cut;
+  cut.offset = end;
+  cut.copy_always = segments_.is_pinned_by_page(cut.offset);
+  const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
+  reload(
+      [&files = *env_.files, directory = metadata_.directory(), cut, root,
+       options]() -> Result<LoadedLog> {
+        ONCELOG_TRY(cut_segment_files(files, directory, cut));
+        return load_again(files, directory, root, options);
+      },
+      end, [](const Status&) {});
+}
+
+void LogReloader::hand_over(const LogDestination& move,
+                            const std::function<FinalFiles()>& final_files, const Done& done) {
+  if (const Status open = lifecycle_.check_writable(); !open.ok()) {
+    done(open);
+    return;
+  }
+  const auto again = [this, self = tasks_.keep_alive(), move, final_files, done] {
+    hand_over(move, final_files, done);
+  };
+  if (!lifecycle_.is_open()) {
+    lifecycle_.defer(again);
+    return;
+  }
+  lifecycle_.transition(LogPhase::kReloading);
+  tail_.start_sync();
+  tasks_.when_idle([this, move, final_files, done, again] {
+    if (!lifecycle_.is(LogPhase::kReloading)) {
+      done(lifecycle_.is(LogPhase::kFailed) ? Status(lifecycle_.failure())
+                                            : lifecycle_.check_open());
+    } else if (tail_.writer().failed()) {  // the disk got full: first back to the acknowledged end
+      lifecycle_.defer(again);
+    } else {
+      hand_over_idle(move, final_files(), done);
+    }
+  });
+}
+
+void LogReloader::hand_over_idle(const LogDestination& move, FinalFiles final_files,
+                                 const Done& done) {
+  const auto last = std::make_shared<const FinalFiles>(std::move(final_files));
+  RootFacts here;
+  here.recovery_point = checkpoints_.recovery_point();
+  here.log_start = segments_.log_start();
+  RootFacts there = here;
+  there.recovery_point = last->end;
+  const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
+  const auto next = std::make_shared<NextPlace>();
+  next->root = move.root;
+  next->path = move.directory;
+  next_place_ = next;
+  checkpoints_.drop_seals();  // `place` saves what they would have saved
+  const auto placed = std::make_shared<std::optional<LogDestination::Placed>>();
+  reload(
+      [&files = *env_.files, from = metadata_.directory(), place = move.place,
+       segments = segments_.list(), last, here, there, options, next,
+       placed]() -> Result<LoadedLog> {
+        if (!*placed) *placed = place(*last, *segments);  // once, if loading has to be tried again
+        const Status& status = (*placed)->status;
+        next->is_taken = status.ok();
+        if (next->is_taken) return load_again(files, next->path, there, options);
+        if (!(*placed)->stays) return make_error(ErrorCode::kIo, status.error().message).at(from);
+        return load_again(files, from, here, options);
+      },
+      tail_.ends().accepted_end(),
+      [placed, done](const Status& loaded) {
+        // Without a try `loaded` says why.
+        const bool has_moved = !*placed || (*placed)->status.ok();
+        done(has_moved ? loaded : (*placed)->status);
+      });
+}
+
+void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end,
+                         const Done& done) {
+  // The cache may hold files and indexes of what is cut.
+  for (const std::shared_ptr<LogSegment>& segment : segments_.all())
+    env_.cache->forget(*segment);
+  tail_.writer().release_files();
+  const auto background = [this](std::function<Status()> work, Done then) {
+    tasks_.run(std::move(work), std::move(then));
+  };
+  auto loaded = std::make_shared<std::optional<Result<LoadedLog>>>();
+  const auto finish = [this, self = tasks_.keep_alive(), loaded, log_end,
+                       done](const Status& status) {
+    if (!status.ok()) *loaded = status.error();
+    // `background` still counts this task; the log is swapped in the next message.
+    env_.shard->post(
+        [this, self, loaded, log_end, done] { finish_reload(std::move(**loaded), log_end, done); });
+  };
+  const auto load_files = [this, background, finish, loaded,
+                           load = std::move(load)](const Status& settled) {
+    // Once it was given up its files may be another's.
+    const Status status = settled.ok() ? lifecycle_.check_open() : settled;
+    if (!status.ok()) return finish(status);
+    background(
+        [load, loaded, root = env_.root]() -> Status {
+          *loaded = root->reserve().run(Reserve::Use::kLog, load);
+          return {};
+        },
+        finish);
+  };
+  settle_journal(*env_.files, *env_.root, metadata_.name(), background, load_files);
+}
+
+void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done) {
+  arrive();
+  if (lifecycle_.is(LogPhase::kClosed)) {
+    done(lifecycle_.check_open());
+    return;
+  }
+  Status status = loaded.status();
+  if (loaded.ok()) {
+    // A batch that reached over the cut went whole: the next offset is the one asked for all the
+    // same, as in Kafka (RECOVERY.md 7).
+    const bool inside_batch = loaded->log_end < log_end && !loaded->read_only;
+    if (inside_batch) {
+      loaded->log_end = log_end;
+      loaded->epochs = metadata_.epochs();
+      loaded->epochs.truncate_from_end(log_end);
+    }
+    const bool covered = loaded->sidecar_covers;
+    status = install_(std::move(loaded).value());
+    if (status.ok() && inside_batch) checkpoints_.save_epochs(metadata_.epochs());
+    if (status.ok() && !covered) {
+      // I11: without a sidecar the next opening takes the log for a broker's.
+      checkpoints_.save_sidecar(checkpointer_.make_sidecar(), nullptr,
+                                [this, done](const Status& saved) { end_reload(saved, done); });
+      return;
+    }
+  }
+  end_reload(status, done);
+}
+
+void LogReloader::arrive() {
+  const std::shared_ptr<NextPlace> next = std::exchange(next_place_, nullptr);
+  if (next == nullptr || !next->is_taken) return;
+  env_.root = next->root;
+  metadata_.set_directory(next->path);
+}
+
+void LogReloader::end_reload(const Status& status, const Done& done) {
+  if (lifecycle_.is(LogPhase::kClosed)) {
+    done(lifecycle_.check_open());
+    return;
+  }
+  if (status.ok()) {
+    unfinished_cut_ = nullptr;
+    lifecycle_.transition(LogPhase::kOpen);
+    tail_.publish();
+    lifecycle_.run_deferred();
+    appender_.resume();
+    done({});
+    return;
+  }
+  lifecycle_.fail(status.error());
+  appender_.refuse_waiting(lifecycle_.failure());
+  lifecycle_.run_deferred();
+  if (lifecycle_.failure().code == ErrorCode::kDiskFull) {
+    lifecycle_.transition(
+        LogPhase::kSuspended);  // what waited was refused; the next append tries again
+  } else {
+    lifecycle_.latch_failure();
+    tail_.acks().fail_polls(lifecycle_.failure());
+    env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(lifecycle_.failure()));
+  }
+  done(status);
+}
+
+void LogReloader::hide_segments_from(Offset offset) {
+  tail_.publish_generation();
+  segments_.show_only(list_below(offset, *segments_.list(), *env_.cache, metadata_.directory()));
+  tail_.publish_generation();
+}
+
+}  // namespace oncelog

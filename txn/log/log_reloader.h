@@ -1,0 +1,82 @@
+// Reloads an open log from its files: for a truncation, a move, or after a recoverable write error.
+//
+// The files are changed first. Recovery then rebuilds the state, as it does on open, while appends
+// wait. A truncation first lowers the recovery point durably and removes the sidecar, so that after
+// a crash the directory claims no more than it holds.
+//
+// INVARIANTS
+//   An interrupted truncation is completed before the log resumes.
+//   I11  the log resumes with a sidecar on disk.
+// THREADS  the shard's driver.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "recovery/plan/recover.h"
+#include "txn/append/appender.h"
+#include "txn/append/log_tail.h"
+#include "txn/checkpoint/final_files.h"
+#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/log/log_destination.h"
+#include "txn/maintenance/checkpointer.h"
+#include "txn/segment/segment_set.h"
+#include "txn/state/log_context.h"
+#include "txn/state/log_environment.h"
+#include "txn/state/log_lifecycle.h"
+#include "txn/state/log_metadata.h"
+#include "txn/state/log_tasks.h"
+
+namespace oncelog {
+
+class LogReloader {
+ public:
+  /// Gives the recovered state to all parts of the log.
+  using Install = std::function<Status(LoadedLog)>;
+
+  LogReloader(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail, Appender& appender,
+              Checkpointer& checkpointer, Install install);
+
+  void truncate(Offset offset, bool fully, Done done);
+  /// Completes an interrupted truncation, or else discards unacknowledged data, and reloads.
+  /// REQUIRES: nothing is in flight.
+  void recover();
+  /// Reloads from another directory. `final_files` is called once the log is idle.
+  void hand_over(const LogDestination& move, const std::function<FinalFiles()>& final_files,
+                 const Done& done);
+
+ private:
+  struct NextPlace {
+    DataDir* root = nullptr;
+    std::string path;
+    bool is_taken = false;  // set by the executor before the load ends
+  };
+
+  void cut_and_reload(Offset offset, bool fully, const Done& done);
+  void hand_over_idle(const LogDestination& move, FinalFiles final_files, const Done& done);
+  void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done);
+  void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
+  void arrive();
+  void end_reload(const Status& status, const Done& done);
+  void hide_segments_from(Offset offset);
+
+  LogEnvironment& env_;
+  LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  SegmentSet& segments_;
+  LogCheckpoints& checkpoints_;
+  LogTail& tail_;
+  Appender& appender_;
+  Checkpointer& checkpointer_;
+
+  const Install install_;
+  std::function<void()> unfinished_cut_;   // an interrupted truncation
+  std::shared_ptr<NextPlace> next_place_;  // during a move
+};
+
+}  // namespace oncelog

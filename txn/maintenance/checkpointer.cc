@@ -1,0 +1,129 @@
+// Periodic syncs and checkpoints, and the files written on close.
+#include "txn/maintenance/checkpointer.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/producer_snapshot.h"
+#include "storage/segment/watermarks.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kMs = 1'000'000;
+constexpr std::int64_t kIdleNs = 100 * kMs;            // then the durable floor follows
+constexpr std::int64_t kTrimIdleNs = 1'000 * kMs;      // then zeros written ahead are given back
+constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then the sidecar is brought up to date
+constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
+constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
+constexpr std::int64_t kProducerBytes = 200;  // about what the sidecar takes for one
+
+}  // namespace
+
+Checkpointer::Checkpointer(const LogContext& log, LogCheckpoints& checkpoints,
+                           SidecarBuilder& sidecar, LogTail& tail)
+    : env_(log.env),
+      metadata_(log.metadata),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      checkpoints_(checkpoints),
+      sidecar_(sidecar),
+      tail_(tail) {}
+
+void Checkpointer::tick(std::int64_t last_append_ns) {
+  const std::int64_t now = env_.clock->monotonic_ns();
+  const Watermarks& marks = tail_.ends();
+  const std::int64_t idle_ns = now - last_append_ns;
+  if (marks.durable_end() == marks.accepted_end()) {
+    last_flush_ns_ = now;
+  } else if (idle_ns >= kIdleNs || (now - last_flush_ns_) / kMs >= metadata_.options().flush_ms) {
+    tail_.start_sync();
+  }
+  if (idle_ns >= kTrimIdleNs) {
+    tail_.writer().request_trim();
+    tail_.writer().pump();
+  }
+  // Below the end: a segment that begins there later must not find its predecessor passed before
+  // that one's indexes are in place. A broker would not notice a missing .txnindex.
+  const Offset below_end = std::max(segments_.active()->base_offset(),
+                                    std::min(marks.durable_end(), segments_.data_end()) - 1);
+  if (idle_ns >= kIdleNs && checkpoints_.advance_recovery_point(below_end)) {
+    sidecar_.mark_stale();
+    checkpoints_.write_root();
+  }
+  const auto producers = static_cast<std::int64_t>(tail_.producers().producers().size());
+  const std::int64_t sidecar_bytes = std::max(kSidecarBytesMin, 8 * kProducerBytes * producers);
+  const bool much = sidecar_.bytes_since_save() >= sidecar_bytes;
+  if (much || (sidecar_.is_stale() && idle_ns >= kSidecarIdleNs)) save_sidecar({});
+  if (segments_.embedder_moves() && now - last_high_watermark_save_ns_ >= kHighWatermarkNs) {
+    last_high_watermark_save_ns_ = now;
+    env_.root->set_high_watermark(metadata_.name(), segments_.high_watermark());
+    if (env_.root->dirty()) checkpoints_.write_root();
+  }
+}
+
+void Checkpointer::save_sidecar(Done done) {
+  if (!done) done = [](const Status&) {};
+  // State is that of the accepted end, now; segments are those of the same place, later: when
+  // everything accepted so far is written. It goes to the disk when all of that is durable.
+  auto producers = std::make_shared<Sidecar>();
+  tail_.fill_producers(*producers);
+  const Offset end = tail_.ends().accepted_end();
+  sidecar_.on_save_started(checkpoints_.base_for(end));
+  tail_.writer().enqueue_mark([this, self = tasks_.keep_alive(), producers, end,
+                               done = std::move(done)](const Status& written) mutable {
+    if (!written.ok()) {
+      done(written);
+      return;
+    }
+    auto sidecar = std::make_shared<Sidecar>(sidecar_.build());
+    const std::shared_ptr<SegmentIndexes> indexes = segments_.active()->pinned_indexes();
+    sidecar->producers = std::move(producers->producers);
+    sidecar->active.last_stable_offset = producers->active.last_stable_offset;
+    tail_.acks().add_flush(
+        end, [this, self, sidecar, indexes, done = std::move(done)](const Status& durable) {
+          if (!durable.ok()) {
+            done(durable);
+            return;
+          }
+          checkpoints_.save_sidecar(*sidecar, indexes, done);
+        });
+    tail_.publish();
+  });
+  tail_.writer().pump();
+}
+
+FinalFiles Checkpointer::final_files(bool left_deleted) {
+  FinalFiles out;
+  out.end = segments_.data_end();
+  const std::shared_ptr<LogSegment>& active = segments_.active();
+  out.active_base = active->base_offset();
+  out.indexes = active->pinned_indexes();
+  out.indexes->time->maybe_append(active->facts().largest_timestamp,
+                                  active->facts().largest_timestamp_offset, true);
+  tail_.producers().set_map_end(out.end);
+  if (checkpoints_.wants_snapshot(out.end)) {
+    out.snapshot = encode_producer_snapshot(tail_.producers());
+    checkpoints_.take_snapshot(out.end);
+    checkpoints_.add_snapshot_file(out.end);
+  }
+  out.epochs = metadata_.epochs().encode();
+  out.sidecar = encode_sidecar(make_sidecar());
+  const Offset first = segments_.all().front()->base_offset();
+  const bool is_known_by_files = segments_.log_start() <= first && !left_deleted;
+  if (!is_known_by_files) out.log_start = segments_.log_start();
+  if (segments_.embedder_moves()) out.high_watermark = segments_.high_watermark();
+  return out;
+}
+
+Sidecar Checkpointer::make_sidecar() const {
+  Sidecar sidecar = sidecar_.build();
+  tail_.fill_producers(sidecar);
+  return sidecar;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,50 @@
+// Decides when a log syncs and saves its recovery point, sidecar and high watermark. LogCheckpoints
+// writes the files.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+
+#include "index/sidecar.h"
+#include "txn/append/log_tail.h"
+#include "txn/checkpoint/final_files.h"
+#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/sidecar_builder.h"
+#include "txn/segment/segment_set.h"
+#include "txn/state/log_context.h"
+#include "txn/state/log_environment.h"
+#include "txn/state/log_metadata.h"
+#include "txn/state/log_tasks.h"
+
+namespace oncelog {
+
+class Checkpointer {
+ public:
+  Checkpointer(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
+               LogTail& tail);
+
+  /// Starts the periodic work that is due. REQUIRES: the log is open and writable.
+  void tick(std::int64_t last_append_ns);
+  /// Saves a sidecar of everything accepted so far, once that is durable.
+  void save_sidecar(Done done);
+  /// REQUIRES: nothing is queued or in flight.
+  Sidecar make_sidecar() const;
+  /// The files that a close or a move writes. `left_deleted`: segments below the log start may
+  /// still be on disk. REQUIRES: nothing is queued or in flight.
+  FinalFiles final_files(bool left_deleted);
+
+ private:
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  LogTasks& tasks_;
+  const SegmentSet& segments_;
+  LogCheckpoints& checkpoints_;
+  SidecarBuilder& sidecar_;
+  LogTail& tail_;
+
+  std::int64_t last_flush_ns_ = 0;
+  std::int64_t last_high_watermark_save_ns_ = 0;
+};
+
+}  // namespace oncelog

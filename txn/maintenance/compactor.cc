@@ -1,0 +1,314 @@
+// The steps of a compaction pass.
+#include "txn/maintenance/compactor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/segment/file_names.h"
+#include "txn/compaction/group_writer.h"
+#include "txn/segment/segment_files.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::size_t kSkipsTold = 10;  // of one pass, as events
+
+}  // namespace
+
+Compactor::Compactor(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail,
+                     Checkpointer& checkpointer, SegmentSwapper& swapper)
+    : env_(log.env),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      checkpoints_(checkpoints),
+      tail_(tail),
+      checkpointer_(checkpointer),
+      swapper_(swapper) {}
+
+Cleanable Compactor::cleanable() const {
+  std::vector<CleanableSegment> segments;
+  segments.reserve(segments_.all().size());
+  for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
+    segments.push_back({segment->base_offset(), segment->size(), segment->largest_timestamp(),
+                        segment->facts().first_batch_timestamp});
+  }
+  const Marks marks = tail_.current_marks();
+  CleaningLimits limits;
+  limits.log_start = segments_.log_start();
+  limits.log_end = marks.written_end;
+  limits.cleaned_to = env_.root->cleaned_to(metadata_.name());
+  limits.safe_end = std::min(marks.last_stable, checkpoints_.recovery_point());
+  limits.now_ms = env_.clock->wall_ms();
+  limits.lag_min_ms = metadata_.options().min_compaction_lag_ms;
+  limits.lag_max_ms = metadata_.options().max_compaction_lag_ms;
+  return find_cleanable(segments, limits);
+}
+
+bool Compactor::is_due(const Cleanable& range) const {
+  return range.dirty_bytes > 0 &&
+         (range.overdue || range.dirty_ratio() > metadata_.options().min_cleanable_dirty_ratio);
+}
+
+double Compactor::compaction_wanted() const {
+  const bool possible = lifecycle_.is_open() && !lifecycle_.read_only();
+  if (!possible || !metadata_.options().cleanup_compact) return 0;
+  const Cleanable range = cleanable();
+  if (!is_due(range)) return 0;
+  return range.overdue ? 1 + range.dirty_ratio() : range.dirty_ratio();
+}
+
+Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) const {
+  ONCELOG_TRY(lifecycle_.check_writable());
+  if (!metadata_.options().cleanup_compact) {
+    return make_error(ErrorCode::kPolicyViolation, "cleanup.policy has no \"compact\"")
+        .at(metadata_.directory());
+  }
+  if (env_.root->reserve().is_full()) {
+    return make_error(ErrorCode::kDiskFull, "compaction writes before it removes")
+        .at(metadata_.directory());
+  }
+  if (!lifecycle_.is_open() || run->outdated) {
+    return changed_meanwhile(metadata_.directory());
+  }
+  const std::shared_ptr<CompactionRun> running = running_.lock();
+  if (running && running != run) {
+    return make_error(ErrorCode::kBusy, "the log is being compacted").at(metadata_.directory());
+  }
+  return {};
+}
+
+/// Whoever went on would read files that were cut, and say of offsets that are given again that
+/// they are clean (H-107).
+void Compactor::on_reload() {
+  swapper_.on_reload();
+  if (const std::shared_ptr<CompactionRun> running = running_.lock()) running->outdated = true;
+  running_.reset();
+}
+
+void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
+  if (const Status allowed = check_compaction(run); !allowed.ok()) {
+    done(allowed.error());
+    return;
+  }
+  running_ = run;
+  if (run->cleaner) {
+    step(run, done);
+  } else if (run->options.only_if_due) {
+    choose(run, done);
+  } else {
+    seal_first([this, self = tasks_.keep_alive(), run, done](const Status& sealed) {
+      if (sealed.ok()) {
+        choose(run, done);
+      } else {
+        done(sealed.error());
+      }
+    });
+  }
+}
+
+/// Segments that were rolled away from just now have their indexes saved, so that the pass can
+/// have them too.
+void Compactor::seal_first(std::function<void(Status)> then) {
+  const Offset active_base = segments_.active()->base_offset();
+  if (checkpoints_.recovery_point() >= active_base) {
+    then({});
+    return;
+  }
+  tail_.flush([this, self = tasks_.keep_alive(), active_base,
+               then = std::move(then)](const Status& flushed) {
+    if (!flushed.ok()) {
+      then(flushed);
+      return;
+    }
+    checkpoints_.when_sealed([this, self, active_base, then] {
+      const bool open = lifecycle_.is_open();
+      if (open && checkpoints_.advance_recovery_point(active_base)) {
+        checkpoints_.write_root();
+      }
+      then({});
+    });
+  });
+}
+
+void Compactor::choose(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
+  if (const Status allowed = check_compaction(run); !allowed.ok()) {  // some time has passed
+    done(allowed.error());
+    return;
+  }
+  run->range = cleanable();
+  if (!run->options.only_if_due || is_due(run->range)) {
+    ask_producers(run, done);
+    return;
+  }
+  CompactionStep nothing;
+  nothing.done = true;
+  nothing.result.cleaned_from = run->range.first_dirty;
+  nothing.result.cleaned_to = run->range.first_dirty;
+  nothing.result.cleanable_to = run->range.first_dirty;
+  done(nothing);
+}
+
+/// A piece of the table per message, so that no append waits for all of it. Who moves on meanwhile
+/// keeps one empty batch more than needed.
+void Compactor::ask_producers(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
+  if (const Status allowed = check_compaction(run); !allowed.ok()) {
+    done(allowed.error());
+    return;
+  }
+  const ProducerTable& table = tail_.producers().producers();
+  if (run->pieces_asked < table.pieces()) {
+    table.visit_sample(run->pieces_asked++, [&](const KnownProducer& producer) {
+      if (!producer.has_batches()) {
+        run->producers.add_without_data({producer.id, producer.epoch});
+      } else if (producer.last_offset() < run->range.end) {
+        run->producers.add_last_batch(producer.last_offset());
+      }
+    });
+    env_.shard->post([this, self = tasks_.keep_alive(), run, done] { ask_producers(run, done); });
+    return;
+  }
+  run->producers.sort();
+  CleaningTask task;
+  task.files = env_.files;
+  task.directory = metadata_.directory();
+  task.list = segments_.view().segments();
+  task.first_dirty = run->range.first_dirty;
+  task.end = run->range.end;
+  task.producers = std::move(run->producers);
+  task.options = metadata_.options();
+  task.now_ms = env_.clock->wall_ms();
+  task.left_base = std::exchange(unfinished_base_, kNoOffset);
+  if (env_.shard->io().has_threads()) task.pace.emplace(env_.shard->metrics());
+  run->cleaner = std::make_unique<Cleaner>(std::move(task));
+  run->begun_ns = env_.clock->monotonic_ns();
+  step(run, done);
+}
+
+/// When the rate that is allowed lets the pass go on.
+std::int64_t Compactor::due_in_ns(const CompactionRun& run) const {
+  const std::int64_t passed_ns = env_.clock->monotonic_ns() - run.begun_ns;
+  const auto rate = static_cast<double>(metadata_.options().cleaner_bytes_per_second_max);
+  const auto wanted_ns =
+      static_cast<std::int64_t>(static_cast<double>(run.cleaner->bytes_moved()) * 1e9 / rate);
+  return wanted_ns - passed_ns;
+}
+
+void Compactor::step(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
+  if (run->ahead) {
+    const Result<Cleaner::Next> next = *std::exchange(run->ahead, {});
+    end_step(run, next, done);
+    return;
+  }
+  if (const std::int64_t wait_ns = due_in_ns(*run); wait_ns > 0) {
+    CompactionStep later;
+    later.wait_ns = wait_ns;
+    done(later);
+    return;
+  }
+  auto next = std::make_shared<std::optional<Result<Cleaner::Next>>>();
+  tasks_.run(
+      [run, next, root = env_.root, name = metadata_.name()]() -> Status {
+        *next = run->cleaner->step();
+        const Result<Cleaner::Next>& stepped = **next;
+        if (!stepped.ok() || *stepped != Cleaner::Next::kSwap) return {};
+        // A replay of what a crash has left would write to the old segments' places.
+        const Status settled = root->left_journal().settle(name);
+        if (!settled.ok()) *next = settled.error();
+        return {};
+      },
+      [this, run, next, done](const Status&) { end_step(run, **next, done); },
+      &env_.lane->executor());
+}
+
+void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
+                         const Result<Cleaner::Next>& next, const StepDone& done) {
+  unfinished_base_ = run->cleaner->writing_base();
+  if (!next.ok()) {
+    // Only a deletion takes a segment's file away.
+    const bool deleted = next.error().code == ErrorCode::kNotFound;
+    done(deleted ? changed_meanwhile(metadata_.directory()) : next.error());
+    return;
+  }
+  switch (*next) {
+    case Cleaner::Next::kStep:
+      done(CompactionStep{});
+      return;
+    case Cleaner::Next::kSwap:
+      swap_and_step(run, done);
+      return;
+    case Cleaner::Next::kDone:
+      finish_pass(*run, done);
+      return;
+  }
+}
+
+/// The disk has to do with the segment that was written, and the processor with the next one.
+void Compactor::swap_and_step(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
+  struct Both {
+    int under_way = 1;
+    Result<CompactionStep> swapped = CompactionStep{};
+  };
+  auto both = std::make_shared<Both>();
+  const auto end_one = [both, done] {
+    if (--both->under_way == 0) done(both->swapped);
+  };
+  CleanedSegment cleaned = run->cleaner->take_segment();
+  unfinished_base_ = kNoOffset;  // from here on the swapper removes it
+  if (due_in_ns(*run) <= 0) {
+    ++both->under_way;
+    tasks_.run(
+        [run]() -> Status {
+          run->ahead = run->cleaner->step();
+          return {};
+        },
+        [this, run, end_one](const Status&) {
+          unfinished_base_ = run->cleaner->writing_base();
+          end_one();
+        },
+        &env_.lane->executor());
+  }
+  swapper_.replace(std::move(cleaned), [both, end_one](const Status& swapped) {
+    if (!swapped.ok()) both->swapped = swapped.error();
+    end_one();
+  });
+}
+
+void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
+  CompactionStep last;
+  last.done = true;
+  last.result = run.cleaner->result();
+  env_.shard->metrics().count_compaction(last.result);
+  for (std::size_t i = 0; i < std::min(last.result.skipped.size(), kSkipsTold); ++i) {
+    env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(),
+                "compaction left as it is: " + last.result.skipped[i].what);
+  }
+  // The checkpoint last: without it the same is cleaned again.
+  env_.root->set_cleaned_to(metadata_.name(),
+                            std::max(run.range.first_dirty, last.result.cleaned_to));
+  checkpoints_.write_root([this, self = tasks_.keep_alive(), last, done](const Status& written) {
+    if (!written.ok() || !lifecycle_.is_open()) {
+      if (written.ok()) {
+        done(last);
+      } else {
+        done(written.error());
+      }
+      return;
+    }
+    checkpointer_.save_sidecar([last, done](const Status&) { done(last); });
+    tail_.start_sync();
+  });
+}
+
+std::vector<std::string> Compactor::unfinished_files() const {
+  std::vector<std::string> paths;
+  if (unfinished_base_ == kNoOffset) return paths;
+  paths.reserve(kSegmentFileKinds.size());
+  for (const FileKind kind : kSegmentFileKinds)
+    paths.push_back(metadata_.directory() + '/' +
+                    file_name(kind, unfinished_base_, FileStage::kCleaned));
+  return paths;
+}
+
+}  // namespace oncelog

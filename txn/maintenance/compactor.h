@@ -1,0 +1,111 @@
+// Runs a compaction pass over an open log, one step at a time.
+//
+//   choose   the cleanable range                                   compaction/cleanable.h
+//   ask      which producers' last batches must be kept
+//   step     clean a few megabytes                                 compaction/cleaner.h
+//   swap     a finished segment, concurrently with the next step   segment_swapper.h
+//   finish   the cleaner checkpoint, then a sidecar with the new segments only
+//
+// A truncation, deletion or close between two steps ends the pass.
+//
+// THREADS  the shard's driver; cleaning runs on the maintenance executor.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/compaction.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "txn/append/log_tail.h"
+#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/compaction/cleanable.h"
+#include "txn/compaction/cleaner.h"
+#include "txn/maintenance/checkpointer.h"
+#include "txn/maintenance/segment_swapper.h"
+#include "txn/segment/segment_set.h"
+#include "txn/state/log_context.h"
+#include "txn/state/log_environment.h"
+#include "txn/state/log_lifecycle.h"
+#include "txn/state/log_metadata.h"
+#include "txn/state/log_tasks.h"
+
+namespace oncelog {
+
+/// A compaction pass on its way. Whoever made it keeps it until the last step; without it the pass
+/// is given up.
+struct CompactionRun {
+  explicit CompactionRun(const CompactionOptions& asked) : options(asked) {}
+
+  const CompactionOptions options;
+  Cleanable range;
+  std::size_t pieces_asked = 0;  ///< of the producer table
+  LiveProducers producers;
+  std::unique_ptr<Cleaner> cleaner;  ///< null: not begun
+  /// Of a step that was made while a segment was put in place.
+  std::optional<Result<Cleaner::Next>> ahead;
+  std::int64_t begun_ns = 0;
+  bool outdated = false;  ///< the log was loaded anew: its segments are others now
+};
+
+struct CompactionStep {
+  bool done = false;
+  std::int64_t wait_ns = 0;      ///< the rate is reached: the next step may come so much later
+  CompactionResult result = {};  ///< when it is done
+};
+
+using CompactionStepDone = std::function<void(Result<CompactionStep>)>;
+
+class Compactor {
+ public:
+  using StepDone = CompactionStepDone;
+
+  Compactor(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail,
+            Checkpointer& checkpointer, SegmentSwapper& swapper);
+
+  /// Runs the next step of a pass. kBusy during another pass, or after a truncation or deletion;
+  /// kPolicyViolation without "compact" in cleanup.policy.
+  void compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  bool is_compacting() const { return !running_.expired(); }
+  Cleanable cleanable() const;
+  /// The priority of a pass, for comparison with other logs; 0 if none is due.
+  double compaction_wanted() const;
+  /// The paths of the files that an unfinished pass was writing.
+  std::vector<std::string> unfinished_files() const;
+  /// Ends a pass in progress.
+  void on_reload();
+
+ private:
+  bool is_due(const Cleanable& range) const;
+  Status check_compaction(const std::shared_ptr<CompactionRun>& run) const;
+  void seal_first(std::function<void(Status)> then);
+  void choose(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  void ask_producers(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  std::int64_t due_in_ns(const CompactionRun& run) const;
+  void step(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  void end_step(const std::shared_ptr<CompactionRun>& run, const Result<Cleaner::Next>& next,
+                const StepDone& done);
+  void swap_and_step(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  void finish_pass(const CompactionRun& run, const StepDone& done);
+
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  const LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  const SegmentSet& segments_;
+  LogCheckpoints& checkpoints_;
+  LogTail& tail_;
+  Checkpointer& checkpointer_;
+  SegmentSwapper& swapper_;
+
+  std::weak_ptr<CompactionRun> running_;
+  Offset unfinished_base_ = kNoOffset;  // of the group whose files are being written
+};
+
+}  // namespace oncelog

@@ -1,0 +1,57 @@
+// Removes the ".deleted" files of a log after file.delete.delay.ms, a piece at a time.
+//
+// THREADS  the shard's driver; removal runs on the executor.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/result.h"
+
+#include "txn/datadir/deleted_files.h"
+#include "txn/datadir/file_removal.h"
+#include "txn/state/log_context.h"
+#include "txn/state/log_environment.h"
+#include "txn/state/log_lifecycle.h"
+#include "txn/state/log_metadata.h"
+#include "txn/state/log_tasks.h"
+
+namespace oncelog {
+
+class FileReaper {
+ public:
+  explicit FileReaper(const LogContext& log);
+
+  /// Takes the paths of files that were just renamed to ".deleted".
+  void add_deleted(std::vector<std::string>& paths);
+  /// Starts to remove the files that are due. On a full disk all are due.
+  void begin_removal();
+  /// As `begin_removal`, including files that were skipped because a reader had them open.
+  void remove_due_files();
+  bool is_removing() const { return removing_; }
+  /// REQUIRES: is_removing().
+  void when_removed(Done done) { removal_waiters_.push_back(std::move(done)); }
+  /// On close: removes small files, including `others`. The next open removes the rest.
+  void remove_last_files(const std::vector<std::string>& others, Done done);
+  /// Recovery has removed the files.
+  void on_reload() { static_cast<void>(removal_.take_all()); }
+
+ private:
+  bool take_due_files();
+  void ask_to_remove();
+  bool remove_some();
+  void end_removal(const Status& status);
+
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  const LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+
+  DeletedFiles deleted_;
+  FileRemoval removal_{*env_.files};  // the files that are due
+  bool removing_ = false;
+  std::vector<Done> removal_waiters_;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,49 @@
+// The segment set: list changes and marks.
+#include "txn/segment/segment_set.h"
+
+#include <algorithm>
+
+namespace oncelog {
+
+bool SegmentSet::is_pinned_by_page(Offset offset) const {
+  return std::any_of(all().begin(), all().end(),
+                     [offset](const auto& segment) { return segment->pinned_by_page(offset); });
+}
+
+void SegmentSet::load(const std::shared_ptr<SegmentList>& list, Offset log_start,
+                      Offset high_watermark) {
+  log_start_ = log_start;
+  high_watermark_ = high_watermark;
+  readable_end_ = kUnlimited;
+  next_generation();
+  replace(list);
+}
+
+void SegmentSet::replace(const std::shared_ptr<SegmentList>& list) {
+  list_ = list;
+  view_.publish_segments(list);
+}
+
+void SegmentSet::limit_reads(Offset end) {
+  readable_end_ = end;
+  high_watermark_ = std::min(high_watermark_, end);
+}
+
+void SegmentSet::stop_reads() {
+  reads_stopped_ = true;
+  next_generation();
+}
+
+Marks SegmentSet::marks(const Watermarks& written, const OngoingTxns& txns) const {
+  Marks marks;
+  marks.log_start = log_start_;
+  marks.high_watermark = high_watermark_;
+  marks.last_stable = txns.last_stable(log_start_, high_watermark_);
+  marks.durable_end = std::min(written.durable_end(), readable_end_);
+  marks.written_end = std::min(written.written_end(), readable_end_);
+  marks.generation = generation_;
+  marks.open = !reads_stopped_;
+  return marks;
+}
+
+}  // namespace oncelog

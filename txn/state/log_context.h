@@ -1,0 +1,21 @@
+// The basic parts of a log, passed together to the constructors of the others.
+#pragma once
+
+#include "txn/segment/segment_set.h"
+#include "txn/state/log_environment.h"
+#include "txn/state/log_lifecycle.h"
+#include "txn/state/log_metadata.h"
+#include "txn/state/log_tasks.h"
+
+namespace oncelog {
+
+/// All of them outlive the objects that are constructed from the context.
+struct LogContext {
+  LogEnvironment& env;
+  LogMetadata& metadata;
+  LogLifecycle& lifecycle;
+  LogTasks& tasks;
+  SegmentSet& segments;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,51 @@
+// Runs the blocking work of a log on the executor, and reports when the log is idle.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "oncelog/result.h"
+
+#include "txn/state/log_environment.h"
+
+namespace oncelog {
+
+using Done = std::function<void(Status)>;
+
+class LogTasks {
+ public:
+  /// `is_writer_idle` reports whether the log has no write, sync or roll pending.
+  LogTasks(const LogEnvironment& env, std::function<bool()> is_writer_idle)
+      : env_(env), is_writer_idle_(std::move(is_writer_idle)) {}
+
+  /// Names the object that contains all parts of the log. Call before any other method.
+  void set_owner(std::weak_ptr<void> owner) { owner_ = std::move(owner); }
+  /// Keeps all parts of the log alive, for a callback that captures one of them.
+  std::shared_ptr<void> keep_alive() const { return owner_.lock(); }
+
+  /// Runs `work` on the store's executor, or on `executor`. It is repeated while the disk is full
+  /// and the reserve has space to release, so it must be safe to repeat.
+  void run(std::function<Status()> work, Done done, Executor* executor = nullptr);
+  bool busy() const { return running_ > 0; }
+
+  /// Runs `then` once nothing is queued, in flight or being saved.
+  void when_idle(std::function<void()> then);
+  /// Call when the writer may have become idle.
+  void check_idle();
+
+ private:
+  bool idle() const { return !busy() && is_writer_idle_(); }
+
+  const LogEnvironment& env_;
+  const std::function<bool()> is_writer_idle_;
+  std::weak_ptr<void> owner_;
+  std::size_t running_ = 0;
+  std::vector<std::function<void()>> idle_waiters_;
+};
+
+}  // namespace oncelog
