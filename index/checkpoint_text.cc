@@ -46,14 +46,15 @@ Status read_checkpoint(std::string_view text, std::size_t field_count,
   while (!text.empty()) {
     ++line;
     const std::size_t length = text.find('\n');
-    if (length == std::string_view::npos) return damaged_line(line, "cut short, no newline");
+    if (length == std::string_view::npos)
+      return damaged_line(line, "truncated: missing final newline");
     split_fields(text.substr(0, length), line <= 2 ? 1 : field_count, fields);
     text.remove_prefix(length + 1);
     if (line == 1) {
       ONCELOG_TRY(check_version(fields));
     } else if (line == 2) {
       if (fields.size() == 1) count = parse_number<std::uint32_t>(fields[0]);
-      if (!count.has_value()) return damaged_line(line, "entry count is no number");
+      if (!count.has_value()) return damaged_line(line, "entry count is not a number");
     } else {
       if (line - 2 > *count) return damaged_line(line, "more entries than counted");
       if (fields.size() != field_count) return damaged_line(line, "wrong number of fields");

@@ -82,10 +82,10 @@ Result<LeaderEpochCache> LeaderEpochCache::decode(std::string_view text) {
     if (!epoch.has_value() || *epoch < 0) return damaged_line(line, "no leader epoch");
     if (!start.has_value() || *start < 0) return damaged_line(line, "no start offset");
     if (!entries.empty() && entries.back().epoch >= *epoch) {
-      return damaged_line(line, "leader epochs do not rise");
+      return damaged_line(line, "leader epochs are not increasing");
     }
     if (!entries.empty() && entries.back().start_offset >= *start) {
-      return damaged_line(line, "start offsets do not rise");
+      return damaged_line(line, "start offsets are not increasing");
     }
     entries.push_back({*epoch, *start});
     return {};

@@ -179,7 +179,7 @@ Result<MetaProperties> decode_meta_properties(std::string_view text) {
   const std::string node_key = out.version == 0 ? "broker.id" : "node.id";
   if (const auto node = values.find(node_key); node != values.end()) {
     out.node_id = parse_number<std::int32_t>(node->second);
-    if (!out.node_id.has_value()) return damaged(node_key + " is no number");
+    if (!out.node_id.has_value()) return damaged(node_key + " is not a number");
   } else if (out.version == 1) {
     return damaged("node.id is missing");
   }

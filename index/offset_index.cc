@@ -110,10 +110,10 @@ Result<std::unique_ptr<OffsetIndex>> OffsetIndex::decode(std::span<const std::by
     const Slot slot{load_be<std::int32_t>(bytes, at), load_be<std::int32_t>(bytes, at + 4)};
     if (slot.relative_offset < 0) return damaged_at(at, "offset index entry has a negative offset");
     if (slot.relative_offset <= previous.relative_offset) {
-      return damaged_at(at, "offsets of the offset index do not rise");
+      return damaged_at(at, "offsets of the offset index are not increasing");
     }
     if (slot.position <= previous.position) {
-      return damaged_at(at + 4, "positions of the offset index do not rise");
+      return damaged_at(at + 4, "positions of the offset index are not increasing");
     }
     if (slot.position >= log_size) {
       return damaged_at(at + 4, "offset index points to byte " + std::to_string(slot.position) +

@@ -69,7 +69,8 @@ const char* fault_of(ProducerId producer_id, const ProducerEntry& entry, Offset 
     return "entry with an open transaction outside the log";
   }
   for (const ProducerBatch& batch : entry.cached()) {
-    if (batch.last_offset < 0 || batch.last_offset >= end) return "entry with an offset beyond";
+    if (batch.last_offset < 0 || batch.last_offset >= end)
+      return "entry with an offset out of range";
     if (batch.offset_delta < 0 || batch.offset_delta > batch.last_offset) {
       return "entry with a wrong offset delta";
     }
@@ -131,7 +132,7 @@ std::vector<std::byte> encode_producer_snapshot(const ProducerState& state) {
 
 Result<ProducerList> decode_producer_snapshot(std::span<const std::byte> bytes, Offset end) {
   static_assert(entry_at::kEnd == kSnapshotEntryBytes);
-  if (bytes.size() < kEntriesAt) return damaged_at(bytes.size(), "snapshot is cut short");
+  if (bytes.size() < kEntriesAt) return damaged_at(bytes.size(), "snapshot is truncated");
   if (load_be<std::int16_t>(bytes, kSnapshotVersionAt) != kSnapshotVersion) {
     return damaged_at(kSnapshotVersionAt, "snapshot has an unknown version");
   }

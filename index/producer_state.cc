@@ -76,7 +76,9 @@ Result<VerificationGuard> ProducerState::start_verification(ProducerId producer_
                                                             TimestampMs now_ms) {
   if (producer_id < 0 || epoch < 0 || sequence < 0) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "a transactional producer has an id, an epoch and a sequence");
+                      "verification needs a non-negative producer id, epoch and sequence; got " +
+                          std::to_string(producer_id) + ", " + std::to_string(epoch) + ", " +
+                          std::to_string(sequence));
   }
   const auto fenced = [producer_id, epoch](ProducerEpoch known) {
     return make_error(ErrorCode::kInvalidProducerEpoch,

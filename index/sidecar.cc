@@ -183,7 +183,7 @@ Status get_segments(Reader& in, std::vector<SidecarSegment>& into) {
     into.push_back(get_segment(in));
     if (const char* const fault = fault_of(into.back())) return damaged_at(at, fault);
     if (i > 0 && into[i - 1].base_offset >= into[i].base_offset) {
-      return damaged_at(at, "segments do not rise");
+      return damaged_at(at, "segments are not increasing");
     }
   }
   return {};
@@ -199,10 +199,10 @@ Status get_active(Reader& in, Sidecar& into) {
   active.recovery_point = in.get<Offset>();
   if (const char* const fault = fault_of(active.segment)) return damaged_at(at, fault);
   if (!into.sealed.empty() && into.sealed.back().base_offset >= active.segment.base_offset) {
-    return damaged_at(at, "segments do not rise");
+    return damaged_at(at, "segments are not increasing");
   }
   if (active.offset < active.segment.base_offset || active.segment.last_offset >= active.offset) {
-    return damaged_at(at, "checkpoint is not behind its last batch");
+    return damaged_at(at, "checkpoint offset does not follow its last batch");
   }
   if (active.unsynced_bytes_max < kUnsyncedUnlimited || active.recovery_point < 0 ||
       active.last_stable_offset < 0) {
@@ -233,7 +233,7 @@ Status get_snapshots(Reader& in, Sidecar& into) {
     const std::size_t at = in.position();
     into.snapshots.push_back(in.get<Offset>());
     if (into.snapshots[i] < 0 || (i > 0 && into.snapshots[i - 1] >= into.snapshots[i])) {
-      return damaged_at(at, "snapshots do not rise");
+      return damaged_at(at, "snapshots are not increasing");
     }
   }
   return {};
@@ -270,7 +270,7 @@ std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
 }
 
 Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
-  if (bytes.size() < kBodyAt) return damaged_at(bytes.size(), "sidecar is cut short");
+  if (bytes.size() < kBodyAt) return damaged_at(bytes.size(), "sidecar is truncated");
   const auto magic = std::as_bytes(std::span(kMagic));
   if (!std::equal(magic.begin(), magic.end(), bytes.begin())) {
     return damaged_at(0, "not a sidecar");
@@ -290,8 +290,8 @@ Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
   ONCELOG_TRY(get_active(in, sidecar));
   ONCELOG_TRY(get_producers(in, sidecar));
   if (!in.failed()) ONCELOG_TRY(get_snapshots(in, sidecar));
-  if (in.failed()) return damaged_at(in.position(), "sidecar counts more than it holds");
-  if (in.remaining() != 0) return damaged_at(in.position(), "sidecar has bytes behind its end");
+  if (in.failed()) return damaged_at(in.position(), "sidecar entry count exceeds its size");
+  if (in.remaining() != 0) return damaged_at(in.position(), "sidecar has trailing bytes");
   return sidecar;
 }
 

@@ -81,11 +81,11 @@ Result<std::unique_ptr<TimeIndex>> TimeIndex::decode(std::span<const std::byte> 
   for (std::size_t at = 0; at < bytes.size(); at += kTimeIndexEntryBytes) {
     const Slot slot{load_be<std::int64_t>(bytes, at), load_be<std::int32_t>(bytes, at + 8)};
     if (slot.timestamp <= previous.timestamp) {
-      return damaged_at(at, "timestamps of the time index do not rise");
+      return damaged_at(at, "timestamps of the time index are not increasing");
     }
     if (slot.relative_offset < previous.relative_offset) {
       return damaged_at(at + 8, slot.relative_offset < 0 ? "time index has a negative offset"
-                                                         : "offsets of the time index fall");
+                                                         : "offsets of the time index decrease");
     }
     // Compared without a sum: the base is a file's name and may be near the top of the range.
     if (slot.relative_offset >= log_end - base_offset) {

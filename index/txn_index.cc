@@ -116,14 +116,19 @@ Result<std::unique_ptr<TxnIndex>> TxnIndex::decode(std::span<const std::byte> by
     if (txn.last_offset <= last_offset) {
       return damaged_at(at + kLastOffsetAt,
                         at == 0 ? "transaction index entry ends below its segment"
-                                : "last offsets of the transaction index do not rise");
+                                : "last offsets of the transaction index are not increasing");
     }
     if (txn.first_offset < 0 || txn.first_offset > txn.last_offset) {
-      return damaged_at(at + kFirstOffsetAt, "transaction begins behind its end");
+      return damaged_at(at + kFirstOffsetAt, "invalid aborted transaction range: first offset " +
+                                                 std::to_string(txn.first_offset) +
+                                                 ", last offset " +
+                                                 std::to_string(txn.last_offset));
     }
     // A transaction that is open at its end, or the end itself.
     if (txn.last_stable_offset < 0 || txn.last_stable_offset - 1 > txn.last_offset) {
-      return damaged_at(at + kLastStableOffsetAt, "an impossible last stable offset");
+      return damaged_at(at + kLastStableOffsetAt,
+                        "invalid last stable offset " + std::to_string(txn.last_stable_offset) +
+                            " for the abort at offset " + std::to_string(txn.last_offset));
     }
     index->push_back(txn);
     last_offset = txn.last_offset;

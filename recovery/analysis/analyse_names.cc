@@ -19,9 +19,10 @@ Status refuse_hidden_segments(std::span<const DirEntry> entries, const std::stri
     const std::optional<PartitionFileName> name = parse_file_name(entry.name);
     if (!name || name->kind != FileKind::kLog) continue;
     if (name->stage != FileStage::kLive && name->stage != FileStage::kSwap) continue;
-    return make_error(ErrorCode::kDamaged,
-                      "no regular file (a link to nothing, a pipe or the like) where a segment "
-                      "should be")
+    return make_error(
+               ErrorCode::kDamaged,
+               "not a regular file (a dangling symlink or a pipe, for example) where a segment "
+               "should be")
         .at(directory + '/' + entry.name);
   }
   return {};
@@ -52,8 +53,8 @@ Result<DirectoryPlan> classify_directory(FileSystem& files, const std::string& d
 
 Status check_segment_size(const FileStat& stat, const std::string& path) {
   if (stat.size <= kSegmentBytesMax) return {};
-  return make_error(ErrorCode::kUnsupportedFormat,
-                    "segment is larger than positions of 31 bits can tell")
+  return make_error(ErrorCode::kUnsupportedFormat, "segment size " + std::to_string(stat.size) +
+                                                       " exceeds the maximum of 2147483647 bytes")
       .at(path, kSegmentBytesMax);
 }
 

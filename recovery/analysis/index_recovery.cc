@@ -301,7 +301,7 @@ Result<bool> IndexRecovery::check_aborted_at_checkpoint(std::size_t i) {
   }
   if (found == checkpoint.segment.aborted_count) return true;
   plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
-                               ": not all the entries that the sidecar counts, everything is read");
+                               ": entry count does not match the sidecar; scanning the whole log");
   return false;
 }
 
@@ -334,7 +334,7 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
   if (std::max<std::int64_t>(txn_bytes, 0) !=
       std::int64_t{segment.facts.aborted_count} * static_cast<std::int64_t>(kTxnIndexEntryBytes)) {
     plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
-                                 ": not of the size that the sidecar says, everything is read");
+                                 ": size does not match the sidecar; scanning the whole log");
     return false;
   }
   ONCELOG_TRY_ASSIGN(const std::int64_t offset_bytes, size_of(segment.files.offset_index));

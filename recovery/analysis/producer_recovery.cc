@@ -76,7 +76,7 @@ Result<std::optional<ProducerList>> ProducerRecovery::load_snapshot(Offset offse
   if (list.ok()) return std::optional<ProducerList>(std::move(list).value());
   if (list.error().code != ErrorCode::kDamaged) return std::move(list).error();
   bad_snapshots_.insert(offset);
-  plan_.report.notes.push_back(name + ": damaged snapshot, set aside: " + list.error().message);
+  plan_.report.notes.push_back(name + ": corrupt snapshot, ignored: " + list.error().message);
   return std::optional<ProducerList>();
 }
 

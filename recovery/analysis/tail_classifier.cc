@@ -98,7 +98,7 @@ Result<TailClassifier::Resume> TailClassifier::judge(std::size_t i, const Segmen
     segment.zero_tail_bytes = segment.open.size - scanner.position();
     plan_.report.notes.push_back(
         segment.files.log + ": " + std::to_string(segment.zero_tail_bytes) +
-        " zero bytes behind the last batch at byte " + std::to_string(scanner.position()));
+        " zero bytes after the last batch at byte " + std::to_string(scanner.position()));
   }
   if (end == ChainEnd::kGap) {
     plan_.report.gaps.push_back({scanner.next_offset(), successor - 1});
@@ -125,7 +125,7 @@ Result<TailClassifier::Resume> TailClassifier::judge_bad_spot(std::size_t i,
     spot = *scanner.bad_spot();
   } else {
     spot = {BadKind::kZeros, scanner.position(), scanner.next_offset(),
-            "batches that the sidecar tells of are missing"};
+            "batches are missing according to the sidecar"};
   }
   if (opened_.size() != plan_.segments.size()) opened_ = opened_segments(plan_);
   const auto rest = std::span(opened_).subspan(i);
@@ -333,7 +333,7 @@ void TailClassifier::end_of_log() {
     plan_.reset_to_log_start = true;
     report.notes.push_back("the log ends at offset " + std::to_string(plan_.log_end) +
                            ", below its start " + std::to_string(start) +
-                           ": it goes on empty from there");
+                           ": the log restarts empty at that offset");
     plan_.segments_kept = 0;
     plan_.log_end = start;
   }

@@ -51,7 +51,9 @@ Result<bool> exists(FileSystem& files, const std::string& path) {
 }
 
 Error no_name(const std::string& directory) {
-  return make_error(ErrorCode::kAlreadyExists, "too many files of damaged bytes").at(directory);
+  return make_error(ErrorCode::kAlreadyExists,
+                    "1000 oncelog-damaged-* files exist for this position; move some away")
+      .at(directory);
 }
 
 }  // namespace

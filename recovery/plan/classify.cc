@@ -108,7 +108,7 @@ Result<std::map<Offset, Offset>> usable_swaps(Sorted& names, const SwapScan& sca
     ONCELOG_TRY_ASSIGN(const std::optional<Offset> end, scan(name));
     if (!end && names.live.contains({base, FileKind::kLog})) {
       plan.notes.push_back(file_name(name.kind, base, name.stage) +
-                           ": replacement does not check, the original is kept");
+                           ": corrupt replacement segment set aside; the original is kept");
       plan.set_aside.insert(file_name(name.kind, base, name.stage));
       remove_kinds(names.swap, base, plan, true);
       continue;

@@ -37,7 +37,7 @@ IndexSlots slots_of(std::span<const std::byte> bytes, std::size_t entry_bytes) {
   out.count = bytes.size() / entry_bytes;
   if (bytes.size() % entry_bytes != 0) {
     out.fault = IndexFault{static_cast<std::int64_t>(out.count * entry_bytes),
-                           "size " + std::to_string(bytes.size()) + " is no multiple of " +
+                           "size " + std::to_string(bytes.size()) + " is not a multiple of " +
                                std::to_string(entry_bytes)};
     return out;
   }
@@ -60,14 +60,14 @@ OffsetIndexCheck::OffsetIndexCheck(std::span<const std::byte> bytes, Offset base
     const auto relative = load_be<std::int32_t>(slot);
     const auto position = load_be<std::int32_t>(slot, 4);
     if (relative < 0 || position < 0 || base_offset > kOffsetMax - relative) {
-      fail(i, "an impossible offset or position");
+      fail(i, "offset or position out of range");
       return;
     }
     entries_.push_back({base_offset + relative, position});
     if (i == 0) continue;
     const OffsetIndexEntry& before = entries_[i - 1];
     if (entries_[i].offset <= before.offset || entries_[i].position <= before.position) {
-      fail(i, "does not rise above the entry before it");
+      fail(i, "not greater than the previous entry");
     }
   }
 }
@@ -76,8 +76,8 @@ void OffsetIndexCheck::add(const ScannedBatch& batch) {
   if (fault_) return;
   if (next_ < entries_.size() && entries_[next_].position <= batch.position) {
     if (entries_[next_].position < batch.position) {
-      return fail(next_,
-                  "position " + std::to_string(entries_[next_].position) + " is no batch's start");
+      return fail(next_, "position " + std::to_string(entries_[next_].position) +
+                             " is not the start of a batch");
     }
     if (open_) return fail(*open_, "no batch before the next entry ends with its offset");
     open_ = next_++;
@@ -88,7 +88,8 @@ void OffsetIndexCheck::add(const ScannedBatch& batch) {
   const Offset last = batch.header.last_offset();
   if (offset > last && accepts_older_form_) return;
   if (offset != last) {
-    return fail(*open_, "offset " + std::to_string(offset) + " is not that of the batch's end");
+    return fail(*open_,
+                "offset " + std::to_string(offset) + " is not the last offset of the batch");
   }
   open_.reset();
 }
@@ -96,7 +97,7 @@ void OffsetIndexCheck::add(const ScannedBatch& batch) {
 void OffsetIndexCheck::finish() {
   if (fault_) return;
   if (open_) return fail(*open_, "no batch ends with its offset");
-  if (next_ < entries_.size()) fail(next_, "points behind the last batch");
+  if (next_ < entries_.size()) fail(next_, "points past the last batch");
 }
 
 void OffsetIndexCheck::fail(std::size_t entry, std::string what) {
@@ -114,14 +115,14 @@ TimeIndexCheck::TimeIndexCheck(std::span<const std::byte> bytes, Offset base_off
     const auto slot = bytes.subspan(i * kTimeIndexEntryBytes, kTimeIndexEntryBytes);
     const auto relative = load_be<std::int32_t>(slot, 8);
     if (relative < 0 || base_offset > kOffsetMax - relative) {
-      fail(i, "an impossible offset");
+      fail(i, "offset out of range");
       return;
     }
     entries_.push_back({load_be<std::int64_t>(slot), base_offset + relative});
     if (i == 0) continue;
     const TimeIndexEntry& before = entries_[i - 1];
     if (entries_[i].timestamp <= before.timestamp || entries_[i].offset < before.offset) {
-      fail(i, "does not rise above the entry before it");
+      fail(i, "not greater than the previous entry");
     }
   }
 }
@@ -152,7 +153,7 @@ void TimeIndexCheck::add(const ScannedBatch& batch) {
 
 void TimeIndexCheck::finish(bool sealed) {
   if (fault_) return;
-  if (next_ < entries_.size()) return fail(next_, "its offset is behind the last batch");
+  if (next_ < entries_.size()) return fail(next_, "offset is past the last batch");
   const TimestampMs last = entries_.empty() ? kNoTimestamp : entries_.back().timestamp;
   if (sealed && last != largest_) {
     fail(entries_.size(),

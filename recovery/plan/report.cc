@@ -49,12 +49,12 @@ std::string to_string(const RecoveryReport& report) {
   out += "\nscanned: " + std::to_string(report.batches_scanned) + " batches, " +
          std::to_string(report.bytes_scanned) + " bytes";
   if (report.truncated_bytes > 0) {
-    out += "\ncut: " + std::to_string(report.truncated_bytes) + " bytes, " +
+    out += "\ntruncated: " + std::to_string(report.truncated_bytes) + " bytes, " +
            std::to_string(report.kept_bytes) + " of them kept";
   }
   add_list(out, "kept in", report.kept_files);
   for (const DamageFinding& damage : report.damage)
-    out += "\ndamage: " + to_string(damage);
+    out += "\ncorruption: " + to_string(damage);
   for (const GapFinding& gap : report.gaps) {
     out += "\ngap: no segment holds offsets " + std::to_string(gap.first_offset) + " to " +
            std::to_string(gap.last_offset);

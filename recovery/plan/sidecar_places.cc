@@ -195,7 +195,7 @@ Result<SidecarFindings> Weighing::run() {
       // Its compaction may have taken batches that are listed as present.
       out_.must_go = out_.foreign_writer && !out_.covers;
       if (!out_.covers) {
-        out_.notes.emplace_back("a sealed segment is not as the sidecar describes it");
+        out_.notes.emplace_back("a sealed segment does not match the sidecar");
       }
       break;
     }
@@ -213,7 +213,7 @@ Result<SidecarFindings> Weighing::run() {
       const bool empty = out_.sidecar->active.segment.last_batch_position < 0;
       out_.notes.push_back((empty ? "the empty segment at offset " : "the batch before offset ") +
                            std::to_string(out_.sidecar->active.offset) +
-                           " that the sidecar vouches for is bad or missing");
+                           " that the sidecar covers is corrupt or missing");
       break;
     }
   }
@@ -264,7 +264,7 @@ Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& direc
   if (sidecar.ok()) {
     out.sidecar = std::move(sidecar).value();
   } else {
-    out.notes.push_back("oncelog.sidecar is damaged and ignored: " + sidecar.error().message);
+    out.notes.push_back("oncelog.sidecar is corrupt and ignored: " + sidecar.error().message);
   }
   return out;
 }

@@ -137,7 +137,7 @@ Result<std::optional<ScannedBatch>> SegmentScanner::inspect() {
   if (all_zero(head)) {
     ONCELOG_TRY_ASSIGN(const bool zeros, zero_to_the_end());
     if (zeros) return stop(bad(BadKind::kZeros, "zeros up to the end"));
-    return stop(bad(BadKind::kLength, "a header of zeros with other bytes behind it"));
+    return stop(bad(BadKind::kLength, "all-zero batch header followed by nonzero bytes"));
   }
   if (auto spot = check_sizes(head)) return stop(*std::move(spot));
   const auto length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
@@ -153,7 +153,8 @@ Result<std::optional<ScannedBatch>> SegmentScanner::inspect() {
 std::optional<BadSpot> SegmentScanner::check_sizes(std::span<const std::byte> head) const {
   const std::int64_t remaining = end_ - position_;
   if (static_cast<std::int64_t>(head.size()) < kSniffBytes) {
-    return bad(BadKind::kTruncated, std::to_string(remaining) + " bytes are no batch header");
+    return bad(BadKind::kTruncated,
+               std::to_string(remaining) + " bytes are too few for a batch header");
   }
   const auto magic = load_be<std::int8_t>(head, batch_field::kMagic.offset);
   if (magic < 0 || magic > 2) return bad(BadKind::kMagic, "magic is " + std::to_string(magic));
