@@ -191,7 +191,7 @@ void IndexRecovery::release_indexes_below(std::size_t i) {
     if (segment.has_hole) continue;
     if (!segment.write_offset_index) segment.offset_index.reset();
     if (!segment.write_time_index) segment.time_index.reset();
-    if (!segment.write_txn_index) segment.txn_index.reset();
+    if (!segment.write_txn_index && !segment.files.is_mid_swap()) segment.txn_index.reset();
   }
 }
 
@@ -322,6 +322,8 @@ Result<std::optional<TimestampMs>> IndexRecovery::last_timestamp_in(const std::s
 /// fits. Otherwise they are built from a scan of that segment alone; an aborted index cannot be.
 Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
   SegmentPlan& segment = plan_.segments[i];
+  // A read-only load does not finish the swap, so it needs the transaction index in memory.
+  if (mode_ == AnalysisMode::kLook && segment.files.is_mid_swap()) return false;
   const auto size_of = [&](const std::string& name) -> Result<std::int64_t> {
     constexpr std::int64_t kMissing = -1;
     if (name.empty()) return kMissing;

@@ -19,7 +19,9 @@ LoadedSegment to_loaded_segment(SegmentPlan&& plan, const RecoverOptions& option
     out.offset_index = std::move(plan.offset_index);
   }
   if (active || plan.write_time_index || plan.has_hole) out.time_index = std::move(plan.time_index);
-  if (active || plan.write_txn_index || plan.has_hole) out.txn_index = std::move(plan.txn_index);
+  if (active || plan.write_txn_index || plan.has_hole || plan.files.is_mid_swap()) {
+    out.txn_index = std::move(plan.txn_index);
+  }
   if (!active) return out;
   const Offset base = plan.open.base_offset;
   if (out.offset_index == nullptr) {

@@ -28,6 +28,9 @@ struct SegmentFiles {
   std::string offset_index;
   std::string time_index;
   std::string txn_index;
+
+  /// Whether the file with the final .txnindex name may still belong to a replaced segment.
+  bool is_mid_swap() const { return log.ends_with(".swap") || txn_index.ends_with(".swap"); }
 };
 
 struct FileRename {

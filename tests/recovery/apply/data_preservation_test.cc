@@ -206,6 +206,23 @@ TEST(DataPreservation, ASwapFileWithACorruptOffsetDoesNotEraseTheActiveSegment) 
   EXPECT_EQ(concatenated(io.disk(), ".bin"), image.log(1));
 }
 
+TEST(InterruptedSwap, AReadOnlyLoadHoldsTheReplacementsTransactionIndex) {
+  LogImage image;
+  image.add({.producer_id = 7, .transactional = true});
+  image.add_marker(7, 0, false);
+  image.roll();
+  image.checkpoint(kWindow);
+  image.add();
+  const std::string index = file_name(FileKind::kTxnIndex, 0);
+  image.file(index + ".swap").swap(image.file(index));
+  SimIo io(image.disk());
+
+  const auto log = load_read_only(io.files(), LogImage::kDirectory, {}, small_options());
+
+  ASSERT_NE(log.value().segments[0].txn_index, nullptr);
+  EXPECT_EQ(log->segments[0].txn_index->size(), 1U);
+}
+
 TEST(DataPreservation, EveryFailedReadFailsTheAnalysis) {
   LogImage image;
   for (Sequence i = 0; i < 10; ++i) {
