@@ -4,13 +4,10 @@
 #include <algorithm>
 
 #include "index/checkpoint_text.h"
+#include "storage/base/base64.h"
 
 namespace oncelog {
 namespace {
-
-constexpr std::string_view kBase64 =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-constexpr std::size_t kUuidChars = 22;  // 16 bytes, unpadded
 
 // The next line without its end; false at the end of the text.
 bool next_line(std::string_view& text, std::string_view& line) {
@@ -48,8 +45,9 @@ Result<OffsetCheckpoint> decode_offset_checkpoint(std::string_view text) {
                               std::size_t line) -> Status {
     const auto partition = parse_number<std::int32_t>(fields[1]);
     const auto offset = parse_number<Offset>(fields[2]);
-    if (!partition.has_value() || *partition < 0) return damaged_line(line, "no partition number");
-    if (!offset.has_value() || *offset < 0) return damaged_line(line, "no offset");
+    if (!partition.has_value() || *partition < 0)
+      return damaged_line(line, "invalid partition number");
+    if (!offset.has_value() || *offset < 0) return damaged_line(line, "invalid offset");
     const bool is_new =
         offsets.emplace(TopicPartition{std::string(fields[0]), *partition}, *offset).second;
     return is_new ? Status{} : damaged_line(line, "partition is listed twice");
@@ -63,45 +61,23 @@ bool Uuid::is_zero() const {
 }
 
 std::string to_string(const Uuid& id) {
-  std::string out;
-  std::uint32_t pending = 0;
-  unsigned pending_bits = 0;
-  for (const std::uint8_t byte : id.bytes) {
-    pending = (pending << 8) | byte;
-    pending_bits += 8;
-    while (pending_bits >= 6) {
-      pending_bits -= 6;
-      out += kBase64[(pending >> pending_bits) & 63U];
-    }
-  }
-  out += kBase64[(pending << (6 - pending_bits)) & 63U];
-  return out;
+  return encode_base64(std::as_bytes(std::span(id.bytes)), Base64::kUrl);
 }
 
 Result<Uuid> parse_uuid(std::string_view text) {
+  constexpr std::size_t kUuidChars = 22;
   if (text.size() != kUuidChars) {
-    return make_error(ErrorCode::kInvalidArgument, "id has not 22 characters");
+    return make_error(ErrorCode::kInvalidArgument,
+                      "invalid UUID: expected 22 characters, found " + std::to_string(text.size()));
   }
+  const auto bytes = decode_base64(text, Base64::kUrl);
+  if (!bytes) return make_error(ErrorCode::kInvalidArgument, "invalid UUID: not URL-safe base64");
   Uuid id;
-  std::uint32_t pending = 0;
-  unsigned pending_bits = 0;
-  std::size_t count = 0;
-  for (const char c : text) {
-    const std::size_t value = kBase64.find(c);
-    if (value == std::string_view::npos) {
-      return make_error(ErrorCode::kInvalidArgument, "id is no URL-safe base64");
-    }
-    pending = (pending << 6) | static_cast<std::uint32_t>(value);
-    pending_bits += 6;
-    if (pending_bits >= 8) {
-      pending_bits -= 8;
-      id.bytes.at(count++) = static_cast<std::uint8_t>((pending >> pending_bits) & 255U);
-    }
-  }
-  // Set bits behind the last byte would make two texts of one id.
-  if ((pending & ((1U << pending_bits) - 1)) != 0) {
-    return make_error(ErrorCode::kInvalidArgument, "id has bits behind its 16 bytes");
-  }
+  for (std::size_t i = 0; i < id.bytes.size(); ++i)
+    id.bytes.at(i) = std::to_integer<std::uint8_t>(bytes->at(i));
+  // Otherwise several texts would denote the same id.
+  if (to_string(id) != text)
+    return make_error(ErrorCode::kInvalidArgument, "invalid UUID: trailing bits are not zero");
   return id;
 }
 
@@ -116,11 +92,11 @@ Result<Uuid> decode_partition_metadata(std::string_view text) {
       has_version ? metadata_value(line, "version") : std::optional<std::string_view>{};
   const auto version =
       version_text ? parse_number<std::int32_t>(*version_text) : std::optional<std::int32_t>{};
-  if (!version.has_value() || *version < 0) return damaged_line(1, "no version");
+  if (!version.has_value() || *version < 0) return damaged_line(1, "missing or invalid version");
   const bool has_id = next_line(text, line);
   const auto id_text =
       has_id ? metadata_value(line, "topic_id") : std::optional<std::string_view>{};
-  if (!id_text.has_value()) return damaged_line(2, "no topic_id");
+  if (!id_text.has_value()) return damaged_line(2, "missing topic_id");
   Result<Uuid> id = parse_uuid(*id_text);
   if (!id.ok()) return damaged_line(2, id.error().message);
   if (id->is_zero()) return damaged_line(2, "topic_id is zero");

@@ -15,8 +15,8 @@ namespace oncelog {
 namespace {
 
 /// Reads the control batch that was found at a place; nothing when it is no marker.
-Result<std::optional<MarkerSeen>> read_marker(File& file, const LogFile& segment,
-                                              const ScannedBatch& at) {
+Result<std::optional<TxnMarkerInfo>> read_marker(File& file, const LogFile& segment,
+                                                 const ScannedBatch& at) {
   ScanOptions options;
   options.segment_base = segment.base_offset;
   options.expected_offset = at.header.base_offset;
@@ -25,12 +25,12 @@ Result<std::optional<MarkerSeen>> read_marker(File& file, const LogFile& segment
   options.chunk_bytes = static_cast<std::size_t>(at.header.size_bytes());
   SegmentScanner scanner(file, options);
   ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
-  if (!batch) return std::optional<MarkerSeen>();
+  if (!batch) return std::optional<TxnMarkerInfo>();
   const auto marker = marker_of(*batch);
-  if (!marker.ok() || !*marker) return std::optional<MarkerSeen>();
-  return std::optional<MarkerSeen>(
-      MarkerSeen{at.header.base_offset, (*marker)->type, at.header.producer_epoch,
-                 (*marker)->coordinator_epoch, at.header.max_timestamp});
+  if (!marker.ok() || !*marker) return std::optional<TxnMarkerInfo>();
+  return std::optional<TxnMarkerInfo>(
+      TxnMarkerInfo{at.header.base_offset, (*marker)->type, at.header.producer_epoch,
+                    (*marker)->coordinator_epoch, at.header.max_timestamp});
 }
 
 class Explainer {
@@ -60,7 +60,7 @@ class Explainer {
 
 void Explainer::take_open_transactions(const OngoingTxns& txns) {
   for (const OngoingTxn& txn : txns.open()) {
-    OpenTxnFacts facts;
+    OpenTxnDetails facts;
     facts.producer_id = txn.producer_id;
     facts.first_offset = txn.first_offset;
     if (const auto entry = log_.producers.find(txn.producer_id)) {
@@ -78,7 +78,7 @@ void Explainer::take_open_transactions(const OngoingTxns& txns) {
 
 void Explainer::add(const BatchHeader& header) {
   const auto place = place_of_.find(header.producer_id);
-  OpenTxnFacts* const txn = place == place_of_.end() ? nullptr : &out_.open[place->second];
+  OpenTxnDetails* const txn = place == place_of_.end() ? nullptr : &out_.open[place->second];
   const bool is_data = !header.is_control();
   const bool is_of_txn = txn != nullptr && is_data && header.is_transactional() &&
                          header.last_offset() >= txn->first_offset;
@@ -189,7 +189,7 @@ Result<LsoExplanation> Explainer::run() {
 
 }  // namespace
 
-bool OpenTxnFacts::is_late_write() const {
+bool OpenTxnDetails::is_late_write() const {
   return marker_before && first_timestamp != kNoTimestamp &&
          first_timestamp < marker_before->timestamp;
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "index/derived_file.h"
 #include "recovery/analysis/analysis.h"
 #include "storage/segment/file_names.h"
 
@@ -78,10 +79,8 @@ bool is_about_the_end(const VerifyFinding& finding, const RecoveryPlan& plan) {
   return finding.position >= 0 && finding.offset == plan.log_end && plan.root.clean;
 }
 
-}  // namespace
-
-Result<Repair> plan_repair(FileSystem& files, const std::string& directory, const RootFacts& root,
-                           const RepairOptions& options) {
+Result<Repair> plan_recovery(FileSystem& files, const std::string& directory, const RootFacts& root,
+                             const LogRepairOptions& options) {
   Repair repair;
   ONCELOG_TRY_ASSIGN(repair.found, verify_partition(files, directory, root));
   RecoverOptions recover;
@@ -115,6 +114,25 @@ Result<Repair> plan_repair(FileSystem& files, const std::string& directory, cons
                         !is_taken_out(finding, *repair.plan) &&
                         !is_about_the_end(finding, *repair.plan);
                });
+  return repair;
+}
+
+}  // namespace
+
+Result<Repair> plan_log_repair(FileSystem& files, const std::string& directory,
+                               const RootFacts& root, const LogRepairOptions& options) {
+  ONCELOG_TRY_ASSIGN(Repair repair, plan_recovery(files, directory, root, options));
+  if (repair.actions.empty()) repair.plan.reset();
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  std::vector<std::string> renames;
+  for (const FileRename& fix : plan_name_fixes(entries)) {
+    // Recovery deletes temporary files, if it runs.
+    if (repair.plan != nullptr && fix.from.starts_with(kTempPrefix)) continue;
+    std::erase_if(repair.left, [&](const VerifyFinding& left) { return left.file == fix.from; });
+    renames.push_back("rename " + fix.from + " to " + fix.to);
+    repair.name_fixes.push_back(fix);
+  }
+  repair.actions.insert(repair.actions.begin(), renames.begin(), renames.end());
   return repair;
 }
 

@@ -13,12 +13,13 @@
 #include "oncelog/result.h"
 
 #include "index/text_files.h"
+#include "recovery/inspect/name_fixes.h"
 #include "recovery/inspect/verify.h"
 #include "recovery/plan/recover.h"
 
 namespace oncelog {
 
-struct RepairOptions {
+struct LogRepairOptions {
   /// Take bad durable bytes out, with all that follows them; they are kept in oncelog-damaged-*.
   /// Without it a log that has some is left as it is.
   bool cut = false;
@@ -26,15 +27,16 @@ struct RepairOptions {
 };
 
 struct Repair {
-  VerifyReport found;                ///< the directory as it is
-  RecoveryPlanPtr plan;              ///< for `apply`; null when no plan can be made
-  std::vector<std::string> actions;  ///< what `apply` would do to it, in that order
-  std::vector<VerifyFinding> left;   ///< errors that no action concerns
-  bool needs_cut = false;            ///< `RepairOptions::cut` would do more
+  VerifyReport found;                  ///< the directory as it is
+  std::vector<FileRename> name_fixes;  ///< for `apply_name_fixes`, before `plan`
+  RecoveryPlanPtr plan;                ///< for `apply`; null if the log is not to be modified
+  std::vector<std::string> actions;    ///< what both would do, in order
+  std::vector<VerifyFinding> left;     ///< errors that no action concerns
+  bool needs_cut = false;              ///< `LogRepairOptions::cut` would do more
 };
 
 /// Reads only. Errors are those of reading.
-Result<Repair> plan_repair(FileSystem& files, const std::string& directory, const RootFacts& root,
-                           const RepairOptions& options);
+Result<Repair> plan_log_repair(FileSystem& files, const std::string& directory,
+                               const RootFacts& root, const LogRepairOptions& options);
 
 }  // namespace oncelog

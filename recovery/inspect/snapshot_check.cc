@@ -17,7 +17,7 @@ std::string compare_batches(const ProducerBatch& saved, const ProducerBatch& see
     return {};
   }
   return "the batch that ends at offset " + std::to_string(seen.last_offset) +
-         " has sequences to " + std::to_string(seen.last_sequence) + ", not to " +
+         " has last sequence " + std::to_string(seen.last_sequence) + ", but the snapshot has " +
          std::to_string(saved.last_sequence);
 }
 
@@ -70,13 +70,12 @@ Result<std::vector<SnapshotFault>> SnapshotCheck::contradictions(
                claimed);
     }
   }
-  for (const auto& [producer_id, seen] : replay_.state().producers()) {
-    if (seen.has_open_txn() && !saved_ids.contains(producer_id)) {
-      out.push_back({"producer " + std::to_string(producer_id) +
-                         ": it has an open transaction from offset " +
-                         std::to_string(seen.txn_first_offset) + " and is missing",
-                     seen.txn_first_offset});
-    }
+  for (const OngoingTxn& txn : replay_.state().txns().open()) {
+    if (saved_ids.contains(txn.producer_id)) continue;
+    out.push_back({"producer " + std::to_string(txn.producer_id) +
+                       ": missing from the snapshot, but has an open transaction from offset " +
+                       std::to_string(txn.first_offset),
+                   txn.first_offset});
   }
   return out;
 }

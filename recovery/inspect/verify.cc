@@ -8,6 +8,7 @@
 #include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/analysis.h"
+#include "recovery/inspect/name_fixes.h"
 #include "recovery/inspect/snapshot_check.h"
 #include "recovery/inspect/verify_batch.h"
 #include "storage/segment/file_names.h"
@@ -20,7 +21,7 @@ std::string why_snapshot_goes(const RecoveryPlan& plan, Offset offset) {
   if (offset > plan.log_end) return "above the log end";
   if (!plan.is_state_snapshot(offset)) return "neither the newest nor at a segment's base";
   if (offset <= plan.log_start) return "at or below the log start";
-  return "damaged";
+  return "corrupt";
 }
 
 class Verifier {
@@ -90,6 +91,10 @@ Status Verifier::read_what_is_compared() {
       snapshots_.push_back(name->base_offset);
     }
   }
+  for (const FileRename& fix : plan_name_fixes(entries)) {
+    add({fix.from, -1, kNoOffset, Severity::kError,
+         "this file name prevents Kafka from starting; run `oncelog repair`"});
+  }
   std::sort(snapshots_.begin(), snapshots_.end());
   // A log opens without its topic id, but a file that cannot be read was not checked.
   const auto metadata =
@@ -106,12 +111,12 @@ void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch
       segment.files.log, batch.position, header.base_offset, Severity::kError, {}};
   const LeaderEpoch before = std::exchange(leader_epoch_, header.leader_epoch);
   if (header.leader_epoch < kNoLeaderEpoch) {
-    finding.what = "leader epoch is " + std::to_string(header.leader_epoch);
+    finding.what = "invalid leader epoch " + std::to_string(header.leader_epoch);
     add(std::move(finding));
     return;
   }
   if (header.leader_epoch < before) {
-    finding.what = "leader epoch falls from " + std::to_string(before) + " (" + last_log_ +
+    finding.what = "leader epoch decreases from " + std::to_string(before) + " (" + last_log_ +
                    " at byte " + std::to_string(last_position_) + ") to " +
                    std::to_string(header.leader_epoch);
     add(std::move(finding));
@@ -123,7 +128,7 @@ void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch
     if (header.leader_epoch == before) return;  // none, or told already
     if (!promised) finding.severity = Severity::kNote;
     finding.what = "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
-                   std::string(kLeaderEpochFile) + " knows none";
+                   std::string(kLeaderEpochFile) + " has no entries";
     add(std::move(finding));
     return;
   }
@@ -143,7 +148,7 @@ void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch
   if (newer && !promised) finding.severity = Severity::kNote;
   if (finding.severity == Severity::kError) leader_epoch_ = before;
   finding.what = "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
-                 std::string(kLeaderEpochFile) + " says " + std::to_string(*in_force);
+                 std::string(kLeaderEpochFile) + " has " + std::to_string(*in_force);
   add(std::move(finding));
 }
 
@@ -197,9 +202,8 @@ void Verifier::on_segment(const SegmentPlan& segment, const SegmentPass& pass, b
   out_.index_entries += static_cast<std::int64_t>(segment.txn_index->size());
   if (!segment.write_txn_index) return;
   const bool missing = segment.files.txn_index.empty();
-  const std::string what =
-      missing ? "missing, but transactions were aborted in this segment"
-              : "does not say what " + segment.files.log + " says: " + pass.txn_fault;
+  const std::string what = missing ? "missing, but transactions were aborted in this segment"
+                                   : "does not match " + segment.files.log + ": " + pass.txn_fault;
   add({missing ? file_name(FileKind::kTxnIndex, segment.open.base_offset) : segment.files.txn_index,
        pass.txn_fault_position, kNoOffset, vouched ? Severity::kError : Severity::kNote, what});
 }
@@ -213,12 +217,11 @@ Status Verifier::check_snapshots_up_to(Offset offset) {
 
 /// The segment that should hold an offset.
 std::string Verifier::log_with(Offset offset) const {
-  std::string name = last_log_;
-  for (const SegmentPlan& segment : plan_->segments) {
-    if (segment.open.base_offset > offset) break;
-    name = segment.files.log;
-  }
-  return name;
+  const auto& segments = plan_->segments;
+  const auto after = std::partition_point(
+      segments.begin(), segments.end(),
+      [offset](const SegmentPlan& segment) { return segment.open.base_offset <= offset; });
+  return after == segments.begin() ? last_log_ : (after - 1)->files.log;
 }
 
 Status Verifier::check_snapshot(Offset offset) {
@@ -260,20 +263,21 @@ bool Verifier::is_in_the_way(const RecoveryPlan& plan, const std::string& entry)
 void Verifier::finish_names(const RecoveryPlan& plan) {
   for (const std::string& name : plan.names.foreign) {
     if (is_in_the_way(plan, name)) {
-      add({name, -1, kNoOffset, Severity::kError, "a directory where a file of this log belongs"});
+      add({name, -1, kNoOffset, Severity::kError,
+           "a directory occupies the name of a required file"});
     } else {
-      add({name, -1, kNoOffset, Severity::kNote, "not a file of this log, left alone"});
+      add({name, -1, kNoOffset, Severity::kNote, "unrecognized file, ignored"});
     }
   }
   for (const std::string& name : plan.names.removals)
-    add({name, -1, kNoOffset, Severity::kNote, "left over, opening removes it"});
+    add({name, -1, kNoOffset, Severity::kNote, "leftover file; recovery deletes it"});
   for (const FileRename& rename : plan.names.renames) {
     add({rename.from, -1, kNoOffset, Severity::kNote,
-         "unfinished replacement, opening renames it to " + rename.to});
+         "unfinished segment replacement; recovery renames it to " + rename.to});
   }
   for (const Offset offset : plan.snapshot_removals) {
     add({file_name(FileKind::kSnapshot, offset), -1, offset, Severity::kNote,
-         "opening removes it: " + why_snapshot_goes(plan, offset)});
+         "recovery deletes this snapshot: " + why_snapshot_goes(plan, offset)});
   }
 }
 
@@ -305,8 +309,8 @@ void Verifier::finish(const RecoveryPlan& plan) {
                                 *root_.recovery_point != plan.log_end;
   if (closed_elsewhere) {
     add({last_log_, last_position_, plan.log_end, Severity::kError,
-         "the log ends at offset " + std::to_string(plan.log_end) + ", but it was closed at " +
-             std::to_string(*root_.recovery_point)});
+         "the log ends at offset " + std::to_string(plan.log_end) +
+             ", but the clean shutdown recorded offset " + std::to_string(*root_.recovery_point)});
   }
 }
 

@@ -13,20 +13,22 @@ constexpr int kCodecBitsMax = 4;
 
 void check_header(const BatchHeader& header, std::vector<std::string>& out) {
   if (header.codec_bits() > kCodecBitsMax) {
-    out.push_back("codec " + std::to_string(header.codec_bits()) + " does not exist");
+    out.push_back("unknown compression codec " + std::to_string(header.codec_bits()));
   }
   if (header.record_count > std::int64_t{header.last_offset_delta} + 1) {
     out.push_back(std::to_string(header.record_count) + " records in a batch of " +
                   std::to_string(std::int64_t{header.last_offset_delta} + 1) + " offsets");
   }
   if (header.is_transactional() && !header.has_producer()) {
-    out.emplace_back("transactional without a producer");
+    out.emplace_back("transactional batch has no producer id");
   }
   if (header.has_producer() && header.producer_epoch < 0) {
-    out.emplace_back("a producer without an epoch");
+    out.emplace_back("batch has a producer id but no producer epoch");
   }
-  if (header.has_producer() && !header.is_control() && header.base_sequence < 0) {
-    out.emplace_back("a producer's data without a sequence");
+  // A coordinator writes transactional offset commits without a sequence.
+  if (header.has_producer() && !header.is_control() && !header.is_transactional() &&
+      header.base_sequence < 0) {
+    out.emplace_back("batch has a producer id but no base sequence");
   }
 }
 
@@ -40,12 +42,16 @@ Status check_records(const ScannedBatch& batch) {
     if (!record) return {};
     if (record->offset <= before || record->offset > batch.header.last_offset()) {
       return make_error(ErrorCode::kInvalidRecord,
-                        "record offset " + std::to_string(record->offset) + " behind " +
+                        "invalid record offset " + std::to_string(record->offset) + " after " +
                             std::to_string(before) + " in a batch that ends at " +
                             std::to_string(batch.header.last_offset()));
     }
     before = record->offset;
   }
+}
+
+std::string decode_failure_text(const Error& error) {
+  return (error.code == ErrorCode::kMessageTooLarge ? "records not checked: " : "") + error.message;
 }
 
 }  // namespace
@@ -56,7 +62,7 @@ std::vector<std::string> check_batch(const ScannedBatch& batch, bool deep) {
   if (header.magic < 2) {
     if (deep || header.codec_bits() == 0) {
       const auto records = read_records_of(batch.bytes);
-      if (!records.ok()) out.push_back(records.error().message);
+      if (!records.ok()) out.push_back(decode_failure_text(records.error()));
     }
     return out;
   }
@@ -64,7 +70,7 @@ std::vector<std::string> check_batch(const ScannedBatch& batch, bool deep) {
   if (!out.empty()) return out;
   if (deep || header.codec_bits() == 0) {
     const Status status = check_records(batch);
-    if (!status.ok()) out.push_back(status.error().message);
+    if (!status.ok()) out.push_back(decode_failure_text(status.error()));
   }
   // A broker fails to load the log over a marker that cannot be read.
   if (const auto marker = marker_of(batch); out.empty() && !marker.ok()) {

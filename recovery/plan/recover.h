@@ -122,8 +122,10 @@ Result<LoadedLog> load_read_only(FileSystem& files, const std::string& directory
 /// Where the batches of a loaded log are.
 std::vector<LogFile> files_of(const LoadedLog& log);
 
-/// Reads the root's files for one partition. Unreadable files count as missing and are noted.
+/// Reads the root's files for one partition. Unreadable files count as missing and are noted;
+/// I/O errors are also added to `read_errors`.
 RootFacts read_root_facts(FileSystem& files, const std::string& root, const TopicPartition& name,
-                          std::vector<std::string>& notes);
+                          std::vector<std::string>& notes,
+                          std::vector<Error>* read_errors = nullptr);
 
 }  // namespace oncelog

@@ -30,9 +30,10 @@ Result<ProducerInfo> producer_of(const LogState& state, Offset first_offset) {
   if (found != state.producers.end()) return *found;
   if (state.open_txns.empty())
     return make_error(ErrorCode::kNotFound, "no transaction is open").with_offset(first_offset);
-  return make_error(ErrorCode::kNotFound,
-                    text("no open transaction begins there; the first one begins at offset {}",
-                         state.open_txns.front().first_offset))
+  return make_error(
+             ErrorCode::kNotFound,
+             text("no open transaction begins at this offset; the first one begins at offset {}",
+                  state.open_txns.front().first_offset))
       .with_offset(first_offset);
 }
 
@@ -101,15 +102,15 @@ int run(const AbortArguments& options) {
 void add_abort_txn(Cli& cli) {
   const auto options = std::make_shared<AbortArguments>();
   cli.add("abort-txn",
-          "End an open transaction by an ABORT marker of its producer: the one that `explain-lso`\n"
-          "names, so that read-committed readers go on. Takes the lock of the data directory, so "
-          "no\n"
-          "broker may run on it. Of a partition with replicas this changes one: there use Kafka's\n"
-          "kafka-transactions.sh, or abort it in the directory that will lead.",
+          "Abort a hanging transaction.\n"
+          "Appends an ABORT marker for the transaction that `explain-lso` reports, so that\n"
+          "read_committed consumers can continue. This modifies only the local replica. For\n"
+          "a replicated partition, use kafka-transactions.sh, or abort on the replica that\n"
+          "will become leader. Locks the data directory, so the broker must be stopped.",
           "oncelog abort-txn /var/lib/kafka/data/orders-0 1042")
       .path("DIR", options->directory, "partition directory")
       .required_number("FIRST-OFFSET", options->first_offset,
-                       "where the transaction begins, as `explain-lso` says", 0)
+                       "first offset of the transaction, from `explain-lso`", 0)
       .flag("--json", options->json, "print a JSON object")
       .action([options] { return run(*options); });
 }

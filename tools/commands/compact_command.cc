@@ -38,14 +38,15 @@ Json json_of(const CompactionResult& result) {
 }
 
 void print(const CompactArguments& arguments, const CompactionResult& result) {
-  print_line("{}: offsets below {} are compacted: {} of {} records stay, {} of {} bytes",
+  print_line("{}: compacted below offset {}: kept {} of {} records, {} of {} bytes",
              arguments.directory, result.cleaned_to, result.records_written, result.records_read,
              result.bytes_written, result.bytes_read);
   if (result.cleaned_to < result.cleanable_to) {
-    print_line("the keys up to {} did not fit into --memory: run it again", result.cleanable_to);
+    print_line("the keys up to offset {} did not fit in --memory; run compact again",
+               result.cleanable_to);
   }
   for (const CompactionResult::Skip& skip : result.skipped)
-    print_line("left as it is from offset {}: {}", skip.offset, skip.what);
+    print_line("skipped from offset {}: {}", skip.offset, skip.what);
 }
 
 Result<CompactionResult> compact(Store& store, const TopicPartition& name,
@@ -81,17 +82,19 @@ int run(const CompactArguments& arguments) {
 void add_compact(Cli& cli) {
   const auto arguments = std::make_shared<CompactArguments>();
   cli.add("compact",
-          "Compact a partition: of all records with the same key only the newest stays. Records\n"
-          "without a key go. Use it for logs with cleanup.policy=compact only, and not beside a\n"
-          "broker: it takes the lock of the data directory. Open transactions and what follows\n"
-          "them stay as they are, and so does what cannot be read.",
+          "Compact a partition, keeping the latest record per key.\n"
+          "Records without a key are deleted, so use this only on topics with\n"
+          "cleanup.policy=compact. Unreadable data, and everything from the first open\n"
+          "transaction on, is kept. Locks the data directory, so the broker must be\n"
+          "stopped.",
           "oncelog compact /var/lib/kafka/data/__consumer_offsets-7")
       .path("DIR", arguments->directory, "partition directory")
-      .number("--segment-bytes", arguments->segment_bytes, "size up to which segments are merged",
-              14, kSegmentBytesMax)
-      .number("--delete-retention-ms", arguments->delete_retention_ms,
-              "how long deletes and transaction markers stay behind their first pass", 0)
-      .number("--memory", arguments->memory_bytes, "bytes for the keys of the pass, 24 each", 1024)
+      .number("--segment-bytes", arguments->segment_bytes, "maximum size of a merged segment", 14,
+              kSegmentBytesMax)
+      .number(
+          "--delete-retention-ms", arguments->delete_retention_ms,
+          "how long to retain tombstones and transaction markers after they are first compacted", 0)
+      .number("--memory", arguments->memory_bytes, "size of the key map in bytes, 24 per key", 1024)
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

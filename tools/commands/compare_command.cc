@@ -6,7 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "storage/segment/log_walk.h"
+#include "oncelog/partition_files.h"
+
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
@@ -34,40 +35,40 @@ struct Seen {
 class Side {
  public:
   static Result<Side> open(FileSystem& files, const std::string& path) {
-    ONCELOG_TRY_ASSIGN(const Partition partition, find_partition(files, path));
+    ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
     print_notes(partition);
-    ONCELOG_TRY_ASSIGN(const auto logs, live_files(files, partition.directory, FileKind::kLog));
-    std::vector<LogFile> segments;
-    segments.reserve(logs.size());
-    for (const BaseFile& log : logs)
-      segments.push_back({log.base_offset, partition.directory + '/' + log.name});
     Side side;
-    side.directory = partition.directory;
-    side.start = logs.empty() ? 0 : logs.front().base_offset;
-    if (partition.facts.log_start) side.start = std::max(side.start, *partition.facts.log_start);
+    ONCELOG_TRY_ASSIGN(side.segments_,
+                       list_partition_files(files, partition.path, PartitionFileKind::kLog));
+    side.directory = partition.path;
+    side.start = std::max(side.segments_.empty() ? 0 : side.segments_.front().base_offset,
+                          partition.checkpoints.log_start.value_or(0));
     side.end = side.start;
-    side.segments_ = std::move(segments);
     return side;
   }
 
-  /// From the batch that holds `from`, or the next one.
-  void begin(FileSystem& files, Offset from) {
-    LogWalk::Options options;
-    options.from = from;
-    walk_ = std::make_unique<LogWalk>(files, segments_, options);
-  }
-
-  /// Goes to the next batch. At the end, and at bytes that are none, `at` has no batch.
-  Status advance() {
+  /// Moves `at` to the next invalid bytes, or the next batch that ends at or after `from`.
+  Status advance(FileSystem& files, Offset from) {
     at.reset();
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, walk_->next());
-    const auto name = [&] { return walk_->file().path.substr(directory.size() + 1); };
-    if (batch) {
-      at = Seen{name(), batch->position, batch->header, {}};
-      end = batch->header.next_offset();
-    } else if (const auto& bad = walk_->bad_spot()) {
-      at = Seen{name(), bad->position, {}, bad->what};
-      at->header.base_offset = bad->expected_offset;
+    while (index_ + 1 < segments_.size() && segments_[index_ + 1].base_offset <= from)
+      ++index_;
+    while (!at && index_ < segments_.size()) {
+      const PartitionFile& segment = segments_[index_];
+      if (!scanner_) {
+        ONCELOG_TRY_ASSIGN(scanner_, BatchScanner::open(files, segment));
+      }
+      ONCELOG_TRY_ASSIGN(const auto batch, scanner_->next());
+      if (batch) {
+        if (batch->header.last_offset() < from) continue;
+        at = Seen{segment.name(), batch->position, batch->header, {}};
+        end = batch->header.next_offset();
+      } else if (const auto bad = scanner_->invalid(); bad && !bad->zero_filled) {
+        at = Seen{segment.name(), bad->position, {}, bad->what};
+        at->header.base_offset = bad->expected_offset;
+      } else {
+        scanner_.reset();
+        ++index_;
+      }
     }
     return {};
   }
@@ -78,8 +79,9 @@ class Side {
   std::optional<Seen> at;  ///< nothing: the log has ended
 
  private:
-  std::vector<LogFile> segments_;
-  std::unique_ptr<LogWalk> walk_;
+  std::vector<PartitionFile> segments_;
+  std::size_t index_ = 0;
+  std::optional<BatchScanner> scanner_;
 };
 
 /// How two batches, or a batch and its absence, differ.
@@ -106,13 +108,13 @@ const char* description_of(Difference difference) {
     case Difference::kNone:
       return "none";
     case Difference::kBadBytes:
-      return "bytes that are no batch";
+      return "invalid batch";
     case Difference::kOffsets:
-      return "other offsets";
+      return "different offsets";
     case Difference::kLeaderEpoch:
-      return "written under other leader epochs";
+      return "different leader epochs";
     case Difference::kContent:
-      return "other content";
+      return "different content";
   }
   return "none";
 }
@@ -145,11 +147,9 @@ Result<Comparison> compare(FileSystem& files, const CompareArguments& arguments)
   ONCELOG_TRY_ASSIGN(out.b, Side::open(files, arguments.second));
   out.from = std::max(out.a.start, out.b.start);
   out.same_until = out.from;
-  out.a.begin(files, out.from);
-  out.b.begin(files, out.from);
   for (;;) {
-    ONCELOG_TRY(out.a.advance());
-    ONCELOG_TRY(out.b.advance());
+    ONCELOG_TRY(out.a.advance(files, out.from));
+    ONCELOG_TRY(out.b.advance(files, out.from));
     if (!out.a.at || !out.b.at) {
       const bool is_bad =
           (out.a.at && !out.a.at->bad.empty()) || (out.b.at && !out.b.at->bad.empty());
@@ -224,7 +224,7 @@ void print_side(const Side& side) {
 
 void print_text(const Comparison& result) {
   if (result.batches > 0) {
-    print_line("the same from offset {} to {}: {} batches", result.from, result.same_until - 1,
+    print_line("identical from offset {} to {}: {} batches", result.from, result.same_until - 1,
                result.batches);
   }
   if (result.difference == Difference::kNone) {
@@ -232,7 +232,7 @@ void print_text(const Comparison& result) {
     if (longer == nullptr) {
       print_line("both end at offset {}", result.same_until);
     } else {
-      print_line("{} goes on at offset {}, where the other one ends", longer->directory,
+      print_line("{} continues at offset {}, where the other replica ends", longer->directory,
                  longer->at->header.base_offset);
     }
     return;
@@ -261,13 +261,13 @@ int run(const CompareArguments& arguments) {
 void add_compare(Cli& cli) {
   const auto arguments = std::make_shared<CompareArguments>();
   cli.add("compare",
-          "Find where two replicas of a partition begin to differ: the first batch with another\n"
-          "offset, leader epoch or CRC, or bytes in one of them that are no batch. Begins where\n"
-          "both have records; that one of them is longer is no difference. Read-only. Exit code 1\n"
-          "when they differ.",
+          "Find the first difference between two replicas.\n"
+          "Compares the offsets, leader epoch and CRC of each batch in the range that both\n"
+          "replicas contain. A longer log is not a difference. Exits with 1 if they differ\n"
+          "or a batch is invalid. Read-only.",
           "oncelog compare /mnt/broker1/data/orders-0 /mnt/broker2/data/orders-0")
       .path("DIR", arguments->first, "partition directory")
-      .path("OTHER", arguments->second, "the same partition of another broker")
+      .path("OTHER", arguments->second, "the same partition on another broker")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

@@ -7,11 +7,13 @@
 #include <thread>
 #include <utility>
 
+#include "oncelog/inspect.h"
+
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
-#include "tools/partition/offline_reader.h"
+#include "tools/partition/partition.h"
 
 namespace oncelog::tools {
 namespace {
@@ -64,15 +66,16 @@ void print_record(const RecordView& record, const ConsumeArguments& options) {
   std::fwrite(line.data(), 1, line.size(), stdout);
 }
 
-Result<Offset> start_of(const OfflineReader& reader, const ConsumeArguments& options) {
-  if (options.from == "earliest") return reader.log_start();
-  if (options.from == "latest") return reader.bound();
+Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments& options) {
+  if (options.from == "earliest") return reader.offsets().log_start;
+  if (options.from == "latest")
+    return options.read_committed ? reader.offsets().last_stable : reader.offsets().high_watermark;
   std::int64_t offset = 0;
   const char* const end = options.from.data() + options.from.size();
   const auto parsed = std::from_chars(options.from.data(), end, offset);
   if (parsed.ec != std::errc{} || parsed.ptr != end || offset < 0)
     return make_error(ErrorCode::kInvalidArgument,
-                      "--from is an offset, earliest or latest, not " + options.from);
+                      "--from must be an offset, earliest or latest, not " + options.from);
   return offset;
 }
 
@@ -82,13 +85,16 @@ struct Progress {
 };
 
 /// Prints what there is from `progress.next` on. True when --max is reached, or nobody reads on.
-Result<bool> print_new(OfflineReader& reader, const ConsumeArguments& options, Progress& progress) {
+Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments& options,
+                       Progress& progress) {
   const auto wanted = [&] {
     const bool more = !options.count_max || progress.records < *options.count_max;
     return more && std::ferror(stdout) == 0;
   };
   if (!wanted()) return true;
-  const auto next = reader.read(progress.next, [&](const RecordView& record) {
+  const Isolation isolation =
+      options.read_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+  const auto next = reader.read({progress.next, isolation}, [&](const RecordView& record) {
     print_record(record, options);
     ++progress.records;
     progress.next = record.offset + 1;
@@ -100,18 +106,15 @@ Result<bool> print_new(OfflineReader& reader, const ConsumeArguments& options, P
 }
 
 int consume(FileSystem& files, const ConsumeArguments& options) {
-  OfflineReader::Options reading;
-  reading.read_committed = options.read_committed;
-  reading.high_watermark = options.high_watermark;
   Progress progress;
   for (int reopened = 0;;) {
-    auto reader = OfflineReader::open(files, options.directory, reading);
+    auto reader = PartitionInspector::open(files, options.directory, {options.high_watermark});
     if (!reader.ok()) return fail(reader.error());
     if (progress.next == kNoOffset) {
       const auto start = start_of(*reader, options);
       if (!start.ok()) return fail(start.error());
       progress.next = *start;
-      print_notes(reader->partition());
+      print_notes(reader->directory());
     }
     const auto done = print_new(*reader, options, progress);
     std::fflush(stdout);
@@ -126,7 +129,7 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       if (options.json)
         print_line("{}", to_text(Json::object({{"records", progress.records},
                                                {"nextOffset", progress.next},
-                                               {"facts", reader->facts()}})));
+                                               {"facts", facts_json(*reader)}})));
       return kExitFine;
     }
     std::this_thread::sleep_for(kFollowInterval);
@@ -144,23 +147,23 @@ int run(const ConsumeArguments& options) {
 void add_consume(Cli& cli) {
   const auto options = std::make_shared<ConsumeArguments>();
   cli.add("consume",
-          "Print the records of a partition, one line each. Reads the files and takes no lock, so\n"
-          "it works beside a running broker or store: then it shows what is in the files at that\n"
-          "moment, up to the high watermark that the data directory holds (checkpointed every few\n"
-          "seconds), else up to the log end, which may be ahead of what was acknowledged.\n"
-          "--follow looks again five times a second.",
+          "Print a partition's records, one per line.\n"
+          "Reads the files without a lock, so a broker may be running. Stops at the\n"
+          "checkpointed high watermark, which can lag by a few seconds. Without a\n"
+          "checkpoint it reads to the log end, which may include unacknowledged records.\n"
+          "--follow polls five times a second.",
           "oncelog consume data/orders-0 --read-committed --from 1200 --max 10")
       .path("DIR", options->directory, "partition directory")
       .text("--from", options->from, "first offset, or earliest (default) or latest")
-      .number("--max", options->count_max, "stop after so many records", 0)
+      .number("--max", options->count_max, "stop after this many records", 0)
       .flag("--read-committed", options->read_committed,
-            "leave out aborted records, stop at the last stable offset")
+            "skip aborted records and stop at the last stable offset")
       .flag("--follow", options->follow, "wait for more records at the end")
       .flag("--keys", options->keys, "print the key and a tab before the value")
       .flag("--offsets", options->offsets, "print the offset and a tab first")
-      .flag("--json", options->json, "print a JSON object per record, a summary last")
+      .flag("--json", options->json, "print a JSON object per record, then a summary")
       .number("--high-watermark", options->high_watermark,
-              "high watermark in place of the data directory's", 0)
+              "override the checkpointed high watermark", 0)
       .action([options] { return run(*options); });
 }
 

@@ -50,7 +50,7 @@ int run(const DeleteArguments& arguments) {
                                            {"logStartOffset", deleted->log_start},
                                            {"segmentsDeleted", deleted->segments}})));
   } else {
-    print_line("{}: begins at offset {}, {} segments deleted", directory, deleted->log_start,
+    print_line("{}: log start offset {}, {} segments deleted", directory, deleted->log_start,
                deleted->segments);
   }
   return kExitFine;
@@ -61,13 +61,13 @@ int run(const DeleteArguments& arguments) {
 void add_delete_records(Cli& cli) {
   const auto arguments = std::make_shared<DeleteArguments>();
   cli.add("delete-records",
-          "Delete the records of a partition that lie before an offset: they are not served any\n"
-          "more, and segments that hold nothing else are removed. Takes the lock of the data\n"
-          "directory.",
+          "Delete the records below an offset.\n"
+          "Advances the log start offset and deletes the segments that are entirely below\n"
+          "it. Locks the data directory, so the broker must be stopped.",
           "oncelog delete-records /var/lib/kafka/data/orders-0 120000")
       .path("DIR", arguments->directory, "partition directory")
       .required_number("OFFSET", arguments->before,
-                       "the first offset that stays; -1: the high watermark", -1)
+                       "new log start offset, or -1 for the high watermark", -1)
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

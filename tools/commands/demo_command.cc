@@ -25,6 +25,7 @@
 #include "tools/common/text.h"
 #include "tools/demo/check.h"
 #include "tools/demo/workload.h"
+#include "tools/torture/kill/open_when_free.h"
 
 namespace oncelog::tools {
 namespace {
@@ -60,7 +61,7 @@ class Writer {
 
   Status start() {
     std::array<int, 2> ends{};
-    if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error("cannot make a pipe");
+    if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error("cannot create a pipe");
     child_ = ::fork();
     if (child_ == 0) become_writer(ends[1]);
     ::close(ends[1]);
@@ -80,6 +81,15 @@ class Writer {
       if (::poll(&ready, 1, static_cast<int>(left)) <= 0) continue;
       if (!read_some(book)) return false;
     }
+  }
+
+  /// On a slow machine the deadline can pass before the workload has done everything once.
+  bool collect_until_covered(AckBook& book) {
+    const auto give_up = SteadyClock::now() + std::chrono::minutes(2);
+    while (!book.covers_workload() && SteadyClock::now() < give_up) {
+      if (!collect_until(SteadyClock::now() + std::chrono::milliseconds(20), book)) return false;
+    }
+    return true;
   }
 
   /// SIGKILL, then what was still in the pipe.
@@ -140,7 +150,7 @@ double seconds_since(SteadyClock::time_point start) {
 
 /// Where the LSO of a partition stands and why.
 std::string explain_stable(const LogState& state) {
-  if (state.open_txns.empty()) return text("{} (nothing is open)", state.last_stable_offset);
+  if (state.open_txns.empty()) return text("{} (no open transaction)", state.last_stable_offset);
   const OpenTxnInfo& oldest = state.open_txns.front();
   return text("{} of {}: producer {} has a transaction open since offset {}",
               state.last_stable_offset, state.log_end, oldest.producer_id, oldest.first_offset);
@@ -163,7 +173,12 @@ Result<Report> recover_and_check(const std::string& directory, const AckBook& bo
   const auto start = SteadyClock::now();
   StoreOptions options;
   options.data_dirs = {directory};
-  ONCELOG_TRY_ASSIGN(const auto store, Store::open(options));
+  std::shared_ptr<Store> store;
+  const auto open = [&]() -> Status {
+    ONCELOG_TRY_ASSIGN(store, Store::open(options));
+    return {};
+  };
+  ONCELOG_TRY(torture::open_when_free(open));
   report.io = store->io_description();
   std::vector<std::shared_ptr<Log>> logs;
   for (std::int32_t partition = 0; partition < demo::kPartitions; ++partition) {
@@ -196,16 +211,16 @@ void print_report(const Report& report, const std::string& directory) {
              report.batches);
   print_line("found after recovery:         {} of them, same offset, same bytes",
              check.records_found);
-  print_line("stored, answer lost:          {} records", check.records_unacknowledged);
-  print_line("duplicates answered on retry: {}, with their original offsets",
+  print_line("stored, unacknowledged:       {} records", check.records_unacknowledged);
+  print_line("duplicates detected on retry: {}, with their original offsets",
              check.duplicates_answered);
-  print_line("batches in flight, sent again: {} were stored before the kill, {} now",
+  print_line("in-flight batches retried:    {} were stored before the kill, {} now",
              check.retries_in_flight_duplicates, check.retries_stored);
-  print_line("read_committed shows {} records; hides {} aborted and {} undecided ones",
+  print_line("read_committed shows {} records; hides {} aborted and {} uncommitted records",
              check.visible, check.aborted_hidden, check.open_hidden);
   for (std::size_t i = 0; i < report.stable.size(); ++i)
     print_line("last stable offset of demo-{}: {}", i, report.stable[i]);
-  print_line("recovery took {:.1f} ms; I/O by {}", report.recovery_seconds * 1000, report.io);
+  print_line("recovery took {:.1f} ms; I/O backend: {}", report.recovery_seconds * 1000, report.io);
   if (!directory.empty()) print_line("kept in {}", directory);
 }
 
@@ -231,10 +246,11 @@ Json demo_json(const Report& report) {
 /// Every kind of record must have been there, or the run proved nothing.
 void check_coverage(const AckBook& book, Report& report) {
   if (book.find(0, demo::kHangingProducer) == nullptr)
-    report.check.broken.emplace_back("the load never opened the hanging transaction");
+    report.check.broken.emplace_back("the workload never opened the hanging transaction");
   if (report.check.aborted_hidden == 0)
-    report.check.broken.emplace_back("the load never aborted a transaction");
-  if (report.check.duplicates_answered == 0) report.check.broken.emplace_back("no retry was tried");
+    report.check.broken.emplace_back("the workload never aborted a transaction");
+  if (report.check.duplicates_answered == 0)
+    report.check.broken.emplace_back("no batch was retried");
 }
 
 int run_in(const std::string& directory, const DemoArguments& options) {
@@ -249,8 +265,8 @@ int run_in(const std::string& directory, const DemoArguments& options) {
       print_line("writing to {} partitions in {} for {} s, then kill -9 ...", demo::kPartitions,
                  directory, options.seconds);
     std::fflush(stdout);
-    if (!writer.collect_until(deadline, book)) {
-      print_error("the writing process ended by itself");
+    if (!writer.collect_until(deadline, book) || !writer.collect_until_covered(book)) {
+      print_error("the writer process exited unexpectedly");
       return kExitDamaged;
     }
     writer.kill_and_drain(book);
@@ -297,13 +313,15 @@ int run(const DemoArguments& options) {
 
 void add_demo(Cli& cli) {
   const auto options = std::make_shared<DemoArguments>();
-  Command demo = cli.add(
-      "demo",
-      "Show what this is about: write with idempotent and transactional producers, kill the\n"
-      "process with SIGKILL in the middle of an append, recover, and check that nothing that\n"
-      "was acknowledged is lost, nothing aborted is visible and retries are duplicates.",
-      "oncelog demo --seconds 3");
-  demo.text("--dir", options->directory, "an empty directory; kept (default: a temporary one)")
+  Command demo =
+      cli.add("demo",
+              "Kill a writer, recover, and check that nothing is lost.\n"
+              "Writes with idempotent and transactional producers, sends SIGKILL during an\n"
+              "append and recovers. Then checks that no acknowledged record is lost, no aborted\n"
+              "record is visible and retries are deduplicated.",
+              "oncelog demo --seconds 3");
+  demo.text("--dir", options->directory,
+            "empty directory to write to and keep (default: a temporary one)")
       .number("--seconds", options->seconds, "how long to write", 1, 3600)
       .flag("--json", options->json, "print a JSON object")
       .action([options] { return run(*options); });

@@ -78,11 +78,11 @@ class PipelineRun {
       char rung = 0;
       const Child::Heard heard = child.listen(deadline, rung);
       if (heard == Child::Heard::kGone) {
-        return make_error(ErrorCode::kIo, "the pipeline's process ended by itself");
+        return make_error(ErrorCode::kIo, "the pipeline process exited unexpectedly");
       }
       if (heard == Child::Heard::kSilence) {
         if (started) return {};  // `child` is killed as it goes
-        return make_error(ErrorCode::kIo, "the pipeline did nothing for a minute");
+        return make_error(ErrorCode::kIo, "the pipeline made no progress for a minute");
       }
       count(rung);
       if (started) continue;
@@ -103,7 +103,7 @@ class PipelineRun {
       count(rung);
     const int status = child.wait();
     if (WIFEXITED(status) && WEXITSTATUS(status) == kExitFine) return {};
-    return make_error(ErrorCode::kIo, "the last pipeline did not get to the end of its input");
+    return make_error(ErrorCode::kIo, "the last pipeline did not reach the end of its input");
   }
 
   const PipelineArguments& options_;
@@ -128,7 +128,7 @@ void print_report(const PipelineReport& report, const PipelineArguments& options
   const demo::PipelineCheck& check = report.check;
   print_line("killed {} times; {} {}, {} pipelines fenced by another", options.kills,
              report.transactions, options.at_least_once ? "rounds" : "transactions", report.fenced);
-  print_line("{} input records: {} counted again, {} never", check.inputs, check.repeated,
+  print_line("{} input records: {} duplicated, {} lost", check.inputs, check.repeated,
              check.missing);
 }
 
@@ -155,9 +155,10 @@ int run_in(const std::string& directory, const PipelineArguments& options) {
       print_error(what);
   }
   if (ok && !options.json)
-    print_line("{}", options.at_least_once
-                         ? "nothing was lost; what was counted again is what a transaction prevents"
-                         : "each was counted exactly once; counts, results and offsets agree");
+    print_line("{}",
+               options.at_least_once
+                   ? "nothing was lost; transactions would have prevented the duplicates"
+                   : "each record was counted exactly once; counts, results and offsets agree");
   return ok ? kExitFine : kExitDamaged;
 }
 
@@ -167,7 +168,7 @@ int run(const PipelineArguments& options) {
     std::filesystem::create_directories(options.directory, error);
     if (!error && std::filesystem::is_empty(options.directory, error) && !error)
       return run_in(options.directory, options);
-    print_error(options.directory + ": the directory for the demo is not empty or not there");
+    print_error(options.directory + ": the directory for the demo must exist and be empty");
     return kExitTrouble;
   }
   const auto temporary = TemporaryDirectory::make("oncelog-pipeline");
@@ -178,17 +179,18 @@ int run(const PipelineArguments& options) {
 
 void add_demo_pipeline(Command& demo) {
   const auto options = std::make_shared<PipelineArguments>();
-  demo.add(
-          "pipeline",
-          "Read, count and write in transactions, while the process is killed again and again and\n"
-          "pipelines fence each other; then check that every input record was counted exactly "
-          "once.",
-          "oncelog demo pipeline --kills 200")
-      .number("--kills", options->kills, "how often the process is killed", 0, 1'000'000)
+  demo.add("pipeline",
+           "Check an exactly-once pipeline under repeated kills.\n"
+           "Consumes, counts and produces in transactions while the process is repeatedly\n"
+           "killed and instances fence each other. Then checks that every input record was\n"
+           "counted exactly once.",
+           "oncelog demo pipeline --kills 200")
+      .number("--kills", options->kills, "number of times to kill the process", 0, 1'000'000)
       .flag("--at-least-once", options->at_least_once,
-            "without transactions: shows what they prevent")
-      .text("--dir", options->directory, "an empty directory; kept (default: a temporary one)")
-      .number("--seed", options->seed, "of the words and of the times to kill", 0)
+            "run without transactions, to show the resulting duplicates")
+      .text("--dir", options->directory,
+            "empty directory to write to and keep (default: a temporary one)")
+      .number("--seed", options->seed, "random seed for the input and the kill times", 0)
       .flag("--json", options->json, "print a JSON object")
       .action([options] { return run(*options); });
 }

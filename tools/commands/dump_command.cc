@@ -6,13 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/inspect.h"
+
 #include "tools/commands/commands.h"
 #include "tools/common/document.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/dump_batches.h"
 #include "tools/partition/dump_derived.h"
-#include "tools/partition/loaded_partition.h"
+#include "tools/partition/partition.h"
 #include "tools/partition/state_json.h"
 
 namespace oncelog::tools {
@@ -30,19 +32,19 @@ struct DumpArguments {
 /// The parts of one dump, in the order in which they go out.
 class Dump {
  public:
-  Dump(FileSystem& files, const DumpArguments& options, Partition partition)
+  Dump(FileSystem& files, const DumpArguments& options, PartitionDirectory partition)
       : files_(files),
         options_(options),
         partition_(std::move(partition)),
-        batches_(files, partition_.directory, options.filter),
-        derived_(files, partition_.directory),
+        batches_(files, partition_.path, options.filter),
+        derived_(files, partition_.path),
         writer_(options.json         ? OutputForm::kJson
                 : options.json_lines ? OutputForm::kJsonLines
                                      : OutputForm::kText,
                 stdout) {}
 
   int run() {
-    auto loaded = load_partition(files_, partition_, options_.high_watermark);
+    auto loaded = PartitionInspector::open(files_, partition_.path, {options_.high_watermark});
     if (loaded.ok()) {
       loaded_.emplace(std::move(loaded).value());
     } else if (exit_code_of(loaded.error()) != kExitDamaged) {
@@ -52,7 +54,7 @@ class Dump {
     }
     write();
     for (const std::string& finding : findings_)
-      print_error(partition_.directory + ": " + finding);
+      print_error(partition_.path + ": " + finding);
     int code = findings_.empty() ? kExitFine : kExitDamaged;
     for (const Error& error : failures_)
       code = std::max(code, fail(error));
@@ -108,8 +110,8 @@ class Dump {
     writer_.begin_list("txnIndex", "txnIndexEntry");
     ONCELOG_TRY(derived_.txn_index(list_items()));
     writer_.begin_list("snapshots", "snapshot");
-    const Offset start = loaded_ ? loaded_->log.log_start : kNoOffset;
-    const Offset end = loaded_ ? loaded_->log.log_end : INT64_MAX;
+    const Offset start = loaded_ ? loaded_->offsets().log_start : kNoOffset;
+    const Offset end = loaded_ ? loaded_->offsets().log_end : INT64_MAX;
     ONCELOG_TRY(derived_.snapshots(start, end, list_items()));
     writer_.begin_list("abortedTxns", "abortedTxn");
     ONCELOG_TRY(derived_.txn_index([this](Json entry) {
@@ -121,12 +123,12 @@ class Dump {
 
   void write_state() {
     if (!loaded_) {
-      notes_.emplace_back("the log does not load: log ends, producers and epochs are not known");
+      notes_.emplace_back("the log cannot be loaded: offsets, producers and epochs are unknown");
       return;
     }
-    writer_.member("directory", partition_.directory);
+    writer_.member("directory", partition_.path);
     const LogState state = [&] {
-      auto whole = state_of(files_, *loaded_);
+      auto whole = loaded_->state();
       if (whole.ok()) return std::move(whole).value();
       findings_.push_back(to_string(whole.error()));
       return LogState{};
@@ -152,11 +154,11 @@ class Dump {
 
   void collect_findings() {
     if (loaded_) {
-      for (std::string& line : damage_lines(loaded_->log.report))
+      for (std::string& line : damage_lines(loaded_->recovery_report()))
         findings_.push_back(std::move(line));
     }
     // Below the log end something is missing; behind it lies what opening would cut.
-    const Offset end = loaded_ ? loaded_->log.log_end : 0;
+    const Offset end = loaded_ ? loaded_->offsets().log_end : 0;
     for (const UnreadablePlace& place : batches_.unreadable()) {
       std::string line = text("{} at byte {}: {}", place.file, place.position, place.what);
       if (!is_reported(place)) (place.offset < end ? findings_ : notes_).push_back(std::move(line));
@@ -166,14 +168,14 @@ class Dump {
     for (const Error& error : derived_.failures())
       failures_.push_back(error);
     if (partition_.in_use) notes_.emplace_back("in use by another process");
-    for (const std::string& note : partition_.notes)
+    for (const std::string& note : notes_of(partition_))
       notes_.push_back(note);
   }
 
   /// Whether the load named this place already.
   bool is_reported(const UnreadablePlace& place) const {
     if (!loaded_) return false;
-    const auto& damage = loaded_->log.report.damage;
+    const auto& damage = loaded_->recovery_report().damage;
     return std::any_of(damage.begin(), damage.end(), [&](const DamageFinding& finding) {
       return finding.file == place.file && finding.position == place.position;
     });
@@ -182,27 +184,28 @@ class Dump {
   Json segments_json() const {
     Json::Array out;
     for (const SegmentSummary& segment : batches_.segments()) {
-      out.push_back(Json::object({{"baseOffset", segment.base_offset},
-                                  {"size", segment.size},
-                                  {"batches", segment.batches},
-                                  {"nextOffset", segment.next_offset},
-                                  {"largestRecordTimestamp",
-                                   segment.batches == 0 ? Json() : Json(segment.largest_timestamp)},
-                                  {"offsetIndexEntries", entries(FileKind::kOffsetIndex, segment)},
-                                  {"timeIndexEntries", entries(FileKind::kTimeIndex, segment)},
-                                  {"txnIndexEntries", entries(FileKind::kTxnIndex, segment)}}));
+      out.push_back(
+          Json::object({{"baseOffset", segment.base_offset},
+                        {"size", segment.size},
+                        {"batches", segment.batches},
+                        {"nextOffset", segment.next_offset},
+                        {"largestRecordTimestamp",
+                         segment.batches == 0 ? Json() : Json(segment.largest_timestamp)},
+                        {"offsetIndexEntries", entries(PartitionFileKind::kOffsetIndex, segment)},
+                        {"timeIndexEntries", entries(PartitionFileKind::kTimeIndex, segment)},
+                        {"txnIndexEntries", entries(PartitionFileKind::kTxnIndex, segment)}}));
     }
     return out;
   }
 
-  std::int64_t entries(FileKind kind, const SegmentSummary& segment) const {
+  std::int64_t entries(PartitionFileKind kind, const SegmentSummary& segment) const {
     return derived_.entry_count(kind, segment.base_offset);
   }
 
   FileSystem& files_;
   const DumpArguments& options_;
-  Partition partition_;
-  std::optional<LoadedPartition> loaded_;
+  PartitionDirectory partition_;
+  std::optional<PartitionInspector> loaded_;
   BatchDump batches_;
   DerivedDump derived_;
   DocumentWriter writer_;
@@ -213,7 +216,7 @@ class Dump {
 
 int run(const DumpArguments& options) {
   if (options.json && options.json_lines) {
-    print_error("--json and --jsonl exclude each other");
+    print_error("--json and --jsonl are mutually exclusive");
     return kExitTrouble;
   }
   const auto io = system_io();
@@ -229,22 +232,22 @@ int run(const DumpArguments& options) {
 void add_dump(Cli& cli) {
   const auto options = std::make_shared<DumpArguments>();
   cli.add("dump",
-          "Print what stands in a partition directory: batches, records, indexes, snapshots,\n"
-          "producers, transactions. Read-only; keys and values are base64 in JSON and text.\n"
-          "Exit code 1 when something does not read: what does is printed all the same.",
+          "Print batches, records, indexes and snapshots.\n"
+          "Also prints producers and transactions. Keys and values are base64. If some data\n"
+          "is corrupt, prints the rest and exits with 1. Read-only.",
           "oncelog dump /var/lib/kafka/data/orders-0 --records --json")
       .path("PATH", options->path, "partition directory")
       .flag("--records", options->records, "print records too")
-      .flag("--json", options->json, "one JSON document")
-      .flag("--jsonl", options->json_lines, "JSON lines, the summary last")
+      .flag("--json", options->json, "print one JSON document")
+      .flag("--jsonl", options->json_lines, "print JSON lines, then a summary")
       .number("--producer-id", options->filter.producer_id, "only this producer's batches", 0)
-      .number("--from", options->filter.from, "only offsets from here", 0)
+      .number("--from", options->filter.from, "only offsets at or above this", 0)
       .number("--to", options->filter.to, "only offsets below this", 0)
       .number("--from-time", options->filter.from_time,
               "only records with this timestamp or later, ms since 1970", -1)
       .number("--to-time", options->filter.to_time, "only records before this timestamp", -1)
       .number("--high-watermark", options->high_watermark,
-              "high watermark in place of the data directory's", 0)
+              "override the checkpointed high watermark", 0)
       .action([options] { return run(*options); });
 }
 

@@ -5,15 +5,15 @@
 #include <string_view>
 #include <utility>
 
-#include "recovery/inspect/explain_lso.h"
-#include "storage/base/time_text.h"
+#include "oncelog/inspect.h"
+
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
-#include "tools/partition/loaded_partition.h"
 #include "tools/partition/lso_json.h"
+#include "tools/partition/partition.h"
 
 namespace oncelog::tools {
 namespace {
@@ -40,12 +40,12 @@ std::string_view name_of(LsoExplanation::Holder holder) {
   return "nothing";
 }
 
-Json explanation_json(const LoadedPartition& loaded, const LsoExplanation& lso,
+Json explanation_json(const PartitionInspector& loaded, const LsoExplanation& lso,
                       TimestampMs now_ms) {
   Json::Array open;
-  for (const OpenTxnFacts& txn : lso.open)
+  for (const OpenTxnDetails& txn : lso.open)
     open.push_back(open_txn_json(txn, now_ms));
-  return Json::object({{"directory", loaded.partition.directory},
+  return Json::object({{"directory", loaded.directory().path},
                        {"heldBy", name_of(lso.holder)},
                        {"logStartOffset", lso.log_start},
                        {"lastStableOffset", lso.last_stable},
@@ -58,12 +58,12 @@ Json explanation_json(const LoadedPartition& loaded, const LsoExplanation& lso,
                        {"heldBytes", lso.held_bytes},
                        {"lastStableOffsetAfterMarker", lso.released_to},
                        {"facts", facts_json(loaded)},
-                       {"damage", Json::array_of(damage_lines(loaded.log.report))}});
+                       {"damage", Json::array_of(damage_lines(loaded.recovery_report()))}});
 }
 
-void print_txn(const OpenTxnFacts& txn, TimestampMs now_ms) {
+void print_txn(const OpenTxnDetails& txn, TimestampMs now_ms) {
   if (txn.batches == 0) {
-    print_line("  begun at offset {}; none of its batches is left", txn.first_offset);
+    print_line("  started at offset {}; all its batches were deleted", txn.first_offset);
   } else {
     print_line("  offsets {} to {}: {} records in {} batches, sequences {} to {}", txn.first_offset,
                txn.last_offset, txn.records, txn.batches, txn.first_sequence, txn.last_sequence);
@@ -72,21 +72,20 @@ void print_txn(const OpenTxnFacts& txn, TimestampMs now_ms) {
   print_line("  last write {}{}", utc_text(txn.last_timestamp),
              age < 0 ? std::string() : ", " + span_text(age) + " ago");
   if (txn.is_late_write()) {
-    print_line("  begun by a late write: its first records are older than the {} at offset {},",
+    print_line("  possible late write: its first records are older than the {} at offset {};",
                marker_name(txn.marker_before->type), txn.marker_before->offset);
-    print_line("  which ended the transaction that they were sent in; nothing will end this one");
+    print_line("  the coordinator never ends a transaction that a late write opened");
   } else if (age > kTxnAgeMaxMs) {
-    print_line("  older than a coordinator with default settings lets a transaction become");
+    print_line("  older than the default transaction.max.timeout.ms");
   }
 }
 
-void print_release(const Partition& partition, const LsoExplanation& lso) {
-  const OpenTxnFacts& txn = lso.open.front();
+void print_release(const PartitionDirectory& partition, const LsoExplanation& lso) {
+  const OpenTxnDetails& txn = lso.open.front();
   print_line("released by the marker ABORT, producer {}, epoch {}, coordinator epoch {};",
              txn.producer_id, txn.producer_epoch, txn.coordinator_epoch);
   print_line("the last stable offset is then {}", lso.released_to);
-  print_line("  no broker running:  oncelog abort-txn {} {}", partition.directory,
-             txn.first_offset);
+  print_line("  no broker running:  oncelog abort-txn {} {}", partition.path, txn.first_offset);
   if (partition.name) {
     print_line(
         "  in a cluster:       kafka-transactions.sh --bootstrap-server HOST:PORT abort "
@@ -95,13 +94,13 @@ void print_release(const Partition& partition, const LsoExplanation& lso) {
   }
 }
 
-void print_text(const LoadedPartition& loaded, const LsoExplanation& lso, TimestampMs now_ms) {
-  print_line("{}", loaded.partition.directory);
+void print_text(const PartitionInspector& loaded, const LsoExplanation& lso, TimestampMs now_ms) {
+  print_line("{}", loaded.directory().path);
   print_line("offsets {} to {}, high watermark {}, last stable offset {}", lso.log_start,
              lso.log_end, lso.high_watermark, lso.last_stable);
   switch (lso.holder) {
     case LsoExplanation::Holder::kNothing:
-      print_line("nothing holds it: it is the high watermark");
+      print_line("not held back: the last stable offset equals the high watermark");
       break;
     case LsoExplanation::Holder::kHighWatermark:
       print_line("held by the high watermark: the transaction that begins at offset {} has ended,",
@@ -117,11 +116,11 @@ void print_text(const LoadedPartition& loaded, const LsoExplanation& lso, Timest
   }
   if (lso.last_stable < lso.high_watermark) {
     print_line(
-        "not shown to read-committed readers: offsets {} to {}, {} records, {} of them "
-        "written by others",
+        "hidden from read_committed consumers: offsets {} to {}, {} records, {} of them "
+        "outside open transactions",
         lso.last_stable, lso.high_watermark - 1, lso.held_records, lso.held_records_of_others);
   }
-  if (!lso.open.empty()) print_release(loaded.partition, lso);
+  if (!lso.open.empty()) print_release(loaded.directory(), lso);
   for (std::size_t i = 1; i < lso.open.size() && i <= kOthersShownMax; ++i) {
     print_line("also open: producer {}, epoch {}", lso.open[i].producer_id,
                lso.open[i].producer_epoch);
@@ -135,12 +134,10 @@ void print_text(const LoadedPartition& loaded, const LsoExplanation& lso, Timest
 int run(const ExplainArguments& options) {
   const auto io = system_io();
   if (!io.ok()) return fail(io.error());
-  FileSystem& files = (*io)->files();
-  const auto partition = find_partition(files, options.directory);
-  if (!partition.ok()) return fail(partition.error());
-  const auto loaded = load_partition(files, *partition, options.high_watermark);
+  const auto loaded =
+      PartitionInspector::open((*io)->files(), options.directory, {options.high_watermark});
   if (!loaded.ok()) return fail(loaded.error());
-  const auto lso = explain_last_stable_offset(files, loaded->log, loaded->high_watermark);
+  const auto lso = loaded->explain_lso();
   if (!lso.ok()) return fail(lso.error());
   const TimestampMs now_ms = (*io)->clock().wall_ms();
   if (options.json) {
@@ -148,11 +145,7 @@ int run(const ExplainArguments& options) {
   } else {
     print_text(*loaded, *lso, now_ms);
   }
-  print_notes(loaded->partition);
-  const auto damage = damage_lines(loaded->log.report);
-  for (const std::string& line : damage)
-    print_error(loaded->partition.directory + ": " + line);
-  return damage.empty() ? kExitFine : kExitDamaged;
+  return report_problems(*loaded);
 }
 
 }  // namespace
@@ -160,14 +153,14 @@ int run(const ExplainArguments& options) {
 void add_explain_lso(Cli& cli) {
   const auto options = std::make_shared<ExplainArguments>();
   cli.add("explain-lso",
-          "Say what holds the last stable offset of a partition, at which read-committed readers\n"
-          "stop: the producer and its transaction, its age, whether it was begun by a write that\n"
-          "came after its marker, what cannot be read because of it, and the marker that would\n"
-          "release it. Read-only.",
+          "Explain what holds back the last stable offset.\n"
+          "read_committed consumers stop at the last stable offset (LSO). Shows the open\n"
+          "transaction, its producer and age, the records that it hides, and the marker\n"
+          "that would release them. Read-only.",
           "oncelog explain-lso /var/lib/kafka/data/orders-0")
       .path("DIR", options->directory, "partition directory")
       .number("--high-watermark", options->high_watermark,
-              "high watermark in place of the data directory's", 0)
+              "override the checkpointed high watermark", 0)
       .flag("--json", options->json, "print a JSON object")
       .action([options] { return run(*options); });
 }

@@ -22,7 +22,9 @@ Result<std::string> move(const MoveArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const PartitionPlace place, existing_place(arguments.directory));
   const std::string to = absolute_path(arguments.data_dir);
   if (to == place.root) {
-    return make_error(ErrorCode::kInvalidArgument, "the partition lies there already").at(to);
+    return make_error(ErrorCode::kInvalidArgument,
+                      "the partition is already in this data directory")
+        .at(to);
   }
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(std::vector{place.root, to}));
   ONCELOG_TRY_ASSIGN(const auto log, store->open_log(place.name, LogOptions{}));
@@ -40,7 +42,7 @@ int run(const MoveArguments& arguments) {
   if (arguments.json) {
     print_line("{}", to_text(Json::object({{"ok", true}, {"directory", *directory}})));
   } else {
-    print_line("{}: moved here", *directory);
+    print_line("moved to {}", *directory);
   }
   return kExitFine;
 }
@@ -50,14 +52,14 @@ int run(const MoveArguments& arguments) {
 void add_move(Cli& cli) {
   const auto arguments = std::make_shared<MoveArguments>();
   cli.add("move",
-          "Move a partition to another data directory, also on another disk: copied, synced, and\n"
-          "then removed here. After a crash at any moment one of the two is the log; then run it\n"
-          "again, or open both directories with the library, before a broker has them. Takes the\n"
-          "locks of both; a program that embeds the library calls Store::move_log beside its "
-          "appends.",
+          "Move a partition to another data directory.\n"
+          "Copies and syncs the partition, then deletes the original. After a crash, run\n"
+          "the command again, or open both directories with the library, before starting a\n"
+          "broker. Locks both data directories. To move a log that is in use, call\n"
+          "Store::move_log.",
           "oncelog move /mnt/a/data/orders-0 /mnt/b/data")
       .path("DIR", arguments->directory, "partition directory")
-      .path("DATA_DIR", arguments->data_dir, "the data directory to have it; made when missing")
+      .path("DATA_DIR", arguments->data_dir, "destination data directory; created if missing")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

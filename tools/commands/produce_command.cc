@@ -204,7 +204,7 @@ Status produce(Store& store, const TopicPartition& name, const ProduceArguments&
 
 int run(const ProduceArguments& options) {
   if (options.abort && !options.transaction) {
-    print_error("--abort needs --transaction");
+    print_error("--abort requires --transaction");
     return kExitTrouble;
   }
   const auto place = partition_place(options.directory);
@@ -222,23 +222,25 @@ int run(const ProduceArguments& options) {
 void add_produce(Cli& cli) {
   const auto options = std::make_shared<ProduceArguments>();
   cli.add("produce",
-          "Append the lines of standard input to a partition; each batch is on the disk before\n"
-          "the next one is written. DIR is <data directory>/<topic>-<partition> and is made when\n"
-          "missing. Takes the lock of the data directory. After an error the records that were\n"
-          "stored are printed all the same, and a transaction is aborted.",
+          "Append lines from standard input as records.\n"
+          "DIR is <data directory>/<topic>-<partition> and is created if missing. By\n"
+          "default each batch is synced before the next is written. After an error, prints\n"
+          "the offsets that were stored and aborts the transaction, if any. Locks the data\n"
+          "directory, so the broker must be stopped.",
           "seq 1000 | oncelog produce data/orders-0 --transaction")
       .path("DIR", options->directory, "partition directory")
       .text("--key-separator", options->key_separator,
-            "what stands before this text in a line is the key")
-      .choice("--codec", options->codec, {"none", "gzip", "snappy", "lz4", "zstd"}, "compression")
+            "split each line into key and value at this text")
+      .choice("--codec", options->codec, {"none", "gzip", "snappy", "lz4", "zstd"},
+              "compression codec")
       .number("--batch-records", options->batch_records, "records per batch", 1, 1'000'000)
       .choice("--durability", options->durability, {"durable", "written"},
               "wait for fsync, or for the write only")
-      .flag("--transaction", options->transaction, "one transaction around the input")
-      .flag("--abort", options->abort, "end the transaction by an abort")
+      .flag("--transaction", options->transaction, "write all input in one transaction")
+      .flag("--abort", options->abort, "abort the transaction instead of committing it")
       .number("--producer-id", options->producer_id,
-              "write as this producer; by default none, in a transaction a new one", 0)
-      .number("--producer-epoch", options->producer_epoch, "its epoch", 0, INT16_MAX)
+              "producer id (default: none, or an unused one with --transaction)", 0)
+      .number("--producer-epoch", options->producer_epoch, "producer epoch", 0, INT16_MAX)
       .flag("--json", options->json, "print a JSON summary")
       .action([options] { return run(*options); });
 }

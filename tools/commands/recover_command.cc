@@ -32,17 +32,18 @@ LogOptions log_options(const RecoverArguments& options) {
 }
 
 /// Opens one log and describes it.
-Result<Json> recover_one(Store& store, const Partition& partition,
+Result<Json> recover_one(Store& store, const std::string& directory,
                          const RecoverArguments& options) {
-  ONCELOG_TRY_ASSIGN(const auto log, store.open_log(*partition.name, log_options(options)));
+  ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
+  ONCELOG_TRY_ASSIGN(const auto log, store.open_log(place.name, log_options(options)));
   const RecoveryReport& report = log->recovery_report();
   const LogOffsets offsets = log->offsets();
   if (!options.json) {
-    print_line("{}: offsets {} to {}", partition.directory, offsets.log_start, offsets.log_end);
+    print_line("{}: offsets {} to {}", directory, offsets.log_start, offsets.log_end);
     print_line("{}", to_string(report));
   }
   ONCELOG_TRY(log->close());
-  return Json::object({{"directory", partition.directory},
+  return Json::object({{"directory", directory},
                        {"logStartOffset", offsets.log_start},
                        {"logEndOffset", offsets.log_end},
                        {"highWatermark", offsets.high_watermark},
@@ -50,19 +51,18 @@ Result<Json> recover_one(Store& store, const Partition& partition,
                        {"report", report_json(report)}});
 }
 
-int recover_all(Store& store, const std::vector<Partition>& partitions,
+int recover_all(Store& store, const std::vector<std::string>& partitions,
                 const RecoverArguments& options) {
   int code = kExitFine;
   Json::Array logs;
-  for (const Partition& partition : partitions) {
-    if (!partition.name) continue;
-    auto recovered = recover_one(store, partition, options);
+  for (const std::string& directory : partitions) {
+    auto recovered = recover_one(store, directory, options);
     if (recovered.ok()) {
       logs.push_back(std::move(recovered).value());
       continue;
     }
     code = std::max(code, fail(recovered.error()));
-    logs.push_back(Json::object({{"directory", partition.directory},
+    logs.push_back(Json::object({{"directory", directory},
                                  {"error", to_string(recovered.error().code)},
                                  {"message", to_string(recovered.error())}}));
   }
@@ -74,20 +74,17 @@ int recover_all(Store& store, const std::vector<Partition>& partitions,
 int run(const RecoverArguments& options) {
   const auto io = system_io();
   if (!io.ok()) return fail(io.error());
-  const auto partitions = find_partitions((*io)->files(), options.path);
-  if (!partitions.ok()) return fail(partitions.error());
-  if (partitions->empty()) {
+  const auto listing = list_partitions((*io)->files(), options.path);
+  if (!listing.ok()) return fail(listing.error());
+  if (listing->partitions.empty()) {
     print_line("{}", options.json ? R"({"ok":true,"logs":[]})" : options.path + ": no partitions");
     return kExitFine;
   }
-  if (!partitions->front().name) {
-    print_error(partitions->front().directory +
-                ": a partition directory is called <topic>-<partition>");
-    return kExitTrouble;
-  }
-  const auto store = open_store(partitions->front().root);
+  const auto place = partition_place(listing->partitions.front());
+  if (!place.ok()) return fail(place.error());
+  const auto store = open_store(place->root);
   if (!store.ok()) return fail(store.error());
-  const int code = recover_all(**store, *partitions, options);
+  const int code = recover_all(**store, listing->partitions, options);
   // With one log that did not open the store must not be called clean: it is let go instead.
   if (code != kExitFine) return code;
   const Status closed = (*store)->close();
@@ -98,20 +95,19 @@ int run(const RecoverArguments& options) {
 
 void add_recover(Cli& cli) {
   const auto options = std::make_shared<RecoverArguments>();
-  cli.add(
-         "recover",
-         "Open a partition (or all partitions of a data directory) as a writer would: recover it\n"
-         "after a crash, print the report, close it cleanly. Writes, also the lock and the\n"
-         "checkpoints of the data directory, which is the folder above a partition; refuses while\n"
-         "another process holds the lock. Damage is not touched unless --on-damage says so. Like\n"
-         "any opening it does not read again what oncelog.sidecar vouches for: without that file\n"
-         "it reads every batch, as `verify` always does.",
-         "oncelog recover /var/lib/kafka/data/orders-0")
+  cli.add("recover",
+          "Run crash recovery and close the logs cleanly.\n"
+          "Opens one partition, or every partition of a data directory, prints the recovery\n"
+          "report and updates the data directory's checkpoints. Corrupt data is not\n"
+          "modified unless --on-damage says so. Data covered by oncelog.sidecar is not read\n"
+          "again; use `verify` to check every batch. Locks the data directory, so the\n"
+          "broker must be stopped.",
+          "oncelog recover /var/lib/kafka/data/orders-0")
       .path("PATH", options->path, "partition directory or data directory")
       .choice("--on-damage", options->on_damage, {"fail", "read_only", "cut"},
-              "durable bytes that are bad: refuse, leave them in place, or cut and keep a copy")
+              "on corrupt durable data: fail, leave it in place, or truncate and keep a copy")
       .choice("--on-holed-tail", options->on_holed_tail, {"cut", "fail"},
-              "a tail never acknowledged with a hole in it: cut and keep a copy, or refuse")
+              "on a hole in unacknowledged data: truncate and keep a copy, or fail")
       .flag("--json", options->json, "print a JSON object")
       .action([options] { return run(*options); });
 }

@@ -79,7 +79,7 @@ void print(const ScrubArguments& arguments, const std::string& directory,
   }
   print_line("{}: {} sealed segments, {} batches, {} bytes read", directory, report.segments,
              report.batches, report.bytes);
-  if (!report.finished) print_line("go on with --from {}", report.next_offset);
+  if (!report.finished) print_line("resume with --from {}", report.next_offset);
 }
 
 Result<ScrubReport> scrub(Store& store, const TopicPartition& name, const ScrubArguments& arguments,
@@ -111,19 +111,18 @@ int run(const ScrubArguments& arguments) {
 
 void add_scrub(Cli& cli) {
   const auto arguments = std::make_shared<ScrubArguments>();
-  cli.add(
-         "scrub",
-         "Read the sealed segments of a partition again, with their CRCs, and compare them with\n"
-         "what was known when they were written. Derived files that are wrong are written anew;\n"
-         "damaged batches are reported, with exit code 1. Takes the lock of the data directory; a\n"
-         "program that embeds the library calls Log::scrub beside its appends.",
-         "oncelog scrub /var/lib/kafka/data/orders-0 --rate 50 --seconds 600")
+  cli.add("scrub",
+          "Check sealed segments at a limited read rate.\n"
+          "Verifies CRCs, compares each segment with the metadata recorded when it was\n"
+          "written, and rebuilds incorrect indexes. Exits with 1 if a batch is corrupt.\n"
+          "Locks the data directory, so the broker must be stopped. To scrub a log that is\n"
+          "in use, call Log::scrub.",
+          "oncelog scrub /var/lib/kafka/data/orders-0 --rate 50 --seconds 600")
       .path("DIR", arguments->directory, "partition directory")
-      .number("--from", arguments->from, "go on at this offset, as the last scrub said", 0)
-      .number("--rate", arguments->rate_mib, "MiB a second at most; 0: as fast as it reads", 0,
+      .number("--from", arguments->from, "offset at which to resume an earlier scrub", 0)
+      .number("--rate", arguments->rate_mib, "maximum read rate in MiB/s; 0 is unlimited", 0,
               1 << 20)
-      .seconds("--seconds", arguments->budget_ms, "end after this time; 0: at the end", 0,
-               INT32_MAX)
+      .seconds("--seconds", arguments->budget_ms, "time limit; 0 is unlimited", 0, INT32_MAX)
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

@@ -4,11 +4,13 @@
 #include <string>
 #include <utility>
 
+#include "oncelog/inspect.h"
+
 #include "tools/commands/commands.h"
 #include "tools/common/document.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
-#include "tools/partition/loaded_partition.h"
+#include "tools/partition/partition.h"
 #include "tools/partition/state_json.h"
 
 namespace oncelog::tools {
@@ -30,9 +32,9 @@ void print_list(const char* title, const char* kind, const Json& list) {
   }
 }
 
-void print_text(const LoadedPartition& loaded, const LogState& state) {
+void print_text(const PartitionInspector& loaded, const LogState& state) {
   const Json json = state_json(state);
-  print_line("{}", loaded.partition.directory);
+  print_line("{}", loaded.directory().path);
   print_line("offsets {} to {}, high watermark {}, last stable offset {}", state.log_start,
              state.log_end, state.high_watermark, state.last_stable_offset);
   print_list("producers", "producer", json["producers"]);
@@ -45,27 +47,21 @@ void print_text(const LoadedPartition& loaded, const LogState& state) {
 int run(const StateArguments& options) {
   const auto io = system_io();
   if (!io.ok()) return fail(io.error());
-  FileSystem& files = (*io)->files();
-  auto partition = find_partition(files, options.directory);
-  if (!partition.ok()) return fail(partition.error());
-  const auto loaded = load_partition(files, *partition, options.high_watermark);
+  const auto loaded =
+      PartitionInspector::open((*io)->files(), options.directory, {options.high_watermark});
   if (!loaded.ok()) return fail(loaded.error());
-  const auto state = options.at ? state_at(files, *loaded, *options.at) : state_of(files, *loaded);
+  const auto state = options.at ? loaded->state_at(*options.at) : loaded->state();
   if (!state.ok()) return fail(state.error());
-  const auto damage = damage_lines(loaded->log.report);
   if (options.json) {
     Json out = state_json(*state);
-    out.set("directory", loaded->partition.directory);
+    out.set("directory", loaded->directory().path);
     out.set("facts", facts_json(*loaded));
-    out.set("damage", Json::array_of(damage));
+    out.set("damage", Json::array_of(damage_lines(loaded->recovery_report())));
     print_line("{}", to_text(out));
   } else {
     print_text(*loaded, *state);
   }
-  print_notes(loaded->partition);
-  for (const std::string& line : damage)
-    print_error(loaded->partition.directory + ": " + line);
-  return damage.empty() ? kExitFine : kExitDamaged;
+  return report_problems(*loaded);
 }
 
 }  // namespace
@@ -73,13 +69,14 @@ int run(const StateArguments& options) {
 void add_state(Cli& cli) {
   const auto options = std::make_shared<StateArguments>();
   cli.add("state",
-          "Print the producers, open and aborted transactions and the last stable offset of a\n"
-          "partition, at its end or as they were when another offset was its end. Read-only.",
+          "Print a partition's producer and transaction state.\n"
+          "Shows producers, open and aborted transactions, leader epochs and the last\n"
+          "stable offset, at the log end or at an earlier offset. Read-only.",
           "oncelog state /var/lib/kafka/data/orders-0 --at 1200")
       .path("DIR", options->directory, "partition directory")
-      .number("--at", options->at, "as if the log ended before this offset", 0)
+      .number("--at", options->at, "show the state just before this offset", 0)
       .number("--high-watermark", options->high_watermark,
-              "high watermark in place of the data directory's", 0)
+              "override the checkpointed high watermark", 0)
       .flag("--json", options->json, "print a JSON object")
       .action([options] { return run(*options); });
 }

@@ -7,9 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "index/derived_file.h"
-#include "index/text_files.h"
-#include "recovery/inspect/verify.h"
+#include "oncelog/verify.h"
+
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
@@ -20,9 +19,6 @@
 
 namespace oncelog::tools {
 namespace {
-
-constexpr std::int64_t kMetaBytesMax = 1 << 20;
-constexpr int kLooksMax = 5;
 
 struct VerifyArguments {
   std::vector<std::string> paths;
@@ -40,14 +36,14 @@ std::int64_t count(const VerifyReport& report, Severity severity) {
                        [&](const VerifyFinding& finding) { return finding.severity == severity; });
 }
 
-Json partition_json(const Partition& partition, const VerifyReport& report) {
+Json partition_json(const PartitionDirectory& partition, const VerifyReport& report) {
   Json::Array findings;
   for (const VerifyFinding& finding : report.findings)
     findings.push_back(finding_json(finding));
-  return Json::object({{"directory", partition.directory},
+  return Json::object({{"directory", partition.path},
                        {"ok", !report.has_errors()},
                        {"inUse", partition.in_use},
-                       {"fromDataDirectory", partition.facts_json()},
+                       {"fromDataDirectory", checkpoints_json(partition.checkpoints)},
                        {"logStartOffset", report.log_start},
                        {"logEndOffset", report.log_end},
                        {"segments", report.segments},
@@ -66,16 +62,14 @@ class Verification {
 
   int run(FileSystem& files) {
     for (const std::string& path : options_.paths) {
-      const auto partitions = find_partitions(files, path);
-      if (!partitions.ok()) {
-        raise(fail(partitions.error()));
+      const auto listing = list_partitions(files, path);
+      if (!listing.ok()) {
+        raise(fail(listing.error()));
         continue;
       }
-      const std::string directory = absolute_path(path);
-      const bool is_root = partitions->empty() || partitions->front().directory != directory;
-      if (is_root) verify_root(files, directory);
-      for (const Partition& partition : *partitions)
-        verify_one(files, partition);
+      if (listing->is_data_dir) verify_data_dir(files, *listing);
+      for (const std::string& partition : listing->partitions)
+        verify_one(files, partition, partition == listing->partitions.front());
     }
     clear_progress();
     print_summary();
@@ -86,62 +80,27 @@ class Verification {
   /// I/O trouble outranks damage: then the check did not see everything.
   void raise(int code) { code_ = std::max(code_, code); }
 
-  /// What a broker keeps beside its partitions is no fault.
-  void note_broker_directories(FileSystem& files, const std::string& root) {
-    const auto entries = files.list(root);
-    if (!entries.ok()) return;
-    for (const DirEntry& entry : *entries) {
-      if (entry.type != FileType::kDirectory || !is_broker_directory(entry.name)) continue;
+  void verify_data_dir(FileSystem& files, const PartitionListing& listing) {
+    for (const PartitionListing::Skipped& skipped : listing.skipped) {
       ++totals_.notes;
-      if (!options_.json)
-        print_line("note: {}/{}: a broker's own, not looked at", root, entry.name);
+      if (!options_.json) print_line("note: {}: skipped: {}", skipped.path, skipped.reason);
     }
+    const Status meta = verify_meta_properties(files, listing.data_dir);
+    if (meta.ok()) return;
+    if (meta.error().code == ErrorCode::kDamaged) ++totals_.errors;
+    raise(fail(meta.error()));
   }
 
-  /// A data directory does not open with a meta.properties that is none.
-  void verify_root(FileSystem& files, const std::string& root) {
-    note_broker_directories(files, root);
-    const std::string path = root + "/" + std::string(kMetaPropertiesFile);
-    const auto bytes = read_whole_file(files, path, kMetaBytesMax);
-    if (!bytes.ok()) {
-      if (bytes.error().code != ErrorCode::kNotFound) raise(fail(bytes.error()));
-      return;
-    }
-    std::string text;
-    for (const std::byte byte : *bytes)
-      text += static_cast<char>(byte);
-    const auto properties = decode_meta_properties(text);
-    if (properties.ok()) return;
-    ++totals_.errors;
-    raise(fail(Error(properties.error()).at(path)));
-  }
-
-  Result<VerifyReport> look(FileSystem& files, const Partition& partition) const {
-    VerifyOptions how;
-    how.deep = options_.deep;
-    return look_again(files, partition, [&](const Partition& now) {
-      return verify_partition(files, now.directory, now.facts, how);
-    });
-  }
-
-  void verify_one(FileSystem& files, const Partition& found) {
-    show_progress(found);
-    Partition partition = found;
-    auto report = look(files, partition);
-    // A writer that came meanwhile made the root's files say something else than they did.
-    for (int i = 0; i < kLooksMax && report.ok() && report->has_errors(); ++i) {
-      auto now = find_partition(files, partition.directory);
-      if (!now.ok() || to_text(now->facts_json()) == to_text(partition.facts_json())) break;
-      partition = std::move(now).value();
-      report = look(files, partition);
-    }
+  void verify_one(FileSystem& files, const std::string& path, bool is_first) {
+    show_progress(path);
+    auto report = verify_partition(files, path, {.deep = options_.deep});
     clear_progress();
     if (!report.ok()) {
       raise(fail(report.error()));
       return;
     }
-    for (const Error& refused : partition.failures)
-      raise(fail(refused));
+    PartitionDirectory& partition = report->directory;
+    if (is_first) partition.notes = notes_of(partition);  // one journal warning per data directory
     ++totals_.partitions;
     totals_.segments += report->segments;
     totals_.batches += report->batches;
@@ -156,10 +115,10 @@ class Verification {
     print_findings(partition, *report);
   }
 
-  void print_findings(const Partition& partition, const VerifyReport& report) const {
+  void print_findings(const PartitionDirectory& partition, const VerifyReport& report) const {
     for (const VerifyFinding& finding : report.findings) {
       const std::string line =
-          partition.directory + (finding.file.empty() ? ": " : "/") + to_string(finding);
+          partition.path + (finding.file.empty() ? ": " : "/") + to_string(finding);
       if (finding.severity == Severity::kError) {
         print_error(line);
       } else if (!options_.json) {
@@ -167,15 +126,15 @@ class Verification {
       }
     }
     if (report.errors_dropped != 0)
-      print_error(text("{}: {} more errors", partition.directory, report.errors_dropped));
+      print_error(text("{}: {} more errors", partition.path, report.errors_dropped));
     if (options_.json) return;
     if (report.notes_dropped != 0)
-      print_line("note: {}: {} more notes", partition.directory, report.notes_dropped);
+      print_line("note: {}: {} more notes", partition.path, report.notes_dropped);
     print_line("{}: {}: offsets {} to {}, {} segments, {} batches, {} records, {} bytes{}",
-               partition.directory, report.has_errors() ? "DAMAGED" : "ok", report.log_start,
+               partition.path, report.has_errors() ? "DAMAGED" : "ok", report.log_start,
                report.log_end, report.segments, report.batches, report.records, report.bytes,
                partition.in_use ? "; in use" : "");
-    print_line("  from the data directory: {}", partition.facts_used());
+    print_line("  checkpoints found: {}", checkpoints_text(partition.checkpoints));
     for (const std::string& note : partition.notes)
       print_line("note: {}", note);
   }
@@ -196,9 +155,9 @@ class Verification {
     }
   }
 
-  void show_progress(const Partition& partition) const {
+  void show_progress(const std::string& path) const {
     if (::isatty(STDERR_FILENO) == 0) return;
-    std::fprintf(stderr, "\r\033[K%s ...", partition.directory.c_str());
+    std::fprintf(stderr, "\r\033[K%s ...", path.c_str());
   }
   static void clear_progress() {
     if (::isatty(STDERR_FILENO) != 0) std::fputs("\r\033[K", stderr);
@@ -221,9 +180,10 @@ int run(const VerifyArguments& options) {
 void add_verify(Cli& cli) {
   const auto options = std::make_shared<VerifyArguments>();
   cli.add("verify",
-          "Check partitions: every batch, and each index, transaction index, snapshot and epoch\n"
-          "file against the log. Read-only. A torn tail that opening would cut is a note; damage\n"
-          "is an error, with exit code 1 and one line per finding on stderr.",
+          "Check partitions for corruption.\n"
+          "Checks every batch, and checks the indexes, producer snapshots and leader epoch\n"
+          "checkpoint against the log. A torn write that recovery would truncate is a note.\n"
+          "Errors are printed to stderr, one per line, with exit code 1. Read-only.",
           "oncelog verify /var/lib/kafka/data --deep")
       .paths("PATH", options->paths, "partition directories or data directories")
       .flag("--deep", options->deep, "decompress batches and check their records")

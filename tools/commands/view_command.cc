@@ -2,13 +2,14 @@
 #include <memory>
 #include <string>
 
-#include "recovery/inspect/explain_lso.h"
-#include "recovery/inspect/verify.h"
+#include "oncelog/inspect.h"
+#include "oncelog/verify.h"
+
 #include "tools/commands/commands.h"
 #include "tools/common/html/page.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
-#include "tools/partition/loaded_partition.h"
+#include "tools/partition/partition.h"
 #include "tools/view/page.h"
 #include "tools/view/picture.h"
 
@@ -20,19 +21,23 @@ struct ViewArguments {
   std::string page = "log.html";
 };
 
+Result<std::string> render_page(Io& io, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const VerifyReport verified, verify_partition(io.files(), directory));
+  ONCELOG_TRY_ASSIGN(const auto loaded, PartitionInspector::open(io.files(), directory));
+  ONCELOG_TRY_ASSIGN(const LsoExplanation lso, loaded.explain_lso());
+  ONCELOG_TRY_ASSIGN(const Picture picture, make_picture(io.files(), loaded));
+  print_notes(loaded.directory());
+  return view_page(picture, {loaded, verified, lso, io.clock().wall_ms()});
+}
+
+/// Starts again if a concurrent writer deletes a segment.
 Result<std::string> make_page(Io& io, const std::string& directory) {
-  FileSystem& files = io.files();
-  ONCELOG_TRY_ASSIGN(const Partition partition, find_partition(files, directory));
-  print_notes(partition);
-  return look_again(files, partition, [&](const Partition& now) -> Result<std::string> {
-    ONCELOG_TRY_ASSIGN(const VerifyReport verified,
-                       verify_partition(files, now.directory, now.facts));
-    ONCELOG_TRY_ASSIGN(const LoadedPartition loaded, load_partition(files, now, {}));
-    ONCELOG_TRY_ASSIGN(const LsoExplanation lso,
-                       explain_last_stable_offset(files, loaded.log, loaded.high_watermark));
-    ONCELOG_TRY_ASSIGN(const Picture picture, make_picture(files, loaded));
-    return view_page(picture, {loaded, verified, lso, io.clock().wall_ms()});
-  });
+  constexpr int kAttemptsMax = 20;
+  for (int attempt = 1;; ++attempt) {
+    auto page = render_page(io, directory);
+    if (page.ok() || page.error().code != ErrorCode::kNotFound || attempt == kAttemptsMax)
+      return page;
+  }
 }
 
 int run(const ViewArguments& arguments) {
@@ -51,13 +56,12 @@ int run(const ViewArguments& arguments) {
 void add_view(Cli& cli) {
   const auto arguments = std::make_shared<ViewArguments>();
   cli.add("view",
-          "Draw a partition as one HTML page that needs nothing else: segments to scale, the\n"
-          "batches of each producer, transactions as spans, what readers may see, damage,\n"
-          "snapshots and checkpoints. It can be zoomed, and a click tells what lies there.\n"
-          "Read-only.",
+          "Render a partition as an interactive HTML page.\n"
+          "The self-contained page shows segments, each producer's batches, transactions,\n"
+          "the last stable offset, corruption, snapshots and checkpoints. Read-only.",
           "oncelog view /var/lib/kafka/data/orders-0 -o orders.html")
       .path("DIR", arguments->directory, "partition directory")
-      .text("-o,--output", arguments->page, "the page; log.html when not given")
+      .text("-o,--output", arguments->page, "output file (default: log.html)")
       .action([arguments] { return run(*arguments); });
 }
 

@@ -37,7 +37,7 @@ CLI::Validator in_range(std::int64_t min, std::int64_t max) {
     const auto parsed = std::from_chars(text.data(), end, number);
     const bool whole = parsed.ec == std::errc{} && parsed.ptr == end;
     if (!whole || number < min || number > max)
-      return "\"" + text + "\" is not a whole number " + range;
+      return "\"" + text + "\" is not an integer in the range " + range;
     text = std::to_string(number);
     return {};
   };
@@ -48,6 +48,17 @@ CLI::Validator in_range(std::int64_t min, std::int64_t max) {
 std::string first_line(std::string_view text) {
   return std::string(text.substr(0, text.find('\n')));
 }
+
+/// Lists each command with only the first line of its description.
+class SummaryFormatter final : public CLI::Formatter {
+ public:
+  std::string make_subcommand(const CLI::App* command) const override {
+    constexpr std::size_t kSummaryColumn = 18;
+    std::string line = "  " + command->get_name() + ' ';
+    if (line.size() < kSummaryColumn) line.resize(kSummaryColumn, ' ');
+    return line + first_line(command->get_description()) + '\n';
+  }
+};
 
 }  // namespace
 
@@ -193,10 +204,12 @@ void Command::action(std::function<int()> action) {
 }
 
 Cli::Cli() : impl_(std::make_unique<Impl>()) {
+  impl_->app.formatter(std::make_shared<SummaryFormatter>());
   impl_->app.set_version_flag("--version", "oncelog " + std::string(kVersion));
   impl_->app.require_subcommand(1);
   impl_->app.footer(
-      "Exit codes: 0 fine, 1 the data is damaged or a check failed, 2 wrong usage or I/O error.\n"
+      "Run `oncelog COMMAND --help` for details.\n"
+      "Exit codes: 0 success, 1 corrupt data or a failed check, 2 usage or I/O error.\n"
       "Example: oncelog verify /var/lib/kafka/data");
 }
 

@@ -69,7 +69,7 @@ class Cli {
   Cli& operator=(const Cli&) = delete;
   ~Cli();
 
-  /// `example` is shown at the end of the help; `help` is its first line.
+  /// The first line of `help` is the summary in the list of commands. `example` is shown last.
   Command add(std::string_view name, std::string_view help, std::string_view example);
   /// A command that is not listed: one process of this program talking to another.
   Command add_hidden(std::string_view name);

@@ -56,7 +56,7 @@ Result<TemporaryDirectory> TemporaryDirectory::make_in(const std::string& parent
                                                        const std::string& prefix) {
   std::string name = parent + "/" + prefix + "-XXXXXX";
   if (::mkdtemp(name.data()) == nullptr)
-    return os_error(ErrorCode::kIo, "cannot make a temporary directory", name, errno);
+    return os_error(ErrorCode::kIo, "cannot create a temporary directory", name, errno);
   return TemporaryDirectory(std::move(name));
 }
 

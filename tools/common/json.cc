@@ -98,27 +98,30 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
   bool boolean(bool value) override { return add(Json(value)); }
   bool number_integer(std::int64_t value) override { return add(Json(value)); }
   bool number_unsigned(std::uint64_t value) override {
-    if (value > INT64_MAX) return fail("a number does not fit 64 bits");
+    if (value > INT64_MAX) return fail("integer is outside the signed 64-bit range");
     return add(Json(value));
   }
   bool number_float(double value, const std::string& text) override {
-    if (text.find_first_of(".eE") == std::string::npos) return fail("a number is too large");
+    if (text.find_first_of(".eE") == std::string::npos)
+      return fail("integer is outside the signed 64-bit range");
     return add(Json(value));
   }
   bool string(std::string& value) override { return add(Json(std::move(value))); }
-  bool binary(nlohmann::json::binary_t& /*value*/) override { return fail("no JSON value"); }
+  bool binary(nlohmann::json::binary_t& /*value*/) override {
+    return fail("unsupported binary value");
+  }
   bool start_object(std::size_t /*count*/) override { return open(Json(Json::Object{})); }
   bool start_array(std::size_t /*count*/) override { return open(Json(Json::Array{})); }
   bool end_object() override { return close(); }
   bool end_array() override { return close(); }
   bool key(std::string& name) override {
-    if (open_.back().value.find(name) != nullptr) return fail("the name " + name + " comes twice");
+    if (open_.back().value.find(name) != nullptr) return fail("duplicate key " + name);
     open_.back().name = std::move(name);
     return true;
   }
   bool parse_error(std::size_t position, const std::string& /*token*/,
                    const nlohmann::detail::exception& /*error*/) override {
-    return fail("no valid JSON at byte " + std::to_string(position));
+    return fail("invalid JSON at byte " + std::to_string(position));
   }
 
   Json take() { return std::move(root_); }
@@ -259,7 +262,7 @@ Result<Json> parse_json(std::string_view text) {
   Builder builder;
   if (!nlohmann::json::sax_parse(text.begin(), text.end(), &builder))
     return make_error(ErrorCode::kInvalidArgument,
-                      builder.message().empty() ? "no valid JSON" : builder.message());
+                      builder.message().empty() ? "invalid JSON" : builder.message());
   return builder.take();
 }
 

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "storage/base/time_text.h"  // utc_text
+
 namespace oncelog::tools {
 
 /// The two largest units: "3 d 4 h", "12 min 5 s", "40 ms". Negative ones with a minus.

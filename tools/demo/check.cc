@@ -101,7 +101,7 @@ class PartitionCheck {
                   planned.count));
     for (std::int32_t i = 0; i < planned.count; ++i) {
       const Offset offset = acknowledged.first_offset + i;
-      if (!given_.insert(offset).second) broken(text("offset {} was given twice", offset));
+      if (!given_.insert(offset).second) broken(text("offset {} was assigned twice", offset));
       check_record(offset, planned, static_cast<Sequence>(planned.first_sequence + i));
       check_visibility(producer, offset, planned);
     }
@@ -110,7 +110,7 @@ class PartitionCheck {
   void check_record(Offset offset, const PlannedBatch& planned, Sequence sequence) {
     const auto stored = stored_.find(offset);
     if (stored == stored_.end()) {
-      broken(text("the acknowledged record at offset {} is gone", offset));
+      broken(text("the acknowledged record at offset {} is missing", offset));
     } else if (stored->second.producer != planned.producer ||
                stored->second.value_hash != planned_hash(partition_, planned.producer, sequence)) {
       broken(text("the record at offset {} is not the one that was acknowledged", offset));
@@ -149,7 +149,7 @@ class PartitionCheck {
   void check_nothing_strange() {
     for (const auto& [offset, record] : stored_) {
       if (record.value_hash != planned_hash(partition_, record.producer, record.sequence))
-        broken(text("nobody sent the record at offset {}", offset));
+        broken(text("no producer sent the record at offset {}", offset));
     }
     for (const auto& [offset, record] : visible_) {
       if (role_of(record.producer) == Role::kHanging)
@@ -169,6 +169,15 @@ class PartitionCheck {
 };
 
 }  // namespace
+
+bool AckBook::covers_workload() const {
+  const auto is_abort = [](const Acknowledgement& marker) { return ends_by_abort(marker.number); };
+  for (std::int32_t partition = 0; partition < kPartitions; ++partition) {
+    const Producer* const producer = find(partition, kTransactionalBase + partition);
+    if (producer == nullptr || std::ranges::none_of(producer->markers, is_abort)) return false;
+  }
+  return find(0, kHangingProducer) != nullptr;
+}
 
 void AckBook::add(const Acknowledgement& acknowledgement) {
   Producer& producer = producers_[{acknowledgement.partition, acknowledgement.producer}];
@@ -210,7 +219,7 @@ Status check_retries(Log& log, std::int32_t partition, const AckBook& book, Chec
         ++result.duplicates_answered;
       } else {
         broken(
-            text("the retry of batch {} of producer {} is not answered as its duplicate: {}",
+            text("the retry of batch {} of producer {} was not detected as a duplicate: {}",
                  original.number, key.second,
                  again.ok() ? text("offset {}", again->first_offset) : to_string(again.error())));
       }

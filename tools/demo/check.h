@@ -29,6 +29,8 @@ class AckBook {
   const std::map<std::pair<std::int32_t, ProducerId>, Producer>& producers() const {
     return producers_;
   }
+  /// Whether the hanging transaction is open and every partition has an aborted transaction.
+  bool covers_workload() const;
   std::int64_t records() const { return records_; }
   std::int64_t batches() const { return batches_; }
 

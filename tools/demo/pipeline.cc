@@ -92,7 +92,7 @@ Status Pipeline::restore_counts() {
     if (records.empty()) return {};
     for (const ConsumedRecord& one : records) {
       const auto count = parse_number<std::int64_t>(record_text(one.record.value));
-      if (!count) return make_error(ErrorCode::kInvalidRecord, "a count is no number");
+      if (!count) return make_error(ErrorCode::kInvalidRecord, "a count is not a number");
       counts_[record_text(one.record.key)] = *count;
     }
   }

@@ -62,7 +62,7 @@ class Check {
         counted ? inputs_.find({counted->partition, counted->offset}) : inputs_.end();
     const std::string word = record_text(record.key);
     if (input == inputs_.end() || input->second != word) {
-      broken(text("result {} is of no input record", record.offset));
+      broken(text("result {} matches no input record", record.offset));
       return;
     }
     if (++times_[input->first] > 1) ++out_.repeated;
@@ -88,7 +88,7 @@ class Check {
       const auto value =
           decode_offset_log_value(record.value.value_or(std::span<const std::byte>()));
       if (!key.ok() || !value.ok()) {
-        broken(text("the committed offset at {} does not read", record.offset));
+        broken(text("the committed offset at {} cannot be decoded", record.offset));
         return;
       }
       Offset& before = last[key->partition];

@@ -63,7 +63,7 @@ class ProducerThread {
   Status acknowledged(std::int64_t number, bool marker, const AppendResult& result) {
     if (!report(descriptor_, Acknowledgement{partition_, producer_, number, marker,
                                              result.first_offset, result.last_offset}))
-      return make_error(ErrorCode::kIo, "nobody listens to the acknowledgements");
+      return make_error(ErrorCode::kIo, "cannot report an acknowledgement to the parent process");
     return {};
   }
 

@@ -6,9 +6,7 @@
 
 #include "oncelog/control_record.h"
 
-#include "storage/format/codec.h"
-#include "storage/format/legacy_batch.h"
-#include "tools/common/base64.h"
+#include "storage/base/base64.h"
 #include "tools/partition/internal_records.h"
 
 namespace oncelog::tools {
@@ -41,8 +39,8 @@ Json bytes_json(const OptionalBytes& bytes) {
 }
 
 std::string codec_name(const BatchHeader& header) {
-  const auto codec = codec_from_bits(header.codec_bits());
-  return codec ? std::string(to_string(*codec)) : "unknown";
+  const bool known = header.codec_bits() <= static_cast<int>(Codec::kZstd);
+  return known ? std::string(to_string(static_cast<Codec>(header.codec_bits()))) : "unknown";
 }
 
 std::string_view timestamp_type_name(const BatchHeader& header) {
@@ -51,7 +49,7 @@ std::string_view timestamp_type_name(const BatchHeader& header) {
 }
 
 /// What every magic has.
-Json common_fields(Offset segment, const ScannedBatch& batch) {
+Json common_fields(Offset segment, const SegmentBatch& batch) {
   const BatchHeader& header = batch.header;
   return Json::object({{"segment", segment},
                        {"position", batch.position},
@@ -83,7 +81,7 @@ ControlFields control_fields(const BatchHeader& header, const Result<Records>& r
   return out;
 }
 
-Json batch_json(Offset segment, const ScannedBatch& batch, const Result<Records>& records) {
+Json batch_json(Offset segment, const SegmentBatch& batch, const Result<Records>& records) {
   const BatchHeader& header = batch.header;
   Json out = common_fields(segment, batch);
   if (header.magic < 2) {
@@ -153,9 +151,10 @@ bool DumpFilter::takes_record(const BatchHeader& header, const RecordView& recor
 Status BatchDump::walk(const Visit& on_batch, const Visit& on_record) {
   segments_.clear();
   unreadable_.clear();
-  ONCELOG_TRY_ASSIGN(const auto logs, live_files(files_, directory_, FileKind::kLog));
+  ONCELOG_TRY_ASSIGN(const auto logs,
+                     list_partition_files(files_, directory_, PartitionFileKind::kLog));
   Status first;
-  for (const BaseFile& log : logs) {
+  for (const PartitionFile& log : logs) {
     if (!wanted_) break;
     Status walked = walk_segment(log, on_batch, on_record);
     const bool deleted = !walked.ok() && walked.error().code == ErrorCode::kNotFound;
@@ -164,12 +163,10 @@ Status BatchDump::walk(const Visit& on_batch, const Visit& on_record) {
   return first;
 }
 
-Status BatchDump::walk_segment(const BaseFile& log, const Visit& on_batch, const Visit& on_record) {
-  ONCELOG_TRY_ASSIGN(const auto file, files_.open(directory_ + "/" + log.name, OpenMode::kRead));
+Status BatchDump::walk_segment(const PartitionFile& log, const Visit& on_batch,
+                               const Visit& on_record) {
+  ONCELOG_TRY_ASSIGN(BatchScanner scanner, BatchScanner::open(files_, log));
   SegmentSummary summary{log.base_offset, log.size, 0, log.base_offset, kNoTimestamp};
-  ScanOptions options;
-  options.segment_base = log.base_offset;
-  SegmentScanner scanner(*file, options);
   while (wanted_) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) break;
@@ -181,21 +178,21 @@ Status BatchDump::walk_segment(const BaseFile& log, const Visit& on_batch, const
     }
   }
   segments_.push_back(summary);
-  if (const auto& bad = scanner.bad_spot())
+  if (const auto bad = scanner.invalid())
     unreadable_.push_back(
-        UnreadablePlace{log.name, bad->position, bad->what, bad->expected_offset});
+        UnreadablePlace{log.name(), bad->position, bad->what, bad->expected_offset});
   return {};
 }
 
-bool BatchDump::visit_batch(const BaseFile& log, const ScannedBatch& batch, const Visit& on_batch,
-                            const Visit& on_record) {
+bool BatchDump::visit_batch(const PartitionFile& log, const SegmentBatch& batch,
+                            const Visit& on_batch, const Visit& on_record) {
   const BatchHeader& header = batch.header;
   const bool records_wanted = on_record != nullptr || header.is_control();
   Result<Records> records = Records{};
-  if (records_wanted) records = read_records_of(batch.bytes);
+  if (records_wanted) records = batch.records();
   if (!records.ok())
     unreadable_.push_back(
-        UnreadablePlace{log.name, batch.position, records.error().message, header.base_offset});
+        UnreadablePlace{log.name(), batch.position, records.error().message, header.base_offset});
   if (on_batch && !on_batch(batch_json(log.base_offset, batch, records))) return false;
   if (!on_record || !records.ok()) return true;
   return std::all_of(records->records.begin(), records->records.end(), [&](const RecordView& one) {

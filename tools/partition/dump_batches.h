@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "oncelog/io.h"
+#include "oncelog/partition_files.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "storage/segment/segment_scanner.h"
 #include "tools/common/json.h"
 #include "tools/partition/partition.h"
 
@@ -60,8 +60,8 @@ class BatchDump {
   const std::vector<UnreadablePlace>& unreadable() const { return unreadable_; }
 
  private:
-  Status walk_segment(const BaseFile& log, const Visit& on_batch, const Visit& on_record);
-  bool visit_batch(const BaseFile& log, const ScannedBatch& batch, const Visit& on_batch,
+  Status walk_segment(const PartitionFile& log, const Visit& on_batch, const Visit& on_record);
+  bool visit_batch(const PartitionFile& log, const SegmentBatch& batch, const Visit& on_batch,
                    const Visit& on_record);
 
   FileSystem& files_;

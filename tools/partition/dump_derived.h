@@ -3,8 +3,9 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/io.h"
@@ -23,34 +24,28 @@ class DerivedDump {
   DerivedDump(FileSystem& files, std::string directory)
       : files_(files), directory_(std::move(directory)) {}
 
-  Status offset_index(const Visit& visit) { return index(FileKind::kOffsetIndex, visit); }
-  Status time_index(const Visit& visit) { return index(FileKind::kTimeIndex, visit); }
-  Status txn_index(const Visit& visit) { return index(FileKind::kTxnIndex, visit); }
+  Status offset_index(const Visit& visit);
+  Status time_index(const Visit& visit);
+  Status txn_index(const Visit& visit);
   /// Snapshots that a load would keep, given the log's ends and its segment bases.
   Status snapshots(Offset log_start, Offset log_end, const Visit& visit);
 
   /// Number of entries of one segment's file; 0 when it is missing.
-  std::int64_t entry_count(FileKind kind, Offset base_offset) const;
+  std::int64_t entry_count(PartitionFileKind kind, Offset base_offset) const;
   const std::vector<UnreadablePlace>& unreadable() const { return unreadable_; }
   /// Files that could not be read at all; each once.
   const std::vector<Error>& failures() const { return failures_; }
 
  private:
-  Status index(FileKind kind, const Visit& visit);
-  /// Nothing for a file that its writer deletes meanwhile, and for one that cannot be read: that is
-  /// told by `unreadable` or, for errors of the file system, by `failures`.
-  std::optional<std::vector<std::byte>> read(const BaseFile& file);
-  void snapshot(const BaseFile& file, const Visit& visit);
-  bool is_counted(FileKind kind, Offset base_offset) const;
+  template <class Read>
+  Status index(PartitionFileKind kind, const Read& read, const Visit& visit);
+  void snapshot(const PartitionFile& file, const Visit& visit);
+  /// Ignores files that a concurrent writer deleted.
+  void add_failure(const Error& error);
 
-  struct Count {
-    FileKind kind;
-    Offset base_offset;
-    std::int64_t entries;
-  };
   FileSystem& files_;
   std::string directory_;
-  std::vector<Count> counts_;
+  std::map<std::pair<PartitionFileKind, Offset>, std::int64_t> counts_;
   std::vector<UnreadablePlace> unreadable_;
   std::vector<Error> failures_;
 };

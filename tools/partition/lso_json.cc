@@ -6,7 +6,7 @@
 namespace oncelog::tools {
 namespace {
 
-Json marker_json(const OpenTxnFacts& txn) {
+Json marker_json(const OpenTxnDetails& txn) {
   return Json::object({{"type", "ABORT"},
                        {"producerId", txn.producer_id},
                        {"producerEpoch", txn.producer_epoch},
@@ -19,11 +19,11 @@ std::string_view marker_name(ControlType type) {
   return type == ControlType::kCommit ? "COMMIT" : "ABORT";
 }
 
-std::int64_t age_ms(const OpenTxnFacts& txn, TimestampMs now_ms) {
+std::int64_t age_ms(const OpenTxnDetails& txn, TimestampMs now_ms) {
   return txn.last_timestamp == kNoTimestamp ? -1 : now_ms - txn.last_timestamp;
 }
 
-Json open_txn_json(const OpenTxnFacts& txn, TimestampMs now_ms) {
+Json open_txn_json(const OpenTxnDetails& txn, TimestampMs now_ms) {
   Json before;
   if (txn.marker_before) {
     before = Json::object({{"offset", txn.marker_before->offset},

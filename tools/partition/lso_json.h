@@ -4,14 +4,15 @@
 #include <cstdint>
 #include <string_view>
 
-#include "recovery/inspect/explain_lso.h"
+#include "oncelog/lso_explanation.h"
+
 #include "tools/common/json.h"
 
 namespace oncelog::tools {
 
 std::string_view marker_name(ControlType type);
 /// Since the last write; -1 when that is not known.
-std::int64_t age_ms(const OpenTxnFacts& txn, TimestampMs now_ms);
-Json open_txn_json(const OpenTxnFacts& txn, TimestampMs now_ms);
+std::int64_t age_ms(const OpenTxnDetails& txn, TimestampMs now_ms);
+Json open_txn_json(const OpenTxnDetails& txn, TimestampMs now_ms);
 
 }  // namespace oncelog::tools

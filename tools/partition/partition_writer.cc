@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "storage/journal/journal_format.h"
 #include "tools/common/cli.h"
 #include "tools/common/system_files.h"
 #include "tools/partition/partition.h"
@@ -16,7 +15,7 @@ Result<PartitionPlace> partition_place(const std::string& directory) {
   auto name = parse_partition_name(path.substr(slash + 1));
   if (!name)
     return make_error(ErrorCode::kInvalidArgument,
-                      "a partition directory is called <topic>-<partition>")
+                      "a partition directory must be named <topic>-<partition>")
         .at(path);
   return PartitionPlace{slash == 0 ? "/" : path.substr(0, slash), *std::move(name)};
 }
@@ -46,7 +45,7 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Store> store, Store::open(options));
   // Whoever comes first after a crash applies the journal; nobody else can tell what was in it.
   for (const std::string& note : store->notes()) {
-    if (note.find(kJournalFile) != std::string::npos) print_error(note);
+    if (note.find("oncelog.journal") != std::string::npos) print_error(note);
   }
   return store;
 }

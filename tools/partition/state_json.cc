@@ -1,7 +1,7 @@
 // Log state to JSON.
 #include "tools/partition/state_json.h"
 
-#include <algorithm>
+#include <utility>
 
 namespace oncelog::tools {
 
@@ -27,31 +27,6 @@ Json producer_json(const ProducerInfo& producer) {
                        {"lastDataOffset", newest.last_offset},
                        {"lastOffsetDelta", newest.last_offset - newest.first_offset},
                        {"batches", std::move(batches)}});
-}
-
-ProducerInfo producer_info(ProducerId producer_id, const ProducerEntry& entry) {
-  ProducerInfo out;
-  out.producer_id = producer_id;
-  out.epoch = entry.epoch;
-  out.coordinator_epoch = entry.coordinator_epoch;
-  out.last_timestamp = entry.last_timestamp;
-  out.txn_first_offset = entry.txn_first_offset;
-  for (const ProducerBatch& batch : entry.cached())
-    out.batches.push_back(ProducerInfo::Batch{batch.first_sequence(), batch.last_sequence,
-                                              batch.first_offset(), batch.last_offset,
-                                              batch.timestamp});
-  return out;
-}
-
-std::vector<ProducerInfo> producer_infos(const ProducerState& state) {
-  std::vector<ProducerInfo> out;
-  out.reserve(state.producers().size());
-  for (const auto& [producer_id, entry] : state.producers())
-    out.push_back(producer_info(producer_id, entry));
-  std::sort(out.begin(), out.end(), [](const ProducerInfo& a, const ProducerInfo& b) {
-    return a.producer_id < b.producer_id;
-  });
-  return out;
 }
 
 Json leader_epochs_json(std::span<const LeaderEpochInfo> epochs) {

@@ -1,7 +1,8 @@
 // Findings of a verification as JSON.
 #pragma once
 
-#include "recovery/inspect/verify.h"
+#include "oncelog/verify.h"
+
 #include "tools/common/json.h"
 
 namespace oncelog::tools {

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "tools/common/base64.h"
+#include "storage/base/base64.h"
 #include "tools/script/runner.h"
 
 namespace oncelog::tools::script {

@@ -8,8 +8,8 @@
 #include "oncelog/control_record.h"
 #include "oncelog/record_batch.h"
 
+#include "storage/base/base64.h"
 #include "storage/format/batch_header.h"
-#include "tools/common/base64.h"
 #include "tools/partition/partition_writer.h"
 #include "tools/script/engine.h"
 

@@ -5,7 +5,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "storage/segment/segment_scanner.h"
+#include "oncelog/batch_header.h"
+
 #include "tools/view/picture.h"
 
 namespace oncelog::tools {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/common/base64.h"
+#include "storage/base/base64.h"
 #include "tools/common/html/page.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
@@ -69,7 +69,7 @@ Json holes_json(const Picture& picture, const VerifyReport& verified) {
     out.push_back(Json::object({{"begin", hole.begin},
                                 {"end", hole.end},
                                 {"damaged", told && found->severity == Severity::kError},
-                                {"what", told ? found->what : "no batches stand here"}}));
+                                {"what", told ? found->what : "no valid batches"}}));
   }
   return out;
 }
@@ -96,7 +96,7 @@ Json marks_json(const Picture& picture, Offset origin) {
 /// Offsets as text: they are put into commands, and may be beyond what a script counts exactly.
 Json open_json(const Picture& picture, const ViewFacts& facts) {
   Json::Array out;
-  for (const OpenTxnFacts& txn : facts.lso.open) {
+  for (const OpenTxnDetails& txn : facts.lso.open) {
     Json one = open_txn_json(txn, facts.now_ms);
     one.set("firstOffset", std::to_string(txn.first_offset));
     one.set("lastOffset", std::to_string(std::max(txn.last_offset, txn.first_offset)));
@@ -114,7 +114,7 @@ Json open_json(const Picture& picture, const ViewFacts& facts) {
 
 std::string data_script(const Picture& picture, const ViewFacts& facts) {
   const Offset origin = picture.segments.empty() ? 0 : picture.segments.front().base_offset;
-  const Json data = Json::object({{"directory", facts.loaded.partition.directory},
+  const Json data = Json::object({{"directory", facts.loaded.directory().path},
                                   {"origin", std::to_string(origin)},
                                   {"bytes", picture.bytes},
                                   {"held", facts.lso.last_stable < facts.lso.high_watermark},
@@ -155,8 +155,8 @@ std::string facts_line(const Picture& picture, const ViewFacts& facts) {
                                                  errors == 1 ? "error" : "errors");
   const std::string held =
       lso.last_stable == lso.high_watermark
-          ? std::string("all of it readable")
-          : text("read-committed readers stop at {}, {} records before the end", lso.last_stable,
+          ? std::string("no records held back")
+          : text("read_committed consumers stop at {}, {} records before the end", lso.last_stable,
                  lso.held_records);
   return "<p class=\"facts\">" +
          text(
@@ -177,15 +177,15 @@ constexpr std::string_view kChart = R"(
 <span><i class="held"></i>held back</span></span></div>
 <div class="chart"><canvas id="overview" aria-hidden="true"></canvas>
 <canvas id="log" tabindex="0" role="img"
-aria-label="Segments, producers and transactions of the log, by place"></canvas></div>
-<noscript><p>The drawing needs a script; what it shows is listed below.</p></noscript>
+aria-label="Segments, producers and transactions of the log, by byte position"></canvas></div>
+<noscript><p>The chart requires JavaScript. A summary follows.</p></noscript>
 )";
 
 std::string open_list(const LsoExplanation& lso, TimestampMs now_ms) {
   if (lso.open.empty()) return {};
   std::string items;
   for (std::size_t i = 0; i < lso.open.size() && i < kOpenShownMax; ++i) {
-    const OpenTxnFacts& txn = lso.open[i];
+    const OpenTxnDetails& txn = lso.open[i];
     const std::string age = txn.last_timestamp == kNoTimestamp
                                 ? std::string()
                                 : ", last write " + span_text(now_ms - txn.last_timestamp) + " ago";
@@ -225,21 +225,20 @@ std::string findings_list(const Picture& picture, const VerifyReport& verified) 
   }
   if (findings.size() > kFindingsMax)
     items += element("li", text("and {} more", findings.size() - kFindingsMax));
-  return element("h2", "What verification found") + "<ul class=\"list\">" + items + "</ul>";
+  return element("h2", "Verification findings") + "<ul class=\"list\">" + items + "</ul>";
 }
 
 }  // namespace
 
 std::string view_page(const Picture& picture, const ViewFacts& facts) {
-  const Partition& partition = facts.loaded.partition;
-  const std::string title = partition.name
-                                ? to_string(*partition.name)
-                                : partition.directory.substr(partition.directory.rfind('/') + 1);
+  const PartitionDirectory& partition = facts.loaded.directory();
+  const std::string title = partition.name ? to_string(*partition.name)
+                                           : partition.path.substr(partition.path.rfind('/') + 1);
   std::string body = facts_line(picture, facts);
   body += kChart;
   body +=
       "<div class=\"panels\"><section id=\"details\" aria-live=\"polite\">"
-      "<p>Details of what is clicked stand here.</p></section><section>";
+      "<p>Click an item to see its details.</p></section><section>";
   body += open_list(facts.lso, facts.now_ms) + findings_list(picture, facts.verified);
   body += "</section></div>" + data_script(picture, facts);
   body += element("script", kViewScript);

@@ -3,17 +3,16 @@
 
 #include <string>
 
+#include "oncelog/inspect.h"
 #include "oncelog/types.h"
+#include "oncelog/verify.h"
 
-#include "recovery/inspect/explain_lso.h"
-#include "recovery/inspect/verify.h"
-#include "tools/partition/loaded_partition.h"
 #include "tools/view/picture.h"
 
 namespace oncelog::tools {
 
 struct ViewFacts {
-  const LoadedPartition& loaded;
+  const PartitionInspector& loaded;
   const VerifyReport& verified;
   const LsoExplanation& lso;
   TimestampMs now_ms = 0;

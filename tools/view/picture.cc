@@ -2,16 +2,11 @@
 #include "tools/view/picture.h"
 
 #include <algorithm>
-#include <array>
-#include <limits>
 #include <unordered_map>
 #include <utility>
 
-#include "index/derived_file.h"
-#include "recovery/analysis/replay.h"
-#include "recovery/plan/sidecar_places.h"
-#include "recovery/plan/tail_probe.h"
-#include "storage/segment/log_walk.h"
+#include "oncelog/control_record.h"
+
 #include "tools/common/text.h"
 #include "tools/view/lane_writer.h"
 
@@ -29,16 +24,43 @@ struct ProducerTotals {
   }
 };
 
+std::optional<EndTxnMarker> txn_marker_in(const SegmentBatch& batch) {
+  if (!batch.header.is_control()) return std::nullopt;
+  const auto records = batch.records();
+  if (!records.ok() || records->records.empty()) return std::nullopt;
+  const auto marker = decode_end_txn_marker(records->records.front());
+  return marker.ok() ? *marker : std::nullopt;
+}
+
+/// Visits each valid batch, and each range of invalid bytes other than trailing zeros.
+template <class OnBatch, class OnInvalid>
+Status scan_whole_segment(FileSystem& files, const PartitionFile& file, bool headers_only,
+                          const OnBatch& on_batch, const OnInvalid& on_invalid) {
+  ONCELOG_TRY_ASSIGN(BatchScanner scanner,
+                     BatchScanner::open(files, file, {headers_only, file.size}));
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+    if (batch) {
+      on_batch(*batch);
+      continue;
+    }
+    const auto invalid = scanner.invalid();
+    if (!invalid || invalid->zero_filled) return {};
+    ONCELOG_TRY_ASSIGN(const std::int64_t end, scanner.skip_invalid());
+    on_invalid(invalid->position, end);
+  }
+}
+
 class PictureMaker {
  public:
-  PictureMaker(FileSystem& files, const LoadedPartition& loaded, const PictureOptions& options)
+  PictureMaker(FileSystem& files, const PartitionInspector& loaded, const PictureOptions& options)
       : files_(files), loaded_(loaded), options_(options) {}
 
   Result<Picture> run() {
     ONCELOG_TRY(list_segments());
     ONCELOG_TRY(count());
     choose_lanes();
-    ONCELOG_TRY(add_marks());
+    add_marks();
     ONCELOG_TRY(draw());
     return std::move(out_);
   }
@@ -46,34 +68,27 @@ class PictureMaker {
  private:
   Status list_segments();
   Status count();
-  Result<std::int64_t> step_over_bad_bytes(LogWalk& walk) const;
   void choose_lanes();
   void add_lane(ProducerId producer_id, const ProducerTotals& totals);
   void add_mark(std::string kind, std::string name, Offset offset) {
     out_.marks.push_back({std::move(kind), std::move(name), offset, out_.bytes});
   }
-  Status add_marks();
+  void add_marks();
   Status draw();
-  void draw_batch(const ScannedBatch& batch, std::int64_t begin);
+  Status draw_segment(std::size_t index);
+  void draw_batch(const SegmentBatch& batch, std::int64_t begin);
   void follow_txn(const BatchHeader& header, const std::optional<EndTxnMarker>& marker,
                   std::int64_t begin);
   std::size_t lane_of(ProducerId producer_id) const {
     const auto lane = lane_of_.find(producer_id);
     return lane == lane_of_.end() ? out_.lanes.size() - 1 : lane->second;
   }
-  /// The segment that the walk is in.
-  PictureSegment& segment_of(const LogWalk& walk) {
-    while (out_.segments[place_].base_offset != walk.file().base_offset)
-      ++place_;
-    return out_.segments[place_];
-  }
 
   FileSystem& files_;
-  const LoadedPartition& loaded_;
+  const PartitionInspector& loaded_;
   const PictureOptions& options_;
   Picture out_;
-  std::vector<LogFile> logs_;
-  std::size_t place_ = 0;
+  PartitionLayout layout_;
   std::unordered_map<ProducerId, ProducerTotals> totals_;
   std::unordered_map<ProducerId, std::size_t> lane_of_;
   std::vector<LaneWriter> writers_;
@@ -82,38 +97,29 @@ class PictureMaker {
 };
 
 Status PictureMaker::list_segments() {
-  for (const LoadedSegment& segment : loaded_.log.segments) {
-    if (segment.log_file.empty()) continue;
-    const std::string path = loaded_.partition.directory + '/' + segment.log_file;
-    ONCELOG_TRY_ASSIGN(const FileStat stat, files_.stat(path));
+  ONCELOG_TRY_ASSIGN(layout_, loaded_.layout());
+  for (const PartitionFile& segment : layout_.segments) {
     PictureSegment out;
-    out.file = segment.log_file;
-    out.base_offset = segment.facts.base_offset;
-    out.next_offset = segment.facts.base_offset;
+    out.file = segment.name();
+    out.base_offset = segment.base_offset;
+    out.next_offset = segment.base_offset;
     out.begin = out_.bytes;
-    out.bytes = stat.size;
-    out_.bytes += stat.size;
+    out.bytes = segment.size;
+    out_.bytes += segment.size;
     out_.segments.push_back(std::move(out));
-    logs_.push_back({segment.facts.base_offset, path, stat.size});
   }
   return {};
 }
 
 Status PictureMaker::count() {
-  LogWalk::Options walk_options;
-  walk_options.headers_only = true;
-  LogWalk walk(files_, logs_, walk_options);
-  for (;;) {
-    ONCELOG_TRY_ASSIGN(const auto batch, walk.next());
-    if (!batch && !walk.bad_spot()) break;
-    if (!batch) {
-      ONCELOG_TRY(step_over_bad_bytes(walk).status());
-      continue;
-    }
-    totals_[batch->header.producer_id].add(batch->header);
+  const auto on_batch = [this](const SegmentBatch& batch) {
+    totals_[batch.header.producer_id].add(batch.header);
     ++out_.batches;
-    out_.records += batch->header.is_control() ? 0 : batch->header.record_count;
-  }
+    out_.records += batch.header.is_control() ? 0 : batch.header.record_count;
+  };
+  for (const PartitionFile& file : layout_.segments)
+    ONCELOG_TRY(
+        scan_whole_segment(files_, file, true, on_batch, [](std::int64_t, std::int64_t) {}));
   out_.producers =
       static_cast<std::int64_t>(totals_.size()) - (totals_.contains(kNoProducerId) ? 1 : 0);
   return {};
@@ -131,22 +137,10 @@ void PictureMaker::add_lane(ProducerId producer_id, const ProducerTotals& totals
   out_.lanes.push_back(std::move(lane));
 }
 
-/// Goes on where valid batches stand again behind bytes that are none. Gives the end of those.
-Result<std::int64_t> PictureMaker::step_over_bad_bytes(LogWalk& walk) const {
-  const BadSpot spot = *walk.bad_spot();
-  const LogFile& log = walk.file();
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(log.path, OpenMode::kRead));
-  const std::array<OpenSegment, 1> segment{{{log.base_offset, file, log.end}}};
-  ONCELOG_TRY_ASSIGN(const Behind behind, look_behind(segment, {spot, kNoLeaderEpoch, -1}));
-  if (behind.resume_position <= spot.position) return log.end;
-  walk.resume_at(behind.resume_position);
-  return behind.resume_position;
-}
-
 /// Who has an open transaction comes first, then who wrote most; the others share a lane.
 void PictureMaker::choose_lanes() {
-  const std::vector<OngoingTxn> open = loaded_.log.producers.txns().open();
-  for (const OngoingTxn& txn : open) {
+  const std::vector<OpenTxnInfo> open = loaded_.open_transactions();
+  for (const OpenTxnInfo& txn : open) {
     if (lane_of_.size() + 1 >= options_.lanes_max) break;
     if (!lane_of_.contains(txn.producer_id)) add_lane(txn.producer_id, totals_[txn.producer_id]);
   }
@@ -174,27 +168,21 @@ void PictureMaker::choose_lanes() {
   out_.lanes.push_back(std::move(others));
 }
 
-Status PictureMaker::add_marks() {
-  const LoadedLog& log = loaded_.log;
-  OngoingTxns txns = log.producers.txns();
-  txns.on_high_watermark(loaded_.high_watermark);
-  add_mark("logStart", "log start", log.log_start);
-  add_mark("lastStable", "last stable offset",
-           txns.last_stable(log.log_start, loaded_.high_watermark));
-  add_mark("highWatermark", "high watermark", loaded_.high_watermark);
-  add_mark("logEnd", "log end", log.log_end);
-  if (loaded_.partition.facts.recovery_point)
-    add_mark("recoveryPoint", "recovery point", *loaded_.partition.facts.recovery_point);
-  for (const Offset offset : log.snapshots)
-    add_mark("snapshot", file_name(FileKind::kSnapshot, offset), offset);
-  for (const EpochEntry& epoch : log.epochs.entries())
+void PictureMaker::add_marks() {
+  const PartitionOffsets& offsets = loaded_.offsets();
+  add_mark("logStart", "log start", offsets.log_start);
+  add_mark("lastStable", "last stable offset", offsets.last_stable);
+  add_mark("highWatermark", "high watermark", offsets.high_watermark);
+  add_mark("logEnd", "log end", offsets.log_end);
+  if (const auto& point = loaded_.directory().checkpoints.recovery_point)
+    add_mark("recoveryPoint", "recovery point", *point);
+  for (const PartitionFile& snapshot : layout_.snapshots)
+    add_mark("snapshot", snapshot.name(), snapshot.base_offset);
+  for (const LeaderEpochInfo& epoch : loaded_.leader_epochs())
     add_mark("epoch", text("leader epoch {}", epoch.epoch), epoch.start_offset);
-  ONCELOG_TRY_ASSIGN(const auto sidecar, read_sidecar(files_, loaded_.partition.directory));
-  if (sidecar.sidecar)
-    add_mark("sidecar", std::string(kSidecarFile), sidecar.sidecar->active.offset);
+  if (layout_.sidecar_offset) add_mark("sidecar", "oncelog.sidecar", *layout_.sidecar_offset);
   std::stable_sort(out_.marks.begin(), out_.marks.end(),
                    [](const PictureMark& a, const PictureMark& b) { return a.offset < b.offset; });
-  return {};
 }
 
 void PictureMaker::follow_txn(const BatchHeader& header, const std::optional<EndTxnMarker>& marker,
@@ -224,21 +212,35 @@ void PictureMaker::follow_txn(const BatchHeader& header, const std::optional<End
   writers_[lane_of(header.producer_id)].add_txn(txn);
 }
 
-void PictureMaker::draw_batch(const ScannedBatch& batch, std::int64_t begin) {
+void PictureMaker::draw_batch(const SegmentBatch& batch, std::int64_t begin) {
   const BatchHeader& header = batch.header;
   for (; next_mark_ < out_.marks.size() && out_.marks[next_mark_].offset <= header.last_offset();
        ++next_mark_) {
     out_.marks[next_mark_].at = begin;
   }
-  std::optional<EndTxnMarker> marker;
-  if (header.is_control() && header.record_count > 0) {
-    if (const auto read = marker_of(batch); read.ok()) marker = *read;
-  }
+  const std::optional<EndTxnMarker> marker = txn_marker_in(batch);
   BatchKind kind = header.is_transactional() ? BatchKind::kTransactional : BatchKind::kPlain;
   if (header.is_control()) kind = BatchKind::kControl;
   if (marker) kind = marker->type == ControlType::kAbort ? BatchKind::kAbort : BatchKind::kCommit;
   writers_[lane_of(header.producer_id)].add_batch(header, kind, begin);
   follow_txn(header, marker, begin);
+}
+
+Status PictureMaker::draw_segment(std::size_t index) {
+  PictureSegment& segment = out_.segments[index];
+  const auto on_batch = [&](const SegmentBatch& batch) {
+    draw_batch(batch, segment.begin + batch.position);
+    ++segment.batches;
+    segment.records += batch.header.is_control() ? 0 : batch.header.record_count;
+    segment.next_offset = batch.header.next_offset();
+    segment.batch_end = batch.end();
+    segment.largest_timestamp = std::max(segment.largest_timestamp, batch.header.max_timestamp);
+  };
+  const auto on_invalid = [&](std::int64_t begin, std::int64_t end) {
+    out_.holes.push_back({index, segment.begin + begin, segment.begin + end});
+    segment.batch_end = end;
+  };
+  return scan_whole_segment(files_, layout_.segments[index], false, on_batch, on_invalid);
 }
 
 Status PictureMaker::draw() {
@@ -250,25 +252,8 @@ Status PictureMaker::draw() {
   writers_.reserve(out_.lanes.size());
   for (PictureLane& lane : out_.lanes)
     writers_.emplace_back(lane, out_.segments.front().base_offset, out_.merged_bytes);
-  LogWalk walk(files_, logs_, {});
-  for (;;) {
-    ONCELOG_TRY_ASSIGN(const auto batch, walk.next());
-    if (!batch && !walk.bad_spot()) break;
-    PictureSegment& segment = segment_of(walk);
-    if (!batch) {
-      const std::int64_t bad = walk.bad_spot()->position;
-      ONCELOG_TRY_ASSIGN(const std::int64_t end, step_over_bad_bytes(walk));
-      out_.holes.push_back({place_, segment.begin + bad, segment.begin + end});
-      segment.batch_end = end;
-      continue;
-    }
-    draw_batch(*batch, segment.begin + batch->position);
-    ++segment.batches;
-    segment.records += batch->header.is_control() ? 0 : batch->header.record_count;
-    segment.next_offset = batch->header.next_offset();
-    segment.batch_end = batch->end();
-    segment.largest_timestamp = std::max(segment.largest_timestamp, batch->header.max_timestamp);
-  }
+  for (std::size_t i = 0; i < out_.segments.size(); ++i)
+    ONCELOG_TRY(draw_segment(i));
   for (std::size_t i = 0; i < out_.segments.size(); ++i) {
     const PictureSegment& segment = out_.segments[i];
     if (segment.batch_end < segment.bytes)  // written ahead, or reserved by a broker
@@ -294,7 +279,7 @@ Status PictureMaker::draw() {
 
 }  // namespace
 
-Result<Picture> make_picture(FileSystem& files, const LoadedPartition& loaded,
+Result<Picture> make_picture(FileSystem& files, const PartitionInspector& loaded,
                              const PictureOptions& options) {
   return PictureMaker(files, loaded, options).run();
 }

@@ -15,11 +15,10 @@
 #include <string_view>
 #include <vector>
 
+#include "oncelog/inspect.h"
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
-
-#include "tools/partition/loaded_partition.h"
 
 namespace oncelog::tools {
 
@@ -107,7 +106,7 @@ struct PictureOptions {
 };
 
 /// Reads all batches, twice. Errors are those of reading.
-Result<Picture> make_picture(FileSystem& files, const LoadedPartition& loaded,
+Result<Picture> make_picture(FileSystem& files, const PartitionInspector& loaded,
                              const PictureOptions& options = {});
 
 }  // namespace oncelog::tools

@@ -422,7 +422,7 @@ function describeBatch(lane, i) {
 function describeOpen(txn) {
   const notes = [];
   if (txn.lateWrite)
-    notes.push(['Begun by a write that came after the marker of its transaction: nobody will end it.']);
+    notes.push(['Possibly opened by a late write, which the coordinator will never end.']);
   notes.push(['Released by the marker ABORT, producer ' + txn.producerId + ', epoch ' +
               txn.producerEpoch + ', coordinator epoch ' + txn.releasedBy.coordinatorEpoch +
               '. With no broker running:',
@@ -433,7 +433,7 @@ function describeOpen(txn) {
                 BigInt(txn.lastOffset).toLocaleString('en-US')],
     ['records', count(txn.records) + ' in ' + count(txn.batches) + ' batches'],
     ['last write', timeText(txn.lastTimestamp) +
-                   (txn.ageMs > 0 ? ', ' + spanText(txn.ageMs) + ' before this page' : '')],
+                   (txn.ageMs > 0 ? ', ' + spanText(txn.ageMs) + ' before this page was created' : '')],
   ], notes);
 }
 

@@ -5,6 +5,7 @@ if(nlohmann_json_FOUND)
   set(golden_sources golden_test.cc)
 endif()
 oncelog_add_tests(oncelog_format_tests unit
+  ../base/base64_test.cc
   ${golden_sources}
   ../segment/batch_probe_test.cc
   ../segment/segment_scanner_test.cc

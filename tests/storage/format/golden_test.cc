@@ -17,6 +17,7 @@
 #include "oncelog/control_record.h"
 #include "oncelog/record_batch.h"
 
+#include "storage/base/base64.h"
 #include "storage/format/legacy_batch.h"
 #include "storage/segment/segment_scanner.h"
 #include "tests/source_dir.h"
@@ -51,26 +52,8 @@ std::vector<std::byte> read_file(const fs::path& path) {
   return {bytes.begin(), bytes.end()};
 }
 
-std::string base64(std::span<const std::byte> bytes) {
-  constexpr std::string_view kDigits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string out;
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    std::uint32_t group = 0;
-    for (std::size_t i = 0; i < 3; ++i) {
-      group =
-          group << 8 | (at + i < bytes.size() ? std::to_integer<std::uint32_t>(bytes[at + i]) : 0);
-    }
-    for (std::size_t i = 0; i < 4; ++i) {
-      const bool padding = at + i > bytes.size();
-      out.push_back(padding ? '=' : kDigits[group >> (18 - 6 * i) & 63]);
-    }
-  }
-  return out;
-}
-
 json json_of(const OptionalBytes& bytes) {
-  return bytes ? json(base64(*bytes)) : json(nullptr);
+  return bytes ? json(encode_base64(*bytes)) : json(nullptr);
 }
 
 json record_json(const RecordView& record, Offset batch_base) {

@@ -58,7 +58,7 @@ TEST_F(LeftJournal, IsToldOfByWhoReadsBesideIt) {
         "checkpoint " + log + " " + at("copy"), "view " + log + " -o " + at("page")}) {
     const ProgramRun run = run_program(command);
     EXPECT_EQ(run.exit_code, 0) << command << ": " << run.errors;
-    EXPECT_NE(run.errors.find("oncelog.journal is left of a crash"), std::string::npos) << command;
+    EXPECT_NE(run.errors.find("oncelog.journal was left by a crash"), std::string::npos) << command;
   }
 }
 

@@ -7,17 +7,8 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/common/base64.h"
-
 namespace oncelog::tools {
 namespace {
-
-std::vector<std::byte> bytes_of(const std::string& text) {
-  std::vector<std::byte> out;
-  for (const char c : text)
-    out.push_back(static_cast<std::byte>(c));
-  return out;
-}
 
 TEST(Json, PrintsMembersInTheOrderInWhichTheyWereSet) {
   Json value = Json::object({{"b", 1}, {"a", true}});
@@ -61,17 +52,6 @@ TEST(Json, GivesNullForMembersThatAreNotThere) {
   EXPECT_EQ(value.find("b"), nullptr);
   EXPECT_EQ(value["a"].as_integer(), 1);
   EXPECT_EQ(value["a"]["x"].as_integer(7), 7);
-}
-
-TEST(Base64, DecodesWhatItEncoded) {
-  for (const std::string text : {"", "f", "fo", "foo", "foob", "fooba", "foobar"})
-    EXPECT_EQ(decode_base64(encode_base64(bytes_of(text))), bytes_of(text));
-  EXPECT_EQ(encode_base64(bytes_of("foob")), "Zm9vYg==");
-}
-
-TEST(Base64, RefusesWrongCharactersAndLengths) {
-  for (const std::string text : {"Zm9", "Zm9v!A==", "====", "Z===", "Zm9vYg=", "Zm 9"})
-    EXPECT_FALSE(decode_base64(text).has_value()) << text;
 }
 
 }  // namespace

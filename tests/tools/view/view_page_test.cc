@@ -89,9 +89,7 @@ TEST(Picture, DrawsNeighboursOfALargeLogAsOne) {
   for (int i = 0; i < 1000; ++i)
     image.add({});
   SimIo io(image.disk());
-  Partition partition;
-  partition.directory = test::LogImage::kDirectory;
-  const auto loaded = load_partition(io.files(), partition, {});
+  const auto loaded = PartitionInspector::open(io.files(), test::LogImage::kDirectory);
   ASSERT_TRUE(loaded.ok());
 
   const auto whole = make_picture(io.files(), *loaded);

@@ -1,5 +1,5 @@
-// Loading a partition read-only, and its state at the end or at an earlier offset.
-#include "tools/partition/loaded_partition.h"
+// The state of a read-only log at its end or at an earlier offset.
+#include "txn/offline/offline_state.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,11 +10,10 @@
 #include "index/producer_snapshot.h"
 #include "index/txn_index.h"
 #include "storage/format/legacy_batch.h"
+#include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
-#include "tools/common/text.h"
-#include "tools/partition/state_json.h"
 
-namespace oncelog::tools {
+namespace oncelog {
 namespace {
 
 AbortedTxnInfo info_of(const AbortedTxn& txn) {
@@ -30,11 +29,11 @@ Result<ProducerInput> producer_input(const ScannedBatch& batch) {
   return input;
 }
 
-LogState without_producers(const LoadedPartition& loaded, Offset end) {
+LogState without_producers(const OfflineLog& loaded, Offset end) {
   LogState state;
   state.log_start = loaded.log.log_start;
   state.log_end = end;
-  state.high_watermark = std::min(loaded.high_watermark, end);
+  state.high_watermark = std::min(loaded.offsets.high_watermark, end);
   state.recovery_point = loaded.log.recovery_point;
   state.durable_end = loaded.log.recovery_point;
   for (const EpochEntry& epoch : loaded.log.epochs.entries()) {
@@ -45,6 +44,17 @@ LogState without_producers(const LoadedPartition& loaded, Offset end) {
     state.segments.push_back(SegmentInfo{segment.facts.base_offset, segment.facts.size,
                                          segment.facts.largest_timestamp});
   return state;
+}
+
+std::vector<ProducerInfo> producer_infos(const ProducerState& state) {
+  std::vector<ProducerInfo> out;
+  out.reserve(state.producers().size());
+  for (const auto& [producer_id, entry] : state.producers())
+    out.push_back(describe_producer(producer_id, entry));
+  std::sort(out.begin(), out.end(), [](const ProducerInfo& a, const ProducerInfo& b) {
+    return a.producer_id < b.producer_id;
+  });
+  return out;
 }
 
 void add_producers(LogState& state, const ProducerState& producers) {
@@ -58,15 +68,16 @@ void add_producers(LogState& state, const ProducerState& producers) {
 }
 
 /// The newest good snapshot at or below `at` put into `producers`; where to replay from.
-Offset restore_snapshot(FileSystem& files, const LoadedPartition& loaded, Offset at,
-                        ProducerState& producers) {
+Result<Offset> restore_snapshot(FileSystem& files, const OfflineLog& loaded, Offset at,
+                                ProducerState& producers) {
   const auto& snapshots = loaded.log.snapshots;
   for (std::size_t i = snapshots.size(); i-- > 0;) {
     const Offset offset = snapshots[i];
     if (offset > at) continue;
     const auto entries = load_producer_snapshot(
-        files, loaded.partition.directory + "/" + file_name(FileKind::kSnapshot, offset), offset);
-    if (!entries.ok()) continue;
+        files, loaded.directory.path + "/" + file_name(FileKind::kSnapshot, offset), offset);
+    if (!entries.ok() && entries.error().code == ErrorCode::kDamaged) continue;
+    ONCELOG_TRY(entries.status());
     for (const auto& [producer_id, entry] : *entries)
       producers.restore(producer_id, entry);
     producers.set_map_end(offset);
@@ -76,12 +87,10 @@ Offset restore_snapshot(FileSystem& files, const LoadedPartition& loaded, Offset
 }
 
 /// Replays the batches of one segment from `from` to `at`.
-Status replay_segment(FileSystem& files, const LoadedPartition& loaded,
-                      const LoadedSegment& segment, Offset from, Offset at,
-                      ProducerState& producers) {
-  const std::string name = file_name(FileKind::kLog, segment.facts.base_offset);
+Status replay_segment(FileSystem& files, const OfflineLog& loaded, const LoadedSegment& segment,
+                      Offset from, Offset at, ProducerState& producers) {
   ONCELOG_TRY_ASSIGN(const auto file,
-                     files.open(loaded.partition.directory + "/" + name, OpenMode::kRead));
+                     files.open(loaded.directory.path + "/" + segment.log_file, OpenMode::kRead));
   ScanOptions options;
   options.segment_base = segment.facts.base_offset;
   options.end = segment.facts.size;
@@ -95,41 +104,32 @@ Status replay_segment(FileSystem& files, const LoadedPartition& loaded,
   }
 }
 
-Result<LoadedPartition> load_once(FileSystem& files, Partition partition,
-                                  std::optional<Offset> high_watermark) {
-  ONCELOG_TRY_ASSIGN(LoadedLog log,
-                     load_read_only(files, partition.directory, partition.facts, RecoverOptions{}));
-  LoadedPartition out{std::move(partition), std::move(log), 0, "log end"};
-  out.high_watermark = out.log.log_end;
-  if (high_watermark) {
-    out.high_watermark = *high_watermark;
-    out.high_watermark_source = "given";
-  } else if (out.partition.facts.high_watermark) {
-    out.high_watermark = *out.partition.facts.high_watermark;
-    out.high_watermark_source = "checkpoint";
-  }
-  out.high_watermark = std::clamp(out.high_watermark, out.log.log_start,
-                                  std::max(out.log.log_start, out.log.log_end));
+}  // namespace
+
+ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entry) {
+  ProducerInfo out;
+  out.producer_id = producer_id;
+  out.epoch = entry.epoch;
+  out.coordinator_epoch = entry.coordinator_epoch;
+  out.last_timestamp = entry.last_timestamp;
+  out.txn_first_offset = entry.txn_first_offset;
+  for (const ProducerBatch& batch : entry.cached())
+    out.batches.push_back(ProducerInfo::Batch{batch.first_sequence(), batch.last_sequence,
+                                              batch.first_offset(), batch.last_offset,
+                                              batch.timestamp});
   return out;
 }
 
-}  // namespace
-
-Result<LoadedPartition> load_partition(FileSystem& files, const Partition& partition,
-                                       std::optional<Offset> high_watermark) {
-  return look_again(files, partition,
-                    [&](const Partition& now) { return load_once(files, now, high_watermark); });
-}
-
 Result<std::vector<AbortedTxnInfo>> aborted_transactions(FileSystem& files,
-                                                         const LoadedPartition& loaded) {
+                                                         const OfflineLog& loaded, Offset from) {
   std::vector<AbortedTxnInfo> out;
   for (const LoadedSegment& segment : loaded.log.segments) {
+    if (segment.next_offset <= from) continue;
     std::unique_ptr<TxnIndex> decoded;
     const TxnIndex* index = segment.txn_index.get();
     if (index == nullptr) {
-      const std::string path = loaded.partition.directory + "/" +
-                               file_name(FileKind::kTxnIndex, segment.facts.base_offset);
+      const std::string path =
+          loaded.directory.path + "/" + file_name(FileKind::kTxnIndex, segment.facts.base_offset);
       const auto bytes = read_whole_file(files, path, kSegmentBytesMax);
       if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) continue;
       if (!bytes.ok()) return bytes.error();
@@ -148,21 +148,17 @@ Result<std::vector<AbortedTxnInfo>> aborted_transactions(FileSystem& files,
   return out;
 }
 
-Result<LogState> state_of(FileSystem& files, const LoadedPartition& loaded) {
+Result<LogState> offline_state(FileSystem& files, const OfflineLog& loaded) {
   LogState state = without_producers(loaded, loaded.log.log_end);
   add_producers(state, loaded.log.producers);
   ONCELOG_TRY_ASSIGN(state.aborted_txns, aborted_transactions(files, loaded));
   return state;
 }
 
-Result<LogState> state_at(FileSystem& files, const LoadedPartition& loaded, Offset at) {
-  if (at < loaded.log.log_start || at > loaded.log.log_end)
-    return make_error(ErrorCode::kOffsetOutOfRange, text("the log holds offsets {} to {}",
-                                                         loaded.log.log_start, loaded.log.log_end))
-        .at(loaded.partition.directory)
-        .with_offset(at);
+Result<LogState> offline_state_at(FileSystem& files, const OfflineLog& loaded, Offset at) {
+  ONCELOG_TRY(check_offset_in_log(loaded, at));
   ProducerState producers;
-  const Offset from = restore_snapshot(files, loaded, at, producers);
+  ONCELOG_TRY_ASSIGN(const Offset from, restore_snapshot(files, loaded, at, producers));
   for (std::size_t i = 0; i < loaded.log.segments.size(); ++i) {
     const LoadedSegment& segment = loaded.log.segments[i];
     if (segment.next_offset <= from || segment.facts.base_offset >= at) continue;
@@ -176,22 +172,14 @@ Result<LogState> state_at(FileSystem& files, const LoadedPartition& loaded, Offs
   return state;
 }
 
-std::string describe_facts(const LoadedPartition& loaded) {
-  return text("from the data directory: {}; high watermark: {}{}", loaded.partition.facts_used(),
-              loaded.high_watermark_source, loaded.partition.in_use ? "; in use" : "");
+Status check_offset_in_log(const OfflineLog& loaded, Offset offset) {
+  if (offset >= loaded.log.log_start && offset <= loaded.log.log_end) return {};
+  return make_error(ErrorCode::kOffsetOutOfRange, "offset out of range: log start offset " +
+                                                      std::to_string(loaded.log.log_start) +
+                                                      ", log end offset " +
+                                                      std::to_string(loaded.log.log_end))
+      .at(loaded.directory.path)
+      .with_offset(offset);
 }
 
-Json facts_json(const LoadedPartition& loaded) {
-  return Json::object({{"fromDataDirectory", loaded.partition.facts_json()},
-                       {"highWatermarkSource", loaded.high_watermark_source},
-                       {"inUse", loaded.partition.in_use}});
-}
-
-std::vector<std::string> damage_lines(const RecoveryReport& report) {
-  std::vector<std::string> out;
-  for (const DamageFinding& finding : report.damage)
-    out.push_back(to_string(finding));
-  return out;
-}
-
-}  // namespace oncelog::tools
+}  // namespace oncelog

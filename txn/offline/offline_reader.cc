@@ -1,14 +1,14 @@
 // Reading records from files, filtered as read_committed wants it.
-#include "tools/partition/offline_reader.h"
+#include "txn/offline/offline_reader.h"
 
 #include <algorithm>
 
 #include "index/derived_file.h"
 #include "index/offset_index.h"
 #include "storage/format/legacy_batch.h"
-#include "tools/common/text.h"
+#include "storage/segment/file_names.h"
 
-namespace oncelog::tools {
+namespace oncelog {
 namespace {
 
 /// A batch border at or before the batch that holds `offset`: from the offset index when it is
@@ -16,7 +16,8 @@ namespace {
 std::int64_t border_before(FileSystem& files, const std::string& directory,
                            const LoadedSegment& segment, Offset offset) {
   const Offset base = segment.facts.base_offset;
-  if (offset <= base) return 0;
+  // The index next to a .log.swap file belongs to the segment that it replaces.
+  if (offset <= base || segment.log_file != file_name(FileKind::kLog, base)) return 0;
   const auto bytes = read_whole_file(
       files, directory + "/" + file_name(FileKind::kOffsetIndex, base), kSegmentBytesMax);
   if (!bytes.ok()) return 0;
@@ -25,32 +26,27 @@ std::int64_t border_before(FileSystem& files, const std::string& directory,
   return index.ok() ? (*index)->lookup(offset - 1).position : 0;
 }
 
-}  // namespace
-
-Result<OfflineReader> OfflineReader::open(FileSystem& files, const std::string& directory,
-                                          const Options& options) {
-  ONCELOG_TRY_ASSIGN(const Partition partition, find_partition(files, directory));
-  ONCELOG_TRY_ASSIGN(LoadedPartition loaded,
-                     load_partition(files, partition, options.high_watermark));
-  OfflineReader reader(files, std::move(loaded));
-  reader.read_committed_ = options.read_committed;
-  ONCELOG_TRY_ASSIGN(const LogState state, state_of(files, reader.loaded_));
-  reader.bound_ = options.read_committed ? state.last_stable_offset : state.high_watermark;
-  reader.high_watermark_ = options.high_watermark ? options.high_watermark
-                                                  : reader.loaded_.partition.facts.high_watermark;
-  for (const AbortedTxnInfo& txn : state.aborted_txns)
-    reader.aborted_[txn.producer_id][txn.last_offset] = txn.first_offset;
-  return reader;
+Offset visible_end(const PartitionOffsets& offsets, Isolation isolation) {
+  if (isolation == Isolation::kLogEnd) return offsets.log_end;
+  return isolation == Isolation::kReadCommitted ? offsets.last_stable : offsets.high_watermark;
 }
 
-Result<Offset> OfflineReader::read(Offset from,
-                                   const std::function<bool(const RecordView&)>& visit) {
+}  // namespace
+
+OfflineReader::OfflineReader(FileSystem& files, const OfflineLog& loaded, Isolation isolation)
+    : files_(files),
+      loaded_(loaded),
+      isolation_(isolation),
+      bound_(visible_end(loaded.offsets, isolation)) {}
+
+Result<Offset> OfflineReader::read(Offset from, const Visit& visit) {
   if (from > loaded_.log.log_end) ONCELOG_TRY(check_nothing_lost(from));
-  if (from < log_start() || from > loaded_.log.log_end)
-    return make_error(ErrorCode::kOffsetOutOfRange,
-                      text("the log holds offsets {} to {}", log_start(), loaded_.log.log_end))
-        .at(loaded_.partition.directory)
-        .with_offset(from);
+  ONCELOG_TRY(check_offset_in_log(loaded_, from));
+  if (isolation_ == Isolation::kReadCommitted) {
+    ONCELOG_TRY_ASSIGN(const auto aborted, aborted_transactions(files_, loaded_, from));
+    for (const AbortedTxnInfo& txn : aborted)
+      aborted_[txn.producer_id][txn.last_offset] = txn.first_offset;
+  }
   Offset next = from;
   bool withheld = false;
   for (const LoadedSegment& segment : loaded_.log.segments) {
@@ -69,9 +65,10 @@ Result<Offset> OfflineReader::read(Offset from,
 /// never shown to anyone; the bound itself says nothing, for a log that lost its end has a low one.
 Status OfflineReader::check_nothing_lost(Offset next) const {
   for (const DamageFinding& finding : loaded_.log.report.damage) {
-    if (high_watermark_ && finding.first_offset >= *high_watermark_) continue;
+    const std::optional<Offset>& limit = loaded_.known_high_watermark;
+    if (isolation_ != Isolation::kLogEnd && limit && finding.first_offset >= *limit) continue;
     if (finding.last_offset >= 0 && finding.last_offset < next) continue;
-    const std::string& directory = loaded_.partition.directory;
+    const std::string& directory = loaded_.directory.path;
     return make_error(ErrorCode::kDamaged, finding.what)
         .at(finding.file.empty() ? directory : directory + "/" + finding.file, finding.position)
         .with_offset(finding.first_offset);
@@ -79,15 +76,14 @@ Status OfflineReader::check_nothing_lost(Offset next) const {
   return {};
 }
 
-Result<OfflineReader::Stop> OfflineReader::read_segment(
-    const LoadedSegment& segment, Offset& next,
-    const std::function<bool(const RecordView&)>& visit) {
-  const std::string& directory = loaded_.partition.directory;
-  const std::string path = directory + "/" + file_name(FileKind::kLog, segment.facts.base_offset);
-  ONCELOG_TRY_ASSIGN(const auto file, files_->open(path, OpenMode::kRead));
+Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& segment, Offset& next,
+                                                        const Visit& visit) {
+  const std::string& directory = loaded_.directory.path;
+  const std::string path = directory + "/" + segment.log_file;
+  ONCELOG_TRY_ASSIGN(const auto file, files_.open(path, OpenMode::kRead));
   ScanOptions options;
   options.segment_base = segment.facts.base_offset;
-  options.begin = border_before(*files_, directory, segment, next);
+  options.begin = border_before(files_, directory, segment, next);
   options.end = segment.facts.size;
   SegmentScanner scanner(*file, options);
   while (true) {
@@ -107,9 +103,9 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(
 }
 
 Result<bool> OfflineReader::read_batch(const ScannedBatch& batch, Offset& next,
-                                       const std::function<bool(const RecordView&)>& visit) const {
+                                       const Visit& visit) const {
   const BatchHeader& header = batch.header;
-  if (!header.is_control() && !(read_committed_ && is_aborted(header))) {
+  if (!header.is_control() && !is_aborted(header)) {
     ONCELOG_TRY_ASSIGN(const Records records, read_records_of(batch.bytes));
     for (const RecordView& record : records.records) {
       if (record.offset < next) continue;
@@ -129,4 +125,4 @@ bool OfflineReader::is_aborted(const BatchHeader& header) const {
   return txn != producer->second.end() && txn->second <= header.base_offset;
 }
 
-}  // namespace oncelog::tools
+}  // namespace oncelog

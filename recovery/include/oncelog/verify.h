@@ -1,0 +1,76 @@
+// Offline verification: checks every batch of a partition, and checks its indexes, producer
+// snapshots and leader epoch checkpoint against the batches.
+//
+// THREADS  any thread. Calls block, take no lock and modify nothing, so a broker may be running.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/partition_directory.h"
+#include "oncelog/recovery_report.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+namespace oncelog {
+
+enum class Severity : std::uint8_t {
+  kNote,   ///< harmless, or expected after a crash and fixed by recovery, such as a torn write
+  kError,  ///< durable data is corrupt, missing or inconsistent, or Kafka cannot load the directory
+};
+/// "note" or "error".
+std::string_view to_string(Severity severity) noexcept;
+
+struct VerifyFinding {
+  std::string file;            ///< name within the directory; empty if about the whole log
+  std::int64_t position = -1;  ///< byte position in that file, or -1
+  Offset offset = kNoOffset;   ///< record offset, or -1
+  Severity severity = Severity::kError;
+  std::string what;  ///< for people; the wording may change between releases
+};
+/// "file at byte N, offset M: what".
+std::string to_string(const VerifyFinding& finding);
+
+struct VerifyOptions {
+  bool deep = false;  ///< also decompress compressed batches and check their records
+  std::int64_t index_interval_bytes = 4096;     ///< the topic's index.interval.bytes, >= 0
+  std::int64_t segment_index_bytes = 10485760;  ///< the topic's segment.index.bytes, >= 4
+  std::size_t findings_max = 1000;              ///< applies to errors and to notes separately
+};
+
+struct VerifyReport {
+  PartitionDirectory directory;         ///< with the checkpoints that the log was checked against
+  std::vector<VerifyFinding> findings;  ///< in the order found
+  std::uint64_t errors_dropped = 0;     ///< errors not listed because of `findings_max`
+  std::uint64_t notes_dropped = 0;
+  std::int64_t segments = 0;
+  std::int64_t batches = 0;
+  std::int64_t records = 0;  ///< from batch headers, including control records
+  std::int64_t bytes = 0;    ///< size of the valid batches
+  std::int64_t index_entries = 0;
+  std::int64_t snapshots = 0;
+  Offset log_start = 0;
+  Offset log_end = 0;
+  RecoveryReport recovery;  ///< what opening the log would find
+
+  bool has_errors() const;
+};
+
+/// Verifies the partition directory at `path`. Corruption is a finding, not a failure of the call:
+/// check `has_errors()`. Restarts if a concurrent writer deletes a segment. Errors:
+/// - those of `find_partition`.
+/// - kInvalidArgument: an option is out of range.
+/// - kIo: a file of the partition, or a checkpoint file, cannot be read.
+Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path,
+                                      const VerifyOptions& options = {});
+
+/// Checks a data directory's meta.properties. A missing file is valid. Errors:
+/// - kDamaged: the file is malformed, so the data directory cannot be opened.
+/// - kIo: it cannot be read.
+Status verify_meta_properties(FileSystem& files, const std::string& data_dir);
+
+}  // namespace oncelog

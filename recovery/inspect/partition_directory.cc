@@ -1,0 +1,161 @@
+// Decides whether a path is a partition directory or a data directory, and describes it.
+#include "recovery/inspect/partition_directory.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "index/text_files.h"
+#include "storage/journal/journal_format.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog {
+namespace {
+
+std::string last_component(const std::string& path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+std::string parent_directory(const std::string& path) {
+  const std::size_t slash = path.rfind('/');
+  return slash == std::string::npos ? "." : path.substr(0, std::max<std::size_t>(slash, 1));
+}
+
+/// Resolves "." and ".." by name, so that the last component is the directory's own name.
+std::string normalized_path(std::string_view path) {
+  std::string out = path.starts_with('/') ? "/" : "";
+  std::vector<std::string_view> parts;
+  while (!path.empty()) {
+    const std::string_view part = path.substr(0, path.find('/'));
+    path.remove_prefix(std::min(path.size(), part.size() + 1));
+    if (part == ".." && !parts.empty() && parts.back() != "..") {
+      parts.pop_back();
+    } else if (!part.empty() && part != ".") {
+      parts.push_back(part);
+    }
+  }
+  for (const std::string_view part : parts)
+    out.append(part).push_back('/');
+  if (!parts.empty()) out.pop_back();
+  return out.empty() ? "." : out;
+}
+
+struct ListedDirectory {
+  std::string path;
+  std::vector<DirEntry> entries;
+
+  bool has_segments() const {
+    return std::any_of(entries.begin(), entries.end(), [](const DirEntry& entry) {
+      const auto name = parse_file_name(entry.name);
+      return entry.type == FileType::kRegular && name && name->kind == FileKind::kLog &&
+             name->stage == FileStage::kLive;
+    });
+  }
+  bool is_partition() const { return parse_partition_name(last_component(path)) || has_segments(); }
+};
+
+Result<ListedDirectory> list_directory(FileSystem& files, const std::string& path) {
+  if (path.empty()) return make_error(ErrorCode::kInvalidArgument, "the path is empty");
+  ONCELOG_TRY_ASSIGN(const std::string absolute, files.absolute_path(path));
+  ListedDirectory out{normalized_path(absolute), {}};
+  ONCELOG_TRY_ASSIGN(const FileStat stat, files.stat(out.path));
+  if (stat.type != FileType::kDirectory)
+    return make_error(ErrorCode::kInvalidArgument, "not a directory").at(out.path);
+  ONCELOG_TRY_ASSIGN(out.entries, files.list(out.path));
+  return out;
+}
+
+bool is_in_use(FileSystem& files, const std::string& data_dir) {
+  const auto file = files.open(data_dir + '/' + std::string(kLockFile), OpenMode::kRead);
+  if (!file.ok()) return false;
+  const auto locked = (*file)->is_locked();
+  return locked.ok() && *locked;
+}
+
+Result<bool> contains_journal(FileSystem& files, const std::string& data_dir) {
+  const auto stat = files.stat(data_dir + '/' + std::string(kJournalFile));
+  if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.error();
+  return stat.ok();
+}
+
+bool is_data_dir_file(const DirEntry& entry) {
+  const std::string& name = entry.name;
+  return entry.type == FileType::kRegular &&
+         (name == kMetaPropertiesFile || name == kRecoveryPointFile || name == kLogStartFile ||
+          name == kHighWatermarkFile || name == kCleanShutdownFile);
+}
+
+}  // namespace
+
+std::optional<TopicPartition> parse_partition_name(std::string_view name) {
+  auto parsed = parse_directory_name(name);
+  if (!parsed || parsed->state != DirectoryState::kLive) return std::nullopt;
+  return std::move(parsed->partition);
+}
+
+Result<PartitionDirectory> find_partition(FileSystem& files, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(const ListedDirectory listed, list_directory(files, path));
+  if (!listed.is_partition())
+    return make_error(ErrorCode::kInvalidArgument, "not a partition directory").at(listed.path);
+  PartitionDirectory out;
+  out.path = listed.path;
+  out.data_dir = parent_directory(out.path);
+  out.name = parse_partition_name(last_component(out.path));
+  out.in_use = is_in_use(files, out.data_dir);
+  ONCELOG_TRY_ASSIGN(out.has_journal, contains_journal(files, out.data_dir));
+  if (!out.name || is_broker_directory(last_component(out.path))) return out;
+  const RootFacts facts =
+      read_root_facts(files, out.data_dir, *out.name, out.notes, &out.read_errors);
+  out.checkpoints = {facts.log_start, facts.high_watermark, facts.recovery_point, facts.clean};
+  return out;
+}
+
+Result<PartitionListing> list_partitions(FileSystem& files, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(const ListedDirectory listed, list_directory(files, path));
+  PartitionListing out;
+  out.is_data_dir = !listed.is_partition();
+  out.data_dir = out.is_data_dir ? listed.path : parent_directory(listed.path);
+  ONCELOG_TRY_ASSIGN(out.has_journal, contains_journal(files, out.data_dir));
+  if (!out.is_data_dir) {
+    out.partitions.push_back(listed.path);
+    return out;
+  }
+  for (const DirEntry& entry : listed.entries) {
+    if (entry.type != FileType::kDirectory) continue;
+    if (is_broker_directory(entry.name)) {
+      out.skipped.push_back({listed.path + '/' + entry.name, "internal broker directory"});
+    } else if (parse_partition_name(entry.name)) {
+      out.partitions.push_back(listed.path + '/' + entry.name);
+    }
+  }
+  if (std::any_of(listed.entries.begin(), listed.entries.end(), is_data_dir_file)) return out;
+  // Any directory can contain a folder named "x-1". Callers may write here, so require a segment.
+  for (const std::string& partition : out.partitions) {
+    ONCELOG_TRY_ASSIGN(const ListedDirectory inner, list_directory(files, partition));
+    if (inner.has_segments()) return out;
+  }
+  return make_error(ErrorCode::kInvalidArgument,
+                    "neither a partition directory nor a data directory with partitions")
+      .at(listed.path);
+}
+
+RootFacts root_facts_of(const PartitionDirectory& directory) {
+  RootFacts facts;
+  facts.clean = directory.checkpoints.clean_shutdown;
+  facts.recovery_point = directory.checkpoints.recovery_point;
+  facts.log_start = directory.checkpoints.log_start;
+  facts.high_watermark = directory.checkpoints.high_watermark;
+  return facts;
+}
+
+Status require_checkpoints(const PartitionDirectory& directory) {
+  return directory.read_errors.empty() ? Status{} : Status(directory.read_errors.front());
+}
+
+Status require_partition_name(const PartitionDirectory& directory) {
+  if (directory.name) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    "a partition directory must be named <topic>-<partition>")
+      .at(directory.path);
+}
+
+}  // namespace oncelog

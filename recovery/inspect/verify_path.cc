@@ -1,0 +1,49 @@
+// The public entry points of verification, which tolerate a concurrent writer.
+#include <string>
+#include <utility>
+
+#include "index/derived_file.h"
+#include "index/text_files.h"
+#include "recovery/inspect/partition_directory.h"
+#include "recovery/inspect/verify.h"
+
+namespace oncelog {
+
+Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path,
+                                      const VerifyOptions& options) {
+  constexpr int kPassesMax = 6;
+  if (options.index_interval_bytes < 0 || options.segment_index_bytes < 4) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "index_interval_bytes must be >= 0 and segment_index_bytes >= 4, not " +
+                          std::to_string(options.index_interval_bytes) + " and " +
+                          std::to_string(options.segment_index_bytes));
+  }
+  const auto verify = [&](const PartitionDirectory& directory) -> Result<VerifyReport> {
+    ONCELOG_TRY(require_checkpoints(directory));
+    auto report = verify_partition(files, directory.path, root_facts_of(directory), options);
+    if (report.ok()) report->directory = directory;
+    return report;
+  };
+  for (int pass = 1;; ++pass) {
+    ONCELOG_TRY_ASSIGN(VerifyReport report, read_with_retries(files, path, verify));
+    if (!report.has_errors() || pass == kPassesMax) return report;
+    // A writer that started during the pass makes the log disagree with the earlier checkpoints.
+    const auto now = find_partition(files, path);
+    if (!now.ok() || now->checkpoints == report.directory.checkpoints) return report;
+  }
+}
+
+Status verify_meta_properties(FileSystem& files, const std::string& data_dir) {
+  constexpr std::int64_t kMetaPropertiesBytesMax = 1 << 20;
+  const std::string path = data_dir + '/' + std::string(kMetaPropertiesFile);
+  const auto bytes = read_whole_file(files, path, kMetaPropertiesBytesMax);
+  if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? Status{} : bytes.status();
+  std::string text;
+  for (const std::byte byte : *bytes)
+    text += static_cast<char>(byte);
+  auto properties = decode_meta_properties(text);
+  if (!properties.ok()) return std::move(properties).error().at(path);
+  return {};
+}
+
+}  // namespace oncelog

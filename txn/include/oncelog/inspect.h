@@ -1,0 +1,107 @@
+// Read-only inspection of a partition directory: offsets, producer and transaction state, records,
+// and the cause of a stuck last stable offset (LSO). For raw batches, see partition_files.h.
+//
+//   ONCELOG_TRY_ASSIGN(const auto log, PartitionInspector::open(io->files(), "data/orders-0"));
+//   ONCELOG_TRY_ASSIGN(const LsoExplanation lso, log.explain_lso());
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/log_state.h"
+#include "oncelog/lso_explanation.h"
+#include "oncelog/partition_directory.h"
+#include "oncelog/partition_files.h"
+#include "oncelog/record_batch.h"
+#include "oncelog/recovery_report.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+namespace oncelog {
+
+struct OfflineLog;
+
+struct InspectOptions {
+  /// Overrides the checkpointed high watermark. Without either, the log end offset is used.
+  std::optional<Offset> high_watermark = {};
+};
+
+enum class HighWatermarkSource : std::uint8_t { kOption, kCheckpoint, kLogEnd };
+
+struct PartitionOffsets {
+  Offset log_start = 0;
+  Offset last_stable = 0;
+  Offset high_watermark = 0;  ///< clamped to the log's range
+  Offset log_end = 0;
+  HighWatermarkSource high_watermark_source = HighWatermarkSource::kLogEnd;
+};
+
+/// The files that recovery would use.
+struct PartitionLayout {
+  std::vector<PartitionFile> segments;   ///< by base offset; may include a completed .log.swap
+  std::vector<PartitionFile> snapshots;  ///< by offset
+  std::optional<Offset> sidecar_offset;  ///< the checkpoint stored in oncelog.sidecar
+};
+
+struct RecordReadOptions {
+  std::optional<Offset> from = {};  ///< default: the log start offset
+  Isolation isolation = Isolation::kReadUncommitted;
+};
+
+/// A partition as recovery would load it, computed in memory. It takes no lock and modifies
+/// nothing, so a broker may be running. Later appends are not visible: open a new inspector.
+///
+/// Calls that return a Result read files. Besides the errors listed, they can fail with kIo, or
+/// with kNotFound if a concurrent writer deleted a file; open a new inspector to continue.
+///
+/// LIFETIME  the file system must outlive it. THREADS  immutable, and cheap to copy. Calls block.
+class PartitionInspector {
+ public:
+  /// Corrupt batches do not fail the call: see `recovery_report()`. Errors:
+  /// - those of `find_partition`.
+  /// - kDamaged: segments overlap.
+  static Result<PartitionInspector> open(FileSystem& files, const std::string& path,
+                                         const InspectOptions& options = {});
+
+  const PartitionDirectory& directory() const;
+  const PartitionOffsets& offsets() const;
+  /// What loading found. Loading may skip checkpointed data; `verify_partition` reads all of it.
+  const RecoveryReport& recovery_report() const;
+  /// Sorted by first offset.
+  std::vector<OpenTxnInfo> open_transactions() const;
+  std::vector<LeaderEpochInfo> leader_epochs() const;
+  Result<PartitionLayout> layout() const;
+
+  /// Producers and transactions at the log end. Errors: kDamaged for a corrupt transaction index.
+  Result<LogState> state() const;
+  /// The same after only the batches that start below `end`. `segments` and the recovery point
+  /// still describe the whole log. Errors:
+  /// - kOffsetOutOfRange: `end` is below the log start offset or above the log end offset.
+  /// - kDamaged, kInvalidRecord: a transaction index or marker is corrupt.
+  Result<LogState> state_at(Offset end) const;
+
+  Result<LsoExplanation> explain_lso() const;
+
+  /// Returns whether to continue. The record is valid only during the call.
+  using RecordVisitor = std::function<bool(const RecordView&)>;
+  /// Streams the records that a consumer with the given isolation level would receive, and returns
+  /// the offset from which to continue. Errors, possibly after some records were visited:
+  /// - kOffsetOutOfRange: `from` is below the log start offset or above the log end offset.
+  /// - kDamaged: data in the range is corrupt or missing.
+  /// - those of RecordReader.
+  /// - kInvalidArgument: `visit` is null.
+  Result<Offset> read(const RecordReadOptions& options, const RecordVisitor& visit) const;
+
+ private:
+  PartitionInspector(FileSystem& files, std::shared_ptr<const OfflineLog> loaded);
+
+  FileSystem* files_;
+  std::shared_ptr<const OfflineLog> loaded_;
+};
+
+}  // namespace oncelog

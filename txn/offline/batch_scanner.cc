@@ -1,0 +1,70 @@
+// BatchScanner: the public form of SegmentScanner.
+#include <array>
+#include <utility>
+
+#include "oncelog/partition_files.h"
+
+#include "recovery/plan/tail_probe.h"
+#include "storage/format/legacy_batch.h"
+#include "storage/segment/segment_scanner.h"
+
+namespace oncelog {
+
+struct BatchScanner::Impl {
+  std::shared_ptr<File> file;
+  ScanOptions options;
+  std::optional<SegmentScanner> scanner;  // always set; replaced by skip_invalid
+};
+
+Result<Records> SegmentBatch::records(const DecompressLimits& limits) const {
+  return read_records_of(bytes, limits);
+}
+
+BatchScanner::BatchScanner(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+BatchScanner::BatchScanner(BatchScanner&& other) noexcept = default;
+BatchScanner& BatchScanner::operator=(BatchScanner&& other) noexcept = default;
+BatchScanner::~BatchScanner() = default;
+
+Result<BatchScanner> BatchScanner::open(FileSystem& files, const PartitionFile& segment,
+                                        const BatchScanOptions& options) {
+  for (const std::int64_t value : {segment.base_offset, options.end_position.value_or(0)}) {
+    if (value >= 0) continue;
+    return make_error(ErrorCode::kInvalidArgument,
+                      "negative base offset or end position: " + std::to_string(value))
+        .at(segment.path);
+  }
+  auto impl = std::make_unique<Impl>();
+  ONCELOG_TRY_ASSIGN(impl->file, files.open(segment.path, OpenMode::kRead));
+  impl->options.segment_base = segment.base_offset;
+  impl->options.headers_only = options.headers_only;
+  impl->options.end = options.end_position.value_or(-1);
+  impl->scanner.emplace(*impl->file, impl->options);
+  return BatchScanner(std::move(impl));
+}
+
+Result<std::optional<SegmentBatch>> BatchScanner::next() {
+  ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, impl_->scanner->next());
+  if (!batch) return std::optional<SegmentBatch>();
+  return std::optional(SegmentBatch{batch->position, batch->header, batch->bytes});
+}
+
+std::optional<InvalidBytes> BatchScanner::invalid() const {
+  const std::optional<BadSpot>& spot = impl_->scanner->bad_spot();
+  if (!spot) return std::nullopt;
+  return InvalidBytes{spot->position, spot->expected_offset, spot->kind == BadKind::kZeros,
+                      spot->what};
+}
+
+Result<std::int64_t> BatchScanner::skip_invalid() {
+  const std::optional<BadSpot> spot = impl_->scanner->bad_spot();
+  if (!spot) return impl_->scanner->position();
+  ScanOptions& options = impl_->options;
+  options.end = impl_->scanner->end();
+  const std::array<OpenSegment, 1> segment{{{options.segment_base, impl_->file, options.end}}};
+  ONCELOG_TRY_ASSIGN(const Behind after, look_behind(segment, {*spot, kNoLeaderEpoch, -1}));
+  options.begin = after.resume_position > spot->position ? after.resume_position : options.end;
+  impl_->scanner.emplace(*impl_->file, options);
+  return options.begin;
+}
+
+}  // namespace oncelog

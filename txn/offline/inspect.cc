@@ -1,0 +1,114 @@
+// PartitionInspector: loads a partition read-only and delegates each query.
+#include "oncelog/inspect.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "recovery/inspect/explain_lso.h"
+#include "recovery/inspect/partition_directory.h"
+#include "recovery/plan/sidecar_places.h"
+#include "txn/offline/offline_reader.h"
+#include "txn/offline/offline_state.h"
+
+namespace oncelog {
+namespace {
+
+Result<OfflineLog> load_offline(FileSystem& files, const PartitionDirectory& directory,
+                                const InspectOptions& options) {
+  ONCELOG_TRY_ASSIGN(LoadedLog log, load_read_only(files, directory.path, root_facts_of(directory),
+                                                   RecoverOptions{}));
+  PartitionOffsets offsets;
+  std::optional<Offset> known = directory.checkpoints.high_watermark;
+  if (options.high_watermark) {
+    known = options.high_watermark;
+    offsets.high_watermark_source = HighWatermarkSource::kOption;
+  } else if (known) {
+    offsets.high_watermark_source = HighWatermarkSource::kCheckpoint;
+  }
+  offsets.log_start = log.log_start;
+  offsets.log_end = log.log_end;
+  offsets.high_watermark =
+      std::clamp(known.value_or(log.log_end), log.log_start, std::max(log.log_start, log.log_end));
+  OngoingTxns txns = log.producers.txns();
+  txns.on_high_watermark(offsets.high_watermark);
+  offsets.last_stable = txns.last_stable(log.log_start, offsets.high_watermark);
+  return OfflineLog{directory, std::move(log), offsets, known};
+}
+
+}  // namespace
+
+PartitionInspector::PartitionInspector(FileSystem& files, std::shared_ptr<const OfflineLog> loaded)
+    : files_(&files), loaded_(std::move(loaded)) {}
+
+Result<PartitionInspector> PartitionInspector::open(FileSystem& files, const std::string& path,
+                                                    const InspectOptions& options) {
+  const auto load = [&](const PartitionDirectory& now) {
+    return load_offline(files, now, options);
+  };
+  ONCELOG_TRY_ASSIGN(OfflineLog loaded, read_with_retries(files, path, load));
+  return PartitionInspector(files, std::make_shared<const OfflineLog>(std::move(loaded)));
+}
+
+const PartitionDirectory& PartitionInspector::directory() const {
+  return loaded_->directory;
+}
+
+const PartitionOffsets& PartitionInspector::offsets() const {
+  return loaded_->offsets;
+}
+
+const RecoveryReport& PartitionInspector::recovery_report() const {
+  return loaded_->log.report;
+}
+
+std::vector<OpenTxnInfo> PartitionInspector::open_transactions() const {
+  std::vector<OpenTxnInfo> out;
+  for (const OngoingTxn& txn : loaded_->log.producers.txns().open())
+    out.push_back({txn.producer_id, txn.first_offset});
+  return out;
+}
+
+std::vector<LeaderEpochInfo> PartitionInspector::leader_epochs() const {
+  std::vector<LeaderEpochInfo> out;
+  for (const EpochEntry& entry : loaded_->log.epochs.entries())
+    out.push_back({entry.epoch, entry.start_offset});
+  return out;
+}
+
+Result<PartitionLayout> PartitionInspector::layout() const {
+  PartitionLayout out;
+  for (const LogFile& segment : files_of(loaded_->log)) {
+    ONCELOG_TRY_ASSIGN(const FileStat stat, files_->stat(segment.path));
+    out.segments.push_back({segment.path, segment.base_offset, stat.size});
+  }
+  ONCELOG_TRY_ASSIGN(out.snapshots,
+                     list_partition_files(*files_, directory().path, PartitionFileKind::kSnapshot));
+  const std::vector<Offset>& usable = loaded_->log.snapshots;
+  std::erase_if(out.snapshots, [&](const PartitionFile& file) {
+    return !std::binary_search(usable.begin(), usable.end(), file.base_offset);
+  });
+  ONCELOG_TRY_ASSIGN(const SidecarFindings found, read_sidecar(*files_, directory().path));
+  if (found.sidecar) out.sidecar_offset = found.sidecar->active.offset;
+  return out;
+}
+
+Result<LogState> PartitionInspector::state() const {
+  return offline_state(*files_, *loaded_);
+}
+
+Result<LogState> PartitionInspector::state_at(Offset end) const {
+  return offline_state_at(*files_, *loaded_, end);
+}
+
+Result<LsoExplanation> PartitionInspector::explain_lso() const {
+  return explain_last_stable_offset(*files_, loaded_->log, offsets().high_watermark);
+}
+
+Result<Offset> PartitionInspector::read(const RecordReadOptions& options,
+                                        const RecordVisitor& visit) const {
+  if (!visit) return make_error(ErrorCode::kInvalidArgument, "the record visitor is null");
+  return OfflineReader(*files_, *loaded_, options.isolation)
+      .read(options.from.value_or(offsets().log_start), visit);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,128 @@
+// Lists a partition's files, and decodes indexes and snapshots without comparing them with the log.
+#include "oncelog/partition_files.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "index/derived_file.h"
+#include "index/offset_index.h"
+#include "index/producer_snapshot.h"
+#include "index/time_index.h"
+#include "index/txn_index.h"
+#include "storage/base/endian.h"
+#include "storage/segment/file_names.h"
+#include "txn/offline/offline_state.h"
+
+namespace oncelog {
+namespace {
+
+using EntryBytes = std::span<const std::byte>;
+
+FileKind file_kind_of(PartitionFileKind kind) {
+  switch (kind) {
+    case PartitionFileKind::kLog:
+      break;
+    case PartitionFileKind::kOffsetIndex:
+      return FileKind::kOffsetIndex;
+    case PartitionFileKind::kTimeIndex:
+      return FileKind::kTimeIndex;
+    case PartitionFileKind::kTxnIndex:
+      return FileKind::kTxnIndex;
+    case PartitionFileKind::kSnapshot:
+      return FileKind::kSnapshot;
+  }
+  return FileKind::kLog;
+}
+
+/// Wraps instead of overflowing, because a corrupt entry can hold any value.
+Offset absolute_offset(const PartitionFile& file, std::int32_t relative) {
+  return static_cast<Offset>(static_cast<std::uint64_t>(file.base_offset) +
+                             static_cast<std::uint64_t>(std::int64_t{relative}));
+}
+
+/// The entries up to the last non-zero one. A file with a single slot of zeros is not preallocated:
+/// it holds the entry (base offset, 0).
+std::size_t used_slots(EntryBytes bytes, std::size_t entry_bytes) {
+  const std::size_t slots = bytes.size() / entry_bytes;
+  if (slots == 1) return slots;
+  std::size_t end = slots * entry_bytes;
+  while (end > 0 && bytes[end - 1] == std::byte{0})
+    --end;
+  return (end + entry_bytes - 1) / entry_bytes;
+}
+
+template <class Row, class Decode>
+Result<IndexContents<Row>> read_rows(FileSystem& files, const PartitionFile& file,
+                                     std::size_t entry_bytes, const Decode& decode) {
+  ONCELOG_TRY_ASSIGN(const auto bytes, read_whole_file(files, file.path, kSegmentBytesMax + 1));
+  IndexContents<Row> out;
+  const std::size_t count = used_slots(bytes, entry_bytes);
+  out.entries.reserve(count);
+  for (std::size_t i = 0; i < count; ++i)
+    out.entries.push_back(decode(EntryBytes(bytes).subspan(i * entry_bytes, entry_bytes)));
+  if (const std::size_t rest = bytes.size() % entry_bytes; rest != 0)
+    out.partial_entry_position = static_cast<std::int64_t>(bytes.size() - rest);
+  return out;
+}
+
+}  // namespace
+
+std::string PartitionFile::name() const {
+  return path.substr(path.rfind('/') + 1);
+}
+
+Result<std::vector<PartitionFile>> list_partition_files(FileSystem& files,
+                                                        const std::string& directory,
+                                                        PartitionFileKind kind) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(directory));
+  std::vector<PartitionFile> out;
+  for (const DirEntry& entry : entries) {
+    const auto name = parse_file_name(entry.name);
+    if (entry.type != FileType::kRegular || !name) continue;
+    if (name->kind != file_kind_of(kind) || name->stage != FileStage::kLive) continue;
+    std::string path = directory + '/' + entry.name;
+    const auto stat = files.stat(path);
+    if (!stat.ok() && stat.error().code == ErrorCode::kNotFound) continue;  // deleted concurrently
+    ONCELOG_TRY(stat.status());
+    out.push_back({std::move(path), name->base_offset, stat->size});
+  }
+  return out;
+}
+
+Result<IndexContents<OffsetIndexRow>> read_offset_index_file(FileSystem& files,
+                                                             const PartitionFile& file) {
+  return read_rows<OffsetIndexRow>(files, file, kOffsetIndexEntryBytes, [&](EntryBytes entry) {
+    return OffsetIndexRow{absolute_offset(file, load_be<std::int32_t>(entry, 0)),
+                          load_be<std::int32_t>(entry, 4)};
+  });
+}
+
+Result<IndexContents<TimeIndexRow>> read_time_index_file(FileSystem& files,
+                                                         const PartitionFile& file) {
+  return read_rows<TimeIndexRow>(files, file, kTimeIndexEntryBytes, [&](EntryBytes entry) {
+    return TimeIndexRow{load_be<std::int64_t>(entry, 0),
+                        absolute_offset(file, load_be<std::int32_t>(entry, 8))};
+  });
+}
+
+Result<IndexContents<TxnIndexRow>> read_txn_index_file(FileSystem& files,
+                                                       const PartitionFile& file) {
+  return read_rows<TxnIndexRow>(files, file, kTxnIndexEntryBytes, [](EntryBytes entry) {
+    return TxnIndexRow{load_be<std::int16_t>(entry, 0),
+                       {load_be<std::int64_t>(entry, 2), load_be<std::int64_t>(entry, 10),
+                        load_be<std::int64_t>(entry, 18), load_be<std::int64_t>(entry, 26)}};
+  });
+}
+
+Result<std::vector<ProducerInfo>> read_snapshot_file(FileSystem& files, const PartitionFile& file) {
+  auto entries = load_producer_snapshot(files, file.path, std::numeric_limits<Offset>::max());
+  if (!entries.ok()) return std::move(entries).error().at(file.path);
+  std::vector<ProducerInfo> out;
+  out.reserve(entries->size());
+  for (const auto& [producer_id, entry] : *entries)
+    out.push_back(describe_producer(producer_id, entry));
+  return out;
+}
+
+}  // namespace oncelog
