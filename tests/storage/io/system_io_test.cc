@@ -235,7 +235,7 @@ TEST_F(SystemIoTest, TheErrorOfCloseIsReported) {
   }
 }
 
-TEST_F(SystemIoTest, AFileIsClosedEvenIfItsErrorCannotBeLearnt) {
+TEST_F(SystemIoTest, CloseReportsWriteErrorsWithoutAFreeDescriptor) {
   expect_in_child([&] {
     const auto io = make_on_this_machine(IoBackend::kPosix);
     const auto file = (*io)->files().open(path("a"), OpenMode::kCreate);
@@ -243,8 +243,9 @@ TEST_F(SystemIoTest, AFileIsClosedEvenIfItsErrorCannotBeLearnt) {
     const auto other = (*io)->files().open(path("a"), OpenMode::kCreate);
     const rlimit none{0, 0};
     ::setrlimit(RLIMIT_NOFILE, &none);
+    refuse_call(SYS_fdatasync, EIO);
     const Status status = (*file)->close();
-    bad += check(!status.ok(), "an unknown result was called a success");
+    bad += check(!status.ok() && status.error().sys_errno == EIO, "the write error was lost");
     bad += check((*file)->stat().error().code == ErrorCode::kNotOpen, "still open");
     return bad + check((*other)->lock().ok(), "the lock was kept");
   });
