@@ -77,7 +77,10 @@ Error PosixFile::failed(int number, const char* what) const {
 Status PosixFile::check_call(std::int64_t position, std::int64_t bytes) const {
   if (closed_) return not_open();
   if (position < 0 || bytes < 0 || bytes > std::numeric_limits<std::int64_t>::max() - position) {
-    return make_error(ErrorCode::kInvalidArgument, "range outside a file").at(path_, position);
+    return make_error(ErrorCode::kInvalidArgument,
+                      "invalid file range of " + std::to_string(bytes) + " bytes at position " +
+                          std::to_string(position))
+        .at(path_, position);
   }
   return {};
 }
@@ -241,7 +244,8 @@ Status PosixFile::lock() {
   });
   if (number == 0) return {};
   // No errno: "permission denied" would send people to look at the file's mode.
-  if (number == EACCES) return make_error(ErrorCode::kLocked, "locked by someone else").at(path_);
+  if (number == EACCES)
+    return make_error(ErrorCode::kLocked, "locked by another process or store").at(path_);
   return failed(number, "cannot lock");
 }
 

@@ -148,7 +148,7 @@ Result<std::int64_t> PosixFileSystem::free_bytes(const std::string& path) {
   do {
     result = ::statvfs(path.c_str(), &found);
   } while (result != 0 && errno == EINTR);
-  if (result != 0) return os_error(errno, "cannot ask for free space", path);
+  if (result != 0) return os_error(errno, "cannot query free space", path);
   return static_cast<std::int64_t>(found.f_bavail) * static_cast<std::int64_t>(found.f_frsize);
 }
 
@@ -165,7 +165,7 @@ Status PosixFileSystem::link(const std::string& existing, const std::string& nam
 }
 
 Status PosixFileSystem::make_directory(const std::string& path) {
-  return done_or(::mkdir(path.c_str(), kDirectoryMode), "cannot make directory", path);
+  return done_or(::mkdir(path.c_str(), kDirectoryMode), "cannot create directory", path);
 }
 
 Status PosixFileSystem::remove_directory(const std::string& path) {

@@ -46,7 +46,7 @@ void wait_readable(int fd, const Deadline& deadline) {
 
 Result<std::unique_ptr<IoQueue>> PosixIoQueue::create() {
   UniqueFd event(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  if (!event.valid()) return os_error(errno, "cannot make an eventfd", {});
+  if (!event.valid()) return os_error(errno, "cannot create an eventfd", {});
   std::unique_ptr<PosixIoQueue> queue(new PosixIoQueue(std::move(event)));
   PosixIoQueue& self = *queue;
   ONCELOG_TRY_ASSIGN(queue->threads_, start_background_threads(

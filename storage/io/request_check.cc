@@ -14,12 +14,12 @@ std::size_t request_bytes(const IoRequest& request) {
 }
 
 Status check_request(const IoRequest& request) {
-  const auto invalid = [](const char* what) {
+  const auto invalid = [](const std::string& what) {
     return make_error(ErrorCode::kInvalidArgument, what);
   };
-  if (request.file == nullptr) return invalid("request without a file");
+  if (request.file == nullptr) return invalid("I/O request has no file");
   if (request.file->native_handle() < 0) {
-    return make_error(ErrorCode::kUnsupported, "not a file of the operating system")
+    return make_error(ErrorCode::kUnsupported, "the file has no native descriptor")
         .at(request.file->path());
   }
   if (request.kind == IoRequest::Kind::kSync) return {};
@@ -28,7 +28,9 @@ Status check_request(const IoRequest& request) {
   }
   const auto bytes = static_cast<std::int64_t>(request_bytes(request));
   if (request.position < 0 || bytes > std::numeric_limits<std::int64_t>::max() - request.position) {
-    return invalid("range outside a file").at(request.file->path(), request.position);
+    return invalid("invalid file range of " + std::to_string(bytes) + " bytes at position " +
+                   std::to_string(request.position))
+        .at(request.file->path(), request.position);
   }
   return {};
 }

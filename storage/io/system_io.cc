@@ -16,10 +16,12 @@ constexpr const char* kVariable = "ONCELOG_IO";
 
 Status check_options(const SystemIoOptions& options) {
   if (options.ring_entries < 1 || options.ring_entries > kRingEntriesMax) {
-    return make_error(ErrorCode::kInvalidArgument, "ring_entries must be 1..4096");
+    return make_error(ErrorCode::kInvalidArgument,
+                      "ring_entries must be 1..4096, not " + std::to_string(options.ring_entries));
   }
   if (options.executor_threads < 1 || options.executor_threads > kExecutorThreadsMax) {
-    return make_error(ErrorCode::kInvalidArgument, "executor_threads must be 1..64");
+    return make_error(ErrorCode::kInvalidArgument, "executor_threads must be 1..64, not " +
+                                                       std::to_string(options.executor_threads));
   }
   return {};
 }

@@ -83,7 +83,7 @@ Result<std::unique_ptr<IoQueue>> UringIoQueue::create(std::uint32_t entries) {
 
 Status UringIoQueue::start(std::uint32_t entries) {
   event_.reset(::eventfd(0, EFD_CLOEXEC));  // blocking: the ring would answer EAGAIN otherwise
-  if (!event_.valid()) return os_error(errno, "cannot make an eventfd", {});
+  if (!event_.valid()) return os_error(errno, "cannot create an eventfd", {});
   io_uring_params params{};
   const int made = io_uring_queue_init_params(entries, &ring_, &params);
   if (made < 0) return refused(-made);

@@ -16,7 +16,10 @@ Error errno_error(int sys_errno, const std::string& path, std::int64_t position)
 
 Status check_range(const std::string& path, std::int64_t position, std::int64_t bytes) {
   if (position < 0 || bytes < 0 || bytes > std::numeric_limits<std::int64_t>::max() - position)
-    return make_error(ErrorCode::kInvalidArgument, "range outside a file").at(path, position);
+    return make_error(ErrorCode::kInvalidArgument,
+                      "invalid file range of " + std::to_string(bytes) + " bytes at position " +
+                          std::to_string(position))
+        .at(path, position);
   return {};
 }
 

@@ -37,7 +37,7 @@ int run_on(script::Host& host, const std::vector<script::Step>& steps, bool json
 
 int run(const ScriptArguments& options) {
   if (options.seed && !options.directory.empty()) {
-    print_error("--dir and --sim exclude each other");
+    print_error("--dir and --sim are mutually exclusive");
     return kExitTrouble;
   }
   const auto text = read_text_file(options.file);
@@ -68,13 +68,16 @@ int run(const ScriptArguments& options) {
 
 void add_script(Cli& cli) {
   const auto options = std::make_shared<ScriptArguments>();
-  cli.add("script",
-          "Run a scenario: JSON lines of operations and expectations, on a real directory (a\n"
-          "temporary one by default) or on a simulated disk. Prints one JSON line per operation.\n"
-          "Exit code 1 when an expectation does not hold. tools/SCRIPT.md lists the operations.",
-          "oncelog script tests/scripts/H-081-disk-full-in-a-batch.jsonl --sim 7")
+  cli.add(
+         "script",
+         "Run a scenario of operations and expectations.\n"
+         "Reads JSON lines and runs them on a data directory (a temporary one by default) or on a\n"
+         "simulated disk. Prints one JSON line per operation and exits with 1 if an expectation\n"
+         "fails. docs/scripting.md lists the operations.",
+         "oncelog script tests/scripts/H-081-disk-full-in-a-batch.jsonl --sim 7")
       .path("FILE", options->file, "the script")
-      .text("--dir", options->directory, "data directory to run on, created when missing; kept")
+      .text("--dir", options->directory,
+            "data directory to use; created if missing and kept afterwards")
       .number("--sim", options->seed, "run on the simulated disk with this seed", 0)
       .flag("--json", options->json, "end with a JSON summary line")
       .action([options] { return run(*options); });

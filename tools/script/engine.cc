@@ -83,7 +83,8 @@ Result<Json> Engine::dispatch(std::string_view op, const Json& fields) {
 
 Result<Json> Engine::run_on_log(std::string_view op, const Json& fields) {
   const auto found = logs_.find(log_name(fields));
-  if (found == logs_.end()) return make_error(ErrorCode::kNotOpen, "the log is not open");
+  if (found == logs_.end())
+    return make_error(ErrorCode::kNotOpen, "log " + log_name(fields) + " is not open");
   Log& log = *found->second;
   Json with_guard = fields;
   const bool is_client = fields["origin"].is_null() || fields["origin"].as_string() == "client";
@@ -96,7 +97,7 @@ Result<Json> Engine::run_on_log(std::string_view op, const Json& fields) {
     if (operation.name == op)
       return operation.run(LogOperation{log, with_guard, io_->clock().wall_ms()});
   }
-  return make_error(ErrorCode::kInvalidArgument, "no such operation");
+  return make_error(ErrorCode::kInvalidArgument, "unknown operation");
 }
 
 Status Engine::open_store() {
@@ -130,7 +131,9 @@ Status Engine::open_offsets() {
 Result<Json> Engine::delete_log(const Json& fields) {
   ONCELOG_TRY(open_store());
   const auto name = parse_partition_name(log_name(fields));
-  if (!name) return make_error(ErrorCode::kInvalidArgument, "that is no <topic>-<partition>");
+  if (!name)
+    return make_error(ErrorCode::kInvalidArgument,
+                      "\"" + log_name(fields) + "\" is not of the form <topic>-<partition>");
   ONCELOG_TRY(store_->delete_log(*name));
   logs_.erase(log_name(fields));
   return Json::object();
@@ -140,7 +143,8 @@ Result<Json> Engine::open(const Json& fields) {
   const std::string name = log_name(fields);
   const auto parsed = parse_partition_name(name);
   if (!parsed)
-    return make_error(ErrorCode::kInvalidArgument, "\"" + name + "\" is no <topic>-<partition>");
+    return make_error(ErrorCode::kInvalidArgument,
+                      "\"" + name + "\" is not of the form <topic>-<partition>");
   ONCELOG_TRY_ASSIGN(const LogOptions options, options_of(fields));
   ONCELOG_TRY(open_store());
   auto opened = store_->open_log(*parsed, options);
@@ -161,7 +165,8 @@ Result<Json> Engine::open(const Json& fields) {
 
 Result<Json> Engine::close(const Json& fields) {
   const auto found = logs_.find(log_name(fields));
-  if (found == logs_.end()) return make_error(ErrorCode::kNotOpen, "the log is not open");
+  if (found == logs_.end())
+    return make_error(ErrorCode::kNotOpen, "log " + log_name(fields) + " is not open");
   const Status closed = found->second->close();
   logs_.erase(found);
   Status store_closed;

@@ -58,12 +58,12 @@ std::optional<std::string> find_invalid(const Json& wanted) {
   }
   for (const auto& [name, value] : wanted.members()) {
     if (!name.starts_with('$')) {
-      if (is_condition(wanted)) return "\"" + name + "\" beside a condition";
+      if (is_condition(wanted)) return "\"" + name + "\" cannot be combined with a condition";
       if (auto invalid = find_invalid(value)) return invalid;
       continue;
     }
     const bool number = name == "$min" || name == "$max";
-    if (!number && name != "$in") return "no such condition: \"" + name + "\"";
+    if (!number && name != "$in") return "unknown condition: \"" + name + "\"";
     if (number ? !value.is_integer() : !value.is_array())
       return "\"" + name + (number ? "\" needs a number" : "\" needs an array");
   }

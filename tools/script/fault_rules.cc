@@ -15,7 +15,8 @@ constexpr std::array<const char*, 6> kErrors{"EIO",   "ENOSPC", "EROFS",
 Result<FaultRule> parse_fault(const Json& fields) {
   FaultRule rule;
   const auto point = fault_point_of(fields["on"].as_string());
-  if (!point) return make_error(ErrorCode::kInvalidArgument, "no such operation to fail");
+  if (!point)
+    return make_error(ErrorCode::kInvalidArgument, "unknown fault point " + to_text(fields["on"]));
   rule.on = *point;
   rule.nth = fields["nth"].as_integer(1);
   rule.times = fields["times"].as_integer(1);
@@ -24,7 +25,8 @@ Result<FaultRule> parse_fault(const Json& fields) {
   rule.short_bytes = fields["short"].as_integer(-1);
   if (fields["error"].is_string()) {
     if (rule.lie || rule.short_bytes >= 0)
-      return make_error(ErrorCode::kInvalidArgument, "a fault has one effect");
+      return make_error(ErrorCode::kInvalidArgument,
+                        R"("error" cannot be combined with "lie" or "short")");
     rule.sys_errno = fault_errno_of(fields["error"].as_string()).value_or(EIO);
   }
   FaultPlan plan;

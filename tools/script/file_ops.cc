@@ -27,7 +27,8 @@ Result<std::string> path_of(const std::string& directory, std::string_view file)
   std::string out = directory + "/" + std::string(file);
   if (file.starts_with("../")) out = std::string(file.substr(3));
   if (file.empty() || out.find("..") != std::string::npos || out.front() == '/')
-    return make_error(ErrorCode::kInvalidArgument, "no file: \"" + std::string(file) + "\"");
+    return make_error(ErrorCode::kInvalidArgument,
+                      "invalid file name \"" + std::string(file) + "\"");
   return out;
 }
 
@@ -40,7 +41,7 @@ Result<std::vector<std::byte>> payload_of(const Json& fields) {
     return std::vector<std::byte>(static_cast<std::size_t>(zeros.as_integer()));
   }
   auto bytes = decode_base64(fields["base64"].as_string());
-  if (!bytes) return make_error(ErrorCode::kInvalidArgument, "\"base64\" is no base64");
+  if (!bytes) return make_error(ErrorCode::kInvalidArgument, "\"base64\" is not valid base64");
   return *std::move(bytes);
 }
 
@@ -69,7 +70,7 @@ Status flip(const Step& step, Disk& disk, const std::string& path) {
   ONCELOG_TRY_ASSIGN(auto bytes, disk.read(path));
   const std::int64_t at = step.fields["at"].as_integer(0);
   if (at < 0 || at >= static_cast<std::int64_t>(bytes.size()))
-    return make_error(ErrorCode::kInvalidArgument, "\"at\" lies outside the file").at(path);
+    return make_error(ErrorCode::kInvalidArgument, "\"at\" is outside the file").at(path);
   bytes[static_cast<std::size_t>(at)] ^= static_cast<std::byte>(step.fields["mask"].as_integer());
   return disk.write(path, bytes);
 }
@@ -100,8 +101,8 @@ Status change(const Step& step, Disk& disk, const std::string& directory) {
 Json run_file_operation(const Step& step, Disk& disk, const std::string& directory, bool open) {
   if (step.op == "files") return list_files(step, disk, directory);
   if (open)
-    return error_result(make_error(ErrorCode::kInvalidArgument,
-                                   "files are changed only while the log is not open"));
+    return error_result(
+        make_error(ErrorCode::kInvalidArgument, "close the log before modifying its files"));
   const Status status = change(step, disk, directory);
   return status.ok() ? Json::object({{"ok", true}}) : error_result(status.error());
 }

@@ -149,7 +149,7 @@ class DirectoryHost final : public Host {
     const std::string how = WIFSIGNALED(status)
                                 ? "by signal " + std::to_string(WTERMSIG(status))
                                 : "with exit code " + std::to_string(WEXITSTATUS(status));
-    return make_error(ErrorCode::kIo, "the engine ended " + how);
+    return make_error(ErrorCode::kIo, "the engine process terminated " + how);
   }
 
   std::string directory_;
@@ -177,7 +177,8 @@ constexpr int kWorkerSocket = 3;
 Status DirectoryHost::start() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return file_error("cannot make a socket", "", std::error_code(errno, std::generic_category()));
+    return file_error("cannot create a socket", "",
+                      std::error_code(errno, std::generic_category()));
   const pid_t child = ::fork();
   if (child == 0) become_worker(ends[1], directory_.c_str());
   ::close(ends[1]);
@@ -194,7 +195,7 @@ Status DirectoryHost::start() {
 Result<std::unique_ptr<Host>> make_directory_host(const std::string& directory) {
   std::error_code error;
   fs::create_directories(directory, error);
-  if (error) return file_error("cannot make the directory", directory, error);
+  if (error) return file_error("cannot create the directory", directory, error);
   // The child that is to use it could only say that it ended.
   if (const auto io = make_system_io(); !io.ok()) return io.error();
   return std::unique_ptr<Host>(std::make_unique<DirectoryHost>(directory));

@@ -131,7 +131,7 @@ Result<Json> run_append(const LogOperation& operation) {
 
 Result<Json> run_append_raw(const LogOperation& operation) {
   auto bytes = decode_base64(operation.fields["base64"].as_string());
-  if (!bytes) return make_error(ErrorCode::kInvalidArgument, "\"base64\" is no base64");
+  if (!bytes) return make_error(ErrorCode::kInvalidArgument, "\"base64\" is not valid base64");
   ONCELOG_TRY(check_ranges(operation.fields));
   return answer(operation.log.append(Buffer(*std::move(bytes)), append_options(operation.fields)));
 }

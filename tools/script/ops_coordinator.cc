@@ -53,7 +53,8 @@ Result<Json> run_add_partitions(TransactionCoordinator& coordinator, const Json&
   for (const Json& log : fields["logs"].items()) {
     const auto partition = parse_partition_name(log.as_string());
     if (!partition) {
-      return make_error(ErrorCode::kInvalidArgument, to_text(log) + " is no <topic>-<partition>");
+      return make_error(ErrorCode::kInvalidArgument,
+                        to_text(log) + " is not of the form <topic>-<partition>");
     }
     partitions.push_back(*partition);
   }
@@ -131,7 +132,7 @@ Result<Json> run_on_coordinator(TransactionCoordinator& coordinator, std::string
   for (const CoordinatorOperation& operation : kCoordinatorOperations) {
     if (operation.name == op) return operation.run(coordinator, fields);
   }
-  return make_error(ErrorCode::kInvalidArgument, "no such operation");
+  return make_error(ErrorCode::kInvalidArgument, "unknown operation");
 }
 
 Result<VerificationToken> verify_as_broker(TransactionCoordinator& coordinator, Log& log,

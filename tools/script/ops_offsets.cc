@@ -16,7 +16,8 @@ Result<Json> run_commit_offsets(OffsetStore& offsets, const Json& fields) {
   for (const auto& [log, offset] : fields["offsets"].members()) {
     const auto partition = parse_partition_name(log);
     if (!partition) {
-      return make_error(ErrorCode::kInvalidArgument, '"' + log + "\" is no <topic>-<partition>");
+      return make_error(ErrorCode::kInvalidArgument,
+                        '"' + log + "\" is not of the form <topic>-<partition>");
     }
     commits.push_back({.partition = *partition, .offset = offset.as_integer(-1)});
   }

@@ -60,7 +60,7 @@ bool has_kind(const Json& value, const FieldRule& rule) {
 
 /// {"g": "guard"} becomes (g, guard).
 Status parse_save(const Json& save, Step& step) {
-  if (!save.is_object()) return line_error(step.line, "\"save\" is no object");
+  if (!save.is_object()) return line_error(step.line, "\"save\" must be an object");
   for (const auto& [name, field] : save.members()) {
     if (!field.is_string())
       return line_error(step.line, "\"save\" needs the name of a field for \"" + name + "\"");
@@ -72,7 +72,7 @@ Status parse_save(const Json& save, Step& step) {
 Result<Step> parse_line(std::size_t line, std::string_view text) {
   auto parsed = parse_json(text);
   if (!parsed.ok()) return line_error(line, parsed.error().message);
-  if (!parsed->is_object()) return line_error(line, "an operation is a JSON object");
+  if (!parsed->is_object()) return line_error(line, "an operation must be a JSON object");
   Step step;
   step.line = line;
   step.fields = std::move(parsed).value();
@@ -80,7 +80,7 @@ Result<Step> parse_line(std::size_t line, std::string_view text) {
   if (step.op.empty()) return line_error(line, "\"op\" is missing");
   step.expect = step.fields["expect"];
   if (!step.expect.is_null() && !step.expect.is_object())
-    return line_error(line, "\"expect\" is no object");
+    return line_error(line, "\"expect\" must be an object");
   if (auto invalid = find_invalid(step.expect)) return line_error(line, *invalid);
   if (const Json* save = step.fields.find("save")) ONCELOG_TRY(parse_save(*save, step));
   for (const char* name : {"op", "expect", "save"})

@@ -21,8 +21,8 @@ constexpr int kTriesMax = 1000;  // removals are rare; this many in a row is no 
 
 Error out_of_range(const Marks& marks, Offset offset, const std::string& directory) {
   return make_error(ErrorCode::kOffsetOutOfRange,
-                    "the log holds offsets from " + std::to_string(marks.log_start) + " to below " +
-                        std::to_string(marks.written_end))
+                    "offset out of range: log start offset " + std::to_string(marks.log_start) +
+                        ", log end offset " + std::to_string(marks.written_end))
       .at(directory)
       .with_offset(offset);
 }
@@ -51,11 +51,11 @@ std::optional<Barrier> next_barrier(const SegmentList& list, Offset offset) {
 Error barrier_error(const Barrier& barrier, Offset offset, const std::string& directory) {
   if (barrier.damaged) {
     return make_error(ErrorCode::kDamaged, "offsets " + std::to_string(barrier.first) + " to " +
-                                               std::to_string(barrier.last) + " are damaged")
+                                               std::to_string(barrier.last) + " are corrupt")
         .at(directory)
         .with_offset(offset);
   }
-  return make_error(ErrorCode::kOffsetGap, "no segment holds offsets " +
+  return make_error(ErrorCode::kOffsetGap, "missing segment for offsets " +
                                                std::to_string(barrier.first) + " to " +
                                                std::to_string(barrier.last))
       .at(directory)
@@ -213,7 +213,8 @@ Status LogReader::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder
   const std::shared_ptr<const SegmentList> list = view_.segments();
   const std::size_t first = list ? list->floor(from) : 0;
   if (!list || first == list->segments.size())
-    return make_error(ErrorCode::kBusy, "the log was cut meanwhile, try again").at(directory());
+    return make_error(ErrorCode::kBusy, "the log was truncated during the fetch; retry")
+        .at(directory());
   ONCELOG_TRY(collect_aborted(*list, first, from, page));
   assign_verdicts(undecided, page);
   return {};
@@ -237,7 +238,7 @@ Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
   }
   if (timestamp < 0 && timestamp != kMaxTimestamp) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "no such special timestamp: " + std::to_string(timestamp));
+                      "unknown special timestamp: " + std::to_string(timestamp));
   }
   DecompressLimits limits;
   limits.batch_bytes_max = metadata_.copy_options().decompressed_bytes_max;

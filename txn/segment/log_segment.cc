@@ -80,7 +80,10 @@ Result<std::shared_ptr<const SegmentIndexes>> load_indexes(FileSystem& files,
   if (!txn.ok()) return std::move(txn).error().at(segment.path(".txnindex"));
   indexes->txn = std::move(txn).value();
   if (indexes->txn->size() != segment.aborted_count()) {
-    return make_error(ErrorCode::kDamaged, "aborted-transaction index lost entries; reopen the log")
+    return make_error(ErrorCode::kDamaged,
+                      "transaction index has " + std::to_string(indexes->txn->size()) +
+                          " entries, expected " + std::to_string(segment.aborted_count()) +
+                          "; reopen the log")
         .at(segment.path(".txnindex"));
   }
   return std::shared_ptr<const SegmentIndexes>(indexes);

@@ -43,7 +43,8 @@ Error told_apart_from_cut(const Marks& marks, Error error) {
   const bool of_bytes = error.code == ErrorCode::kNotFound || error.code == ErrorCode::kDamaged ||
                         error.code == ErrorCode::kIo;
   if (!marks.reloading || !of_bytes) return error;
-  return make_error(ErrorCode::kBusy, "the log is being cut, try again").at(std::move(error.path));
+  return make_error(ErrorCode::kBusy, "the log is being truncated; retry")
+      .at(std::move(error.path));
 }
 
 ReadView::ReadView()

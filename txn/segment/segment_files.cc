@@ -109,7 +109,10 @@ Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::
     if (!file.ok()) return file;
     ONCELOG_TRY_ASSIGN(const FileStat stat, (*file)->stat());
     if (stat.size > 0) {
-      return make_error(ErrorCode::kAlreadyExists, "a segment of that base holds data").at(path);
+      return make_error(ErrorCode::kAlreadyExists, "a non-empty segment with base offset " +
+                                                       std::to_string(base_offset) +
+                                                       " already exists")
+          .at(path);
     }
   }
   // The name is durable before the first acknowledgement that depends on it (H-076).

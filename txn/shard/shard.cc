@@ -26,7 +26,8 @@ class MessageCallback final : public Shard::Callback {
 };
 
 Error blocking_refused() {
-  return make_error(ErrorCode::kInvalidArgument, "a blocking call inside a completion callback");
+  return make_error(ErrorCode::kInvalidArgument,
+                    "blocking calls are not allowed inside a completion callback");
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ TEST(ScriptParser, NamesTheLineOfEveryMistake) {
   EXPECT_EQ(error_of("{\"op\":\"truncate\",\"offset\":\"x\"}"),
             "line 1: \"offset\" cannot be \"x\"");
   EXPECT_EQ(error_of("{}"), "line 1: \"op\" is missing");
-  EXPECT_EQ(error_of("[]"), "line 1: an operation is a JSON object");
+  EXPECT_EQ(error_of("[]"), "line 1: an operation must be a JSON object");
   EXPECT_TRUE(error_of("{\"op\":\"open\"").starts_with("line 1: "));
 }
 
