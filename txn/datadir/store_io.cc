@@ -1,4 +1,4 @@
-// Path resolution and fencing for a store's file system.
+// Path resolution, fencing and descriptor eviction for a store's file system.
 #include "txn/datadir/store_io.h"
 
 #include <algorithm>
@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <type_traits>
 #include <utility>
+
+#include "storage/io/shortage.h"
 
 namespace oncelog {
 namespace {
@@ -17,16 +19,22 @@ bool is_relative_path(const std::string& path) {
 
 class StoreFileSystem final : public FileSystem {
  public:
-  StoreFileSystem(FileSystem& inner, CallGate& gate, std::string prefix,
-                  std::vector<std::string> data_dirs)
-      : inner_(inner), gate_(gate), prefix_(std::move(prefix)), data_dirs_(std::move(data_dirs)) {}
+  StoreFileSystem(FileSystem& inner, CallGate& gate, const StoreIo::Evict& evict,
+                  std::string prefix, std::vector<std::string> data_dirs)
+      : inner_(inner),
+        gate_(gate),
+        evict_(evict),
+        prefix_(std::move(prefix)),
+        data_dirs_(std::move(data_dirs)) {}
 
   Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override {
-    const auto open_file = [&] { return inner_.open(resolve(path), mode); };
+    const auto open_file = [&] {
+      return with_descriptor([&] { return inner_.open(resolve(path), mode); });
+    };
     return may_write(mode) ? modify(open_file) : open_file();
   }
   Result<std::vector<DirEntry>> list(const std::string& directory) override {
-    return inner_.list(resolve(directory));
+    return with_descriptor([&] { return inner_.list(resolve(directory)); });
   }
   Result<FileStat> stat(const std::string& path) override { return inner_.stat(resolve(path)); }
   Result<std::int64_t> free_bytes(const std::string& path) override {
@@ -48,10 +56,12 @@ class StoreFileSystem final : public FileSystem {
     return modify([&] { return inner_.remove_directory(resolve(path)); });
   }
   Status sync_directory(const std::string& path) override {
-    return modify([&] { return inner_.sync_directory(resolve(path)); });
+    return modify(
+        [&] { return with_descriptor([&] { return inner_.sync_directory(resolve(path)); }); });
   }
   Status sync_file_system(const std::string& path) override {
-    return modify([&] { return inner_.sync_file_system(resolve(path)); });
+    return modify(
+        [&] { return with_descriptor([&] { return inner_.sync_file_system(resolve(path)); }); });
   }
   bool sync_file_system_reports_errors() override {
     return inner_.sync_file_system_reports_errors();
@@ -76,9 +86,19 @@ class StoreFileSystem final : public FileSystem {
     ONCELOG_TRY(call.status());
     return operation();
   }
+  template <class Operation>
+  std::invoke_result_t<Operation> with_descriptor(const Operation& operation) {
+    constexpr int kEvictionsMax = 32;  // concurrent readers could refill the cache forever
+    for (int evictions = 0;; ++evictions) {
+      auto result = operation();
+      if (result.ok() || !is_descriptor_shortage(result.error())) return result;
+      if (evictions == kEvictionsMax || !evict_ || !evict_()) return result;
+    }
+  }
 
   FileSystem& inner_;
   CallGate& gate_;
+  const StoreIo::Evict& evict_;
   const std::string prefix_;
   const std::vector<std::string> data_dirs_;
 };
@@ -107,7 +127,7 @@ Result<std::shared_ptr<StoreIo>> StoreIo::create(std::shared_ptr<Io> inner,
 
 StoreIo::StoreIo(std::shared_ptr<Io> inner, std::string prefix, std::vector<std::string> data_dirs)
     : inner_(std::move(inner)),
-      files_(std::make_unique<StoreFileSystem>(inner_->files(), modifications_, std::move(prefix),
-                                               std::move(data_dirs))) {}
+      files_(std::make_unique<StoreFileSystem>(inner_->files(), modifications_, evict_,
+                                               std::move(prefix), std::move(data_dirs))) {}
 
 }  // namespace oncelog

@@ -7,8 +7,10 @@
 // THREADS  any thread.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/io.h"
@@ -30,6 +32,12 @@ class StoreIo final : public Io {
   /// with kNotOpen. Reads, and files that are already open, are not affected.
   void fence() { modifications_.close(); }
 
+  /// Closes some cached files, or returns false if there are none.
+  using Evict = std::function<bool()>;
+  /// A call that fails with EMFILE or ENFILE is repeated while `evict` returns true.
+  /// REQUIRES: no other thread uses this object yet.
+  void on_descriptor_shortage(Evict evict) { evict_ = std::move(evict); }
+
   FileSystem& files() override { return *files_; }
   Executor& executor() override { return inner_->executor(); }
   Clock& clock() override { return inner_->clock(); }
@@ -40,6 +48,7 @@ class StoreIo final : public Io {
  private:
   const std::shared_ptr<Io> inner_;
   CallGate modifications_;
+  Evict evict_;
   const std::unique_ptr<FileSystem> files_;
 };
 

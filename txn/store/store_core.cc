@@ -77,11 +77,16 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
       io_(std::move(io)),
       events_(options_, shard_),
       directories_(options_, *io_, shard_, events_),
-      cache_(io_->files(), options_.open_files_max),
+      cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max)),
       housekeeping_(options_, io_->clock(), shard_),
       registry_(shard_),
       opener_(log_environment(), directories_, registry_, events_, options_.recovery_threads),
-      shard_(io_, std::move(queue)) {}
+      shard_(io_, std::move(queue)) {
+  io_->on_descriptor_shortage([weak = std::weak_ptr<SegmentCache>(cache_)] {
+    const std::shared_ptr<SegmentCache> cache = weak.lock();
+    return cache != nullptr && cache->shrink();
+  });
+}
 
 Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) {
   ONCELOG_TRY(check_store_options(options));
@@ -113,7 +118,7 @@ void StoreCore::run_detached(const std::function<void()>& task) {
 LogEnvironment StoreCore::log_environment() {
   LogEnvironment environment;
   environment.shard = &shard_;
-  environment.cache = &cache_;
+  environment.cache = cache_.get();
   environment.lane = &housekeeping_.lane();
   environment.files = &io_->files();
   environment.clock = &io_->clock();

@@ -85,7 +85,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   const std::shared_ptr<StoreIo> io_;
   const EventSink events_;
   DataDirSet directories_;
-  SegmentCache cache_;
+  const std::shared_ptr<SegmentCache> cache_;  // io_ outlives it and holds a weak reference
   Housekeeping housekeeping_;
   LogRegistry registry_;
   const LogOpener opener_;

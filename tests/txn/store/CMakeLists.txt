@@ -7,6 +7,7 @@ oncelog_add_tests(oncelog_store_tests unit
   many_files_test.cc
   open_crash_test.cc
   open_many_test.cc
+  platform_limits_test.cc
   store_support.cc
   stress_test.cc)
 target_link_libraries(oncelog_store_tests PRIVATE oncelog_test_support)
