@@ -14,7 +14,7 @@
 namespace oncelog {
 namespace {
 
-using tools::bench::batch_of;
+using tools::bench::producer_batch;
 
 constexpr std::size_t kInputs = 1 << 16;
 
