@@ -7,6 +7,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
+#include "storage/io/os_error.h"
 
 namespace oncelog {
 namespace {
@@ -231,7 +232,9 @@ bool SegmentWriter::trim() {
   run_aside_(
       [file = file_, position = position_, status] {
         *status = file->truncate(position);
-        if (status->ok()) *status = file->sync();
+        if (!status->ok()) return;
+        if (const Status synced = file->sync(); !synced.ok())
+          *status = as_sync_failure(synced.error());
       },
       [this, status] { finish_trim(*status); });
   return false;
@@ -243,6 +246,7 @@ void SegmentWriter::finish_trim(const Status& status) {
     fail(status.error());
     return;
   }
+  if (!status.ok()) owner_.on_writer_failed(status.error());
   zeros_.restart(position_);
   go_on();
 }
@@ -315,7 +319,10 @@ void SegmentWriter::start_sync() {
 void SegmentWriter::finish_sync(IoCompletion&& completion) {
   ONCELOG_ASSERT(syncs_in_flight_ > 0);
   --syncs_in_flight_;
+  if (!completion.status.ok()) completion.status = as_sync_failure(completion.status.error());
   if (failed_) {
+    // The first error may have been one that the owner recovers from.
+    if (!completion.status.ok()) owner_.on_writer_failed(completion.status.error());
     owner_.on_progress();
     return;
   }

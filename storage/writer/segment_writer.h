@@ -56,7 +56,8 @@ class SegmentWriter final : public JournalClient {
     virtual void on_progress() = 0;
     /// The queue reached a roll: create the file of `base` durably, then call `roll_done`.
     virtual void on_roll_needed(Offset base) = 0;
-    /// A write, sync or roll failed; nothing more will be submitted.
+    /// A write, sync or roll failed; nothing more will be submitted. Called again if a sync that
+    /// was in flight fails too.
     virtual void on_writer_failed(const Error& error) = 0;
   };
 

@@ -24,6 +24,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   log/log_limits_test.cc
   log/log_offsets_test.cc
   log/log_report_test.cc
+  log/log_shortage_test.cc
   log/log_transactions_test.cc
   log/log_traps_test.cc
   log/log_truncate_test.cc

@@ -26,6 +26,7 @@
 #include "oncelog/log_options.h"
 
 #include "storage/format/batch_header.h"
+#include "storage/io/shortage.h"
 
 namespace oncelog {
 namespace {
@@ -93,6 +94,7 @@ void Appender::load(SegmentWriter::End end, JournalPlace journal, ProducerState 
   tail_.load(std::move(writer), std::move(producers));
   tail_.writer().use_journal(std::move(journal));
   roller_.load();
+  reload_requested_ = false;
 }
 
 SegmentWriter::Options Appender::writer_options() const {
@@ -282,9 +284,10 @@ void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
     done(open);
     return;
   }
+  assigned_epoch_ = epoch;
   LeaderEpochCache epochs = metadata_.epochs();
   if (!epochs.assign(epoch, tail_.ends().accepted_end())) {
-    done({});
+    checkpoints_.ensure_epochs_saved(std::move(done));
     return;
   }
   metadata_.set_epochs(epochs);
@@ -411,14 +414,18 @@ void Appender::on_writer_failed(const Error& error) {
   RingQueue<AppendOp*> unwritten = std::exchange(unwritten_, {});
   RingQueue<SegmentRoller::RolledSegment> rolled = roller_.take_pending();
   checkpoints_.drop_seals();
-  const bool full = error.code == ErrorCode::kDiskFull &&
-                    (lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading));
+  const bool is_full = error.code == ErrorCode::kDiskFull;
+  const bool reloads = (is_full || is_shortage(error)) &&
+                       (lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading));
   unwritten_data_ = 0;
-  if (full) {
+  if (reloads) {
     lifecycle_.transition(LogPhase::kReloading);
-    env_.root->reserve().set_full();
-    env_.notify(StoreEvent::Kind::kDiskFull, metadata_.name(), to_string(reason));
-  } else if (reason.code == ErrorCode::kNotOpen) {  // abandoned, which is not a failure
+    if (is_full) {
+      env_.root->reserve().set_full();
+      env_.notify(StoreEvent::Kind::kDiskFull, metadata_.name(), to_string(reason));
+    }
+  } else if (reason.code == ErrorCode::kNotOpen || is_shortage(reason)) {
+    // The log is abandoned or closing, and the disk is not at fault.
     lifecycle_.fail(reason);
   } else {
     Error failure = reason;
@@ -434,7 +441,9 @@ void Appender::on_writer_failed(const Error& error) {
   for (; !rolled.empty(); rolled.pop_front()) {
     if (rolled.front().done) rolled.front().done(reason);
   }
-  if (full) {
+  if (reloads) {
+    // A roll and a compaction swap may both fail before the reload starts.
+    if (std::exchange(reload_requested_, true)) return;
     tasks_.when_idle([this] { lifecycle_.request_reload(); });
   } else {
     tail_.acks().fail_polls(reason);

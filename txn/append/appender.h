@@ -43,6 +43,8 @@ class Appender final : public SegmentWriter::Owner {
   /// Keeps a pointer to `op` until it is answered.
   void append(AppendOp& op);
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
+  /// The argument of the last accepted `assign_leader_epoch`.
+  LeaderEpoch assigned_epoch() const { return assigned_epoch_; }
   std::int64_t last_append_ns() const { return last_append_ns_; }
 
   /// Accepts blocked appends while the queue has room.
@@ -81,6 +83,8 @@ class Appender final : public SegmentWriter::Owner {
   RingQueue<AppendOp*> waiting_;     // blocked callers, in order
   std::int64_t deferred_bytes_ = 0;  // of appends that wait for a reload
   std::int64_t last_append_ns_ = 0;
+  LeaderEpoch assigned_epoch_ = kNoLeaderEpoch;
+  bool reload_requested_ = false;  // for the current writer
 };
 
 }  // namespace oncelog

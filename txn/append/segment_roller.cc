@@ -99,13 +99,16 @@ void SegmentRoller::start_segment(Offset base) {
 
 void SegmentRoller::on_roll_needed(Offset base) {
   ONCELOG_ASSERT(!rolled_to_.empty() && rolled_to_.front().segment->base_offset() == base);
-  auto file = std::make_shared<Result<std::shared_ptr<File>>>(std::shared_ptr<File>());
-  env_.shard->background(
-      [&files = *env_.files, root = env_.root, directory = metadata_.directory(), base, file] {
-        *file = root->reserve().run(Reserve::Use::kLog,
-                                    [&] { return create_segment_file(files, directory, base); });
+  auto file = std::make_shared<std::shared_ptr<File>>();
+  tasks_.run_retrying(
+      [&files = *env_.files, directory = metadata_.directory(), base, file]() -> Status {
+        ONCELOG_TRY_ASSIGN(*file, create_segment_file(files, directory, base));
+        return {};
       },
-      [this, self = tasks_.keep_alive(), file] { finish_roll(std::move(*file)); });
+      [this, file](const Status& created) {
+        if (!created.ok()) return finish_roll(created.error());
+        finish_roll(std::move(*file));
+      });
 }
 
 /// The new file is there. Nothing is written to it yet, and before it everything is synced where

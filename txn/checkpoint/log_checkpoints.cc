@@ -7,6 +7,7 @@
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
+#include "storage/io/shortage.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -60,6 +61,7 @@ void LogCheckpoints::load(const LoadedLog& loaded) {
   loaded_data_end_ = active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
   loaded_end_ = loaded.log_end;
   last_error_.reset();
+  epochs_.last = {};
 }
 
 void LogCheckpoints::add_seal(Seal seal) {
@@ -85,7 +87,7 @@ void LogCheckpoints::start_seal() {
   if (sidecar_.running) return;  // it may be writing the same files; then it calls again
   sealing_ = true;
   const Seal& seal = seals_.front();
-  tasks_.run(
+  tasks_.run_retrying(
       [&files = *env_.files, directory = metadata_.directory(), segment = seal.segment,
        indexes = seal.indexes, end = seal.end, snapshot = seal.snapshot]() -> Status {
         if (snapshot) {
@@ -118,11 +120,14 @@ void LogCheckpoints::finish_seal(const Status& status) {
   if (seals_.empty()) return;  // dropped meanwhile
   if (!status.ok()) {
     last_error_ = status.error();
-    env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
-                "cannot save indexes: " + to_string(status.error()));
+    if (!failed_by_shortage(status)) {
+      env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
+                  "cannot save indexes: " + to_string(status.error()));
+    }
     tell_sealed();
     return;  // tried again when the log next gets durable, and on close
   }
+  last_error_.reset();
   const Seal seal = std::move(seals_.front());
   seals_.pop_front();
   if (seal.snapshot) snapshots_.push_back(seal.end);
@@ -150,13 +155,14 @@ void LogCheckpoints::run_repeated(Repeated& repeated,
   repeated.running = true;
   repeated.wanted = false;
   std::vector<Done> waiting = std::exchange(repeated.waiting, {});
-  tasks_.run(make_work(),
-             [this, &repeated, make_work, waiting = std::move(waiting)](const Status& status) {
-               repeated.running = false;
-               if (repeated.wanted) run_repeated(repeated, make_work);
-               for (const Done& one : waiting)
-                 one(status);
-             });
+  tasks_.run_retrying(make_work(), [this, &repeated, make_work,
+                                    waiting = std::move(waiting)](const Status& status) {
+    repeated.running = false;
+    repeated.last = status;
+    if (repeated.wanted) run_repeated(repeated, make_work);
+    for (const Done& one : waiting)
+      one(status);
+  });
 }
 
 void LogCheckpoints::write_root(Done done) {
@@ -183,6 +189,22 @@ void LogCheckpoints::save_log_start(Offset current, Offset start, Done done) {
 
 void LogCheckpoints::save_epochs(const LeaderEpochCache& epochs, Done done) {
   epochs_text_ = epochs.encode();
+  write_epochs(std::move(done));
+}
+
+void LogCheckpoints::ensure_epochs_saved(Done done) {
+  if (epochs_.last.ok() && !epochs_.running) return done({});
+  write_epochs(std::move(done));
+}
+
+void LogCheckpoints::retry_after_shortage() {
+  if (tasks_.busy()) return;  // overlapping retries would never let the log become idle
+  if (last_error_ && is_shortage(*last_error_)) start_seal();
+  if (failed_by_shortage(epochs_.last)) write_epochs({});
+  if (failed_by_shortage(root_.last)) write_root();
+}
+
+void LogCheckpoints::write_epochs(Done done) {
   if (done) epochs_.waiting.push_back(std::move(done));
   run_repeated(epochs_, [this] {
     return std::function<Status()>(

@@ -73,6 +73,13 @@ class LogCheckpoints {
   void save_log_start(Offset current, Offset start, Done done);
   /// Replaces the epoch file soon, with the latest value given.
   void save_epochs(const LeaderEpochCache& epochs, Done done = {});
+  /// Writes the epoch file again if its last write failed or is in progress; otherwise succeeds at
+  /// once.
+  void ensure_epochs_saved(Done done);
+  /// The result of the last write of the epoch file.
+  const Status& epochs_status() const { return epochs_.last; }
+  /// Repeats the writes that failed for lack of descriptors or memory, except the sidecar's.
+  void retry_after_shortage();
   /// Replaces the sidecar soon, with the latest value given. `indexes` are those of the segment in
   /// which its checkpoint lies, when that is the active one: what they say of the part below the
   /// checkpoint is saved first, or the next opening would have to read that part for it.
@@ -82,6 +89,7 @@ class LogCheckpoints {
   const std::optional<Error>& last_error() const { return last_error_; }
 
  private:
+  void write_epochs(Done done);
   void start_seal();
   bool seal_waits(Offset base) const;
   void finish_seal(const Status& status);
@@ -109,6 +117,7 @@ class LogCheckpoints {
     bool running = false;
     bool wanted = false;
     std::vector<Done> waiting;
+    Status last;
   };
   void run_repeated(Repeated& repeated, const std::function<std::function<Status()>()>& make_work);
   Repeated root_;

@@ -199,11 +199,14 @@ Status save_cleaned(FileSystem& files, const std::string& directory, CleanedSegm
   const auto path = [&](FileKind kind) {
     return directory + '/' + file_name(kind, cleaned.facts.base_offset, FileStage::kCleaned);
   };
-  // As old as what it holds: retention goes by that where records have no usable time.
-  ONCELOG_TRY_ASSIGN(const FileStat last, files.stat(cleaned.sources.back()->path(".log")));
-  ONCELOG_TRY(cleaned.file->set_modified_ms(last.modified_ms));
-  ONCELOG_TRY(cleaned.file->sync());
-  ONCELOG_TRY(cleaned.file->close());
+  if (!cleaned.is_synced) {
+    // As old as what it holds: retention goes by that where records have no usable time.
+    ONCELOG_TRY_ASSIGN(const FileStat last, files.stat(cleaned.sources.back()->path(".log")));
+    ONCELOG_TRY(cleaned.file->set_modified_ms(last.modified_ms));
+    ONCELOG_TRY(cleaned.file->sync());
+    cleaned.is_synced = true;
+    ONCELOG_TRY(cleaned.file->close());
+  }
   ONCELOG_TRY_ASSIGN(cleaned.file, files.open(path(FileKind::kLog), OpenMode::kRead));
   const SegmentIndexes& indexes = *cleaned.indexes;
   ONCELOG_TRY(write_file(files, path(FileKind::kOffsetIndex), indexes.offset->encode()));

@@ -43,9 +43,10 @@ struct CleanedSegment {
   SidecarSegment facts;
   std::shared_ptr<SegmentIndexes> indexes;
   std::shared_ptr<File> file;  ///< whatever names it gets; until it is saved, for writing
+  bool is_synced = false;
 };
 
-/// Makes the log durable, and its indexes with it. Blocks.
+/// Makes the log durable, and its indexes with it. Blocks. May be repeated after a shortage.
 Status save_cleaned(FileSystem& files, const std::string& directory, CleanedSegment& cleaned);
 
 class GroupWriter {

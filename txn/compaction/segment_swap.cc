@@ -21,22 +21,9 @@ Status advance(FileSystem& files, const std::string& directory, Offset base_offs
   return none ? Status{} : renamed;
 }
 
-}  // namespace
-
-SwapOutcome commit_swap(FileSystem& files, const std::string& directory, Offset base_offset) {
-  bool begun = false;
-  for (const FileKind kind : kSegmentFileKinds) {
-    Status renamed =
-        advance(files, directory, base_offset, kind, FileStage::kCleaned, FileStage::kSwap);
-    if (!renamed.ok()) return {std::move(renamed), begun};
-    begun = true;
-  }
-  return {files.sync_directory(directory), true};
-}
-
-Status finish_swap(FileSystem& files, const std::string& directory,
-                   const std::vector<std::shared_ptr<LogSegment>>& old_segments, Offset next_offset,
-                   std::vector<std::string>& deleted) {
+Status delete_old_segments(FileSystem& files, const std::string& directory,
+                           const std::vector<std::shared_ptr<LogSegment>>& old_segments,
+                           Offset next_offset, std::vector<std::string>& deleted) {
   constexpr std::array kLogOnly{FileKind::kLog};
   constexpr std::array kSnapshotOnly{FileKind::kSnapshot};
   const Offset base = old_segments.front()->base_offset();
@@ -54,11 +41,33 @@ Status finish_swap(FileSystem& files, const std::string& directory,
       ONCELOG_TRY(mark_deleted(files, directory, old_base, kSnapshotOnly, deleted));
     }
   }
-  ONCELOG_TRY(files.sync_directory(directory));
-  for (const FileKind kind : kSegmentFileKinds) {
-    ONCELOG_TRY(advance(files, directory, base, kind, FileStage::kSwap, FileStage::kLive));
+  return files.sync_directory(directory);
+}
+
+}  // namespace
+
+Status commit_swap(FileSystem& files, const std::string& directory, Offset base_offset,
+                   SwapProgress& progress) {
+  for (; progress.committed < kSegmentFileKinds.size(); ++progress.committed) {
+    ONCELOG_TRY(advance(files, directory, base_offset, kSegmentFileKinds[progress.committed],
+                        FileStage::kCleaned, FileStage::kSwap));
+  }
+  return files.sync_directory(directory);
+}
+
+Status finish_swap(FileSystem& files, const std::string& directory,
+                   const std::vector<std::shared_ptr<LogSegment>>& old_segments, Offset next_offset,
+                   SwapProgress& progress) {
+  if (!progress.old_deleted) {
+    ONCELOG_TRY(delete_old_segments(files, directory, old_segments, next_offset, progress.deleted));
+    progress.old_deleted = true;
+  }
+  static_assert(kSegmentFileKinds.front() == FileKind::kLog);
+  for (; progress.live < kSegmentFileKinds.size(); ++progress.live) {
     // An index that has its name before the log would be taken for the old one's.
-    if (kind == FileKind::kLog) ONCELOG_TRY(files.sync_directory(directory));
+    if (progress.live == 1) ONCELOG_TRY(files.sync_directory(directory));
+    ONCELOG_TRY(advance(files, directory, old_segments.front()->base_offset(),
+                        kSegmentFileKinds[progress.live], FileStage::kSwap, FileStage::kLive));
   }
   return files.sync_directory(directory);
 }

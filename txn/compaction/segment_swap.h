@@ -1,5 +1,5 @@
 // Putting a cleaned segment in the place of others, so that a crash at any step leaves the old or
-// the new ones, for a broker too (RETENTION_COMPACTION.md 6).
+// the new ones, for a broker too.
 //
 //   1  commit_swap   .cleaned becomes .swap, durably: from here on recovery finishes what is left
 //   2  finish_swap   the old files become .deleted, durably; then .swap goes
@@ -10,6 +10,7 @@
 // without the later one that deleted it. THREADS  any; one call per directory at a time; blocks.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
@@ -21,18 +22,23 @@
 
 namespace oncelog {
 
-struct SwapOutcome {
-  Status status;
-  /// It failed, and the files are neither here nor there: only a recovery tells what holds.
-  bool half_done = false;
+/// The steps that are complete. After an error, a call with the same value continues from there.
+/// Starting over would take the new segment for an old one and delete it.
+struct SwapProgress {
+  std::size_t committed =
+      0;  ///< files renamed to .swap; if any, only recovery can end a failed swap
+  bool old_deleted = false;
+  std::size_t live = 0;              ///< files that have their final name
+  std::vector<std::string> deleted;  ///< the new paths of the old files
 };
 
-SwapOutcome commit_swap(FileSystem& files, const std::string& directory, Offset base_offset);
+Status commit_swap(FileSystem& files, const std::string& directory, Offset base_offset,
+                   SwapProgress& progress);
 
 /// `old_segments` ascending, the first with the new one's base; `next_offset`: behind the last
-/// batch of the new one. Adds the names of the old files to `deleted`.
+/// batch of the new one.
 Status finish_swap(FileSystem& files, const std::string& directory,
                    const std::vector<std::shared_ptr<LogSegment>>& old_segments, Offset next_offset,
-                   std::vector<std::string>& deleted);
+                   SwapProgress& progress);
 
 }  // namespace oncelog

@@ -85,6 +85,7 @@ Status LogCore::install(LoadedLog loaded) {
 }
 
 void LogCore::tick() {
+  reloader_.tick();
   if (!lifecycle_.is_open() || lifecycle_.read_only()) return;
   checkpointer_.tick(appender_.last_append_ns());
   reaper_.remove_due_files();
@@ -243,7 +244,7 @@ void LogCore::close(Done done) {
     done({});
     return;
   }
-  if (lifecycle_.is(LogPhase::kReloading)) {
+  if (lifecycle_.is(LogPhase::kReloading) || reloader_.waits_for_resources()) {
     lifecycle_.defer([this, done = std::move(done)] { close(done); });
     return;
   }
@@ -282,10 +283,12 @@ void LogCore::write_final_files() {
   // Everything is synced. A page that outlives the log keeps its file, which then goes unasked.
   const bool is_pinned = segments_.active()->pinned_by_page();
   const std::shared_ptr<File> file = is_pinned ? nullptr : tail_.writer().file();
-  tasks_.run(
+  tasks_.run_retrying(
       [&files = *env_.files, directory = directory(), last, file]() -> Status {
         ONCELOG_TRY(last->write(files, directory));
-        return file ? file->close() : Status{};
+        const Status closed = file ? file->close() : Status{};
+        // The data is synced, and the descriptor is released whatever close returns.
+        return failed_by_shortage(closed) ? Status{} : closed;
       },
       [this, last](const Status& status) {
         if (status.ok() && lifecycle_.is(LogPhase::kClosing)) {
@@ -306,8 +309,8 @@ void LogCore::finish_close(const Status& status) {
     segment->unpin();
     env_.cache->forget(*segment);
   }
-  tail_.writer()
-      .release_files();  // a closed log stays known to its store, and there may be thousands
+  // A closed log stays known to its store, and there may be thousands.
+  tail_.writer().release_files();
   const Done finish = [this, status](const Status& removed) {
     checkpoints_.write_root([this, status, removed](const Status& saved) {
       if (!saved.ok()) closed_clean_ = false;
@@ -321,6 +324,7 @@ void LogCore::finish_close(const Status& status) {
 void LogCore::abandon(const Error& why) {
   if (lifecycle_.is(LogPhase::kClosed)) return;
   const std::shared_ptr<void> self = tasks_.keep_alive();
+  tasks_.stop_retrying();
   appender_.stop(why);
   lifecycle_.transition(LogPhase::kClosed);
   tail_.publish_generation();

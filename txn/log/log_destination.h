@@ -18,6 +18,9 @@ struct LogDestination {
     /// After an error: the log is still in its old directory. If false, it is unknown which
     /// directory would be the log after a crash, and the log goes offline.
     bool stays = true;
+    /// With `stays`: a step that must succeed before the log resumes there. It is repeated after a
+    /// shortage, possibly after the move has returned. Runs on the executor.
+    std::function<Status()> undo = nullptr;
   };
 
   DataDir* root = nullptr;

@@ -12,12 +12,15 @@
 
 #include "index/derived_file.h"
 #include "storage/base/mutant.h"
+#include "storage/io/shortage.h"
 #include "txn/append/log_journal.h"
 #include "txn/segment/segment_files.h"
 #include "txn/state/recovery_options.h"
 
 namespace oncelog {
 namespace {
+
+constexpr std::int64_t kReloadRetryNs = 500'000'000;
 
 RecoverOptions reload_options_of(const LogOptions& options, TimestampMs now_ms) {
   RecoverOptions recover = recover_options_of(options);
@@ -95,7 +98,7 @@ void LogReloader::truncate(Offset offset, bool fully, Done done) {
   if (!fully && offset >= tail_.ends().accepted_end()) {
     LeaderEpochCache epochs = metadata_.epochs();
     if (!epochs.truncate_from_end(tail_.ends().accepted_end())) {
-      done({});
+      checkpoints_.ensure_epochs_saved(std::move(done));
       return;
     }
     metadata_.set_epochs(epochs);
@@ -114,21 +117,19 @@ void LogReloader::cut_and_reload(Offset offset, bool fully, const Done& done) {
     done(lifecycle_.is(LogPhase::kFailed) ? Status(lifecycle_.failure()) : lifecycle_.check_open());
     return;
   }
-  if (tail_.writer().failed()) {  // the disk got full meanwhile: first back to the acknowledged end
+  if (tail_.writer().failed()) {  // first reload to the acknowledged end
     lifecycle_.defer([this, offset, fully, done] { truncate(offset, fully, done); });
     return;
   }
   if (env_.root->left_journal().holds(metadata_.name())) {  // its replay would bring back what goes
-    auto settled = std::make_shared<Status>();
-    const Done fail = [settled, done](const Status&) { done(*settled); };
-    const auto go_on = [this, self = tasks_.keep_alive(), settled, offset, fully, done, fail] {
-      if (settled->ok() || !lifecycle_.is(LogPhase::kReloading))
-        return cut_and_reload(offset, fully, done);
-      end_reload({}, fail);  // nothing has changed: the log goes on
-    };
-    env_.shard->background([root = env_.root, name = metadata_.name(),
-                            settled] { *settled = root->left_journal().settle(name); },
-                           go_on);
+    tasks_.run_retrying(
+        [root = env_.root, name = metadata_.name()] { return root->left_journal().settle(name); },
+        [this, offset, fully, done](const Status& settled) {
+          if (settled.ok() || !lifecycle_.is(LogPhase::kReloading))
+            return cut_and_reload(offset, fully, done);
+          // Nothing has changed, so the log resumes.
+          end_reload({}, [settled, done](const Status&) { done(settled); });
+        });
     return;
   }
   unfinished_cut_ = [this, offset, fully] { cut_and_reload(offset, fully, [](const Status&) {}); };
@@ -174,9 +175,19 @@ void LogReloader::cut_and_reload(Offset offset, bool fully, const Done& done) {
       offset, done);
 }
 
+bool LogReloader::waits_for_resources() const {
+  return lifecycle_.is(LogPhase::kSuspended) && !lifecycle_.is_closing() &&
+         is_shortage(lifecycle_.failure());
+}
+
+void LogReloader::tick() {
+  if (waits_for_resources() && env_.clock->monotonic_ns() >= retry_at_ns_) recover();
+}
+
 void LogReloader::recover() {
   if (lifecycle_.is(LogPhase::kClosed) || lifecycle_.is(LogPhase::kFailed)) return;
   lifecycle_.transition(LogPhase::kReloading);
+  if (tasks_.busy()) return tasks_.when_idle([this] { recover(); });
   // Some of the files may be cut and others not: there is no way back, only on.
   if (const std::function<void()> cut = unfinished_cut_) return cut();
   // The acknowledged end: what was answered with success or what readers could see, never lower.
@@ -192,8 +203,9 @@ void LogReloader::recover() {
   cut.copy_always = segments_.is_pinned_by_page(cut.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
-      [&files = *env_.files, directory = metadata_.directory(), cut, root,
-       options]() -> Result<LoadedLog> {
+      [&files = *env_.files, directory = metadata_.directory(), cut, root, options,
+       undo_move = undo_move_]() -> Result<LoadedLog> {
+        if (undo_move) ONCELOG_TRY(undo_move());
         ONCELOG_TRY(cut_segment_files(files, directory, cut));
         return load_again(files, directory, root, options);
       },
@@ -219,7 +231,7 @@ void LogReloader::hand_over(const LogDestination& move,
     if (!lifecycle_.is(LogPhase::kReloading)) {
       done(lifecycle_.is(LogPhase::kFailed) ? Status(lifecycle_.failure())
                                             : lifecycle_.check_open());
-    } else if (tail_.writer().failed()) {  // the disk got full: first back to the acknowledged end
+    } else if (tail_.writer().failed()) {  // first reload to the acknowledged end
       lifecycle_.defer(again);
     } else {
       hand_over_idle(move, final_files(), done);
@@ -251,10 +263,12 @@ void LogReloader::hand_over_idle(const LogDestination& move, FinalFiles final_fi
         next->is_taken = status.ok();
         if (next->is_taken) return load_again(files, next->path, there, options);
         if (!(*placed)->stays) return make_error(ErrorCode::kIo, status.error().message).at(from);
+        if ((*placed)->undo) ONCELOG_TRY((*placed)->undo());
         return load_again(files, from, here, options);
       },
       tail_.ends().accepted_end(),
-      [placed, done](const Status& loaded) {
+      [this, placed, done](const Status& loaded) {
+        if (*placed && !loaded.ok()) undo_move_ = (*placed)->undo;
         // Without a try `loaded` says why.
         const bool has_moved = !*placed || (*placed)->status.ok();
         done(has_moved ? loaded : (*placed)->status);
@@ -268,7 +282,7 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
     env_.cache->forget(*segment);
   tail_.writer().release_files();
   const auto background = [this](std::function<Status()> work, Done then) {
-    tasks_.run(std::move(work), std::move(then));
+    tasks_.run_retrying(std::move(work), std::move(then));
   };
   auto loaded = std::make_shared<std::optional<Result<LoadedLog>>>();
   const auto finish = [this, self = tasks_.keep_alive(), loaded, log_end,
@@ -284,13 +298,19 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
     const Status status = settled.ok() ? lifecycle_.check_open() : settled;
     if (!status.ok()) return finish(status);
     background(
-        [load, loaded, root = env_.root]() -> Status {
-          *loaded = root->reserve().run(Reserve::Use::kLog, load);
-          return {};
+        [load, loaded] {
+          *loaded = load();
+          return (*loaded)->status();
         },
         finish);
   };
-  settle_journal(*env_.files, *env_.root, metadata_.name(), background, load_files);
+  const auto settle = [this, background, load_files](const Status& saved) {
+    if (!saved.ok() || lifecycle_.is(LogPhase::kClosed)) return load_files(saved);
+    settle_journal(*env_.files, *env_.root, metadata_.name(), background, load_files);
+  };
+  // Recovery reads the epoch file, and does not scan every batch.
+  if (!failed_by_shortage(checkpoints_.epochs_status())) return settle({});
+  checkpoints_.ensure_epochs_saved(settle);
 }
 
 void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done) {
@@ -309,9 +329,10 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
       loaded->epochs = metadata_.epochs();
       loaded->epochs.truncate_from_end(log_end);
     }
+    const bool restored = restore_assigned_epoch(*loaded);
     const bool covered = loaded->sidecar_covers;
     status = install_(std::move(loaded).value());
-    if (status.ok() && inside_batch) checkpoints_.save_epochs(metadata_.epochs());
+    if (status.ok() && (inside_batch || restored)) checkpoints_.save_epochs(metadata_.epochs());
     if (status.ok() && !covered) {
       // I11: without a sidecar the next opening takes the log for a broker's.
       checkpoints_.save_sidecar(checkpointer_.make_sidecar(), nullptr,
@@ -320,6 +341,14 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     }
   }
   end_reload(status, done);
+}
+
+/// Recovery drops a leader epoch that has no batch yet. Unless the leader asked for a truncation,
+/// it still appends in that epoch. Returns whether the epoch had been dropped.
+bool LogReloader::restore_assigned_epoch(LoadedLog& loaded) const {
+  const std::optional<EpochEntry> latest = metadata_.epochs().latest();
+  if (unfinished_cut_ || !latest || latest->epoch != appender_.assigned_epoch()) return false;
+  return loaded.epochs.assign(latest->epoch, loaded.log_end);
 }
 
 void LogReloader::arrive() {
@@ -336,6 +365,7 @@ void LogReloader::end_reload(const Status& status, const Done& done) {
   }
   if (status.ok()) {
     unfinished_cut_ = nullptr;
+    undo_move_ = nullptr;
     lifecycle_.transition(LogPhase::kOpen);
     tail_.publish();
     lifecycle_.run_deferred();
@@ -346,9 +376,10 @@ void LogReloader::end_reload(const Status& status, const Done& done) {
   lifecycle_.fail(status.error());
   appender_.refuse_waiting(lifecycle_.failure());
   lifecycle_.run_deferred();
-  if (lifecycle_.failure().code == ErrorCode::kDiskFull) {
-    lifecycle_.transition(
-        LogPhase::kSuspended);  // what waited was refused; the next append tries again
+  if (status.error().code == ErrorCode::kDiskFull || is_shortage(status.error())) {
+    // The calls that waited have failed. The next one makes another attempt.
+    lifecycle_.transition(LogPhase::kSuspended);
+    retry_at_ns_ = env_.clock->monotonic_ns() + kReloadRetryNs;
   } else {
     lifecycle_.latch_failure();
     tail_.acks().fail_polls(lifecycle_.failure());

@@ -10,6 +10,7 @@
 // THREADS  the shard's driver.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -43,8 +44,12 @@ class LogReloader {
 
   void truncate(Offset offset, bool fully, Done done);
   /// Completes an interrupted truncation, or else discards unacknowledged data, and reloads.
-  /// REQUIRES: nothing is in flight.
+  /// REQUIRES: the writer is idle.
   void recover();
+  /// Whether the last reload failed for lack of descriptors or memory.
+  bool waits_for_resources() const;
+  /// Repeats such a reload periodically.
+  void tick();
   /// Reloads from another directory. `final_files` is called once the log is idle.
   void hand_over(const LogDestination& move, const std::function<FinalFiles()>& final_files,
                  const Done& done);
@@ -60,6 +65,7 @@ class LogReloader {
   void hand_over_idle(const LogDestination& move, FinalFiles final_files, const Done& done);
   void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done);
   void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
+  bool restore_assigned_epoch(LoadedLog& loaded) const;
   void arrive();
   void end_reload(const Status& status, const Done& done);
   void hide_segments_from(Offset offset);
@@ -77,6 +83,8 @@ class LogReloader {
   const Install install_;
   std::function<void()> unfinished_cut_;   // an interrupted truncation
   std::shared_ptr<NextPlace> next_place_;  // during a move
+  std::function<Status()> undo_move_;      // left by a failed move
+  std::int64_t retry_at_ns_ = 0;
 };
 
 }  // namespace oncelog

@@ -35,6 +35,7 @@ Checkpointer::Checkpointer(const LogContext& log, LogCheckpoints& checkpoints,
       tail_(tail) {}
 
 void Checkpointer::tick(std::int64_t last_append_ns) {
+  checkpoints_.retry_after_shortage();
   const std::int64_t now = env_.clock->monotonic_ns();
   const Watermarks& marks = tail_.ends();
   const std::int64_t idle_ns = now - last_append_ns;
@@ -67,7 +68,10 @@ void Checkpointer::tick(std::int64_t last_append_ns) {
 }
 
 void Checkpointer::save_sidecar(Done done) {
-  if (!done) done = [](const Status&) {};
+  done = [this, then = std::move(done)](const Status& saved) {
+    if (failed_by_shortage(saved)) sidecar_.mark_stale();
+    if (then) then(saved);
+  };
   // State is that of the accepted end, now; segments are those of the same place, later: when
   // everything accepted so far is written. It goes to the disk when all of that is durable.
   auto producers = std::make_shared<Sidecar>();

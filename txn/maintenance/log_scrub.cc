@@ -14,6 +14,7 @@
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
 #include "recovery/plan/index_check.h"
+#include "storage/io/shortage.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 
@@ -170,6 +171,7 @@ Result<std::unique_ptr<TxnIndex>> SegmentScrub::derive_txn_index(File& log) cons
   if (base_ > 0) {
     const auto snapshot = load_producer_snapshot(
         files_, directory_ + '/' + file_name(FileKind::kSnapshot, base_), base_);
+    if (!snapshot.ok() && is_shortage(snapshot.error())) return snapshot.error();
     if (!snapshot.ok()) return std::unique_ptr<TxnIndex>();
     replay.adopt(*snapshot, base_, false);
   }

@@ -18,6 +18,18 @@ namespace {
 /// What one background task renames: others wait for its thread.
 constexpr std::size_t kSegmentsPerTask = 64;
 
+std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& gone, Offset end,
+                              Offset log_start, const LogOptions& options) {
+  std::int64_t bytes = 0;
+  for (const std::shared_ptr<LogSegment>& segment : gone)
+    bytes += segment->size();
+  return "deleted " + std::to_string(gone.size()) + (gone.size() == 1 ? " segment" : " segments") +
+         " (offsets " + std::to_string(gone.front()->base_offset()) + " to " +
+         std::to_string(end - 1) + ", " + std::to_string(bytes) + " bytes); log start offset is " +
+         std::to_string(log_start) + ", retention.ms=" + std::to_string(options.retention_ms) +
+         ", retention.bytes=" + std::to_string(options.retention_bytes);
+}
+
 Status mark_segments_deleted(FileSystem& files, const std::string& directory,
                              const std::vector<std::shared_ptr<LogSegment>>& gone,
                              std::vector<std::string>& renamed) {
@@ -164,20 +176,25 @@ void Retention::drop_segments_below(Offset start, std::size_t dropped, const Seg
   std::vector<std::shared_ptr<LogSegment>> gone(first, first + static_cast<std::ptrdiff_t>(count));
   list->segments.erase(first, first + static_cast<std::ptrdiff_t>(count));
   tail_.publish_list(list);
+  env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+              describe_deletion(gone, list->segments.front()->base_offset(), segments_.log_start(),
+                                metadata_.options()));
   auto renamed = std::make_shared<std::vector<std::string>>();
-  tasks_.run([&files = *env_.files, directory = metadata_.directory(), gone,
-              renamed] { return mark_segments_deleted(files, directory, gone, *renamed); },
-             [this, gone, renamed, start, total = dropped + count, done](const Status& status) {
-               reaper_.add_deleted(*renamed);
-               for (const std::shared_ptr<LogSegment>& segment : gone)
-                 checkpoints_.forget_snapshot_file(segment->base_offset());
-               if (status.ok()) {
-                 drop_segments_below(start, total, done);
-               } else {
-                 left_deleted_ = true;
-                 done(Error(status.error()));
-               }
-             });
+  tasks_.run_retrying(
+      [&files = *env_.files, directory = metadata_.directory(), gone, renamed] {
+        return mark_segments_deleted(files, directory, gone, *renamed);
+      },
+      [this, gone, renamed, start, total = dropped + count, done](const Status& status) {
+        reaper_.add_deleted(*renamed);
+        for (const std::shared_ptr<LogSegment>& segment : gone)
+          checkpoints_.forget_snapshot_file(segment->base_offset());
+        if (status.ok()) {
+          drop_segments_below(start, total, done);
+        } else {
+          left_deleted_ = true;
+          done(Error(status.error()));
+        }
+      });
 }
 
 void Retention::delete_records(Offset offset, std::function<void(Result<Offset>)> done) {

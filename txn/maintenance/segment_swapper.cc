@@ -35,18 +35,18 @@ Error changed_meanwhile(const std::string& directory) {
 
 void SegmentSwapper::replace(CleanedSegment cleaned, const Done& done) {
   auto saved = std::make_shared<CleanedSegment>(std::move(cleaned));
-  tasks_.run([&files = *env_.files, directory = metadata_.directory(),
-              saved] { return save_cleaned(files, directory, *saved); },
-             [this, saved, done](const Status& status) {
-               if (status.ok()) {
-                 void_entries(std::move(*saved), done);
-                 return;
-               }
-               const bool deleted = status.error().code == ErrorCode::kNotFound;
-               swap_.emplace();
-               swap_->cleaned = std::move(*saved);
-               give_up(deleted ? changed_meanwhile(metadata_.directory()) : status, done);
-             });
+  tasks_.run_retrying([&files = *env_.files, directory = metadata_.directory(),
+                       saved] { return save_cleaned(files, directory, *saved); },
+                      [this, saved, done](const Status& status) {
+                        if (status.ok()) {
+                          void_entries(std::move(*saved), done);
+                          return;
+                        }
+                        const bool deleted = status.error().code == ErrorCode::kNotFound;
+                        swap_.emplace();
+                        swap_->cleaned = std::move(*saved);
+                        give_up(deleted ? changed_meanwhile(metadata_.directory()) : status, done);
+                      });
 }
 
 /// Where the segments that the cleaned one was made of stand in the list, if they all do.
@@ -115,27 +115,24 @@ void SegmentSwapper::begin_swap(CleanedSegment cleaned, const Done& done) {
 /// be idle, to cut or to close it, finds the swap done.
 void SegmentSwapper::commit(const Done& done) {
   retention_.pause();
-  auto outcome = std::make_shared<SwapOutcome>();
-  tasks_.run(
-      [&files = *env_.files, directory = metadata_.directory(),
-       base = swap_->cleaned.facts.base_offset, outcome]() -> Status {
-        *outcome = commit_swap(files, directory, base);
-        return {};
-      },
-      [this, outcome, done](const Status&) {
-        if (outcome->status.ok() && !lifecycle_.is(LogPhase::kClosed)) {
-          show_cleaned();
-          finish(done);
-        } else if (outcome->status.ok()) {
-          retention_.resume();  // abandoned: the next opening goes on
-          done(lifecycle_.check_open().error());
-        } else if (outcome->half_done) {
-          stop_log(outcome->status.error(), done);
-        } else {
-          retention_.resume();
-          give_up(outcome->status, done);
-        }
-      });
+  auto progress = std::make_shared<SwapProgress>();
+  tasks_.run_retrying([&files = *env_.files, directory = metadata_.directory(),
+                       base = swap_->cleaned.facts.base_offset,
+                       progress] { return commit_swap(files, directory, base, *progress); },
+                      [this, progress, done](const Status& status) {
+                        if (status.ok() && !lifecycle_.is(LogPhase::kClosed)) {
+                          show_cleaned();
+                          finish(done);
+                        } else if (status.ok()) {
+                          retention_.resume();  // abandoned: the next opening goes on
+                          done(lifecycle_.check_open().error());
+                        } else if (progress->committed > 0) {
+                          stop_log(status.error(), done);
+                        } else {
+                          retention_.resume();
+                          give_up(status, done);
+                        }
+                      });
 }
 
 /// Readers get the new segment, and keep its file and indexes open until it has its final name.
@@ -158,37 +155,38 @@ void SegmentSwapper::show_cleaned() {
 }
 
 void SegmentSwapper::finish(const Done& done) {
-  auto deleted = std::make_shared<std::vector<std::string>>();
-  tasks_.run([&files = *env_.files, directory = metadata_.directory(),
-              sources = swap_->cleaned.sources, next_offset = swap_->segment->next_offset(),
-              deleted] { return finish_swap(files, directory, sources, next_offset, *deleted); },
-             [this, deleted, done](const Status& finished) {
-               reaper_.add_deleted(*deleted);
-               if (!finished.ok()) {
-                 stop_log(finished.error(), done);
-                 return;
-               }
-               swap_->segment->set_suffix("");
-               swap_->segment->unpin();
-               for (const std::shared_ptr<LogSegment>& source : swap_->cleaned.sources) {
-                 const Offset base = source->base_offset();
-                 if (base != swap_->segment->base_offset()) checkpoints_.forget_snapshot_file(base);
-                 env_.cache->forget(*source);  // a file that is open keeps its space
-               }
-               forget_swap();
-               sidecar_.mark_stale();
-               retention_.resume();
-               done({});
-             });
+  auto progress = std::make_shared<SwapProgress>();
+  tasks_.run_retrying(
+      [&files = *env_.files, directory = metadata_.directory(), sources = swap_->cleaned.sources,
+       next_offset = swap_->segment->next_offset(),
+       progress] { return finish_swap(files, directory, sources, next_offset, *progress); },
+      [this, progress, done](const Status& finished) {
+        reaper_.add_deleted(progress->deleted);
+        if (!finished.ok()) {
+          stop_log(finished.error(), done);
+          return;
+        }
+        swap_->segment->set_suffix("");
+        swap_->segment->unpin();
+        for (const std::shared_ptr<LogSegment>& source : swap_->cleaned.sources) {
+          const Offset base = source->base_offset();
+          if (base != swap_->segment->base_offset()) checkpoints_.forget_snapshot_file(base);
+          env_.cache->forget(*source);  // a file that is open keeps its space
+        }
+        forget_swap();
+        sidecar_.mark_stale();
+        retention_.resume();
+        done({});
+      });
 }
 
 /// Nothing of the log has changed yet: what was written goes.
 void SegmentSwapper::give_up(const Status& why, const Done& done) {
   const Offset base = swap_->cleaned.facts.base_offset;
   forget_swap();
-  tasks_.run([&files = *env_.files, directory = metadata_.directory(),
-              base] { return remove_cleaned_files(files, directory, base); },
-             [why, done](const Status&) { done(why.error()); });
+  tasks_.run_retrying([&files = *env_.files, directory = metadata_.directory(),
+                       base] { return remove_cleaned_files(files, directory, base); },
+                      [why, done](const Status&) { done(why.error()); });
 }
 
 /// Which segments hold is for a recovery to find out, as after any write that was not finished.

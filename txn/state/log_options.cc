@@ -196,7 +196,11 @@ Status validate(const LogOptions& options) {
     }
   }
   const double ratio = options.min_cleanable_dirty_ratio;
-  if (!(ratio >= 0 && ratio <= 1)) return bad_option(kDirtyRatio, std::to_string(ratio), "0..1");
+  if (!(ratio >= 0 && ratio <= 1)) {
+    std::array<char, 32> text{};  // std::to_string would depend on the locale
+    char* const end = std::to_chars(text.data(), text.data() + text.size(), ratio).ptr;
+    return bad_option(kDirtyRatio, std::string(text.data(), end), "0..1");
+  }
   if (options.min_compaction_lag_ms > options.max_compaction_lag_ms) {
     return bad_option("min.compaction.lag.ms", std::to_string(options.min_compaction_lag_ms),
                       "at most max.compaction.lag.ms");

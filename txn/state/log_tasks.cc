@@ -1,7 +1,22 @@
 // Log tasks: executor work and idle waiters.
 #include "txn/state/log_tasks.h"
 
+#include <array>
+#include <cstdint>
+
+#include "storage/io/shortage.h"
+
 namespace oncelog {
+namespace {
+
+/// Few and short, because callers wait meanwhile.
+constexpr std::array<std::int64_t, 5> kShortageBackoffMs{1, 4, 16, 64, 256};
+
+}  // namespace
+
+bool failed_by_shortage(const Status& status) {
+  return !status.ok() && is_shortage(status.error());
+}
 
 void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) {
   ++running_;
@@ -16,6 +31,28 @@ void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) 
         check_idle();
       },
       executor);
+}
+
+void LogTasks::run_retrying(std::function<Status()> work, Done done) {
+  attempt(std::make_shared<RetriedTask>(RetriedTask{std::move(work), std::move(done), 0}));
+}
+
+void LogTasks::attempt(const std::shared_ptr<RetriedTask>& task) {
+  // The executor borrows the task, so that `done` is destroyed on the driver.
+  run([&work = task->work] { return work(); },
+      [this, task](const Status& status) {
+        const bool is_last = !may_retry_ || task->retries == kShortageBackoffMs.size();
+        if (is_last || !failed_by_shortage(status)) return task->done(status);
+        const std::int64_t at_ns =
+            env_.clock->monotonic_ns() + kShortageBackoffMs[task->retries++] * 1'000'000;
+        ++running_;
+        env_.shard->post_at(at_ns, [this, self = keep_alive(), task, status] {
+          --running_;
+          if (may_retry_) return attempt(task);
+          task->done(status);
+          check_idle();
+        });
+      });
 }
 
 void LogTasks::when_idle(std::function<void()> then) {

@@ -17,6 +17,9 @@ namespace oncelog {
 
 using Done = std::function<void(Status)>;
 
+/// Whether a task failed for lack of descriptors or memory.
+bool failed_by_shortage(const Status& status);
+
 class LogTasks {
  public:
   /// `is_writer_idle` reports whether the log has no write, sync or roll pending.
@@ -31,6 +34,11 @@ class LogTasks {
   /// Runs `work` on the store's executor, or on `executor`. It is repeated while the disk is full
   /// and the reserve has space to release, so it must be safe to repeat.
   void run(std::function<Status()> work, Done done, Executor* executor = nullptr);
+  /// As `run`, and repeats `work` for a third of a second while descriptors or memory are short.
+  /// The log is busy between attempts, but other tasks may overtake this one.
+  void run_retrying(std::function<Status()> work, Done done);
+  /// The log is abandoned: tasks that wait for another attempt return their last error.
+  void stop_retrying() { may_retry_ = false; }
   bool busy() const { return running_ > 0; }
 
   /// Runs `then` once nothing is queued, in flight or being saved.
@@ -39,12 +47,20 @@ class LogTasks {
   void check_idle();
 
  private:
+  struct RetriedTask {
+    std::function<Status()> work;
+    Done done;
+    std::size_t retries = 0;
+  };
+
+  void attempt(const std::shared_ptr<RetriedTask>& task);
   bool idle() const { return !busy() && is_writer_idle_(); }
 
   const LogEnvironment& env_;
   const std::function<bool()> is_writer_idle_;
   std::weak_ptr<void> owner_;
   std::size_t running_ = 0;
+  bool may_retry_ = true;
   std::vector<std::function<void()>> idle_waiters_;
 };
 
