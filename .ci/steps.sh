@@ -78,11 +78,11 @@ step_tidy() {
 }
 
 # The library's tests under ASan and UBSan. This also compiles the library with clang's warnings,
-# including its lock analysis. The second run of the crash sweeps is left to asan_all.
+# including its lock analysis. The exhaustive crash sweeps are left to asan_all.
 step_asan() {
   configure asan
   build asan
-  run_tests asan -E '^SharedJournal\.' -LE '^tidy$'
+  run_tests asan -LE '^(crash|tidy)$'
 }
 
 # The steps of `.ci/run long` follow.
