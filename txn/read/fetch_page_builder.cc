@@ -44,7 +44,9 @@ std::span<std::byte> FetchPageBuilder::memory(std::size_t bytes, std::size_t byt
   const std::span<std::byte> memory = aligned_part(buffer_.bytes_);
   if (memory.size() >= bytes) return memory;
   const std::size_t much = std::max(kMemoryStepBytes, 2 * memory.size());
-  std::vector<std::byte> larger(std::max(bytes, std::min(bytes_wanted, much)) + kMemoryAlignment);
+  // Geometric growth: a page over many small segments asks for a little more for each one.
+  const std::size_t least = std::max(bytes, memory.size() + memory.size() / 2);
+  std::vector<std::byte> larger(std::max(least, std::min(bytes_wanted, much)) + kMemoryAlignment);
   const std::span<std::byte> larger_memory = aligned_part(larger);
   std::copy(memory.begin(), memory.end(), larger_memory.begin());
   for (RecordBatchView& batch : buffer_.batches_) {

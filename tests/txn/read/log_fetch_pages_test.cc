@@ -3,10 +3,12 @@
 #include <cstdlib>
 #include <iterator>
 #include <random>
+#include <set>
 
 #include <gtest/gtest.h>
 
 #include "tests/txn/log_support.h"
+#include "txn/read/fetch_page_builder.h"
 
 namespace oncelog::testing {
 namespace {
@@ -114,6 +116,18 @@ TEST(LogFetch, PinsABoundedNumberOfFiles) {
     EXPECT_EQ(page.next_offset, end);
     request.offset = end;
   }
+}
+
+TEST(LogFetch, GrowsItsBufferGeometrically) {
+  FetchBuffer buffer;
+  const FetchRequest request;
+  FetchPageBuilder page(buffer, request);
+  std::set<std::size_t> sizes;
+
+  for (std::size_t bytes = 100; bytes <= 100'000; bytes += 100)
+    sizes.insert(page.memory(bytes, bytes).size());
+
+  EXPECT_LT(sizes.size(), 30U);
 }
 
 // The buffer knows where its last page ended.
