@@ -23,7 +23,7 @@ Sequence BatchHeader::last_sequence() const {
 Result<BatchHeader> decode_header(std::span<const std::byte> bytes) {
   if (bytes.size() < kBatchHeaderBytes) {
     return make_error(ErrorCode::kCorruptBatch,
-                      "batch header cut short: " + std::to_string(bytes.size()) + " of " +
+                      "batch header truncated: " + std::to_string(bytes.size()) + " of " +
                           std::to_string(kBatchHeaderBytes) + " bytes");
   }
   BatchHeader out;

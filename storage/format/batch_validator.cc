@@ -69,28 +69,23 @@ Status check_batch(const RecordBatchView& batch, const ValidationRules& rules) {
   if (header.last_offset_delta < 0 || header.record_count < 0 ||
       header.record_count - 1 > header.last_offset_delta) {
     return invalid("record count " + std::to_string(header.record_count) +
-                   " does not fit last offset delta " + std::to_string(header.last_offset_delta));
+                   " is inconsistent with last offset delta " +
+                   std::to_string(header.last_offset_delta));
   }
   return {};
 }
 
-/// Producer id, epoch, base sequence and the transactional bit must fit each other (H-008).
-Status check_producer_fields(const BatchHeader& header) {
+/// Without a producer id, epoch and sequence are ignored: clients leave -1 or 0 there. Sequences
+/// are checked for clients only, so a coordinator's batch needs none.
+Status check_producer_fields(const BatchHeader& header, AppendOrigin origin) {
   if (!header.has_producer()) {
-    const bool none =
-        header.producer_epoch == kNoProducerEpoch && header.base_sequence == kNoSequence;
-    // Some clients (kafkajs) write zeros where there is no producer.
-    const bool zeros = header.producer_epoch == 0 && header.base_sequence == 0;
-    if (header.producer_id != kNoProducerId || (!none && !zeros)) {
-      return invalid("producer epoch or sequence without a producer id");
-    }
     if (header.is_transactional()) return invalid("transactional batch without a producer id");
     return {};
   }
   if (header.producer_epoch < 0) {
     return invalid("producer epoch is " + std::to_string(header.producer_epoch));
   }
-  if (header.base_sequence < 0 && !header.is_control()) {
+  if (origin == AppendOrigin::kClient && header.base_sequence < 0 && !header.is_control()) {
     return invalid("base sequence is " + std::to_string(header.base_sequence));
   }
   return {};
@@ -104,12 +99,12 @@ Status check_leader_header(const BatchHeader& header, AppendOrigin origin) {
                    " is not last offset delta " + std::to_string(header.last_offset_delta) +
                    " plus one");
   }
-  ONCELOG_TRY(check_producer_fields(header));
-  if (header.has_delete_horizon()) return invalid("delete horizon is set");
+  ONCELOG_TRY(check_producer_fields(header, origin));
   if (!header.is_control()) return {};
+  if (header.has_delete_horizon()) return invalid("transaction marker has a delete horizon");
   if (origin == AppendOrigin::kClient) return invalid("control batch from a client");
   if (header.record_count != 1 || !header.has_producer() || !header.is_transactional()) {
-    return invalid("control batch is not one transaction marker of a producer");
+    return invalid("control batch must hold exactly one transaction marker and a producer id");
   }
   return {};
 }
@@ -169,7 +164,9 @@ Status finish_leader_batch(ValidatedAppend& out, const RecordBatchView& batch,
   const TimestampMs max_timestamp = stamped ? rules.now_ms : records.max_timestamp;
   const auto codec = static_cast<Codec>(batch.header().codec_bits());
   const Codec target = batch.header().is_control() ? codec : rules.target_codec.value_or(codec);
-  if (target == codec) {
+  // Rebuilding drops a producer's delete horizon, which would let compaction remove tombstones
+  // early.
+  if (target == codec && !batch.header().has_delete_horizon()) {
     set_max_timestamp(out.bytes.mutable_bytes(), rules.timestamp_type, max_timestamp);
   } else {
     BatchHeader header = batch.header();
@@ -204,7 +201,8 @@ Status validate_leader(ValidatedAppend& out, const ShortVector<RecordBatchView>&
                                                   .after_max_ms = rules.timestamp_after_max_ms,
                                                   .limits = rules.limits}));
   ONCELOG_TRY_ASSIGN(const auto marker, marker_of(batch, rules.limits));
-  if (batch.header().is_control() && !marker) return invalid("control record is no marker");
+  if (batch.header().is_control() && !marker)
+    return invalid("control record is not a transaction marker");
   ONCELOG_TRY(finish_leader_batch(out, batch, records, rules));
   ONCELOG_TRY_ASSIGN(const BatchHeader header, decode_header(out.bytes.bytes()));
   note_batch(out, header, 0, marker);

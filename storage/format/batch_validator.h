@@ -1,8 +1,8 @@
 // Checks bytes that are to be appended, before any lock: shape, CRC, records, timestamps, codec.
 //
-// FORMAT  APPEND.md 2, 3 and 9. Stricter than Kafka where its brokers store what breaks readers:
-// record deltas must be 0, 1, 2, ...; producer fields must fit each other; lengths below -1, a
-// delete horizon and LogAppendTime set by a client are refused.
+// Stricter than Kafka only where Kafka stores data that breaks readers or fencing: record offset
+// deltas must be 0, 1, 2, ...; lengths must not be below -1; a producer id needs an epoch; and the
+// batch must be within DecompressLimits.
 #pragma once
 
 #include <cstdint>

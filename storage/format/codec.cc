@@ -27,7 +27,7 @@ Error codec_error(Codec codec, const std::string& what) {
 }
 
 Error codec_overflow(Codec codec, std::int64_t bytes_max) {
-  return codec_error(codec, "opens to more than " + std::to_string(bytes_max) + " bytes");
+  return codec_error(codec, "decompressed size exceeds " + std::to_string(bytes_max) + " bytes");
 }
 
 std::optional<Codec> codec_from_bits(int bits) {

@@ -37,7 +37,7 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
                                           const DecompressOptions& options) {
   InflateStream stream;
   z_stream& z = stream.z;
-  if (inflateInit2(&z, kWindowBits) != Z_OK) return codec_error(Codec::kGzip, "no memory");
+  if (inflateInit2(&z, kWindowBits) != Z_OK) return codec_error(Codec::kGzip, "out of memory");
   BoundedOutput out(options.bytes_max);
   std::span<const std::byte> rest = bytes;
   while (true) {
@@ -53,15 +53,18 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
     out.wrote(out_before - z.avail_out);
     if (out.overflowed()) return codec_overflow(Codec::kGzip, options.bytes_max);
     if (code == Z_STREAM_END) {
-      if (rest.empty()) return std::move(out).take();
+      // Kafka stores, and ignores, trailing bytes that do not start another member.
+      const bool has_member =
+          rest.size() >= 2 && rest[0] == std::byte{0x1f} && rest[1] == std::byte{0x8b};
+      if (!has_member) return std::move(out).take();
       if (inflateReset(&z) != Z_OK) return codec_error(Codec::kGzip, "cannot start a member");
       continue;
     }
     if (code != Z_OK) {
-      return codec_error(Codec::kGzip, code == Z_BUF_ERROR ? "cut short" : "broken stream");
+      return codec_error(Codec::kGzip, code == Z_BUF_ERROR ? "truncated" : "corrupt stream");
     }
     // With input used up and output room left, more calls would change nothing.
-    if (rest.empty() && z.avail_out != 0) return codec_error(Codec::kGzip, "cut short");
+    if (rest.empty() && z.avail_out != 0) return codec_error(Codec::kGzip, "truncated");
   }
 }
 

@@ -56,7 +56,7 @@ Error broken(const char* what) {
 
 Result<FrameHeader> parse_header(std::span<const std::byte> bytes, bool ignore_checksum) {
   constexpr std::size_t kShortestBytes = 7;
-  if (bytes.size() < kShortestBytes) return broken("header is cut short");
+  if (bytes.size() < kShortestBytes) return broken("header is truncated");
   if (load_le32(bytes) != kMagic) return broken("magic is wrong");
   const auto flags = std::to_integer<unsigned>(bytes[kFlagsAt]);
   const auto block_size = std::to_integer<unsigned>(bytes[kFlagsAt + 1]);
@@ -73,7 +73,7 @@ Result<FrameHeader> parse_header(std::span<const std::byte> bytes, bool ignore_c
   out.content_checksum = (flags & kContentChecksum) != 0;
   const std::size_t checksum_at =
       kFlagsAt + 2 + ((flags & kContentSize) != 0 ? kContentSizeBytes : 0);
-  if (bytes.size() <= checksum_at) return broken("header is cut short");
+  if (bytes.size() <= checksum_at) return broken("header is truncated");
   const auto expected = (xxh32(bytes.subspan(kFlagsAt, checksum_at - kFlagsAt)) >> 8) & 0xffU;
   if (!ignore_checksum && std::to_integer<std::uint32_t>(bytes[checksum_at]) != expected) {
     return broken("header checksum is wrong");
@@ -95,7 +95,7 @@ Status add_block(std::span<const std::byte> block, bool stored, std::size_t bloc
   const int size = LZ4_decompress_safe(reinterpret_cast<const char*>(block.data()),
                                        reinterpret_cast<char*>(out.data() + before),
                                        static_cast<int>(block.size()), static_cast<int>(room));
-  if (size < 0) return broken("broken block");
+  if (size < 0) return broken("corrupt block");
   out.resize(before + static_cast<std::size_t>(size));
   return {};
 }
@@ -112,11 +112,11 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
     if (rest.size() < sizeof(kMagic)) return broken("end mark is missing");
     const std::uint32_t word = load_le32(rest);
     rest = rest.subspan(sizeof(kMagic));
-    if (word == 0) break;
     const std::size_t size = word & ~kStored;
+    if (size == 0) break;  // Kafka ignores the top bit here; liblz4 reads an empty block
     if (size > header.block_bytes_max) return broken("block is larger than its maximum");
     const std::size_t checksum_bytes = header.block_checksum ? kChecksumBytes : 0;
-    if (rest.size() < size + checksum_bytes) return broken("block is cut short");
+    if (rest.size() < size + checksum_bytes) return broken("block is truncated");
     const auto block = rest.first(size);
     if (header.block_checksum && load_le32(rest.subspan(size)) != xxh32(block)) {
       return broken("block checksum is wrong");
@@ -127,8 +127,9 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
     }
     rest = rest.subspan(size + checksum_bytes);
   }
-  if (rest.size() != (header.content_checksum ? kChecksumBytes : 0)) {
-    return broken("bytes follow the end mark");
+  // Kafka stores, and ignores, bytes after the frame.
+  if (rest.size() < (header.content_checksum ? kChecksumBytes : 0)) {
+    return broken("content checksum is truncated");
   }
   return out;
 }

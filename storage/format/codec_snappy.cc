@@ -36,7 +36,7 @@ Status add_block(std::span<const std::byte> block, std::vector<std::byte>& out,
   std::size_t size = 0;
   if (!snappy::GetUncompressedLength(chars(block), block.size(), &size) ||
       size / kRatioMax > block.size()) {
-    return codec_error(Codec::kSnappy, "block size is broken");
+    return codec_error(Codec::kSnappy, "block size is invalid");
   }
   if (bytes_max < 0 || size > static_cast<std::uint64_t>(bytes_max) - out.size()) {
     return codec_overflow(Codec::kSnappy, bytes_max);
@@ -45,7 +45,7 @@ Status add_block(std::span<const std::byte> block, std::vector<std::byte>& out,
   out.resize(before + size);
   if (!snappy::RawUncompress(chars(block), block.size(),
                              reinterpret_cast<char*>(out.data() + before))) {
-    return codec_error(Codec::kSnappy, "broken block");
+    return codec_error(Codec::kSnappy, "corrupt block");
   }
   return {};
 }
@@ -62,18 +62,18 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
   std::span<const std::byte> rest = bytes;
   while (!rest.empty()) {
     if (begins_with_magic(rest)) {
-      if (rest.size() < kHeaderBytes) return codec_error(Codec::kSnappy, "header is cut short");
+      if (rest.size() < kHeaderBytes) return codec_error(Codec::kSnappy, "header is truncated");
       if (load_be<std::int32_t>(rest, kMagic.size()) < kVersion) {
         return codec_error(Codec::kSnappy, "version is below 1");
       }
       rest = rest.subspan(kHeaderBytes);
       continue;
     }
-    if (rest.size() < kLengthBytes) return codec_error(Codec::kSnappy, "cut short");
+    if (rest.size() < kLengthBytes) break;  // Kafka stores, and ignores, such trailing bytes
     const auto length = load_be<std::int32_t>(rest);
     rest = rest.subspan(kLengthBytes);
     if (length < 0 || static_cast<std::size_t>(length) > rest.size()) {
-      return codec_error(Codec::kSnappy, "block is cut short");
+      return codec_error(Codec::kSnappy, "block is truncated");
     }
     ONCELOG_TRY(add_block(rest.first(static_cast<std::size_t>(length)), out, options.bytes_max));
     rest = rest.subspan(static_cast<std::size_t>(length));

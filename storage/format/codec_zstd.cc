@@ -31,7 +31,7 @@ struct FreeEncoder {
 Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
                                           const DecompressOptions& options) {
   const std::unique_ptr<ZSTD_DCtx, FreeDecoder> context(ZSTD_createDCtx());
-  if (!context) return codec_error(Codec::kZstd, "no memory");
+  if (!context) return codec_error(Codec::kZstd, "out of memory");
   BoundedOutput out(options.bytes_max);
   const int window_log =
       std::clamp(static_cast<int>(std::bit_width(out.bytes_max())), kWindowLogMin, kWindowLogMax);
@@ -51,7 +51,7 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
     if (in.pos < in.size) continue;
     if (code == 0) return std::move(out).take();
     // Input is used up inside a frame: the rest is in the decoder, or missing.
-    if (to.pos < to.size && in.pos == in_before) return codec_error(Codec::kZstd, "cut short");
+    if (to.pos < to.size && in.pos == in_before) return codec_error(Codec::kZstd, "truncated");
   }
 }
 

@@ -14,6 +14,7 @@
 #include "storage/base/varint.h"
 #include "storage/format/batch_header.h"
 #include "storage/format/codec.h"
+#include "storage/format/record.h"
 
 namespace oncelog {
 namespace {
@@ -89,7 +90,7 @@ std::optional<std::string_view> text_of(const OptionalBytes& bytes) {
 }  // namespace
 
 Result<LegacyBatchView> LegacyBatchView::parse(std::span<const std::byte> bytes) {
-  if (bytes.size() < kAttributes.end()) return corrupt_legacy("cut short in its header");
+  if (bytes.size() < kAttributes.end()) return corrupt_legacy("truncated in its header");
   LegacyBatchView out;
   out.offset_ = load_be<Offset>(bytes, kOffset.offset);
   out.magic_ = load_be<std::int8_t>(bytes, kMagic.offset);
@@ -101,7 +102,7 @@ Result<LegacyBatchView> LegacyBatchView::parse(std::span<const std::byte> bytes)
     return corrupt_legacy("size " + std::to_string(size) + " is too small");
   }
   const std::size_t total = kSize.end() + static_cast<std::size_t>(size);
-  if (total > bytes.size()) return corrupt_legacy("cut short in its body");
+  if (total > bytes.size()) return corrupt_legacy("truncated in its body");
   out.bytes_ = bytes.first(total);
   out.crc_ = load_be<std::uint32_t>(bytes, kCrc.offset);
   out.attributes_ = load_be<std::int8_t>(bytes, kAttributes.offset);
@@ -143,6 +144,9 @@ Result<Records> read_legacy_records(const LegacyBatchView& batch, const Decompre
     if (!inner.ok()) return invalid("inner entry: " + inner.error().message, batch.offset());
     if (inner->magic() != batch.magic() || inner->codec_bits() != 0) {
       return invalid("inner entry has another magic or is compressed", batch.offset());
+    }
+    if (std::ssize(out.records) >= limits.records_max) {
+      return count_limit_error("records", limits.records_max).with_offset(batch.offset());
     }
     out.records.push_back(record_of(*inner));
     if (batch.timestamp_type() == TimestampType::kLogAppendTime) {
@@ -205,10 +209,13 @@ Result<Buffer> convert_legacy(const BatchHeader& header, std::span<const std::by
     options.log_append_time = header.max_timestamp;
   }
   RecordBatchBuilder builder(options);
+  Offset previous_delta = -1;
   for (const RecordView& record : records.records) {
     const Offset delta = record.offset - header.base_offset;
-    if (delta < 0 || delta > header.last_offset_delta || delta >= kRelativeOffsetMax) {
-      return make_error(ErrorCode::kInvalidRecord, "a record lies outside its batch")
+    if (delta <= previous_delta || delta > header.last_offset_delta ||
+        delta >= kRelativeOffsetMax) {
+      return make_error(ErrorCode::kInvalidRecord,
+                        "record offset is out of order or outside its batch")
           .with_offset(record.offset);
     }
     RecordInput input;
@@ -216,6 +223,7 @@ Result<Buffer> convert_legacy(const BatchHeader& header, std::span<const std::by
     input.key = text_of(record.key);
     input.value = text_of(record.value);
     builder.add_at(static_cast<std::int32_t>(delta), input);
+    previous_delta = delta;
   }
   if (builder.record_count() == 0) {
     return make_error(ErrorCode::kInvalidRecord, "a legacy batch without records")
@@ -231,7 +239,7 @@ Result<Buffer> convert_message_set(std::span<const std::byte> messages,
     ONCELOG_TRY_ASSIGN(const LegacyBatchView message, LegacyBatchView::parse(rest));
     rest = rest.subspan(message.bytes().size());
     if (!message.crc_matches()) {
-      return make_error(ErrorCode::kCorruptBatch, "the checksum of a message is wrong");
+      return make_error(ErrorCode::kCorruptBatch, "message CRC does not match");
     }
     ONCELOG_TRY_ASSIGN(const Records records, read_legacy_records(message, limits));
     if (!builder)
@@ -244,7 +252,8 @@ Result<Buffer> convert_message_set(std::span<const std::byte> messages,
       builder->add(input);
     }
     if (builder->size_bytes() > static_cast<std::size_t>(limits.batch_bytes_max)) {
-      return make_error(ErrorCode::kMessageTooLarge, "the messages are too large when unpacked");
+      return make_error(ErrorCode::kMessageTooLarge,
+                        "message set exceeds the decompressed size limit");
     }
   }
   if (!builder || builder->record_count() == 0) {

@@ -11,7 +11,7 @@ namespace oncelog {
 std::string MessageReader::text(std::int64_t bytes) {
   const auto taken = rest_.bytes(bytes);
   if (taken && !failed_) return {reinterpret_cast<const char*>(taken->data()), taken->size()};
-  fail("a length is beyond the end");
+  fail("length exceeds the remaining bytes");
   return {};
 }
 
@@ -33,7 +33,7 @@ std::optional<std::size_t> MessageReader::array_count() {
   const std::int64_t count = length<std::int32_t>();
   if (failed_ || count == -1) return std::nullopt;
   if (count < 0 || static_cast<std::uint64_t>(count) > rest_.left()) {
-    fail("an array has more items than there are bytes");
+    fail("array length exceeds the remaining bytes");
     return std::nullopt;
   }
   return static_cast<std::size_t>(count);
@@ -43,12 +43,12 @@ std::vector<TaggedField> MessageReader::tagged_fields() {
   std::vector<TaggedField> out;
   if (form_ == MessageForm::kPlain) return out;
   const auto count = rest_.unsigned_varint();
-  if (!count) fail("it is cut short");
+  if (!count) fail("truncated message");
   for (std::uint32_t i = 0; !failed_ && i < *count; ++i) {
     const auto tag = rest_.unsigned_varint();
     const auto size = rest_.unsigned_varint();
     if (!tag || !size || (!out.empty() && *tag <= out.back().tag)) {
-      fail("its tagged fields are broken");
+      fail("invalid tagged fields");
     } else {
       out.push_back({*tag, text(*size)});
     }
@@ -64,7 +64,7 @@ std::optional<std::string> MessageReader::take(std::vector<TaggedField>& fields,
   std::string data = std::move(found->data);
   fields.erase(found);
   if (data.size() == size) return data;
-  fail("a tagged field has a wrong size");
+  fail("invalid tagged field size");
   return std::nullopt;
 }
 
@@ -75,7 +75,7 @@ void MessageReader::fail(std::string_view why) {
 
 Status MessageReader::finish(std::string_view what) const {
   if (!failed_ && rest_.left() == 0) return {};
-  const std::string why = failed_ ? why_ : std::to_string(rest_.left()) + " bytes are left over";
+  const std::string why = failed_ ? why_ : std::to_string(rest_.left()) + " trailing bytes";
   return make_error(ErrorCode::kInvalidRecord, std::string(what) + ": " + why);
 }
 

@@ -36,23 +36,30 @@ std::span<const std::byte> as_bytes(std::string_view text) {
   return std::as_bytes(std::span(text.data(), text.size()));
 }
 
-Status take_headers(ByteCursor& cursor, RecordRules rules, std::vector<RecordHeaderView>* headers) {
+/// Returns the header count.
+Result<std::int32_t> take_headers(ByteCursor& cursor, RecordRules rules,
+                                  std::vector<RecordHeaderView>* headers,
+                                  std::int32_t collected_max) {
   const auto count = cursor.varint();
-  if (!count) return invalid("header count is cut short");
+  if (!count) return invalid("header count is truncated");
   // Each header takes two bytes at least, so a lying count is found before anything is stored.
   if (*count < 0 || static_cast<std::size_t>(*count) > cursor.left() / 2) {
-    return invalid("header count is negative or more than fits");
+    return invalid("header count is negative or exceeds the remaining bytes");
+  }
+  if (headers != nullptr) {
+    if (*count > collected_max) return count_limit_error("headers", collected_max);
+    headers->reserve(static_cast<std::size_t>(*count));
   }
   for (std::int32_t i = 0; i < *count; ++i) {
     const auto key_length = cursor.varint();
-    if (!key_length) return invalid("header key length is broken");
+    if (!key_length) return invalid("header key length is invalid");
     const auto key = cursor.bytes(*key_length);
-    if (!key) return invalid("header key length is negative or more than fits");
+    if (!key) return invalid("header key length is negative or exceeds the remaining bytes");
     ONCELOG_TRY_ASSIGN(const OptionalBytes value,
-                       take_nullable(cursor, rules, "header value length is broken"));
+                       take_nullable(cursor, rules, "header value length is invalid"));
     if (headers != nullptr) headers->push_back({as_text(*key), value});
   }
-  return {};
+  return *count;
 }
 
 std::size_t nullable_bytes(const OptionalBytes& bytes) {
@@ -68,27 +75,33 @@ void append_nullable(std::vector<std::byte>& out, const OptionalBytes& bytes) {
 }  // namespace
 
 Result<ParsedRecord> take_record(ByteCursor& cursor, RecordRules rules,
-                                 std::vector<RecordHeaderView>* headers) {
+                                 std::vector<RecordHeaderView>* headers,
+                                 std::int32_t collected_max) {
   if (headers != nullptr) headers->clear();
   const auto length = cursor.varint();
-  if (!length) return invalid("length is cut short or broken");
+  if (!length) return invalid("length is truncated or invalid");
   const auto whole = cursor.bytes(*length);
-  if (!whole) return invalid("length is negative or more than fits");
+  if (!whole) return invalid("length is negative or exceeds the remaining bytes");
 
   ByteCursor body(*whole);
   if (!body.byte()) return invalid("attributes are missing");
   ParsedRecord out;
   const auto timestamp_delta = body.varlong();
-  if (!timestamp_delta) return invalid("timestamp delta is broken");
+  if (!timestamp_delta) return invalid("timestamp delta is invalid");
   out.timestamp_delta = *timestamp_delta;
   const auto offset_delta = body.varint();
-  if (!offset_delta) return invalid("offset delta is broken");
+  if (!offset_delta) return invalid("offset delta is invalid");
   out.offset_delta = *offset_delta;
-  ONCELOG_TRY_ASSIGN(out.key, take_nullable(body, rules, "key length is broken"));
-  ONCELOG_TRY_ASSIGN(out.value, take_nullable(body, rules, "value length is broken"));
-  ONCELOG_TRY(take_headers(body, rules, headers));
+  ONCELOG_TRY_ASSIGN(out.key, take_nullable(body, rules, "key length is invalid"));
+  ONCELOG_TRY_ASSIGN(out.value, take_nullable(body, rules, "value length is invalid"));
+  ONCELOG_TRY_ASSIGN(out.header_count, take_headers(body, rules, headers, collected_max));
   if (body.left() != 0) return invalid("length is larger than its fields");
   return out;
+}
+
+Error count_limit_error(const char* items, std::int32_t limit) {
+  return make_error(ErrorCode::kMessageTooLarge,
+                    "batch exceeds the limit of " + std::to_string(limit) + ' ' + items);
 }
 
 TimestampMs record_timestamp(const BatchHeader& batch, std::int64_t timestamp_delta) {

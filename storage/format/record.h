@@ -45,12 +45,18 @@ struct ParsedRecord {
   std::int32_t offset_delta = 0;
   OptionalBytes key = std::nullopt;
   OptionalBytes value = std::nullopt;
+  std::int32_t header_count = 0;  ///< set by `take_record`
 };
 
 /// Takes one record off the cursor. Headers are checked in any case and collected into `headers`
-/// (cleared first) unless that is null. kInvalidRecord names the broken part.
+/// (cleared first) unless that is null. kInvalidRecord names the invalid field; kMessageTooLarge if
+/// more than `collected_max` headers would be collected.
 Result<ParsedRecord> take_record(ByteCursor& cursor, RecordRules rules,
-                                 std::vector<RecordHeaderView>* headers);
+                                 std::vector<RecordHeaderView>* headers,
+                                 std::int32_t collected_max = DecompressLimits().headers_max);
+
+/// The kMessageTooLarge error for a batch with more than `limit` `items` ("records", "headers").
+Error count_limit_error(const char* items, std::int32_t limit);
 
 /// The effective timestamp of a record (FORMAT.md 2 and 4). Wraps like Kafka's 64-bit sum.
 TimestampMs record_timestamp(const BatchHeader& batch, std::int64_t timestamp_delta);

@@ -32,7 +32,7 @@ Result<RecordBatchView> RecordBatchView::parse(std::span<const std::byte> bytes)
     return corrupt("batch length " + std::to_string(header.batch_length) + " is too small", header);
   }
   if (static_cast<std::uint64_t>(header.size_bytes()) > bytes.size()) {
-    return corrupt("batch of " + std::to_string(header.size_bytes()) + " bytes is cut short at " +
+    return corrupt("batch of " + std::to_string(header.size_bytes()) + " bytes is truncated at " +
                        std::to_string(bytes.size()),
                    header);
   }
@@ -64,6 +64,7 @@ Result<RecordReader> RecordReader::open(const RecordBatchView& batch,
                                         const DecompressLimits& limits) {
   RecordReader out;
   out.header_ = batch.header();
+  out.headers_max_ = limits.headers_max;
   if (out.header_.record_count < 0) {
     return make_error(ErrorCode::kInvalidRecord,
                       "record count is " + std::to_string(out.header_.record_count))
@@ -84,8 +85,14 @@ Result<std::optional<RecordView>> RecordReader::next() {
   }
   ByteCursor cursor(rest_);
   RecordView out;
-  auto parsed = take_record(cursor, RecordRules::kAsStored, &out.headers);
-  if (!parsed.ok()) return at_record(std::move(parsed).error(), header_, read_count_);
+  const std::int32_t headers_left = headers_max_ - header_count_;
+  auto parsed = take_record(cursor, RecordRules::kAsStored, &out.headers, headers_left);
+  if (!parsed.ok()) {
+    const bool over_limit = parsed.error().code == ErrorCode::kMessageTooLarge;
+    return at_record(over_limit ? count_limit_error("headers", headers_max_) : parsed.error(),
+                     header_, read_count_);
+  }
+  header_count_ += parsed->header_count;
   rest_ = cursor.rest();
   ++read_count_;
 
@@ -107,6 +114,10 @@ Result<Records> read_records(const RecordBatchView& batch, const DecompressLimit
   while (true) {
     ONCELOG_TRY_ASSIGN(std::optional<RecordView> record, reader.next());
     if (!record) break;
+    if (std::ssize(out.records) >= limits.records_max) {
+      return count_limit_error("records", limits.records_max)
+          .with_offset(batch.header().base_offset);
+    }
     out.records.push_back(*std::move(record));
   }
   out.storage = std::move(reader).release_storage();

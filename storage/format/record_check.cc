@@ -60,7 +60,7 @@ bool in_time_range(TimestampMs timestamp, const RecordCheckRules& rules) {
 
 Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
                                             const RecordCheckRules& rules) {
-  const BatchHeader& header = batch.header();
+  BatchHeader header = batch.header();
   CheckedRecords out;
   out.plain = batch.payload();
   const auto codec = codec_from_bits(header.codec_bits());
@@ -70,12 +70,18 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
                                                {.bytes_max = rules.limits.batch_bytes_max}));
     out.plain = out.storage;
   }
-  if (header.timestamp_type() == TimestampType::kLogAppendTime) {
-    return make_error(ErrorCode::kInvalidTimestamp, "producer set LogAppendTime");
+  if (header.timestamp_type() == TimestampType::kLogAppendTime &&
+      (rules.timestamp_type == TimestampType::kLogAppendTime ||
+       header.max_timestamp == kNoTimestamp)) {
+    return make_error(ErrorCode::kInvalidTimestamp, "a producer must not set LogAppendTime");
   }
+  // A CreateTime log clears the flag, as Kafka does, so readers see the records' own timestamps.
+  header.attributes =
+      static_cast<std::int16_t>(header.attributes & ~int{batch_attribute::kLogAppendTime});
   const bool time_checked = rules.client && rules.timestamp_type == TimestampType::kCreateTime;
   BadRecords without_key;
   BadRecords out_of_time;
+  std::int64_t header_count = 0;
   ByteCursor cursor(out.plain);
   for (std::int32_t i = 0; i < header.record_count; ++i) {
     auto record = take_record(cursor, RecordRules::kStrict, nullptr);
@@ -84,6 +90,7 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
       return bad_record(i, "offset delta is " + std::to_string(record->offset_delta));
     }
     const TimestampMs timestamp = record_timestamp(header, record->timestamp_delta);
+    header_count += record->header_count;
     if (i == 0) out.first_timestamp = timestamp;
     out.max_timestamp = std::max(out.max_timestamp, timestamp);
     if (rules.keys_required && !record->key) without_key.add(i);
@@ -92,8 +99,15 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
     }
   }
   if (cursor.left() != 0) return left_over(cursor.left());
+  if (header.record_count > rules.limits.records_max) {
+    return count_limit_error("records", rules.limits.records_max);
+  }
+  if (header_count > rules.limits.headers_max) {
+    return count_limit_error("headers", rules.limits.headers_max);
+  }
   if (out_of_time.any()) {
-    return out_of_time.error(ErrorCode::kInvalidTimestamp, "lie too far from now");
+    return out_of_time.error(ErrorCode::kInvalidTimestamp,
+                             "have a timestamp outside message.timestamp.{before,after}.max.ms");
   }
   if (without_key.any()) {
     return without_key.error(ErrorCode::kInvalidRecord, "have no key in a compacted log");

@@ -39,9 +39,18 @@ struct RecordView {
   std::vector<RecordHeaderView> headers;
 };
 
-/// Limits of decompression: nothing is allocated beyond them whatever a batch claims.
+/// Bounds on the memory used for decoding, whatever a batch claims. Client and coordinator appends
+/// are held to the default counts, so their batches can be read with the defaults.
 struct DecompressLimits {
-  std::int64_t batch_bytes_max = 128LL << 20;  ///< decompressed records of one batch
+  /// Decompressed size of one batch; kCorruptBatch beyond it.
+  std::int64_t batch_bytes_max = 128LL << 20;
+  /// Records of one batch that are decoded at once; kMessageTooLarge beyond it.
+  std::int32_t records_max = 2'000'000;
+  /// Record headers of one batch, over all its records; kMessageTooLarge beyond it.
+  std::int32_t headers_max = 4'000'000;
+  /// `visible_records` decodes no further batch once it holds this much memory plus 64 times the
+  /// page's stored size, and returns kMessageTooLarge.
+  std::int64_t page_bytes_max = 256LL << 20;
 };
 
 /// A batch in memory that belongs to someone else. Reads nothing beyond its own bytes.
@@ -71,7 +80,7 @@ class RecordBatchView {
 
 /// Walks the records of one batch, decompressing into its own memory first where needed.
 /// Structure errors (FORMAT.md 4, "Parse errors") are kInvalidRecord, bad compression is
-/// kCorruptBatch; both name the record's index.
+/// kCorruptBatch; both name the record's index. For limits, see DecompressLimits.
 ///
 /// LIFETIME  borrows the batch; a RecordView is valid until the reader goes. Move-only.
 class RecordReader {
@@ -95,6 +104,8 @@ class RecordReader {
   std::vector<std::byte> decompressed_;
   std::span<const std::byte> rest_;
   std::int32_t read_count_ = 0;
+  std::int32_t headers_max_ = 0;
+  std::int32_t header_count_ = 0;
 };
 
 /// All records of a batch at once. See RecordReader for errors. Move-only: a copy's views would

@@ -207,8 +207,7 @@ TEST(ClientAppend, H008RefusesProducerFieldsThatDoNotFit) {
     bool transactional;
   };
   for (const Case& c :
-       {Case{{7, 0}, -1, false}, Case{{7, 0}, -2147483407, false}, Case{{-1, -1}, 5, false},
-        Case{{-1, 0}, -1, false}, Case{{-2, -1}, -1, false}, Case{{7, -1}, 0, false},
+       {Case{{7, 0}, -1, false}, Case{{7, 0}, -2147483407, false}, Case{{7, -1}, 0, false},
         Case{{7, -5}, 0, true}, Case{{-1, -1}, -1, true}}) {
     EXPECT_EQ(refusal(bytes_of_batch({.producer = c.producer,
                                       .base_sequence = c.sequence,
@@ -221,10 +220,44 @@ TEST(ClientAppend, H008RefusesProducerFieldsThatDoNotFit) {
       {.producer = {.id = 0, .epoch = 32767}, .base_sequence = 2147483647, .transactional = true}));
 }
 
-TEST(ClientAppend, RefusesControlBatchesAndDeleteHorizons) {
+TEST(ClientAppend, RefusesControlBatches) {
   EXPECT_EQ(refusal(marker_bytes()), ErrorCode::kInvalidRecord);
-  EXPECT_EQ(refusal(patched(bytes_of_batch(), batch_field::kAttributes, std::int16_t{0x40})),
-            ErrorCode::kInvalidRecord);
+}
+
+TEST(ClientAppend, ClearsFlagsThatOnlyABrokerSets) {
+  for (const std::int16_t flag : {std::int16_t{0x08}, std::int16_t{0x40}}) {
+    const ValidatedAppend out = accepted(patched(bytes_of_batch(), batch_field::kAttributes, flag));
+    EXPECT_EQ(to_hex(out.bytes.bytes()), to_hex(bytes_of_batch()));
+  }
+}
+
+TEST(ClientAppend, IgnoresEpochAndSequenceWithoutAProducerId) {
+  for (const ProducerIdentity producer : {ProducerIdentity{-1, -1}, {-1, 5}, {-2, 0}}) {
+    for (const Sequence sequence : {-7, -1, 0, 5}) {
+      const auto bytes = bytes_of_batch({.producer = producer, .base_sequence = sequence});
+      EXPECT_EQ(to_hex(accepted(bytes).bytes.bytes()), to_hex(bytes));
+    }
+  }
+}
+
+TEST(ClientAppend, HasTheSameCountLimitsAsReaders) {
+  RecordBatchBuilder builder;
+  for (int i = 0; i < 3; ++i)
+    builder.add({.headers = {{"a"}, {"b"}}});
+  const Buffer batch = std::move(builder).finish();
+  const std::vector<std::byte> bytes(batch.bytes().begin(), batch.bytes().end());
+  const RecordBatchView parsed = RecordBatchView::parse(bytes).value();
+  ValidationRules limited = rules();
+  limited.limits = {.records_max = 3, .headers_max = 6};
+  accepted(bytes, limited);
+  EXPECT_EQ(read_records(parsed, limited.limits)->records.back().headers.size(), 2U);
+
+  for (const DecompressLimits limits :
+       {DecompressLimits{.records_max = 2}, DecompressLimits{.headers_max = 5}}) {
+    limited.limits = limits;
+    EXPECT_EQ(refusal(bytes, limited), ErrorCode::kMessageTooLarge);
+    EXPECT_EQ(read_records(parsed, limits).error().code, ErrorCode::kMessageTooLarge);
+  }
 }
 
 TEST(ClientAppend, NeedsKeysInACompactedLog) {
@@ -271,7 +304,8 @@ TEST(ClientAppend, HasNoLimitBeforeNowByDefault) {
 TEST(ClientAppend, RefusesLogAppendTimeSetByTheProducer) {
   const auto bytes =
       bytes_of_batch({.timestamp_type = TimestampType::kLogAppendTime, .log_append_time = kNow});
-  EXPECT_EQ(refusal(bytes), ErrorCode::kInvalidTimestamp);
+  EXPECT_EQ(refusal(patched(bytes, batch_field::kMaxTimestamp, kNoTimestamp)),
+            ErrorCode::kInvalidTimestamp);
   ValidationRules stamped = rules();
   stamped.timestamp_type = TimestampType::kLogAppendTime;
   EXPECT_EQ(refusal(bytes, stamped), ErrorCode::kInvalidTimestamp);

@@ -70,7 +70,7 @@ TEST(Codec, H063StopsABombAtItsLimit) {
     const auto bomb = compress(codec, zeros, 0);
     const auto refused = decompress(codec, bomb, {.bytes_max = 1 << 20});
     ASSERT_FALSE(refused.ok()) << to_string(codec);
-    EXPECT_NE(refused.error().message.find("opens to more than"), std::string::npos);
+    EXPECT_NE(refused.error().message.find("decompressed size exceeds"), std::string::npos);
   }
 }
 
@@ -81,7 +81,7 @@ TEST(Codec, RefusesInputCutAtAnyByte) {
     for (std::size_t size = 0; size < packed.size(); ++size) {
       auto out = decompress(codec, std::span(packed).first(size), {.bytes_max = kMany});
       // A snappy stream has no end mark: cut between blocks it is only shorter.
-      const bool block_border = codec == Codec::kSnappy && size == 16;
+      const bool block_border = codec == Codec::kSnappy && size >= 16 && size < 20;
       if (!block_border) {
         EXPECT_FALSE(out.ok()) << to_string(codec) << ' ' << size;
       }
@@ -89,12 +89,23 @@ TEST(Codec, RefusesInputCutAtAnyByte) {
   }
 }
 
-TEST(Codec, RefusesBytesBehindTheStream) {
+// Kafka 4.4 stores such batches, except with zstd.
+TEST(Codec, IgnoresTrailingBytesWhereKafkaDoes) {
   const auto plain = noise(2000, 30);
   for (const Codec codec : kCodecs) {
     auto packed = compress(codec, plain, 0);
     packed.push_back(std::byte{0});
-    EXPECT_FALSE(decompress(codec, packed, {.bytes_max = kMany}).ok()) << to_string(codec);
+    const auto out = decompress(codec, packed, {.bytes_max = kMany});
+    EXPECT_EQ(out.ok() && *out == plain, codec != Codec::kZstd) << to_string(codec);
+  }
+}
+
+TEST(Codec, Lz4EndsAtAnEmptyUncompressedBlock) {
+  for (const std::string rest : {"", "01000080 62 00000000"}) {
+    const auto out = decompress(
+        Codec::kLz4, from_hex("04224d18 604082 01000080 61 00000080" + rest), {.bytes_max = kMany});
+    ASSERT_TRUE(out.ok());
+    EXPECT_EQ(to_hex(*out), "61");
   }
 }
 

@@ -231,5 +231,15 @@ TEST(MessageSet, IsRefusedWhenAnythingOfItIsBroken) {
   EXPECT_EQ(convert_message_set({}).error().code, ErrorCode::kInvalidRecord);
 }
 
+TEST(LegacyWrapper, RepeatedOffsetsAndExcessRecordsAreErrors) {
+  auto inner = entry({.offset = 0});
+  append_to(inner, entry({.offset = 0}));
+  const auto bytes = wrapper({.offset = 5}, inner, Codec::kGzip);
+  const BatchHeader header = legacy_header(LegacyBatchView::parse(bytes).value(), {});
+
+  EXPECT_EQ(convert_legacy(header, bytes).error().code, ErrorCode::kInvalidRecord);
+  EXPECT_EQ(read_records_of(bytes, {.records_max = 1}).error().code, ErrorCode::kMessageTooLarge);
+}
+
 }  // namespace
 }  // namespace oncelog
