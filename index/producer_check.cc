@@ -89,9 +89,9 @@ Status AppendCheck::check_verified(const BatchHeader& header) const {
   if (stored_ != nullptr && stored_->has_open_txn()) {
     if (header.producer_epoch <= stored_->epoch) return {};
     // With the old transaction's marker still to come this batch would be decided together with it.
-    return refused(
-        ErrorCode::kConcurrentTransactions, header,
-        "its transaction of epoch " + std::to_string(stored_->epoch) + " has not ended here");
+    return refused(ErrorCode::kConcurrentTransactions, header,
+                   "its transaction of epoch " + std::to_string(stored_->epoch) +
+                       " is still open in this partition");
   }
   const auto verification = state_.verifications_.find(header.producer_id);
   if (context_.guard != kNoGuard && verification != state_.verifications_.end() &&
@@ -99,7 +99,7 @@ Status AppendCheck::check_verified(const BatchHeader& header) const {
     return {};
   }
   return refused(ErrorCode::kInvalidTxnState, header,
-                 "the coordinator was not asked about this transaction");
+                 "transaction not verified with the coordinator (missing or stale guard)");
 }
 
 Status AppendCheck::check_epoch(const BatchHeader& header, const Working& known) {
@@ -119,17 +119,17 @@ Status AppendCheck::check_sequence(const BatchHeader& header, const Working& wor
   if (verification != state_.verifications_.end()) {
     const bool has_batches = stored_ != nullptr && stored_->has_batches();
     if (verification->second.transaction_version >= 2 && sequence != 0 && !has_batches) {
-      return out_of_order("of a producer without batches, it must begin at 0");
+      return out_of_order("is out of order: a new producer must start at 0");
     }
     if (sequence > verification->second.lowest_sequence) {
-      return out_of_order("is above the lowest one that waits for verification, " +
+      return out_of_order("is above the lowest sequence awaiting verification, " +
                           std::to_string(verification->second.lowest_sequence));
     }
   }
   if (header.producer_epoch != working.epoch) {
     if (sequence == 0 || working.epoch == kNoProducerEpoch) return {};
-    return out_of_order("begins epoch " + std::to_string(header.producer_epoch) +
-                        ", it must begin at 0");
+    return out_of_order("is out of order: new epoch " + std::to_string(header.producer_epoch) +
+                        " must start at 0");
   }
   // A producer that was not known may start anywhere, and nothing says where its second batch is.
   if (stored_ == nullptr || stored_->epoch == kNoProducerEpoch) return {};
@@ -142,8 +142,9 @@ Status AppendCheck::check_marker_epoch(const BatchHeader& header, const Working&
       context_.transaction_version >= 2 && context_.origin != AppendOrigin::kReplica;
   // With transaction version 2 an equal epoch is the retry of a marker that ended its transaction.
   if (must_rise && header.producer_epoch == known.epoch && known.has_open_txn()) {
-    return refused(ErrorCode::kInvalidProducerEpoch, header,
-                   "a marker must raise epoch " + std::to_string(known.epoch));
+    return refused(
+        ErrorCode::kInvalidProducerEpoch, header,
+        "a transaction version 2 marker needs an epoch above " + std::to_string(known.epoch));
   }
   return check_epoch(header, known);
 }
@@ -161,7 +162,7 @@ Status AppendCheck::take_data(const BatchHeader& header) {
   entry.last_timestamp = header.max_timestamp;
   if (entry.has_open_txn() && !header.is_transactional()) {
     return violation(ErrorCode::kInvalidTxnState, header,
-                     "a batch without transaction inside the one open since offset " +
+                     "non-transactional batch inside the transaction open since offset " +
                          std::to_string(entry.txn_first_offset));
   }
   if (!entry.has_open_txn() && header.is_transactional()) {
@@ -177,7 +178,7 @@ Status AppendCheck::take_marker(const BatchHeader& header, const EndTxnMarker& m
   if (marker.coordinator_epoch < entry.coordinator_epoch) {
     ONCELOG_TRY(violation(ErrorCode::kCoordinatorFenced, header,
                           "marker of coordinator epoch " +
-                              std::to_string(marker.coordinator_epoch) + ", known is " +
+                              std::to_string(marker.coordinator_epoch) + " is older than " +
                               std::to_string(entry.coordinator_epoch)));
   }
   if (entry.has_open_txn()) {

@@ -6,6 +6,7 @@
 #include <condition_variable>
 #include <limits>
 #include <mutex>
+#include <set>
 #include <utility>
 
 #include "txn/store/store_core.h"
@@ -45,7 +46,7 @@ class ConsumerCore {
   Result<Partition*> find(const TopicPartition& name);
   Offset start_of(const Partition& partition, OffsetReset where) const;
   Status fetch_all();
-  Status fetch(Partition& partition);
+  Status fetch(Partition& partition, std::int64_t bytes_max);
   Status wait(std::int64_t deadline_ns);
 
   const Backend backend_;
@@ -58,7 +59,9 @@ class ConsumerCore {
 
 Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
   const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
+  std::set<TopicPartition> assigned;
   for (const TopicPartition& name : partitions) {
+    if (!assigned.insert(name).second) continue;
     const std::shared_ptr<LogCore> log = store->find(name).open;
     if (log == nullptr) return make_error(ErrorCode::kNotOpen, to_string(name) + " is not open");
     auto partition = std::make_unique<Partition>();
@@ -85,7 +88,7 @@ Result<ConsumerCore::Partition*> ConsumerCore::find(const TopicPartition& name) 
   for (const std::unique_ptr<Partition>& partition : partitions_) {
     if (partition->name == name) return partition.get();
   }
-  return make_error(ErrorCode::kNotFound, to_string(name) + " is not consumed here");
+  return make_error(ErrorCode::kNotFound, to_string(name) + " is not assigned to this consumer");
 }
 
 Offset ConsumerCore::start_of(const Partition& partition, OffsetReset where) const {
@@ -103,9 +106,9 @@ Offset ConsumerCore::start_of(const Partition& partition, OffsetReset where) con
 }
 
 /// Adds a page of the partition to the records, and moves its position behind it.
-Status ConsumerCore::fetch(Partition& partition) {
+Status ConsumerCore::fetch(Partition& partition, std::int64_t bytes_max) {
   const FetchRequest request{.offset = partition.position,
-                             .bytes_max = options_.bytes_max,
+                             .bytes_max = bytes_max,
                              .isolation = options_.isolation,
                              .verify_crc = true};
   const Result<FetchPage> page = partition.log->fetch(request, partition.buffer);
@@ -114,7 +117,7 @@ Status ConsumerCore::fetch(Partition& partition) {
     if (error.code == ErrorCode::kBusy) return {};  // being cut: what is left is there next time
     if (error.code == ErrorCode::kOffsetGap && error.offset > partition.position) {
       partition.position = error.offset;
-      return fetch(partition);
+      return fetch(partition, bytes_max);
     }
     if (error.code == ErrorCode::kOffsetOutOfRange) {
       partition.position = start_of(partition, options_.reset);
@@ -122,10 +125,14 @@ Status ConsumerCore::fetch(Partition& partition) {
     }
     return error;
   }
-  ONCELOG_TRY_ASSIGN(
-      const std::vector<VisibleRecord> records,
-      visible_records(*page, partition.position, options_.isolation, partition.storage));
-  for (const VisibleRecord& visible : records)
+  const Result<std::vector<VisibleRecord>> records =
+      visible_records(*page, partition.position, options_.isolation, partition.storage);
+  if (!records.ok()) {
+    const bool divisible =
+        records.error().code == ErrorCode::kMessageTooLarge && page->batches().size() > 1;
+    return divisible ? fetch(partition, page->bytes / 2) : records.status();
+  }
+  for (const VisibleRecord& visible : *records)
     records_.push_back({&partition.name, visible.record});
   partition.position = page->next_offset;
   return {};
@@ -142,7 +149,7 @@ Status ConsumerCore::fetch_all() {
     moved = false;
     for (const std::unique_ptr<Partition>& partition : partitions_) {
       const Offset before = partition->position;
-      Status fetched = fetch(*partition);
+      Status fetched = fetch(*partition, options_.bytes_max);
       if (!fetched.ok() && failure_.ok()) failure_ = std::move(fetched);
       moved = moved || partition->position != before;
     }
@@ -234,7 +241,7 @@ Result<std::unique_ptr<Consumer>> Consumer::open(const Backend& backend,
                                                  const ConsumerOptions& options) {
   if (backend.store == nullptr || (backend.offsets == nullptr && !options.group.empty())) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "a consumer needs a store, and one of a group an offset store");
+                      "a consumer requires Backend::store, and Backend::offsets if it has a group");
   }
   auto core = std::make_unique<ConsumerCore>(backend, options);
   ONCELOG_TRY(core->add(partitions));

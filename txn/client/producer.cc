@@ -8,9 +8,13 @@
 namespace oncelog {
 
 Result<std::unique_ptr<Producer>> Producer::open(Backend backend, ProducerOptions options) {
-  if (backend.store == nullptr || backend.coordinator == nullptr || options.retry_ms < 1) {
+  if (backend.store == nullptr || backend.coordinator == nullptr) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "a producer needs a store, a coordinator and a pause between tries");
+                      "a producer requires Backend::store and Backend::coordinator");
+  }
+  if (options.retry_ms < 1) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "retry_ms must be at least 1, got " + std::to_string(options.retry_ms));
   }
   auto core = std::make_unique<ProducerCore>(std::move(backend), std::move(options));
   ONCELOG_TRY(core->init());

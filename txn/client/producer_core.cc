@@ -3,8 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
-#include <thread>
 #include <utility>
 
 #include "storage/format/sequence.h"
@@ -40,6 +38,10 @@ std::size_t bytes_of(const RecordInput& record) {
   return bytes;
 }
 
+Error no_offset_store() {
+  return make_error(ErrorCode::kInvalidArgument, "send_offsets requires Backend::offsets");
+}
+
 Error no_transaction() {
   return make_error(ErrorCode::kInvalidTxnState, "no transaction is open");
 }
@@ -71,9 +73,7 @@ bool ProducerCore::may_retry(const Error& error) const {
 }
 
 void ProducerCore::pause() const {
-  // On the simulated machine nothing happens while its only thread sleeps.
-  if (store().shard().io().has_threads())
-    std::this_thread::sleep_for(std::chrono::milliseconds(options_.retry_ms));
+  store().clock().sleep_ns(std::min(options_.retry_ms, kLingerMsMax) * kNsPerMs);
 }
 
 Status ProducerCore::persist(const std::function<Status()>& attempt) {
@@ -86,6 +86,9 @@ Status ProducerCore::persist(const std::function<Status()>& attempt) {
     if (!options_.reopen) continue;
     Result<Backend> open_now = options_.reopen(status.error());
     if (!open_now.ok()) continue;
+    if (open_now->store == nullptr || open_now->coordinator == nullptr) {
+      return make_error(ErrorCode::kInvalidArgument, "reopen returned a null store or coordinator");
+    }
     backend_ = std::move(open_now).value();
     // The logs may have lost what they were told of a transaction without data.
     for (auto& [name, partition] : partitions_)
@@ -255,7 +258,7 @@ void ProducerCore::give_up(Partition& partition, const Error& why) {
 Status ProducerCore::begin() {
   if (!is_transactional() || in_transaction_) {
     return make_error(ErrorCode::kInvalidTxnState, is_transactional()
-                                                       ? "a transaction is open"
+                                                       ? "a transaction is already open"
                                                        : "the producer has no transactional id");
   }
   in_transaction_ = true;
@@ -266,11 +269,10 @@ Status ProducerCore::send_offsets(const std::string& group,
                                   const std::vector<GroupOffset>& offsets) {
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(failure_);
-  if (backend_.offsets == nullptr) {
-    return make_error(ErrorCode::kInvalidArgument, "the producer was given no offset store");
-  }
-  // Sent twice they say the same.
+  if (backend_.offsets == nullptr) return no_offset_store();
+  // Committing the same offsets again is harmless.
   Status sent = persist([&]() -> Status {
+    if (backend_.offsets == nullptr) return no_offset_store();  // `reopen` replaced the backend
     ONCELOG_TRY_ASSIGN(const VerificationToken guard,
                        backend_.offsets->start_verification(group, identity_));
     coordinator_knows_ = true;
@@ -302,7 +304,7 @@ Status ProducerCore::try_end(bool commit) {
                      backend_.coordinator->end(who(), {.commit = commit, .until_complete = true}));
   if (!ended.complete) {
     return make_error(ErrorCode::kConcurrentTransactions,
-                      "the transaction is decided, and a log cannot take its marker now");
+                      "the transaction is decided, but a marker cannot be written yet; retry");
   }
   identity_ = ended.next;
   return {};

@@ -67,11 +67,11 @@ Result<StateLog*> CoordinatorCore::log_of(const std::string& transactional_id) {
       partition_of_name(transactional_id, options_.partitions);
   if (!partition || transactional_id.empty() || transactional_id.size() > kIdBytesMax) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "a transactional id is 1 to 32767 bytes of valid UTF-8");
+                      "transactional id must be 1 to 32767 bytes of valid UTF-8");
   }
   if (transactional_id == kProducerIdsKey) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "this transactional id is the coordinator's own");
+                      "transactional id \"" + transactional_id + "\" is reserved");
   }
   StateLog& state = logs_[static_cast<std::size_t>(*partition)];
   ONCELOG_TRY(state.failure);

@@ -95,6 +95,7 @@ class CoordinatorCore final : public StoreWatcher,
   void save_producer_ids(ProducerId end, const Then& then);
   TimestampMs now_ms() const { return store_.clock().wall_ms(); }
   // coordinator_requests.cc
+  Result<std::int32_t> offsets_partition_count();
   void init(const InitProducer& request, ProducerEpoch replaces,
             const Answer<ProducerIdentity>& done);
   void init_after_abort(NamedId& id, const InitProducer& request, ProducerEpoch replaces,
@@ -119,7 +120,8 @@ class CoordinatorCore final : public StoreWatcher,
   StoreCore& store_;
   const CoordinatorOptions options_;
   bool running_ = false;
-  std::vector<StateLog> logs_;  // as many from `start` on
+  std::int32_t offsets_partitions_ = 0;  // cached by `offsets_partition_count`
+  std::vector<StateLog> logs_;           // as many from `start` on
   ProducerIds ids_;
   std::vector<NamedId*> blocked_;  // those whose change says so
   std::size_t appends_ = 0;        // in flight

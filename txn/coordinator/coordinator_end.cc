@@ -185,7 +185,7 @@ void CoordinatorCore::block(NamedId& id) {
   blocked_.push_back(&id);
   const Error why =
       make_error(ErrorCode::kConcurrentTransactions,
-                 "a log cannot take the end of the transaction of \"" + id.first + "\" now");
+                 "cannot complete the transaction of \"" + id.first + "\": a log is unavailable");
   for (const Change::Waiting& waiting : std::exchange(change.waiting, {}))
     waiting(why);
 }

@@ -9,6 +9,7 @@
 #include "txn/coordinator/coordinator_core.h"
 #include "txn/records/name_partition.h"
 #include "txn/records/offset_records.h"
+#include "txn/store/internal_logs.h"
 
 namespace oncelog {
 namespace {
@@ -46,9 +47,9 @@ void CoordinatorCore::init_producer(const InitProducer& request,
     return;
   }
   if (request.timeout_ms < 1 || request.timeout_ms > options_.timeout_max_ms) {
-    done(make_error(
-        ErrorCode::kInvalidTransactionTimeout,
-        "the transaction timeout is not in 1.." + std::to_string(options_.timeout_max_ms) + " ms"));
+    done(make_error(ErrorCode::kInvalidTransactionTimeout,
+                    "transaction timeout " + std::to_string(request.timeout_ms) + " is not in 1.." +
+                        std::to_string(options_.timeout_max_ms) + " ms"));
     return;
   }
   init(request, request.expected ? request.expected->epoch : kNoProducerEpoch, done);
@@ -161,7 +162,7 @@ void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
   for (const TopicPartition& partition : partitions) {
     if (!status.ok()) break;
     if (store_.find(partition).exists) continue;
-    status = make_error(ErrorCode::kNotFound, "no such log").at(to_string(partition));
+    status = make_error(ErrorCode::kNotFound, "partition does not exist").at(to_string(partition));
   }
   const bool open = known.record.state == TransactionState::kOngoing;
   if (!status.ok() || partitions.empty() || (open && has_partitions(known.record, partitions))) {
@@ -177,12 +178,36 @@ void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
                });
 }
 
+/// Determined on use, because the offset store may create its logs after the coordinator opens. A
+/// wrong count would send the marker to a log that does not hold the group's offsets.
+Result<std::int32_t> CoordinatorCore::offsets_partition_count() {
+  const auto exists = [this](std::int32_t partition) {
+    return store_.find({std::string(kOffsetsLogTopic), partition}).exists;
+  };
+  if (exists(offsets_partitions_ - 1) && !exists(offsets_partitions_)) return offsets_partitions_;
+  const std::int32_t configured = options_.offsets_partitions;
+  const bool automatic = configured == kPartitionsFromDirectory;
+  const std::int32_t stored = stored_partition_count(
+      store_.logs(), kOffsetsLogTopic, automatic ? kDefaultInternalPartitions : configured);
+  if (!automatic && stored != configured) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "offsets_partitions is " + std::to_string(configured) +
+                          ", but __consumer_offsets has " + std::to_string(stored) + " partitions");
+  }
+  offsets_partitions_ = stored;
+  return stored;
+}
+
 void CoordinatorCore::add_offsets(const TransactionalProducer& producer, const std::string& group,
                                   const Answer<TopicPartition>& done) {
-  const std::optional<std::int32_t> partition =
-      partition_of_name(group, options_.offsets_partitions);
+  const Result<std::int32_t> count = offsets_partition_count();
+  if (!count.ok()) {
+    done(count.error());
+    return;
+  }
+  const std::optional<std::int32_t> partition = partition_of_name(group, *count);
   if (!partition) {
-    done(make_error(ErrorCode::kInvalidArgument, "a group's name is valid UTF-8"));
+    done(make_error(ErrorCode::kInvalidArgument, "group id must be valid UTF-8"));
     return;
   }
   const TopicPartition log{std::string(kOffsetsLogTopic), *partition};
@@ -216,7 +241,8 @@ void CoordinatorCore::begin_write(const TransactionalProducer& producer,
   }
   const std::shared_ptr<LogCore> log = store_.find(partition).open;
   if (log == nullptr) {
-    done(make_error(ErrorCode::kNotFound, "no such log is open").at(to_string(partition)));
+    done(make_error(ErrorCode::kNotFound, "partition does not exist or is not open")
+             .at(to_string(partition)));
     return;
   }
   const Result<VerificationToken> guard = log->start_verification(
@@ -248,17 +274,19 @@ Status CoordinatorCore::verify(const TransactionalProducer& producer,
   const TxnLogValue& record = id->second.record;
   ONCELOG_TRY(check_producer(record, producer));
   if (is_prepared(record.state)) {
-    return make_error(ErrorCode::kConcurrentTransactions, "the transaction is being ended");
+    return make_error(ErrorCode::kConcurrentTransactions, "the transaction is still completing");
   }
   if (record.state == TransactionState::kOngoing && has_partitions(record, partitions)) return {};
-  return make_error(ErrorCode::kTransactionAbortable, "a partition is not in the transaction");
+  return make_error(ErrorCode::kTransactionAbortable,
+                    "a partition was not added to the transaction");
 }
 
 Result<TransactionInfo> CoordinatorCore::describe(const std::string& transactional_id) {
   ONCELOG_TRY_ASSIGN(const NamedId* const id,
                      find(transactional_id, ErrorCode::kTransactionalIdNotFound));
   if (id->second.record.producer_id != kNoProducerId) return info_of(*id);
-  return make_error(ErrorCode::kTransactionalIdNotFound, "the transactional id is being made");
+  return make_error(ErrorCode::kTransactionalIdNotFound,
+                    "the transactional id is still being initialized");
 }
 
 Result<std::vector<TransactionInfo>> CoordinatorCore::list() const {

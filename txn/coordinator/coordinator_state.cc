@@ -60,10 +60,10 @@ class StateReader {
       return not_understood(log, record.offset, id.error().message);
     }
     if (partition_of_name(*id, partitions_) != partition_) {
-      return make_error(ErrorCode::kInvalidArgument, "the transaction log does not have " +
-                                                         std::to_string(partitions_) +
-                                                         " partitions: transactional id \"" + *id +
-                                                         "\" is in " + std::to_string(partition_))
+      return make_error(ErrorCode::kInvalidArgument,
+                        "wrong partition count " + std::to_string(partitions_) +
+                            " for __transaction_state: transactional id \"" + *id +
+                            "\" is stored in partition " + std::to_string(partition_))
           .at(log.directory())
           .with_offset(record.offset);
     }
@@ -75,7 +75,8 @@ class StateReader {
     if (!value.ok()) return not_understood(log, record.offset, value.error().message);
     const bool is_stored_state = value->state <= TransactionState::kCompleteAbort;
     if (!is_stored_state || value->producer_id < 0 || value->producer_epoch < 0) {
-      return not_understood(log, record.offset, "a transactional id has an impossible state");
+      return not_understood(log, record.offset,
+                            "invalid state for transactional id \"" + *id + '"');
     }
     if (*id == kProducerIdsKey) {
       last_producer_id_ = std::max(last_producer_id_, value->producer_id - 1);

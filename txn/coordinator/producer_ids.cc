@@ -32,7 +32,7 @@ void ProducerIds::reserve() {
   saving_ = true;
   const ProducerId begin = std::max(next_, reserved_end_);
   if (begin > kLastId - kBlockIds) {
-    on_saved(begin, make_error(ErrorCode::kCoordinatorLoading, "no producer ids are left"));
+    on_saved(begin, make_error(ErrorCode::kCoordinatorLoading, "producer ids are exhausted"));
     return;
   }
   const ProducerId end = begin + kBlockIds;
@@ -45,7 +45,7 @@ void ProducerIds::on_saved(ProducerId end, const Status& saved) {
   if (!saved.ok()) {
     for (const Answer& done : waiting) {
       done(make_error(ErrorCode::kCoordinatorLoading,
-                      "no producer id can be given: " + saved.error().message));
+                      "cannot allocate a producer id: " + saved.error().message));
     }
     return;
   }

@@ -5,21 +5,19 @@
 
 #include "txn/coordinator/coordinator_core.h"
 #include "txn/shard/shard_calls.h"
+#include "txn/store/internal_logs.h"
 
 namespace oncelog {
 namespace {
 
-constexpr std::int32_t kPartitionsMax = 1000;
-
 Status check_options(const CoordinatorOptions& options) {
-  const auto is_count = [](std::int32_t partitions) {
-    return partitions >= 1 && partitions <= kPartitionsMax;
-  };
-  if (!is_count(options.partitions) || !is_count(options.offsets_partitions)) {
-    return make_error(ErrorCode::kInvalidArgument, "a count of partitions is not in 1..1000");
-  }
+  ONCELOG_TRY(check_internal_partitions("partitions", options.partitions));
+  ONCELOG_TRY(check_internal_partitions("offsets_partitions", options.offsets_partitions));
   if (options.timeout_max_ms < 1 || options.id_expiration_ms < 1) {
-    return make_error(ErrorCode::kInvalidArgument, "timeout_max_ms or id_expiration_ms is below 1");
+    return make_error(ErrorCode::kInvalidArgument,
+                      "timeout_max_ms and id_expiration_ms must be at least 1, got " +
+                          std::to_string(options.timeout_max_ms) + " and " +
+                          std::to_string(options.id_expiration_ms));
   }
   return {};
 }
@@ -28,16 +26,19 @@ Status check_options(const CoordinatorOptions& options) {
 
 Result<std::shared_ptr<TransactionCoordinator>> TransactionCoordinator::open(
     const std::shared_ptr<Store>& store, const CoordinatorOptions& options) {
+  if (store == nullptr) return make_error(ErrorCode::kInvalidArgument, "store must not be null");
   ONCELOG_TRY(check_options(options));
+  CoordinatorOptions resolved = options;
+  resolved.partitions = resolve_partition_count(*store, kTransactionLogTopic, options.partitions);
   const std::shared_ptr<StoreCore> store_core = StoreCore::of(*store);
-  const auto core = std::make_shared<CoordinatorCore>(*store_core, options);
+  const auto core = std::make_shared<CoordinatorCore>(*store_core, resolved);
   // One that was let go of ends behind the back of who did that.
   if (const std::shared_ptr<StoreWatcher> before = store_core->watcher()) {
     ONCELOG_TRY(wait_for_status(store_core->shard(),
                                 [&](Done done) { before->wait_for_end(std::move(done)); }));
   }
   ONCELOG_TRY(store_core->watch(core));
-  Result<LoadedState> state = load_coordinator_state(*store_core, options.partitions);
+  Result<LoadedState> state = load_coordinator_state(*store_core, resolved.partitions);
   if (!state.ok()) {
     store_core->unwatch(*core);
     return std::move(state).error();

@@ -115,7 +115,7 @@ TxnLogValue initialised(const TxnLogValue& record, const ProducerIdentity& next,
 
 Status check_producer(const TxnLogValue& record, const TransactionalProducer& producer) {
   if (producer.transaction_version != 1 && producer.transaction_version != 2) {
-    return make_error(ErrorCode::kInvalidArgument, "transaction_version is 1 or 2");
+    return make_error(ErrorCode::kInvalidArgument, "transaction_version must be 1 or 2");
   }
   if (producer.identity.id != record.producer_id) {
     return make_error(

@@ -10,6 +10,14 @@ constexpr std::int64_t kOffsetsPageBytes = 1 << 20;
 /// A batch of removals ends here; one key more fits into any log's largest batch.
 constexpr std::size_t kRemovalBytes = 64 << 10;
 
+/// Whether `now` is `before` plus newly rolled segments.
+bool extends_segments(const std::shared_ptr<const SegmentList>& before,
+                      const std::shared_ptr<const SegmentList>& now) {
+  if (before == now) return true;
+  return before && now && before->segments.size() <= now->segments.size() &&
+         std::equal(before->segments.begin(), before->segments.end(), now->segments.begin());
+}
+
 }  // namespace
 
 Status OffsetLog::look(const std::function<void(const OffsetTable&)>& look) {
@@ -19,31 +27,14 @@ Status OffsetLog::look(const std::function<void(const OffsetTable&)>& look) {
   return {};
 }
 
-/// Behind a cut the offsets are given again, to other records: what the table has of the old ones
-/// goes. Removals from the front and compaction may look like a cut, and cost one more read.
-Status OffsetLog::begin_anew_if_cut(const Marks& marks) {
-  if (marks.generation == generation_) return {};
-  if (last_) {
-    bool there =
-        last_->base_offset >= marks.log_start && last_->next_offset() <= marks.high_watermark;
-    if (there) {
-      const FetchRequest request{.offset = last_->base_offset, .bytes_max = 1};
-      const Result<FetchPage> page = core_->fetch(request, buffer_);
-      if (!page.ok()) return page.error();
-      there = !page->batches().empty() && page->batches().front().header() == *last_;
-    }
-    if (!there) {
-      table_ = OffsetTable();
-      next_ = 0;
-      damage_ = {};
-      last_.reset();
-    }
-  }
-  generation_ = marks.generation;
-  return {};
+void OffsetLog::reset_table() {
+  table_ = OffsetTable();
+  next_ = 0;
+  damage_ = {};
 }
 
 Status OffsetLog::read_on() {
+  std::shared_ptr<const SegmentList> segments = core_->view().segments();
   FetchRequest request;
   request.bytes_max = kOffsetsPageBytes;
   request.verify_crc = true;
@@ -51,21 +42,25 @@ Status OffsetLog::read_on() {
     const Marks marks = core_->view().marks();
     if (!marks.open)
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(log_.directory());
-    ONCELOG_TRY(begin_anew_if_cut(marks));
+    if (std::exchange(generation_, marks.generation) != marks.generation) reset_table();
     if (!damage_.ok()) return damage_;
     next_ = std::max(next_, marks.log_start);
     if (next_ >= marks.high_watermark) return {};
     request.offset = next_;
     const Result<FetchPage> page = core_->fetch(request, buffer_);
     if (!page.ok()) return page.error();
-    if (core_->view().generation() != marks.generation) continue;  // it may be of another log now
+    // A new segment list is published just before the generation moves, so check both.
+    const auto before = std::exchange(segments, core_->view().segments());
+    if (core_->view().generation() != marks.generation || !extends_segments(before, segments)) {
+      reset_table();
+      continue;
+    }
     for (const RecordBatchView& batch : page->batches()) {
-      last_ = batch.header();
       const Status applied = table_.apply(batch);
       if (applied.ok()) continue;
       // Whoever went on without it would send a group back to where it was long ago.
       damage_ = make_error(ErrorCode::kDamaged,
-                           "a committed offset cannot be understood: " + applied.error().message)
+                           "cannot decode offset commit record: " + applied.error().message)
                     .at(log_.directory())
                     .with_offset(applied.error().offset);
       return damage_;

@@ -2,7 +2,11 @@
 //
 // The table is only ever made by reading the log on, up to its high watermark, when somebody asks.
 // So there is one way to know what counts: for a commit of our own, for a marker that a coordinator
-// wrote, after a crash, and in a log that Kafka wrote. One that was cut is read anew.
+// wrote, after a crash, and in a log that Kafka wrote.
+//
+// The table is rebuilt whenever the log loses records. Truncation reuses offsets, and compaction
+// can remove a marker or tombstone that the table has not read yet, although it holds the records
+// that the marker or tombstone applies to.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +15,6 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -59,18 +62,17 @@ class OffsetLog {
 
  private:
   Status read_on();
-  Status begin_anew_if_cut(const Marks& marks);
+  void reset_table();
   Status append_removals(const Keys& keys, TimestampMs now_ms);
 
   const std::shared_ptr<LogCore> core_;
   Log log_;
   std::mutex mutex_;
-  OffsetTable table_;                // guarded by mutex_
-  Offset next_ = 0;                  // guarded by mutex_: what is below is in the table
-  std::optional<BatchHeader> last_;  // guarded by mutex_: of the last batch in the table
-  std::uint64_t generation_ = 0;     // guarded by mutex_: of the log, when `last_` was there
-  Status damage_;                    // guarded by mutex_
-  FetchBuffer buffer_;               // guarded by mutex_
+  OffsetTable table_;             // guarded by mutex_
+  Offset next_ = 0;               // guarded by mutex_: what is below is in the table
+  std::uint64_t generation_ = 0;  // guarded by mutex_: log generation the table was read from
+  Status damage_;                 // guarded by mutex_
+  FetchBuffer buffer_;            // guarded by mutex_
   std::map<std::string, std::size_t> committing_;  // guarded by mutex_
 };
 

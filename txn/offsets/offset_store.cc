@@ -19,14 +19,16 @@ namespace {
 constexpr std::size_t kNameBytesMax = 32'767;  // what an int16 length can say
 
 Status check_options(const OffsetStoreOptions& options) {
-  if (options.partitions < 1 || options.partitions > kInternalPartitionsMax) {
-    return make_error(ErrorCode::kInvalidArgument, "the count of partitions is not in 1..1000");
-  }
+  ONCELOG_TRY(check_internal_partitions("partitions", options.partitions));
   const bool metadata_fits =
       options.metadata_bytes_max >= 0 && options.metadata_bytes_max <= std::int64_t{kNameBytesMax};
-  if (!metadata_fits || options.retention_ms < 1) {
-    return make_error(ErrorCode::kInvalidArgument,
-                      "metadata_bytes_max is not in 0..32767, or retention_ms is below 1");
+  if (!metadata_fits) {
+    return make_error(ErrorCode::kInvalidArgument, "metadata_bytes_max must be in 0..32767, got " +
+                                                       std::to_string(options.metadata_bytes_max));
+  }
+  if (options.retention_ms < 1) {
+    return make_error(ErrorCode::kInvalidArgument, "retention_ms must be at least 1, got " +
+                                                       std::to_string(options.retention_ms));
   }
   return {};
 }
@@ -99,11 +101,11 @@ Status OffsetStoreCore::open() {
         const Status read = log->look([&](const OffsetTable& table) {
           const auto check = [&](const std::string& group) {
             if (partition_of_name(group, options_.partitions) == partition) return;
-            status =
-                make_error(ErrorCode::kInvalidArgument,
-                           "the offsets log does not have " + std::to_string(options_.partitions) +
-                               " partitions: group \"" + group + "\" is here")
-                    .at(core->directory());
+            status = make_error(ErrorCode::kInvalidArgument,
+                                "wrong partition count " + std::to_string(options_.partitions) +
+                                    " for __consumer_offsets: group \"" + group +
+                                    "\" is stored in partition " + std::to_string(partition))
+                         .at(core->directory());
           };
           for (const auto& [group, places] : table.groups())
             check(group);
@@ -117,7 +119,8 @@ Status OffsetStoreCore::open() {
 Result<std::int32_t> OffsetStoreCore::partition_of(const std::string& group) const {
   const auto partition = partition_of_name(group, options_.partitions);
   if (partition && !group.empty() && group.size() <= kNameBytesMax) return *partition;
-  return make_error(ErrorCode::kInvalidArgument, "a group's name has 1 to 32767 bytes of UTF-8");
+  return make_error(ErrorCode::kInvalidArgument,
+                    "group id must be 1 to 32767 bytes of valid UTF-8");
 }
 
 Result<OffsetLog*> OffsetStoreCore::log_of(const std::string& group) const {
@@ -151,7 +154,9 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
   for (const GroupOffset& offset : offsets) {
     ONCELOG_TRY(check_topic_name(offset.partition.topic));
     if (offset.offset < 0 || offset.partition.partition < 0) {
-      return make_error(ErrorCode::kInvalidArgument, "an offset or a partition is negative");
+      return make_error(ErrorCode::kInvalidArgument, "negative offset or partition: offset " +
+                                                         std::to_string(offset.offset) + " for " +
+                                                         to_string(offset.partition));
     }
     if (static_cast<std::int64_t>(offset.metadata.size()) > options_.metadata_bytes_max) {
       return make_error(ErrorCode::kOffsetMetadataTooLarge,
@@ -222,8 +227,11 @@ Status send_group_and_wait(Result<OffsetStoreCore::Prepared> prepared) {
 
 Result<std::shared_ptr<OffsetStore>> OffsetStore::open(const std::shared_ptr<Store>& store,
                                                        const OffsetStoreOptions& options) {
+  if (store == nullptr) return make_error(ErrorCode::kInvalidArgument, "store must not be null");
   ONCELOG_TRY(check_options(options));
-  const auto core = std::make_shared<OffsetStoreCore>(StoreCore::of(*store), options);
+  OffsetStoreOptions resolved = options;
+  resolved.partitions = resolve_partition_count(*store, kOffsetsLogTopic, options.partitions);
+  const auto core = std::make_shared<OffsetStoreCore>(StoreCore::of(*store), resolved);
   ONCELOG_TRY(core->open());
   return std::make_shared<OffsetStore>(core);
 }
@@ -276,9 +284,9 @@ Result<std::vector<GroupOffset>> OffsetStore::stable_offsets(const std::string& 
   ONCELOG_TRY_ASSIGN(std::vector<GroupOffset> out, offsets(group));
   for (const GroupOffset& offset : out) {
     if (!offset.pending) continue;
-    return make_error(ErrorCode::kUnstableOffsetCommit, "an open transaction has an offset of " +
-                                                            to_string(offset.partition) +
-                                                            " for group \"" + group + '"');
+    return make_error(ErrorCode::kUnstableOffsetCommit,
+                      "an open transaction has a pending offset commit on " +
+                          to_string(offset.partition) + " for group \"" + group + '"');
   }
   return out;
 }
@@ -362,10 +370,10 @@ Result<std::vector<GroupMetadata>> OffsetStore::stored_groups() {
         if (group.ok()) {
           out.push_back(*std::move(group));
         } else {
-          understood = make_error(ErrorCode::kDamaged,
-                                  "the record of group \"" + name +
-                                      "\" cannot be understood: " + group.error().message)
-                           .at(log->log().directory());
+          understood =
+              make_error(ErrorCode::kDamaged, "the record of group \"" + name +
+                                                  "\" cannot be decoded: " + group.error().message)
+                  .at(log->log().directory());
         }
       }
     }));

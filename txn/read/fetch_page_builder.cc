@@ -1,12 +1,9 @@
-// Fetch pages: collecting batches, and showing an application what it may see of them.
+// Fetch pages: collecting batches.
 #include "txn/read/fetch_page_builder.h"
 
 #include <algorithm>
 #include <functional>
-#include <unordered_set>
 #include <utility>
-
-#include "oncelog/control_record.h"
 
 #include "storage/base/assert.h"
 #include "storage/format/legacy_batch.h"
@@ -112,47 +109,9 @@ FetchPage FetchPageBuilder::finish() {
   page.verdicts_ = buffer_.verdicts_;
   page.aborted_ = buffer_.aborted_;
   page.file_ranges_ = std::move(ranges_);
+  page.isolation_ = request_.isolation;
   page.bytes = stored_bytes_;
   return page;
-}
-
-Result<std::vector<VisibleRecord>> visible_records(const FetchPage& page, Offset from,
-                                                   Isolation isolation,
-                                                   std::vector<Records>& storage,
-                                                   const DecompressLimits& limits) {
-  // FETCH.md 4: a transaction joins the set when its first offset is reached and leaves it with its
-  // abort marker, so that one producer can abort several times within a page.
-  std::vector<AbortedRange> starting(page.aborted().begin(), page.aborted().end());
-  std::reverse(starting.begin(), starting.end());  // lowest first offset at the back
-  std::unordered_set<ProducerId> aborted;
-  std::vector<VisibleRecord> visible;
-  storage.clear();
-  storage.reserve(page.batches().size());
-  for (const RecordBatchView& batch : page.batches()) {
-    const BatchHeader& header = batch.header();
-    if (isolation == Isolation::kReadCommitted && header.has_producer()) {
-      while (!starting.empty() && starting.back().first_offset <= header.last_offset()) {
-        aborted.insert(starting.back().producer_id);
-        starting.pop_back();
-      }
-    }
-    const bool hidden = header.is_transactional() && aborted.contains(header.producer_id) &&
-                        isolation == Isolation::kReadCommitted && !header.is_control();
-    if (hidden || (!header.is_control() && header.last_offset() < from)) continue;
-    Result<Records> records = read_records(batch, limits);
-    if (!records.ok()) return std::move(records).error().with_offset(header.base_offset);
-    if (header.is_control()) {
-      if (records->records.empty()) continue;  // emptied by compaction
-      const Result<ControlType> type = decode_control_type(records->records.front().key);
-      if (type.ok() && *type == ControlType::kAbort) aborted.erase(header.producer_id);
-      continue;
-    }
-    storage.push_back(std::move(records).value());
-    for (const RecordView& record : storage.back().records) {
-      if (record.offset >= from) visible.push_back({&batch, record});
-    }
-  }
-  return visible;
 }
 
 }  // namespace oncelog

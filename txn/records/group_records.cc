@@ -61,8 +61,8 @@ Result<GroupMetadata> decode_group_value(std::string group, std::span<const std:
   MessageReader in(bytes, MessageForm::kPlain);
   const auto version = in.integer<std::int16_t>();
   if (version < 0 || version > kFlexibleGroupVersion) {
-    return make_error(ErrorCode::kUnsupportedFormat,
-                      "group version " + std::to_string(version) + " of the offsets log");
+    return make_error(ErrorCode::kUnsupportedFormat, "group version " + std::to_string(version) +
+                                                         " in __consumer_offsets is not supported");
   }
   if (version >= kFlexibleGroupVersion) in.set_form(MessageForm::kFlexible);
   out.protocol_type = in.string();
@@ -74,7 +74,7 @@ Result<GroupMetadata> decode_group_value(std::string group, std::span<const std:
   for (std::size_t i = 0; i < count && !in.failed(); ++i)
     out.members.push_back(read_member(in, version));
   in.tagged_fields();
-  ONCELOG_TRY(in.finish("group of the offsets log"));
+  ONCELOG_TRY(in.finish("__consumer_offsets group metadata"));
   return out;
 }
 

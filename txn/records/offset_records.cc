@@ -15,9 +15,9 @@ constexpr std::int16_t kFlexibleVersion = 4;
 constexpr std::uint32_t kTopicIdTag = 0;
 
 Error unknown_version(std::string_view what, std::int16_t version) {
-  return make_error(
-      ErrorCode::kUnsupportedFormat,
-      std::string(what) + " version " + std::to_string(version) + " of the offsets log");
+  return make_error(ErrorCode::kUnsupportedFormat, std::string(what) + " version " +
+                                                       std::to_string(version) +
+                                                       " in __consumer_offsets is not supported");
 }
 
 MessageForm offset_value_form(std::int16_t version) {
@@ -60,7 +60,7 @@ Result<OffsetLogKey> decode_offset_log_key(std::span<const std::byte> bytes) {
     key.partition.topic = in.string();
     key.partition.partition = in.integer<std::int32_t>();
   }
-  ONCELOG_TRY(in.finish("key of the offsets log"));
+  ONCELOG_TRY(in.finish("__consumer_offsets key"));
   return key;
 }
 
@@ -97,7 +97,7 @@ Result<OffsetLogValue> decode_offset_log_value(std::span<const std::byte> bytes)
   std::vector<TaggedField> fields = in.tagged_fields();
   value.topic_id = read_topic_id(in, fields);
   value.unknown_fields = std::move(fields);
-  ONCELOG_TRY(in.finish("value of the offsets log"));
+  ONCELOG_TRY(in.finish("__consumer_offsets value"));
   return value;
 }
 

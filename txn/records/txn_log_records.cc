@@ -104,11 +104,12 @@ Result<std::string> decode_txn_log_key(std::span<const std::byte> key) {
   MessageReader in(key, MessageForm::kPlain);
   const auto version = in.integer<std::int16_t>();
   if (!in.failed() && version != kKeyVersion) {
-    return make_error(ErrorCode::kUnsupportedFormat,
-                      "key version " + std::to_string(version) + " of the transaction log");
+    return make_error(
+        ErrorCode::kUnsupportedFormat,
+        "key version " + std::to_string(version) + " in __transaction_state is not supported");
   }
   std::string transactional_id = in.string();
-  ONCELOG_TRY(in.finish("key of the transaction log"));
+  ONCELOG_TRY(in.finish("__transaction_state key"));
   return transactional_id;
 }
 
@@ -133,7 +134,8 @@ Result<TxnLogValue> decode_txn_log_value(std::span<const std::byte> bytes) {
   value.version = in.integer<std::int16_t>();
   if (value.version < 0 || value.version > kLastVersion) {
     return make_error(ErrorCode::kUnsupportedFormat,
-                      "value version " + std::to_string(value.version) + " of the transaction log");
+                      "value version " + std::to_string(value.version) +
+                          " in __transaction_state is not supported");
   }
   in.set_form(form_of(value.version));
   value.producer_id = in.integer<ProducerId>();
@@ -148,7 +150,7 @@ Result<TxnLogValue> decode_txn_log_value(std::span<const std::byte> bytes) {
   value.next_producer_id = in.integer_of(fields, kNextProducerIdTag, kNoProducerId);
   value.client_transaction_version = in.integer_of<std::int16_t>(fields, kClientVersionTag, 0);
   value.unknown_fields = std::move(fields);
-  ONCELOG_TRY(in.finish("value of the transaction log"));
+  ONCELOG_TRY(in.finish("__transaction_state value"));
   return value;
 }
 

@@ -1,6 +1,7 @@
 // Opening the logs of internal topics.
 #include "txn/store/internal_logs.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,6 +39,40 @@ Status open_all(StoreCore& store, const std::vector<TopicPartition>& names) {
 
 }  // namespace
 
+Status check_internal_partitions(std::string_view option, std::int32_t partitions) {
+  if (partitions == kPartitionsFromDirectory) return {};
+  if (partitions >= 1 && partitions <= kInternalPartitionsMax) return {};
+  return make_error(ErrorCode::kInvalidArgument, std::string(option) + " must be in 1.." +
+                                                     std::to_string(kInternalPartitionsMax) +
+                                                     ", got " + std::to_string(partitions));
+}
+
+std::int32_t stored_partition_count(const std::vector<LogSummary>& logs, std::string_view topic,
+                                    std::int32_t fallback) {
+  std::int32_t present = 0;
+  std::int32_t end = 0;
+  for (const LogSummary& log : logs) {
+    // `open_internal_logs` reports partitions past the limit.
+    if (log.name.topic != topic || log.name.partition >= kInternalPartitionsMax) continue;
+    ++present;
+    end = std::max(end, log.name.partition + 1);
+  }
+  return present > 0 && present == end ? end : std::max(end, fallback);
+}
+
+std::int32_t resolve_partition_count(const Store& store, std::string_view topic,
+                                     std::int32_t requested) {
+  if (requested != kPartitionsFromDirectory) return requested;
+  const std::int32_t stored =
+      stored_partition_count(store.logs(), topic, kDefaultInternalPartitions);
+  for (const DataDirSummary& directory : store.data_dirs()) {
+    // The highest partitions may be stored there.
+    if (directory.state == DataDirSummary::State::kFailed)
+      return std::max(stored, kDefaultInternalPartitions);
+  }
+  return stored;
+}
+
 LogOptions internal_log_options() {
   LogOptions options;
   options.segment_bytes = kSegmentBytes;
@@ -61,7 +96,14 @@ Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t
     TopicPartition name{std::string(topic), partition};
     (store.find(name).exists ? present : missing).push_back(std::move(name));
   }
-  for (const std::vector<TopicPartition>& names : {present, missing}) {
+  // The highest partition is created first, so that an interrupted creation leaves a gap and is not
+  // mistaken for a complete topic with fewer partitions.
+  std::vector<TopicPartition> highest;
+  if (!missing.empty()) {
+    highest.push_back(std::move(missing.back()));
+    missing.pop_back();
+  }
+  for (const std::vector<TopicPartition>& names : {present, highest, missing}) {
     ONCELOG_TRY(open_all(store, names));
     for (const TopicPartition& name : names) {
       const std::shared_ptr<LogCore> log = store.find(name).open;

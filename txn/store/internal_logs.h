@@ -5,9 +5,12 @@
 #include <functional>
 #include <memory>
 #include <string_view>
+#include <vector>
 
+#include "oncelog/internal_partitions.h"
 #include "oncelog/log_options.h"
 #include "oncelog/result.h"
+#include "oncelog/store.h"
 
 #include "txn/log/log_core.h"
 #include "txn/store/store_core.h"
@@ -16,6 +19,18 @@ namespace oncelog {
 
 /// Most partitions that an internal topic may have here.
 inline constexpr std::int32_t kInternalPartitionsMax = 1000;
+
+/// kInvalidArgument, naming `option`, unless `partitions` is in range or kPartitionsFromDirectory.
+Status check_internal_partitions(std::string_view option, std::int32_t partitions);
+
+/// The partition count that the stored logs of `topic` imply. Partitions 0 to N-1 without a gap
+/// imply N. Any other set implies `fallback`, or more if a higher partition exists.
+std::int32_t stored_partition_count(const std::vector<LogSummary>& logs, std::string_view topic,
+                                    std::int32_t fallback);
+
+/// Returns `requested`, or for kPartitionsFromDirectory the count to open `topic` with.
+std::int32_t resolve_partition_count(const Store& store, std::string_view topic,
+                                     std::int32_t requested);
 
 /// As Kafka creates these topics: compacted, never compressed, each record durable before it
 /// counts.

@@ -4,6 +4,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   ../offsets/offset_table_test.cc
   client_limits_test.cc
   consumer_test.cc
+  exactly_once_test.cc
   producer_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)
 

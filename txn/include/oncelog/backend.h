@@ -1,4 +1,4 @@
-// What producers and consumers work on.
+// The components that producers and consumers use.
 #pragma once
 
 #include <memory>
@@ -9,11 +9,11 @@
 
 namespace oncelog {
 
-/// A store whose logs are open, and what of its parts a client needs. A plain value.
+/// A store with open logs, and the optional components built on it.
 struct Backend {
   std::shared_ptr<Store> store = nullptr;
-  std::shared_ptr<TransactionCoordinator> coordinator = nullptr;  ///< producers need it
-  std::shared_ptr<OffsetStore> offsets = nullptr;  ///< who commits or asks for offsets needs it
+  std::shared_ptr<TransactionCoordinator> coordinator = nullptr;  ///< required by producers
+  std::shared_ptr<OffsetStore> offsets = nullptr;  ///< required to commit or read offsets
 };
 
 }  // namespace oncelog

@@ -1,8 +1,8 @@
-// A consumer of partitions that it is told: positions, long polls, committed records.
+// A consumer of explicitly assigned partitions.
 //
-//   auto consumer = oncelog::Consumer::open({store, nullptr, offsets}, {{"orders", 0}}, {.group =
-//   "g"}); auto records = (*consumer)->poll(1000); for (const oncelog::ConsumedRecord& one :
-//   *records) use(*one.partition, one.record);
+//   auto consumer = oncelog::Consumer::open(backend, {{"orders", 0}}, {.group = "g"});
+//   auto records = (*consumer)->poll(1000);
+//   for (const oncelog::ConsumedRecord& one : *records) use(*one.partition, one.record);
 //   (*consumer)->commit();
 #pragma once
 
@@ -22,14 +22,14 @@ namespace oncelog {
 
 class ConsumerCore;
 
-/// Where a partition is read from when nothing says where, or what said so is gone.
+/// auto.offset.reset: the position to use without a committed offset, or when it is out of range.
 enum class OffsetReset : std::uint8_t { kEarliest, kLatest };
 
 struct ConsumerOptions {
   Isolation isolation = Isolation::kReadCommitted;
-  std::string group = {};  ///< begins where this group has committed; empty: as `reset` says
+  std::string group = {};  ///< start at this group's committed offsets; empty: use `reset`
   OffsetReset reset = OffsetReset::kEarliest;
-  std::int64_t bytes_max = 1 << 20;  ///< of one partition in one poll; one batch may have more
+  std::int64_t bytes_max = 1 << 20;  ///< per partition and poll; one batch may exceed it
 };
 
 /// Borrows the consumer's memory: valid until its next call that is not const.
@@ -41,8 +41,13 @@ struct ConsumedRecord {
 /// THREADS  one at a time.
 class Consumer {
  public:
-  /// kUnstableOffsetCommit: a transaction of the group's last consumer is open; it ends when the
-  /// next producer of its name is opened. kNotOpen: a log is not open in the store.
+  /// Assigns `partitions` to a new consumer. A partition listed more than once is assigned once.
+  /// Errors:
+  /// - kInvalidArgument: `backend.store` is null, or `group` is set and `backend.offsets` is null.
+  /// - kNotOpen: a partition's log is not open.
+  /// - kUnstableOffsetCommit: an open transaction has offsets of the group. Opening a producer with
+  ///   its transactional id ends it.
+  /// - Those of OffsetStore::offsets.
   static Result<std::unique_ptr<Consumer>> open(const Backend& backend,
                                                 const std::vector<TopicPartition>& partitions,
                                                 const ConsumerOptions& options = {});
@@ -51,17 +56,25 @@ class Consumer {
   Consumer& operator=(const Consumer&) = delete;
   ~Consumer();
 
-  /// The next records of all partitions, in each one's order. When there are none it waits for them
-  /// up to `timeout_ms`; with Driver::kCaller somebody has to call `Store::poll` meanwhile. Nothing
-  /// after that time. The positions are behind what was returned. Errors: as Log::fetch and `when`.
+  /// Returns the next records, in order within each partition, and advances the positions past
+  /// them. Waits up to `timeout_ms` for records, then returns an empty span. With Driver::kCaller,
+  /// another thread must call `Store::poll` during the wait.
+  /// Errors:
+  /// - Those of Log::fetch, Log::when and `read_records`. If other partitions have records, the
+  ///   error is deferred to the next call.
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms = 0);
 
-  /// Where each partition goes on, as Producer::send_offsets and OffsetStore::commit take it.
+  /// The next offset of each partition, for Producer::send_offsets or OffsetStore::commit.
   std::vector<GroupOffset> positions() const;
-  /// Goes on elsewhere. kNotFound: the partition is not one of this consumer's.
+  /// Sets a partition's position.
+  /// Errors:
+  /// - kNotFound: the partition is not assigned to this consumer.
   Status seek(const TopicPartition& partition, Offset offset);
   Status seek(const TopicPartition& partition, OffsetReset where);
   /// Commits the positions for the group.
+  /// Errors:
+  /// - kInvalidArgument: the consumer has no group.
+  /// - Those of OffsetStore::commit.
   Status commit();
 
  private:

@@ -98,6 +98,8 @@ class FetchPage {
   /// With `file_ranges_only`: the locations of the batches, in order; else empty. A page pins at
   /// most 8 segment files, so it may end before `bytes_max` is reached.
   std::span<const FileRange> file_ranges() const { return file_ranges_; }
+  /// The isolation level that the page was fetched with.
+  Isolation isolation() const { return isolation_; }
 
   Offset next_offset = 0;  ///< fetch here next; moves on even when nothing is to be delivered
   Offset log_start = 0;
@@ -113,6 +115,7 @@ class FetchPage {
   std::span<const BatchVerdict> verdicts_;
   std::span<const AbortedRange> aborted_;
   std::vector<FileRange> file_ranges_;
+  Isolation isolation_ = Isolation::kReadUncommitted;
 };
 
 /// A record that an application may see.
@@ -121,9 +124,15 @@ struct VisibleRecord {
   RecordView record;
 };
 
-/// Decodes a page for an application (FETCH.md 4): control records, records below `from` and,
-/// under kReadCommitted, aborted ones are left out. The records borrow the page and `storage`,
-/// which is replaced. Errors: as RecordReader, naming the batch's offset.
+/// Decodes a page for an application. Omits control records, records below `from` and, with
+/// kReadCommitted, aborted records. The result borrows the page and `storage`, which is replaced.
+/// To read committed records, fetch with kReadCommitted as well.
+///
+/// Errors:
+/// - kInvalidArgument: `isolation` is kReadCommitted, the page was fetched at another level, and it
+///   has data at or past the last stable offset, or transactional data without verdicts.
+/// - kMessageTooLarge: the page exceeds `limits.page_bytes_max`; fetch fewer bytes.
+/// - Those of `read_records`, with the batch's offset.
 Result<std::vector<VisibleRecord>> visible_records(const FetchPage& page, Offset from,
                                                    Isolation isolation,
                                                    std::vector<Records>& storage,

@@ -1,4 +1,4 @@
-// What a group coordinator has to know of a consumer group after a restart.
+// Consumer group state that a group coordinator persists across restarts.
 #pragma once
 
 #include <cstdint>
@@ -12,24 +12,24 @@ namespace oncelog {
 
 struct GroupMember {
   std::string id;
-  std::optional<std::string> instance_id = {};  ///< of a static member
+  std::optional<std::string> instance_id = {};  ///< group.instance.id of a static member
   std::string client_id = {};
   std::string client_host = {};
   std::int32_t rebalance_timeout_ms = 0;
   std::int32_t session_timeout_ms = 0;
-  std::string subscription = {};  ///< bytes; only the members know their form
-  std::string assignment = {};    ///< bytes, too
+  std::string subscription = {};  ///< opaque bytes
+  std::string assignment = {};    ///< opaque bytes
   friend bool operator==(const GroupMember&, const GroupMember&) = default;
 };
 
-/// Strings have at most 32,767 bytes; subscriptions and assignments fit into a batch together.
+/// Strings are limited to 32,767 bytes. The whole group must fit in one record batch.
 struct GroupMetadata {
   std::string group;
   std::string protocol_type = {};  ///< "consumer" for consumers; empty: the group only has offsets
   std::int32_t generation = 0;
-  std::optional<std::string> protocol = {};  ///< what the members agreed on
-  std::optional<std::string> leader = {};    ///< the id of a member
-  TimestampMs state_ms = kNoTimestamp;       ///< since when it is as it is; -1: not known
+  std::optional<std::string> protocol = {};  ///< selected assignment protocol
+  std::optional<std::string> leader = {};    ///< member id of the group leader
+  TimestampMs state_ms = kNoTimestamp;       ///< time of the last state change; -1: unknown
   std::vector<GroupMember> members = {};
   friend bool operator==(const GroupMetadata&, const GroupMetadata&) = default;
 };

@@ -1,4 +1,4 @@
-// Committed offsets: up to where consumer groups have read, kept in the logs __consumer_offsets-N.
+// Committed offsets of consumer groups, stored in the __consumer_offsets topic.
 //
 //   auto offsets = oncelog::OffsetStore::open(store);
 //   (*offsets)->commit("billing", {{.partition = {"orders", 0}, .offset = 42}});
@@ -14,6 +14,7 @@
 
 #include "oncelog/append.h"
 #include "oncelog/group_metadata.h"
+#include "oncelog/internal_partitions.h"
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 #include "oncelog/store.h"
@@ -24,43 +25,48 @@ namespace oncelog {
 class OffsetStoreCore;
 
 struct OffsetStoreOptions {
-  /// offsets.topic.num.partitions, 1..1000: logs that the groups are spread over. Cannot change
-  /// once they exist; the coordinator needs the same number
-  /// (CoordinatorOptions::offsets_partitions).
-  std::int32_t partitions = 50;
+  /// offsets.topic.num.partitions, 1..1000. Cannot change once the topic holds records.
+  std::int32_t partitions = kPartitionsFromDirectory;
   std::int64_t metadata_bytes_max = 4096;        ///< offset.metadata.max.bytes, 0..32,767
   std::int64_t retention_ms = 7 * 86'400'000LL;  ///< offsets.retention.minutes, here in ms; >= 1
 };
 
-/// Where a group goes on in a partition.
+/// A group's position in one partition.
 struct GroupOffset {
   TopicPartition partition = {};
-  Offset offset = kNoOffset;                  ///< the next one to read; answered -1: none committed
+  Offset offset = kNoOffset;                  ///< next offset to read; -1: none committed
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  ///< of the last record that was read
-  std::string metadata = {};                  ///< anything the group wants to remember
+  std::string metadata = {};                  ///< opaque application data
   TimestampMs commit_ms = kNoTimestamp;       ///< -1 in a commit: now
   TimestampMs expire_ms = kNoTimestamp;       ///< -1: `retention_ms` after the commit
-  bool pending = false;                       ///< answered: an open transaction has a newer one
+  bool pending = false;                       ///< output: an open transaction has a commit
 };
 
 struct OffsetCommit {
-  /// With an id the commit is part of this producer's transaction, and counts when that commits.
+  /// With a producer id, the offsets take effect when that producer's transaction commits.
   ProducerIdentity producer = {};
   VerificationToken guard = 0;  ///< from `start_verification`
 };
 
-/// What is answered is what the logs say up to their high watermark: transactions are decided by
-/// the markers in them, whoever writes those. Logs that Kafka wrote are read as well.
+/// Reads reflect the logs up to their high watermarks. Transaction markers in the logs decide
+/// transactional commits. The record format is Kafka's.
 ///
-/// Members and generations of groups are the embedder's: it checks who may commit before it calls,
-/// and may keep here what it has to know of them after a restart. ERRORS  as Log::append and
-/// Log::fetch; kInvalidArgument for a group that is empty, longer than 32,767 bytes or no UTF-8,
-/// and for a blocking call inside a callback. THREADS  as Log: any thread; callbacks run on the
-/// store's thread or in `Store::poll`.
+/// The caller manages group membership and generations, and checks that a member may commit.
+///
+/// THREADS  any. Callbacks run on the store's thread or in `Store::poll`.
+///
+/// Errors common to all functions:
+/// - kInvalidArgument: the group id is not 1 to 32,767 bytes of UTF-8, or a blocking call was made
+///   inside a callback.
+/// - kDamaged: a stored record cannot be decoded.
+/// - Those of Log::fetch for reads and Log::append for writes.
 class OffsetStore {
  public:
-  /// Opens or creates the logs and reads them. kDamaged: a record cannot be understood, and nothing
-  /// is served. kInvalidArgument: `partitions` is not what it was.
+  /// Opens or creates the topic's logs and loads them.
+  /// Errors:
+  /// - kInvalidArgument: `store` is null, an option is out of range, or `partitions` contradicts
+  ///   the stored topic.
+  /// - Those of Store::open_log.
   static Result<std::shared_ptr<OffsetStore>> open(const std::shared_ptr<Store>& store,
                                                    const OffsetStoreOptions& options = {});
   explicit OffsetStore(std::shared_ptr<OffsetStoreCore> core);
@@ -68,43 +74,52 @@ class OffsetStore {
   OffsetStore& operator=(const OffsetStore&) = delete;
   ~OffsetStore();
 
-  /// Stores offsets of a group, all or none. Answers when they are durable.
-  /// kOffsetMetadataTooLarge; in a transaction also what the log says of the producer:
-  /// kInvalidProducerEpoch, kInvalidTxnState, kConcurrentTransactions.
+  /// Commits offsets atomically. Completes when they are durable.
+  /// Errors:
+  /// - kInvalidArgument: `offsets` is empty, a topic name is invalid, or an offset or partition is
+  ///   negative.
+  /// - kOffsetMetadataTooLarge: metadata exceeds `metadata_bytes_max`.
+  /// - kInvalidProducerEpoch: the producer is fenced.
+  /// - kInvalidTxnState: the verification guard is missing or stale.
+  /// - kConcurrentTransactions: the producer's previous transaction is still completing.
   void commit(const std::string& group, const std::vector<GroupOffset>& offsets,
               const OffsetCommit& how, std::function<void(Status)> done);
   Status commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                 const OffsetCommit& how = {});
-  /// The guard for a commit in a transaction. Before `TransactionCoordinator::add_offsets`; see
-  /// Log::start_verification.
+  /// Returns the guard for a transactional commit. Call it before
+  /// `TransactionCoordinator::add_offsets`. Errors: those of Log::start_verification.
   Result<VerificationToken> start_verification(const std::string& group,
                                                const ProducerIdentity& producer,
                                                int transaction_version = 2);
 
-  /// Every partition that the group has an offset for, or a pending one, by name.
+  /// Returns the group's committed and pending offsets, sorted by partition.
   Result<std::vector<GroupOffset>> offsets(const std::string& group);
-  /// The same when nothing is pending, else kUnstableOffsetCommit: for who would otherwise read
-  /// again what a transaction that is being committed has read.
+  /// Like `offsets`, for a consumer that must not reprocess the input of a transaction that is
+  /// about to commit.
+  /// Errors:
+  /// - kUnstableOffsetCommit: an offset is pending; retry.
   Result<std::vector<GroupOffset>> stable_offsets(const std::string& group);
-  /// Groups that have offsets, by name.
+  /// Returns the ids of the groups that have offsets, sorted.
   Result<std::vector<std::string>> groups();
 
-  /// Forgets offsets of a group, pending ones too; no partition named: all of them. Answers when
-  /// that is durable. kNotFound when there are none.
+  /// Durably deletes the group's offsets for `partitions` (empty: all), including pending ones.
+  /// Errors:
+  /// - kNotFound: no offset matches.
   Status remove(const std::string& group, const std::vector<TopicPartition>& partitions = {});
-  /// Forgets offsets whose time is over, but for groups that `in_use` names (empty: none is; it
-  /// must not call this object) and those with something pending. Returns how many.
+  /// Deletes expired offsets and returns their number. Keeps pending offsets and the groups for
+  /// which `in_use` returns true. `in_use` must not call this object.
   Result<std::size_t> expire(const std::function<bool(const std::string& group)>& in_use = {});
 
-  /// Keeps a group's members and generation, in the record that a broker has for them. Answers when
-  /// it is durable. kInvalidArgument: a string is too long; kMessageTooLarge.
+  /// Durably stores a group's members and generation.
+  /// Errors:
+  /// - kInvalidArgument: a string exceeds 32,767 bytes.
+  /// - kMessageTooLarge: the record does not fit in one batch.
   void store_group(const GroupMetadata& group, std::function<void(Status)> done);
   Status store_group(const GroupMetadata& group);
-  /// Forgets that record, if there is one; the group's offsets stay.
+  /// Deletes the group's metadata record, if any. Its offsets are kept.
   void forget_group(const std::string& group, std::function<void(Status)> done);
   Status forget_group(const std::string& group);
-  /// What was stored of each group last, also by a broker, by name. kDamaged: a record cannot be
-  /// understood.
+  /// Returns the latest metadata of each group, sorted by group id.
   Result<std::vector<GroupMetadata>> stored_groups();
 
   /// The log that holds a group's offsets.

@@ -1,11 +1,10 @@
-// A producer that sends each record once, whatever fails: batches, retries, transactions.
+// An idempotent, optionally transactional producer with batching and retries.
 //
-//   auto producer = oncelog::Producer::open({store, coordinator, offsets}, {.transactional_id =
-//   "p1"});
+//   auto producer = oncelog::Producer::open(backend, {.transactional_id = "p1"});
 //   (*producer)->begin();
 //   (*producer)->send({"results", 0}, {.key = "k", .value = "v"});
 //   (*producer)->send_offsets("my-group", consumer->positions());
-//   (*producer)->commit();  // all of it counts, or nothing
+//   (*producer)->commit();  // records and offsets, atomically
 #pragma once
 
 #include <cstddef>
@@ -26,56 +25,77 @@ namespace oncelog {
 class ProducerCore;
 
 struct ProducerOptions {
-  /// Names the producer over restarts, and makes it transactional. Who opens another one of the
-  /// same name fences this one and aborts what it left open. Empty: idempotent only.
+  /// transactional.id. Opening another producer with the same id fences this one and aborts its
+  /// open transaction. Empty: idempotent only.
   std::string transactional_id = {};
   std::int32_t transaction_timeout_ms = 60'000;  ///< an open transaction is aborted after this
-  std::size_t batch_bytes = 16'384;              ///< batch.size: a batch that has this many is sent
-  /// linger.ms: records wait this long for others. There is no thread: they go out with the next
-  /// call after that, with `flush` or with `commit`. 0: `send` returns when its record is stored.
+  std::size_t batch_bytes = 16'384;              ///< batch.size
+  /// linger.ms: how long a batch waits for more records. There is no background thread: the batch
+  /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored.
   std::int64_t linger_ms = 0;
   Codec codec = Codec::kNone;
-  std::int64_t retry_ms = 100;                 ///< retry.backoff.ms, >= 1: pause between two tries
-  std::int64_t delivery_timeout_ms = 120'000;  ///< delivery.timeout.ms: pauses of one call add up
-  /// Called before each further try, with why the last one failed: says what is open by then, after
-  /// it has opened again what was closed or has failed. An error: nothing new. Empty: what was
-  /// closed or has failed is not waited for.
+  std::int64_t retry_ms = 100;                 ///< retry.backoff.ms, >= 1
+  std::int64_t delivery_timeout_ms = 120'000;  ///< delivery.timeout.ms: total backoff per call
+  /// Called with the last error before each retry. Reopens whatever is closed or failed and returns
+  /// the backend to use, or an error to keep the current one. If unset, kNotOpen, kIo and
+  /// kNotCoordinator are not retried.
   std::function<Result<Backend>(const Error& why)> reopen = nullptr;
 };
 
-/// THREADS  one at a time. Calls block; inside a completion callback of the store they are refused.
-/// ERRORS  what no retry helped against: as Log::append and TransactionCoordinator. After an error
-/// inside a transaction every call gives it again until `abort`. kProducerFenced,
-/// kInvalidProducerEpoch: another one has the name now; open a new producer to take it back.
+/// Retriable errors are retried until `delivery_timeout_ms`. After a failed send inside a
+/// transaction, further sends and `commit` return that error until `abort`.
+///
+/// THREADS  one at a time. Calls block.
+///
+/// Errors common to all functions:
+/// - kProducerFenced, kInvalidProducerEpoch: another producer took the transactional id, or the
+///   transaction timed out. Open a new producer.
+/// - kInvalidArgument: called inside a store callback, or `reopen` returned an incomplete backend.
+/// - Those of Log::append and TransactionCoordinator.
 class Producer {
  public:
-  /// With a transactional id: returns when what the former holder left is committed or aborted.
+  /// With a transactional id, returns once the previous producer's transaction has ended.
+  /// Errors:
+  /// - kInvalidArgument: `backend.store` or `backend.coordinator` is null, or `retry_ms` is below
+  ///   1.
+  /// - Those of TransactionCoordinator::init_producer.
   static Result<std::unique_ptr<Producer>> open(Backend backend, ProducerOptions options = {});
   explicit Producer(std::unique_ptr<ProducerCore> core);
   Producer(const Producer&) = delete;
   Producer& operator=(const Producer&) = delete;
-  /// Drops what was not sent, and leaves an open transaction to its time-out or the next producer.
+  /// Discards unsent records. An open transaction is left to time out or to the next producer.
   ~Producer();
 
-  /// Adds a record to the partition's batch; without a timestamp it gets the time of now. Records
-  /// of a partition are stored in the order of the calls. `done` is called with the record's
-  /// offset, or with why it was given up, inside this or a later call; the error is returned there,
-  /// too.
+  /// Adds a record to the partition's batch; the timestamp defaults to the current time. Records of
+  /// a partition are stored in call order. `done` receives the offset or the error during this or a
+  /// later call, which also returns that error.
+  /// Errors:
+  /// - kInvalidTxnState: the producer is transactional and no transaction is open.
   Status send(const TopicPartition& partition, const RecordInput& record,
               std::function<void(Result<Offset>)> done = nullptr);
-  /// Sends everything and returns when it is stored.
+  /// Sends all buffered records and waits for their acknowledgement.
   Status flush();
 
-  /// Begins a transaction. kInvalidTxnState: one is open, or the producer has no transactional id.
+  /// Begins a transaction.
+  /// Errors:
+  /// - kInvalidTxnState: one is already open, or the producer has no transactional id.
   Status begin();
-  /// Makes a group's offsets part of the transaction.
+  /// Commits a group's offsets as part of the transaction.
+  /// Errors:
+  /// - kInvalidTxnState: no transaction is open.
+  /// - kInvalidArgument: `Backend::offsets` is null.
+  /// - Those of TransactionCoordinator::add_offsets and OffsetStore::commit.
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
-  /// Flushes, and returns when readers of committed records can see the transaction. When the
-  /// answer was lost for good it may be called again: the decision is taken once.
+  /// Flushes, commits, and waits until every partition has its marker. Safe to call again if the
+  /// outcome is unknown.
+  /// Errors:
+  /// - kInvalidTxnState: no transaction is open.
+  /// - kConcurrentTransactions: the outcome is decided, but a marker cannot be written yet.
   Status commit();
+  /// Discards unsent records and aborts the transaction. Errors: as for `commit`.
   Status abort();
 
-  /// The producer's id and its epoch, another one for each transaction.
+  /// The current producer id and epoch. The epoch changes with each transaction.
   ProducerIdentity identity() const;
 
  private:

@@ -1,4 +1,4 @@
-// Where a transactional id stands, as its coordinator's log says it.
+// The state of a transactional id in the transaction coordinator.
 #pragma once
 
 #include <cstdint>
@@ -6,15 +6,15 @@
 
 namespace oncelog {
 
-/// Values as in Kafka's transaction log (TXN_COORDINATOR.md 2).
+/// The values are those stored in Kafka's __transaction_state topic.
 enum class TransactionState : std::int8_t {
-  kEmpty = 0,          ///< the id is known, nothing was sent yet
-  kOngoing = 1,        ///< partitions belong to the transaction
-  kPrepareCommit = 2,  ///< decided; markers go out
+  kEmpty = 0,          ///< no transaction has begun
+  kOngoing = 1,        ///< a transaction is open
+  kPrepareCommit = 2,  ///< decided; markers are being written
   kPrepareAbort = 3,
   kCompleteCommit = 4,  ///< every partition has its marker
   kCompleteAbort = 5,
-  kDead = 6,               ///< being forgotten; in memory only
+  kDead = 6,               ///< the id is expiring; in memory only
   kPrepareEpochFence = 7,  ///< its producer is being fenced; in memory only
 };
 

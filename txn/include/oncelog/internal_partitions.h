@@ -1,0 +1,17 @@
+// Partition counts of the internal topics __consumer_offsets and __transaction_state.
+#pragma once
+
+#include <cstdint>
+
+namespace oncelog {
+
+/// Kafka's default partition count for both topics.
+inline constexpr std::int32_t kDefaultInternalPartitions = 50;
+
+/// Takes the count from the data directories: N if they hold exactly partitions 0 to N-1 of the
+/// topic. If they hold none, a partition is missing, or a data directory has failed, the count is
+/// kDefaultInternalPartitions or the highest partition plus one, whichever is larger. Opening fails
+/// if the stored records contradict the count.
+inline constexpr std::int32_t kPartitionsFromDirectory = -1;
+
+}  // namespace oncelog
