@@ -50,6 +50,7 @@ add_library(oncelog_torture STATIC
   sim/shrink.cc
   sim/tally.cc
   txn/local_txn_world.cc
+  txn/offsets_run.cc
   txn/sim_txn_world.cc
   txn/txn_call.cc
   txn/txn_history.cc

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "storage/sim/random.h"
+#include "tools/torture/txn/offsets_run.h"
 #include "tools/torture/txn/sim_txn_world.h"
 
 namespace oncelog::torture {
@@ -374,7 +375,9 @@ TxnRunResult run_txn_seed(const TxnRunOptions& options) {
   SimTxnWorld world(options.seed * 7919 + 1);
   TxnHistory history;
   TxnRunResult result = run_txns(options, world, history);
-  result.trace_hash = world.trace_hash();
+  const TxnRunResult offsets = run_offsets_seed(options);
+  result.add(offsets);
+  result.trace_hash = world.trace_hash() ^ offsets.trace_hash;
   return result;
 }
 
