@@ -61,7 +61,7 @@ Status Client::exchange(std::span<const std::byte> request) {
   ONCELOG_TRY(receive(answer_));
   std::int32_t length = 0;
   Wire(answer_, {}).int32(length);
-  if (length < 0) return make_error(ErrorCode::kCorruptBatch, "an answer of negative length");
+  if (length < 0) return make_error(ErrorCode::kCorruptBatch, "negative response length");
   answer_.resize(kLengthBytes + static_cast<std::size_t>(length));
   return receive(std::span(answer_).subspan(kLengthBytes));
 }

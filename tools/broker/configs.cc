@@ -72,7 +72,7 @@ DescribeConfigsResponse::Result describe_resource(
     out.configs = describe_broker(broker.options());
   } else {
     out.error = KafkaError::kInvalidRequest;
-    out.message = "topics and brokers have configurations";
+    out.message = text("unsupported resource type {}", int{resource.type});
   }
   if (resource.keys) {
     std::erase_if(out.configs, [&](const Described& config) {
@@ -143,7 +143,7 @@ void alter(Broker& broker, const Request& request, const Reply<AlterConfigsRespo
     result.name = resource.name;
     if (resource.type != static_cast<std::int8_t>(ResourceType::kTopic)) {
       result.error = KafkaError::kInvalidRequest;
-      result.message = "only topics can be configured while the broker runs";
+      result.message = "only topic configurations can be altered";
       continue;
     }
     const auto tell = [&result, finish_one](const Status& status) {

@@ -78,7 +78,7 @@ bool Connection::step() {
       wait_for_memory();
       return false;
     case FrameReader::Next::kBad:
-      close("the length of a request is wrong or too large");
+      close(text("invalid request length (limit {} bytes)", limits_.request_bytes_max));
       return false;
   }
   return false;
@@ -140,7 +140,7 @@ void Connection::check_time() {
   const bool waits_for_rest = !reader_.is_empty() && session_->is_ready() && !waits_for_memory_;
   const bool waits_for_client = session_->is_idle() || !output_.is_empty();
   if (waits_for_rest && (silence_ms > limits_.silence_ms || is_in_the_way())) {
-    close("a request ends in the middle");
+    close("timed out waiting for the rest of a request");
   } else if (waits_for_client && silence_ms > limits_.idle_ms) {
     close("");
   }

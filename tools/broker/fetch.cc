@@ -17,6 +17,9 @@ namespace {
 
 /// New records come one by one; a reader who wants many of them need not be asked each time.
 constexpr std::int64_t kLookAgainMs = 5;
+/// A response keeps its segment files open until it is sent. Once it holds this many that may be
+/// sealed, its remaining partitions return no records, as they do at the byte limit.
+constexpr std::size_t kSealedFilesMax = 128;
 
 using Wanted = FetchPartitionsRequest::Partition;
 using Found = FetchPartitionsResponse::Partition;
@@ -33,6 +36,7 @@ class PartitionReader {
   Found read(const Partition* partition, const Wanted& asked);
   std::int64_t bytes() const { return bytes_; }
   bool failed() const { return failed_; }
+  bool is_full() const { return sealed_files_ >= kSealedFilesMax; }
 
  private:
   KafkaError check(const Partition* partition, const Wanted& asked) const;
@@ -43,6 +47,7 @@ class PartitionReader {
   const Isolation isolation_;
   FetchBuffer buffer_;
   std::int64_t bytes_ = 0;
+  std::size_t sealed_files_ = 0;
   bool failed_ = false;
 };
 
@@ -59,7 +64,7 @@ KafkaError PartitionReader::check(const Partition* partition, const Wanted& aske
 Result<FetchPage> PartitionReader::fetch(const Log& log, const Wanted& asked) {
   FetchRequest wanted;
   wanted.offset = asked.offset;
-  const std::int64_t left = request_.bytes_max - bytes_;
+  const std::int64_t left = is_full() ? 0 : request_.bytes_max - bytes_;
   wanted.bytes_max = std::max<std::int64_t>(0, std::min<std::int64_t>(asked.bytes_max, left));
   wanted.at_least_one = bytes_ == 0;  // else a batch larger than both limits could never be read
   wanted.isolation = isolation_;
@@ -87,6 +92,9 @@ Found PartitionReader::read(const Partition* partition, const Wanted& asked) {
       for (const AbortedRange& range : page->aborted())
         out.aborted->push_back({range.producer_id, range.first_offset});
       bytes_ += page->bytes;
+      // The active segment is open anyway.
+      const bool ends_in_active = page->bytes > 0 && page->next_offset >= page->high_watermark;
+      sealed_files_ += page->file_ranges().size() - (ends_in_active ? 1U : 0U);
     } else {
       out.error = error_of(page.error());
     }
@@ -166,8 +174,8 @@ void FetchCall::read(Look& look) const {
   look.response.topics = answer_each(request_.topics, [&](const std::string&, const Wanted& asked) {
     return reader.read(look.partitions[next++].get(), asked);
   });
-  look.is_enough =
-      reader.failed() || look.partitions.empty() || reader.bytes() >= request_.bytes_min;
+  look.is_enough = reader.failed() || reader.is_full() || look.partitions.empty() ||
+                   reader.bytes() >= request_.bytes_min;
 }
 
 void FetchCall::judge(const std::shared_ptr<Look>& look) {

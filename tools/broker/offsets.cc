@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "tools/broker/broker.h"
+#include "tools/broker/event_log.h"
 #include "tools/broker/handlers.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -95,8 +97,14 @@ void delete_records(Broker& broker, const RequestContext&, DeleteRecordsRequest 
                out.error = KafkaError::kPolicyViolation;
                return out;
              }
+             const Offset before = log.offsets().log_start;
              const Result<Offset> start = log.delete_records(asked.offset);
              if (start.ok()) out.log_start = *start;
+             if (start.ok() && *start > before) {
+               log_event(
+                   Level::kInfo, "records_deleted", to_string(log.name()),
+                   text("DeleteRecords moved the log start offset from {} to {}", before, *start));
+             }
              out.error = error_of(start.status());
              return out;
            });

@@ -174,9 +174,8 @@ void ProduceCall::answer() {
   for (const ByTopic<Answered>& topic : response_.topics) {
     for (const Answered& partition : topic.partitions) {
       if (partition.error == KafkaError::kNone) continue;
-      context_.caller->hang_up(text("a batch without acknowledgement was refused: {}-{}, error {}",
-                                    topic.topic, partition.partition,
-                                    static_cast<int>(partition.error)));
+      context_.caller->hang_up(text("Produce with acks=0 failed for {}-{}: error {}", topic.topic,
+                                    partition.partition, static_cast<int>(partition.error)));
       return;
     }
   }

@@ -113,7 +113,7 @@ void Server::accept_waiting() {
 void Server::admit(Descriptor socket, Connection::Peer peer) {
   if (connections_.size() >= limits_.connections_max) {
     log_event(Level::kWarn, "refused", text("{}:{}", peer.host, peer.port),
-              "there are as many connections as allowed");
+              "connection limit reached (see --connections)");
     return;
   }
   const int yes = 1;

@@ -23,11 +23,11 @@ void Session::begin(const Frame& frame) {
   requests_.emplace_back().writes = header.api == kProduceKey;
 
   const Api* const api = find_api(header.api);
-  if (!in.ok()) return hang_up(text("a header that cannot be read: {}", in.fault()));
-  if (api == nullptr) return hang_up(text("no such API: {}", header.api));
+  if (!in.ok()) return hang_up(text("invalid request header: {}", in.fault()));
+  if (api == nullptr) return hang_up(text("unsupported API key {}", header.api));
   if (header.version < api->lowest || header.version > api->highest) {
     if (api->key == kApiVersionsKey) return answer(number, refuse_api_versions(header));
-    return hang_up(text("{} has no version {} here", api->name, header.version));
+    return hang_up(text("unsupported {} version {}", api->name, header.version));
   }
   in.become(api->format(header.version));
   in.tags();
@@ -65,7 +65,7 @@ void Session::answer(std::uint64_t number, Encoded answer) {
   request->gone = nullptr;
   if (number + 1 == first_ + requests_.size()) next_may_begin_ = true;
   send_answers();
-  if (held_.memory && transport_ != nullptr) return begin(std::exchange(held_, {}));
+  if (held_ && transport_ != nullptr) return begin(*std::exchange(held_, std::nullopt));
   if (!was_ready && is_ready()) transport_->ready();
 }
 

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "tools/broker/apis.h"
@@ -43,9 +44,9 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   Session(Broker& broker, Transport& transport, std::string client_host)
       : broker_(broker), transport_(&transport), client_host_(std::move(client_host)) {}
 
-  bool is_ready() const { return transport_ != nullptr && next_may_begin_ && has_room(); }
+  bool is_ready() const { return transport_ != nullptr && next_may_begin_ && !held_ && has_room(); }
   /// Every request is answered.
-  bool is_idle() const { return requests_.empty(); }
+  bool is_idle() const { return requests_.empty() && !held_; }
   /// REQUIRES: is_ready().
   void begin(const Frame& frame);
   /// The connection is gone: nothing is sent any more, and who waits is told.
@@ -74,7 +75,8 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   std::deque<Request> requests_;  // begun and not sent; the first is number `first_`
   std::uint64_t first_ = 0;
   bool next_may_begin_ = true;
-  Frame held_;  // came behind batches that are not stored yet
+  // A request that waits for earlier Produce requests. No later request begins before it.
+  std::optional<Frame> held_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -47,22 +47,27 @@ std::int32_t partitions_of(const CreateTopicsRequest::Topic& topic, const Broker
                         one.brokers == std::vector{options.node_id};
       if (!fits) {
         refuse(answered, KafkaError::kInvalidReplicaAssignment,
-               "each partition is assigned to this broker alone, once");
+               "each partition must be assigned once, and only to broker " +
+                   std::to_string(options.node_id));
         return 0;
       }
       seen[static_cast<std::size_t>(one.partition)] = true;
     }
     if (topic.partitions == -1 && topic.replicas == -1) return assigned;
-    refuse(answered, KafkaError::kInvalidRequest, "numbers and assignments exclude each other");
+    refuse(answered, KafkaError::kInvalidRequest,
+           "replica assignments cannot be combined with a partition count or replication factor");
     return 0;
   }
   if (topic.replicas != -1 && topic.replicas != 1) {
-    refuse(answered, KafkaError::kInvalidReplicationFactor, "there is one broker");
+    refuse(answered, KafkaError::kInvalidReplicationFactor,
+           "replication factor must be 1, got " + std::to_string(topic.replicas));
     return 0;
   }
   if (topic.partitions == -1) return options.partitions;
   if (topic.partitions >= 1 && topic.partitions <= options.partitions_max) return topic.partitions;
-  refuse(answered, KafkaError::kInvalidPartitions, "a number of partitions that cannot be");
+  refuse(answered, KafkaError::kInvalidPartitions,
+         "partition count must be in 1.." + std::to_string(options.partitions_max) + ", got " +
+             std::to_string(topic.partitions));
   return 0;
 }
 
@@ -73,7 +78,8 @@ void create_one(Broker& broker, const CreateTopicsRequest::Topic& topic, bool va
   TopicEntry entry{partitions, {}, false};
   if (!broker.topics().check_new(topic.name, {1, {}, false}).ok() &&
       !broker.topics().find(topic.name)) {
-    refuse(answered, KafkaError::kInvalidTopic, "no name of a topic");
+    refuse(answered, KafkaError::kInvalidTopic,
+           "invalid topic name: use 1 to 249 characters from [a-zA-Z0-9._-]");
     return done();
   }
   for (const NamedValue& config : topic.configs)

@@ -21,7 +21,8 @@ Error damaged(std::string what) {
 Result<TopicEntry> entry_of(const Json& item) {
   TopicEntry entry;
   const std::int64_t partitions = item["partitions"].as_integer();
-  if (partitions < 1 || partitions > INT32_MAX) return damaged("a topic without partitions");
+  if (partitions < 1 || partitions > INT32_MAX)
+    return damaged("invalid partition count " + std::to_string(partitions));
   entry.partitions = static_cast<std::int32_t>(partitions);
   entry.deleting = item["deleting"].as_bool();
   for (const auto& [name, value] : item["config"].members())
@@ -42,19 +43,23 @@ std::string encode_topics(const TopicEntries& topics) {
     if (entry.deleting) item.set("deleting", true);
     list.push(std::move(item));
   }
-  return to_text(Json::object({{"version", kVersion}, {"topics", std::move(list)}})) + '\n';
+  return to_text(Json::object(
+             {{"version", kVersion}, {"retention_known", true}, {"topics", std::move(list)}})) +
+         '\n';
 }
 
 Result<TopicEntries> decode_topics(std::string_view text) {
   const Result<Json> document = parse_json(text);
   if (!document.ok()) return damaged(document.error().message);
-  if ((*document)["version"].as_integer() != kVersion) return damaged("an unknown version");
+  if ((*document)["version"].as_integer() != kVersion)
+    return damaged("unsupported version " + std::to_string((*document)["version"].as_integer()));
   TopicEntries topics;
   for (const Json& item : (*document)["topics"].items()) {
     const std::string name(item["name"].as_string());
     ONCELOG_TRY_ASSIGN(TopicEntry entry, entry_of(item));
+    entry.retention_known = (*document)["retention_known"].as_bool();
     if (name.empty() || !topics.emplace(name, std::move(entry)).second) {
-      return damaged("a topic without a name of its own");
+      return damaged("empty or duplicate topic name \"" + name + '"');
     }
   }
   return topics;
@@ -63,7 +68,8 @@ Result<TopicEntries> decode_topics(std::string_view text) {
 Result<std::string> read_text(FileSystem& files, const std::string& path) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  if (stat.size > kFileBytesMax) return damaged("too large").at(path);
+  if (stat.size > kFileBytesMax)
+    return damaged("file too large: " + std::to_string(stat.size) + " bytes").at(path);
   std::string text(static_cast<std::size_t>(stat.size), '\0');
   ONCELOG_TRY_ASSIGN(const std::size_t size,
                      file->read_at(0, std::as_writable_bytes(std::span(text))));

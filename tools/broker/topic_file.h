@@ -3,6 +3,8 @@
 //
 // FORMAT  JSON: {"version": 1, "topics": [{"name": "orders", "partitions": 3, "config":
 // {"retention.ms": "1000"}}]}, and "deleting": true while a topic's logs are being removed.
+// A top-level "retention_known": true states that adopted topics have an explicit retention. In
+// files without it, an adopted topic is indistinguishable from one created with the defaults.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +24,8 @@ struct TopicEntry {
   std::int32_t partitions = 0;
   TopicConfig config = {};
   bool deleting = false;
+  /// False if the default retention may never have been intended for this topic.
+  bool retention_known = true;
   friend bool operator==(const TopicEntry&, const TopicEntry&) = default;
 };
 using TopicEntries = std::map<std::string, TopicEntry>;  ///< by name

@@ -22,6 +22,19 @@ bool is_topic_name(std::string_view name) {
          name.find_first_not_of(kAllowed) == std::string_view::npos;
 }
 
+/// Disables retention unless the topic configures it. The override is an ordinary one: it is
+/// stored, shown by DescribeConfigs, and can be changed or deleted.
+void keep_until_configured(const std::string& name, TopicEntry& entry) {
+  if (std::exchange(entry.retention_known, true) || entry.deleting) return;
+  for (const char* const key : {"retention.ms", "retention.bytes", "cleanup.policy"}) {
+    if (entry.config.contains(key)) return;
+  }
+  entry.config["retention.ms"] = "-1";
+  log_event(Level::kWarn, "retention_disabled", name,
+            "the topic's intended retention is unknown; set retention.ms=-1 to keep all records "
+            "until it is configured");
+}
+
 }  // namespace
 
 bool is_internal(std::string_view topic) {
@@ -41,14 +54,39 @@ Result<std::shared_ptr<Topics>> Topics::open(Loop& loop, std::shared_ptr<Store> 
   return topics;
 }
 
+/// Adds entries for the logs that the topics file does not list, and for the internal topics.
+void Topics::adopt_logs() {
+  for (const LogSummary& log : store_->logs()) {
+    const auto [found, adopted] = entries_.try_emplace(log.name.topic);
+    TopicEntry& entry = found->second;
+    entry.partitions = std::max(entry.partitions, log.name.partition + 1);
+    if (!adopted) continue;
+    const auto needed = options_.needed.find(log.name.topic);
+    entry.retention_known = needed != options_.needed.end();
+    if (entry.retention_known) entry.config = needed->second.config;
+  }
+  entries_.insert(options_.needed.begin(), options_.needed.end());
+  for (auto& [name, entry] : entries_)
+    keep_until_configured(name, entry);
+}
+
+LogOptions Topics::startup_options(const TopicPartition& name) const {
+  const Result<LogOptions> configured = log_options(entries_.at(name.topic).config);
+  if (configured.ok()) return *configured;
+  log_event(
+      Level::kWarn, "retention_disabled", to_string(name),
+      text("invalid stored configuration, keeping all records: {}", configured.error().message));
+  LogOptions options = options_.log;
+  options.retention_ms = -1;
+  options.retention_bytes = -1;
+  options.cleanup_compact = false;
+  return options;
+}
+
 Status Topics::load() {
   ONCELOG_TRY_ASSIGN(entries_, load_topics(options_.io->files(), options_.data_dir));
   const TopicEntries before = entries_;
-  entries_.insert(options_.needed.begin(), options_.needed.end());
-  for (const LogSummary& log : store_->logs()) {
-    TopicEntry& entry = entries_[log.name.topic];
-    entry.partitions = std::max(entry.partitions, log.name.partition + 1);
-  }
+  adopt_logs();
   for (auto it = entries_.begin(); it != entries_.end();) {
     if (!it->second.deleting) {
       ++it;
@@ -57,11 +95,7 @@ Status Topics::load() {
     ONCELOG_TRY(remove_logs(it->first, it->second.partitions));
     it = entries_.erase(it);
   }
-  const auto options_of = [&](const TopicPartition& name) {
-    // A configuration that was fine when it was written: else the defaults do.
-    const Result<LogOptions> options = log_options(entries_.at(name.topic).config);
-    return options.ok() ? *options : options_.log;
-  };
+  const auto options_of = [this](const TopicPartition& name) { return startup_options(name); };
   std::map<TopicPartition, std::shared_ptr<Partition>> present;
   for (const OpenOutcome& opened : store_->open_logs(options_of))
     present.emplace(opened.name, serve(opened.name, opened.log));
@@ -79,7 +113,11 @@ Status Topics::load() {
     }
     ONCELOG_TRY(made);
   }
-  return entries_ == before ? Status{} : save();
+  if (entries_ == before) return {};
+  Status saved = save();
+  // The next start derives the same entries, and only a running broker can free space.
+  if (!saved.ok() && saved.error().code == ErrorCode::kDiskFull) return {};
+  return saved;
 }
 
 const Topic* Topics::find(const std::string& name) const {
@@ -97,9 +135,9 @@ std::shared_ptr<Partition> Topics::find(const std::string& topic, std::int32_t p
 Result<Topic> Topics::changeable(const std::string& name) const {
   const Topic* const topic = find(name);
   if (topic == nullptr) {
-    return make_error(ErrorCode::kNotFound, text("there is no topic {}", name));
+    return make_error(ErrorCode::kNotFound, text("topic {} does not exist", name));
   }
-  if (is_internal(name)) return refused(text("{} belongs to the broker", name));
+  if (is_internal(name)) return refused(text("internal topic {} cannot be modified", name));
   return *topic;
 }
 
@@ -107,7 +145,8 @@ Result<LogOptions> Topics::log_options(const TopicConfig& config) const {
   // All values of all topics are written with each change, and read at each start.
   constexpr std::size_t kValueBytesMax = 1024;
   for (const auto& [name, value] : config) {
-    if (value.size() > kValueBytesMax) return refused(text("the value of {} is too long", name));
+    if (value.size() > kValueBytesMax)
+      return refused(text("the value of {} exceeds {} bytes", name, kValueBytesMax));
   }
   LogOptions options = options_.log;
   ONCELOG_TRY(apply_config(options, config));
@@ -142,10 +181,10 @@ Status Topics::check_room(std::int32_t partitions) const {
   for (const auto& [name, topic] : topics_)
     logs += std::ssize(topic.partitions);
   if (logs <= options_.logs_max) return {};
-  return make_error(ErrorCode::kPolicyViolation,
-                    text("there may be {} partitions in all: each takes an open file, and half of "
-                         "those that the system allows are for them",
-                         options_.logs_max));
+  return make_error(
+      ErrorCode::kPolicyViolation,
+      text("{} partitions would exceed the broker's limit of {} (half the open file limit)", logs,
+           options_.logs_max));
 }
 
 /// Up to `partitions`, one after another.
@@ -164,6 +203,9 @@ Status Topics::remove_logs(const std::string& name, std::int32_t partitions) con
   for (std::int32_t i = 0; i < partitions; ++i) {
     Status removed = store_->delete_log({name, i});
     if (!removed.ok() && removed.error().code != ErrorCode::kNotFound) return removed;
+    if (removed.ok()) {
+      log_event(Level::kInfo, "partition_deleted", text("{}-{}", name, i), "the topic was deleted");
+    }
   }
   return {};
 }
@@ -206,12 +248,13 @@ void Topics::next_change() {
 }
 
 Status Topics::check_new(const std::string& name, const TopicEntry& entry) const {
-  if (!is_topic_name(name)) return refused(text("\"{}\" is no name of a topic", name));
+  if (!is_topic_name(name)) return refused(text("invalid topic name \"{}\"", name));
   if (topics_.contains(name)) {
-    return make_error(ErrorCode::kAlreadyExists, text("there is a topic {} already", name));
+    return make_error(ErrorCode::kAlreadyExists, text("topic {} already exists", name));
   }
   if (entry.partitions < 1 || entry.partitions > options_.partitions_max) {
-    return refused(text("a topic has 1 to {} partitions", options_.partitions_max));
+    return refused(text("partition count must be in 1..{}, got {}", options_.partitions_max,
+                        entry.partitions));
   }
   return log_options(entry.config).status();
 }
@@ -243,7 +286,8 @@ Status Topics::check_extension(const std::string& name, std::int32_t partitions)
   ONCELOG_TRY_ASSIGN(const Topic topic, changeable(name));
   const auto count = static_cast<std::int32_t>(topic.partitions.size());
   if (partitions > count && partitions <= options_.partitions_max) return {};
-  return refused(text("{} has {} partitions", name, count));
+  return refused(text("cannot grow topic {} from {} to {} partitions (limit {})", name, count,
+                      partitions, options_.partitions_max));
 }
 
 void Topics::extend(const std::string& name, std::int32_t partitions, Done done) {

@@ -2,7 +2,8 @@
 //
 // What the file `oncelog.topics` says is written before a topic's first log is made and after its
 // last one is gone, so the next start finishes what a crash has cut short. Logs without an entry,
-// as a Kafka broker leaves them, are taken over.
+// as a Kafka broker leaves them, are adopted with retention.ms=-1 because their configuration is
+// unknown.
 #pragma once
 
 #include <cstdint>
@@ -110,6 +111,8 @@ class Topics : public std::enable_shared_from_this<Topics> {
   void change(Change change);
   void next_change();
   Status load();
+  void adopt_logs();
+  LogOptions startup_options(const TopicPartition& name) const;
   Result<Topic> changeable(const std::string& name) const;
   Result<LogOptions> log_options(const TopicConfig& config) const;
   std::shared_ptr<Partition> serve(const TopicPartition& name,

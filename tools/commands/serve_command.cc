@@ -64,7 +64,7 @@ Result<broker::Descriptor> catch_signals() {
 void limit_closing() {
   std::signal(SIGALRM, [](int) {
     constexpr std::string_view kLate =
-        "oncelog: closing took too long; the next start recovers what is not closed\n";
+        "oncelog: shutdown timed out; unclosed logs are recovered at the next start\n";
     static_cast<void>(!::write(STDERR_FILENO, kLate.data(), kLate.size()));
     ::_exit(kExitTrouble);
   });
@@ -87,7 +87,7 @@ Status set_advertised(broker::BrokerOptions& options, const std::string& adverti
       parsed.ec == std::errc{} && parsed.ptr == end && options.port > 0 && options.port <= kPortMax;
   if (is_port && !options.host.empty()) return {};
   return make_error(ErrorCode::kInvalidArgument,
-                    text("--advertise is HOST or HOST:PORT, not \"{}\"", advertised));
+                    text("--advertise must be HOST or HOST:PORT, got \"{}\"", advertised));
 }
 
 /// Lets us open as many files as the system allows, and says how many that are: half for logs, a
@@ -95,10 +95,10 @@ Status set_advertised(broker::BrokerOptions& options, const std::string& adverti
 Result<std::int32_t> raise_file_limit() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0)
-    return broker::system_error("cannot tell how many files may be open");
+    return broker::system_error("cannot read the open file limit");
   limit.rlim_cur = limit.rlim_max;
   if (::setrlimit(RLIMIT_NOFILE, &limit) != 0)
-    return broker::system_error("cannot open more files");
+    return broker::system_error("cannot raise the open file limit");
   return static_cast<std::int32_t>(std::min<rlim_t>(limit.rlim_cur, INT32_MAX));
 }
 
@@ -111,7 +111,7 @@ Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments, st
     ONCELOG_TRY(set_advertised(options, arguments.advertised));
   } else if (arguments.address == "0.0.0.0" || arguments.address == "::") {
     return make_error(ErrorCode::kInvalidArgument,
-                      "clients need a name to connect to: give it with --advertise");
+                      "--advertise is required when listening on a wildcard address");
   }
   options.auto_create = !arguments.no_auto_create;
   options.partitions = static_cast<std::int32_t>(arguments.partitions);
@@ -175,29 +175,27 @@ Status serve(const ServeArguments& arguments) {
 void add_serve(Cli& cli) {
   const auto arguments = std::make_shared<ServeArguments>();
   cli.add("serve",
-          "Serve a data directory to Kafka clients: a broker of one node, for development, tests "
-          "and\n"
-          "small machines. Records are on the disk before they are acknowledged. The directory's\n"
-          "partitions can move to a Kafka cluster, and back. Ends cleanly on SIGTERM.",
+          "Run a single-node Kafka broker on a data directory.\n"
+          "For development, tests and small deployments; no replication, TLS or SASL.\n"
+          "By default, records are synced to disk before they are acknowledged. Existing topics\n"
+          "of unknown configuration get retention.ms=-1. SIGTERM shuts down cleanly.",
           "oncelog serve data & echo hello | kcat -b 127.0.0.1 -t greetings -P")
-      .path("DIR,--data", arguments->data_dir, "data directory; made when missing")
+      .path("DIR,--data", arguments->data_dir, "data directory; created if missing")
       .text("--listen", arguments->address, "address to listen on (default 127.0.0.1)")
       .number("--port", arguments->port, "port to listen on; 0: any", 0, 65535)
       .text("--advertise", arguments->advertised,
-            "HOST or HOST:PORT that clients are told to connect to (default: the address)")
+            "HOST or HOST:PORT advertised to clients (default: the listen address)")
       .number("--status-port", arguments->status_port,
               "port of a status page on 127.0.0.1, with /metrics for Prometheus; 0: any", 0, 65535)
-      .number("--partitions", arguments->partitions, "of topics that do not say how many", 1,
+      .number("--partitions", arguments->partitions, "default partition count of new topics", 1,
               10'000)
-      .flag("--no-auto-create", arguments->no_auto_create,
-            "topics are only made when somebody creates them")
+      .flag("--no-auto-create", arguments->no_auto_create, "disable automatic topic creation")
       .choice("--durability", arguments->durability, {"durable", "written"},
-              "what acks=1 waits for; acks=all always waits for the disk")
+              "durability of acks=1; acks=all always waits for fsync")
       .number("--connections", arguments->connections_max,
-              "most connections; and never more than a third of the files that may be open", 1,
-              1'000'000)
+              "maximum connections, capped at a third of the open file limit", 1, 1'000'000)
       .number("--request-memory", arguments->request_memory_mib,
-              "MiB of requests that are not yet on the disk", 1, 1 << 20)
+              "memory for in-flight requests, in MiB", 1, 1 << 20)
       .action([arguments] {
         if (arguments->address.empty()) arguments->address = "127.0.0.1";
         const Status served = serve(*arguments);

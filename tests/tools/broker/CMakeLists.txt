@@ -1,8 +1,10 @@
 # The broker of `oncelog serve`, without sockets, on the simulated machine.
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_broker_tests unit
+    adopted_topics_test.cc
     captured_test.cc
     excess_test.cc
+    pipelining_test.cc
     produce_fetch_test.cc
     server_test.cc
     session_test.cc

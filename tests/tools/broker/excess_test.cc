@@ -149,5 +149,29 @@ TEST(Excess, AFetchThatWaitsHoldsNoMemoryOfItsRequest) {
   session->end();
 }
 
+TEST(BrokerFetch, OneResponsePinsABoundedNumberOfSealedSegments) {
+  constexpr std::int32_t kPartitions = 40;
+  SimBroker sim;
+  SimClient client(sim);
+  create_topic(client, "wide", kPartitions);
+  FetchPartitionsRequest request = fetch_from("wide", 0);
+  request.topics[0].partitions.clear();
+  for (std::int32_t i = 0; i < kPartitions; ++i) {
+    Log& log = *sim.broker().topics().find("wide", i)->log;
+    for (int segment = 0; segment < 5; ++segment) {
+      ASSERT_TRUE(log.roll().ok());
+      ASSERT_TRUE(log.append(batch_of({"v"})).ok());
+    }
+    request.topics[0].partitions.push_back({i, kNoLeaderEpoch, 0, kNoOffset, 1 << 20});
+  }
+
+  const auto response = client.call<FetchPartitionsResponse>(kFetch, 11, request);
+
+  const auto& partitions = response.topics.at(0).partitions;
+  EXPECT_EQ(values_of(partitions.at(31)).size(), 5U);  // 32 partitions of 4 sealed segments
+  EXPECT_EQ(values_of(partitions.at(32)).size(), 0U);
+  EXPECT_EQ(partitions.at(32).high_watermark, 5);
+}
+
 }  // namespace
 }  // namespace oncelog::tools::broker

@@ -36,11 +36,11 @@ TEST(Session, AnswersANewerQuestionForVersionsInTheOldestWay) {
 
 TEST(Session, ClosesTheConnectionThatCannotBeUnderstood) {
   const std::vector<std::pair<std::string, std::string>> cases{
-      {"7777 0000 00000001 ffff", "no such API: 30583"},
-      {"0001 0063 00000001 ffff", "Fetch has no version 99 here"},
-      {"0003 0001 00000001 0005 61",
-       "a header that cannot be read: a field reaches beyond the end"},
-      {"0003 0001 00000001 ffff 00000009", "Metadata version 1: an array reaches beyond the end"},
+      {"7777 0000 00000001 ffff", "unsupported API key 30583"},
+      {"0001 0063 00000001 ffff", "unsupported Fetch version 99"},
+      {"0003 0001 00000001 0005 61", "invalid request header: truncated field"},
+      {"0003 0001 00000001 ffff 00000009",
+       "Metadata version 1: array length exceeds the remaining bytes"},
   };
   for (const auto& [request, why] : cases) {
     SimBroker sim;

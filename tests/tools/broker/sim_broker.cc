@@ -120,6 +120,7 @@ void SimClient::send(Encoded answer) {
   }
   add_bytes(answer.bytes.size());
   answers_.push_back(std::move(flat));
+  ready();  // as a connection does once its output has drained
 }
 
 void SimClient::close(const std::string& why) {

@@ -115,12 +115,12 @@ std::string fault_of(std::string_view hex, WireFormat format) {
 }
 
 TEST(Wire, RefusesLengthsThatLie) {
-  EXPECT_EQ(fault_of("7fff 61", kPlain), "a field reaches beyond the end");
-  EXPECT_EQ(fault_of("ffff", kPlain), "a string is null");
-  EXPECT_EQ(fault_of("fffe", kPlain), "a length is negative");
-  EXPECT_EQ(fault_of("0000 7fffffff", kPlain), "an array reaches beyond the end");
-  EXPECT_EQ(fault_of("ffffffffff", kFlexible), "a varint does not end");
-  EXPECT_EQ(fault_of("01 ffffffff0f", kFlexible), "an array reaches beyond the end");
+  EXPECT_EQ(fault_of("7fff 61", kPlain), "truncated field");
+  EXPECT_EQ(fault_of("ffff", kPlain), "non-nullable string is null");
+  EXPECT_EQ(fault_of("fffe", kPlain), "negative length");
+  EXPECT_EQ(fault_of("0000 7fffffff", kPlain), "array length exceeds the remaining bytes");
+  EXPECT_EQ(fault_of("ffffffffff", kFlexible), "unterminated varint");
+  EXPECT_EQ(fault_of("01 ffffffff0f", kFlexible), "array length exceeds the remaining bytes");
 }
 
 // Two bytes of a string take forty in memory: a request of the largest size must not take all.

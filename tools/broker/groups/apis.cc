@@ -15,7 +15,7 @@ void find_coordinator(Broker& broker, const RequestContext&, FindCoordinatorRequ
   FindCoordinatorResponse response;
   if (request.key_type != 0 && request.key_type != 1) {
     response.error = KafkaError::kInvalidRequest;
-    response.message = "a coordinator is of a group or of a transactional id";
+    response.message = "coordinator key type must be 0 (group) or 1 (transaction)";
   } else {
     response.node = broker.options().node_id;
     response.host = broker.options().host;

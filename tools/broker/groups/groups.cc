@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "tools/broker/ask.h"
+#include "tools/broker/event_log.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -160,8 +161,12 @@ void Groups::remove(const std::vector<std::string>& names,
   }
   const auto remove_offsets = [offsets = offsets_, unused] {
     std::map<std::string, Status> removed;
-    for (const std::string& name : unused)
-      removed.emplace(name, offsets->remove(name));
+    for (const std::string& name : unused) {
+      const Status status = offsets->remove(name);
+      if (status.ok())
+        log_event(Level::kInfo, "group_deleted", "groups", "deleted the offsets of " + name);
+      removed.emplace(name, status);
+    }
     return removed;
   };
   ask(loop_, remove_offsets, [this, response, reply](const std::map<std::string, Status>& removed) {
@@ -197,8 +202,13 @@ void Groups::expire(std::function<void()> done) {
       in_use.insert(name);
   }
   const auto expire_offsets = [offsets = offsets_, in_use]() -> Result<std::vector<std::string>> {
-    ONCELOG_TRY(
-        offsets->expire([&](const std::string& name) { return in_use.count(name) > 0; }).status());
+    ONCELOG_TRY_ASSIGN(const std::size_t expired, offsets->expire([&](const std::string& name) {
+      return in_use.count(name) > 0;
+    }));
+    if (expired > 0) {
+      log_event(Level::kInfo, "offsets_expired", "groups",
+                "deleted " + std::to_string(expired) + " expired offsets of inactive groups");
+    }
     return offsets->groups();
   };
   ask(loop_, expire_offsets,

@@ -23,7 +23,7 @@ Result<std::unique_ptr<EventLoop>> EventLoop::make() {
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> io, make_system_io(options));
   Descriptor epoll(::epoll_create1(EPOLL_CLOEXEC));
   Descriptor wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  if (!epoll.is_open() || !wake.is_open()) return system_error("cannot make an event loop");
+  if (!epoll.is_open() || !wake.is_open()) return system_error("cannot create the event loop");
   const int wake_number = wake.get();
   auto loop = std::make_unique<EventLoop>(std::move(io), std::move(epoll), std::move(wake));
   // Never read: each write is a new event, and the count does not matter.

@@ -39,7 +39,8 @@ Result<std::size_t> Output::send_some(int socket) {
     off_t position = range.position + file_sent_;
     sent = ::sendfile(socket, range.file->native_handle(), &position,
                       static_cast<std::size_t>(range.bytes - file_sent_));
-    if (sent == 0) return make_error(ErrorCode::kIo, "the file ended").at(range.file->path());
+    if (sent == 0)
+      return make_error(ErrorCode::kIo, "unexpected end of file").at(range.file->path());
     if (sent > 0) file_sent_ += sent;
     if (file_sent_ == range.bytes) {
       range.file = nullptr;

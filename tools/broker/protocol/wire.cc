@@ -38,7 +38,7 @@ void Wire::fail(const char* why) {
 
 std::span<std::byte> Wire::take_bytes(std::size_t size) {
   if (size > rest_.size()) {
-    fail("a field reaches beyond the end");
+    fail("truncated field");
     return {};
   }
   const std::span<std::byte> taken = rest_.first(size);
@@ -71,7 +71,7 @@ std::uint32_t Wire::read_varint() {
     if (value > UINT32_MAX) break;
     return static_cast<std::uint32_t>(value);
   }
-  fail("a varint does not end");
+  fail("unterminated varint");
   return 0;
 }
 
@@ -97,7 +97,7 @@ std::optional<std::size_t> Wire::length(std::optional<std::size_t> value, std::s
   const std::uint64_t read = read_integer(plain_size);
   const std::uint64_t null = UINT64_MAX >> (64 - 8 * plain_size);
   if (read == null) return std::nullopt;
-  if (read > null / 2) fail("a length is negative");
+  if (read > null / 2) fail("negative length");
   return ok() ? static_cast<std::size_t>(read) : 0;
 }
 
@@ -105,7 +105,7 @@ std::optional<std::size_t> Wire::count(std::optional<std::size_t> value) {
   const std::optional<std::size_t> present = length(value, sizeof(std::int32_t));
   if (!reading_ || !present) return present;
   elements_ += std::min(*present, kElementsMax + 1);
-  if (*present > rest_.size()) fail("an array reaches beyond the end");
+  if (*present > rest_.size()) fail("array length exceeds the remaining bytes");
   if (elements_ > kElementsMax) fail("too many elements");
   return ok() ? *present : 0;
 }
@@ -140,7 +140,7 @@ std::size_t Wire::size_of(const std::string& value) const {
 
 void Wire::string(std::string& value) {
   const auto size = length(size_of(value), sizeof(std::int16_t));
-  if (!size) fail("a string is null");
+  if (!size) fail("non-nullable string is null");
   text(value, size);
 }
 

@@ -31,7 +31,7 @@ std::shared_ptr<Known> look_around(Broker& broker) {
       if (partition->log) {
         known->logs.emplace(partition->name, partition->log);
       } else {
-        status.trouble = partition->trouble ? partition->trouble->message : "it is not open";
+        status.trouble = partition->trouble ? partition->trouble->message : "the log is not open";
       }
       known->status.partitions.push_back(std::move(status));
     }

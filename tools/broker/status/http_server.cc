@@ -65,7 +65,7 @@ class HttpServer::Client : public std::enable_shared_from_this<Client> {
       if (!whole && request_.size() < kRequestBytesMax) continue;
       answering_ = true;
       const std::string path = whole ? path_of(request_) : std::string();
-      if (path.empty()) return answer({400, "text/plain", "only GET is understood here\n"});
+      if (path.empty()) return answer({400, "text/plain", "only GET is supported\n"});
       server_.handler_(path, [self = weak_from_this()](const HttpAnswer& answer) {
         if (const auto client = self.lock()) client->answer(answer);
       });

@@ -54,7 +54,7 @@ HttpServer::Handler status_pages(Broker& broker) {
         answer_metrics(broker, status, reply);
       });
     } else {
-      reply({404, "text/plain", "there are /, /status.json and /metrics\n"});
+      reply({404, "text/plain", "not found; try /, /status.json or /metrics\n"});
     }
   };
 }

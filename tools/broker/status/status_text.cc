@@ -120,7 +120,7 @@ std::string metrics_text(const BrokerStatus& status) {
                 in_quotes(group.state), group.members);
   }
   out +=
-      "# HELP oncelog_group_lag_records Records behind a group's committed offset.\n"
+      "# HELP oncelog_group_lag_records Records after a group's committed offset.\n"
       "# TYPE oncelog_group_lag_records gauge\n";
   for (const GroupStatus& group : status.groups) {
     for (const GroupStatus::Place& place : group.places) {
