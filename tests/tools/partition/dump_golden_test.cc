@@ -8,6 +8,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/types.h"
+
 #include "tests/source_dir.h"
 #include "tests/tools/run_program.h"
 #include "tools/common/io_files.h"
