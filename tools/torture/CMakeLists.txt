@@ -45,6 +45,7 @@ add_library(oncelog_torture STATIC
   sim/examine.cc
   sim/fault_rules.cc
   sim/follow_up.cc
+  sim/outage.cc
   sim/run.cc
   sim/seeds.cc
   sim/shrink.cc

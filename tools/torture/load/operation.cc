@@ -8,10 +8,10 @@ namespace oncelog::torture {
 namespace {
 
 constexpr std::array<std::string_view, kOperationKinds> kNames{
-    "append",     "markers", "retry",          "fenced",         "out_of_order",
-    "bump_epoch", "roll",    "truncate",       "delete_records", "retention",
-    "checkpoint", "flush",   "high_watermark", "clock",          "options",
-    "reopen",     "fault",   "crash",          "compact"};
+    "append",         "markers",  "retry",          "fenced",    "out_of_order", "bump_epoch",
+    "roll",           "truncate", "delete_records", "retention", "checkpoint",   "flush",
+    "high_watermark", "clock",    "options",        "reopen",    "fault",        "crash",
+    "compact",        "shortage", "fail_directory", "drop"};
 
 }  // namespace
 

@@ -34,8 +34,11 @@ enum class OperationKind : std::uint8_t {
   kFault,          ///< the disk will do something wrong; for the simulator
   kCrash,          ///< the life ends; for the simulator
   kCompact,
+  kShortage,       ///< a few operations run without free descriptors; simulator only
+  kFailDirectory,  ///< one data directory fails until the store is reopened; simulator only
+  kDrop,           ///< the store is destroyed without close and reopened; simulator only
 };
-inline constexpr std::size_t kOperationKinds = 19;
+inline constexpr std::size_t kOperationKinds = 22;
 /// "append", "markers", ...: the name in traces.
 std::string_view to_string(OperationKind kind) noexcept;
 

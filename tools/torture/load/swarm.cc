@@ -115,6 +115,7 @@ Swarm draw_swarm(std::uint64_t seed) {
   }
   if (random.percent(45)) swarm.commit = CommitStrategy::kSharedJournal;
   add_upkeep(swarm, random);
+  swarm.outages = random.percent(35);
   return swarm;
 }
 

@@ -32,6 +32,7 @@ struct Swarm {
   bool late_sequences = false;  ///< sequences begin just before they wrap
   bool background = false;      ///< the store's timers run
   bool journalled = false;      ///< the simulated disk keeps names in order
+  bool outages = false;         ///< the simulator adds kShortage, kFailDirectory and kDrop
   CommitStrategy commit = CommitStrategy::kPerLog;
   /// Not drawn: the simulator has no threads.
   Driver driver = Driver::kCaller;

@@ -7,6 +7,8 @@
 
 #include "oncelog/record_batch.h"
 
+#include "storage/io/shortage.h"
+
 namespace oncelog::torture {
 namespace {
 
@@ -94,7 +96,7 @@ void Workload::close() {
     if (closed.ok() && was_usable) report(Event::Kind::kClosed, log);
     if (was_usable) check(closed, log, "close");
   }
-  if (!ended()) clean = check(store_->close(), 0, "close of the store") && clean;
+  if (!ended()) clean = check_store(store_->close(), "close of the store") && clean;
   abandon();
   closed_clean_ = clean;
 }
@@ -110,6 +112,12 @@ bool Workload::is_settled() const {
 bool Workload::is_in_doubt() const {
   return std::any_of(in_flight_.begin(), in_flight_.end(),
                      [&](const auto& entry) { return !facts_[entry.second.log].full.empty(); });
+}
+
+bool Workload::has_pipelined_appends() const {
+  std::vector<int> pending(logs_.size());
+  return std::any_of(in_flight_.begin(), in_flight_.end(),
+                     [&](const auto& entry) { return ++pending[entry.second.log] > 1; });
 }
 
 void Workload::abandon() {
@@ -169,6 +177,9 @@ void Workload::perform(const Operation& operation) {
       break;
     case OperationKind::kFault:
     case OperationKind::kCrash:
+    case OperationKind::kShortage:
+    case OperationKind::kFailDirectory:
+    case OperationKind::kDrop:
       break;
     case OperationKind::kRoll:
     case OperationKind::kTruncate:
@@ -222,7 +233,8 @@ void Workload::retry_full_logs() {
     const Status rolled = logs_[n]->roll().status();
     if (ended()) return;
     if (!rolled.ok()) {
-      facts.failed = rolled.error().code != ErrorCode::kDiskFull;
+      facts.failed = !is_temporary(rolled.error());
+      if (is_shortage(rolled.error())) check(rolled, static_cast<LogNumber>(n), "roll");
       continue;
     }
     const auto log = static_cast<LogNumber>(n);
@@ -300,9 +312,36 @@ void Workload::complain(Invariant invariant, LogNumber log, std::string what) {
   if (!ended()) complaints_.push_back({invariant, log, std::move(what)});
 }
 
+bool Workload::is_temporary(const Error& error) {
+  return error.code == ErrorCode::kDiskFull || is_shortage(error);
+}
+
+void Workload::check_resumed() {
+  constexpr int kRounds = 4;
+  for (int round = 0; round < kRounds; ++round) {
+    surroundings_.pass_ms(1000);
+    poll_some(8);
+  }
+  retry_full_logs();
+  if (disturbed()) return;
+  for (const LogSummary& log : store_->logs()) {
+    if (!log.failed) continue;
+    complain(Invariant::kDoesNotOpen, static_cast<LogNumber>(log.name.partition),
+             "the log is offline after a shortage");
+  }
+  for (const DataDirSummary& directory : store_->data_dirs()) {
+    if (directory.state != DataDirSummary::State::kFailed) continue;
+    complain(Invariant::kDoesNotOpen, 0, directory.path + " is offline after a shortage");
+  }
+}
+
+bool Workload::check_store(const Status& status, const char* what) {
+  return disturbed() ? status.ok() : check(status, 0, what);
+}
+
 bool Workload::check(const Status& status, LogNumber log, const char* what) {
   if (status.ok()) return true;
-  if (!disturbed()) {
+  if (!may_fail(log)) {
     complain(Invariant::kDoesNotOpen, log,
              std::string(what) + " failed for no reason: " + to_string(status.error()));
   }

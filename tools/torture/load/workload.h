@@ -34,6 +34,7 @@ struct Surroundings {
   std::function<void(std::int64_t)> jump_ms;  ///< moves the wall clock alone
   std::function<bool()> ended;                ///< the process is dead: answers mean nothing
   std::function<bool()> disturbed;            ///< I/O errors were caused in this life
+  std::function<bool(LogNumber)> spared;      ///< none of those errors may affect this log
   /// A client keeps a copy of what it is about to send.
   std::function<void(LogNumber, const SentCopy&)> keep_copy;
 };
@@ -83,6 +84,12 @@ class Workload {
   /// Whether a log that met a full disk may have stored something later in the place of what it
   /// refused: only the answers will tell.
   bool is_in_doubt() const;
+  /// True when some log has several appends without a response.
+  bool has_pipelined_appends() const;
+  /// Waits for the responses to all appends.
+  void drain();
+  /// After a shortage: lets retries run, then reports every log and directory that is offline.
+  void check_resumed();
   /// Waits for what is in flight, closes cleanly, and lets go of the store.
   void close();
   /// Whether the last life ended by a close that promises everything.
@@ -123,8 +130,10 @@ class Workload {
   bool ended() const { return surroundings_.ended && surroundings_.ended(); }
   void poll(std::int64_t timeout_ns);
   bool disturbed() const { return surroundings_.disturbed && surroundings_.disturbed(); }
+  bool may_fail(LogNumber log) const {
+    return disturbed() && !(surroundings_.spared && surroundings_.spared(log));
+  }
   TimestampMs now_ms() const { return io_->clock().wall_ms(); }
-  void drain();
   void retry_full_logs();
   void settle_refused(LogNumber log, Offset end);
   void poll_some(std::size_t polls);
@@ -135,6 +144,10 @@ class Workload {
   void complain(Invariant invariant, LogNumber log, std::string what);
   /// For a call that has no reason to fail.
   bool check(const Status& status, LogNumber log, const char* what);
+  /// The same for a call that involves every data directory.
+  bool check_store(const Status& status, const char* what);
+  /// True for errors after which a log reloads and accepts appends again.
+  static bool is_temporary(const Error& error);
   // workload_append.cc
   void append(sim::Random& random);
   void markers(sim::Random& random);

@@ -236,10 +236,10 @@ void Workload::on_success(const InFlight& what, BatchNumber batch, const AppendR
 
 void Workload::on_error(const InFlight& what, BatchNumber batch, const Error& error) {
   LogFacts& facts = facts_[what.log];
-  const bool explained = facts.stale || facts.failed || disturbed();
+  const bool explained = facts.stale || facts.failed || may_fail(what.log);
   // What follows an error in flight is refused too: its sequence does not fit any more.
   facts.stale = facts.stale || what.expected == Expected::kStored;
-  if (error.code == ErrorCode::kDiskFull && !facts.failed) {
+  if (is_temporary(error) && !facts.failed) {
     facts.full.emplace_back(batch, what.records);
     return;
   }

@@ -35,6 +35,13 @@ void Workload::compact(LogNumber log) {
   if (!options_[log].cleanup_compact) return;
   drain();
   if (!usable(log) || ended()) return;
+  // Compaction syncs the log first. Where that raises the last stable offset, the history needs
+  // the raised one as the bound of what may be removed.
+  const LogOffsets before = logs_[log]->offsets();
+  if (options_[log].effective_visibility() == Visibility::kDurable &&
+      before.high_watermark < before.log_end) {
+    if (!check(logs_[log]->flush(), log, "flush") || ended()) return;
+  }
   const LogOffsets offsets = logs_[log]->offsets();
   report(Event::Kind::kCompacting, log, offsets.last_stable);
   compacted_[log] = offsets.high_watermark;
@@ -174,7 +181,7 @@ void Workload::change_options(LogNumber log, sim::Random& random) {
 }
 
 void Workload::checkpoint() {
-  check(store_->checkpoint(), 0, "checkpoint");
+  check_store(store_->checkpoint(), "checkpoint");
 }
 
 }  // namespace oncelog::torture

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string_view>
 
@@ -60,8 +61,9 @@ bool is_in_journal(const SimDisk& disk, const std::string& data_dir,
   const std::string path = data_dir + "/oncelog.journal";
   const auto file = disk.read_file(path);
   if (!file.ok()) return false;
+  const std::boyer_moore_horspool_searcher searcher(batch.begin(), batch.end());
   auto found = file->begin();
-  while ((found = std::search(found, file->end(), batch.begin(), batch.end())) != file->end()) {
+  while ((found = std::search(found, file->end(), searcher)) != file->end()) {
     const std::int64_t begin = found - file->begin();
     if (disk.is_durable(path, begin, begin + static_cast<std::int64_t>(batch.size()))) return true;
     ++found;

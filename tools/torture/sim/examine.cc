@@ -11,6 +11,8 @@
 #include "storage/journal/journal_format.h"
 #include "tools/torture/sim/disk_damage.h"
 #include "tools/torture/sim/fault_rules.h"
+#include "tools/torture/sim/outage.h"
+#include "txn/datadir/reserve.h"
 
 namespace oncelog::torture {
 namespace {
@@ -27,6 +29,7 @@ constexpr std::uint64_t kFollowUpPercent = 12;
 constexpr std::uint64_t kDepthMax = 3;
 /// About as many as the recovery of one log has; behind its end a crash finds a served log.
 constexpr std::uint64_t kOperationsOfRecovery = 70;
+constexpr std::uint64_t kRemovalsOfRecovery = 8;
 
 constexpr std::array<PowerCut, 7> kCuts{
     PowerCut::kNoneKept, PowerCut::kNoneKept, PowerCut::kAllKept, PowerCut::kPrefix,
@@ -62,6 +65,18 @@ bool is_silently_short(const World& world, LogNumber log, Offset recovery_point)
          world.logs[log]->offsets().log_end < std::max(report.durable_floor, recovery_point);
 }
 
+/// Ends the process right after its n-th unlink, rename or truncation. Most operations of a
+/// recovery are reads, so a uniform choice rarely falls between two steps that destroy something.
+void kill_after_removals(SimIo& io, std::uint64_t count) {
+  io.on_operation([&disk = io.disk(), count](const SimOperation& operation) mutable {
+    using Kind = SimOperationKind;
+    if (count == 0) return disk.kill(0);
+    if (operation.kind == Kind::kUnlink || operation.kind == Kind::kRename ||
+        operation.kind == Kind::kTruncate)
+      --count;
+  });
+}
+
 /// The files in which two disks differ.
 std::string difference(const SimDisk& before, const SimDisk& after) {
   std::string out;
@@ -74,6 +89,8 @@ std::string difference(const SimDisk& before, const SimDisk& after) {
     // What a dead process left of a replacement is nobody's file.
     if (path.find("/oncelog.tmp.") != std::string_view::npos) continue;
     if (path.ends_with(kJournalFile)) continue;  // every process begins one of its own
+    // The reserve holds no data, and startup takes its size from whatever a crash left.
+    if (path.ends_with(kReserveFile)) continue;
     const auto old = before.read_file(path);
     const auto now = after.read_file(path);
     if (old.ok() == now.ok() && (!old.ok() || *old == *now)) continue;
@@ -124,8 +141,10 @@ void Examiner::examine(const Moment& moment) {
     check_broker(state, *moment.history, random);
   }
   // What a recovery told of damage that it then cut is lost with its process.
-  if (state.corrupted == 0 && random.percent(kCrashInRecoveryPercent))
+  if (state.corrupted == 0 && (random.percent(kCrashInRecoveryPercent) || moment.in_swap))
     crash_in_recovery(state, random);
+  if (swarm_.outages && state.corrupted == 0 && random.percent(kFaultyRecoveryPercent))
+    recover_in_outage(state, random);
   recover_and_check(state, random);
 }
 
@@ -186,8 +205,14 @@ void Examiner::crash_in_recovery(State& state, sim::Random& random) {
   for (std::uint64_t i = 0; i < depth; ++i) {
     const auto io = process_on(state, random);
     const std::uint64_t at = random.below(kOperationsOfRecovery * swarm_.logs.size());
-    io->crash_at(at);
-    state.how += ", in recovery at " + std::to_string(at) + ' ';
+    if (random.percent(60)) {
+      io->crash_at(at);
+      state.how += ", in recovery at " + std::to_string(at) + ' ';
+    } else {
+      const std::uint64_t removals = 1 + random.below(kRemovalsOfRecovery);
+      kill_after_removals(*io, removals);
+      state.how += ", in recovery after removal " + std::to_string(removals) + ' ';
+    }
     {
       const Result<World> opened = open(state, io);
       // Behind its end the crash met a served log.
@@ -197,6 +222,29 @@ void Examiner::crash_in_recovery(State& state, sim::Random& random) {
     cut(state, random);
     if (before == Crash::kPower) state.crash = Crash::kPower;
   }
+}
+
+/// The recovery may fail, except for the logs of a healthy directory. It must not harm the next
+/// one.
+void Examiner::recover_in_outage(State& state, sim::Random& random) {
+  Outage outage;
+  if (swarm_.data_dirs.size() > 1 && random.percent(60)) {
+    outage.fail_directory(swarm_, *state.disk, random);
+  } else {
+    outage.exhaust_descriptors(random, kOperationsOfRecovery);
+  }
+  state.how += ", recovery with " + std::string(to_string(outage.kind()));
+  const Result<World> opened = open(state, outage.wrap(process_on(state, random)));
+  if (outage.has_struck()) state.faults.add(outage.kind());
+  for (std::size_t n = 0; n < swarm_.logs.size(); ++n) {
+    const auto log = static_cast<LogNumber>(n);
+    if (!outage.spares(log) || (opened.ok() && opened->logs[n] != nullptr)) continue;
+    const Error& error = opened.ok() ? opened->errors[n] : opened.error();
+    report({{Invariant::kDoesNotOpen, log,
+             "another directory's failure spreads: " + to_string(error)}},
+           state);
+  }
+  state.disk->kill(random.next());
 }
 
 void Examiner::recover_and_check(State& state, sim::Random& random) {

@@ -39,6 +39,7 @@ struct Moment {
   std::int64_t wall_ms = 0;
   std::uint64_t operations = 0;  ///< of the run, before
   FaultSet faults;               ///< of this life
+  bool in_swap = false;          ///< compaction is renaming its output
   std::uint64_t seed = 0;        ///< of everything that is drawn about it
 };
 
@@ -75,6 +76,7 @@ class Examiner {
   void cut(State& state, sim::Random& random) const;
   bool needs_replay(const State& state) const;
   void crash_in_recovery(State& state, sim::Random& random);
+  void recover_in_outage(State& state, sim::Random& random);
   void recover_and_check(State& state, sim::Random& random);
   void excuse_damage(const State& state, const World& world, const std::shared_ptr<SimDisk>& before,
                      CheckResult& result);

@@ -10,20 +10,23 @@ namespace oncelog::torture {
 enum class FaultKind : std::uint8_t {
   kWriteError,  ///< EIO
   kReadError,
-  kSyncError,    ///< EIO once, and the pages are clean and gone
-  kShortWrite,   ///< the rest is written by another call
-  kDiskFull,     ///< ENOSPC, until space returns
-  kReadOnly,     ///< EROFS for good
-  kRetried,      ///< EINTR and EAGAIN, seen by nobody
-  kCancelled,    ///< ECANCELED, as of a broken link
-  kSlowSync,     ///< a sync hangs while time goes on
-  kClockStep,    ///< the wall clock jumps
-  kBitFlip,      ///< one bit on the disk is another
-  kMisdirected,  ///< a block was written to another place
-  kStaleBlock,   ///< a block is what it was earlier
-  kDerivedLost,  ///< snapshots, indexes or the sidecar are missing, damaged or older
+  kSyncError,        ///< EIO once, and the pages are clean and gone
+  kShortWrite,       ///< the rest is written by another call
+  kDiskFull,         ///< ENOSPC, until space returns
+  kReadOnly,         ///< EROFS for good
+  kRetried,          ///< EINTR and EAGAIN, seen by nobody
+  kCancelled,        ///< ECANCELED, as of a broken link
+  kSlowSync,         ///< a sync hangs while time goes on
+  kClockStep,        ///< the wall clock jumps
+  kBitFlip,          ///< one bit on the disk is another
+  kMisdirected,      ///< a block was written to another place
+  kStaleBlock,       ///< a block is what it was earlier
+  kDerivedLost,      ///< snapshots, indexes or the sidecar are missing, damaged or older
+  kNoDescriptors,    ///< EMFILE for a while
+  kDirectoryFailed,  ///< EIO in one data directory of two
+  kStoreDropped,     ///< destroyed without close and reopened in the same process
 };
-inline constexpr std::size_t kFaultKinds = 14;
+inline constexpr std::size_t kFaultKinds = 17;
 /// "write_error", "read_error", ...: the name in reports.
 std::string_view to_string(FaultKind kind) noexcept;
 

@@ -72,6 +72,9 @@ FaultKind add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operatio
     case FaultKind::kMisdirected:
     case FaultKind::kStaleBlock:
     case FaultKind::kDerivedLost:
+    case FaultKind::kNoDescriptors:
+    case FaultKind::kDirectoryFailed:
+    case FaultKind::kStoreDropped:
       add(rule_on(one_of(random, kWriting), EIO, nth, times));
       return FaultKind::kWriteError;
   }

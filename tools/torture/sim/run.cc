@@ -14,6 +14,7 @@
 #include "tools/torture/sim/describe.h"
 #include "tools/torture/sim/examine.h"
 #include "tools/torture/sim/fault_rules.h"
+#include "tools/torture/sim/outage.h"
 
 namespace oncelog::torture {
 namespace {
@@ -44,6 +45,7 @@ class Run : private EventSink {
 
  private:
   void record(const Event& event) override;
+  Surroundings surroundings();
   void notice_cut(Event::Kind kind);
   /// False when the run cannot go on: nothing opens.
   bool begin_life();
@@ -53,11 +55,15 @@ class Run : private EventSink {
   void perform(const Operation& operation);
   void crash(const Operation& operation);
   void add_disk_fault(const Operation& operation);
+  void run_short_of_descriptors(sim::Random random);
+  void drop_store(sim::Random random);
   void on_io(const SimOperation& operation);
   void examine_moments();
   FaultSet faults() const;
   /// Whether the engine has a reason to fail.
-  bool disturbed() const;
+  bool disturbed() const { return outage_.has_struck() || met_disk_fault(); }
+  bool met_disk_fault() const;
+  bool is_in_doubt() const;
   void trace(const std::string& line) const {
     if (options_.trace) options_.trace(line);
   }
@@ -77,6 +83,7 @@ class Run : private EventSink {
   bool died_in_doubt_ = false;  // nobody can say what is right then
   std::shared_ptr<SimIo> sim_;
   std::shared_ptr<FaultPlan> plan_ = std::make_shared<FaultPlan>();
+  Outage outage_;
   Workload workload_;
   Crash crashed_ = Crash::kNone;  // and not yet served again
   std::vector<FaultKind> armed_;  // of each rule of the plan; met once that has hits
@@ -92,16 +99,16 @@ class Run : private EventSink {
   std::uint64_t hash_ = 0;
 };
 
-Surroundings surroundings_of(const std::shared_ptr<SimClock>& clock, FaultSet& met,
-                             std::function<bool()> ended, std::function<bool()> disturbed) {
+Surroundings Run::surroundings() {
   Surroundings out;
-  out.pass_ms = [clock](std::int64_t ms) { clock->advance_ms(ms); };
-  out.jump_ms = [clock, &met](std::int64_t ms) {
-    met.add(FaultKind::kClockStep);
-    clock->set_wall_ms(clock->wall_ms() + ms);
+  out.pass_ms = [this](std::int64_t ms) { clock_->advance_ms(ms); };
+  out.jump_ms = [this](std::int64_t ms) {
+    met_.add(FaultKind::kClockStep);
+    clock_->set_wall_ms(clock_->wall_ms() + ms);
   };
-  out.ended = std::move(ended);
-  out.disturbed = std::move(disturbed);
+  out.ended = [this] { return !sim_ || sim_->dead(); };
+  out.disturbed = [this] { return disturbed(); };
+  out.spared = [this](LogNumber log) { return outage_.spares(log) && !met_disk_fault(); };
   return out;
 }
 
@@ -114,10 +121,7 @@ Run::Run(const RunOptions& options)
       log_options_(std::make_shared<std::vector<LogOptions>>(swarm_.logs)),
       disk_(std::make_shared<SimDisk>(swarm_.journalled ? MetadataMode::kJournalled
                                                         : MetadataMode::kStrict)),
-      workload_(swarm_, *this,
-                surroundings_of(
-                    clock_, met_, [this] { return !sim_ || sim_->dead(); },
-                    [this] { return disturbed(); })) {
+      workload_(swarm_, *this, surroundings()) {
   for (std::size_t log = 0; log < swarm_.logs.size(); ++log) {
     Event event;
     event.kind = Event::Kind::kOpened;
@@ -238,7 +242,9 @@ bool Run::begin_life() {
 bool Run::open_logs() {
   const bool first = !served_;
   served_ = true;
+  outage_.end();
   std::shared_ptr<Io> io = std::make_shared<FaultIo>(sim_, plan_);
+  if (swarm_.outages) io = outage_.wrap(std::move(io));
   if (options_.wrap_io) io = options_.wrap_io(std::move(io));
   Status opened = workload_.open(io);
   const auto refused = [this] {
@@ -284,6 +290,13 @@ void Run::perform(const Operation& operation) {
     add_disk_fault(operation);
   } else if (operation.kind == OperationKind::kCrash) {
     crash(operation);
+  } else if (operation.kind == OperationKind::kShortage) {
+    if (!outage_.is_active()) run_short_of_descriptors(sim::Random(operation.seed));
+  } else if (operation.kind == OperationKind::kFailDirectory) {
+    sim::Random random(operation.seed);
+    if (!outage_.is_active()) outage_.fail_directory(swarm_, *disk_, random);
+  } else if (operation.kind == OperationKind::kDrop) {
+    drop_store(sim::Random(operation.seed));
   } else {
     workload_.perform(operation);
     if (operation.kind == OperationKind::kOptions) {
@@ -314,7 +327,7 @@ void Run::crash(const Operation& operation) {
     disk_->power_cut(mode, random.next());
     crashed_ = Crash::kPower;
   }
-  died_in_doubt_ = workload_.is_in_doubt();
+  died_in_doubt_ = is_in_doubt();
   trace(kill ? "  killed" : "  power lost: " + std::string(to_string(mode)));
   workload_.abandon();
 }
@@ -340,17 +353,46 @@ void Run::add_disk_fault(const Operation& operation) {
   }
 }
 
+void Run::run_short_of_descriptors(sim::Random random) {
+  outage_.exhaust_descriptors(random, 6);
+  OperationWeights weights = swarm_.weights;
+  weights[static_cast<std::size_t>(OperationKind::kAppend)] /= 4;  // most need no descriptor
+  for (std::uint64_t left = 1 + random.below(8); left > 0 && workload_.is_open(); --left) {
+    const Operation operation = draw_operation(weights, random.next());
+    trace("  short of descriptors in " + std::string(to_string(operation.kind)));
+    perform(operation);
+  }
+  workload_.drain();
+  if (outage_.has_struck()) met_.add(outage_.kind());
+  outage_.end();
+  if (workload_.is_open()) workload_.check_resumed();
+}
+
+void Run::drop_store(sim::Random random) {
+  // With a full disk only the responses tell which offsets were assigned.
+  if (is_full_ || !armed_.empty() || is_in_doubt()) workload_.drain();
+  met_.add(FaultKind::kStoreDropped);
+  workload_.abandon();
+  if (random.percent(50)) return;  // leftover tasks run concurrently with the next store
+  const std::uint64_t digest = disk_->digest();
+  sim_->executor().run_pending();
+  if (disk_->digest() == digest) return;
+  examiner_.note({{Invariant::kLeak, 0, "a task changed files after its store was destroyed"}},
+                 "the run itself");
+}
+
 FaultSet Run::faults() const {
   FaultSet all = met_;
   const std::vector<std::int64_t> hits = plan_->hits_by_rule();
   for (std::size_t rule = 0; rule < hits.size(); ++rule) {
     if (hits[rule] > 0) all.add(armed_[rule]);
   }
+  if (outage_.has_struck()) all.add(outage_.kind());
   if (disk_->times_full() > full_before_) all.add(FaultKind::kDiskFull);
   return all;
 }
 
-bool Run::disturbed() const {
+bool Run::met_disk_fault() const {
   const std::vector<std::int64_t> hits = plan_->hits_by_rule();
   for (std::size_t rule = 0; rule < hits.size(); ++rule) {
     // What the kernel does half, or asks for again, nobody sees.
@@ -359,6 +401,15 @@ bool Run::disturbed() const {
     if (hits[rule] > 0 && is_seen) return true;
   }
   return is_full_;
+}
+
+/// A full directory rejects appends on arrival but may store a later one, such as a marker. Until
+/// the responses arrive the history cannot assign offsets to them, so no crash is checked. None of
+/// these appends is acknowledged, and the states after their responses are checked as usual.
+bool Run::is_in_doubt() const {
+  if (workload_.is_in_doubt()) return true;
+  if (!swarm_.background || !workload_.has_pipelined_appends()) return false;
+  return is_full_ || faults().has(FaultKind::kDiskFull);
 }
 
 void Run::on_io(const SimOperation& operation) {
@@ -371,7 +422,7 @@ void Run::on_io(const SimOperation& operation) {
   }
   // What the operation before changed is what a cut here may lose. Examined later: this is within
   // the engine.
-  if (changed_ && !workload_.is_in_doubt() && random_.percent(kMomentPercent)) {
+  if (changed_ && !is_in_doubt() && random_.percent(kMomentPercent)) {
     if (!history_shared_) history_shared_ = std::make_shared<const History>(history_);
     Moment moment;
     moment.disk = disk_->clone();
@@ -382,6 +433,7 @@ void Run::on_io(const SimOperation& operation) {
     moment.wall_ms = clock_->wall_ms();
     moment.operations = operations_;
     moment.faults = faults();
+    moment.in_swap = operation.path.ends_with(".swap");
     moment.seed = random_.next();
     if (++moments_taken_ % kEarlierEvery == 0 && !cutting_) earlier_ = moment.disk->clone();
     moments_.push_back(std::move(moment));
@@ -396,6 +448,18 @@ void Run::examine_moments() {
     examiner_.examine(moment);
 }
 
+void insert_outages(const Swarm& swarm, sim::Random& random, std::vector<Operation>& operations) {
+  constexpr std::size_t kOperationsPerOutage = 12;
+  for (std::size_t left = operations.size() / kOperationsPerOutage; left > 0; --left) {
+    OperationKind kind = random.percent(60) ? OperationKind::kShortage : OperationKind::kDrop;
+    if (swarm.data_dirs.size() > 1 && random.percent(30)) kind = OperationKind::kFailDirectory;
+    // A second drop meets the background tasks that opening has just started.
+    const std::size_t copies = kind == OperationKind::kDrop && random.percent(40) ? 2 : 1;
+    const auto place = static_cast<std::ptrdiff_t>(random.below(operations.size()));
+    operations.insert(operations.begin() + place, copies, {kind, random.next()});
+  }
+}
+
 }  // namespace
 
 std::vector<Operation> draw_operations(const Swarm& swarm) {
@@ -408,6 +472,7 @@ std::vector<Operation> draw_operations(const Swarm& swarm) {
       operations.push_back(draw_operation(swarm.weights, random.next()));
     if (life + 1 < lives) operations.push_back({OperationKind::kCrash, random.next()});
   }
+  if (swarm.outages) insert_outages(swarm, random, operations);
   return operations;
 }
 

@@ -7,9 +7,10 @@ namespace oncelog::torture {
 namespace {
 
 constexpr std::array<std::string_view, kFaultKinds> kFaultNames{
-    "write_error", "read_error",  "sync_error",  "short_write", "disk_full",
-    "read_only",   "retried",     "cancelled",   "slow_sync",   "clock_step",
-    "bit_flip",    "misdirected", "stale_block", "derived_lost"};
+    "write_error",      "read_error",   "sync_error",  "short_write",  "disk_full",
+    "read_only",        "retried",      "cancelled",   "slow_sync",    "clock_step",
+    "bit_flip",         "misdirected",  "stale_block", "derived_lost", "no_descriptors",
+    "directory_failed", "store_dropped"};
 
 }  // namespace
 
