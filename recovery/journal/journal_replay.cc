@@ -220,7 +220,7 @@ Result<JournalReplay> Replaying::run(JournalReader reader) {
   }
   out_.bytes_read = reader.bytes_read();
   if (reader.lost_frames() > 0) {
-    out_.notes.push_back(std::string(kJournalFile) + ": " + std::to_string(reader.lost_frames()) +
+    out_.notes.push_back("oncelog.journal: " + std::to_string(reader.lost_frames()) +
                          " frames are damaged: logs may have lost acknowledged batches");
   }
   for (JournalTarget* target : targets_) {

@@ -20,7 +20,7 @@ namespace {
 constexpr std::int64_t kIdFileBytesMax = 1 << 16;
 
 std::string aside_temp(Offset base) {
-  return std::string(kTempPrefix) + "journal-" + std::to_string(base);
+  return temp_file_name("journal-" + std::to_string(base));
 }
 
 }  // namespace
