@@ -309,6 +309,7 @@ Status Effects::sync_logs() {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                        files_.open(path_of(segment.files.log), OpenMode::kReadWrite));
     if (segment.needs_sync) ONCELOG_TRY(write_unproved(segment, *file));
+    if (unclean_end) ONCELOG_TRY(repeat_truncation(*file));
     ONCELOG_TRY(file->sync());
   }
   return {};
@@ -354,10 +355,13 @@ Status Effects::run_unsynced() {
   ONCELOG_TRY(remove_snapshots());
   ONCELOG_TRY(cut_logs(false));
   for (const SegmentPlan& segment : plan_.segments) {
-    if (!segment.needs_sync || unproved_from(segment) >= segment.facts.size) continue;
+    const bool unproved = segment.needs_sync && unproved_from(segment) < segment.facts.size;
+    const bool unclean_end = !plan_.root.clean && &segment == &plan_.segments.back();
+    if (!unproved && !unclean_end) continue;
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                        files_.open(path_of(segment.files.log), OpenMode::kReadWrite));
-    ONCELOG_TRY(write_unproved(segment, *file));
+    if (unproved) ONCELOG_TRY(write_unproved(segment, *file));
+    if (unclean_end) ONCELOG_TRY(repeat_truncation(*file));
   }
   return {};
 }

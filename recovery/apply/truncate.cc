@@ -141,4 +141,12 @@ Status cut_log(FileSystem& files, const std::string& directory, const std::strin
   return files.sync_directory(directory);
 }
 
+Status repeat_truncation(File& file) {
+  ONCELOG_TRY_ASSIGN(const FileStat stat, file.stat());
+  ONCELOG_TRY(file.truncate(stat.size));
+  // Only the file's owner may do this. A newer time can delay retention but never hasten it.
+  static_cast<void>(file.set_modified_ms(stat.modified_ms));
+  return {};
+}
+
 }  // namespace oncelog

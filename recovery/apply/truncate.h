@@ -31,4 +31,8 @@ Result<std::string> keep_file(FileSystem& files, const std::string& directory,
 Status cut_log(FileSystem& files, const std::string& directory, const std::string& log,
                std::int64_t size, bool sync = true);
 
+/// Truncates a file to its present size, so that the next sync writes that size. After a failed
+/// sync an earlier truncation may be visible although no later sync would make it durable.
+Status repeat_truncation(File& file);
+
 }  // namespace oncelog

@@ -61,6 +61,22 @@ TEST(RepeatedRecovery, MakesAnInterruptedTruncationDurableBeforeServingIt) {
   }
 }
 
+TEST(RepeatedRecovery, RepeatsATruncationWhoseSyncFailed) {
+  SimStore store;
+  store.open();
+  auto log = store.open_log();
+  append_and_roll(*log, {});
+  append_and_roll(*log, {});
+  ASSERT_TRUE(store.faults().add({.on = FaultPoint::kFsync, .file = "*1.log"}).ok());
+  ASSERT_FALSE(log->truncate(1).ok());
+  ASSERT_EQ(store.kill_and_reopen(log)->offsets().log_end, 1);
+
+  store.power_cut(PowerCut::kNoneKept, 1);
+  store.open();
+
+  EXPECT_EQ(store.open_log()->offsets().log_end, 1);
+}
+
 TEST(RepeatedRecovery, PrefersTheSidecarToAnOlderSnapshotAfterAGap) {
   SimStore store;
   store.open();
