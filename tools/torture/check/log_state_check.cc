@@ -114,8 +114,14 @@ std::optional<Offset> LogCheck::known_from(ProducerId id, const ProducerInfo* ou
 }
 
 bool LogCheck::same_producer(const ProducerInfo& ours, const ReplayedProducer& expected) const {
+  // An interrupted truncate_fully can reopen a transaction whose first batches were compacted away.
+  // The replay models that by forgetting a prefix, and with it older markers that the log still
+  // has.
+  const bool markers_forgotten = history_.truncated && expected.coordinator_epoch < 0 &&
+                                 expected.txn_first_offset != kNoOffset &&
+                                 expected.txn_first_offset < history_.compacted;
   if (ours.epoch != expected.epoch || ours.last_timestamp != expected.last_timestamp ||
-      ours.coordinator_epoch != expected.coordinator_epoch ||
+      (ours.coordinator_epoch != expected.coordinator_epoch && !markers_forgotten) ||
       ours.txn_first_offset != expected.txn_first_offset) {
     return false;
   }
