@@ -122,7 +122,8 @@ Result<JournalTarget*> Replaying::target_of(const JournalEntry& entry, bool is_p
   if (!is_wanted(entry)) return nullptr;
   if (entry.kind == JournalEntry::Kind::kVoid) {
     if (!is_plain) return nullptr;
-    return make_error(ErrorCode::kDamaged, "the journal's header tells of no void entry");
+    return make_error(ErrorCode::kDamaged,
+                      "the journal contains a void entry that its header does not declare");
   }
   Counting& log = logs_[{entry.topic_id, entry.partition}];
   if (!log.counts(++log.seen, entry.end_offset)) return nullptr;
@@ -221,7 +222,7 @@ Result<JournalReplay> Replaying::run(JournalReader reader) {
   out_.bytes_read = reader.bytes_read();
   if (reader.lost_frames() > 0) {
     out_.notes.push_back("oncelog.journal: " + std::to_string(reader.lost_frames()) +
-                         " frames are damaged: logs may have lost acknowledged batches");
+                         " frames are corrupt: logs may have lost acknowledged batches");
   }
   for (JournalTarget* target : targets_) {
     ONCELOG_TRY(target->finish());

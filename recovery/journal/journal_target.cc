@@ -99,7 +99,13 @@ Result<bool> JournalTarget::take(const JournalEntry& entry) {
   const bool possible = entry.segment_base >= 0 && entry.position >= 0 && bytes > 0 &&
                         bytes <= kSegmentBytesMax - entry.position &&
                         entry.previous_position < entry.position;
-  if (!possible) return make_error(ErrorCode::kDamaged, "an impossible entry of the journal");
+  if (!possible) {
+    return make_error(ErrorCode::kDamaged, "invalid journal entry for " + to_string(result_.name) +
+                                               ": " + std::to_string(bytes) +
+                                               " bytes at position " +
+                                               std::to_string(entry.position) + " of segment " +
+                                               std::to_string(entry.segment_base));
+  }
   if (entry.segment_base < first_base_) return true;  // retention took it
   // Below the log start batches may be missing; those that are not are what others follow.
   const bool deleted = entry.end_offset <= facts_.log_start.value_or(0);
@@ -138,7 +144,10 @@ Status JournalTarget::note_last_batch(const JournalEntry& entry) {
     const Result<BatchHeader> header = decode_header(rest);
     const bool whole = header.ok() && header->batch_length >= kBatchLengthMin &&
                        header->size_bytes() <= static_cast<std::int64_t>(rest.size());
-    if (!whole) return make_error(ErrorCode::kDamaged, "no batches in an entry of the journal");
+    if (!whole) {
+      return make_error(ErrorCode::kDamaged,
+                        "invalid batch in a journal entry for " + to_string(result_.name));
+    }
     last_crc_ = header->crc;
     rest = rest.subspan(static_cast<std::size_t>(header->size_bytes()));
   }

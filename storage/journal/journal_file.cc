@@ -28,7 +28,7 @@ Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end) {
 
 Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::string& directory,
                                                   const JournalHeader& header, std::int64_t size) {
-  const std::string temp = directory + "/oncelog.tmp." + std::string(kJournalFile);
+  const std::string temp = directory + '/' + std::string(kJournalTempFile);
   const auto make = [&]() -> Status {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(temp, OpenMode::kCreate));
     ONCELOG_TRY(file->truncate(0));  // a crash may have left one

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
@@ -14,6 +15,8 @@
 #include "storage/journal/journal_format.h"
 
 namespace oncelog {
+
+inline constexpr std::string_view kJournalTempFile = "oncelog.tmp.oncelog.journal";
 
 /// A new file with `header` and zeros up to `size`.
 Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::string& directory,

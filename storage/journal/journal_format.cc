@@ -81,12 +81,12 @@ Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
   ONCELOG_ASSERT(block.size() == static_cast<std::size_t>(kJournalBlockBytes));
   const bool ours = std::equal(kJournalMagic.begin(), kJournalMagic.end(), block.begin(),
                                [](char c, std::byte b) { return static_cast<std::byte>(c) == b; });
-  if (!ours) return damaged_journal("not a header of a journal");
+  if (!ours) return damaged_journal("invalid magic in the journal header");
   if (load_be<std::int32_t>(block, kFormat.offset) != kJournalVersion) {
-    return damaged_journal("a journal of an unknown version");
+    return damaged_journal("unsupported journal version");
   }
   if (load_be<std::uint64_t>(block, kChecksum.offset) != hash_behind(block, kChecksum)) {
-    return damaged_journal("the checksum of a journal's header does not match");
+    return damaged_journal("checksum mismatch in the journal header");
   }
   JournalHeader header;
   header.generation = load_be<std::uint64_t>(block, kGeneration.offset);
@@ -96,7 +96,7 @@ Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
   header.is_plain = load_be<std::uint8_t>(block, kPlain.offset) == 1;
   const bool possible =
       header.start_position >= kJournalDataBegin && header.start_position % kJournalBlockBytes == 0;
-  if (!possible) return damaged_journal("a journal's header names an impossible position");
+  if (!possible) return damaged_journal("invalid start position in the journal header");
   return header;
 }
 
@@ -158,7 +158,7 @@ Result<JournalEntry> JournalEntryCursor::next() {
   using namespace entry_field;  // NOLINT(google-build-using-namespace): one table
   ONCELOG_ASSERT(left_ > 0);
   if (rest_.size() < kJournalEntryBytes)
-    return damaged_journal("an entry reaches beyond its frame");
+    return damaged_journal("a journal entry extends past the end of its frame");
   JournalEntry entry;
   entry.kind = static_cast<JournalEntry::Kind>(load_be<std::uint8_t>(rest_, kKind.offset));
   const std::size_t topic_bytes = load_be<std::uint8_t>(rest_, kTopicBytes.offset);
@@ -174,10 +174,10 @@ Result<JournalEntry> JournalEntryCursor::next() {
   const std::size_t batches_bytes = load_be<std::uint32_t>(rest_, kBatchesBytes.offset);
   const std::span<const std::byte> behind = rest_.subspan(kJournalEntryBytes);
   if (topic_bytes > behind.size() || batches_bytes > behind.size() - topic_bytes) {
-    return damaged_journal("an entry reaches beyond its frame");
+    return damaged_journal("a journal entry extends past the end of its frame");
   }
   if (entry.kind != JournalEntry::Kind::kBatches && entry.kind != JournalEntry::Kind::kVoid) {
-    return damaged_journal("an entry of an unknown kind");
+    return damaged_journal("unknown journal entry type");
   }
   entry.topic = std::string_view(reinterpret_cast<const char*>(behind.data()), topic_bytes);
   entry.batches = behind.subspan(topic_bytes, batches_bytes);

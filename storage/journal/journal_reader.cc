@@ -26,7 +26,6 @@ JournalReader::JournalReader(std::shared_ptr<File> file, const JournalHeader& he
 Result<JournalReader> JournalReader::open(std::shared_ptr<File> file, std::uint64_t sequence_end,
                                           const std::optional<JournalHeader>& from) {
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  if (from) return JournalReader(std::move(file), *from, stat.size, sequence_end);
   JournalReader reader(std::move(file), {}, stat.size, sequence_end);
   ONCELOG_TRY(reader.load(reader.parts_[0], 0, kJournalDataBegin));
   std::optional<JournalHeader> newest;
@@ -34,20 +33,25 @@ Result<JournalReader> JournalReader::open(std::shared_ptr<File> file, std::uint6
   for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes) {
     const std::span<const std::byte> block = reader.loaded(at, kJournalBlockBytes);
     if (block.empty()) {
-      fault = make_error(ErrorCode::kDamaged, "the journal's header is cut short");
+      fault = make_error(ErrorCode::kDamaged, "truncated journal header: the file has " +
+                                                  std::to_string(stat.size) + " bytes");
       continue;
     }
     const Result<JournalHeader> header = decode_journal_header(block);
     if (!header.ok()) {
       fault = header.error();
-    } else if (header->start_position > stat.size) {
-      fault = make_error(ErrorCode::kDamaged, "the journal's header points behind its end");
+    } else if (!from && header->start_position > stat.size) {
+      fault = make_error(ErrorCode::kDamaged, "invalid journal header: start position " +
+                                                  std::to_string(header->start_position) +
+                                                  ", file size " + std::to_string(stat.size));
     } else if (!newest || header->version > newest->version) {
       newest = *header;
     }
   }
   if (!newest) return std::move(*fault).at(reader.file_->path(), 0);
-  reader.header_ = *newest;
+  const bool is_rewritten = from && from->generation != newest->generation;
+  if (is_rewritten) reader.sequence_end_ = std::numeric_limits<std::uint64_t>::max();
+  reader.header_ = from && !is_rewritten ? *from : *newest;
   reader.rewind();
   return reader;
 }

@@ -35,6 +35,7 @@ class JournalReader {
   /// `file`: kReadDirect is fastest, any will do.
   /// `sequence_end`: frames from this number on are not looked at; they may be in the making.
   /// `from`: begins there, whatever the file's header says; that of a journal in use may move on.
+  /// Both are ignored if `filter_journal` has rewritten the file since `from` was taken.
   /// kDamaged when neither header block is good; errors of reading.
   static Result<JournalReader> open(
       std::shared_ptr<File> file,

@@ -5,6 +5,7 @@
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/io/shortage.h"
+#include "storage/journal/journal_filter.h"
 #include "storage/journal/journal_writer.h"
 
 namespace oncelog {
@@ -162,14 +163,12 @@ void JournalWriter::start_voids() {
     }
   }
   if (voids_waiting_.empty()) return;
-  if (!is_stuck()) {
-    make_room();
-    return;
+  if (state_ == State::kOpen && is_stuck()) {
+    wants_retry_ = true;
+    stop_writing();
   }
-  const Error why = make_error(ErrorCode::kDiskFull, "a log that failed keeps the journal full")
-                        .at(options_.directory + '/' + std::string(kJournalFile));
-  for (Void& one : std::exchange(voids_waiting_, {}))
-    one.done(why);
+  make_room();
+  check_end();
 }
 
 /// Entries of logs that failed keep their place until the logs are loaded anew: who waits for it
@@ -179,14 +178,14 @@ bool JournalWriter::is_stuck() const {
     const JournalClient* const client = logs_[held.second].client_;
     return client == nullptr || client->has_failed();
   };
-  if (state_ == State::kFailed) return std::any_of(held_.begin(), held_.end(), has_failed);
+  if (state_ == State::kFailed) return std::all_of(held_.begin(), held_.end(), has_failed);
   if (header_.is_plain) return false;  // no room is missing yet
   return !held_.empty() && has_failed(*held_.begin()) && !header_in_flight_ &&
          held_.begin()->first == header_.start_sequence;
 }
 
 void JournalWriter::tick() {
-  if (wants_retry_) retry_after_shortage();
+  if (wants_retry_) resume();
   idle_ticks_ = ticked_sequence_ == next_sequence_ ? idle_ticks_ + 1 : 0;
   ticked_sequence_ = next_sequence_;
   if (idle_ticks_ < kIdleTicks || state_ != State::kOpen) return;
@@ -205,8 +204,8 @@ void JournalWriter::check_end() {
   const bool ends = state_ == State::kFailed || closed_;
   if (!ends || busy_ > 0 || removing_) return;
   if (!held_.empty() || state_ == State::kNone) {
-    if (closed_) std::exchange(closed_, nullptr)({});
-    if (state_ == State::kFailed && !voids_waiting_.empty()) start_voids();
+    if (state_ == State::kFailed && !voids_waiting_.empty()) reduce_to_failed_logs();
+    if (closed_ && busy_ == 0) std::exchange(closed_, nullptr)({});
     return;
   }
   removing_ = true;
@@ -217,6 +216,46 @@ void JournalWriter::check_end() {
         return remove_journal_file(files, directory);
       },
       [this](const Status& removed) { finish_removal(removed); });
+}
+
+/// No void entry can be written, and failed logs still need the file. Once all other logs have
+/// synced their segments, dropping their entries has the same effect.
+void JournalWriter::reduce_to_failed_logs() {
+  if (!is_stuck()) {
+    ask_for_syncs(held_.size());
+    return;
+  }
+  std::set<TopicPartition> kept;
+  for (const auto& [first_frame, number] : held_)
+    kept.insert(logs_[number].name_.partition);
+  ++busy_;
+  driver_.background([&files = files_, directory = options_.directory,
+                      kept] { return filter_journal(files, directory, kept); },
+                     [this, kept](const Status& reduced) { finish_reduction(kept, reduced); });
+}
+
+void JournalWriter::finish_reduction(const std::set<TopicPartition>& kept, const Status& reduced) {
+  file_.reset();
+  for (JournalLog& log : logs_) {
+    if (reduced.ok() && !kept.contains(log.name_.partition)) log.last_frame_ = 0;
+  }
+  for (Void& one : std::exchange(voids_waiting_, {})) {
+    const TopicPartition& name = one.log->name_.partition;
+    const auto has_name = [&](const auto& held) {
+      return logs_[held.second].name_.partition == name;
+    };
+    if (!reduced.ok() || !kept.contains(name)) {
+      one.done(reduced);
+    } else if (std::any_of(held_.begin(), held_.end(), has_name)) {
+      one.done(make_error(ErrorCode::kIo,
+                          "the journal holds unsynced records of the failed log " + to_string(name))
+                   .at(options_.directory));
+    } else {
+      voids_waiting_.push_back(std::move(one));  // the log was restored during the rewrite
+    }
+  }
+  --busy_;
+  check_end();
 }
 
 void JournalWriter::finish_removal(const Status& removed) {

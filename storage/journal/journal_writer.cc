@@ -226,7 +226,7 @@ void JournalWriter::note_failure(const Error& cause) {
 }
 
 /// A file with a failed write is never written again: it is removed, and a new one replaces it.
-void JournalWriter::retry_after_shortage() {
+void JournalWriter::resume() {
   if (state_ == State::kFailed) {
     check_end();
     return;
@@ -244,11 +244,15 @@ void JournalWriter::retry_after_shortage() {
   start();
 }
 
-/// From here on every log syncs its own file.
 void JournalWriter::fail(const Error& cause) {
   if (state_ != State::kOpen) return;
-  state_ = State::kFailed;
   note_failure(cause);
+  stop_writing();
+}
+
+/// From here on every log syncs its own file.
+void JournalWriter::stop_writing() {
+  state_ = State::kFailed;
   building_.frame.reset();
   for (const End& end : std::exchange(building_.ends, {})) {
     if (end.log->client_ != nullptr) end.log->client_->on_frame_done(end.offset, end.mark, false);

@@ -100,11 +100,11 @@ class JournalWriter {
 
   /// Makes what the journal holds of the log's batches below `end` void, durably: before files that
   /// have them are cut or replaced, so that no replay brings back what goes. REQUIRES: what shall
-  /// stay of them is synced in its file. kDiskFull when there is no room for that and none can be
-  /// made before a failed log is loaded anew.
+  /// stay of them is synced in its file. If failed logs leave no room for a void entry, the journal
+  /// is reduced to their entries instead, which can fail with an I/O error.
   void void_entries(JournalLog& log, Offset end, std::function<void(Status)> done);
 
-  /// About every 50 ms: empties an idle journal, and resumes after a shortage.
+  /// About every 50 ms: empties an idle journal, and resumes after a temporary problem.
   void tick();
   /// All logs are closed: removes the file when nothing depends on it.
   void close(std::function<void(Status)> done);
@@ -153,8 +153,9 @@ class JournalWriter {
   void finish_frame(const Status& status);
   void write_durably(Buffer bytes, std::int64_t position, std::function<void(Status)> done);
   void fail(const Error& cause);
+  void stop_writing();
   void note_failure(const Error& cause);
-  void retry_after_shortage();
+  void resume();
   void hold(JournalLog& log, std::uint64_t sequence);
   void release(JournalLog& log, std::uint64_t first_frame);
   // journal_space.cc
@@ -167,6 +168,8 @@ class JournalWriter {
   void start_voids();
   bool is_stuck() const;
   void check_end();
+  void reduce_to_failed_logs();
+  void finish_reduction(const std::set<TopicPartition>& kept, const Status& reduced);
   void finish_removal(const Status& removed);
 
   FileSystem& files_;
@@ -193,7 +196,7 @@ class JournalWriter {
   bool header_in_flight_ = false;
   bool growing_ = false;
   bool removing_ = false;
-  bool wants_retry_ = false;  // a step failed for lack of descriptors or memory
+  bool wants_retry_ = false;  // after a shortage, or after a failed log filled the ring
   std::size_t busy_ = 0;      // operations and background work
   int rounds_apart_ = 0;      // in a row, with so few logs that each may sync its own file
   int idle_ticks_ = 0;

@@ -6,8 +6,8 @@
 #include "index/text_files.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"
+#include "storage/journal/journal_filter.h"
 #include "storage/segment/file_names.h"
-#include "txn/datadir/journal_filter.h"
 
 namespace oncelog {
 namespace {

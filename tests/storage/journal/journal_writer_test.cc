@@ -95,8 +95,7 @@ TEST(JournalWriter, AVoidEntryFindsRoomInAFullRing) {
   EXPECT_TRUE(answer->ok());
 }
 
-// kDiskFull lets a log try again by itself when there is room; any other error would end it.
-TEST(JournalWriter, SaysThatTheDiskIsFullWhenNoVoidEntryFindsRoom) {
+TEST(JournalWriter, TruncationsSucceedWhenAFailedLogLeavesNoRoomForVoidEntries) {
   JournalledLogs logs(std::make_shared<SimDisk>(), 1, 10);
   for (std::size_t i = 0; i < logs.size(); ++i) {
     logs.log(i).append(100, i);
@@ -108,16 +107,16 @@ TEST(JournalWriter, SaysThatTheDiskIsFullWhenNoVoidEntryFindsRoom) {
     logs.settle();
   }
 
-  std::vector<ErrorCode> refusals;
+  std::size_t truncated = 0;
   for (std::size_t i = 1; i < logs.size(); ++i) {
     logs.log(i).cut(1, [&](const Status& status) {
-      if (!status.ok()) refusals.push_back(status.error().code);
+      if (status.ok()) ++truncated;
     });
     logs.settle();
   }
 
-  ASSERT_FALSE(refusals.empty());
-  EXPECT_EQ(refusals, std::vector<ErrorCode>(refusals.size(), ErrorCode::kDiskFull));
+  EXPECT_EQ(truncated, logs.size() - 1);
+  EXPECT_FALSE(logs.journal().is_open());
 }
 
 // A log that failed is loaded anew while the others write on: they may move the header and write

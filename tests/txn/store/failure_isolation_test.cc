@@ -22,6 +22,13 @@ class FailureIsolation : public FaultyStore {
     log_with("b", 5);
     lose_power();
   }
+  /// Fails the log "a" with five records that only the running journal holds.
+  void fail_log_a() {
+    const std::shared_ptr<Log> log = log_with("a", 5);
+    inject(FaultPoint::kFsync, "one/a-0/*.log");
+    EXPECT_FALSE(log->close().ok());
+    faults_->clear();
+  }
   void expect_only_log_a_offline() {
     pass_ms(50);
     EXPECT_EQ(events(Kind::kFailed, "a"), 1);
@@ -158,6 +165,37 @@ TEST_F(FailureIsolation, ALogThatCannotBeRestoredCanBeDeletedAndCreatedAgain) {
   lose_power();
   open();
   EXPECT_EQ(records_in("a"), 1U);
+}
+
+// The entries of the failed log pin the ring, which used to leave no room for void entries.
+TEST_F(FailureIsolation, AFailedLogDoesNotPreventTheTruncationOfOthers) {
+  options_.journal_bytes_max = 96 << 10;
+  for (int run = 0; run < 8; ++run) {
+    SCOPED_TRACE(run);
+    start_with_empty_disk();
+    pass_ms(50);
+    const std::shared_ptr<Log> healthy = log_with("b", 2);
+    fail_log_a();
+    for (int i = 0; i < 30; ++i)
+      must_append(*healthy, make_batch({}));
+    if (run >= 4) inject(FaultPoint::kFsync, "one/oncelog.journal");
+
+    for (Offset end = 10; end > 0; --end)
+      ASSERT_TRUE(healthy->truncate(end).ok());
+
+    faults_->clear();
+    EXPECT_EQ(disk_->read_file("one/oncelog.journal")->size(), 3 * 4096U);
+    if (run % 2 == 0) {
+      log_with("a");
+      pass_ms(200);
+      EXPECT_EQ(has_file("one/oncelog.journal"), run < 4);
+    }
+    must_append(*healthy, make_batch({}));
+    lose_power();
+    open();
+    EXPECT_EQ(records_in("a"), 5U);
+    EXPECT_EQ(records_in("b"), 2U);
+  }
 }
 
 TEST_F(FailureIsolation, AFailedJournalEmitsOneEventAndAppendsRemainDurable) {

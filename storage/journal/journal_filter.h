@@ -1,4 +1,4 @@
-// Rewrites a journal left by a crash so that it contains only some logs.
+// Rewrites a journal that is no longer written so that it contains only some logs.
 #pragma once
 
 #include <set>

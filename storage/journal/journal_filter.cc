@@ -1,5 +1,5 @@
 // Copies selected journal entries to a new file.
-#include "txn/datadir/journal_filter.h"
+#include "storage/journal/journal_filter.h"
 
 #include <cstdint>
 #include <memory>
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "index/derived_file.h"
+#include "storage/journal/journal_file.h"
 #include "storage/journal/journal_frame.h"
 #include "storage/journal/journal_reader.h"
 
@@ -46,6 +46,7 @@ Status write_filtered_journal(FileSystem& files, JournalReader& reader, const st
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> target, files.open(path, OpenMode::kCreate));
   ONCELOG_TRY(target->truncate(0));
   JournalHeader header;
+  // A concurrent JournalReader recognises by the generation that the frames have moved.
   header.generation = reader.header().generation + 1;
   header.is_plain = reader.header().is_plain;
   for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes)
@@ -59,16 +60,16 @@ Status write_filtered_journal(FileSystem& files, JournalReader& reader, const st
 
 Status filter_journal(FileSystem& files, const std::string& directory,
                       const std::set<TopicPartition>& kept) {
-  const std::string name(kJournalFile);
-  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> source,
-                     files.open(directory + '/' + name, OpenMode::kReadDirect));
+  const std::string path = directory + '/' + std::string(kJournalFile);
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> source, files.open(path, OpenMode::kReadDirect));
   ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(std::move(source)));
-  const std::string temporary = directory + '/' + temp_file_name(name);
-  if (Status written = write_filtered_journal(files, reader, temporary, kept); !written.ok()) {
+  const std::string temporary = directory + '/' + std::string(kJournalTempFile);
+  Status written = write_filtered_journal(files, reader, temporary, kept);
+  if (written.ok()) written = files.rename(temporary, path);
+  if (!written.ok()) {
     static_cast<void>(files.unlink(temporary));  // otherwise the next startup removes it
     return written;
   }
-  ONCELOG_TRY(place_file(files, directory, name));
   return files.sync_directory(directory);
 }
 
