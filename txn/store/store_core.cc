@@ -10,7 +10,6 @@
 
 #include "storage/io/background_thread.h"
 #include "storage/io/shortage.h"
-#include "storage/io/system_clock.h"
 #include "txn/datadir/partition_directory.h"
 #include "txn/store/log_move.h"
 #include "txn/store/metrics_text.h"
@@ -63,7 +62,7 @@ Status check_not_in_callback() {
 /// A callback may drop the last reference, on the thread that the destructor would join.
 void destroy_store_core(StoreCore* core) {
   if (Shard::in_callback()) {
-    StoreCore::run_detached([core] { delete core; });
+    core->run_detached([core] { delete core; });
   } else {
     delete core;
   }
@@ -105,9 +104,9 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) 
   return core;
 }
 
-void StoreCore::run_detached(const std::function<void()>& task) {
+void StoreCore::run_detached(const std::function<void()>& task) const {
   constexpr std::int64_t kRetryNs = 10'000'000;
-  for (;; SystemClock().sleep_ns(kRetryNs)) {
+  for (;; clock().sleep_ns(kRetryNs)) {
     Result<std::thread> started = start_background_thread("oncelog-end", task);
     if (!started.ok()) continue;
     started->detach();

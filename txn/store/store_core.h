@@ -35,7 +35,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   static Result<std::shared_ptr<StoreCore>> open(const StoreOptions& options);
   static const std::shared_ptr<StoreCore>& of(const Store& store) { return store.core_; }
   /// Runs `task` on a detached thread. If the process is out of threads, waits until one is free.
-  static void run_detached(const std::function<void()>& task);
+  /// The task may destroy this object.
+  void run_detached(const std::function<void()>& task) const;
 
   StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io, std::unique_ptr<IoQueue> queue);
   StoreCore(const StoreCore&) = delete;
