@@ -205,6 +205,7 @@ LogDestination::Placed LogMove::place(const FinalFiles& last, const SegmentList&
   Status undone = files_.rename(target_, future_);
   if (undone.ok()) undone = files_.sync_directory(to_.path());
   is_in_doubt_ = !undone.ok();
+  if (failed_by_shortage(undone)) return {std::move(named), true, pending_rollback()};
   return {std::move(named), !is_in_doubt_};
 }
 

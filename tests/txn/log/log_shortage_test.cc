@@ -5,6 +5,7 @@
 #include <memory>
 #include <ostream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -18,7 +19,8 @@ namespace {
 /// A store with periodic work, and a log of offsets 0 to 5 in three segments.
 class ShortageRig {
  public:
-  explicit ShortageRig(bool journal = false) : journal_(journal) {
+  explicit ShortageRig(bool journal = false, std::vector<std::string> data_dirs = {"data"})
+      : journal_(journal), data_dirs_(std::move(data_dirs)) {
     open();
     EXPECT_TRUE(log_->assign_leader_epoch(1).ok());
     for (const char* key : {"a", "b", "a", "c", "d", "e"}) {
@@ -31,6 +33,7 @@ class ShortageRig {
   }
 
   Log& log() { return *log_; }
+  Store& store() { return *store_; }
   FaultPlan& faults() { return *faults_; }
   bool exists(const std::string& name) { return io_->files().stat("data/t-0/" + name).ok(); }
 
@@ -74,7 +77,7 @@ class ShortageRig {
   void open() {
     io_ = std::make_shared<SimIo>(disk_, SimOptions{});
     StoreOptions options;
-    options.data_dirs = {"data"};
+    options.data_dirs = data_dirs_;
     options.io = std::make_shared<FaultIo>(io_, faults_);
     options.driver = Driver::kCaller;
     options.reserve_bytes = 0;
@@ -85,6 +88,7 @@ class ShortageRig {
   }
 
   bool journal_;
+  std::vector<std::string> data_dirs_;
   std::vector<StoreEvent> events_;
   std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
   std::shared_ptr<FaultPlan> faults_ = std::make_shared<FaultPlan>();
@@ -183,6 +187,24 @@ TEST_P(LogShortageSweep, ResumesAfterALackOfMemory) {
 
 INSTANTIATE_TEST_SUITE_P(Operations, LogShortageSweep, ::testing::ValuesIn(shortage_cases()),
                          ::testing::PrintToStringParamName());
+
+TEST(LogShortage, ResumesWhereverAMoveCannotOpenADirectory) {
+  int nth = 1;
+  for (;; ++nth) {
+    SCOPED_TRACE(nth);
+    ShortageRig rig(false, {"data", "other"});
+    rig.inject(FaultPoint::kFsyncDir, EMFILE, nth);
+    static_cast<void>(rig.store().move_log({"t", 0}, "other"));
+    if (rig.faults().hits() == 0) break;
+
+    rig.faults().clear();
+    put(rig.log(), "k", "v");
+    rig.lose_power();
+
+    ASSERT_EQ(offsets_of(contents_of(rig.log())), (Offsets{0, 1, 2, 3, 4, 5, 6}));
+  }
+  EXPECT_GT(nth, 3);
+}
 
 TEST(LogShortage, ABriefShortageDoesNotFailARoll) {
   ShortageRig rig;
