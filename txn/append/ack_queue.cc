@@ -2,6 +2,7 @@
 #include "txn/append/ack_queue.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "storage/base/mutant.h"
@@ -21,7 +22,8 @@ void AckQueue::add_poll(Offset offset, Isolation isolation, Done ready) {
   if (polls_.size() <= kPollsMax) return;
   const Done oldest = std::move(polls_.front().ready);
   polls_.pop_front();
-  oldest(make_error(ErrorCode::kBusy, "too many wait for the log: ask again"));
+  oldest(make_error(ErrorCode::kBusy,
+                    "the log has more than " + std::to_string(kPollsMax) + " long polls; retry"));
 }
 
 void AckQueue::answer(AppendOp& append, const Watermarks& watermarks, Offset log_start) {

@@ -32,8 +32,9 @@ namespace oncelog {
 namespace {
 
 Error not_next(Offset first, Offset log_end) {
-  return make_error(ErrorCode::kOffsetsOutOfOrder,
-                    "batch begins below the log end " + std::to_string(log_end))
+  return make_error(
+             ErrorCode::kOffsetsOutOfOrder,
+             "the batch's base offset is below the log end offset " + std::to_string(log_end))
       .with_offset(first);
 }
 
@@ -137,7 +138,10 @@ void Appender::append(AppendOp& op) {
   const std::int64_t queued = later ? deferred_bytes_ : tail_.writer().queued_bytes();
   const bool full = queued > 0 && queued + bytes > metadata_.options().queue_bytes_max;
   if (full && !op.may_wait) {
-    op.answer(make_error(ErrorCode::kBusy, "the append queue is full").at(metadata_.directory()));
+    op.answer(make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued) +
+                                               " bytes queued, queue.bytes.max is " +
+                                               std::to_string(metadata_.options().queue_bytes_max))
+                  .at(metadata_.directory()));
   } else if (later) {
     deferred_bytes_ += bytes;
     lifecycle_.defer([this, &op, bytes] {
@@ -155,7 +159,7 @@ bool Appender::refuse_on_full_disk(AppendOp& op) const {
   const bool is_needed = op.options.origin == AppendOrigin::kCoordinator;
   if (is_needed || !env_.root->reserve().is_full()) return false;
   op.answer(
-      make_error(ErrorCode::kDiskFull, "the disk is full: appends are taken when it has space")
+      make_error(ErrorCode::kDiskFull, "the disk is full: appends resume when space is available")
           .at(env_.root->path()));
   return true;
 }
@@ -169,7 +173,8 @@ Result<std::int64_t> Appender::place_offsets(AppendOp& op) const {
   if (!numbered && op.options.leader_epoch && *op.options.leader_epoch != current) {
     const bool older = *op.options.leader_epoch < current;
     return make_error(older ? ErrorCode::kFencedLeaderEpoch : ErrorCode::kUnknownLeaderEpoch,
-                      "the log's leader epoch is " + std::to_string(current));
+                      "the append has leader epoch " + std::to_string(*op.options.leader_epoch) +
+                          ", but the current epoch is " + std::to_string(current));
   }
   if (numbered && !op.input.batches.empty() &&
       op.input.batches.back().last_offset() - op.input.batches.front().base_offset >
@@ -188,7 +193,9 @@ Result<std::int64_t> Appender::place_offsets(AppendOp& op) const {
       if (header.base_offset < next) return not_next(header.base_offset, next);
     } else {
       if (next >= std::numeric_limits<Offset>::max() - header.last_offset_delta) {
-        return make_error(ErrorCode::kOffsetOutOfRange, "no offsets are left").with_offset(next);
+        return make_error(ErrorCode::kOffsetOutOfRange,
+                          "the batch would exceed the largest possible offset")
+            .with_offset(next);
       }
       header.base_offset = next;
       header.leader_epoch = current;
@@ -273,12 +280,14 @@ void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
     return;
   }
   if (open.ok() && epoch < 0) {
-    open = make_error(ErrorCode::kInvalidArgument, "a leader epoch is at least 0");
+    open = make_error(ErrorCode::kInvalidArgument,
+                      "leader epoch " + std::to_string(epoch) + " is negative");
   }
   const std::optional<EpochEntry> latest = metadata_.epochs().latest();
   if (open.ok() && latest && epoch < latest->epoch) {
-    open = make_error(ErrorCode::kFencedLeaderEpoch,
-                      "the log's leader epoch is " + std::to_string(latest->epoch));
+    open = make_error(ErrorCode::kFencedLeaderEpoch, "leader epoch " + std::to_string(epoch) +
+                                                         " is older than the current epoch " +
+                                                         std::to_string(latest->epoch));
   }
   if (!open.ok()) {
     done(open);

@@ -67,7 +67,8 @@ Result<Survivors> choose(const BatchHeader& header, std::span<const std::byte> r
     out.bytes += out.records.back().stored.size();
     if (!record->value) out.tombstone = true;
   }
-  if (cursor.left() != 0) return broken(header.record_count, "bytes follow the last one");
+  if (cursor.left() != 0)
+    return broken(header.record_count, "trailing bytes after the last record");
   return out;
 }
 

@@ -141,7 +141,9 @@ Status GroupWriter::begin_to_write() {
     const auto want = std::min(static_cast<std::size_t>(end - written_), kBufferBytes);
     buffer_.resize(want);
     ONCELOG_TRY_ASSIGN(const std::size_t got, source->read_at(written_, buffer_));
-    if (got == 0) return make_error(ErrorCode::kIo, "file became shorter").at(source->path());
+    if (got == 0)
+      return make_error(ErrorCode::kIo, "the segment was truncated during compaction")
+          .at(source->path());
     buffer_.resize(got);
     ONCELOG_TRY(flush());
   }
@@ -153,7 +155,7 @@ Status GroupWriter::flush() {
   if (bytes == 0) return {};
   if (written_ + bytes > kSegmentBytesMax) {
     return make_error(ErrorCode::kUnsupported,
-                      "packed again, the records are too much for a segment")
+                      "the recompressed records exceed the maximum segment size")
         .at(path(FileKind::kLog));
   }
   for (std::span<const std::byte> rest = buffer_; !rest.empty();) {

@@ -145,7 +145,9 @@ void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentI
   const bool is_there = std::find(segments_.all().begin(), end, sealed.segment) != end;
   const bool is_open = lifecycle_.is_open() && !lifecycle_.read_only();
   if (!is_there || !is_open || compactor_.is_compacting()) {
-    done(make_error(ErrorCode::kBusy, "the log is being changed").at(directory()));
+    done(make_error(ErrorCode::kBusy,
+                    "cannot rewrite indexes during a truncation, deletion or compaction; retry")
+             .at(directory()));
     return;
   }
   tasks_.run([&files = *env_.files, directory = directory(), base = sealed.facts.base_offset,
@@ -274,7 +276,7 @@ void LogCore::write_final_files() {
   }
   if (checkpoints_.has_seals()) {
     finish_close(checkpoints_.last_error().value_or(
-        make_error(ErrorCode::kIo, "indexes could not be saved").at(directory())));
+        make_error(ErrorCode::kIo, "cannot save the indexes of a sealed segment").at(directory())));
     return;
   }
   segments_.stop_reads();  // a reader that meets the closed file finds the log closed, too

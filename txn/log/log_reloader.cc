@@ -87,7 +87,8 @@ void LogReloader::truncate(Offset offset, bool fully, Done done) {
     return;
   }
   if (offset < 0) {
-    done(make_error(ErrorCode::kOffsetOutOfRange, "a negative offset").with_offset(offset));
+    done(make_error(ErrorCode::kOffsetOutOfRange, "cannot truncate to a negative offset")
+             .with_offset(offset));
     return;
   }
   if (!lifecycle_.is_open()) {
@@ -322,7 +323,7 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
   Status status = loaded.status();
   if (loaded.ok()) {
     // A batch that reached over the cut went whole: the next offset is the one asked for all the
-    // same, as in Kafka (RECOVERY.md 7).
+    // same, as in Kafka.
     const bool inside_batch = loaded->log_end < log_end && !loaded->read_only;
     if (inside_batch) {
       loaded->log_end = log_end;

@@ -62,11 +62,12 @@ double Compactor::compaction_wanted() const {
 Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) const {
   ONCELOG_TRY(lifecycle_.check_writable());
   if (!metadata_.options().cleanup_compact) {
-    return make_error(ErrorCode::kPolicyViolation, "cleanup.policy has no \"compact\"")
+    return make_error(ErrorCode::kPolicyViolation, "cleanup.policy does not include \"compact\"")
         .at(metadata_.directory());
   }
   if (env_.root->reserve().is_full()) {
-    return make_error(ErrorCode::kDiskFull, "compaction writes before it removes")
+    return make_error(ErrorCode::kDiskFull,
+                      "the disk is full, and compaction needs space for the new segments")
         .at(metadata_.directory());
   }
   if (!lifecycle_.is_open() || run->outdated) {
@@ -74,7 +75,8 @@ Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) co
   }
   const std::shared_ptr<CompactionRun> running = running_.lock();
   if (running && running != run) {
-    return make_error(ErrorCode::kBusy, "the log is being compacted").at(metadata_.directory());
+    return make_error(ErrorCode::kBusy, "another compaction of the log is in progress")
+        .at(metadata_.directory());
   }
   return {};
 }
@@ -282,7 +284,7 @@ void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
   env_.shard->metrics().count_compaction(last.result);
   for (std::size_t i = 0; i < std::min(last.result.skipped.size(), kSkipsTold); ++i) {
     env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(),
-                "compaction left as it is: " + last.result.skipped[i].what);
+                "compaction skipped unreadable data: " + last.result.skipped[i].what);
   }
   // The checkpoint last: without it the same is cleaned again.
   env_.root->set_cleaned_to(metadata_.name(),

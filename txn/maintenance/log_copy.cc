@@ -92,7 +92,7 @@ class Copier {
                        files_.open(target_ + '/' + name, OpenMode::kReadWrite));
     ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
     if (stat.size != bytes) {
-      return make_error(ErrorCode::kBusy, "the segment was changed meanwhile")
+      return make_error(ErrorCode::kBusy, "the segment changed during the copy; retry")
           .at(source_.directory + '/' + name);
     }
     return file->sync();
@@ -168,7 +168,8 @@ Status copy_partition(Io& io, const CopySource& source, const std::string& data_
   const std::string directory = data_dir + '/' + to_string(source.name);
   const Result<FileStat> there = io.files().stat(directory);
   if (there.ok()) {
-    return make_error(ErrorCode::kAlreadyExists, "the partition is there already").at(directory);
+    return make_error(ErrorCode::kAlreadyExists, "the partition directory already exists")
+        .at(directory);
   }
   if (there.error().code != ErrorCode::kNotFound) return there.error();
   Copier copier(io, source, data_dir);
@@ -177,7 +178,8 @@ Status copy_partition(Io& io, const CopySource& source, const std::string& data_
     const Result<bool> unchanged = is_unchanged();
     status = unchanged.status();
     if (status.ok() && !*unchanged) {
-      status = make_error(ErrorCode::kBusy, "segments were removed meanwhile").at(source.directory);
+      status = make_error(ErrorCode::kBusy, "segments were deleted during the copy; retry")
+                   .at(source.directory);
     }
   }
   if (status.ok()) status = copier.place(*root);

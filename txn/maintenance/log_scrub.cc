@@ -126,9 +126,10 @@ bool SegmentScrub::check_facts(std::int64_t position) {
                     now.headers_hash == known.headers_hash;
   if (!same) {
     add(FileKind::kLog, position, build_.next_offset(),
-        now.size == known.size ? "an offset, a length or a leader epoch is not what was written"
-                               : "holds " + std::to_string(now.size) + " bytes of batches, not " +
-                                     std::to_string(known.size));
+        now.size == known.size
+            ? "a batch's offset, length or leader epoch changed after it was written"
+            : "holds " + std::to_string(now.size) + " bytes of batches, not " +
+                  std::to_string(known.size));
   }
   return same;
 }
@@ -160,7 +161,7 @@ Result<bool> SegmentScrub::is_txn_index_wrong() {
   const bool same = (*index)->size() == sealed_.facts.aborted_count &&
                     (*index)->smallest_first_offset() == sealed_.facts.aborted_from;
   txns_ = std::move(index).value();
-  if (!same) add(FileKind::kTxnIndex, -1, kNoOffset, "does not have the entries that were written");
+  if (!same) add(FileKind::kTxnIndex, -1, kNoOffset, "entries changed after they were written");
   return !same;
 }
 
@@ -203,7 +204,8 @@ Result<bool> SegmentScrub::names_others(File& log) {
         right.last_offset == found.last_offset) {
       continue;
     }
-    add(FileKind::kTxnIndex, -1, right.first_offset, "does not name the transaction that aborted");
+    add(FileKind::kTxnIndex, -1, right.first_offset,
+        "entry does not match the aborted transaction in the log");
     return true;
   }
   return false;

@@ -209,7 +209,8 @@ void Retention::delete_records(Offset offset, std::function<void(Result<Offset>)
   const Offset start = offset == -1 ? segments_.high_watermark() : offset;
   if (start < 0 || start > segments_.high_watermark()) {
     done(make_error(ErrorCode::kOffsetOutOfRange,
-                    "the high watermark is " + std::to_string(segments_.high_watermark()))
+                    "cannot delete records before offset " + std::to_string(start) +
+                        ": the high watermark is " + std::to_string(segments_.high_watermark()))
              .at(metadata_.directory())
              .with_offset(start));
     return;

@@ -29,7 +29,8 @@ SegmentSwapper::SegmentSwapper(const LogContext& log, const Parts& parts)
       retention_(parts.retention) {}
 
 Error changed_meanwhile(const std::string& directory) {
-  return make_error(ErrorCode::kBusy, "the log was cut or deleted from while it was compacted")
+  return make_error(ErrorCode::kBusy,
+                    "compaction aborted by a concurrent truncation or segment deletion; retry")
       .at(directory);
 }
 

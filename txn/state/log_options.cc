@@ -79,7 +79,7 @@ Status set_number(LogOptions& options, const NumberOption& option, const std::st
   const char* end = value.data() + value.size();
   const auto parsed = std::from_chars(value.data(), end, number);
   if (parsed.ec != std::errc{} || parsed.ptr != end) {
-    return bad_option(option.name, '"' + value + '"', "a whole number");
+    return bad_option(option.name, '"' + value + '"', "an integer");
   }
   if (number < option.min || number > option.max) {
     return bad_option(option.name, value,
