@@ -10,6 +10,8 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/io/os_error.h"
+#include "storage/writer/segment_writer.h"
 #include "tests/support/commit_strategy.h"
 #include "tests/txn/compaction/compaction_support.h"
 
@@ -290,6 +292,35 @@ TEST(LogShortage, AFailedSyncOfATruncationIsFatal) {
   EXPECT_FALSE(rig.log().truncate(3).ok());
   rig.run_for(1'000);
   EXPECT_EQ(refusal(rig.log(), make_keyed({{"k", "v"}})), ErrorCode::kIo);
+}
+
+TEST(LogShortage, TheWriterReportsASyncThatFailsAfterTheShortage) {
+  struct Recorder final : SegmentWriter::Owner {
+    void on_writes_done(std::size_t /*count*/) override {}
+    void on_progress() override {}
+    void on_roll_needed(Offset /*base*/) override {}
+    void on_writer_failed(const Error& error) override { errnos.push_back(error.sys_errno); }
+    std::vector<int> errnos;
+  } owner;
+  std::function<void(IoCompletion &&)> pending;
+  const auto complete = [&](const Status& status) {
+    IoCompletion completion;
+    completion.status = status;
+    std::exchange(pending, nullptr)(std::move(completion));
+  };
+  SegmentWriter::Options options;
+  options.sync_before_roll = false;
+  SegmentWriter writer(owner, [&](const IoRequest&, auto done) { pending = std::move(done); },
+                       nullptr, options, {});
+  writer.enqueue_write(make_batch({}), 1, false);
+  writer.enqueue_roll(1);
+  writer.pump();
+  complete({});  // the write; the roll and the old segment's sync start together
+
+  writer.roll_done(os_error(EMFILE, "cannot open", "new"));
+  complete(os_error(ENOMEM, "cannot sync", "old"));
+
+  EXPECT_EQ(owner.errnos, (std::vector<int>{EMFILE, EIO}));
 }
 
 TEST(LogShortage, ARetriedDeletionIsReportedOnce) {
