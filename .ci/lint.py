@@ -26,6 +26,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 BASELINE = ROOT / ".ci/lint-baseline"
 SOURCES = ("*.cc", "*.h")
+GROUP_FILES_MAX = 36
 EVERY_LINE = range(sys.maxsize)
 DIAGNOSTIC = re.compile(r"^(?:(.+?):(\d+):\d+: )?(?:warning|error): (.*) \[([\w.,-]+)\]$", re.M)
 
@@ -126,7 +127,33 @@ def make_groups(selected, files, commands):
         is_test = path.startswith("tests/")
         groups[commands[nearest], "tests" if is_test else os.path.dirname(path)].append(path)
         cover(path)
-    return [(command.flags, paths) for (command, _), paths in groups.items()]
+    return merge_groups((command.flags, paths) for (command, _), paths in groups.items())
+
+
+def local_names(paths):
+    """Approximates the names declared in unnamed namespaces. A miss costs only a repeated run."""
+    text = "".join(Path(path).read_text() for path in paths)
+    blocks = "".join(re.findall(r"^namespace \{$(.*?)^\}  // namespace$", text, re.M | re.S))
+    return set(re.findall(r"^(?!namespace|using)\w.*?\b(\w+)(?:\(| =| ?\{| :| final)", blocks, re.M))
+
+
+def merge_groups(groups):
+    """Joins groups of one layer unless their file-local names collide."""
+    layers = defaultdict(list)
+    for flags, paths in groups:
+        # Test programs define conflicting helpers, benchmarks define main(), and torture/txn uses
+        # oncelog::Producer, which the other torture folders hide.
+        top = re.match(r"(storage|recovery|txn|tools)/(?!torture/txn)", paths[0])
+        layer = layers[top[1] if top else paths[0]]
+        for other_flags, other_paths in layer:
+            fits = len(paths) + len(other_paths) <= GROUP_FILES_MAX
+            if fits and local_names(paths).isdisjoint(local_names(other_paths)):
+                other_flags.extend(flags)
+                other_paths.extend(paths)
+                break
+        else:
+            layer.append((list(flags), paths))
+    return [group for layer in layers.values() for group in layer]
 
 
 def concatenate(paths):

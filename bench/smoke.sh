@@ -14,7 +14,8 @@ status=0
 # when a benchmark reports an error.
 smoke() {
   local started=$SECONDS
-  if "$bin/$1" "${@:2}" >output 2>&1 && ! grep -qE 'ERROR OCCURRED|Failed to match' output; then
+  if timeout --verbose 600 "$bin/$1" "${@:2}" >output 2>&1 &&
+    ! grep -qE 'ERROR OCCURRED|Failed to match' output; then
     printf 'ok %3d s  %s\n' $((SECONDS - started)) "$*"
   else
     cat output
