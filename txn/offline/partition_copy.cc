@@ -40,6 +40,14 @@ Result<CopySource> source_of(FileSystem& files, const PartitionDirectory& partit
   source.segments.back().bytes = scanner.position();
   source.log_end = scanner.next_offset();
   const PartitionCheckpoints& facts = partition.checkpoints;
+  // Only an unfinished write may be left out of the copy.
+  if (const auto& bad = scanner.bad_spot();
+      bad &&
+      (bad->kind == BadKind::kOffsetOrder || source.log_end < facts.recovery_point.value_or(0))) {
+    return make_error(ErrorCode::kDamaged, "cannot copy the whole active segment: " + bad->what)
+        .at(logs.back().path, bad->position)
+        .with_offset(source.log_end);
+  }
   source.log_start = std::min(facts.log_start.value_or(0), source.log_end);
   source.recovery_point = std::min(facts.recovery_point.value_or(0), logs.back().base_offset);
   source.high_watermark = facts.high_watermark;

@@ -143,6 +143,24 @@ TEST_F(Inspect, CopiesAPartitionButNeverOverwritesOne) {
             ErrorCode::kAlreadyExists);
 }
 
+TEST_F(Inspect, CopyLeavesOutATornWriteButNoDurableOrValidBatch) {
+  const std::string active = sim_.file(3, ".log");
+  const auto copy_to = [&](const char* to) {
+    return copy_partition_directory(sim_.io(), kPath, to);
+  };
+  const Buffer overflow = joined(Buffer(get(active)), numbered(make_batch({}), Offset{1} << 32));
+  Bytes bytes(overflow.bytes().begin(), overflow.bytes().end());
+  put(active, bytes);
+  EXPECT_EQ(error_code_in(copy_to("overflow")), ErrorCode::kDamaged);
+
+  bytes.resize(bytes.size() - 40);
+  put(active, bytes);
+  EXPECT_EQ(copy_to("torn")->log_end, 7);
+
+  flip(active, 70);
+  EXPECT_EQ(error_code_in(copy_to("corrupt")), ErrorCode::kDamaged);
+}
+
 TEST(InternalTopics, DecodesKnownRecordsAndReportsUnknownVersions) {
   std::vector<char> key{0, 0, 0, 2, 'i', 'd'};
   RecordView tombstone;

@@ -23,6 +23,7 @@ struct PartitionCopy {
 /// - those of `find_partition` (oncelog/partition_directory.h).
 /// - kInvalidArgument: the source is not named <topic>-<partition>.
 /// - kNotFound: it has no segment.
+/// - kDamaged: the active segment is corrupt below the recovery point, or has an invalid offset.
 /// - kAlreadyExists: `data_dir` already contains the partition.
 /// - kLocked: `data_dir` is in use.
 /// - kBusy: the writer deleted or replaced segments during every attempt.
