@@ -183,6 +183,7 @@ void Verifier::report_index(const SegmentPlan& segment, FileKind kind, const std
 void Verifier::on_segment(const SegmentPlan& segment, const SegmentPass& pass, bool sealed) {
   ++out_.segments;
   if (segment.has_hole || !plan_->report.damage.empty()) return;  // told already
+  if (!segment.split_from.empty()) return;  // gets its indexes when recovery splits the file
   const bool empty = segment.facts.last_batch_position < 0;
   const bool vouched = is_vouched(segment.next_offset, sealed);
   if (pass.offset_check) {

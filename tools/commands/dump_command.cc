@@ -47,7 +47,8 @@ class Dump {
     auto loaded = PartitionInspector::open(files_, partition_.path, {options_.high_watermark});
     if (loaded.ok()) {
       loaded_.emplace(std::move(loaded).value());
-    } else if (exit_code_of(loaded.error()) != kExitDamaged) {
+    } else if (exit_code_of(loaded.error()) != kExitDamaged &&
+               loaded.error().code != ErrorCode::kUnsupportedFormat) {
       return fail(loaded.error());
     } else {
       findings_.push_back(to_string(loaded.error()));

@@ -65,6 +65,7 @@ class PartitionInspector {
   /// Corrupt batches do not fail the call: see `recovery_report()`. Errors:
   /// - those of `find_partition`.
   /// - kDamaged: segments overlap.
+  /// - kUnsupportedFormat: a segment's offsets overflow its index; a repair splits it.
   static Result<PartitionInspector> open(FileSystem& files, const std::string& path,
                                          const InspectOptions& options = {});
 
