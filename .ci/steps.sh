@@ -63,7 +63,7 @@ step_torture() {
   "$program" torture kill --seeds 1..12 --html build/torture-kill.html
   "$program" torture full --seeds 1..6
   "$program" torture disk --seeds 1..4 --html build/torture-disk.html
-  "$program" torture self-test
+  "$program" torture self-test --seeds 1..400
 }
 
 # The preset `lint` is only configured, for its compile commands.
