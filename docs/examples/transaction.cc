@@ -1,4 +1,4 @@
-// The second example of README.md: compiled, run, and compared by readme_test.cc.
+// The example of docs/library.md: compiled, run, and compared by readme_test.cc.
 // [example]
 #include <cstdio>
 #include <string>
@@ -17,7 +17,7 @@ int main() {
   if (!offsets.ok() || !coordinator.ok()) return 1;
   const oncelog::Backend backend{*store, *coordinator, *offsets};
 
-  // The producer first: it ends what an earlier run has left open.
+  // Open the producer first: that aborts any transaction left by an earlier run.
   auto producer = oncelog::Producer::open(backend, {.transactional_id = "billing"});
   auto consumer = oncelog::Consumer::open(backend, {{"orders", 0}}, {.group = "billing"});
   if (!producer.ok() || !consumer.ok()) return 1;

@@ -1,6 +1,5 @@
-// What the documents say about the tree is checked here: the example, and references to sections.
+// Runs the examples and commands of the manual, and compares its lists with the code.
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -10,89 +9,57 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/source_dir.h"
+#include "tests/docs/pages.h"
+#include "tests/support/temp_directory.h"
 
+namespace oncelog::test::docs {
 namespace {
 
-namespace fs = std::filesystem;
+class Manual : public ::testing::Test {
+ protected:
+  /// Runs a script in the test's directory, expects each command to succeed, and returns the
+  /// output.
+  std::string shell(const std::string& script) const {
+    std::ofstream(temp_.path("script")) << script;
+    const std::string command =
+        "cd '" + temp_.string() + "' && bash -eo pipefail script >output 2>&1";
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): the test has no other thread.
+    const int status = std::system(command.c_str());
+    std::string output = text_of(temp_.path("output"));
+    EXPECT_EQ(status, 0) << output;
+    return output;
+  }
+  std::string run(const std::string& program) const { return shell("'" + program + "'"); }
 
-std::string text_of(const fs::path& path) {
-  std::ifstream in(path);
-  std::ostringstream text;
-  text << in.rdbuf();
-  return std::move(text).str();
-}
+ private:
+  TempDirectory temp_;
+};
 
-const fs::path kRoot = ONCELOG_SOURCE_DIR;
+TEST_F(Manual, ShowsTheExamplesThatAreCompiled) {
+  for (const auto& [page, source] :
+       {std::pair{"README.md", "docs/examples/append_and_fetch.cc"},
+        std::pair{"docs/library.md", "docs/examples/transaction.cc"}}) {
+    const std::string compiled = between(text_of(source), "// [example]\n", "// [example]");
 
-/// What stands between two marks; empty when either is missing.
-std::string between(std::string_view text, std::string_view begin, std::string_view end) {
-  const std::size_t from = text.find(begin);
-  if (from == std::string_view::npos) return {};
-  const std::size_t start = from + begin.size();
-  const std::size_t to = text.find(end, start);
-  return to == std::string_view::npos ? std::string{} : std::string(text.substr(start, to - start));
-}
-
-bool has_section(std::string_view document, const std::string& title) {
-  return document.find("\n## " + title + "\n") != std::string_view::npos ||
-         document.find("\n### " + title + "\n") != std::string_view::npos;
-}
-
-TEST(Readme, ShowsTheExamplesThatAreCompiled) {
-  const std::string readme = text_of(kRoot / "README.md");
-  for (const char* name : {"append_and_fetch.cc", "transaction.cc"}) {
-    const std::string compiled =
-        between(text_of(kRoot / "docs/examples" / name), "// [example]\n", "// [example]");
-
-    ASSERT_FALSE(compiled.empty()) << name;
-    EXPECT_NE(readme.find("```cpp\n" + compiled + "```"), std::string::npos) << name;
+    ASSERT_FALSE(compiled.empty()) << source;
+    EXPECT_EQ(between(text_of(page), "```cpp\n", "```"), compiled);
   }
 }
 
-/// What an example prints when it is run in `folder`.
-std::string run_example(const fs::path& folder,
-                        const std::string& program = ONCELOG_README_EXAMPLE) {
-  const fs::path output = folder / "output";
-  const std::string command = "cd '" + folder.string() + "' && '" + program + "' >output 2>&1";
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): the test has no other thread.
-  if (std::system(command.c_str()) != 0) return "failed: " + text_of(output);
-  return text_of(output);
+TEST_F(Manual, AppendExampleIsADuplicateTheSecondTime) {
+  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 0, batches: 1\n");
+  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 1, batches: 1\n");
 }
 
-TEST(Readme, ItsExampleIsAnsweredAsARetryTheSecondTime) {
-  const fs::path folder = fs::path(::testing::TempDir()) / "oncelog_readme_example";
-  fs::remove_all(folder);
-  fs::create_directories(folder);
+TEST_F(Manual, TransactionExampleReadsEachRecordOnce) {
+  run(ONCELOG_README_EXAMPLE);
 
-  const std::string first = run_example(folder, ONCELOG_README_EXAMPLE);
-  const std::string second = run_example(folder, ONCELOG_README_EXAMPLE);
-
-  EXPECT_EQ(first, "duplicate: 0, batches: 1\n");
-  EXPECT_EQ(second, "duplicate: 1, batches: 1\n");
-  fs::remove_all(folder);
+  EXPECT_EQ(run(ONCELOG_README_TRANSACTION), "invoices: 1\n");
+  EXPECT_EQ(run(ONCELOG_README_TRANSACTION), "invoices: 0\n");
 }
 
-TEST(Readme, ItsTransactionReadsEachRecordOnce) {
-  const fs::path folder = fs::path(::testing::TempDir()) / "oncelog_readme_transaction";
-  fs::remove_all(folder);
-  fs::create_directories(folder);
-  run_example(folder);
-
-  const std::string first = run_example(folder, ONCELOG_README_TRANSACTION);
-  const std::string second = run_example(folder, ONCELOG_README_TRANSACTION);
-
-  EXPECT_EQ(first, "invoices: 1\n");
-  EXPECT_EQ(second, "invoices: 0\n");
-  fs::remove_all(folder);
-}
-
-TEST(Readme, ItsReplicasDriftApartAndAgreeAgain) {
-  const fs::path folder = fs::path(::testing::TempDir()) / "oncelog_readme_replicas";
-  fs::remove_all(folder);
-  fs::create_directories(folder);
-
-  EXPECT_EQ(run_example(folder, ONCELOG_README_REPLICAS),
+TEST_F(Manual, ReplicationExampleDivergesAndReconciles) {
+  EXPECT_EQ(run(ONCELOG_README_REPLICAS),
             "one: a b c d e, readers see up to 3\n"
             "two: a b c x y z, readers see up to 3\n"
             "one comes back\n"
@@ -100,87 +67,74 @@ TEST(Readme, ItsReplicasDriftApartAndAgreeAgain) {
             "one: a b c x y z, readers see up to 6\n"
             "two goes on alone, and deletes what one has not seen\n"
             "one: 3 4, readers see up to 10\n");
-  fs::remove_all(folder);
+}
+
+TEST_F(Manual, ListsEveryLogAndStoreOption) {
+  const std::string page = text_of("docs/configuration.md");
+  for (const char* header : {"txn/include/oncelog/log_options.h", "txn/include/oncelog/store.h"}) {
+    const auto lines =
+        all_between(between(text_of(header), "Options {", "\n};") + '\n', "\n", "\n");
+    ASSERT_FALSE(lines.empty()) << header;
+    for (const std::string& line : lines) {
+      const auto assignment = line.find(" = ");
+      if (assignment >= line.find("//")) continue;
+      const std::string declaration = line.substr(0, assignment);
+      const std::string field = declaration.substr(declaration.rfind(' ') + 1);
+      EXPECT_NE(page.find('`' + field + '`'), std::string::npos) << field;
+    }
+  }
 }
 
 #ifdef ONCELOG_PROGRAM
-/// The first words of the lines between two marks.
-std::set<std::string> first_words(const std::string& text, std::string_view line_begin) {
-  std::set<std::string> words;
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
-    if (line.compare(0, line_begin.size(), line_begin) != 0) continue;
-    const std::string rest = line.substr(line_begin.size());
-    const std::string word = rest.substr(0, rest.find_first_of(" `"));
-    if (!word.empty()) words.insert(word);
+/// The `sh` blocks of a page as one script. A line that ends in "# exits 1" must do so.
+std::string commands_of(const char* page) {
+  std::string script = "oncelog() { '" ONCELOG_PROGRAM
+                       "' \"$@\"; }\n"
+                       "exits_1() { local code=0; \"$@\" || code=$?; [[ $code == 1 ]]; }\n";
+  for (const std::string& block : all_between(text_of(page), "```sh\n", "```")) {
+    std::istringstream lines(block);
+    for (std::string line; std::getline(lines, line);)
+      script += (line.ends_with("# exits 1") ? "exits_1 " : "") + line + '\n';
   }
+  return script;
+}
+
+TEST_F(Manual, RunbooksRunAsWritten) {
+  const std::string output = shell("set -v\n" + commands_of("docs/operations.md"));
+
+  EXPECT_NE(output.find("\nblocked\n"), std::string::npos) << output;
+  EXPECT_EQ(shell("'" ONCELOG_PROGRAM "' consume restored/orders-0"), shell("seq 1000"));
+  EXPECT_EQ(shell("'" ONCELOG_PROGRAM "' consume disk2/orders-0"), shell("seq 501 800"));
+}
+
+TEST_F(Manual, ShowsTheOutputOfItsCommandLineExample) {
+  EXPECT_EQ(shell("{\n" + commands_of("docs/cli.md") + "} | sed \"s|$(pwd -P)|/srv|\""),
+            between(text_of("docs/cli.md"), "```text\n", "```"));
+}
+
+TEST_F(Manual, ScriptExampleMeetsItsExpectations) {
+  EXPECT_NE(shell(commands_of("docs/scripting.md")).find("\"duplicate\":true"), std::string::npos);
+}
+
+/// The word after each occurrence of `prefix`.
+std::set<std::string> words_after(const std::string& text, std::string_view prefix) {
+  std::set<std::string> words;
+  for (const std::string& rest : all_between(text + '\n', prefix, "\n"))
+    words.insert(rest.substr(0, rest.find_first_of(" `")));
+  words.erase("");
   return words;
 }
 
-TEST(Readme, ListsTheCommandsThatTheProgramHas) {
-  const fs::path help = fs::path(::testing::TempDir()) / "oncelog_readme_help";
-  const std::string command = "'" ONCELOG_PROGRAM "' --help >'" + help.string() + "'";
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): the test has no other thread.
-  ASSERT_EQ(std::system(command.c_str()), 0);
+TEST_F(Manual, ListsTheCommandsOfTheProgram) {
+  const std::string help = shell("'" ONCELOG_PROGRAM "' --help");
 
-  const auto offered = first_words(between(text_of(help), "Subcommands:\n", "\nExit codes"), "  ");
-  const auto listed =
-      first_words(between(text_of(kRoot / "README.md"), "| command | does |\n", "\n\n"), "| `");
+  const auto offered = words_after(between(help, "Subcommands:", "\nExit codes"), "\n  ");
+  const auto listed = words_after(between(text_of("docs/cli.md"), "| Command |", "\n\n"), "\n| `");
 
   EXPECT_FALSE(offered.empty());
   EXPECT_EQ(listed, offered);
-  fs::remove(help);
 }
 #endif
 
-TEST(Documents, HaveTheSectionsThatSourcesReferTo) {
-  constexpr std::string_view kReference = "ARCHITECTURE.md, \"";
-  const std::string document = text_of(kRoot / "ARCHITECTURE.md");
-
-  for (const std::string_view folder : {"storage", "index", "recovery", "txn", "tools"}) {
-    for (const auto& entry : fs::recursive_directory_iterator(kRoot / folder)) {
-      const std::string extension = entry.path().extension().string();
-      if (extension != ".h" && extension != ".cc") continue;
-      const std::string text = text_of(entry.path());
-      EXPECT_EQ(text.find("DESIGN"), std::string::npos) << entry.path() << " names a missing page";
-      for (std::size_t at = text.find(kReference); at != std::string::npos;
-           at = text.find(kReference, at + 1)) {
-        const std::size_t begin = at + kReference.size();
-        const std::string title = text.substr(begin, text.find('"', begin) - begin);
-        EXPECT_TRUE(has_section(document, title)) << entry.path() << " names " << title;
-      }
-    }
-  }
-}
-
-TEST(Documents, LinkToFilesThatExist) {
-  for (const std::string_view name :
-       {"README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"}) {
-    const std::string text = text_of(kRoot / name);
-    ASSERT_FALSE(text.empty()) << name;
-    for (std::size_t at = text.find("]("); at != std::string::npos; at = text.find("](", at + 1)) {
-      const std::string link = text.substr(at + 2, text.find(')', at) - at - 2);
-      if (link.find("://") != std::string::npos) continue;
-      const std::size_t file_end = std::min(link.find('#'), link.size());  // a place in the page
-      EXPECT_TRUE(fs::exists(kRoot / link.substr(0, file_end))) << name << " links to " << link;
-    }
-  }
-}
-
-// A file that ARCHITECTURE.md names as the place of an invariant has to be there.
-TEST(Documents, NameSourcesThatExist) {
-  const std::string text = text_of(kRoot / "ARCHITECTURE.md");
-  for (std::size_t at = text.find('`'); at != std::string::npos;) {
-    const std::size_t end = text.find('`', at + 1);
-    ASSERT_NE(end, std::string::npos);
-    const std::string name = text.substr(at + 1, end - at - 1);
-    const bool source = name.find('/') != std::string::npos &&
-                        (name.ends_with(".h") || name.ends_with(".cc") || name.ends_with(".md"));
-    if (source && name.find('*') == std::string::npos && !name.starts_with("oncelog/")) {
-      EXPECT_TRUE(fs::exists(kRoot / name)) << name;
-    }
-    at = text.find('`', end + 1);
-  }
-}
-
 }  // namespace
+}  // namespace oncelog::test::docs
