@@ -26,7 +26,7 @@ TEST(TortureHtml, TheKillPageShowsTheTraceThatTheBrokenWorldLeft) {
   const torture::HtmlReport page = kill_html(result, {{0, 0}, {10, 40}}, folder.string());
 
   EXPECT_FALSE(page.passed);
-  EXPECT_EQ(page.facts.at(1).value, "100 in 30.0 s, 200 a minute");
+  EXPECT_EQ(page.facts.at(1).value, "100 in 30.0 s, 200 per minute");
   const auto load = std::find_if(page.faults.begin(), page.faults.end(),
                                  [](const auto& bar) { return bar.name == "killed in load"; });
   ASSERT_NE(load, page.faults.end());

@@ -28,7 +28,7 @@ TEST(HtmlReport, ShowsEachPartThatIsThere) {
   const std::string html = to_html(full_report());
 
   for (const char* part :
-       {"1..9", "Promises were broken", "ext4</text>", "12.50 %", "<td>new</td>", "seed 7"}) {
+       {"1..9", "Guarantees were violated", "ext4</text>", "12.50 %", "<td>new</td>", "seed 7"}) {
     EXPECT_TRUE(contains(html, part)) << part;
   }
 }
@@ -39,7 +39,7 @@ TEST(HtmlReport, LeavesOutWhatIsEmpty) {
 
   const std::string html = to_html(report);
 
-  EXPECT_TRUE(contains(html, "No promise was broken"));
+  EXPECT_TRUE(contains(html, "No guarantee was violated"));
   for (const char* part : {"<svg", "<table", "Failures"})
     EXPECT_FALSE(contains(html, part)) << part;
 }

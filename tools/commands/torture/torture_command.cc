@@ -79,10 +79,10 @@ int run_shrink(std::int64_t seed) {
       shrink(run, [&](std::size_t left) { line.show(text("{} operations left", left)); });
   line.show("");
   if (!shrunk) {
-    print_line("seed {} breaks no promise", seed);
+    print_line("seed {} has no violation", seed);
     return kExitFine;
   }
-  print_line("{} of {} operations are enough ({} runs):", shrunk->operations.size(),
+  print_line("{} of {} operations reproduce the violation ({} runs):", shrunk->operations.size(),
              shrunk->operations_before, shrunk->runs);
   run.operations = shrunk->operations;
   run.trace = [](const std::string& traced) { print_line("{}", traced); };
@@ -96,22 +96,22 @@ int run_shrink(std::int64_t seed) {
 void add_torture(Cli& cli) {
   Command command =
       cli.add("torture",
-              "Try to make the engine lose data: crash it at any moment, let the disk\n"
-              "fail and lie, recover, and check every promise.",
+              "Run crash and fault-injection tests.\n"
+              "Each mode crashes a workload, recovers it and checks the engine's guarantees.",
               "oncelog torture sim --seconds 60");
 
   const auto options = std::make_shared<TortureArguments>();
   command
       .add("sim",
-           "On a simulated disk: runs drawn from seeds are cut at many points of their I/O; each\n"
-           "crash state is recovered and checked. A failure is one JSON line with its seed. Exit\n"
-           "code 1 when a promise was broken.",
+           "Crash seeded workloads on a simulated disk.\n"
+           "Each crash state is recovered and checked. A violation is printed as one JSON line\n"
+           "with its seed, and sets exit code 1.",
            "oncelog torture sim --seeds 1..100 --json")
       .number("--seconds", options->seconds, kSecondsHelp, 1, 86400)
       .number("--states", options->states,
               "stop after this many crash states instead of 60 seconds", 1)
       .text("--seeds", options->seeds, kSeedsHelp)
-      .number("--threads", options->threads, "seeds run at the same time", 1, 64)
+      .number("--threads", options->threads, "number of seeds to run concurrently", 1, 64)
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")
       .action([options] { return run_sim(*options); });
@@ -119,15 +119,15 @@ void add_torture(Cli& cli) {
   const auto seed = std::make_shared<std::int64_t>(1);
   command
       .add("replay",
-           "Run one seed again and print its operations, its I/O, what was asked and answered,\n"
-           "and what broke.",
+           "Replay one seed of `torture sim`.\n"
+           "Prints its operations, I/O, requests, responses and violations.",
            "oncelog torture replay 17")
       .required_number("SEED", *seed, "a seed of `torture sim`", 0)
       .action([seed] { return run_replay(*seed); });
   command
       .add("shrink",
-           "Take operations out of a failing run as long as it fails in the same way, and print\n"
-           "what is left.",
+           "Minimize a failing seed of `torture sim`.\n"
+           "Removes operations while the same violation occurs, and prints the remaining ones.",
            "oncelog torture shrink 17")
       .required_number("SEED", *seed, "a seed of `torture sim`", 0)
       .action([seed] { return run_shrink(*seed); });

@@ -110,7 +110,7 @@ void print_report(const TortureDiskArguments& options, const DiskReport& report)
 int run_disk(const TortureDiskArguments& options) {
   std::optional<DiskReport> report = plan_of(options.file_systems);
   if (!report) {
-    print_error("--fs takes some of ext4,xfs,btrfs");
+    print_error("--fs takes a comma-separated subset of ext4,xfs,btrfs");
     return kExitTrouble;
   }
   // A table draws nothing, and a recorded disk carries its own seed.
@@ -142,26 +142,28 @@ void add_torture_disk(Command& torture) {
   torture
       .add(
           "disk",
-          "On real file systems: a recorded disk in memory carries a file system on which the\n"
-          "engine writes; each crash state of its block log is mounted, recovered and checked.\n"
-          "Needs root, /dev/fuse, loop devices and the mkfs tools; what cannot be done here is\n"
-          "skipped with a line on stderr and exit code 0. A failure is one JSON line. Exit code 1\n"
-          "when a promise was broken or a state does not mount; with --lie that is expected.",
+          "Simulate power loss on ext4, xfs and btrfs.\n"
+          "Records the block writes of a workload, then mounts, recovers and checks crash states.\n"
+          "Without root, /dev/fuse, loop devices or mkfs, it is skipped with a message and exit\n"
+          "code 0. A violation is printed as one JSON line. Exits with 1 on a violation or an\n"
+          "unmountable state, which is expected with --lie.",
           "oncelog torture disk --fs ext4,xfs,btrfs --seconds 60")
-      .text("--fs", options->file_systems, "some of ext4,xfs,btrfs (default: all)")
+      .text("--fs", options->file_systems,
+            "comma-separated subset of ext4,xfs,btrfs (default: all)")
       .number("--seconds", options->seconds, kSecondsHelp, 1, 86400)
-      .flag("--lie", options->lie, "the disk ignores the last flushes: losses must be found")
+      .flag("--lie", options->lie,
+            "make the disk ignore its last flushes; data loss must be detected")
       .text("--seeds", options->seeds, kSeedsHelp)
-      .number("--seed", options->seed, "of what is written and of where power is cut", 0)
-      .number("--lanes", options->lanes, "file systems worked on at the same time", 1, 16)
+      .number("--seed", options->seed, "seed of the workload and the crash points", 0)
+      .number("--lanes", options->lanes, "number of file systems to test concurrently", 1, 16)
       .text("--keep", options->keep,
-            "directory for the recorded disks of failures (default: that of temporary files)")
-      .text("--replay", options->replay, "go through the states of a recorded disk")
+            "directory for recordings of failures (default: the temporary directory)")
+      .text("--replay", options->replay, "check the crash states of a recorded disk")
       .text("--state", options->state,
-            "with --replay: only this one, as the failure's JSON line has it")
-      .text("--copy", options->copy, "with --state: put its files here before they are recovered")
+            "with --replay: check only this state, as given in the failure's JSON line")
+      .text("--copy", options->copy, "with --state: copy its files here before recovery")
       .flag("--table", options->table,
-            "print what each file system keeps of small programs, as a Markdown table")
+            "print a Markdown table of what survives a power loss on each file system")
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")
       .action([options] { return run_disk(*options); });

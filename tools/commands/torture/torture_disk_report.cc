@@ -62,7 +62,7 @@ std::string cell_text(const DiskReport& report, FileSystemKind kind, std::size_t
 
 torture::HtmlReport::Table kept_table(const DiskReport& report) {
   torture::HtmlReport::Table table{
-      "What was kept (writes/flushes of the device)", {"action, then power cut"}, {}};
+      "Surviving data (device writes/flushes)", {"action before power loss"}, {}};
   for (const FileSystemKind kind : report.file_systems)
     table.head.emplace_back(to_string(kind));
   for (std::size_t number = 0; number < disk::table_cases().size(); ++number) {
@@ -86,25 +86,24 @@ void print_disk_summary(const DiskReport& report) {
   for (const FileSystemKind kind : report.file_systems) {
     const Counts& counts = result.of(kind);
     print_line(
-        "{:<6} {} crash states ({} with a cut inside recovery) of {} disks, {} acknowledged "
+        "{:<6} {} crash states ({} with a power loss during recovery) of {} disks, {} acknowledged "
         "records checked, {} violations, {} not mountable",
         to_string(kind), counts.states, counts.in_recovery, counts.rounds, counts.acked_checked,
         counts.violations, counts.unmountable);
   }
   const Counts total = result.total();
-  print_line("{} crash states in {:.1f} s ({} a minute), {} with a coordinator, {} recoveries",
+  print_line("{} crash states in {:.1f} s ({} per minute), {} with a coordinator, {} recoveries",
              total.states, result.seconds, per_minute(total.states, result.seconds),
              total.txn_states, total.recoveries);
   if (total.torn_unmountable > 0) {
-    print_line("{} states can be mounted only where a disk writes 4 KiB wholly or not at all",
-               total.torn_unmountable);
+    print_line("{} states are mountable only if 4 KiB writes are atomic", total.torn_unmountable);
   }
   if (report.lie) {
-    print_line("{} states broke a promise: {}", total.violated,
-               total.violated > 0 ? "a disk that lies about flushes is found out"
-                                  : "the lies were not found out");
+    print_line("{} states violated a guarantee: {}", total.violated,
+               total.violated > 0 ? "the ignored flushes were detected"
+                                  : "the ignored flushes were not detected");
   } else if (total.violations + total.unmountable == 0) {
-    print_line("no promise was broken");
+    print_line("no guarantee was violated");
   }
 }
 
@@ -137,7 +136,7 @@ Json disk_summary_json(const DiskReport& report) {
 }
 
 void print_disk_table(const DiskReport& report) {
-  std::string head = "| action, then power cut |";
+  std::string head = "| action before power loss |";
   std::string rule = "| --- |";
   for (const FileSystemKind kind : report.file_systems) {
     head += text(" {} |", to_string(kind));
@@ -151,7 +150,8 @@ void print_disk_table(const DiskReport& report) {
     print_line("{}", row);
   }
   print_line(
-      "\nIn brackets: writes and flushes of the device; numbers behind outcomes: of 20 states.");
+      "\nIn parentheses: device writes/flushes. A number after an outcome counts states out of "
+      "20.");
 }
 
 Json disk_table_json(const DiskReport& report) {
@@ -182,20 +182,20 @@ torture::HtmlReport disk_html(const DiskReport& report) {
   page.passed = total.violations + total.unmountable == 0;
   page.facts = {{"version", std::string(kVersion)},
                 {"seed", text("{}", report.seed)},
-                {"crash states", text("{} in {:.1f} s, {} a minute", total.states, result.seconds,
+                {"crash states", text("{} in {:.1f} s, {} per minute", total.states, result.seconds,
                                       per_minute(total.states, result.seconds))},
-                {"with a cut inside recovery", text("{}", total.in_recovery)},
+                {"with a power loss during recovery", text("{}", total.in_recovery)},
                 {"with a coordinator", text("{}", total.txn_states)},
                 {"recoveries", text("{}", total.recoveries)},
                 {"acknowledged records checked", text("{}", total.acked_checked)},
                 {"violations", text("{}", total.violations)},
                 {"states that did not mount", text("{}", total.unmountable)},
-                {"and unless torn at 4 KiB", text("{}", total.torn_unmountable)},
+                {"mountable only with atomic 4 KiB writes", text("{}", total.torn_unmountable)},
                 {"flushes", report.lie ? "the last ones ignored, losses are expected" : "obeyed"}};
-  torture::HtmlReport::Table counts{
-      "Per file system",
-      {"", "disks", "crash states", "cut in recovery", "violations", "recorded writes", "flushes"},
-      {}};
+  torture::HtmlReport::Table counts{"Per file system",
+                                    {"", "disks", "crash states", "crashed in recovery",
+                                     "violations", "recorded writes", "flushes"},
+                                    {}};
   for (std::size_t n = 0; n < report.file_systems.size(); ++n) {
     const FileSystemKind kind = report.file_systems[n];
     const Counts& of = result.of(kind);
@@ -212,7 +212,7 @@ torture::HtmlReport disk_html(const DiskReport& report) {
   for (std::size_t mode = 0; mode < disk::kCutModes; ++mode) {
     if (total.by_mode[mode] == 0) continue;
     page.faults.push_back(
-        {"power cut: " + std::string(to_string(static_cast<disk::CutMode>(mode))),
+        {"power loss: " + std::string(to_string(static_cast<disk::CutMode>(mode))),
          100.0 * static_cast<double>(total.by_mode[mode]) / static_cast<double>(total.states)});
   }
   if (!result.cells.empty()) page.tables.push_back(kept_table(report));

@@ -41,8 +41,8 @@ void print(const full::Tally& tally) {
   print_line("killed:             {} times on the full disk, {} under load",
              tally.kills_on_full_disk, tally.kills_under_load);
   print_line("closed when full:   {} times", tally.closes_on_full_disk);
-  print_line("acknowledged:       {} records, all there", tally.acknowledged);
-  print_line("refused when full:  {} appends", tally.refused);
+  print_line("acknowledged:       {} records, none lost", tally.acknowledged);
+  print_line("rejected when full: {} appends", tally.refused);
   print_line("done when full:     {} transactions ended, {} segments deleted",
              tally.transactions_ended, tally.segments_deleted);
 }
@@ -84,22 +84,18 @@ int run(const TortureFullArguments& arguments) {
 void add_torture_full(Command& torture) {
   const auto arguments = std::make_shared<TortureFullArguments>();
   torture
-      .add(
-          "full",
-          "On a small ext4 in memory: another process fills it to the last byte while several "
-          "logs\n"
-          "are written, and gives the space back. Meanwhile appends must be refused, and reading,\n"
-          "ending transactions, deleting, opening after SIGKILL and closing must work; then "
-          "appends\n"
-          "must go on by themselves. Needs root and loop devices, else it is skipped with a line "
-          "on\n"
-          "stderr and exit code 0. Exit code 1 when a promise was broken.",
-          "oncelog torture full --rounds 200")
+      .add("full",
+           "Repeatedly fill a small in-memory ext4 under load.\n"
+           "On the full disk, appends must be rejected, while fetches, transaction markers,\n"
+           "deletion, recovery and close must work. Appends must resume when space is freed.\n"
+           "Without root or loop devices, it is skipped with a message and exit code 0.\n"
+           "Exits with 1 on a violation.",
+           "oncelog torture full --rounds 200")
       .number("--rounds", arguments->rounds,
               "times to fill the disk, one per seed (default: 200, or all of --seeds)", 1,
               1'000'000)
       .text("--seeds", arguments->seeds, kSeedsHelp)
-      .number("--seed", arguments->seed, "of pauses and kills", 0)
+      .number("--seed", arguments->seed, "seed of the pauses and kills", 0)
       .flag("--json", arguments->json, "print the summary as a JSON object")
       .action([arguments] { return run(*arguments); });
 }

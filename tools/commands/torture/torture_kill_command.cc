@@ -67,7 +67,7 @@ void print_kills(const KillResult& result) {
   const KillTally& tally = result.tally;
   print_line("kills:                 {} in {:.1f} s: {} in recovery, {} in load, {} in close",
              tally.kills, result.seconds, tally.in_recovery, tally.in_load, tally.in_close);
-  print_line("crash states:          {} ({} a minute), in {} directories", tally.states,
+  print_line("crash states:          {} ({} per minute), in {} directories", tally.states,
              per_minute(tally.states, result.seconds), tally.worlds);
   print_line("acknowledged checked:  {} records, same offset, same bytes",
              tally.acknowledged_checked);
@@ -131,7 +131,7 @@ int run(const TortureKillArguments& options) {
   }
   std::filesystem::create_directories(options.directory, error);
   if (!error && !std::filesystem::is_empty(options.directory, error) && !error) {
-    print_error(options.directory + ": the directory for the kills is not empty");
+    print_error(options.directory + ": --dir is not empty");
     return kExitTrouble;
   }
   if (error) {
@@ -148,16 +148,15 @@ void add_torture_kill(Command& torture) {
   torture
       .add(
           "kill",
-          "On this machine, with io_uring and its page cache: processes that write are ended by\n"
-          "SIGKILL at any moment, in recovery and in close too; the next one checks every promise\n"
-          "and goes on. In every third directory it is a coordinator, whose clients live on. A\n"
-          "failure is one JSON line that names the directory, which is kept. Exit code 1 when a\n"
-          "promise was broken.",
+          "Kill real processes during load, recovery and close.\n"
+          "After each SIGKILL, a new process checks the guarantees and continues. Every third\n"
+          "directory runs a transaction coordinator whose clients survive. A violation is printed\n"
+          "as one JSON line, keeps its directory, and sets exit code 1.",
           "oncelog torture kill --seconds 60")
       .number("--seconds", options->seconds, kSecondsHelp, 1, 86400)
       .text("--seeds", options->seeds, kSeedsHelp)
-      .number("--seed", options->seed, "the first one; what happens when is left to chance", 0)
-      .number("--workers", options->workers, "processes killed at the same time", 1, 64)
+      .number("--seed", options->seed, "first seed; the timing of kills is not reproducible", 0)
+      .number("--workers", options->workers, "number of concurrent workers", 1, 64)
       .text("--dir", options->directory, "an empty directory (default: a temporary one)")
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")

@@ -33,7 +33,7 @@ struct TorturePowerArguments {
 /// The writer cannot go on: what it would ask of a log could be on the disk and in no record.
 void stop_writing(const Error& error) {
   print_error(error);
-  print_error("the acknowledgements cannot be recorded any more; stopped");
+  print_error("cannot record acknowledgements; stopped");
   std::fflush(nullptr);
   std::_Exit(kExitTrouble);
 }
@@ -77,7 +77,7 @@ int run_collect(const TorturePowerArguments& options) {
     print_error(bytes.error());
     return kExitTrouble;
   }
-  print_line("the writer is gone; {} bytes collected", *bytes);
+  print_line("the writer disconnected; {} bytes collected", *bytes);
   return kExitFine;
 }
 
@@ -108,13 +108,15 @@ Json verdict_json(const PowerVerdict& verdict, const torture::AckRecord& record)
 void print_verdict(const PowerVerdict& verdict, const torture::AckRecord& record) {
   print_line("recorded:     {} events of seed {}", record.events.size(), record.seed);
   if (record.ignored_bytes > 0) {
-    print_line("ignored:      the last {} bytes of the record, which are no whole event",
+    print_line("ignored:      the last {} bytes of the --ack file (an incomplete event)",
                record.ignored_bytes);
   }
   for (std::size_t n = 0; n < verdict.logs.size(); ++n) {
     const PowerVerdict::LogVerdict& log = verdict.logs[n];
-    print_line("t-{}:          {} batches sent, {} promised, {} recovered, {} of the promised lost",
-               n, log.submitted, log.promised, log.recovered.batches, log.lost);
+    print_line(
+        "t-{}:          {} batches sent, {} guaranteed durable, {} recovered, {} durable batches "
+        "lost",
+        n, log.submitted, log.promised, log.recovered.batches, log.lost);
   }
   print_line("acknowledged: {} checked, same offset, same bytes", verdict.acknowledged_checked);
   print_line("violations:   {}", verdict.violations.size());
@@ -150,11 +152,11 @@ int run(const TorturePowerArguments& options) {
   const int parts = (options.write.empty() ? 0 : 1) + (options.verify.empty() ? 0 : 1) +
                     (options.collect ? 1 : 0);
   if (parts != 1) {
-    print_error("one of --write, --verify and --collect is needed");
+    print_error("one of --write, --verify and --collect is required");
     return kExitTrouble;
   }
   if (options.ack.empty()) {
-    print_error("--ack is needed: where acknowledgements are recorded");
+    print_error("--ack is required: the file or HOST:PORT that records acknowledgements");
     return kExitTrouble;
   }
   if (options.collect) return run_collect(options);
@@ -167,21 +169,24 @@ void add_torture_power(Command& torture) {
   const auto options = std::make_shared<TorturePowerArguments>();
   torture
       .add("power",
-           "With a real plug: --write writes until the power goes and records what was asked and\n"
-           "answered on another disk or another machine (--collect there, or `nc -l`); after the\n"
-           "reboot --verify recovers the directory and says what was lost. Exit code 1 when a\n"
-           "promise was broken. Each cut needs a new directory and a new record.",
+           "Test a real power loss.\n"
+           "--write appends until power fails, and records requests and acknowledgements on "
+           "another\n"
+           "disk or machine (run --collect or `nc -l` there). After the reboot, --verify recovers\n"
+           "the directory and reports lost data. Each run needs a new directory and --ack file.\n"
+           "Exits with 1 on a violation.",
            "oncelog torture power --write /mnt/data/t --ack otherhost:7777")
       .text("--write", options->write, "the directory to write to, missing or empty")
       .text("--verify", options->verify, "the directory after the reboot")
       .number("--collect", options->collect, "TCP port: append what a writer sends to --ack", 0,
               65535)
       .text("--ack", options->ack,
-            "the record: a file on another disk, synced before each append; or host:port")
-      .number("--seconds", options->seconds, "close cleanly then (default: write for ever)", 1)
+            "acknowledgement log: a file on another disk, synced before each append, or HOST:PORT")
+      .number("--seconds", options->seconds,
+              "close cleanly after this many seconds (default: never)", 1)
       .text("--seeds", options->seeds,
             "as in other modes; a run uses the first seed (default: random)")
-      .number("--seed", options->seed, "of what is written", 0)
+      .number("--seed", options->seed, "seed of the workload", 0)
       .flag("--json", options->json, "print the verdict as a JSON object")
       .action([options] { return run(*options); });
 }

@@ -84,16 +84,16 @@ Json summary_json(std::string_view mode, const SeedsResult& result) {
 void print_summary(const SeedsResult& result) {
   const Tally& tally = result.tally;
   print_line("seeds {}..{} in {:.1f} s", result.first, result.last, result.seconds);
-  print_line("crash states:          {} ({} a minute), {} recoveries", tally.states,
+  print_line("crash states:          {} ({} per minute), {} recoveries", tally.states,
              per_minute(tally.states, result.seconds), tally.recoveries);
   print_line("acknowledged checked:  {} records, same offset, same bytes",
              tally.acknowledged_checked);
   print_line("with open transaction: {:.1f} %, three segments or more: {:.1f} %",
              percent(tally.open_txn, tally.states), percent(tally.three_segments, tally.states));
-  print_line("crash inside recovery: {:.1f} %, kill instead of power cut: {:.1f} %",
+  print_line("crash during recovery: {:.1f} %, kill instead of power loss: {:.1f} %",
              percent(tally.crashed_in_recovery, tally.states),
              percent(tally.after_kill, tally.states));
-  print_line("commit strategy:       shared journal {:.1f} %, per log the others",
+  print_line("commit strategy:       shared journal {:.1f} %, otherwise per log",
              percent(tally.shared_journal, tally.states));
   print_line("operations before:     {} (median)", tally.operations_median());
   std::string faults;

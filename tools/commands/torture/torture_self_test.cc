@@ -52,7 +52,7 @@ int run_beside(const TortureSelfTestArguments& options) {
     arguments.push_back(word.data());
   arguments.push_back(nullptr);
   ::execv(program.c_str(), arguments.data());
-  print_error(text("{}: the program with planted faults is not there; ./test builds it", program));
+  print_error(text("{}: the program with planted faults is missing; ./test builds it", program));
   return kExitTrouble;
 }
 
@@ -108,7 +108,7 @@ int run_here(const TortureSelfTestArguments& options) {
   if (!options.fault.empty()) test.only.push_back(options.fault);
   if (!options.json) {
     print_line("{:<22} {:>9} {:>6} {:>9}  {}", "planted fault", "", "seed", "states",
-               "what it does (the promise that broke)");
+               "effect (violated guarantee)");
   }
   const auto faults = torture::run_self_test(test, [&](const FoundFault& fault) {
     if (!options.json) print_row(fault);
@@ -126,18 +126,18 @@ int run_here(const TortureSelfTestArguments& options) {
 void add_torture_self_test(Command& torture) {
   const auto options = std::make_shared<TortureSelfTestArguments>();
   torture
-      .add(
-          "self-test",
-          "Plant faults in the engine and its disk, one after the other, and run seeds until each\n"
-          "is found: a list of at least twelve. Runs the program oncelog-mutants, which is built\n"
-          "with the tests, from beside this one. Exit code 1 when a fault is not found within its\n"
-          "seeds, or something is found where none is planted.",
-          "oncelog torture self-test")
+      .add("self-test",
+           "Check that the torture tests detect planted faults.\n"
+           "Runs seeds against each fault until it is detected. Needs oncelog-mutants, which "
+           "./test\n"
+           "builds, next to this program. Exits with 1 if a fault is missed or the control run\n"
+           "reports a violation.",
+           "oncelog torture self-test")
       .text("--seeds", options->range, kSeedsHelp)
-      .number("--seeds-max", options->seeds, "seeds for each fault", 1, 1'000'000)
-      .number("--first-seed", options->first_seed, "the first of them", 0)
-      .number("--jobs", options->jobs, "faults looked for at the same time", 1, 64)
-      .text("--fault", options->fault, "only the fault of this name, and the control")
+      .number("--seeds-max", options->seeds, "maximum number of seeds per fault", 1, 1'000'000)
+      .number("--first-seed", options->first_seed, "first seed", 0)
+      .number("--jobs", options->jobs, "number of faults to test concurrently", 1, 64)
+      .text("--fault", options->fault, "test only this fault and the control")
       .flag("--json", options->json, "print the table as a JSON object")
       .action([options] {
         return torture::engine_switch() == nullptr ? run_beside(*options) : run_here(*options);

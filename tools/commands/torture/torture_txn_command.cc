@@ -65,12 +65,12 @@ void add_torture_txn(Command& torture) {
   const auto arguments = std::make_shared<TortureTxnArguments>();
   torture
       .add("txn",
-           "Transactions over several logs on a simulated disk: producers whose answers get lost,\n"
-           "zombies, requests that arrive in a later transaction, time-outs, and crashes at any\n"
-           "operation. After each, the logs must show what was answered. Exit code 1 when not.",
+           "Crash multi-partition transactions on a simulated disk.\n"
+           "Injects lost responses, zombie producers, delayed requests, timeouts and crashes.\n"
+           "Exits with 1 if the logs contradict what clients were told.",
            "oncelog torture txn --seconds 20")
       .number("--seconds", arguments->seconds, kSecondsHelp, 1, 86400)
-      .number("--first", arguments->first, "the seed to begin with", 0)
+      .number("--first", arguments->first, "first seed", 0)
       .text("--seeds", arguments->seeds, kSeedsHelp)
       .number("--seed", arguments->only, "this seed only, with a line for each step", 0)
       .flag("--json", arguments->json, "print the summary as a JSON object")

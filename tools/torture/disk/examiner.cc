@@ -230,7 +230,7 @@ void Examiner::check_reopened(const State& state, const Swarm& swarm,
   const Status opened = io.ok() ? world.open(*io) : io.status();
   if (!opened.ok()) {
     violations.push_back(
-        {Invariant::kDoesNotOpen, 0, "again, the store: " + to_string(opened.error())});
+        {Invariant::kDoesNotOpen, 0, "reopening the store: " + to_string(opened.error())});
     return;
   }
   CheckOptions options;

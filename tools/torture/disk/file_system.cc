@@ -126,7 +126,7 @@ std::uint64_t disk_bytes(FileSystemKind kind) noexcept {
 
 std::optional<std::string> why_unavailable(FileSystemKind kind) {
   const Facts& facts = facts_of(kind);
-  if (!kernel_knows(facts.name)) return "this kernel has no " + std::string(facts.name);
+  if (!kernel_knows(facts.name)) return "this kernel does not support " + std::string(facts.name);
   if (!program(facts.mkfs.front()))
     return "there is no " + facts.mkfs.front() + " (package " + std::string(facts.package) + ")";
   return std::nullopt;

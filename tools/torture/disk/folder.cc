@@ -75,7 +75,7 @@ void Folder::truncate(std::string_view name, std::size_t bytes) {
 }
 
 void Folder::make_directory(std::string_view name) {
-  if (status_.ok()) done(::mkdir(full(name).c_str(), 0700) == 0, "cannot make", name);
+  if (status_.ok()) done(::mkdir(full(name).c_str(), 0700) == 0, "cannot create", name);
 }
 
 void Folder::rename(std::string_view from, std::string_view to) {

@@ -176,11 +176,11 @@ Result<std::future<void>> serve_fuse(UniqueFd connection, Recorder& recorder) {
   const fuse_lowlevel_ops ops = operations();
   fuse_session* const session = fuse_session_new(&arguments, &ops, sizeof ops, &recorder);
   fuse_opt_free_args(&arguments);
-  if (session == nullptr) return make_error(ErrorCode::kIo, "libfuse makes no session");
+  if (session == nullptr) return make_error(ErrorCode::kIo, "cannot create a FUSE session");
   // This name tells libfuse that the connection is made already.
   const std::string name = "/dev/fd/" + std::to_string(connection.release());
   if (fuse_session_mount(session, name.c_str()) != 0)
-    return make_error(ErrorCode::kIo, "libfuse does not take the connection");
+    return make_error(ErrorCode::kIo, "libfuse rejected the connection");
   std::packaged_task<void()> answering([session] { answer_kernel(session); });
   std::future<void> ended = answering.get_future();
   std::thread(std::move(answering)).detach();

@@ -142,7 +142,8 @@ class Lane {
     std::string name;
     in >> name >> seed_;
     const auto kind = file_system_of(name);
-    if (!kind || !in) return make_error(ErrorCode::kCorruptBatch, "a recording of what? " + note);
+    if (!kind || !in)
+      return make_error(ErrorCode::kCorruptBatch, "invalid recording description: " + note);
     kind_ = *kind;
     saved_ = options_.replay;
     if (options_.state.empty()) return sweep(deadline_);

@@ -163,7 +163,7 @@ Result<SavedLog> load_log(const std::string& path) {
   } while (got == kChunk);
   SavedLog saved;
   if (!decode(bytes, saved))
-    return make_error(ErrorCode::kCorruptBatch, "not a whole recorded disk").at(path);
+    return make_error(ErrorCode::kCorruptBatch, "invalid or truncated disk recording").at(path);
   return saved;
 }
 

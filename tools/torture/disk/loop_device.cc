@@ -27,7 +27,7 @@ Result<UniqueFd> open_device(int number, const std::string& nodes, std::string& 
   path = nodes + "/loop" + std::to_string(number);
   const dev_t id = ::makedev(kLoopMajor, static_cast<unsigned>(number));
   if (::mknod(path.c_str(), S_IFBLK | 0600, id) != 0 && errno != EEXIST)
-    return os_error(errno, "cannot make a device node", path);
+    return os_error(errno, "cannot create a device node", path);
   device.reset(::open(path.c_str(), O_RDWR | O_CLOEXEC));
   if (!device.valid()) return os_error(errno, "cannot open", path);
   return device;
@@ -58,10 +58,10 @@ Result<LoopDevice> LoopDevice::attach(const UniqueFd& file, const LoopOptions& o
     if (options.cache == LoopCache::kNone &&
         (::ioctl(device.get(), LOOP_GET_STATUS64, &info) != 0 ||
          (info.lo_flags & LO_FLAGS_DIRECT_IO) == 0))
-      return os_error(EOPNOTSUPP, "the loop device does no direct I/O", path);
+      return os_error(EOPNOTSUPP, "the loop device does not support direct I/O", path);
     return LoopDevice(std::move(device), std::move(path));
   }
-  return os_error(EBUSY, "loop devices are taken by others all the time", kControl);
+  return os_error(EBUSY, "other processes claimed every free loop device", kControl);
 }
 
 }  // namespace oncelog::torture::disk

@@ -30,7 +30,7 @@ Message with_cut(Request request, const Cut& cut) {
 }
 
 Error gone() {
-  return make_error(ErrorCode::kIo, "the process that serves the disks is gone");
+  return make_error(ErrorCode::kIo, "the disk server process exited");
 }
 
 }  // namespace
@@ -38,7 +38,7 @@ Error gone() {
 Result<std::pair<UniqueFd, UniqueFd>> make_channel() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return os_error(errno, "cannot make a socket pair", {});
+    return os_error(errno, "cannot create a socket pair", {});
   // A packet of the largest size must fit.
   const int bytes = 4 * static_cast<int>(kPacketPayloadMax);
   for (const int end : ends)

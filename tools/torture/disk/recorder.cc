@@ -110,7 +110,7 @@ Status Recorder::crash_into(const Cut& cut, int file) {
   crash(cut);
   const std::lock_guard lock(mutex_);
   if (::ftruncate(file, static_cast<off_t>(live_.size_bytes())) != 0)
-    return os_error(errno, "cannot make a state's file", {});
+    return os_error(errno, "cannot create a state's file", {});
   int failed = 0;
   const auto put = [&](std::uint64_t offset, const SparseDisk::Page& page) {
     if (::pwrite(file, page.data(), page.size(), static_cast<off_t>(offset)) !=

@@ -45,7 +45,7 @@ Result<Mounted> Rig::mount_crashed(FileSystemKind kind, const Cut& cut) {
 
 Result<Mounted> Rig::mount_unrecorded(FileSystemKind kind, const Cut& cut) {
   const UniqueFd file(::memfd_create("oncelog-crash-state", MFD_CLOEXEC));
-  if (!file.valid()) return os_error(errno, "cannot make a file in memory", {});
+  if (!file.valid()) return os_error(errno, "cannot create a file in memory", {});
   ONCELOG_TRY(control().crash_into(cut, file.get()));
   ONCELOG_TRY_ASSIGN(LoopDevice device,
                      LoopDevice::attach(file, {LoopCache::kReads, kSectorBytesMin}, nodes_));

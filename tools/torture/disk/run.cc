@@ -161,10 +161,9 @@ class Run {
     }
     if (!WIFSIGNALED(status) || stop_wanted()) return;
     ++result_.of(lane.kind).violations;
-    const std::string what = lane.stuck
-                                 ? "the process that checks crash states answers no more"
-                                 : "the process that checks crash states was ended by signal " +
-                                       std::to_string(WTERMSIG(status));
+    const std::string what =
+        lane.stuck ? "the checker process stopped responding"
+                   : "the checker process was killed by signal " + std::to_string(WTERMSIG(status));
     keep({lane.kind, lane.seed, lane.state, lane.stuck ? "stuck" : "crashed", what, {}});
     const bool time_left = options_.seconds - seconds_since(start_) > 1;
     if (options_.replay.empty() && time_left && ++deaths_ < kDeathsMax) start_lane(number);

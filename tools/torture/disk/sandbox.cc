@@ -57,7 +57,7 @@ Result<ScratchDirectory> ScratchDirectory::make() {
   if (error) return os_error(error.value(), "no directory for temporary files", {});
   remove_stale(parent);
   const std::string path = (parent / (std::string(kPrefix) + std::to_string(::getpid()))).string();
-  if (::mkdir(path.c_str(), 0700) != 0) return os_error(errno, "cannot make a directory", path);
+  if (::mkdir(path.c_str(), 0700) != 0) return os_error(errno, "cannot create a directory", path);
   return ScratchDirectory(path);
 }
 
@@ -68,7 +68,7 @@ ScratchDirectory::~ScratchDirectory() {
 }
 
 Status enter_private_mounts(const std::string& directory) {
-  if (::unshare(CLONE_NEWNS) != 0) return os_error(errno, "no mount namespace of our own", {});
+  if (::unshare(CLONE_NEWNS) != 0) return os_error(errno, "cannot create a mount namespace", {});
   if (::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
     return os_error(errno, "mounts cannot be made private", "/");
   if (::mount("oncelog-torture", directory.c_str(), "tmpfs", 0, "mode=0700") != 0)
@@ -83,12 +83,12 @@ std::optional<std::string> why_no_private_mounts() {
   while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
   if (child > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0) return std::nullopt;
-  return "mounting is not allowed here, not even in a mount namespace of our own";
+  return "mounting is not allowed here, not even in a private mount namespace";
 }
 
 Result<std::string> make_directory(const std::string& parent, const std::string& name) {
   std::string path = parent + '/' + name;
-  if (::mkdir(path.c_str(), 0700) != 0) return os_error(errno, "cannot make a directory", path);
+  if (::mkdir(path.c_str(), 0700) != 0) return os_error(errno, "cannot create a directory", path);
   return path;
 }
 

@@ -149,7 +149,7 @@ Status run_writer(Disks& disks, const std::string& directory, std::uint64_t seed
   return make_error(
       ErrorCode::kIo,
       WIFSIGNALED(status)
-          ? "the writing process was ended by signal " + std::to_string(WTERMSIG(status))
+          ? "the writing process was killed by signal " + std::to_string(WTERMSIG(status))
           : "the writing process ended with " + std::to_string(WEXITSTATUS(status)));
 }
 

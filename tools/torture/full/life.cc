@@ -75,7 +75,7 @@ class Writer {
       for (const RecordBatchView& batch : page->batches()) {
         const std::int64_t number = batch.header().base_sequence;
         if (!batch.crc_matches() || (last != kNone && number != last + 1))
-          return broken(name_of(*log_) + ": record " + std::to_string(number) + " behind " +
+          return broken(name_of(*log_) + ": record " + std::to_string(number) + " after " +
                         std::to_string(last));
         last = number;
       }
@@ -150,7 +150,7 @@ class Life {
       const DataDirSummary disk = store_->data_dirs().front();
       return disk.state != DataDirSummary::State::kUsable || disk.reserve_bytes >= kReserveBytes;
     };
-    if (!comes_true(is_ready)) return broken("no reserve is taken though there is space");
+    if (!comes_true(is_ready)) return broken("the reserve was not allocated despite free space");
     begin_transaction();
     for (const auto& writer : writers_)
       writer->start();
@@ -199,13 +199,13 @@ class Life {
   void begin_transaction() {
     const auto identity = coordinator_->init_producer({.transactional_id = kTransactionalId});
     if (!identity.ok()) {
-      board_.complain("no transaction can be begun: " + to_string(identity.error()));
+      board_.complain("cannot begin a transaction: " + to_string(identity.error()));
       return;
     }
     producer_ = {kTransactionalId, *identity};
     const auto guard = coordinator_->begin_write(producer_, kTransactionLog, 0);
     if (!guard.ok()) {
-      board_.complain("no partition can be added: " + to_string(guard.error()));
+      board_.complain("cannot add a partition: " + to_string(guard.error()));
       return;
     }
     RecordBatchBuilder batch({.producer = *identity, .base_sequence = 0, .transactional = true});
@@ -243,10 +243,10 @@ class Life {
     if (std::exchange(is_in_transaction_, false)) {
       ONCELOG_TRY_ASSIGN(const TransactionEnd end,
                          coordinator_->end(producer_, {.commit = true, .until_complete = true}));
-      if (!end.complete) return broken("a transaction has not got its marker on a full disk");
+      if (!end.complete) return broken("a transaction did not get its marker on a full disk");
       const LogOffsets offsets = transactions_->offsets();
       if (offsets.last_stable != offsets.high_watermark)
-        return broken("the last stable offset stays behind an ended transaction");
+        return broken("the last stable offset did not advance past a completed transaction");
       ++board_.transactions_ended;
     }
     Log& log = writers_.front()->log();
@@ -277,7 +277,7 @@ class Life {
     for (std::size_t i = 0; i < kLogs; ++i) {
       const std::int64_t before = board_.acknowledged.at(i);
       if (!comes_true([&] { return board_.acknowledged.at(i) > before; }))
-        return broken("appends to log " + std::to_string(i) + " are refused though there is space");
+        return broken("appends to log " + std::to_string(i) + " are rejected despite free space");
     }
     if (!is_in_transaction_) begin_transaction();
     return {};

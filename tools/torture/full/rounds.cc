@@ -42,7 +42,7 @@ class SmallDisk {
     const std::string path = directory + "/image";
     const UniqueFd image(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (!image.valid() || ::ftruncate(image.get(), kDiskBytes) != 0)
-      return os_error(errno, "cannot make an image", path);
+      return os_error(errno, "cannot create an image", path);
     ONCELOG_TRY(disk::make_file_system(FileSystemKind::kExt4, path));
     ONCELOG_TRY_ASSIGN(disk::LoopDevice device,
                        disk::LoopDevice::attach(image, {disk::LoopCache::kReads, 512}, nodes));
@@ -162,7 +162,7 @@ class Rounds {
       const auto until = std::min(deadline, Clock::now() + std::chrono::milliseconds(5));
       const bool is_gone = writer_->listen(until, ring) == Child::Heard::kGone;
       if (is_gone && !condition() && board_->complaint[0] == '\0') {
-        board_->complain("the writing process has ended by itself");
+        board_->complain("the writing process exited unexpectedly");
       } else if (Clock::now() >= deadline) {
         board_->complain("the writing process hangs");
       }

@@ -18,7 +18,7 @@
 namespace oncelog::torture {
 Result<Child> Child::start(const std::function<int(int bell)>& live) {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error(errno, "cannot make a pipe", {});
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error(errno, "cannot create a pipe", {});
   const pid_t parent = ::getpid();
   const pid_t child = ::fork();
   if (child == 0) {

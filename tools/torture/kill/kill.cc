@@ -269,7 +269,7 @@ class Employed {
 
 Result<std::unique_ptr<Employed>> employ(const KillOptions& options, std::uint32_t number) {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error(errno, "cannot make a pipe", {});
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error(errno, "cannot create a pipe", {});
   const pid_t parent = ::getpid();
   const pid_t process = ::fork();
   if (process == 0) {
@@ -326,7 +326,7 @@ Result<KillResult> run_kills(const KillOptions& options) {
   }
   for (const auto& worker : workers)
     if (worker->died() && result.failures.empty())
-      return make_error(ErrorCode::kIo, "a process that kills others ended by itself");
+      return make_error(ErrorCode::kIo, "a worker process exited unexpectedly");
   result.tally = sum(workers);
   result.seconds = seconds_since(start);
   return result;

@@ -40,7 +40,7 @@ void TxnProcess::crash_soon() {
 Status TxnProcess::open() {
   bury();
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error(errno, "cannot make a pipe", {});
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error(errno, "cannot create a pipe", {});
   const UniqueFd calls(ends[0]);
   calls_.reset(ends[1]);
   channel_.clear();
@@ -61,12 +61,13 @@ void TxnProcess::bury() {
 }
 
 Result<TxnAnswer> TxnProcess::ask(const TxnCall& call) {
-  if (!child_) return make_error(ErrorCode::kNotOpen, "the process is gone");
+  if (!child_) return make_error(ErrorCode::kNotOpen, "the process exited");
   if (doom_ && Child::Clock::now() >= *doom_) return kill();
   if (call.kind == TxnCall::Kind::kPassTime) ahead_ms_ += call.pass_ms;
   channel_.clear();
   channel_.put(FrameKind::kCall, encode(call));
-  if (::write(calls_.get(), "c", 1) != 1) return os_error(errno, "nobody takes calls", {});
+  if (::write(calls_.get(), "c", 1) != 1)
+    return os_error(errno, "no process is accepting requests", {});
   Result<TxnAnswer> answer = hear();
   if (call.kind != TxnCall::Kind::kClose || !answer.ok()) return answer;
   calls_.reset();
@@ -100,7 +101,7 @@ Result<TxnAnswer> TxnProcess::hear() {
   child_.reset();
   return make_error(ErrorCode::kIo,
                     WIFSIGNALED(status)
-                        ? "the process died of signal " + std::to_string(WTERMSIG(status))
+                        ? "the process was killed by signal " + std::to_string(WTERMSIG(status))
                         : "the process exited with " + std::to_string(WEXITSTATUS(status)));
 }
 

@@ -127,7 +127,7 @@ bool KillWorld::live_once() {
   if (!killed && !ended_well && !said.broken) {
     broke({Invariant::kDoesNotOpen, 0,
            WIFSIGNALED(end.status)
-               ? "the process died of signal " + std::to_string(WTERMSIG(end.status))
+               ? "the process was killed by signal " + std::to_string(WTERMSIG(end.status))
                : "the process exited with " + std::to_string(WEXITSTATUS(end.status))});
   }
   return broken_.empty();

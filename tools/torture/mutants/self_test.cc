@@ -62,7 +62,7 @@ struct Search {
 
 Result<Search> start(const PlantedFault& fault, std::size_t row, const SelfTestOptions& options) {
   std::array<int, 2> ends{};
-  if (::pipe(ends.data()) != 0) return os_error(errno, "cannot make a pipe", {});
+  if (::pipe(ends.data()) != 0) return os_error(errno, "cannot create a pipe", {});
   Search search_process;
   search_process.row = row;
   search_process.reports = ends[0];
@@ -114,7 +114,8 @@ Result<FoundFault> finish(const Search& search_process, const PlantedFault& faul
     out.found = true;
     out.by = "the engine stopped by signal " + std::to_string(WTERMSIG(status));
   } else if (WEXITSTATUS(status) != 0) {
-    return make_error(ErrorCode::kIo, "the search for '" + std::string(fault.name) + "' broke off");
+    return make_error(ErrorCode::kIo,
+                      "the search for '" + std::string(fault.name) + "' was aborted");
   }
   return out;
 }
@@ -147,7 +148,7 @@ Result<std::vector<PlantedFault>> chosen(const SelfTestOptions& options) {
 Result<std::vector<FoundFault>> run_self_test(const SelfTestOptions& options,
                                               const std::function<void(const FoundFault&)>& each) {
   ONCELOG_TRY_ASSIGN(std::vector<PlantedFault> faults, chosen(options));
-  faults.push_back({kControlName, "nothing is planted, and nothing may be found"});
+  faults.push_back({kControlName, "no planted fault; no violation is expected"});
   // The control goes through all of its seeds, so it begins first and the others run beside it.
   const std::size_t control = faults.size() - 1;
   std::vector<FoundFault> out(faults.size());

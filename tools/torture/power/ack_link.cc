@@ -33,7 +33,7 @@ constexpr auto kPeerPause = std::chrono::microseconds(50);
 
 Result<int> open_file(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (descriptor < 0) return os_error(errno, "cannot open the file for acknowledgements", path);
+  if (descriptor < 0) return os_error(errno, "cannot open the acknowledgement file", path);
   struct stat facts {};
   if (::fstat(descriptor, &facts) != 0 || facts.st_size != 0) {
     ::close(descriptor);
@@ -46,7 +46,7 @@ Result<int> open_file(const std::string& path) {
   if (directory >= 0) ::close(directory);
   if (synced) return descriptor;
   ::close(descriptor);
-  return os_error(errno, "cannot sync the folder of the file for acknowledgements", path);
+  return os_error(errno, "cannot sync the directory of the acknowledgement file", path);
 }
 
 Result<int> connect_to(const std::string& host, const std::string& port) {
@@ -67,7 +67,7 @@ Result<int> connect_to(const std::string& host, const std::string& port) {
   }
   ::freeaddrinfo(found);
   if (descriptor < 0)
-    return os_error(errno, "nobody takes the acknowledgements", host + ':' + port);
+    return os_error(errno, "cannot connect to the acknowledgement collector", host + ':' + port);
   const int yes = 1;
   ::setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
   return descriptor;
@@ -148,10 +148,10 @@ Status AckLink::wait_for_peer() const {
     }
     int unacknowledged = 0;
     if (::ioctl(descriptor_, SIOCOUTQ, &unacknowledged) != 0)
-      return os_error(errno, "cannot ask how much of the acknowledgements arrived", {});
+      return os_error(errno, "cannot query the socket's send queue", {});
     if (unacknowledged == 0) return {};
     if (std::chrono::steady_clock::now() >= give_up)
-      return make_error(ErrorCode::kIo, "the other machine takes no acknowledgements any more");
+      return make_error(ErrorCode::kIo, "the collector stopped accepting acknowledgements");
     std::this_thread::sleep_for(kPeerPause);
   }
 }

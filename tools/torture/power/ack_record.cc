@@ -25,14 +25,14 @@ std::string ack_header(std::uint64_t seed) {
 Result<AckRecord> parse_ack_record(std::string_view bytes) {
   if (bytes.empty()) return no_record("nothing was recorded: the file is empty");
   if (bytes.substr(0, kMagic.size()) != kMagic.substr(0, bytes.size()))
-    return no_record("the file is no record of `torture power --write`");
+    return no_record("the file was not written by `torture power --write`");
   if (bytes.size() < kAckHeaderBytes)
-    return no_record("the record ends in its first line: the writer had not begun");
+    return no_record("the file ends within its first line: the writer had not started");
   AckRecord record;
   const std::string_view number = bytes.substr(kMagic.size(), kAckHeaderBytes - kMagic.size());
   const auto [end, error] =
       std::from_chars(number.data(), number.data() + number.size(), record.seed);
-  if (error != std::errc() || *end != ' ') return no_record("the record's first line has no seed");
+  if (error != std::errc() || *end != ' ') return no_record("the file's first line has no seed");
   const auto all = std::as_bytes(std::span(bytes));
   std::size_t at = kAckHeaderBytes;
   while (const std::optional<Event> event = decode(all.subspan(at))) {

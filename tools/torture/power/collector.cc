@@ -46,7 +46,7 @@ bool write_all(int descriptor, const char* bytes, std::size_t count) {
 
 Result<Collector> Collector::listen(std::uint16_t port) {
   const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (listener < 0) return os_error(errno, "cannot make a socket", {});
+  if (listener < 0) return os_error(errno, "cannot create a socket", {});
   Collector collector(listener, port);
   const int yes = 1;
   ::setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes));
@@ -69,7 +69,7 @@ Collector::~Collector() {
 
 Result<std::uint64_t> Collector::collect(const std::string& path) const {
   const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
-  if (file.get() < 0) return os_error(errno, "cannot open the file for acknowledgements", path);
+  if (file.get() < 0) return os_error(errno, "cannot open the acknowledgement file", path);
   struct stat facts {};
   if (::fstat(file.get(), &facts) != 0 || facts.st_size != 0)
     return make_error(ErrorCode::kAlreadyExists, "holds the acknowledgements of an earlier run")

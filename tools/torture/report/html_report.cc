@@ -49,8 +49,8 @@ std::string table_html(const HtmlReport::Table& table) {
 }  // namespace
 
 std::string to_html(const HtmlReport& report) {
-  std::string out = report.passed ? "<p class=\"verdict good\">No promise was broken.</p>"
-                                  : "<p class=\"verdict bad\">Promises were broken.</p>";
+  std::string out = report.passed ? "<p class=\"verdict good\">No guarantee was violated.</p>"
+                                  : "<p class=\"verdict bad\">Guarantees were violated.</p>";
   out += "<dl>";
   for (const HtmlReport::Fact& fact : report.facts)
     out += element("dt", escaped(fact.name)) + element("dd", escaped(fact.value));

@@ -119,7 +119,7 @@ TEST(Kill, FindsAProcessThatAborts) {
 
   ASSERT_TRUE(result.ok()) << to_string(result.error());
   ASSERT_FALSE(result->failures.empty());
-  EXPECT_EQ(result->failures.front().violation.what, "the process died of signal 15");
+  EXPECT_EQ(result->failures.front().violation.what, "the process was killed by signal 15");
 }
 
 TEST(KillTransactions, HaveOneOutcomeWheneverTheirCoordinatorIsKilled) {
