@@ -1,4 +1,4 @@
-// Codec of oncelog.sidecar. Byte table: index/FORMAT.md.
+// Codec of oncelog.sidecar. Byte table: docs/file-formats.md.
 #include "index/sidecar.h"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 // it seems to be there or not: a sync that failed may have left it in the page cache only. The
 // files are synced then, or left to the caller to sync. Nothing in the journal changes, so a crash
 // at any step begins again; the caller removes it when all is durable. The argument, case by case:
-// storage/JOURNAL.md.
+// docs/journal.md.
 //
 // A log that another writer has opened since is left as it is: after the end of a process
 // everything was in its files, and what it did with them is its right.

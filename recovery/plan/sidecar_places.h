@@ -1,4 +1,4 @@
-// What the sidecar found in a partition directory is worth (ARCHITECTURE.md, "Open").
+// What the sidecar found in a partition directory is worth (docs/recovery.md).
 //
 // Each place that it names is compared with the log. Equal: trusted. Retired: retention took
 // the segment of its checkpoint; what it says of the writer is trusted. Stale:

@@ -1,7 +1,7 @@
 // The verdict on the place where a segment's chain of valid batches ends: a pure decision table.
 //
 // Used by recovery and by the read-only tools alike. The facts are measured elsewhere; what they
-// mean is decided here and nowhere else (ARCHITECTURE.md, "Open").
+// mean is decided here and nowhere else (docs/recovery.md).
 //
 //   D  the durable floor: the highest offset below which everything was proved durable by something
 //      that was synced later.

@@ -1,6 +1,6 @@
 // The bytes of oncelog.journal: header blocks, frames, entries.
 //
-// FORMAT  storage/JOURNAL.md. Two header blocks, then a ring of frames. A frame is a whole number
+// FORMAT  docs/journal.md. Two header blocks, then a ring of frames. A frame is a whole number
 // of blocks, carries the journal's generation and its own number, and a checksum over all of it, so
 // that no frame of an earlier lap or an earlier file can pass for it. An entry says itself where
 // its batches belong and what stands before them.

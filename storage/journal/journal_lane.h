@@ -1,6 +1,6 @@
 // One log's way into the journal: which of its groups go there, and what an entry says of them.
 //
-// INVARIANTS  J2 of storage/JOURNAL.md: a group goes through the journal only when everything
+// INVARIANTS  J2 of docs/journal.md: a group goes through the journal only when everything
 // before it in the log is there too or is synced. THREADS  the shard's driver only.
 #pragma once
 

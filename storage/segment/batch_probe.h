@@ -1,5 +1,5 @@
 // Looks for a valid batch behind a bad spot: what tells a torn tail from damage.
-// ARCHITECTURE.md, "Verdicts", has the rules.
+// docs/recovery.md#verdicts, has the rules.
 #pragma once
 
 #include <cstdint>

@@ -99,7 +99,7 @@ class SegmentWriter final : public JournalClient {
   /// Whether a group waits for the next `pump`, for which the owner sees to it that it comes.
   bool gathers() const { return gathering_; }
 
-  /// Small groups go through the shared journal (storage/JOURNAL.md). REQUIRES: quiet().
+  /// Small groups go through the shared journal (docs/journal.md). REQUIRES: quiet().
   void use_journal(JournalPlace place);
   void take_turn(bool shared) override;
   void on_frame_done(Offset end_offset, std::int64_t mark, bool durable) override;

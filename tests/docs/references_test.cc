@@ -120,6 +120,13 @@ TEST(References, InPagesExist) {
   }
 }
 
+TEST(References, InPublicHeadersExist) {
+  for (const char* folder : kIncludeFolders) {
+    for (const fs::path& header : files_in(fs::path(folder) / "oncelog", ".h"))
+      expect_no_dead_references(header);
+  }
+}
+
 TEST(References, InTheReadmeCoverEveryPage) {
   const std::string readme = text_of("README.md");
   for (const fs::path& page : files_in("docs", ".md")) {

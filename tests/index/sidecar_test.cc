@@ -86,7 +86,7 @@ TEST(Sidecar, RoundTripsAnEmptyLog) {
   EXPECT_EQ(*decode_sidecar(encode_sidecar({})), Sidecar{});
 }
 
-// The places that index/FORMAT.md gives.
+// The places that docs/file-formats.md gives.
 TEST(Sidecar, HasTheBytesOfItsTable) {
   const Sidecar sidecar = example();
   const auto bytes = encode_sidecar(sidecar);

@@ -20,7 +20,7 @@ JournalPlace journal_place(const DataDir& root, const TopicPartition& name,
 
 /// Before files of a log are cut or recovered while the store runs: what was acknowledged is in
 /// them, also after a failed sync, and what goes cannot come back by a replay (J4 and J6 of
-/// storage/JOURNAL.md). Calls `done` at once when the journal has nothing of the log.
+/// docs/journal.md). Calls `done` at once when the journal has nothing of the log.
 /// REQUIRES: no segment writer uses the files.
 void settle_journal(FileSystem& files, const DataDir& root, const TopicPartition& name,
                     const JournalWriter::Background& background, std::function<void(Status)> done);

@@ -1,4 +1,4 @@
-// What opening a log found and did: the recovery report.
+// The findings and actions of log recovery.
 #pragma once
 
 #include <cstdint>
@@ -10,28 +10,28 @@
 
 namespace oncelog {
 
-/// What the bytes behind the last good batch are (ARCHITECTURE.md, "Verdicts").
+/// Classifies the bytes after the last valid batch; see docs/recovery.md#verdicts.
 enum class Verdict : std::uint8_t {
   kNone,       ///< the log ends with its last batch, or with zeros
-  kTornTail,   ///< never acknowledged, nothing valid behind: cut
-  kHoledTail,  ///< never acknowledged, later writes survived an earlier one: cut, bytes kept
-  kDamage,     ///< bytes that were durable once are bad or missing
+  kTornTail,   ///< an incomplete unsynced write with nothing valid after it; truncated
+  kHoledTail,  ///< valid batches follow an incomplete unsynced write; see OnHoledTail
+  kDamage,     ///< durable data is corrupt or missing
 };
 /// "none", "torn_tail", "holed_tail", "damage".
 std::string_view to_string(Verdict verdict) noexcept;
 
-/// One place where durable bytes are bad or missing.
+/// One location of corrupt or missing durable data.
 struct DamageFinding {
   enum class Kind : std::uint8_t {
-    kBad,    ///< bytes that do not check
-    kShort,  ///< the log ends below what was proved durable
+    kBad,    ///< invalid bytes
+    kShort,  ///< the log ends below its durable floor
   };
   Kind kind = Kind::kBad;
-  std::string file;                 ///< name in the directory, empty when there is no .log at all
-  std::int64_t position = 0;        ///< first bad byte, -1 without a file
+  std::string file;                 ///< file name; empty if the log has no segment
+  std::int64_t position = 0;        ///< first invalid byte; -1 without a file
   Offset first_offset = kNoOffset;  ///< first offset that cannot be served
   Offset last_offset = kNoOffset;   ///< last one, -1 when not known
-  std::string what;                 ///< a sentence
+  std::string what;                 ///< description
 };
 
 /// "file at byte N, offsets A to B: what".
@@ -43,7 +43,7 @@ struct GapFinding {
   Offset last_offset = 0;
 };
 
-/// A range of a log that answers kDamaged (a log opened read-only with damage).
+/// Corrupt offsets of a log opened read-only. Fetching them returns kDamaged.
 struct DamagedRange {
   Offset first_offset = 0;
   Offset last_offset = 0;
@@ -57,28 +57,28 @@ struct RecoveryPhase {
 };
 
 struct RecoveryReport {
-  bool clean = false;  ///< the clean-shutdown marker was there and believed
+  bool clean = false;  ///< a valid clean-shutdown marker was found
   Verdict verdict = Verdict::kNone;
   char rule = '-';                   ///< label of the verdict table's row
-  std::int64_t truncated_bytes = 0;  ///< cut from .log files, zeros behind the last batch included
-  std::int64_t kept_bytes = 0;       ///< of those, kept in oncelog-damaged-* files
+  std::int64_t truncated_bytes = 0;  ///< removed from .log files, including trailing zeros
+  std::int64_t kept_bytes = 0;       ///< the part saved in oncelog-damaged-* files
   std::vector<std::string> kept_files;
   std::vector<DamageFinding> damage;
   std::vector<GapFinding> gaps;
   std::vector<std::string> rebuilt;  ///< names of derived files that were missing or wrong
   std::vector<std::string> removed;  ///< files removed or set aside
-  std::vector<std::string> foreign;  ///< names left alone
+  std::vector<std::string> foreign;  ///< unknown files, which were not changed
   Offset snapshot_used = kNoOffset;  ///< -1: producer state came from the log or the sidecar
   bool sidecar_used = false;
-  bool duplicate_window_full = true;  ///< false: only replayed batches are recognised again
+  bool duplicate_window_full = true;  ///< false: only retries of replayed batches are detected
   std::int64_t bytes_scanned = 0;
   std::int64_t batches_scanned = 0;
-  Offset durable_floor = 0;  ///< D: what was proved durable before
+  Offset durable_floor = 0;  ///< data below this offset was known to be durable
   std::vector<RecoveryPhase> phases;
   std::vector<std::string> notes;
 };
 
-/// Several lines for people; no final newline.
+/// Formats a human-readable report of several lines, without a final newline.
 std::string to_string(const RecoveryReport& report);
 
 }  // namespace oncelog

@@ -1,6 +1,6 @@
-// The header of a record batch v2 as a value.
+// The decoded header of a v2 record batch.
 //
-// FORMAT  FORMAT.md 1 and 2: 61 bytes before the records, big-endian, -1 is "none".
+// FORMAT  61 big-endian bytes; see docs/file-formats.md#record-batch.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 namespace oncelog {
 
 inline constexpr std::size_t kBatchHeaderBytes = 61;
-/// Bytes before those that `batchLength` counts: base offset and the length itself.
+/// Size of the base offset and length fields, which `batch_length` does not include.
 inline constexpr std::size_t kBatchLogOverheadBytes = 12;
 
 /// Every field of a batch header, decoded. A plain value.
@@ -31,13 +31,13 @@ struct BatchHeader {
   std::int32_t record_count = 0;
 
   std::int64_t size_bytes() const { return std::int64_t{batch_length} + 12; }
-  /// These two wrap instead of overflowing: a header from a disk may say anything.
+  /// These two wrap on overflow, because a header read from disk can hold any value.
   Offset last_offset() const { return sum(base_offset, last_offset_delta); }
   Offset next_offset() const { return sum(last_offset(), 1); }
   bool has_producer() const { return producer_id > kNoProducerId; }
   /// Sequence of the last record, wrapped at 2^31; -1 when there is none.
   Sequence last_sequence() const;
-  int codec_bits() const { return attributes & 0x07; }  ///< 5..7 are no codec
+  int codec_bits() const { return attributes & 0x07; }  ///< 5..7 are invalid
   TimestampType timestamp_type() const {
     return (attributes & 0x08) != 0 ? TimestampType::kLogAppendTime : TimestampType::kCreateTime;
   }

@@ -1,4 +1,4 @@
-// Owned bytes that travel through the commit path without being copied.
+// An owning byte buffer that passes through the append path without being copied.
 #pragma once
 
 #include <cstddef>
@@ -10,19 +10,19 @@
 
 namespace oncelog {
 
-/// Bytes with one owner and a release function. Move-only; the bytes stay at their address while
-/// it moves. Made by the batch builder, from a vector, or adopted from a network buffer.
+/// A move-only buffer whose bytes keep their address when it is moved. It comes from the batch
+/// builder, a vector or adopted memory such as a network buffer.
 ///
-/// THREADS  one thread at a time; the release function runs on whichever thread destroys it.
+/// THREADS  one thread at a time. The release function runs on the thread that destroys it.
 class Buffer {
  public:
   Buffer() = default;
 
-  /// Takes over a vector; its bytes are released with it.
+  /// Takes ownership of a vector.
   explicit Buffer(std::vector<std::byte> bytes) : owned_(std::move(bytes)), bytes_(owned_) {}
 
-  /// Adopts foreign bytes; `release` is called exactly once when the buffer is destroyed.
-  /// REQUIRES: `bytes` stays valid and writable (its headers are patched) until then.
+  /// Adopts external memory. `release` is called exactly once, when the buffer is destroyed.
+  /// REQUIRES: `bytes` stays valid and writable until then; an append updates batch headers.
   Buffer(std::span<std::byte> bytes, std::function<void()> release)
       : release_(std::move(release)), bytes_(bytes) {}
 

@@ -1,6 +1,6 @@
-// Control records: transaction markers and the other records that no reader is shown.
+// Control records, such as transaction markers. They are never delivered to applications.
 //
-// FORMAT  FORMAT.md 6: the type lives in the record's key, not in the batch header.
+// FORMAT  the type is stored in the record's key; see docs/file-formats.md#record-batch.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace oncelog {
 
-/// What a control record's key says (FORMAT.md 6). Values are those on disk; others are unknown.
+/// The type of a control record, as stored. Any other value decodes as kUnknown.
 enum class ControlType : std::int16_t {
   kAbort = 0,
   kCommit = 1,
@@ -30,16 +30,21 @@ struct EndTxnMarker {
   CoordinatorEpoch coordinator_epoch = 0;
 };
 
-/// A marker batch of 78 bytes: control, transactional, no codec, base offset 0. Appended with
-/// AppendOrigin::kCoordinator it ends the producer's transaction.
-/// REQUIRES: type is kAbort or kCommit.
+/// Builds a transaction marker: an uncompressed 78-byte control batch with base offset 0. Append it
+/// with AppendOrigin::kCoordinator to end the producer's transaction.
+/// REQUIRES: the type is kAbort or kCommit.
 Buffer make_end_txn_marker(const ProducerIdentity& producer, const EndTxnMarker& marker,
                            TimestampMs timestamp);
 
-/// The control type in a key: kInvalidRecord when shorter than 4 bytes or its version is negative.
+/// Decodes the key of a control record.
+///
+/// Errors:
+/// - kInvalidRecord: the key is shorter than 4 bytes or has a negative version.
 Result<ControlType> decode_control_type(OptionalBytes key);
-/// The marker in a control record; nothing when its type is neither kAbort nor kCommit.
-/// kInvalidRecord when the value is short or its version negative.
+/// Decodes a transaction marker. Returns nullopt for other control records.
+///
+/// Errors:
+/// - kInvalidRecord: the key or value is too short or has a negative version.
 Result<std::optional<EndTxnMarker>> decode_end_txn_marker(const RecordView& record);
 
 }  // namespace oncelog

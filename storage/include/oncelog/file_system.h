@@ -1,4 +1,11 @@
-// The blocking half of the seam to the OS: files and directories. Part of oncelog/io.h.
+// Blocking file and directory operations of the I/O interface (oncelog/io.h).
+//
+// Errors of any call, with `Error::sys_errno` set:
+// - kNotFound: ENOENT.
+// - kAlreadyExists: EEXIST.
+// - kDiskFull: ENOSPC, EDQUOT or EFBIG.
+// - kUnsupported: the file system lacks `allocate` or `start_writeback`.
+// - kIo: any other system error.
 #pragma once
 
 #include <cstddef>
@@ -17,9 +24,9 @@ enum class FileType : std::uint8_t { kRegular, kDirectory, kOther };
 struct FileStat {
   FileType type = FileType::kRegular;
   std::int64_t size = 0;         ///< bytes
-  std::int64_t link_count = 1;   ///< names of the file; 1 in the common case
-  std::int64_t modified_ms = 0;  ///< last change of the content, Unix epoch
-  std::uint64_t device = 0;      ///< equal for two files: they are on one file system
+  std::int64_t link_count = 1;   ///< number of hard links
+  std::int64_t modified_ms = 0;  ///< modification time, since the Unix epoch
+  std::uint64_t device = 0;      ///< identifies the file system
 };
 
 struct DirEntry {
@@ -29,12 +36,12 @@ struct DirEntry {
 
 enum class OpenMode : std::uint8_t {
   kRead,  ///< must exist
-  /// As kRead, but around the page cache where the file system can: for much that is read once.
-  /// Positions, lengths and addresses of memory have to be multiples of kDirectReadAlignment.
+  /// Like kRead, with O_DIRECT where supported, for large data that is read once. Positions,
+  /// lengths and buffer addresses must be multiples of kDirectReadAlignment.
   kReadDirect,
   kReadWrite,        ///< must exist
   kCreate,           ///< read and write; created empty when missing
-  kCreateExclusive,  ///< read and write; kAlreadyExists when it is there
+  kCreateExclusive,  ///< read and write; kAlreadyExists if it exists
 };
 
 inline constexpr std::size_t kDirectReadAlignment = 4096;
@@ -43,9 +50,9 @@ constexpr bool may_write(OpenMode mode) {
   return mode != OpenMode::kRead && mode != OpenMode::kReadDirect;
 }
 
-/// One open file. The descriptor lives until the last reference goes; `close` reports its error.
+/// An open file. Destruction closes it; call `close` to see the result.
 ///
-/// THREADS  any thread, several at once; calls block.
+/// THREADS  thread-safe; calls block.
 class File {
  public:
   File() = default;
@@ -53,11 +60,11 @@ class File {
   File& operator=(const File&) = delete;
   virtual ~File() = default;
 
-  /// Reads up to `into.size()` bytes; fewer only at the end of the file, 0 behind it.
+  /// Reads up to `into.size()` bytes and returns the count, which is lower only at end of file.
   virtual Result<std::size_t> read_at(std::int64_t position, std::span<std::byte> into) = 0;
-  /// Writes all bytes (short writes are finished) or fails; on failure any part may be written.
+  /// Writes all bytes, continuing after short writes. After an error any part may be written.
   virtual Status write_at(std::int64_t position, std::span<const std::byte> bytes) = 0;
-  /// The same for bytes that lie in several places, one after the other.
+  /// Like `write_at`, for the concatenation of `parts`.
   virtual Status write_parts_at(std::int64_t position,
                                 std::span<const std::span<const std::byte>> parts);
   virtual Status truncate(std::int64_t size) = 0;
@@ -65,20 +72,23 @@ class File {
   virtual Status allocate(std::int64_t position, std::int64_t bytes) = 0;
   /// Starts writing dirty pages of the range to the disk; a hint, durable only after `sync`.
   virtual Status start_writeback(std::int64_t position, std::int64_t bytes) = 0;
-  /// fdatasync: data and size are durable when it succeeds. Never retry a failed one: the kernel
-  /// may have dropped the pages.
+  /// fdatasync: on success, data and size are durable. Never retry a failed sync, because the
+  /// kernel may have dropped the pages. An implementation must report it with EIO instead of
+  /// ENOMEM, EMFILE or ENFILE, which the library retries.
   virtual Status sync() = 0;
   virtual Result<FileStat> stat() = 0;
-  /// Sets `FileStat::modified_ms`: a rewritten file keeps the age of its content. The next write
-  /// sets it anew; a power cut may undo it.
+  /// Sets the modification time, so that a rewritten file keeps its age. The next write updates it,
+  /// and a power loss may undo it.
   virtual Status set_modified_ms(std::int64_t modified_ms) = 0;
-  /// Whether the page cache may hold any of the range. After a failed sync it shows bytes that will
-  /// never be written; what is read where this says no is on the disk.
+  /// Whether the page cache may hold part of the range. After a failed sync, cached bytes may
+  /// differ from the disk; uncached ones cannot.
   virtual Result<bool> is_cached(std::int64_t position, std::int64_t bytes) = 0;
-  /// Takes an exclusive OFD lock over the whole file; kLocked when anyone else holds one, in this
-  /// process too. Held until the file is closed.
+  /// Takes an exclusive OFD lock on the whole file, held until it is closed.
+  ///
+  /// Errors:
+  /// - kLocked: another open file holds the lock, in this or another process.
   virtual Status lock() = 0;
-  /// Whether someone else holds the lock; takes nothing.
+  /// Whether another open file holds the lock. Does not acquire it.
   virtual Result<bool> is_locked() = 0;
   /// Closes early and reports the error of close(2). Later calls fail with kNotOpen.
   virtual Status close() = 0;
@@ -100,13 +110,19 @@ class FileSystem {
   virtual Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) = 0;
   /// Entries without "." and "..", sorted by name.
   virtual Result<std::vector<DirEntry>> list(const std::string& directory) = 0;
-  /// kNotFound when nothing is there.
+  /// Returns the metadata of a file or directory.
+  ///
+  /// Errors:
+  /// - kNotFound: the path does not exist.
   virtual Result<FileStat> stat(const std::string& path) = 0;
   virtual Result<std::int64_t> free_bytes(const std::string& path) = 0;
   virtual Status rename(const std::string& from, const std::string& to) = 0;
   virtual Status unlink(const std::string& path) = 0;
   virtual Status link(const std::string& existing, const std::string& name) = 0;
-  /// kAlreadyExists when something of that name is there.
+  /// Creates one directory.
+  ///
+  /// Errors:
+  /// - kAlreadyExists: the path exists.
   virtual Status make_directory(const std::string& path) = 0;
   /// The directory must be empty.
   virtual Status remove_directory(const std::string& path) = 0;

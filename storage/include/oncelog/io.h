@@ -1,7 +1,6 @@
-// The seam to the operating system: files, asynchronous I/O, background work and time.
+// The I/O interface: files, asynchronous I/O, background work and time.
 //
-// Nothing else in the library touches the OS for these. Three implementations: io_uring and posix
-// (`make_system_io`), and the simulated disk of the target oncelog_sim.
+// `make_system_io` implements it with io_uring or POSIX calls, and oncelog/sim.h with a simulator.
 #pragma once
 
 #include <cstdint>
@@ -15,9 +14,9 @@
 
 namespace oncelog {
 
-/// Runs background work that blocks. Tasks may run at the same time, in any order.
+/// Runs blocking background tasks, possibly concurrently and in any order.
 ///
-/// THREADS  `run` from any thread. The destructor finishes what was accepted.
+/// THREADS  `run` is thread-safe. The destructor completes all accepted tasks.
 class Executor {
  public:
   Executor() = default;
@@ -25,8 +24,8 @@ class Executor {
   Executor& operator=(const Executor&) = delete;
   virtual ~Executor() = default;
   virtual void run(std::function<void()> task) = 0;
-  /// Without threads (`Io::has_threads`) runs one accepted task on the calling thread and says
-  /// whether it did; with threads does nothing and says false.
+  /// If `Io::has_threads` is false, runs one pending task on the calling thread. Returns whether a
+  /// task was run.
   virtual bool run_one() { return false; }
 };
 
@@ -45,9 +44,9 @@ class Clock {
   virtual void sleep_ns(std::int64_t duration_ns);
 };
 
-/// The four together; what a Store runs on. Shared by everything that was opened with it.
+/// The environment of a Store, shared by everything that was opened with it.
 ///
-/// THREADS  any thread.
+/// THREADS  thread-safe.
 class Io {
  public:
   Io() = default;
@@ -58,9 +57,9 @@ class Io {
   virtual Executor& executor() = 0;
   virtual Clock& clock() = 0;
   virtual Result<std::unique_ptr<IoQueue>> make_queue() = 0;
-  /// "io_uring", "posix (io_uring refused: ...)" or "simulated": for reports.
+  /// The backend's name for reports: "io_uring", "simulated", or "posix" with any fallback reason.
   virtual std::string description() const = 0;
-  /// False in the simulator: no thread of the library may run, the caller drives everything.
+  /// False in the simulator, where the library starts no threads and the caller drives all work.
   virtual bool has_threads() const noexcept = 0;
 };
 
@@ -76,7 +75,12 @@ struct SystemIoOptions {
   std::uint32_t executor_threads = 2;  ///< background threads, 1..64
 };
 
-/// The real machine. kAutomatic honours the environment variable ONCELOG_IO ("posix", "uring").
+/// Creates the operating system's Io. kAutomatic honours the environment variable ONCELOG_IO
+/// ("posix" or "uring").
+///
+/// Errors:
+/// - kInvalidArgument: an option or ONCELOG_IO is invalid.
+/// - kUnsupported: io_uring was required and is unavailable.
 Result<std::shared_ptr<Io>> make_system_io(const SystemIoOptions& options = {});
 
 }  // namespace oncelog

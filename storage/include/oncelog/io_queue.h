@@ -1,4 +1,4 @@
-// The asynchronous half of the seam to the OS: writes, syncs and reads. Part of oncelog/io.h.
+// Asynchronous writes, syncs and reads of the I/O interface (oncelog/io.h).
 #pragma once
 
 #include <cstddef>
@@ -16,13 +16,13 @@ namespace oncelog {
 struct IoRequest {
   enum class Kind : std::uint8_t { kWrite, kSync, kRead };
   Kind kind = Kind::kWrite;
-  std::uint64_t token = 0;  ///< chosen by the caller, comes back in the completion
+  std::uint64_t token = 0;  ///< chosen by the caller, returned in the completion
   std::shared_ptr<File> file;
   std::int64_t position = 0;    ///< kWrite, kRead
-  std::vector<Buffer> buffers;  ///< kWrite: written one after the other; kRead: one, filled
+  std::vector<Buffer> buffers;  ///< kWrite: written consecutively; kRead: one buffer to fill
 };
 
-/// The end of one operation. The buffers come back.
+/// The result of one operation, which returns ownership of its buffers.
 struct IoCompletion {
   IoRequest::Kind kind = IoRequest::Kind::kWrite;
   std::uint64_t token = 0;
@@ -47,13 +47,12 @@ class IoQueue {
   /// Waits for everything in flight.
   virtual ~IoQueue() = default;
 
-  /// Queues an operation. Never fails itself: trouble comes as a completion.
+  /// Queues an operation. Errors are reported in its completion.
   virtual void submit(IoRequest request) = 0;
-  /// Hands queued operations to the kernel and appends what has completed to `done`. With
-  /// `timeout_ns` != 0 it sleeps until a completion, a `wake` or the time-out (-1: none);
-  /// 0 returns at once. Returns the number of completions appended.
+  /// Submits queued operations, appends completions to `done` and returns their number. Waits up to
+  /// `timeout_ns` for a completion or a `wake`: 0 does not wait, and -1 has no limit.
   virtual std::size_t poll(std::vector<IoCompletion>& done, std::int64_t timeout_ns) = 0;
-  /// Makes a sleeping (or the next) `poll` return. Any thread, async-signal-unsafe, cheap.
+  /// Makes the current or next `poll` return. Thread-safe, but not async-signal-safe.
   virtual void wake() = 0;
   /// Operations submitted and not yet returned by `poll`.
   virtual std::size_t in_flight() const = 0;

@@ -1,4 +1,4 @@
-// Records as producers sent them before record batches: magic 0 and 1.
+// Conversion of legacy message sets (magic 0 and 1).
 #pragma once
 
 #include <cstddef>
@@ -10,10 +10,13 @@
 
 namespace oncelog {
 
-/// One batch of magic 2 with the records of a message set (FORMAT.md 8): keys, values and times as
-/// they are, compressed like the first message. A log takes no other batches.
-/// kCorruptBatch for a bad checksum or compression, or when it is none or ends in the middle;
-/// kInvalidRecord for broken records, or none; kMessageTooLarge beyond the limits.
+/// Converts a message set to one v2 batch, the only format that a log accepts. Keys, values and
+/// timestamps are preserved, and the codec is that of the first message.
+///
+/// Errors:
+/// - kCorruptBatch: invalid checksum or compression, or not a complete message set.
+/// - kInvalidRecord: a record is malformed, or there are none.
+/// - kMessageTooLarge: `limits` is exceeded.
 Result<Buffer> convert_message_set(std::span<const std::byte> messages,
                                    const DecompressLimits& limits = {});
 

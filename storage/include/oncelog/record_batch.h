@@ -1,7 +1,6 @@
-// Record batches, format v2 (magic 2): zero-copy view, records, and the builder.
+// Record batches, format v2 (magic 2): a zero-copy view, record decoding and a builder.
 //
-// FORMAT  FORMAT.md 1-7: a 61-byte header, then records, plain or as one compressed stream. All
-// integers are big-endian; -1 is "none". The CRC-32C covers everything from the attributes on.
+// FORMAT  see docs/file-formats.md#record-batch.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +20,7 @@
 
 namespace oncelog {
 
-/// A record's bytes: null (absent) and empty are different.
+/// A key or value. Null (nullopt) differs from empty.
 using OptionalBytes = std::optional<std::span<const std::byte>>;
 
 struct RecordHeaderView {
@@ -53,22 +52,26 @@ struct DecompressLimits {
   std::int64_t page_bytes_max = 256LL << 20;
 };
 
-/// A batch in memory that belongs to someone else. Reads nothing beyond its own bytes.
+/// A non-owning view of one batch.
 ///
-/// LIFETIME  borrows the bytes. THREADS  immutable.
+/// LIFETIME  borrows the bytes.
+/// THREADS  immutable.
 class RecordBatchView {
  public:
-  /// The batch at the front of `bytes`, which may hold more behind it. Checks size and magic
-  /// only, not the CRC. kCorruptBatch when the header is cut short, the length is below 49,
-  /// reaches beyond `bytes`, or the magic is not 2 (legacy batches: `legacy_batch.h`).
+  /// Parses the first batch in `bytes`. Does not check the CRC. For magic 0 and 1, see
+  /// oncelog/message_set.h.
+  ///
+  /// Errors:
+  /// - kCorruptBatch: the header is incomplete, the length is below 49 or exceeds `bytes`, or the
+  ///   magic is not 2.
   static Result<RecordBatchView> parse(std::span<const std::byte> bytes);
 
   const BatchHeader& header() const { return header_; }
-  /// Exactly this batch.
+  /// The whole batch, including its header.
   std::span<const std::byte> bytes() const { return bytes_; }
   /// The records area, possibly compressed.
   std::span<const std::byte> payload() const { return bytes_.subspan(kBatchHeaderBytes); }
-  /// Whether the stored CRC-32C is that of the bytes.
+  /// Whether the stored CRC-32C matches the batch.
   bool crc_matches() const;
 
  private:
@@ -78,11 +81,14 @@ class RecordBatchView {
   std::span<const std::byte> bytes_;
 };
 
-/// Walks the records of one batch, decompressing into its own memory first where needed.
-/// Structure errors (FORMAT.md 4, "Parse errors") are kInvalidRecord, bad compression is
-/// kCorruptBatch; both name the record's index. For limits, see DecompressLimits.
+/// Iterates over the records of one batch, decompressing them first if necessary.
 ///
-/// LIFETIME  borrows the batch; a RecordView is valid until the reader goes. Move-only.
+/// Errors of `open` and `next`:
+/// - kInvalidRecord: a record is malformed, or the record count is wrong.
+/// - kCorruptBatch: decompression failed or exceeded its limit.
+/// - kMessageTooLarge: a count exceeds DecompressLimits.
+///
+/// LIFETIME  borrows the batch. A RecordView is valid until the reader is destroyed. Move-only.
 class RecordReader {
  public:
   RecordReader(const RecordReader&) = delete;
@@ -92,10 +98,10 @@ class RecordReader {
   ~RecordReader() = default;
   static Result<RecordReader> open(const RecordBatchView& batch,
                                    const DecompressLimits& limits = {});
-  /// The next record, or nothing after the last one. At the end it has checked that exactly
-  /// `record_count` records fill the area.
+  /// Returns the next record, or nullopt once exactly `record_count` records have consumed the
+  /// whole payload.
   Result<std::optional<RecordView>> next();
-  /// The decompressed bytes that the views point into; keeps them alive without the reader.
+  /// Takes the decompressed bytes that the views point into, so that they can outlive the reader.
   std::vector<std::byte> release_storage() && { return std::move(decompressed_); }
 
  private:
@@ -163,7 +169,7 @@ class RecordBatchBuilder {
   explicit RecordBatchBuilder(const RecordBatchOptions& options = {});
   /// Appends a record; its bytes are copied.
   void add(const RecordInput& record);
-  /// Appends a record with its own offset delta; deltas must rise. For rebuilding batches.
+  /// Appends a record at an explicit offset delta, to rebuild a batch. Deltas must increase.
   void add_at(std::int32_t offset_delta, const RecordInput& record);
   std::int32_t record_count() const { return record_count_; }
   /// Size of the batch if it were finished now, uncompressed, in bytes.

@@ -1,8 +1,7 @@
-// Errors and results: what every fallible call of the library returns.
+// Error, Status and Result: the return types of every fallible call.
 //
-// Three kinds of trouble, three tools: the disk or the caller is wrong -> a returned Error; the
-// library is wrong -> an assert that aborts, in release too; "already" and "not yet" -> ordinary
-// values. Nothing throws across the API (std::bad_alloc excepted).
+// Invalid input and I/O failures return an Error. An internal bug fails an assertion, also in
+// release builds. The API throws nothing but std::bad_alloc.
 #pragma once
 
 #include <cstdint>
@@ -14,56 +13,56 @@
 
 namespace oncelog {
 
-/// What went wrong, at the grain at which callers react. `kafka_error_of` maps a code to the Kafka
-/// protocol; `to_string(ErrorCode)` gives the name that scripts and tools print.
+/// The kind of an error. `kafka_error_of` maps it to the Kafka protocol, and `to_string` to the
+/// name that tools print.
 enum class ErrorCode : std::uint8_t {
-  kIo,                      ///< the OS refused or failed; `sys_errno` says why; the log is latched
-  kDiskFull,                ///< ENOSPC, EDQUOT or EFBIG; the log goes on when space returns
-  kDamaged,                 ///< bytes that were proved durable are bad or missing
-  kCorruptBatch,            ///< a batch given or read breaks the format (size, magic, CRC)
+  kIo,                      ///< a system call failed (see `sys_errno`), or the log is offline
+  kDiskFull,                ///< ENOSPC, EDQUOT or EFBIG; appends resume when space is freed
+  kDamaged,                 ///< durable data is corrupt or missing
+  kCorruptBatch,            ///< a batch has an invalid size, magic, CRC or compression
   kInvalidRecord,           ///< header or record structure is wrong (Kafka: INVALID_RECORD)
   kInvalidTimestamp,        ///< a record's timestamp is outside the allowed range
-  kMessageTooLarge,         ///< one batch is larger than max.message.bytes
+  kMessageTooLarge,         ///< a batch exceeds max.message.bytes or a decoding limit
   kRecordListTooLarge,      ///< one append is larger than segment.bytes
   kUnsupportedFormat,       ///< legacy magic, or transactional data where it cannot be stored
   kUnsupportedCompression,  ///< unknown codec, or one that is not allowed here
   kOutOfOrderSequence,      ///< a producer's sequence is not the next one
   kInvalidProducerEpoch,    ///< an older producer epoch: the caller is fenced
-  kInvalidTxnState,         ///< not verified, or plain data inside a transaction
+  kInvalidTxnState,         ///< missing verification, or a call that the state forbids
   kCoordinatorFenced,       ///< a marker of an older coordinator epoch
   kOffsetOutOfRange,        ///< below the log start or beyond the log end
-  kOffsetsOutOfOrder,       ///< numbered append that does not rise
-  kOffsetGap,               ///< a whole segment is missing here; `offset` is the next one present
+  kOffsetsOutOfOrder,       ///< the offsets of a replica append do not increase
+  kOffsetGap,               ///< a segment is missing; `offset` is the next available one
   kFencedLeaderEpoch,       ///< the request's leader epoch is older than the log's
   kUnknownLeaderEpoch,      ///< the request's leader epoch is newer than the log's
   kPolicyViolation,         ///< the log's configuration forbids the call
   kLocked,                  ///< another process or store holds the directory
-  kBusy,                    ///< a queue is full; try again later
+  kBusy,                    ///< a full queue or a concurrent operation; retry
   kNotOpen,                 ///< closed, deleted or never opened
   kNotFound,                ///< no such log, file or directory
-  kAlreadyExists,           ///< a log, file or directory of that name is there
+  kAlreadyExists,           ///< the log, file or directory already exists
   kInvalidArgument,         ///< the caller broke a documented precondition
-  kUnsupported,             ///< this platform or implementation cannot do it
-  // Answers of the transaction coordinator and the offset store.
-  kProducerFenced,             ///< another producer has taken the transactional id since
+  kUnsupported,             ///< not supported by this platform or implementation
+  // Errors of the transaction coordinator and the offset store.
+  kProducerFenced,             ///< a newer producer owns the transactional id
   kInvalidProducerIdMapping,   ///< the transactional id is not known, or has another producer id
   kConcurrentTransactions,     ///< the last transaction is not complete yet; try again
-  kTransactionAbortable,       ///< the partition is not in the transaction: abort, and begin anew
+  kTransactionAbortable,       ///< the partition is not in the transaction; abort and retry
   kInvalidTransactionTimeout,  ///< outside the allowed range
-  kTransactionalIdNotFound,    ///< asked about an id that is not known
+  kTransactionalIdNotFound,    ///< the transactional id is unknown
   kCoordinatorLoading,         ///< not ready yet; try again
   kCoordinatorNotAvailable,    ///< its state cannot be written now; try again
-  kNotCoordinator,             ///< it is closed, or its state has failed
-  kUnstableOffsetCommit,       ///< a transaction that is open has newer offsets
+  kNotCoordinator,             ///< the coordinator is closed, or its state log has failed
+  kUnstableOffsetCommit,       ///< an open transaction has pending offsets
   kOffsetMetadataTooLarge,     ///< longer than offset.metadata.max.bytes
 };
 
-/// The name of a code as tools print it, e.g. "OUT_OF_ORDER_SEQUENCE_NUMBER": Kafka's protocol name
-/// where Kafka has one, else our own ("DAMAGED", "DISK_FULL", "LOCKED", "OFFSET_GAP", ...).
+/// The name that tools print: Kafka's where one exists, such as "OUT_OF_ORDER_SEQUENCE_NUMBER", and
+/// otherwise oncelog's ("DAMAGED", "DISK_FULL", "LOCKED", "OFFSET_GAP", ...).
 std::string_view to_string(ErrorCode code) noexcept;
 
-/// The numeric Kafka protocol error of a code (56 KAFKA_STORAGE_ERROR where Kafka has no closer
-/// one, -1 UNKNOWN_SERVER_ERROR for the caller's own mistakes). Source: Kafka protocol guide.
+/// The Kafka protocol error code. Without a closer match it is 56 (KAFKA_STORAGE_ERROR), or -1
+/// (UNKNOWN_SERVER_ERROR) for API misuse.
 std::int16_t kafka_error_of(ErrorCode code) noexcept;
 
 /// Why a call failed and where. `path`, `position` and `offset` are set when they are known.
@@ -90,15 +89,15 @@ struct Error {
   }
 };
 
-/// One line: message, then path, position, offset and errno as far as they are set.
+/// Formats the message and any path, position, offset and errno as one line.
 std::string to_string(const Error& error);
 
 inline Error make_error(ErrorCode code, std::string message) {
   return Error{code, std::move(message), 0, {}, -1, -1};
 }
 
-/// Where a Status or a Result keeps its error: one word, null when there is none. So success costs
-/// no more than a look at that, and an error goes up through many calls without being copied.
+/// The error storage of Status and Result: one pointer, null on success. This keeps success cheap
+/// and lets an error propagate without being copied.
 class [[nodiscard]] Failure {
  public:
   Failure() = default;
@@ -114,7 +113,7 @@ class [[nodiscard]] Failure {
     if (error_ != nullptr) drop(error_);
   }
   explicit operator bool() const noexcept { return error_ != nullptr; }
-  /// Aborts when there is none.
+  /// Aborts if there is no error.
   Error& operator*() const {
     if (error_ == nullptr) abort_on_misuse();
     return *error_;

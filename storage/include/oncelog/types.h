@@ -1,6 +1,6 @@
-// The numbers and names that every layer shares: offsets, producers, policies.
+// Basic types: offsets, producer identifiers and policies.
 //
-// Names ending in `_end` are exclusive, names beginning with `last_` are inclusive, as on disk.
+// Names ending in `_end` are exclusive, and names beginning with `last_` are inclusive.
 #pragma once
 
 #include <compare>
@@ -10,7 +10,7 @@
 
 namespace oncelog {
 
-/// A record's place in a partition, 0 .. 2^63-1. -1 means none.
+/// A record's logical position in a partition, 0 .. 2^63-1. -1 means none.
 using Offset = std::int64_t;
 /// Milliseconds since the Unix epoch. -1 means none.
 using TimestampMs = std::int64_t;
@@ -38,8 +38,8 @@ inline constexpr Offset kRelativeOffsetMax = 2147483647;
 /// Largest size of a segment file: positions are 31 bits on disk.
 inline constexpr std::int64_t kSegmentBytesMax = 2147483647;
 
-/// Which partition: `topic` as Kafka allows it (1..249 of [a-zA-Z0-9._-], not "." or ".."),
-/// `partition` >= 0.
+/// Identifies a partition. `topic` has 1..249 characters of [a-zA-Z0-9._-] and is not "." or "..".
+/// `partition` is not negative.
 struct TopicPartition {
   std::string topic;
   std::int32_t partition = 0;
@@ -51,47 +51,48 @@ struct TopicPartition {
 /// The directory name "<topic>-<partition>".
 std::string to_string(const TopicPartition& name);
 
-/// Compression of a batch's records; the value is the one of attribute bits 0-2 (FORMAT.md 2).
+/// The compression codec of a batch, as stored in attribute bits 0-2.
 enum class Codec : std::uint8_t { kNone = 0, kGzip = 1, kSnappy = 2, kLz4 = 3, kZstd = 4 };
 std::string_view to_string(Codec codec) noexcept;
 
 enum class TimestampType : std::uint8_t { kCreateTime = 0, kLogAppendTime = 1 };
 
-/// Who appends, and so which checks apply (PRODUCER_STATE.md, "Append origins").
+/// The source of an append, which selects its checks; see docs/kafka-compatibility.md#append.
 enum class AppendOrigin : std::uint8_t {
-  kClient,       ///< full checks, duplicates answered, offsets assigned
+  kClient,       ///< full validation and duplicate detection; offsets are assigned
   kCoordinator,  ///< markers and offset commits: epoch checks, offsets assigned
-  kReplica,      ///< offsets and epochs as given; violations of producer rules only noted
+  kReplica,      ///< offsets and epochs are kept; producer rules are not enforced
 };
 
-/// How safe an append is when it is acknowledged.
+/// The guarantee that an acknowledgement gives.
 enum class Durability : std::uint8_t {
-  kWritten,  ///< in the page cache: survives the end of the process
-  kDurable,  ///< fsynced: survives a power cut
+  kWritten,  ///< in the page cache: survives a process crash
+  kDurable,  ///< fsynced: survives a power loss
 };
 
-/// What readers may see, i.e. what moves the high watermark.
+/// The source of the high watermark, which bounds what consumers can read.
 enum class Visibility : std::uint8_t {
   kWritten,   ///< high watermark = written end
   kDurable,   ///< high watermark = durable end
-  kEmbedder,  ///< as the embedder says (a replica protocol)
+  kEmbedder,  ///< set with `Log::set_high_watermark`, e.g. by a replication protocol
 };
 
-/// Upper bound of a read (FETCH.md 1).
+/// The upper bound of a fetch.
 enum class Isolation : std::uint8_t {
   kReadUncommitted,  ///< up to the high watermark
   kReadCommitted,    ///< up to the last stable offset
   kLogEnd,           ///< up to the log end: replicas and debugging
 };
 
-/// What becomes of a log whose durable bytes are bad (ARCHITECTURE.md, "Verdicts").
+/// How recovery handles corruption of durable data; see docs/recovery.md#verdicts.
 enum class OnDamage : std::uint8_t {
-  kFail,      ///< this log does not open
-  kReadOnly,  ///< serve what is valid; offsets in the hole answer kDamaged
-  kCut,       ///< cut like Kafka, keeping the removed bytes in oncelog-damaged-*
+  kFail,      ///< opening the log fails with kDamaged
+  kReadOnly,  ///< serve valid batches; fetching corrupt offsets returns kDamaged
+  kCut,       ///< truncate like Kafka, saving the removed bytes in oncelog-damaged-* files
 };
 
-/// What becomes of a tail with a hole in bytes that were never acknowledged.
+/// How recovery handles valid batches after an incomplete, unsynced write: save and truncate them,
+/// or fail.
 enum class OnHoledTail : std::uint8_t { kCut, kFail };
 
 }  // namespace oncelog

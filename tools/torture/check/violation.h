@@ -10,7 +10,7 @@
 
 namespace oncelog::torture {
 
-/// The promises, in the order of recovery/README.md, which argues each.
+/// The guarantees; docs/recovery.md#crash-cases explains why they hold.
 enum class Invariant : std::uint8_t {
   kAcknowledgedLost,    ///< nothing acknowledged is lost, per durability level
   kHole,                ///< recovered = acknowledged + a prefix of the unknown

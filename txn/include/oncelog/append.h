@@ -1,4 +1,4 @@
-// What an append asks for and what it is answered.
+// Options and result of `Log::append`.
 #pragma once
 
 #include <cstdint>
@@ -15,19 +15,18 @@ struct AppendOptions {
   AppendOrigin origin = AppendOrigin::kClient;
   /// Raises the log's durability for this append; it cannot lower it.
   std::optional<Durability> durability = {};
-  /// Client and coordinator: must equal the log's leader epoch when given (kFencedLeaderEpoch,
-  /// kUnknownLeaderEpoch). Replica: batches with a newer epoch than this are dropped, with all
-  /// that follow them.
+  /// For clients and coordinators, the expected leader epoch of the log. For replicas, the first
+  /// batch with a newer epoch and all later batches are dropped.
   std::optional<LeaderEpoch> leader_epoch = {};
   VerificationToken guard = 0;  ///< from `start_verification`; 0: none
-  int transaction_version = 1;  ///< of a marker: 2 demands an epoch above the producer's
+  int transaction_version = 1;  ///< for markers: version 2 requires a bumped producer epoch
 };
 
 struct AppendResult {
   Offset first_offset = kNoOffset;
   Offset last_offset = kNoOffset;
   bool duplicate = false;                      ///< a retry: the offsets are those of the original
-  bool durable = false;                        ///< synced before this answer
+  bool durable = false;                        ///< synced before the acknowledgement
   TimestampMs log_append_time = kNoTimestamp;  ///< with LogAppendTime, else -1
   Offset log_start = 0;
 };

@@ -1,4 +1,4 @@
-// What a compaction pass is asked for, and what it did.
+// Options and result of `Log::compact`.
 #pragma once
 
 #include <cstddef>
@@ -11,29 +11,29 @@
 namespace oncelog {
 
 struct CompactionOptions {
-  /// Only when the log is dirty enough or something in it is older than the longest lag
-  /// (LogOptions). Else a pass is made in any case: it also takes deletes whose time has come.
+  /// Compact only if min.cleanable.dirty.ratio or max.compaction.lag.ms is exceeded. If false, a
+  /// pass always runs, which also removes expired tombstones.
   bool only_if_due = false;
 };
 
 struct CompactionResult {
-  /// Something that could not be read: it stays as it is, and so do the deletes and the markers
-  /// behind it, since nobody knows what they are for. The rest is cleaned.
+  /// Unreadable data that was left unchanged. Later tombstones and markers are kept too, because
+  /// they may refer to it.
   struct Skip {
-    Offset offset = 0;  ///< of the batch; of bytes that are none, the first that may be missing
-    std::string what;   ///< a sentence
+    Offset offset = 0;  ///< the batch's offset, or the first one that may be missing
+    std::string what;   ///< description
   };
 
-  Offset cleaned_from = 0;  ///< the keys from here on were read,
-  Offset cleaned_to = 0;    ///< up to here, where the next pass goes on
-  Offset cleanable_to = 0;  ///< higher when the keys were too many for the memory
+  Offset cleaned_from = 0;  ///< start of the range whose keys were indexed
+  Offset cleaned_to = 0;    ///< end of that range, where the next pass starts
+  Offset cleanable_to = 0;  ///< above `cleaned_to` if the keys did not fit in memory
   std::size_t segments_read = 0;
   std::size_t segments_written = 0;
-  std::int64_t bytes_read = 0;  ///< of what was cleaned; keys are read before, those not counted
+  std::int64_t bytes_read = 0;  ///< excludes the initial scan for keys
   std::int64_t bytes_written = 0;
   std::int64_t records_read = 0;
   std::int64_t records_written = 0;
-  std::int64_t records_without_key = 0;  ///< that went because of it
+  std::int64_t records_without_key = 0;  ///< removed because they have no key
   std::vector<Skip> skipped;
 };
 

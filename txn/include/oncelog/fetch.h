@@ -1,4 +1,4 @@
-// Reading a log: requests, pages, and the buffer that a reader keeps.
+// Fetch requests, result pages and the reusable fetch buffer.
 #pragma once
 
 #include <cstddef>
@@ -23,10 +23,10 @@ struct FetchRequest {
   /// Verify each batch's CRC. A page ends before a corrupt batch, and a fetch that starts at it
   /// fails with kDamaged. Other batches stay readable.
   bool verify_crc = true;
-  bool file_ranges_only = false;  ///< leave the bytes in the files (sendfile); no CRC is checked
+  bool file_ranges_only = false;  ///< return file ranges for sendfile; CRCs are not checked
 };
 
-/// What became of the transaction that a batch belongs to, as far as the log knows now.
+/// The outcome of a batch's transaction at the time of the fetch.
 enum class BatchVerdict : std::uint8_t {
   kNonTransactional,
   kCommitted,
@@ -35,8 +35,8 @@ enum class BatchVerdict : std::uint8_t {
   kControl,  ///< a marker or another control batch: never shown to applications
 };
 
-/// An aborted transaction that overlaps a page: skip transactional batches of the producer from
-/// `first_offset` to its abort marker (FETCH.md 4).
+/// An aborted transaction that overlaps a page. Consumers skip the producer's transactional batches
+/// from `first_offset` to the abort marker.
 struct AbortedRange {
   ProducerId producer_id = kNoProducerId;
   Offset first_offset = 0;
@@ -50,11 +50,11 @@ struct FileRange {
   std::int64_t bytes = 0;
 };
 
-/// Memory that a reader keeps between fetches: once it has grown to the size of its pages a fetch
-/// allocates nothing. It also knows where its last page ended, so that a reader who goes on there
-/// is served without a look at an index. Pins no file and no log, and may outlive both.
+/// Reusable memory for fetches: once it is large enough, a fetch does not allocate. It remembers
+/// where the last page ended, so sequential fetches skip the index lookup. It pins no file or log
+/// and may outlive both.
 ///
-/// THREADS  one fetch at a time. A page borrows it: the next fetch into it ends the page.
+/// THREADS  one fetch at a time. Each fetch invalidates the previous page.
 class FetchBuffer {
  public:
   FetchBuffer() = default;
@@ -82,12 +82,11 @@ class FetchBuffer {
   Place end_;
 };
 
-/// What a fetch returned. Whole batches only; the first may begin below the offset asked for.
-/// Legacy batches (magic 0/1) are given as v2 batches with the same offsets and records. Without
-/// `verify_crc` the CRC is left to who consumes them, as in a broker.
+/// The result of a fetch. It holds whole batches, so the first may start before the requested
+/// offset. Legacy batches (magic 0 and 1) are converted to v2 with the same offsets and records.
 ///
-/// LIFETIME  borrows the FetchBuffer; file ranges pin their segments. May outlive the log, not the
-/// store.
+/// LIFETIME  borrows the FetchBuffer; file ranges pin their segments. May outlive the log, but not
+/// the store.
 class FetchPage {
  public:
   std::span<const RecordBatchView> batches() const { return batches_; }
@@ -101,7 +100,7 @@ class FetchPage {
   /// The isolation level that the page was fetched with.
   Isolation isolation() const { return isolation_; }
 
-  Offset next_offset = 0;  ///< fetch here next; moves on even when nothing is to be delivered
+  Offset next_offset = 0;  ///< the next offset to fetch; can advance on an empty page
   Offset log_start = 0;
   Offset high_watermark = 0;
   Offset last_stable_offset = 0;

@@ -1,4 +1,4 @@
-// One partition log: append, fetch, truncate. Got from a Store.
+// The log of one partition, obtained from a Store.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace oncelog {
 class LogCore;
 class StoreCore;
 
-/// A found timestamp; offset -1 means nothing was found.
+/// The result of a timestamp lookup. The offset is -1 if no record matches.
 struct TimestampOffset {
   Offset offset = kNoOffset;
   TimestampMs timestamp = kNoTimestamp;
@@ -37,19 +37,25 @@ struct LeaderEpochEnd {
   Offset end_offset = kNoOffset;
 };
 
-/// The high watermark, LSO and ends as one consistent picture.
+/// A consistent snapshot of a log's offsets.
 struct LogOffsets {
   Offset log_start = 0;
   Offset last_stable = 0;
   Offset high_watermark = 0;
   Offset durable_end = 0;
-  Offset log_end = 0;  ///< of what is written (readable with Isolation::kLogEnd)
+  Offset log_end = 0;  ///< end of written data, readable with Isolation::kLogEnd
 };
 
-/// THREADS  every call from any thread; blocking calls are refused (kInvalidArgument) inside a
-/// completion callback. Callbacks run on the store's thread, or in `Store::poll`; none after
-/// `close` returned, but for calls that are made on the closed log.
-/// ERRORS  kNotOpen after close or delete; kIo once the log has failed (reopen it).
+/// A partition log. Functions list their errors in addition to these common ones:
+/// - kNotOpen: the log is closed or deleted.
+/// - kIo: I/O failed. After EMFILE, ENFILE or ENOMEM, retry. After a failed write or sync, the log
+///   is offline until it is reopened.
+/// - kDiskFull: a change needs space that is not available.
+/// - kDamaged: a change was attempted on a log that is read-only because of corruption.
+/// - kInvalidArgument: a blocking call was made inside a callback.
+///
+/// THREADS  thread-safe. Callbacks run on the store's thread or in `Store::poll`. Those of calls
+/// made before `close` have run when it returns.
 class Log {
  public:
   Log(std::shared_ptr<LogCore> core, std::shared_ptr<StoreCore> store);
@@ -57,73 +63,123 @@ class Log {
   Log& operator=(const Log&) = delete;
   ~Log();
 
-  /// Appends one batch (client, coordinator) or several (replica). Success means: accepted,
-  /// written, and synced as far as `durability` asks. Successes come in offset order. A refused
-  /// append changed nothing on disk. Errors: of the bytes, kCorruptBatch to kUnsupportedCompression
-  /// (result.h); of the producer, kOutOfOrderSequence to kCoordinatorFenced; of `leader_epoch`,
-  /// kFencedLeaderEpoch and kUnknownLeaderEpoch; kOffsetsOutOfOrder (replica), kOffsetOutOfRange
-  /// when no offsets are left, kBusy when the queue is full, kDamaged when the log is open
-  /// read-only, kDiskFull, kIo.
+  /// Appends one batch, or several with AppendOrigin::kReplica. Successful appends complete in
+  /// offset order, once they have the requested durability. A rejected append changes nothing.
+  ///
+  /// Errors:
+  /// - kCorruptBatch, kInvalidRecord: the batch or a record is malformed.
+  /// - kUnsupportedFormat, kUnsupportedCompression: unsupported magic or codec.
+  /// - kInvalidTimestamp: a timestamp is outside the configured range.
+  /// - kMessageTooLarge: the batch exceeds max.message.bytes or a decoding limit.
+  /// - kRecordListTooLarge: the append exceeds segment.bytes.
+  /// - kOutOfOrderSequence: the batch is neither the producer's next one nor a duplicate.
+  /// - kInvalidProducerEpoch, kCoordinatorFenced: the producer or coordinator epoch is stale.
+  /// - kInvalidTxnState: the guard is missing, or a non-transactional batch is inside a
+  ///   transaction.
+  /// - kConcurrentTransactions: the producer's previous transaction has no marker yet.
+  /// - kFencedLeaderEpoch, kUnknownLeaderEpoch: `leader_epoch` is older or newer than the log's.
+  /// - kOffsetsOutOfOrder: a replica's offsets do not increase.
+  /// - kInvalidArgument: a replica's batches span more offsets than a segment can hold.
+  /// - kOffsetOutOfRange: the offset would overflow.
+  /// - kBusy: the append queue is full.
   void append(Buffer bytes, const AppendOptions& options, AppendCallback done);
-  /// The same, waiting for the answer (and for room in the queue).
+  /// The blocking form, which also waits for room in the queue.
   Result<AppendResult> append(Buffer bytes, const AppendOptions& options = {});
 
-  /// Reads from an offset. kOffsetOutOfRange below log start or above log end; kDamaged in a
-  /// damaged range; kOffsetGap where a whole segment is missing (`offset`: the next one present);
-  /// kBusy when its bytes are just being cut off (try again).
+  /// Reads batches on the calling thread, without blocking appends.
+  ///
+  /// Errors:
+  /// - kOffsetOutOfRange: the offset is below the log start or above the log end.
+  /// - kDamaged: the data at the offset is corrupt.
+  /// - kOffsetGap: a segment is missing; `Error::offset` is the next available offset.
+  /// - kBusy: a concurrent truncation interfered; retry.
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const;
-  /// kLatestTimestamp, kEarliestTimestamp, kMaxTimestamp, or the first record at or after a time.
+  /// Finds the first record at or after `timestamp`, which can also be kLatestTimestamp,
+  /// kEarliestTimestamp or kMaxTimestamp.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: any other negative timestamp.
+  /// - kDamaged: the search reached a corrupt batch.
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const;
-  /// Calls back once the bound of `isolation` has passed `offset` (or at once); for long polls.
-  /// With kNotOpen when the log closes first, kBusy when 10,000 others asked since: ask again.
+  /// Long poll: calls `ready` as soon as `offset` is readable at `isolation`.
+  ///
+  /// Errors:
+  /// - kBusy: this was the oldest of more than 10,000 waiting polls; call again.
   void when(Offset offset, Isolation isolation, std::function<void(Status)> ready);
 
   LogOffsets offsets() const;
-  /// Raises the high watermark: from the first call on the embedder moves it. Bounded by log start
-  /// and log end; returns what it became.
+  /// Raises the high watermark, clamped to the log's range, and returns its new value. After the
+  /// first call it no longer advances automatically.
   Result<Offset> set_high_watermark(Offset offset);
-  /// Records a new leader epoch that starts at the log end; appends are stamped with it.
+  /// Starts a leader epoch at the log end. Later appends are stamped with it.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: `epoch` is negative.
+  /// - kFencedLeaderEpoch: `epoch` is older than the current one.
   Status assign_leader_epoch(LeaderEpoch epoch);
   LeaderEpoch leader_epoch() const;
+  /// As OffsetForLeaderEpoch: the newest epoch at or below `epoch`, and its end offset. Both are -1
+  /// if the log has no epochs or `epoch` is newer than all of them.
   Result<LeaderEpochEnd> end_offset_for_epoch(LeaderEpoch epoch) const;
 
-  /// Moves the log start up; answers when its checkpoint is durable. -1: to the high watermark.
-  /// kOffsetOutOfRange above the high watermark. Returns the log start.
+  /// Durably advances the log start offset and returns it. -1 means the high watermark.
+  ///
+  /// Errors:
+  /// - kOffsetOutOfRange: `offset` is above the high watermark or below -1.
   Result<Offset> delete_records(Offset offset);
-  /// Removes everything from `offset` on. Durable when it returns.
+  /// Durably removes the batch that contains `offset` and all later ones.
+  ///
+  /// Errors:
+  /// - kOffsetOutOfRange: `offset` is negative.
   Status truncate(Offset offset);
-  /// Removes everything and starts anew at `offset`.
+  /// Durably removes all records and restarts the log at `offset`.
+  ///
+  /// Errors:
+  /// - kOffsetOutOfRange: `offset` is negative.
   Status truncate_fully(Offset offset);
-  /// Starts a new segment; an empty active one stays. Returns the active segment's base.
+  /// Starts a new segment unless the active one is empty. Returns the active segment's base offset.
   Result<Offset> roll();
   /// Makes everything accepted so far durable.
   Status flush();
 
-  /// With LogOptions::txn_verification the first append of a transaction must carry this guard in
-  /// AppendOptions::guard, else kInvalidTxnState. 0 when the append needs none.
+  /// Returns the `AppendOptions::guard` that the first append of a transaction needs under
+  /// `LogOptions::txn_verification`, or 0 if none is needed.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: the producer id, epoch or sequence is negative.
+  /// - kInvalidProducerEpoch: the epoch is stale.
+  /// - kConcurrentTransactions: a transaction of an earlier epoch is still open.
   Result<VerificationToken> start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                Sequence sequence, int transaction_version = 1);
-  /// Forgets idle producers now; returns how many.
+  /// Expires idle producers and returns their number.
   Result<std::size_t> expire_producers();
-  /// One retention pass (time, size, log start) and removal of files whose delay is over. Returns
-  /// the number of segments deleted.
+  /// Deletes segments by age, size and log start offset, and returns their number. Also removes
+  /// files whose file.delete.delay.ms has passed.
   Result<std::size_t> apply_retention();
 
-  /// Copies the log as it is now to `data_dir`/<topic>-<partition>, durably, while appends go on:
-  /// rolls, links the segments, copies the rest. The copy is a log like any other, and neither can
-  /// harm the other. Returns where it ends. kAlreadyExists, kLocked: of `data_dir`; kBusy when the
-  /// log was cut again and again meanwhile.
+  /// Durably copies the log to `data_dir`/<topic>-<partition> while appends continue, and returns
+  /// the copy's end offset. Rolls first. On one file system, sealed segments are hard-linked:
+  /// oncelog never changes such a file in place, but Kafka can, which affects both logs.
+  ///
+  /// Errors:
+  /// - kAlreadyExists: `data_dir` already has the partition.
+  /// - kLocked: `data_dir` is in use.
+  /// - kBusy: concurrent truncations or deletions interrupted every attempt.
   Result<Offset> checkpoint_to(const std::string& data_dir);
-  /// Reads every sealed segment again, with CRCs, compares it with what is known of it, and writes
-  /// derived files anew that are wrong. Blocks the caller only. What is damaged is in the report.
+  /// Verifies the CRCs and metadata of sealed segments and rebuilds wrong derived files. Blocks
+  /// only the caller. Corruption is returned in the report, not as an error.
   Result<ScrubReport> scrub(const ScrubOptions& options = {});
-  /// One compaction pass: of the records with the same key the newest stays, up to the last stable
-  /// offset. Reads and appends go on; each finished segment replaces old ones at once. kBusy while
-  /// another pass runs, and when the log is cut meanwhile; kDiskFull, of the journal too;
-  /// kPolicyViolation without "compact" in cleanup.policy.
+  /// Runs one compaction pass, which keeps the newest record of each key in sealed segments below
+  /// the last stable offset. Fetches and appends continue; segments are replaced atomically.
+  ///
+  /// Errors:
+  /// - kPolicyViolation: cleanup.policy does not include "compact".
+  /// - kBusy: another pass is running, or a truncation or segment deletion aborted this one.
+  /// - kDiskFull: the disk or the shared journal is full.
+  /// - kUnsupported: the recompressed records exceed the maximum segment size.
   Result<CompactionResult> compact(const CompactionOptions& options = {});
 
-  /// Producers, open and aborted transactions, epochs: a consistent copy.
+  /// A consistent snapshot of producers, transactions, leader epochs and segments.
   Result<LogState> state() const;
   const TopicPartition& name() const;
   const std::string& directory() const;
@@ -131,11 +187,15 @@ class Log {
   std::string topic_id() const;
   const RecoveryReport& recovery_report() const;
   LogOptions options() const;
-  /// Changes options of an open log. Weakening durability rewrites the sidecar durably first;
-  /// raising it begins a sync of what is written, and does not wait for it.
+  /// Reconfigures the log. Lowering durability first records that durably. Raising it starts a sync
+  /// without waiting for it.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: an option is out of range, or segment.index.bytes differs.
   Status set_options(const LogOptions& options);
 
-  /// Finishes what is queued, syncs, writes the derived files. The store writes the clean marker.
+  /// Completes queued appends, syncs, and saves indexes and producer state. The clean-shutdown
+  /// marker is written by `Store::close`.
   Status close();
 
  private:

@@ -1,4 +1,4 @@
-// How one log behaves. Defaults and names follow Kafka's topic configuration (DEFAULTS.md).
+// Per-log options, modelled on Kafka's topic configuration; see docs/configuration.md#log-options.
 #pragma once
 
 #include <cstddef>
@@ -29,38 +29,38 @@ struct LogOptions {
   std::int64_t file_delete_delay_ms = 60000;    ///< file.delete.delay.ms, >= 0
   bool cleanup_delete = true;                   ///< cleanup.policy has "delete"
   bool cleanup_compact = false;                 ///< cleanup.policy has "compact": keys required
-  std::optional<Codec> compression = {};        ///< compression.type; nothing: the producer's
+  std::optional<Codec> compression = {};        ///< compression.type; nullopt: the producer's
   int compression_level = 0;                    ///< 0: the codec's default
   TimestampType timestamp_type = TimestampType::kCreateTime;  ///< message.timestamp.type
   std::int64_t timestamp_before_max_ms = kUnlimited;          ///< message.timestamp.before.max.ms
   std::int64_t timestamp_after_max_ms = 3600000;              ///< message.timestamp.after.max.ms
   std::int64_t producer_expiration_ms = 86400000;             ///< producer.id.expiration.ms
-  std::size_t producers_max = 5'000'000;  ///< producers remembered; oldest idle ones go first
+  std::size_t producers_max = 5'000'000;  ///< above this, the oldest idle ones are evicted
   bool txn_verification = false;          ///< transaction.partition.verification.enable
 
   double min_cleanable_dirty_ratio = 0.5;  ///< min.cleanable.dirty.ratio, 0..1: due above it
-  std::int64_t min_compaction_lag_ms = 0;  ///< min.compaction.lag.ms: younger segments stay
+  std::int64_t min_compaction_lag_ms = 0;  ///< min.compaction.lag.ms: minimum age to compact
   std::int64_t max_compaction_lag_ms = kUnlimited;  ///< max.compaction.lag.ms; caps roll time
   std::int64_t delete_retention_ms = 86400000;      ///< delete.retention.ms: of tombstones, markers
-  /// log.cleaner.dedupe.buffer.size: for the keys of one pass, 24 bytes each, four fifths filled.
-  /// What does not fit is left to the next pass. >= 1024.
+  /// log.cleaner.dedupe.buffer.size, >= 1024: the key map of one pass, with 24 bytes per key and a
+  /// load of 80%. Keys that do not fit are left to the next pass.
   std::int64_t cleaner_memory_bytes_max = 128 << 20;
   /// log.cleaner.io.max.bytes.per.second, read and written together. >= 1024.
   std::int64_t cleaner_bytes_per_second_max = kUnlimited;
 
   Durability durability = Durability::kDurable;
-  std::optional<Visibility> visibility = {};  ///< nothing: that of `durability`
+  std::optional<Visibility> visibility = {};  ///< nullopt: follows `durability`
   OnDamage on_damage = OnDamage::kFail;
   OnHoledTail on_holed_tail = OnHoledTail::kCut;
-  /// W: most bytes written and not yet synced at any moment (a larger batch goes alone); bounds
-  /// what a crash may leave torn or holed. >= 4096. Ignored when durability is kWritten.
+  /// Maximum bytes written but not synced, >= 4096; a larger batch is written alone. Bounds the
+  /// tail that a crash can leave incomplete. Ignored with Durability::kWritten.
   std::int64_t unsynced_bytes_max = 8 << 20;
-  /// Durable commits of a segment after which its file is written ahead with zeros, >= 0. That
-  /// makes small commits cheaper; kUnlimited (never) suits file systems that copy on write.
+  /// Number of durable commits, >= 0, after which a segment is zero-filled ahead to make small
+  /// commits cheaper. Use kUnlimited (never) on copy-on-write file systems.
   std::int64_t zero_ahead_commits = 64;
   /// Bytes of appends waiting to be written before callers get kBusy (or wait). >= 4096.
   std::int64_t queue_bytes_max = 64 << 20;
-  /// Largest decompressed size of one batch that append validation will open, bytes.
+  /// Maximum decompressed size of one batch in append validation.
   std::int64_t decompressed_bytes_max = 128LL << 20;
 
   Visibility effective_visibility() const {
@@ -69,11 +69,17 @@ struct LogOptions {
   }
 };
 
-/// kInvalidArgument with the option's Kafka name and its range when a value is out of range.
+/// Checks all options.
+///
+/// Errors:
+/// - kInvalidArgument: a value is out of range; the message gives its Kafka name and range.
 Status validate(const LogOptions& options);
 
-/// Sets options by Kafka's names ("segment.bytes" -> "1500"); unknown names are kInvalidArgument,
-/// names of DEFAULTS.md that concern parts not built here are accepted and ignored.
+/// Sets options by their Kafka names, e.g. "segment.bytes" -> "1500". After an error `options` is
+/// unchanged. Some names have no effect; see docs/configuration.md#ignored-names.
+///
+/// Errors:
+/// - kInvalidArgument: a name is unknown or a value is invalid.
 Status apply_config(LogOptions& options, const std::map<std::string, std::string>& config);
 
 }  // namespace oncelog

@@ -8,7 +8,7 @@
 
 namespace oncelog {
 
-/// A verification guard (PRODUCER_STATE.md 6); process-unique, > 0. 0: none.
+/// A guard from `Log::start_verification`: positive and unique in the process. 0 means none.
 using VerificationToken = std::int64_t;
 
 struct ProducerInfo {

@@ -1,7 +1,7 @@
-// Reading a log again to find what has rotted: options and report of `Log::scrub`.
+// Options and report of `Log::scrub`, which checks sealed segments for corruption.
 //
-// It takes only processor time that nobody else wants: on a machine that is busy all the time it
-// hardly gets on. While there are appends to the store it makes pauses, for five parts of six.
+// A scrub runs at idle CPU priority, so it makes little progress on a saturated machine. Under
+// append load it is throttled to one sixth of the time.
 #pragma once
 
 #include <cstdint>
@@ -14,28 +14,28 @@
 namespace oncelog {
 
 struct ScrubOptions {
-  Offset from = 0;  ///< begins with the segment that holds it: where an earlier scrub ended
-  /// Called on the calling thread after each piece, of about 1 MiB, with its size; nothing of the
-  /// log is held meanwhile. Sleep here to bound the rate. False ends the scrub.
+  Offset from = 0;  ///< start at this offset's segment; see `ScrubReport::next_offset`
+  /// Called on the calling thread with the size of each chunk read, about 1 MiB. It can sleep to
+  /// limit the rate without blocking the log. Return false to stop.
   std::function<bool(std::int64_t bytes)> on_read = nullptr;
 };
 
 struct ScrubFinding {
   std::string file;            ///< name in the log's directory
-  std::int64_t position = -1;  ///< byte in it, -1 when it has none
+  std::int64_t position = -1;  ///< byte position in the file, or -1
   Offset offset = kNoOffset;
   std::string what;       ///< a sentence without final period
-  bool repaired = false;  ///< a derived file that was written again; else somebody has to act
+  bool repaired = false;  ///< a derived file was rebuilt; otherwise an operator must act
 };
 /// "file at byte N, offset M: what".
 std::string to_string(const ScrubFinding& finding);
 
 struct ScrubReport {
-  std::int64_t segments = 0;  ///< read to their end
+  std::int64_t segments = 0;  ///< completely read
   std::int64_t batches = 0;
   std::int64_t bytes = 0;
   std::vector<ScrubFinding> findings;  ///< at most 1,000
-  Offset next_offset = 0;              ///< where to go on
+  Offset next_offset = 0;              ///< pass as `ScrubOptions::from` to resume
   bool finished = true;                ///< every sealed segment was read
 };
 

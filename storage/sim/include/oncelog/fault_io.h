@@ -1,10 +1,9 @@
-// Faults on demand around any implementation of the seam: the real disk or the simulated one.
+// Fault injection for any implementation of the I/O interface, real or simulated.
 //
-// A FaultPlan holds rules; every FaultIo made with it obeys them, so rules outlive a reopen and a
-// crash. A rule says where (operation, file), when (the n-th, so many times, by chance) and what
-// (one effect). Effects are handled as the real implementations handle them: EINTR, EAGAIN and
-// short transfers are repeated inside (up to their bound of retries) and seen by nobody, other
-// errors reach the caller, and the rest is what a bad disk does without saying so.
+// A FaultPlan holds rules and can be shared by several FaultIo objects, so rules survive a restart.
+// A rule selects operations and has one effect. As in the real backends, EINTR, EAGAIN and short
+// transfers are retried internally up to a limit. Other errors reach the caller, and the remaining
+// effects are silent.
 #pragma once
 
 #include <atomic>
@@ -26,24 +25,24 @@ namespace sim {
 class FaultContext;
 }  // namespace sim
 
-/// The operations that rules can hit.
+/// The operations that a rule can match.
 enum class FaultPoint : std::uint8_t {
   kWrite,     ///< write_at and queued writes
   kFsync,     ///< File::sync, queued syncs, sync_file_system
   kRead,      ///< read_at and queued reads
-  kCreate,    ///< open that makes a new file; make_directory
+  kCreate,    ///< open that creates a file; make_directory
   kRename,    ///< matched by either name
   kTruncate,  ///< File::truncate
   kUnlink,    ///< unlink, remove_directory
   kFsyncDir,  ///< sync_directory
-  kOpen,      ///< open of a file that is there, or that nobody may create
+  kOpen,      ///< open that does not create a file
   kList,
   kStat,      ///< stat, free_bytes
   kAllocate,  ///< allocate, start_writeback
   kLink,      ///< matched by either name
   kLock,      ///< lock, is_locked
-  kClose,     ///< the file is closed all the same
-  // Several at once, for errors:
+  kClose,     ///< the file is closed despite the error
+  // Groups of operations, for rules that inject an error:
   kChange,  ///< all that change the disk: not read, open, list, stat, lock, close
   kAny,
 };
@@ -54,51 +53,54 @@ std::optional<FaultPoint> fault_point_of(std::string_view name) noexcept;
 /// EIO, ENOSPC, EROFS, EINTR, EAGAIN, ECANCELED by name.
 std::optional<int> fault_errno_of(std::string_view name) noexcept;
 
-/// Hits operations number `nth`, ..., `nth + times - 1` of those that match, counted from the
-/// moment it is added. With `one_in` above 1 each from the `nth` on is hit with that chance, until
-/// `times` were. At most one of the effects behind `sys_errno`; the error when none is set.
+/// Triggers on matching operations `nth` to `nth + times - 1`, counted from when it is added. If
+/// `one_in` exceeds 1, each from the `nth` on triggers with probability 1/`one_in`, up to `times`.
+/// Set at most one of the effects after `sys_errno`; with none, the operation fails with that
+/// errno.
 struct FaultRule {
   FaultPoint on = FaultPoint::kWrite;
   std::string file = "*";         ///< glob (* and ?) on the base name; with a '/' on the path
   std::int64_t nth = 1;           ///< from 1
-  std::int64_t times = 1;         ///< -1: for good
+  std::int64_t times = 1;         ///< -1: unlimited
   std::int64_t one_in = 1;        ///< drawn from the plan's seed
-  int sys_errno = EIO;            ///< of a write with ENOSPC half the bytes are written before
-  bool read_only = false;         ///< EROFS, and for every change from then on: until `clear`
-  std::int64_t short_bytes = -1;  ///< >= 0, kWrite and kRead (>= 1): the OS takes so many at first
-  /// kFsync and kFsyncDir: says yes and does nothing. kWrite: says yes and the disk drops it, so
-  /// that the block is stale (over a real disk: nothing is written).
+  int sys_errno = EIO;            ///< with ENOSPC, a write stores half its bytes first
+  bool read_only = false;         ///< EROFS for this and every later change, until `clear`
+  std::int64_t short_bytes = -1;  ///< size of a short write (>= 0) or read (>= 1)
+  /// kFsync, kFsyncDir: reports success without syncing. kWrite: reports success but leaves the
+  /// block stale on disk; on a real disk nothing is written.
   bool lie = false;
-  bool misdirect = false;     ///< kWrite: as a lie, and another block is overwritten with it
-  bool flip_bit = false;      ///< kWrite: one bit is written wrong. kRead: one is read wrong, once
-  std::int64_t delay_ms = 0;  ///< > 0: takes so much longer, in the time of the inner clock
+  bool misdirect = false;     ///< kWrite: like `lie`, and the data overwrites another block
+  bool flip_bit = false;      ///< flips one bit of the data written (kWrite) or returned (kRead)
+  std::int64_t delay_ms = 0;  ///< added latency, on the inner clock
   std::int64_t clock_step_ms = 0;  ///< the wall clock of this Io jumps before the operation
 };
 
-/// The rules. Each counts for itself; of several that hit at once the first added has its effect.
-/// A repeated call (EINTR, the rest of a short write) is matched again, as a call of its own.
+/// A set of rules that count operations independently. If several trigger, the first added applies.
+/// A retry after EINTR or a short write counts as a new operation.
 ///
-/// THREADS  any thread.
+/// THREADS  thread-safe.
 class FaultPlan {
  public:
   explicit FaultPlan(std::uint64_t seed = 1) : random_state_(seed) {}
-  /// kInvalidArgument for a rule that makes no sense.
+  /// Adds a rule.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: a field is out of range, or the effects do not fit the operation.
   Status add(FaultRule rule);
-  /// Forgets the rules; a file system that went read-only is writable again.
+  /// Removes all rules and makes a read-only file system writable again.
   void clear();
-  /// The rules that may still hit, as if they were added now: to carry them to another process.
+  /// The rules that can still trigger, with counts relative to now, for use in another process.
   std::vector<FaultRule> remaining() const;
-  /// How often any rule had its effect.
+  /// The total number of injected faults.
   std::int64_t hits() const;
-  /// The same of each rule, in the order in which they were added since the last `clear`.
+  /// The number of injected faults per rule, in the order added since the last `clear`.
   std::vector<std::int64_t> hits_by_rule() const;
 
-  // For FaultIo.
-  /// Counts one operation, returns the rule that hits it. `second_path` is the other name of a
-  /// rename or link, else empty.
+  // For FaultIo: counts one operation and returns the rule that it triggers. `second_path` is the
+  // other name of a rename or link.
   std::optional<FaultRule> next(FaultPoint point, std::string_view path,
                                 std::string_view second_path = {});
-  /// Whether any rule is on that kind of operation and not on all of them.
+  /// Whether a rule names this specific operation rather than a group.
   bool watches(FaultPoint point) const;
   /// The next random number.
   std::uint64_t draw();
@@ -122,10 +124,10 @@ class FaultPlan {
   std::atomic<std::int64_t> wall_offset_ms_{0};
 };
 
-/// Wraps `inner`. A failed fsync is not passed on; over the simulator the pages are then clean and
-/// lost (sim_disk.h), over a real disk a later fsync still writes them.
+/// Applies a FaultPlan to `inner`. A failed fsync is not forwarded: the simulator then marks the
+/// pages clean and loses them (sim_disk.h), while on a real disk a later fsync still writes them.
 ///
-/// THREADS  as `inner`. Files, queues and this share `inner` and `plan`.
+/// THREADS  as `inner`. Its files and queues share ownership of `inner` and `plan`.
 class FaultIo final : public Io {
  public:
   FaultIo(std::shared_ptr<Io> inner, std::shared_ptr<FaultPlan> plan);
@@ -135,7 +137,7 @@ class FaultIo final : public Io {
 
   FileSystem& files() override { return *files_; }
   Executor& executor() override { return inner_->executor(); }
-  /// Of `inner`, with the jumps of the plan's rules.
+  /// The clock of `inner`, plus the steps injected by rules.
   Clock& clock() override;
   Result<std::unique_ptr<IoQueue>> make_queue() override;
   std::string description() const override { return inner_->description() + ", with faults"; }

@@ -1,8 +1,8 @@
-// The simulated machine behind oncelog/io.h: one seed, one thread, one run.
+// A deterministic, single-threaded implementation of oncelog/io.h.
 //
-// A SimIo is one process on a SimDisk. Each blocking call of its FileSystem and Files and each
-// completion of its IoQueues is one numbered operation: a point at which a test may copy the disk,
-// crash it or make the operation fail. Nothing depends on real time, threads or addresses.
+// A SimIo is one process on a SimDisk. Every blocking call and queue completion is a numbered
+// operation, at which a test can clone the disk, crash it or inject an error. A run depends on its
+// seed and not on real time, threads or addresses.
 //
 // THREADS  one thread.
 #pragma once
@@ -24,7 +24,7 @@ namespace sim {
 class Process;
 }  // namespace sim
 
-/// Time that moves only when told to.
+/// A manually advanced clock.
 class SimClock final : public Clock {
  public:
   static constexpr std::int64_t kStartMs = 1'700'000'000'000;
@@ -35,9 +35,9 @@ class SimClock final : public Clock {
   void sleep_ns(std::int64_t duration_ns) override {
     if (duration_ns > 0) advance_ns(duration_ns);
   }
-  /// Lets the wall clock jump, back too; the monotonic one stays.
+  /// Sets the wall clock, possibly backwards. The monotonic clock is unchanged.
   void set_wall_ms(std::int64_t wall_ms) { wall_ns_ = wall_ms * kNsPerMs; }
-  /// Both move on. REQUIRES: ms >= 0
+  /// Advances both clocks. REQUIRES: ms >= 0
   void advance_ms(std::int64_t ms) { advance_ns(ms * kNsPerMs); }
   void advance_ns(std::int64_t ns);
 
@@ -47,13 +47,13 @@ class SimClock final : public Clock {
   std::int64_t monotonic_ns_ = 0;
 };
 
-/// Keeps tasks until the owner of the thread runs them, in seeded order. A task may add others.
+/// Queues tasks until the caller runs them, in seeded order. A task may add others.
 class SimExecutor final : public Executor {
  public:
   explicit SimExecutor(std::uint64_t seed) : random_state_(seed) {}
   SimExecutor(const SimExecutor&) = delete;
   SimExecutor& operator=(const SimExecutor&) = delete;
-  /// Runs what was accepted.
+  /// Runs the pending tasks.
   ~SimExecutor() override;
   void run(std::function<void()> task) override;
   bool run_one() override;
@@ -67,7 +67,7 @@ class SimExecutor final : public Executor {
 };
 
 enum class SimOperationKind : std::uint8_t {
-  kOpen,  ///< of a file that is there
+  kOpen,  ///< of an existing file
   kCreate,
   kRead,
   kWrite,
@@ -103,11 +103,11 @@ struct SimOperation {
 
 struct SimOptions {
   std::uint64_t seed = 1;
-  std::shared_ptr<SimClock> clock;  ///< shared by the lives of one machine; empty: a new one
+  std::shared_ptr<SimClock> clock;  ///< share it across restarts; null: a new clock
 };
 
-/// One process. Make a new one on the same disk after a crash; the old one only gives errors from
-/// then on, so that whatever still holds it can be thrown away safely.
+/// One simulated process. After a crash all its calls fail, so objects that use it can be destroyed
+/// safely. To restart, create a new SimIo on the same disk.
 class SimIo final : public Io {
  public:
   explicit SimIo(std::shared_ptr<SimDisk> disk, SimOptions options = {});
@@ -118,9 +118,8 @@ class SimIo final : public Io {
   FileSystem& files() override;
   SimExecutor& executor() override { return executor_; }
   SimClock& clock() override { return *clock_; }
-  /// Completes operations in seeded order, each when `poll` returns it and not before. A `poll`
-  /// returns some of those in flight, at least one when it is asked to wait; with nothing in flight
-  /// a wait moves the clock by the time-out, without one it returns.
+  /// The queue completes operations in seeded order, only within `poll`. A waiting `poll` completes
+  /// at least one. With none in flight it advances the clock by any timeout and returns.
   Result<std::unique_ptr<IoQueue>> make_queue() override;
   std::string description() const override { return "simulated"; }
   bool has_threads() const noexcept override { return false; }
@@ -139,7 +138,7 @@ class SimIo final : public Io {
   /// Operation `index` fails with `sys_errno` and without effect, except that a failed sync marks
   /// pages clean (sim_disk.h). EINTR and EAGAIN are retried inside, so nothing is seen of them.
   void fail_at(std::uint64_t index, int sys_errno);
-  /// This process dies; the page cache and other processes live.
+  /// Kills this process. The page cache and other processes are unaffected.
   void kill();
   /// Ended by crash_at, kill or a crash of the disk.
   bool dead() const noexcept;
