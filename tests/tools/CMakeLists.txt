@@ -8,6 +8,7 @@ if(ONCELOG_BUILD_TOOLS)
     commands/lso_command_test.cc
     commands/move_command_test.cc
     commands/repair_command_test.cc
+    commands/seed_range_test.cc
     commands/torture_html_test.cc
     common/json_test.cc
     demo/demo_check_test.cc

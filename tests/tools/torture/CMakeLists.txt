@@ -6,6 +6,7 @@ if(ONCELOG_BUILD_TOOLS)
     event_test.cc
     history_test.cc
     html_report_test.cc
+    seed_coverage_test.cc
     sim_run_test.cc
     txn_run_test.cc
     violation_test.cc)

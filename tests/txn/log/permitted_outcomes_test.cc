@@ -1,0 +1,89 @@
+// Correct but surprising outcomes that the torture checker has to allow for.
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/txn/compaction/compaction_support.h"
+#include "tests/txn/datadir/full_disk_support.h"
+
+namespace oncelog::testing {
+namespace {
+
+Buffer keyed_in_transaction(Sequence sequence) {
+  return make_keyed({{"k", "v"}},
+                    {.producer_id = 7, .epoch = 0, .sequence = sequence, .transactional = true});
+}
+
+TEST(PermittedOutcome, CompactionSyncsFirstAndCleansWhatThatMadeStable) {
+  LogOptions options = compacted_options();
+  options.durability = Durability::kWritten;
+  options.visibility = Visibility::kDurable;
+  options.segment_bytes = 100;
+  SimStore store;
+  store.open();
+  const auto log = store.open_log(options);
+  must_append(*log, keyed_in_transaction(0));
+  must_append(*log, keyed_in_transaction(1));
+  must_append(*log, make_marker(7, 0, ControlType::kCommit), as_coordinator());
+  ASSERT_EQ(log->offsets().last_stable, 0);
+
+  must_compact(*log);
+
+  EXPECT_EQ(read_offsets(*log, Isolation::kReadCommitted), Offsets{1});
+}
+
+TEST(PermittedOutcome, AMarkerTakesTheOffsetOfAnAppendThatAFullDiskRejected) {
+  TimedStore store;
+  const auto log = store.open_log();
+  store.pass_ms(5'000);
+  store.fill();
+  ASSERT_EQ(refusal(*log, make_batch({})), ErrorCode::kDiskFull);
+  bool rejected = false;
+
+  log->append(make_batch({}), {},
+              [&](const Result<AppendResult>& result) { rejected = !result.ok(); });
+  const Offset marker = must_append(*log, make_marker(7, 0, ControlType::kAbort), as_coordinator());
+  store.pass_ms(100);
+
+  EXPECT_EQ(marker, 0);
+  EXPECT_TRUE(rejected);
+}
+
+TEST(PermittedOutcome, AReserveThatPowerLossEmptiedIsTakenAgain) {
+  TimedStore store;
+  must_append(*store.open_log(), make_batch({}));
+  store.pass_ms(5'000);
+  store.power_cut(PowerCut::kNoneKept);
+  ASSERT_TRUE(store.disk().write_file("data/oncelog.reserve", {}).ok());
+
+  store.open();
+  store.pass_ms(5'000);
+
+  EXPECT_EQ(store.store().data_dirs().front().reserve_bytes, TimedStore::kReserveBytes);
+  EXPECT_EQ(must_append(*store.open_log(), make_batch({})), 1);
+}
+
+TEST(PermittedOutcome, ARebuiltAbortEntryStartsAtTheFirstBatchThatCompactionLeft) {
+  SimStore store;
+  store.open();
+  auto log = store.open_log(compacted_options());
+  must_append(*log, keyed_in_transaction(0));
+  put(*log, "other", "v");
+  ASSERT_TRUE(log->roll().ok());
+  must_append(*log, keyed_in_transaction(1));
+  must_append(*log, make_marker(7, 0, ControlType::kAbort), as_coordinator());
+  must_compact(*log);
+  store.kill();
+  for (const std::string& path : store.disk().paths()) {
+    if (!path.ends_with(".snapshot") && !path.ends_with(".txnindex")) continue;
+    ASSERT_TRUE(store.disk().remove_file(path).ok());
+  }
+
+  store.kill_and_reopen(log, compacted_options());
+
+  EXPECT_EQ(log->state()->aborted_txns.at(0).first_offset, 2);
+  EXPECT_EQ(read_offsets(*log, Isolation::kReadCommitted), Offsets{1});
+}
+
+}  // namespace
+}  // namespace oncelog::testing
