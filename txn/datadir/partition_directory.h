@@ -15,6 +15,9 @@ namespace oncelog {
 
 /// Marks the destination of a move until the source directory has been retired.
 inline constexpr std::string_view kMovedFile = "oncelog.moved";
+/// Marks the source of a move that may have been committed. It holds the destination data
+/// directory.
+inline constexpr std::string_view kMovingFile = "oncelog.moving";
 
 struct LogLocation {
   DataDir* root = nullptr;  ///< null: the log does not exist

@@ -28,7 +28,8 @@ bool is_small_file(const DirEntry& entry) {
   if (const auto name = parse_file_name(entry.name)) {
     return name->kind == FileKind::kSnapshot && name->stage == FileStage::kLive;
   }
-  return entry.name != kSidecarFile && entry.name != kLeaderEpochFile && entry.name != kMovedFile;
+  return entry.name != kSidecarFile && entry.name != kLeaderEpochFile && entry.name != kMovedFile &&
+         entry.name != kMovingFile;
 }
 
 Status skip_if_gone(Status status) {
@@ -231,11 +232,14 @@ Status LogMove::complete(const FinalFiles& last, const SegmentList& list) {
   ONCELOG_TRY(last.write(files_, future_));
   last.tell(to_, log_.name(), last.end);
   to_.set_cleaned_to(log_.name(), from_.cleaned_to(log_.name()).value_or(kNoOffset));
-  return to_.write();
+  ONCELOG_TRY(to_.write());
+  return replace_file(files_, source_, std::string(kMovingFile),
+                      std::as_bytes(std::span(to_.path())));
 }
 
 /// Best effort: an unfinished copy is removed when the store is opened next.
 void LogMove::give_up() {
+  static_cast<void>(files_.unlink(source_ + '/' + std::string(kMovingFile)));
   static_cast<void>(to_.forget(log_.name()));
   const Result<std::vector<DirEntry>> entries = files_.list(future_);
   if (!entries.ok()) return;

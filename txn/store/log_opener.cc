@@ -27,6 +27,26 @@ Status check_log_name(const TopicPartition& name) {
                         " bytes; the maximum is " + std::to_string(kFileNameBytesMax));
 }
 
+/// The source of an interrupted move is the log only if its destination is known not to have it.
+/// Otherwise appends to the source would be lost when the destination returns.
+Status check_not_moved(FileSystem& files, const std::string& directory,
+                       const DataDirSet& directories) {
+  constexpr std::int64_t kPathBytesMax = 4096;
+  const std::string marker = directory + '/' + std::string(kMovingFile);
+  const Result<std::vector<std::byte>> bytes = read_whole_file(files, marker, kPathBytesMax);
+  if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? Status{} : bytes.status();
+  const std::string destination(reinterpret_cast<const char*>(bytes->data()), bytes->size());
+  for (const std::unique_ptr<DataDir>& root : directories.roots()) {
+    // Startup would have preferred a committed copy in this directory.
+    if (root->path() == destination && !root->has_failed()) return files.unlink(marker);
+  }
+  return make_error(ErrorCode::kIo, "the log may have been moved to the data directory " +
+                                        destination +
+                                        ", which is not online; open both directories, or delete "
+                                        "this file if that one is lost")
+      .at(marker);
+}
+
 }  // namespace
 
 /// A log whose name is claimed, from `begin` to `finish`.
@@ -107,6 +127,7 @@ Status LogOpener::create_and_load(Opening& opening, IfMissing if_missing) const 
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(root.failure());
   ONCELOG_TRY(root.left_journal().failure(opening.name));
+  ONCELOG_TRY(check_not_moved(*environment_.files, opening.log.location.directory, directories_));
   // Recovery is restartable at every step, so it can be repeated with space from the reserve.
   return root.reserve().run(Reserve::Use::kLog, [&] { return load(opening); });
 }

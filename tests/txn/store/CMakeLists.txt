@@ -16,6 +16,7 @@ target_link_libraries(oncelog_store_tests PRIVATE oncelog_test_support)
 oncelog_add_tests(oncelog_store_fault_tests unit
   directory_lock_test.cc
   failure_isolation_test.cc
+  interrupted_move_test.cc
   process_state_test.cc
   store_shortage_test.cc)
 target_link_libraries(oncelog_store_fault_tests PRIVATE oncelog_test_support oncelog_sim)
