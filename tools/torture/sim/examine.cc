@@ -302,7 +302,8 @@ void Examiner::recover_and_check(State& state, sim::Random& random) {
   }
   follow_up(state, world, served, random);
   state.how += ", power";
-  state.disk->power_cut(kCuts[random.below(kCuts.size())], random.next());
+  const std::uint64_t cut_seed = random.next();
+  state.disk->power_cut(kCuts[random.below(kCuts.size())], cut_seed);
   state.crash = Crash::kPower;
   world = {};
   check_again(state, served, random);

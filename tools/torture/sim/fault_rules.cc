@@ -49,19 +49,22 @@ FaultKind add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operatio
       add(std::move(rule));
       break;
     }
-    case FaultKind::kDiskFull:
+    case FaultKind::kDiskFull: {
+      const auto count = static_cast<std::int64_t>(1 + random.below(8));
       add(rule_on(one_of(random, std::array{FaultPoint::kWrite, FaultPoint::kCreate}), ENOSPC, nth,
-                  static_cast<std::int64_t>(1 + random.below(8))));
+                  count));
       break;
+    }
     case FaultKind::kReadOnly:
       for (const FaultPoint point : {FaultPoint::kWrite, FaultPoint::kCreate, FaultPoint::kRename,
                                      FaultPoint::kTruncate, FaultPoint::kUnlink})
         add(rule_on(point, EROFS, nth, -1));
       break;
-    case FaultKind::kRetried:
-      add(rule_on(random.percent(50) ? FaultPoint::kWrite : FaultPoint::kFsync,
-                  random.percent(50) ? EINTR : EAGAIN, nth, 3));
+    case FaultKind::kRetried: {
+      const int sys_errno = random.percent(50) ? EINTR : EAGAIN;
+      add(rule_on(random.percent(50) ? FaultPoint::kWrite : FaultPoint::kFsync, sys_errno, nth, 3));
       break;
+    }
     case FaultKind::kCancelled:
       add(rule_on(random.percent(50) ? FaultPoint::kWrite : FaultPoint::kFsync, ECANCELED, nth, 1));
       break;
