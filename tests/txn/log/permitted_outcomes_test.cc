@@ -85,5 +85,25 @@ TEST(PermittedOutcome, ARebuiltAbortEntryStartsAtTheFirstBatchThatCompactionLeft
   EXPECT_EQ(read_offsets(*log, Isolation::kReadCommitted), Offsets{1});
 }
 
+TEST(PermittedOutcome, ATruncationKeepsCachedBatchesThatNoFileShows) {
+  SimStore store;
+  store.open();
+  const auto log = store.open_log();
+  const auto batch = [](Sequence sequence) {
+    return make_batch({.producer_id = 7, .epoch = 0, .sequence = sequence});
+  };
+  must_append(*log, batch(0));
+  ASSERT_TRUE(log->roll().ok());
+  must_append(*log, batch(1));
+  must_append(*log, batch(2));
+  ASSERT_TRUE(log->delete_records(1).ok());
+  ASSERT_EQ(*log->apply_retention(), 1U);
+  ASSERT_TRUE(store.disk().remove_file(store.file(1, ".snapshot")).ok());
+
+  ASSERT_TRUE(log->truncate(2).ok());
+
+  EXPECT_EQ(must_append(*log, batch(0)), 0);
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -16,6 +16,15 @@ bool same_batch(const ProducerInfo::Batch& ours, const ReplayedBatch& expected) 
          ours.first_offset == expected.first_offset && ours.last_offset == expected.last_offset;
 }
 
+bool was_sent(const History::Log& history, const ProducerInfo& producer,
+              const ProducerInfo::Batch& cached) {
+  return std::any_of(history.batches.begin(), history.batches.end(), [&](const SentBatch& batch) {
+    return batch.sent.producer_id == producer.producer_id && batch.sent.epoch == producer.epoch &&
+           batch.sent.base_sequence == cached.first_sequence &&
+           batch.first_offset == cached.first_offset && batch.last_offset() == cached.last_offset;
+  });
+}
+
 /// Of those before it; `null` when there is none.
 const ProducerInfo* find(const std::vector<ProducerInfo>& producers, ProducerId id) {
   const auto found = std::lower_bound(
@@ -130,14 +139,17 @@ bool LogCheck::same_producer(const ProducerInfo& ours, const ReplayedProducer& e
   // Of those before the last one, compaction may have taken some.
   const bool compacted = !cached.empty() && cached.front().last_offset < history_.compacted;
   if (compacted) return !ours.batches.empty() && same_batch(ours.batches.back(), cached.back());
-  if (ours.batches.size() > cached.size() || ours.batches.empty() != cached.empty()) return false;
-  const std::span<const ReplayedBatch> last = cached.last(ours.batches.size());
-  if (!std::equal(ours.batches.begin(), ours.batches.end(), last.begin(), last.end(), same_batch)) {
-    return false;
+  if (ours.batches.empty() != cached.empty()) return false;
+  // A reload keeps the older batches that were in memory, even if the files no longer show them.
+  const std::size_t common = std::min(ours.batches.size(), cached.size());
+  const std::span<const ProducerInfo::Batch> all(ours.batches);
+  for (const ProducerInfo::Batch& older : all.first(all.size() - common)) {
+    if (older.last_offset >= offsets_.log_start || !was_sent(history_, ours, older)) return false;
   }
+  if (!std::ranges::equal(all.last(common), cached.last(common), same_batch)) return false;
   const bool all_known = log_.recovery_report().duplicate_window_full && !history_.truncated &&
                          !cached.empty() && cached.front().first_offset >= offsets_.log_start;
-  return !all_known || ours.batches.size() == cached.size();
+  return !all_known || common == cached.size();
 }
 
 void LogCheck::check_open(const LogState& state) {
