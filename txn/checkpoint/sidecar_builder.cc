@@ -2,6 +2,7 @@
 #include "txn/checkpoint/sidecar_builder.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -37,25 +38,25 @@ void SidecarBuilder::on_save_started(Offset end) {
 
 void SidecarBuilder::begin_swap(std::vector<SidecarSegment> replaced,
                                 const SidecarSegment& cleaned) {
-  replaced_ = std::move(replaced);
-  cleaned_ = cleaned;
-}
-
-void SidecarBuilder::end_swap() {
-  replaced_.clear();
-  cleaned_.reset();
+  swaps_.push_back({std::move(replaced), cleaned});
 }
 
 void SidecarBuilder::list_replaced(Sidecar& sidecar) const {
-  sidecar.replaced = replaced_;
-  if (!cleaned_) return;
-  const auto first = std::find_if(sidecar.sealed.begin(), sidecar.sealed.end(),
-                                  [&](const SidecarSegment& segment) {
-                                    return segment.base_offset == replaced_.front().base_offset;
-                                  });
-  if (first == sidecar.sealed.end()) return;
-  *first = *cleaned_;
-  sidecar.sealed.erase(first + 1, first + static_cast<std::ptrdiff_t>(replaced_.size()));
+  if (swaps_.empty()) return;
+  const std::vector<SidecarSegment> live = std::exchange(sidecar.sealed, {});
+  auto rest = live.begin();
+  for (const Swap& swap : swaps_) {
+    sidecar.replaced.insert(sidecar.replaced.end(), swap.replaced.begin(), swap.replaced.end());
+    if (!swap.cleaned) continue;
+    const Offset base = swap.replaced.front().base_offset;
+    const auto first =
+        std::ranges::lower_bound(rest, live.end(), base, {}, &SidecarSegment::base_offset);
+    if (first == live.end() || first->base_offset != base) continue;  // deleted by retention
+    sidecar.sealed.insert(sidecar.sealed.end(), rest, first);
+    sidecar.sealed.push_back(*swap.cleaned);
+    rest = first + std::ssize(swap.replaced);
+  }
+  sidecar.sealed.insert(sidecar.sealed.end(), rest, live.end());
 }
 
 }  // namespace oncelog

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -37,13 +38,20 @@ class SidecarBuilder {
   void on_written(std::int64_t bytes) { bytes_since_save_ += bytes; }
   void on_save_started(Offset end);
 
-  /// Until `end_swap`, sidecars list both a compacted segment and those that it replaces.
+  /// Until its swap ends, sidecars list both a compacted segment and those that it replaces.
+  /// Swaps begin and end in offset order.
   void begin_swap(std::vector<SidecarSegment> replaced, const SidecarSegment& cleaned);
-  /// The compacted segment is in the log's segment list now.
-  void on_swap_visible() { cleaned_.reset(); }
-  void end_swap();
+  /// The compacted segment of the first swap is in the log's segment list now.
+  void on_swap_visible() { swaps_.front().cleaned.reset(); }
+  void end_first_swap() { swaps_.pop_front(); }
+  void end_all_swaps() { swaps_.clear(); }
 
  private:
+  struct Swap {
+    std::vector<SidecarSegment> replaced;
+    std::optional<SidecarSegment> cleaned;  // until it is in the segment list
+  };
+
   void list_replaced(Sidecar& sidecar) const;
 
   const LogEnvironment& env_;
@@ -55,8 +63,7 @@ class SidecarBuilder {
   Offset end_offset_ = 0;
   bool is_stale_ = false;
   std::int64_t bytes_since_save_ = 0;
-  std::vector<SidecarSegment> replaced_;
-  std::optional<SidecarSegment> cleaned_;
+  std::list<Swap> swaps_;
 };
 
 }  // namespace oncelog

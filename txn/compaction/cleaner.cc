@@ -36,8 +36,8 @@ Result<Cleaner::Next> Cleaner::step() {
 
 Result<Cleaner::Next> Cleaner::read_keys() {
   if (!keys_) {
-    if (task_.left_base != kNoOffset) {
-      ONCELOG_TRY(remove_cleaned_files(*task_.files, task_.directory, task_.left_base));
+    for (const Offset base : task_.left_bases) {
+      ONCELOG_TRY(remove_cleaned_files(*task_.files, task_.directory, base));
     }
     DecompressLimits limits;
     limits.batch_bytes_max = task_.options.decompressed_bytes_max;
@@ -78,7 +78,10 @@ void Cleaner::begin_group() {
   const GroupLimits limits{task_.options.segment_bytes, task_.options.segment_index_bytes};
   const std::size_t count = std::min(group_size(rest, limits), sources_max_);
   place_before_ = walk_->place();
+  auto skipped = std::exchange(result_.skipped, {});  // grows with the log, so it is not copied
+  skipped_before_ = skipped.size();
   result_before_ = result_;
+  result_.skipped = std::move(skipped);
   const auto first = task_.list->segments.begin() + static_cast<std::ptrdiff_t>(next_);
   group_.emplace(rules_, *walk_, buffer_,
                  std::vector(first, first + static_cast<std::ptrdiff_t>(count)));
@@ -122,6 +125,8 @@ Result<Cleaner::Next> Cleaner::write_group() {
 /// What was read and written since the group began counts only as work.
 void Cleaner::forget_counts() {
   const std::int64_t moved = bytes_moved();
+  result_.skipped.resize(skipped_before_);
+  result_before_.skipped = std::move(result_.skipped);
   result_ = std::exchange(result_before_, {});
   bytes_discarded_ += moved - bytes_moved();
 }

@@ -32,9 +32,9 @@ struct CleaningTask {
   LiveProducers producers;
   LogOptions options;
   TimestampMs now_ms = 0;
-  /// The base whose ".cleaned" files an earlier pass has left; -1: none. A loader that met them
+  /// The bases whose ".cleaned" files earlier passes have left. A loader that met them
   /// beside a later swap would take that for unfinished.
-  Offset left_base = kNoOffset;
+  std::vector<Offset> left_bases;
   /// Where the pass has a thread of its own.
   std::optional<UpkeepPace> pace = {};
 };
@@ -82,7 +82,8 @@ class Cleaner {
   std::vector<std::byte> buffer_;       // of what is written
   std::optional<GroupWriter> group_;
   SegmentWalk::Place place_before_;  // where the group began, and what was counted there
-  CompactionResult result_before_;
+  CompactionResult result_before_;   // without `skipped`
+  std::size_t skipped_before_ = 0;
   std::optional<CleanedSegment> written_;
   std::int64_t bytes_discarded_ = 0;  // read and written for nothing
   CompactionResult result_;

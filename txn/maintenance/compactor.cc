@@ -91,7 +91,7 @@ void Compactor::on_reload() {
 
 void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
   if (const Status allowed = check_compaction(run); !allowed.ok()) {
-    done(allowed.error());
+    fail_pass(run, allowed.error(), done);
     return;
   }
   running_ = run;
@@ -181,7 +181,9 @@ void Compactor::ask_producers(const std::shared_ptr<CompactionRun>& run, const S
   task.producers = std::move(run->producers);
   task.options = metadata_.options();
   task.now_ms = env_.clock->wall_ms();
-  task.left_base = std::exchange(unfinished_base_, kNoOffset);
+  left_bases_.merge(swapper_.take_unswapped_bases());
+  if (unfinished_base_ != kNoOffset) left_bases_.insert(std::exchange(unfinished_base_, kNoOffset));
+  task.left_bases.assign(left_bases_.begin(), left_bases_.end());
   if (env_.shard->io().has_threads()) task.pace.emplace(env_.shard->metrics());
   run->cleaner = std::make_unique<Cleaner>(std::move(task));
   run->begun_ns = env_.clock->monotonic_ns();
@@ -230,9 +232,10 @@ void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
   if (!next.ok()) {
     // Only a deletion takes a segment's file away.
     const bool deleted = next.error().code == ErrorCode::kNotFound;
-    done(deleted ? changed_meanwhile(metadata_.directory()) : next.error());
+    fail_pass(run, deleted ? changed_meanwhile(metadata_.directory()) : next.error(), done);
     return;
   }
+  left_bases_.clear();  // the first step has removed their files
   switch (*next) {
     case Cleaner::Next::kStep:
       done(CompactionStep{});
@@ -241,9 +244,29 @@ void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
       swap_and_step(run, done);
       return;
     case Cleaner::Next::kDone:
-      finish_pass(*run, done);
+      if (run->pending->copies.empty()) {
+        finish_pass(*run, done);
+        return;
+      }
+      swapper_.swap_all(std::exchange(*run->pending, {}), [run, done](const Status& swapped) {
+        if (!swapped.ok()) return done(swapped.error());
+        run->ahead = Cleaner::Next::kDone;
+        done(CompactionStep{});
+      });
       return;
   }
+}
+
+/// If the log is not open, the reload, close or next pass removes the pending copies.
+void Compactor::fail_pass(const std::shared_ptr<CompactionRun>& run, const Error& error,
+                          const StepDone& done) {
+  if (run->pending->copies.empty() || run->outdated || !lifecycle_.is_open()) {
+    done(error);
+    return;
+  }
+  run->outdated = true;  // later copies must not be swapped without these
+  swapper_.discard(std::exchange(*run->pending, {}), error,
+                   [run, done](const Status& why) { done(why.error()); });
 }
 
 /// The disk has to do with the segment that was written, and the processor with the next one.
@@ -271,7 +294,7 @@ void Compactor::swap_and_step(const std::shared_ptr<CompactionRun>& run, const S
         },
         &env_.lane->executor());
   }
-  swapper_.replace(std::move(cleaned), [both, end_one](const Status& swapped) {
+  swapper_.add(run->pending, std::move(cleaned), [both, end_one](const Status& swapped) {
     if (!swapped.ok()) both->swapped = swapped.error();
     end_one();
   });
@@ -304,12 +327,15 @@ void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
 }
 
 std::vector<std::string> Compactor::unfinished_files() const {
+  std::set<Offset> bases = swapper_.unswapped_bases();
+  bases.insert(left_bases_.begin(), left_bases_.end());
+  if (unfinished_base_ != kNoOffset) bases.insert(unfinished_base_);
   std::vector<std::string> paths;
-  if (unfinished_base_ == kNoOffset) return paths;
-  paths.reserve(kSegmentFileKinds.size());
-  for (const FileKind kind : kSegmentFileKinds)
-    paths.push_back(metadata_.directory() + '/' +
-                    file_name(kind, unfinished_base_, FileStage::kCleaned));
+  paths.reserve(bases.size() * kSegmentFileKinds.size());
+  for (const Offset base : bases) {
+    for (const FileKind kind : kSegmentFileKinds)
+      paths.push_back(metadata_.directory() + '/' + file_name(kind, base, FileStage::kCleaned));
+  }
   return paths;
 }
 

@@ -16,6 +16,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,8 +51,9 @@ struct CompactionRun {
   std::unique_ptr<Cleaner> cleaner;  ///< null: not begun
   /// Of a step that was made while a segment was put in place.
   std::optional<Result<Cleaner::Next>> ahead;
+  std::shared_ptr<PendingSwaps> pending = std::make_shared<PendingSwaps>();
   std::int64_t begun_ns = 0;
-  bool outdated = false;  ///< the log was loaded anew: its segments are others now
+  bool outdated = false;  ///< the log was reloaded, or the pending copies were discarded
 };
 
 struct CompactionStep {
@@ -92,6 +94,8 @@ class Compactor {
   void end_step(const std::shared_ptr<CompactionRun>& run, const Result<Cleaner::Next>& next,
                 const StepDone& done);
   void swap_and_step(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  void fail_pass(const std::shared_ptr<CompactionRun>& run, const Error& error,
+                 const StepDone& done);
   void finish_pass(const CompactionRun& run, const StepDone& done);
 
   const LogEnvironment& env_;
@@ -106,6 +110,7 @@ class Compactor {
 
   std::weak_ptr<CompactionRun> running_;
   Offset unfinished_base_ = kNoOffset;  // of the group whose files are being written
+  std::set<Offset> left_bases_;         // of earlier passes' files, until a pass has removed them
 };
 
 }  // namespace oncelog

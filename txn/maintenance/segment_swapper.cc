@@ -2,6 +2,7 @@
 #include "txn/maintenance/segment_swapper.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,14 @@
 #include "txn/segment/segment_files.h"
 
 namespace oncelog {
+namespace {
+
+/// One copy may be pending for this many segments of the log.
+constexpr std::size_t kSegmentsPerPendingCopy = 32;
+/// The bytes that may be pending for each segment of the log: about twice its sidecar entry.
+constexpr std::int64_t kPendingBytesPerSegment = 256;
+
+}  // namespace
 
 SegmentSwapper::SegmentSwapper(const LogContext& log, const Parts& parts)
     : env_(log.env),
@@ -34,45 +43,63 @@ Error changed_meanwhile(const std::string& directory) {
       .at(directory);
 }
 
-void SegmentSwapper::replace(CleanedSegment cleaned, const Done& done) {
-  auto saved = std::make_shared<CleanedSegment>(std::move(cleaned));
+/// Either limit makes the sidecar bytes of a pass linear in the size of the log.
+bool SegmentSwapper::is_enough(const PendingSwaps& pending) const {
+  return pending.copies.size() >= segments_.all().size() / kSegmentsPerPendingCopy ||
+         pending.bytes >= std::ssize(segments_.all()) * kPendingBytesPerSegment;
+}
+
+void SegmentSwapper::add(const std::shared_ptr<PendingSwaps>& pending, CleanedSegment cleaned,
+                         const Done& done) {
+  unswapped_bases_.insert(cleaned.facts.base_offset);
+  pending->bytes += cleaned.facts.size;
+  for (const std::shared_ptr<LogSegment>& source : cleaned.sources)
+    pending->bytes += source->size();
+  pending->copies.push_back(std::move(cleaned));
   tasks_.run_retrying([&files = *env_.files, directory = metadata_.directory(),
-                       saved] { return save_cleaned(files, directory, *saved); },
-                      [this, saved, done](const Status& status) {
-                        if (status.ok()) {
-                          void_entries(std::move(*saved), done);
-                          return;
+                       pending] { return save_cleaned(files, directory, pending->copies.back()); },
+                      [this, pending, done](const Status& status) {
+                        if (!status.ok()) {
+                          const bool deleted = status.error().code == ErrorCode::kNotFound;
+                          discard(std::exchange(*pending, {}),
+                                  deleted ? changed_meanwhile(metadata_.directory()) : status,
+                                  done);
+                        } else if (is_enough(*pending)) {
+                          swap_all(std::exchange(*pending, {}), done);
+                        } else {
+                          pending->copies.back().file.reset();  // `commit` reopens it
+                          done({});
                         }
-                        const bool deleted = status.error().code == ErrorCode::kNotFound;
-                        swap_.emplace();
-                        swap_->cleaned = std::move(*saved);
-                        give_up(deleted ? changed_meanwhile(metadata_.directory()) : status, done);
                       });
 }
 
 /// Where the segments that the cleaned one was made of stand in the list, if they all do.
 std::optional<std::size_t> SegmentSwapper::place_of_sources() const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
-  const std::vector<std::shared_ptr<LogSegment>>& sources = swap_->cleaned.sources;
-  const auto found = std::search(segments.begin(), segments.end(), sources.begin(), sources.end());
-  if (found == segments.end() || !lifecycle_.is_open()) return std::nullopt;
-  return static_cast<std::size_t>(found - segments.begin());
+  const std::vector<std::shared_ptr<LogSegment>>& sources = swap_->pending.copies.front().sources;
+  const std::size_t place = segments_.list()->floor(sources.front()->base_offset());
+  if (place + sources.size() > segments.size() ||
+      !std::equal(sources.begin(), sources.end(),
+                  segments.begin() + static_cast<std::ptrdiff_t>(place))) {
+    return std::nullopt;
+  }
+  return place;
 }
 
 /// Entries of a shared journal name places in the old segments, which are synced: a replay would
 /// write there after a power cut.
-void SegmentSwapper::void_entries(CleanedSegment cleaned, const Done& done) {
+void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
   JournalWriter* const journal = env_.root->journal();
   JournalLog* const entries = journal == nullptr ? nullptr : journal->find_log(metadata_.name());
   if (entries == nullptr) {
-    begin_swap(std::move(cleaned), done);
+    begin_swap(std::move(pending), done);
     return;
   }
-  const Offset end = cleaned.sources.back()->next_offset();
+  const Offset end = pending.copies.back().sources.back()->next_offset();
   journal->void_entries(
       *entries, end,
-      [this, self = tasks_.keep_alive(),
-       kept = std::make_shared<CleanedSegment>(std::move(cleaned)), done](const Status& status) {
+      [this, self = tasks_.keep_alive(), kept = std::make_shared<PendingSwaps>(std::move(pending)),
+       done](const Status& status) {
         if (lifecycle_.is(LogPhase::kClosed)) {  // its files may be another's by now
           done(lifecycle_.check_open().error());
           return;
@@ -81,29 +108,30 @@ void SegmentSwapper::void_entries(CleanedSegment cleaned, const Done& done) {
           begin_swap(std::move(*kept), done);
           return;
         }
-        swap_.emplace();
-        swap_->cleaned = std::move(*kept);
-        give_up(status, done);
+        discard(*kept, status, done);
       });
 }
 
 /// The sidecar first: an opening in the middle of the swap would miss batches else.
-void SegmentSwapper::begin_swap(CleanedSegment cleaned, const Done& done) {
+void SegmentSwapper::begin_swap(PendingSwaps pending, const Done& done) {
+  forget_swap();
   swap_.emplace();
-  swap_->cleaned = std::move(cleaned);
-  if (!place_of_sources()) {
+  swap_->pending = std::move(pending);
+  if (!can_commit()) {
     give_up(changed_meanwhile(metadata_.directory()), done);
     return;
   }
-  std::vector<SidecarSegment> replaced;
-  replaced.reserve(swap_->cleaned.sources.size());
-  for (const std::shared_ptr<LogSegment>& source : swap_->cleaned.sources)
-    replaced.push_back(source->facts());
-  sidecar_.begin_swap(std::move(replaced), swap_->cleaned.facts);
+  for (const CleanedSegment& cleaned : swap_->pending.copies) {
+    std::vector<SidecarSegment> replaced;
+    replaced.reserve(cleaned.sources.size());
+    for (const std::shared_ptr<LogSegment>& source : cleaned.sources)
+      replaced.push_back(source->facts());
+    sidecar_.begin_swap(std::move(replaced), cleaned.facts);
+  }
   checkpointer_.save_sidecar([this, self = tasks_.keep_alive(), done](const Status& saved) {
     if (!swap_) {  // loaded anew
       done(changed_meanwhile(metadata_.directory()));
-    } else if (saved.ok() && place_of_sources()) {
+    } else if (saved.ok() && can_commit()) {
       commit(done);
     } else {
       give_up(saved.ok() ? changed_meanwhile(metadata_.directory()) : saved, done);
@@ -117,31 +145,42 @@ void SegmentSwapper::begin_swap(CleanedSegment cleaned, const Done& done) {
 void SegmentSwapper::commit(const Done& done) {
   retention_.pause();
   auto progress = std::make_shared<SwapProgress>();
-  tasks_.run_retrying([&files = *env_.files, directory = metadata_.directory(),
-                       base = swap_->cleaned.facts.base_offset,
-                       progress] { return commit_swap(files, directory, base, *progress); },
-                      [this, progress, done](const Status& status) {
-                        if (status.ok() && !lifecycle_.is(LogPhase::kClosed)) {
-                          show_cleaned();
-                          finish(done);
-                        } else if (status.ok()) {
-                          retention_.resume();  // abandoned: the next opening goes on
-                          done(lifecycle_.check_open().error());
-                        } else if (progress->committed > 0) {
-                          stop_log(status.error(), done);
-                        } else {
-                          retention_.resume();
-                          give_up(status, done);
-                        }
-                      });
+  auto file = std::make_shared<std::shared_ptr<File>>(std::move(swap_->cleaned().file));
+  const Offset base = swap_->cleaned().facts.base_offset;
+  tasks_.run_retrying(
+      [&files = *env_.files, directory = metadata_.directory(), base, file, progress]() -> Status {
+        if (!*file) {
+          const std::string name = file_name(FileKind::kLog, base, FileStage::kCleaned);
+          ONCELOG_TRY_ASSIGN(*file, files.open(directory + '/' + name, OpenMode::kRead));
+        }
+        return commit_swap(files, directory, base, *progress);
+      },
+      [this, base, file, progress, done](const Status& status) {
+        swap_->cleaned().file = std::move(*file);
+        // Recovery recognizes a partial commit by its remaining .cleaned files, so they are kept.
+        if (progress->committed > 0) unswapped_bases_.erase(base);
+        if (status.ok() && !lifecycle_.is(LogPhase::kClosed)) {
+          show_cleaned();
+          finish(done);
+        } else if (status.ok()) {
+          retention_.resume();  // abandoned: the next opening goes on
+          done(lifecycle_.check_open().error());
+        } else if (progress->committed > 0) {
+          stop_log(status.error(), done);
+        } else {
+          retention_.resume();
+          give_up(status, done);
+        }
+      });
 }
 
 /// Readers get the new segment, and keep its file and indexes open until it has its final name.
 void SegmentSwapper::show_cleaned() {
-  const CleanedSegment& cleaned = swap_->cleaned;
+  const CleanedSegment& cleaned = swap_->cleaned();
   auto list = std::make_shared<SegmentList>(*segments_.list());
-  const auto place = std::search(list->segments.begin(), list->segments.end(),
-                                 cleaned.sources.begin(), cleaned.sources.end());
+  const auto place =
+      list->segments.begin() +
+      static_cast<std::ptrdiff_t>(place_of_sources().value_or(list->segments.size()));
   ONCELOG_ASSERT(place != list->segments.end());  // nothing else removes segments meanwhile
   const Offset base = cleaned.facts.base_offset;
   swap_->segment =
@@ -158,7 +197,7 @@ void SegmentSwapper::show_cleaned() {
 void SegmentSwapper::finish(const Done& done) {
   auto progress = std::make_shared<SwapProgress>();
   tasks_.run_retrying(
-      [&files = *env_.files, directory = metadata_.directory(), sources = swap_->cleaned.sources,
+      [&files = *env_.files, directory = metadata_.directory(), sources = swap_->cleaned().sources,
        next_offset = swap_->segment->next_offset(),
        progress] { return finish_swap(files, directory, sources, next_offset, *progress); },
       [this, progress, done](const Status& finished) {
@@ -169,25 +208,61 @@ void SegmentSwapper::finish(const Done& done) {
         }
         swap_->segment->set_suffix("");
         swap_->segment->unpin();
-        for (const std::shared_ptr<LogSegment>& source : swap_->cleaned.sources) {
+        for (const std::shared_ptr<LogSegment>& source : swap_->cleaned().sources) {
           const Offset base = source->base_offset();
           if (base != swap_->segment->base_offset()) checkpoints_.forget_snapshot_file(base);
           env_.cache->forget(*source);  // a file that is open keeps its space
         }
-        forget_swap();
-        sidecar_.mark_stale();
-        retention_.resume();
-        done({});
+        swap_next(done);
       });
 }
 
-/// Nothing of the log has changed yet: what was written goes.
+/// Between two swaps, retention may run, and a truncation or close ends the pass.
+void SegmentSwapper::swap_next(const Done& done) {
+  swap_->segment.reset();
+  swap_->pending.copies.pop_front();
+  sidecar_.end_first_swap();
+  sidecar_.mark_stale();
+  const bool was_last = swap_->pending.copies.empty();
+  if (was_last) forget_swap();
+  retention_.resume();
+  if (was_last) {
+    done({});
+  } else if (lifecycle_.is(LogPhase::kClosed)) {  // abandoned: the next open removes the rest
+    forget_swap();
+    done(lifecycle_.check_open());
+  } else if (can_commit()) {
+    commit(done);
+  } else {
+    give_up(changed_meanwhile(metadata_.directory()), done);
+  }
+}
+
+/// REQUIRES: no file of the remaining copies was renamed.
 void SegmentSwapper::give_up(const Status& why, const Done& done) {
-  const Offset base = swap_->cleaned.facts.base_offset;
+  const PendingSwaps rest = std::move(swap_->pending);
   forget_swap();
-  tasks_.run_retrying([&files = *env_.files, directory = metadata_.directory(),
-                       base] { return remove_cleaned_files(files, directory, base); },
-                      [why, done](const Status&) { done(why.error()); });
+  discard(rest, why, done);
+}
+
+void SegmentSwapper::discard(const PendingSwaps& pending, const Status& why, const Done& done) {
+  std::vector<Offset> bases;
+  bases.reserve(pending.copies.size());
+  for (const CleanedSegment& cleaned : pending.copies)
+    bases.push_back(cleaned.facts.base_offset);
+  tasks_.run_retrying(
+      [&files = *env_.files, directory = metadata_.directory(), bases]() -> Status {
+        for (const Offset base : bases)
+          ONCELOG_TRY(remove_cleaned_files(files, directory, base));
+        return {};
+      },
+      [this, bases, why, done](const Status& removed) {
+        if (removed.ok()) {
+          for (const Offset base : bases)
+            unswapped_bases_.erase(base);
+        }
+        done(why.error());
+      });
 }
 
 /// Which segments hold is for a recovery to find out, as after any write that was not finished.
@@ -199,7 +274,7 @@ void SegmentSwapper::stop_log(const Error& error, const Done& done) {
 
 void SegmentSwapper::forget_swap() {
   swap_.reset();
-  sidecar_.end_swap();
+  sidecar_.end_all_swaps();
 }
 
 }  // namespace oncelog

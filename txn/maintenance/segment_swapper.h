@@ -2,16 +2,24 @@
 //
 //   sync the copy -> void journal entries -> sidecar with both -> .swap -> publish -> final names
 //
-// INVARIANTS  Retention is paused while the swap renames files.
+// The sidecar lists every segment, so in a log of many small segments several copies share one.
+//
+// INVARIANTS  Retention is paused while a swap renames files. Copies are swapped one at a time in
+// offset order, because recovery drops every .swap file at or above a .cleaned one.
 // THREADS  the shard's driver.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "oncelog/result.h"
+#include "oncelog/types.h"
 
 #include "txn/append/appender.h"
 #include "txn/append/log_tail.h"
@@ -33,6 +41,12 @@ namespace oncelog {
 /// The kBusy error of a compaction whose segments are no longer in the log.
 Error changed_meanwhile(const std::string& directory);
 
+/// Compacted copies that are saved as ".cleaned" files and wait for their swap.
+struct PendingSwaps {
+  std::list<CleanedSegment> copies;  ///< ascending
+  std::int64_t bytes = 0;            ///< of the copies and their sources
+};
+
 class SegmentSwapper {
  public:
   /// The other parts of the log that a swap involves.
@@ -47,24 +61,39 @@ class SegmentSwapper {
   };
   SegmentSwapper(const LogContext& log, const Parts& parts);
 
-  /// An error before the first rename removes the copy. A later one stops the log's writer, and
-  /// recovery completes the swap. REQUIRES: no other swap is in progress.
-  void replace(CleanedSegment cleaned, const Done& done);
+  /// Saves `cleaned` and adds it to `pending`, then calls `swap_all` if enough copies are pending.
+  /// An error discards them all. REQUIRES, as do the next two: no swap is in progress.
+  void add(const std::shared_ptr<PendingSwaps>& pending, CleanedSegment cleaned, const Done& done);
+  /// An error before a copy's first rename removes it and the later copies. Any other stops the
+  /// log's writer, and recovery completes that swap. REQUIRES: `pending` is not empty.
+  void swap_all(PendingSwaps pending, const Done& done);
+  /// Removes the files of `pending`, then reports the error `why`.
+  void discard(const PendingSwaps& pending, const Status& why, const Done& done);
+  /// The bases of copies that were added, and neither renamed nor removed.
+  const std::set<Offset>& unswapped_bases() const { return unswapped_bases_; }
+  std::set<Offset> take_unswapped_bases() { return std::exchange(unswapped_bases_, {}); }
   /// Recovery has completed or undone a swap in progress.
-  void on_reload() { forget_swap(); }
+  void on_reload() {
+    forget_swap();
+    unswapped_bases_.clear();
+  }
 
  private:
   struct Swap {
-    CleanedSegment cleaned;
+    CleanedSegment& cleaned() { return pending.copies.front(); }
+
+    PendingSwaps pending;                 // the first is being swapped
     std::shared_ptr<LogSegment> segment;  // null until it is in the list
   };
 
+  bool is_enough(const PendingSwaps& pending) const;
   std::optional<std::size_t> place_of_sources() const;
-  void void_entries(CleanedSegment cleaned, const Done& done);
-  void begin_swap(CleanedSegment cleaned, const Done& done);
+  bool can_commit() const { return lifecycle_.is_open() && place_of_sources().has_value(); }
+  void begin_swap(PendingSwaps pending, const Done& done);
   void commit(const Done& done);
   void show_cleaned();
   void finish(const Done& done);
+  void swap_next(const Done& done);
   void give_up(const Status& why, const Done& done);
   void stop_log(const Error& error, const Done& done);
   void forget_swap();
@@ -83,6 +112,7 @@ class SegmentSwapper {
   Retention& retention_;
 
   std::optional<Swap> swap_;
+  std::set<Offset> unswapped_bases_;
 };
 
 }  // namespace oncelog
