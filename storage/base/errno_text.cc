@@ -7,9 +7,9 @@
 namespace oncelog {
 
 std::string errno_text(int number) {
-  static auto* const kLocale = ::newlocale(LC_ALL_MASK, "C", nullptr);
-  if (kLocale == nullptr) return "errno " + std::to_string(number);
-  return ::strerror_l(number, kLocale);
+  static auto* const c_locale = ::newlocale(LC_ALL_MASK, "C", nullptr);
+  if (c_locale == nullptr) return "errno " + std::to_string(number);
+  return ::strerror_l(number, c_locale);
 }
 
 }  // namespace oncelog

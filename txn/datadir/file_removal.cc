@@ -21,7 +21,7 @@ Status make_private(FileSystem& files, std::string& path) {
   std::string other = path;
   // An earlier file of the name may still be on its way.
   do
-    other.replace(begin, std::string::npos, temp_file_name(other.substr(begin)));
+    other = other.substr(0, begin) + temp_file_name(other.substr(begin));
   while (files.stat(other).ok());
   ONCELOG_TRY(files.rename(path, other));
   path = std::move(other);

@@ -84,6 +84,8 @@ class BatchScanner {
                                    const BatchScanOptions& options = {});
   BatchScanner(BatchScanner&& other) noexcept;
   BatchScanner& operator=(BatchScanner&& other) noexcept;
+  BatchScanner(const BatchScanner&) = delete;
+  BatchScanner& operator=(const BatchScanner&) = delete;
   ~BatchScanner();
 
   /// The next batch, or nothing at the end of the file or at invalid bytes. After an error, open a
