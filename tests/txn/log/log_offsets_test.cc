@@ -196,9 +196,8 @@ TEST(LogValidation, RefusesBadBatchesWithoutTouchingDiskOrOffsets) {
             ErrorCode::kInvalidRecord);  // H-008
   EXPECT_EQ(refusal(*log, make_batch({.producer_id = 7, .epoch = 0, .sequence = -2147483407})),
             ErrorCode::kInvalidRecord);
-  EXPECT_EQ(refusal(*log, make_batch({.sequence = 5})), ErrorCode::kInvalidRecord);
   EXPECT_EQ(store.disk().digest(), before);
-  EXPECT_EQ(must_append(*log, make_batch({})), 1);
+  EXPECT_EQ(must_append(*log, make_batch({.sequence = 5})), 1);  // ignored without a producer id
 }
 
 // kafkajs writes every batch like this that no idempotent producer sends, and was refused.
