@@ -44,6 +44,8 @@ TEST(ScriptParser, NamesTheLineOfEveryMistake) {
   EXPECT_EQ(error_of("\n{\"op\":\"truncate\"}"), "line 2: \"truncate\" needs \"offset\"");
   EXPECT_EQ(error_of("{\"op\":\"truncate\",\"offset\":\"x\"}"),
             "line 1: \"offset\" cannot be \"x\"");
+  EXPECT_EQ(error_of("# comment\r{}\r"),
+            "line 1: carriage return inside a comment; use LF or CRLF line endings");
   EXPECT_EQ(error_of("{}"), "line 1: \"op\" is missing");
   EXPECT_EQ(error_of("[]"), "line 1: an operation must be a JSON object");
   EXPECT_TRUE(error_of("{\"op\":\"open\"").starts_with("line 1: "));
