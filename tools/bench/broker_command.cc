@@ -206,7 +206,7 @@ void add_bench_broker(Command& bench) {
       .number("--partitions", work.partitions, "partitions, used round-robin", 1, 10'000)
       .number("--record-bytes", work.record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", work.records, "records per batch", 1, 100'000);
-  add_load_options(command, arguments->load, "not used");
+  add_load_options(command, arguments->load, "ignored: the broker stores the data");
   command.action([arguments] {
     if (arguments->host.empty()) arguments->host = "127.0.0.1";
     if (arguments->topic.empty()) arguments->topic = "bench";

@@ -31,7 +31,8 @@ void keep_until_configured(const std::string& name, TopicEntry& entry) {
   }
   entry.config["retention.ms"] = "-1";
   log_event(Level::kWarn, "retention_disabled", name,
-            "the topic's intended retention is unknown; set retention.ms=-1 to keep all records "
+            "the topic's intended retention is unknown; retention.ms was set to -1, which keeps "
+            "all records "
             "until it is configured");
 }
 

@@ -84,7 +84,7 @@ void add_compact(Cli& cli) {
   cli.add("compact",
           "Compact a partition, keeping the latest record per key.\n"
           "Records without a key are deleted, so use this only on topics with\n"
-          "cleanup.policy=compact. Unreadable data, and everything from the first open\n"
+          "cleanup.policy=compact. Corrupt data, and everything from the first open\n"
           "transaction on, is kept. Locks the data directory, so the broker must be\n"
           "stopped.",
           "oncelog compact /var/lib/kafka/data/__consumer_offsets-7")

@@ -82,7 +82,7 @@ void print_txn(const OpenTxnDetails& txn, TimestampMs now_ms) {
 
 void print_release(const PartitionDirectory& partition, const LsoExplanation& lso) {
   const OpenTxnDetails& txn = lso.open.front();
-  print_line("released by the marker ABORT, producer {}, epoch {}, coordinator epoch {};",
+  print_line("an ABORT marker with producer {}, epoch {}, coordinator epoch {} would end it;",
              txn.producer_id, txn.producer_epoch, txn.coordinator_epoch);
   print_line("the last stable offset is then {}", lso.released_to);
   print_line("  no broker running:  oncelog abort-txn {} {}", partition.path, txn.first_offset);

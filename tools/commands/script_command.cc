@@ -74,7 +74,7 @@ void add_script(Cli& cli) {
          "Reads JSON lines and runs them on a data directory (a temporary one by default) or on a\n"
          "simulated disk. Prints one JSON line per operation and exits with 1 if an expectation\n"
          "fails. docs/scripting.md lists the operations.",
-         "oncelog script tests/scripts/H-081-disk-full-in-a-batch.jsonl --sim 7")
+         "oncelog script scenario.jsonl --sim 7")
       .path("FILE", options->file, "the script")
       .text("--dir", options->directory,
             "data directory to use; created if missing and kept afterwards")

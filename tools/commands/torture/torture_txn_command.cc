@@ -67,7 +67,7 @@ void add_torture_txn(Command& torture) {
       .add("txn",
            "Crash multi-partition transactions on a simulated disk.\n"
            "Injects lost responses, zombie producers, delayed requests, timeouts and crashes.\n"
-           "Exits with 1 if the logs contradict what clients were told.",
+           "Exits with 1 if the logs contradict the responses to clients.",
            "oncelog torture txn --seconds 20")
       .number("--seconds", arguments->seconds, kSecondsHelp, 1, 86400)
       .number("--first", arguments->first, "first seed", 0)
