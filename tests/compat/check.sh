@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# check.sh RELEASE PROGRAM ONCELOG: checks this build against the folder of an earlier release.
+# PROGRAM is that folder's program.cc; its interface.txt is the release's output of interface.sh.
+set -euo pipefail
+here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+cd "$scratch"
+tar --no-same-owner -xzf "$here/$1/data.tar.gz"
+
+"$here/interface.sh" "$3" clean/orders-0 >interface.txt
+if grep -vxFf interface.txt "$here/$1/interface.txt"; then
+  echo "these flags and JSON keys of release $1 are missing"
+  exit 1
+fi
+"$2" check
+"$3" verify clean killed journal
