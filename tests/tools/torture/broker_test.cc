@@ -79,6 +79,27 @@ TEST(BrokerCheck, ExcusesABatchWhoseBaseOffsetACrashTook) {
   }
 }
 
+TEST(BrokerCheck, ExcusesALostBaseOffsetInASegmentWithoutAnIndex) {
+  LogOptions options = TortureWorld::small_options();
+  options.index_interval_bytes = 0;
+  TortureWorld world(1, options);
+  const std::string path = "data/t-0/00000000000000000000.log";
+  ASSERT_TRUE(world.plain(0).ok());
+  ASSERT_TRUE(world.plain(0).ok());
+  const auto position = std::ssize(*world.disk().read_file(path));
+  ASSERT_TRUE(world.plain(0).ok());
+  std::vector<Event> events = world.events;
+  events.pop_back();
+  world.crash(Crash::kPower);
+  std::vector<std::byte> bytes = *world.disk().read_file(path);
+  std::fill_n(bytes.begin() + position, sizeof(Offset), std::byte{0});
+  ASSERT_TRUE(world.disk().write_file(path, bytes).ok());
+
+  EXPECT_EQ(lines_of(world.check_broker(world.fold(events), Crash::kPower)), "");
+  EXPECT_NE(lines_of(world.check_broker(world.fold(events), Crash::kNone)).find("refuses the log"),
+            std::string::npos);
+}
+
 // Records were deleted up to an offset that readers had seen and no sync had covered yet: the log
 // start was durable, as it must be, and the power took the batches around it. A broker begins such
 // a log anew at its start, and drops the segment for it, of which nobody misses anything. The check

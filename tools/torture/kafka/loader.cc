@@ -417,7 +417,8 @@ LoadedBatches load_batches(DirectoryImage image, const LoaderConfig& config) {
   try {
     Loader(image, config).run(out);
   } catch (const std::runtime_error& error) {
-    return refused_for<LoadedBatches>(error);
+    out = refused_for<LoadedBatches>(error);
+    out.offset_falls = dynamic_cast<const InvalidOffset*>(&error) != nullptr;
   }
   return out;
 }

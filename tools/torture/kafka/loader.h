@@ -98,7 +98,7 @@ struct LoadedBatches {
   bool refused = false;
   std::string reason;
   bool overflow = false;
-  bool offset_falls = false;  ///< a segment was emptied because of it: its index cannot take it
+  bool offset_falls = false;  ///< an index rejected an offset: a segment is emptied or refused
   Offset log_start = 0;
   Offset log_end = 0;
   std::vector<Offset> segments_dropped;
