@@ -90,6 +90,11 @@ void Compactor::on_reload() {
 }
 
 void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
+  if (!run->cleaner && lifecycle_.is(LogPhase::kSuspended) && !env_.root->reserve().is_full()) {
+    // Like any other write, a new pass makes the log reload.
+    lifecycle_.defer([this, run, done] { compact(run, done); });
+    return;
+  }
   if (const Status allowed = check_compaction(run); !allowed.ok()) {
     fail_pass(run, allowed.error(), done);
     return;

@@ -100,7 +100,7 @@ class Compactor {
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
-  const LogLifecycle& lifecycle_;
+  LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   const SegmentSet& segments_;
   LogCheckpoints& checkpoints_;

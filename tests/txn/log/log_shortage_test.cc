@@ -339,5 +339,22 @@ TEST(LogShortage, ARetriedDeletionIsReportedOnce) {
                 " bytes); log start offset is 5, retention.ms=-1, retention.bytes=-1"});
 }
 
+TEST(SuspendedLog, ResumesForACompactionWithoutTimersOrAppends) {
+  LogOptions options;
+  options.cleanup_compact = true;
+  SimStore store;
+  const auto log = store.open_log(options);
+  put(*log, "k", "v");
+  for (const FaultPoint point : {FaultPoint::kCreate, FaultPoint::kOpen})
+    ASSERT_TRUE(store.faults().add({.on = point, .times = -1, .sys_errno = EMFILE}).ok());
+  ASSERT_FALSE(log->roll().ok());
+  ASSERT_FALSE(log->flush().ok());
+  EXPECT_EQ(log->compact().error().sys_errno, EMFILE);
+
+  store.faults().clear();
+
+  EXPECT_TRUE(log->compact().ok());
+}
+
 }  // namespace
 }  // namespace oncelog::testing
