@@ -3,6 +3,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_torture_tests unit
     broker_test.cc
     check_test.cc
+    compacted_history_test.cc
     event_test.cc
     history_test.cc
     html_report_test.cc

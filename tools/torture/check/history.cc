@@ -24,6 +24,9 @@ std::size_t place_of(const std::vector<SentBatch>& batches, BatchNumber number) 
 
 /// Removes the batches from `count` on as they are known not to be there.
 void cut(History::Log& log, std::size_t count) {
+  const std::vector<bool> taken = log.taken_by_compaction(log.replay);
+  for (std::size_t i = 0; i < taken.size(); ++i)
+    log.batches[i].superseded = taken[i];
   for (std::size_t i = count; i < log.batches.size(); ++i)
     log.gone.push_back(log.batches[i].sent.content);
   log.batches.resize(count);

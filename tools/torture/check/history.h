@@ -59,6 +59,7 @@ struct SentBatch {
   Breach breach = Breach::kNone;                 ///< the rule that it breaks if it is there
   Offset original = kNoOffset;      ///< it may be a retry of this one below the log start, if known
   Offset first_offset = kNoOffset;  ///< where it is if all before it are
+  bool superseded = false;  ///< compacted away for the sake of a batch that was truncated since
   Offset last_offset() const { return first_offset + sent.records - 1; }
 };
 

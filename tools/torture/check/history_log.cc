@@ -34,7 +34,7 @@ std::vector<bool> History::Log::taken_by_compaction(Replay& memory) const {
     if (batch.last_offset() >= compacted || batch.sent.batch_kind != BatchKind::kData) continue;
     bool& newer = has_newer.at(static_cast<std::size_t>(key_of(batch.sent.producer_id)));
     const Fate fate = memory.fates()[i].fate;
-    taken[i] = newer || fate == Fate::kAborted;
+    taken[i] = newer || batch.superseded || fate == Fate::kAborted;
     newer = newer || fate == Fate::kPlain || fate == Fate::kCommitted;
   }
   return taken;
