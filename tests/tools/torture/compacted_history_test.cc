@@ -24,5 +24,21 @@ TEST(CompactedHistory, DoesNotExpectARecordBackWhenItsSuccessorIsTruncated) {
   EXPECT_EQ(history.log(0).taken_by_compaction(memory), std::vector<bool>{true});
 }
 
+TEST(CompactedHistory, ReplaysProducersWithoutTheBatchesThatCompactionRemoved) {
+  History::Log log;
+  for (Sequence sequence = 0; sequence < 2; ++sequence) {
+    SentBatch& batch = log.batches.emplace_back();
+    batch.sent.producer_id = 7;
+    batch.sent.base_sequence = sequence;
+    batch.sent.records = 1;
+    batch.first_offset = sequence;
+  }
+  Replay replay;
+
+  log.replay_to(2, {{.producer = 7, .compacted = {1}}}, replay);
+
+  EXPECT_EQ(replay.find(7)->data_offset, 0);
+}
+
 }  // namespace
 }  // namespace oncelog::torture

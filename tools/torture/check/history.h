@@ -28,6 +28,7 @@ enum class Crash : std::uint8_t {
 struct Forgotten {
   ProducerId producer = kNoProducerId;
   Offset below = 0;
+  std::vector<Offset> compacted = {};  ///< last offsets of later batches that no file shows
   friend bool operator==(const Forgotten&, const Forgotten&) = default;
 };
 

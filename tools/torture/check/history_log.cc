@@ -17,7 +17,8 @@ void History::Log::replay_to(std::size_t count, const std::vector<Forgotten>& un
     const SentBatch& batch = batches[i];
     const bool is_unknown =
         std::any_of(unknown.begin(), unknown.end(), [&batch](const Forgotten& entry) {
-          return batch.last_offset() < entry.below &&
+          return (batch.last_offset() < entry.below ||
+                  std::ranges::binary_search(entry.compacted, batch.last_offset())) &&
                  (entry.producer == batch.sent.producer_id || entry.producer == kNoProducerId);
         });
     out.apply(batch.sent, batch.first_offset, !is_unknown);

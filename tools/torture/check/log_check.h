@@ -58,7 +58,9 @@ class LogCheck {
   void check_last_stable();
   void check_epochs(const LogState& state);
   bool learn(ProducerId id, const ProducerInfo* ours);
-  std::optional<Offset> known_from(ProducerId id, const ProducerInfo* ours);
+  std::optional<Offset> known_from(ProducerId id, const ProducerInfo* ours,
+                                   const std::vector<Offset>& compacted);
+  std::vector<Offset> compacted_away(std::size_t begin) const;
   bool same_producer(const ProducerInfo& ours, const ReplayedProducer& expected) const;
   void check_watermarks();
   void check_visible();

@@ -90,20 +90,42 @@ void LogCheck::check_producers(const LogState& state) {
 
 /// Notes what is forgotten of a producer; false when that explains nothing.
 bool LogCheck::learn(ProducerId id, const ProducerInfo* ours) {
-  const std::optional<Offset> from = known_from(id, ours);
+  std::vector<Offset> compacted;
+  std::optional<Offset> from = known_from(id, ours, compacted);
+  // An interrupted truncate_fully leaves a compacted prefix without snapshots, so the state is that
+  // of the remaining batches. Below the log start no fetch shows whether a batch remains.
+  for (std::size_t begin = 0; !from && history_.restarting != kNoOffset && begin <= first_;
+       ++begin) {
+    compacted = compacted_away(begin);
+    from = known_from(id, ours, compacted);
+  }
   if (!from) return false;
   std::vector<Forgotten>& forgotten = out_.logs[number_].forgotten;
   forgotten.erase(std::remove_if(forgotten.begin(), forgotten.end(),
                                  [id](const Forgotten& entry) { return entry.producer == id; }),
                   forgotten.end());
-  if (*from > 0) forgotten.push_back({id, *from});
+  if (*from > 0 || !compacted.empty()) forgotten.push_back({id, *from, compacted});
   return true;
 }
 
+/// The last offsets of the batches from `begin` on that compaction may remove and no fetch
+/// returned.
+std::vector<Offset> LogCheck::compacted_away(std::size_t begin) const {
+  std::vector<Offset> offsets;
+  for (std::size_t i = begin; i < count_; ++i) {
+    const Offset last = history_.batches[i].last_offset();
+    if (may_be_gone(i) &&
+        !std::ranges::binary_search(epochs_, last, {}, &EpochOfBatch::last_offset))
+      offsets.push_back(last);
+  }
+  return offsets;
+}
+
 /// From which offset on a producer's batches must count for it to be what it is.
-std::optional<Offset> LogCheck::known_from(ProducerId id, const ProducerInfo* ours) {
+std::optional<Offset> LogCheck::known_from(ProducerId id, const ProducerInfo* ours,
+                                           const std::vector<Offset>& compacted) {
   const auto fits = [&](Offset from) {
-    history_.replay_to(count_, {{id, from}}, shorter_);
+    history_.replay_to(count_, {{id, from, compacted}}, shorter_);
     const ReplayedProducer* const rest = shorter_.find(id);
     if (ours == nullptr || rest == nullptr) return ours == nullptr && rest == nullptr;
     return same_producer(*ours, *rest);
