@@ -44,19 +44,19 @@ void SidecarBuilder::begin_swap(std::vector<SidecarSegment> replaced,
 void SidecarBuilder::list_replaced(Sidecar& sidecar) const {
   if (swaps_.empty()) return;
   const std::vector<SidecarSegment> live = std::exchange(sidecar.sealed, {});
-  auto rest = live.begin();
+  auto next = live.begin();
   for (const Swap& swap : swaps_) {
     sidecar.replaced.insert(sidecar.replaced.end(), swap.replaced.begin(), swap.replaced.end());
     if (!swap.cleaned) continue;
     const Offset base = swap.replaced.front().base_offset;
-    const auto first =
-        std::ranges::lower_bound(rest, live.end(), base, {}, &SidecarSegment::base_offset);
-    if (first == live.end() || first->base_offset != base) continue;  // deleted by retention
-    sidecar.sealed.insert(sidecar.sealed.end(), rest, first);
+    const auto group =
+        std::ranges::lower_bound(next, live.end(), base, {}, &SidecarSegment::base_offset);
+    if (group == live.end() || group->base_offset != base) continue;  // deleted by retention
+    sidecar.sealed.insert(sidecar.sealed.end(), next, group);
     sidecar.sealed.push_back(*swap.cleaned);
-    rest = first + std::ssize(swap.replaced);
+    next = group + std::ssize(swap.replaced);
   }
-  sidecar.sealed.insert(sidecar.sealed.end(), rest, live.end());
+  sidecar.sealed.insert(sidecar.sealed.end(), next, live.end());
 }
 
 }  // namespace oncelog
