@@ -199,8 +199,9 @@ TEST_F(CompactionPending, AWriteErrorRemovesTheCopies) {
 }
 
 TEST_F(CompactionPending, CloseRemovesTheCopies) {
-  const auto run = save_two_copies();
+  auto run = save_two_copies();
   ASSERT_TRUE(log_->close().ok());
+  run.reset();  // it must not outlive the store
   EXPECT_EQ(count_files(".cleaned"), 0);
   reopen_and_expect_intact();
 }
