@@ -114,9 +114,10 @@ class Workload {
     bool failed = false;  // an I/O error was answered: nothing is acknowledged any more
     /// Answered with a full disk, in order; they may be there until the log was loaded anew.
     std::vector<std::pair<BatchNumber, std::int32_t>> full;
-    Offset acked_end = 0;        // as far as answers tell
-    bool stale = false;          // the clients must look where they stand
-    std::vector<Offset> starts;  // of the last acknowledged batches
+    std::vector<BatchNumber> rejected;  // by a full directory on arrival, so never written
+    Offset acked_end = 0;               // as far as answers tell
+    bool stale = false;                 // the clients must look where they stand
+    std::vector<Offset> starts;         // of the last acknowledged batches
     Offset shown_start = kNoOffset;
     Offset shown_high = kNoOffset;
     Offset shown_stable = kNoOffset;
@@ -161,6 +162,7 @@ class Workload {
   void send(InFlight what, Buffer bytes, AppendOptions options, bool keep);
   void on_answer(BatchNumber batch, const Result<AppendResult>& result);
   void on_success(const InFlight& what, BatchNumber batch, const AppendResult& result);
+  void refuse_rejected(LogNumber log);
   void on_error(const InFlight& what, BatchNumber batch, const Error& error);
   // workload_change.cc
   void change(const Operation& operation, LogNumber log, sim::Random& random);

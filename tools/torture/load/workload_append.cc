@@ -234,16 +234,31 @@ void Workload::on_success(const InFlight& what, BatchNumber batch, const AppendR
     copy->offset = result.first_offset;
 }
 
+/// A later append failed in its I/O. If it survives a crash, it has the rejected appends' offsets.
+void Workload::refuse_rejected(LogNumber log) {
+  LogFacts& facts = facts_[log];
+  for (const BatchNumber batch : std::exchange(facts.rejected, {})) {
+    const auto is_it = [batch](const auto& entry) { return entry.first == batch; };
+    if (std::erase_if(facts.full, is_it) > 0) report_answer(Event::Kind::kRefused, log, batch);
+  }
+}
+
 void Workload::on_error(const InFlight& what, BatchNumber batch, const Error& error) {
   LogFacts& facts = facts_[what.log];
   const bool explained = facts.stale || facts.failed || may_fail(what.log);
   // What follows an error in flight is refused too: its sequence does not fit any more.
   facts.stale = facts.stale || what.expected == Expected::kStored;
   if (is_temporary(error) && !facts.failed) {
+    if (error.sys_errno == 0) {
+      facts.rejected.push_back(batch);
+    } else {
+      refuse_rejected(what.log);
+    }
     facts.full.emplace_back(batch, what.records);
     return;
   }
   const bool refused = is_refusal(error.code);
+  if (!refused) refuse_rejected(what.log);
   facts.failed = facts.failed || !refused;
   report_answer(refused ? Event::Kind::kRefused : Event::Kind::kFailed, what.log, batch);
   if (explained || what.expected == Expected::kAnything) return;
