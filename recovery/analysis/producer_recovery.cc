@@ -55,7 +55,8 @@ void ProducerRecovery::choose_state_snapshots() {
   std::vector<Offset> bases;
   for (const SegmentPlan& segment : plan_.segments)
     bases.push_back(segment.open.base_offset);
-  const Offset last_base = bases.empty() ? 0 : bases.back();
+  // A log without segments gets one at its start offset.
+  const Offset last_base = bases.empty() ? plan_.root.log_start.value_or(0) : bases.back();
   std::optional<Offset> greatest;
   for (const Offset offset : plan_.names.snapshots) {
     if (std::binary_search(bases.begin(), bases.end(), offset)) {

@@ -1,4 +1,5 @@
 // Crash states whose harm shows only after a second crash or a second recovery.
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -137,6 +138,24 @@ TEST(RepeatedRecovery, TreatsAnEmptySegmentWithoutIndexesTheSameEachTime) {
   store.kill_and_reopen(log);
 
   EXPECT_EQ(store.disk().paths(), first);
+}
+
+TEST(RepeatedRecovery, DropsASnapshotThatOutlivedAFullTruncation) {
+  SimStore store;
+  auto log = store.open_log();
+  must_append(*log, make_batch({.producer_id = 7, .epoch = 0, .sequence = 0}));
+  store.reopen(log);
+  const auto snapshot = *store.disk().read_file(store.file(1, ".snapshot"));
+  const Disks disks = kills_during(store, [&] { ASSERT_TRUE(log->truncate_fully(20).ok()); });
+  const auto emptied = std::ranges::find_if(
+      disks, [&](const auto& disk) { return !disk->read_file(store.file(0, ".log")).ok(); });
+  ASSERT_NE(emptied, disks.end());
+  ASSERT_TRUE((*emptied)->write_file(store.file(1, ".snapshot"), snapshot).ok());
+
+  SimStore next(*emptied);
+
+  EXPECT_TRUE(next.open_log()->state()->producers.empty());
+  EXPECT_FALSE(next.disk().read_file(store.file(1, ".snapshot")).ok());
 }
 
 /// Checks a log of the keys a, a, b, c, d, each of which was in a segment of its own but the first.
