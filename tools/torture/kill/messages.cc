@@ -61,8 +61,13 @@ std::vector<std::byte> encode_recovered(const Recovered& recovered) {
     out.value(log.batches);
     out.value(log.index_forgot);
     out.value(log.forgotten.size());
-    for (const Forgotten& forgotten : log.forgotten)
-      out.value(forgotten);
+    for (const Forgotten& forgotten : log.forgotten) {
+      out.value(forgotten.producer);
+      out.value(forgotten.below);
+      out.value(forgotten.compacted.size());
+      for (const Offset offset : forgotten.compacted)
+        out.value(offset);
+    }
   }
   return out.take();
 }
@@ -84,8 +89,14 @@ Recovered decode_recovered(std::span<const std::byte> payload) {
     log.batches = in.value<std::size_t>();
     log.index_forgot = in.value<bool>();
     const auto forgotten = in.value<std::size_t>();
-    for (std::size_t i = 0; i < forgotten; ++i)
-      log.forgotten.push_back(in.value<Forgotten>());
+    for (std::size_t i = 0; i < forgotten; ++i) {
+      Forgotten& entry = log.forgotten.emplace_back();
+      entry.producer = in.value<ProducerId>();
+      entry.below = in.value<Offset>();
+      entry.compacted.resize(in.value<std::size_t>());
+      for (Offset& offset : entry.compacted)
+        offset = in.value<Offset>();
+    }
     out.logs.push_back(std::move(log));
   }
   return out;
