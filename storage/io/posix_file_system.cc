@@ -17,6 +17,7 @@
 
 #include "storage/io/os_error.h"
 #include "storage/io/posix_file.h"
+#include "storage/io/posix_file_owner.h"
 
 namespace oncelog {
 namespace {
@@ -52,6 +53,18 @@ Result<UniqueFd> open_descriptor(const std::string& path, int flags) {
   UniqueFd higher(::fcntl(fd, F_DUPFD_CLOEXEC, kDescriptorMin));
   if (!higher.valid()) return os_error(errno, "cannot open", path);
   return higher;
+}
+
+/// Only a file that this call creates changes its owner.
+Result<UniqueFd> open_inheriting(const std::string& path, int flags) {
+  if ((flags & O_CREAT) == 0) return open_descriptor(path, flags);
+  Result<UniqueFd> created = open_descriptor(path, flags | O_EXCL);
+  if (created.ok()) {
+    ONCELOG_TRY(inherit_from_directory(created->get(), path));
+  } else if (created.error().sys_errno == EEXIST && (flags & O_EXCL) == 0) {
+    return open_descriptor(path, flags);
+  }
+  return created;
 }
 
 class DirectoryStream {
@@ -92,16 +105,18 @@ Status synced_or(int result, const char* what, const std::string& path) {
 
 }  // namespace
 
-Result<std::unique_ptr<PosixFileSystem>> PosixFileSystem::create() {
+Result<std::unique_ptr<PosixFileSystem>> PosixFileSystem::create(bool inherit_ownership) {
   ONCELOG_TRY_ASSIGN(UniqueFd placeholder, open_descriptor("/", O_PATH));
-  return std::unique_ptr<PosixFileSystem>(
-      new PosixFileSystem(std::make_shared<const UniqueFd>(std::move(placeholder))));
+  return std::unique_ptr<PosixFileSystem>(new PosixFileSystem(
+      std::make_shared<const UniqueFd>(std::move(placeholder)), inherit_ownership));
 }
 
 Result<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, OpenMode mode) {
   // O_NONBLOCK so that a pipe of that name cannot stop us for ever; taken away again because
   // io_uring answers EAGAIN where a file that has it would wait.
-  Result<UniqueFd> opened = open_descriptor(path, open_flags(mode) | O_NONBLOCK);
+  const int how = open_flags(mode) | O_NONBLOCK;
+  Result<UniqueFd> opened =
+      inherit_ownership_ ? open_inheriting(path, how) : open_descriptor(path, how);
   const bool refused = !opened.ok() && opened.error().sys_errno == EINVAL;
   if (refused && mode == OpenMode::kReadDirect) return open(path, OpenMode::kRead);
   ONCELOG_TRY_ASSIGN(UniqueFd fd, std::move(opened));
@@ -153,6 +168,7 @@ Result<std::int64_t> PosixFileSystem::free_bytes(const std::string& path) {
 }
 
 Status PosixFileSystem::rename(const std::string& from, const std::string& to) {
+  if (inherit_ownership_) ONCELOG_TRY(inherit_from_replaced(from, to));
   return done_or(::rename(from.c_str(), to.c_str()), "cannot rename", from);
 }
 
@@ -165,7 +181,12 @@ Status PosixFileSystem::link(const std::string& existing, const std::string& nam
 }
 
 Status PosixFileSystem::make_directory(const std::string& path) {
-  return done_or(::mkdir(path.c_str(), kDirectoryMode), "cannot create directory", path);
+  ONCELOG_TRY(done_or(::mkdir(path.c_str(), kDirectoryMode), "cannot create directory", path));
+  if (!inherit_ownership_) return {};
+  const Result<UniqueFd> fd = open_descriptor(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  Status inherited = fd.ok() ? inherit_from_directory(fd->get(), path) : fd.status();
+  if (!inherited.ok()) ::rmdir(path.c_str());  // so that the call can be repeated
+  return inherited;
 }
 
 Status PosixFileSystem::remove_directory(const std::string& path) {

@@ -17,7 +17,7 @@ namespace oncelog {
 class PosixFileSystem final : public FileSystem {
  public:
   /// Fails only when no descriptor is left.
-  static Result<std::unique_ptr<PosixFileSystem>> create();
+  static Result<std::unique_ptr<PosixFileSystem>> create(bool inherit_ownership = false);
 
   Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override;
   Result<std::vector<DirEntry>> list(const std::string& directory) override;
@@ -34,10 +34,11 @@ class PosixFileSystem final : public FileSystem {
   Result<std::string> absolute_path(const std::string& path) override;
 
  private:
-  explicit PosixFileSystem(std::shared_ptr<const UniqueFd> placeholder)
-      : placeholder_(std::move(placeholder)) {}
+  PosixFileSystem(std::shared_ptr<const UniqueFd> placeholder, bool inherit_ownership)
+      : placeholder_(std::move(placeholder)), inherit_ownership_(inherit_ownership) {}
 
   std::shared_ptr<const UniqueFd> placeholder_;
+  const bool inherit_ownership_;
 };
 
 }  // namespace oncelog

@@ -74,7 +74,8 @@ std::string SystemIo::description() const {
 Result<std::shared_ptr<Io>> make_system_io(const SystemIoOptions& options) {
   ONCELOG_TRY(check_options(options));
   ONCELOG_TRY_ASSIGN(const SystemIo::Choice choice, choose(options));
-  ONCELOG_TRY_ASSIGN(std::unique_ptr<PosixFileSystem> files, PosixFileSystem::create());
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<PosixFileSystem> files,
+                     PosixFileSystem::create(options.inherit_ownership));
   ONCELOG_TRY_ASSIGN(std::unique_ptr<ThreadExecutor> executor,
                      ThreadExecutor::create(options.executor_threads));
   auto io = std::make_shared<SystemIo>(choice, std::move(files), std::move(executor));

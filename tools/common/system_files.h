@@ -13,6 +13,7 @@ inline Result<std::shared_ptr<Io>> system_io() {
   SystemIoOptions options;
   options.backend = IoBackend::kPosix;
   options.executor_threads = 1;
+  options.inherit_ownership = true;
   return make_system_io(options);
 }
 
