@@ -42,6 +42,8 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
   options.data_dirs = data_dirs;
   options.driver = Driver::kCaller;
   options.background = false;
+  options.maintenance = true;
+  ONCELOG_TRY_ASSIGN(options.io, system_io());
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Store> store, Store::open(options));
   // Whoever comes first after a crash applies the journal; nobody else can tell what was in it.
   for (const std::string& note : store->notes()) {

@@ -1,6 +1,7 @@
 // A data root: lock, checkpoints, clean-shutdown marker, meta.properties.
 #include "txn/datadir/data_dir.h"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -11,6 +12,7 @@
 #include "storage/base/endian.h"
 #include "storage/base/xxh3.h"
 #include "storage/journal/journal_file.h"
+#include "storage/segment/file_names.h"
 
 namespace oncelog {
 namespace {
@@ -58,6 +60,15 @@ Status make_directories(FileSystem& files, const std::string& path) {
   return synced;
 }
 
+Result<bool> has_partition_in_state(FileSystem& files, const std::string& path,
+                                    DirectoryState state) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(path));
+  return std::ranges::any_of(entries, [state](const DirEntry& entry) {
+    const auto name = parse_directory_name(entry.name);
+    return entry.type == FileType::kDirectory && name && name->state == state;
+  });
+}
+
 }  // namespace
 
 DataDir::DataDir(FileSystem& files, Options options, std::shared_ptr<File> lock)
@@ -71,6 +82,7 @@ Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options&
                                                std::vector<std::string>& notes) {
   const std::string lock_path = options.path + '/' + std::string(kLockFile);
   Result<std::shared_ptr<File>> lock = files.open(lock_path, OpenMode::kReadWrite);
+  const bool is_missing = !lock.ok() && lock.error().code == ErrorCode::kNotFound;
   if (!lock.ok()) {
     // The lock file is made last: where it is, the directory has a durable name.
     ONCELOG_TRY(make_directories(files, options.path));
@@ -78,19 +90,39 @@ Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options&
   }
   ONCELOG_TRY(lock.status());
   ONCELOG_TRY((*lock)->lock());
+  ONCELOG_TRY_ASSIGN(const FileStat locked, (*lock)->stat());
+  if (locked.link_count == 0) {
+    return make_error(ErrorCode::kLocked, "another process was releasing the lock; retry")
+        .at(lock_path);
+  }
   auto directory = std::make_unique<DataDir>(files, options, std::move(*lock));
-  ONCELOG_TRY(directory->read(notes));
-  return directory;
+  directory->created_lock_file_ = is_missing;
+  const Status loaded = directory->read(notes);
+  if (loaded.ok()) return directory;
+  static_cast<void>(directory->remove_borrowed_lock_file());
+  return loaded.error();
+}
+
+Status DataDir::remove_borrowed_lock_file() {
+  if (!is_borrowed_ || !std::exchange(created_lock_file_, false)) return {};
+  return remove_if_exists(files_, options_.path + '/' + std::string(kLockFile));
 }
 
 Status DataDir::read(std::vector<std::string>& notes) {
   ONCELOG_TRY_ASSIGN(const FileStat stat, files_.stat(options_.path));
   device_ = stat.device;
+  if (options_.maintenance) {
+    ONCELOG_TRY_ASSIGN(is_borrowed_,
+                       has_partition_in_state(files_, options_.path, DirectoryState::kLive));
+  }
   ONCELOG_TRY(reserve_.open());
   ONCELOG_TRY(read_checkpoint(recovery_points_, notes));
   ONCELOG_TRY(read_checkpoint(log_starts_, notes));
   ONCELOG_TRY(read_checkpoint(high_watermarks_, notes));
   ONCELOG_TRY(read_checkpoint(cleaned_to_, notes));
+  found_ends_ = recovery_points_.offsets;
+  for (const auto& [name, offset] : high_watermarks_.offsets)
+    found_ends_[name] = std::max(found_ends_[name], offset);
   return read_meta_properties();
 }
 
@@ -109,6 +141,7 @@ Status DataDir::read_checkpoint(Checkpoint& checkpoint, std::vector<std::string>
     checkpoint.saved = checkpoint.offsets;
   } else {
     notes.push_back(to_string(Error(offsets.error()).at(path)) + ": treated as missing");
+    if (options_.maintenance) checkpoint.invalid = *bytes;
   }
   return {};
 }
@@ -120,8 +153,10 @@ Status DataDir::remove_clean_marker() {
     if (stat.error().code == ErrorCode::kNotFound) return {};
     return stat.error();
   }
+  const auto bytes = read_whole_file(files_, path, kMetaBytesMax);
+  if (!bytes.ok() && bytes.error().code != ErrorCode::kDamaged) return bytes.error();
   ONCELOG_TRY(files_.unlink(path));
-  was_clean_ = true;
+  found_marker_ = bytes.ok() ? text_of(*bytes) : encode_clean_shutdown(-1);
   return {};
 }
 
@@ -141,15 +176,19 @@ Status DataDir::read_meta_properties() {
 }
 
 Status DataDir::begin(const std::string& cluster_id, std::int32_t node_id) {
-  if (!meta_) {
-    MetaProperties properties;
-    properties.node_id = node_id;
-    properties.cluster_id = cluster_id;
-    const std::string text = encode_meta_properties(properties);
+  MetaProperties identity;
+  identity.node_id = node_id;
+  identity.cluster_id = cluster_id;
+  return begin(identity);
+}
+
+Status DataDir::begin(const MetaProperties& identity) {
+  if (!meta_ && !is_borrowed_) {
+    const std::string text = encode_meta_properties(identity);
     ONCELOG_TRY(reserve_.run(Reserve::Use::kDirectory, [&] {
       return replace_file(files_, options_.path, std::string(kMetaPropertiesFile), bytes_of(text));
     }));
-    meta_ = properties;
+    meta_ = identity;
   }
   ONCELOG_TRY(remove_clean_marker());
   // Also for the checkpoints: a process that died may have renamed what was read here and not
@@ -189,7 +228,7 @@ RootFacts DataDir::facts_of(const TopicPartition& name) const {
     return entry->second;
   };
   RootFacts facts;
-  facts.clean = was_clean_;
+  facts.clean = was_clean();
   facts.recovery_point = find(recovery_points_);
   facts.log_start = find(log_starts_);
   facts.high_watermark = find(high_watermarks_);
@@ -229,10 +268,17 @@ void DataDir::set_log_start(const TopicPartition& name, Offset offset) {
 }
 
 void DataDir::set_high_watermark(const TopicPartition& name, Offset offset) {
+  if (offset == kNoOffset && options_.maintenance) return;
   set(high_watermarks_, name, offset);
 }
 
+void DataDir::note_log_end(const TopicPartition& name, Offset end) {
+  const auto found = found_ends_.find(name);
+  if (found != found_ends_.end() && end < found->second) note_data_loss();
+}
+
 bool DataDir::lower_high_watermark(const TopicPartition& name, Offset offset) {
+  note_log_end(name, offset);
   if (facts_of(name).high_watermark.value_or(offset) > offset) {
     set_high_watermark(name, offset);
     return true;
@@ -261,7 +307,7 @@ void DataDir::lower_cleaned_to(const TopicPartition& name, Offset offset) {
 Status DataDir::forget(const TopicPartition& name) {
   set_recovery_point(name, kNoOffset);
   set_log_start(name, kNoOffset);
-  set_high_watermark(name, kNoOffset);
+  set(high_watermarks_, name, kNoOffset);
   forget_replay(name);
   set_cleaned_to(name, kNoOffset);
   return dirty() ? write() : Status{};
@@ -320,6 +366,11 @@ Status DataDir::write(Checkpoint& checkpoint) {
     version = checkpoint.version;
     offsets = checkpoint.offsets;
   }
+  if (!checkpoint.invalid.empty()) {
+    const std::string copy = std::string("oncelog-damaged-").append(checkpoint.file);
+    ONCELOG_TRY(replace_file(files_, options_.path, copy, checkpoint.invalid));
+    checkpoint.invalid.clear();
+  }
   const std::string text = encode_offset_checkpoint(offsets);
   ONCELOG_TRY(replace_file(files_, options_.path, std::string(checkpoint.file), bytes_of(text)));
   const std::lock_guard lock(mutex_);
@@ -330,7 +381,14 @@ Status DataDir::write(Checkpoint& checkpoint) {
 
 Status DataDir::write_clean_marker() {
   ONCELOG_TRY(failure());
-  const std::string text = encode_clean_shutdown(options_.broker_epoch);
+  if (!was_clean()) {
+    ONCELOG_TRY_ASSIGN(const bool has_future,
+                       has_partition_in_state(files_, options_.path, DirectoryState::kFuture));
+    if (has_future) return {};
+  }
+  const bool keeps_epoch = found_marker_ && options_.broker_epoch < 0 && !has_lost_data_;
+  const std::string text =
+      keeps_epoch ? *found_marker_ : encode_clean_shutdown(options_.broker_epoch);
   return reserve_.run(Reserve::Use::kDirectory, [&] {
     return replace_file(files_, options_.path, std::string(kCleanShutdownFile), bytes_of(text));
   });

@@ -37,6 +37,7 @@ class DataDir {
   struct Options {
     std::string path;
     std::int64_t broker_epoch = -1;
+    bool maintenance = false;  ///< see StoreOptions::maintenance
   };
   /// Creates the directory when missing, takes the lock and reads the files; changes none of them.
   /// kLocked when someone else has it, kDamaged for a meta.properties that is none.
@@ -45,13 +46,16 @@ class DataDir {
   /// Once, before anything else is changed: makes meta.properties when missing, and removes the
   /// clean marker durably, so that a crash from here on counts as unclean (H-071).
   Status begin(const std::string& cluster_id, std::int32_t node_id);
+  /// The same, with the complete contents for a missing meta.properties.
+  Status begin(const MetaProperties& identity);
   DataDir(FileSystem& files, Options options, std::shared_ptr<File> lock);
 
   const std::string& path() const { return options_.path; }
   /// FileStat::device of the directory.
   std::uint64_t device() const { return device_; }
   /// The clean marker was there when the directory was opened.
-  bool was_clean() const { return was_clean_; }
+  bool was_clean() const { return found_marker_.has_value(); }
+  bool is_maintenance() const { return options_.maintenance; }
   /// As found; nothing when the file was not there.
   const std::optional<MetaProperties>& meta() const { return meta_; }
   RootFacts facts_of(const TopicPartition& name) const;
@@ -102,8 +106,15 @@ class DataDir {
   Status failure() const;
   /// The last `write` met something else than a full disk.
   bool is_doubtful() const { return is_doubtful_; }
-  /// After everything is closed and written: the clean marker.
+  /// Records were removed that the previous broker may have acknowledged, so its epoch must not be
+  /// written to the marker again. `lower_high_watermark` detects this for truncations.
+  void note_data_loss() { has_lost_data_ = true; }
+  /// Call after everything is closed and written. Writes nothing if the directory was unclean and
+  /// has a future replica, which only Kafka recovers.
   Status write_clean_marker();
+  /// Kafka deletes its lock file at shutdown. In maintenance, this restores that state. Nothing may
+  /// be modified afterwards.
+  Status remove_borrowed_lock_file();
   /// Gives the lock back.
   Status unlock() { return lock_->close(); }
 
@@ -111,14 +122,16 @@ class DataDir {
   struct Checkpoint {
     std::string_view file;
     OffsetCheckpoint offsets;
-    OffsetCheckpoint saved;           // what the file holds
-    std::uint64_t version = 0;        // raised by every change
-    std::uint64_t saved_version = 0;  // of `saved`
+    OffsetCheckpoint saved;               // what the file holds
+    std::uint64_t version = 0;            // raised by every change
+    std::uint64_t saved_version = 0;      // of `saved`
+    std::vector<std::byte> invalid = {};  // unparsable contents, to save before the next write
   };
   void set(Checkpoint& checkpoint, const TopicPartition& name, Offset offset);
   Status read(std::vector<std::string>& notes);
   Status read_checkpoint(Checkpoint& checkpoint, std::vector<std::string>& notes);
   Status remove_clean_marker();
+  void note_log_end(const TopicPartition& name, Offset end);
   Status read_meta_properties();
   Status write(Checkpoint& checkpoint);
   Status write_files();
@@ -127,7 +140,11 @@ class DataDir {
   const Options options_;
   std::shared_ptr<File> lock_;
   std::uint64_t device_ = 0;
-  bool was_clean_ = false;
+  std::optional<std::string> found_marker_;
+  OffsetCheckpoint found_ends_;  // each log reached at least this offset at startup
+  std::atomic<bool> has_lost_data_{false};
+  bool created_lock_file_ = false;
+  bool is_borrowed_ = false;  // in maintenance, and it had partitions at startup
   std::optional<MetaProperties> meta_;
   std::unique_ptr<JournalWriter> journal_;
   const std::unique_ptr<LeftJournal> left_journal_;

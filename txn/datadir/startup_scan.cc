@@ -9,6 +9,7 @@
 namespace oncelog {
 
 Status StartupScan::add(DataDir& root, const std::vector<DirEntry>& entries) {
+  ++roots_;
   for (const DirEntry& entry : entries) {
     const std::string path = root.path() + '/' + entry.name;
     if (entry.type == FileType::kRegular && entry.name.starts_with(kTempPrefix)) {
@@ -20,6 +21,8 @@ Status StartupScan::add(DataDir& root, const std::vector<DirEntry>& entries) {
       notes_.push_back(path + ": not a partition directory; ignored");
     } else if (name->state == DirectoryState::kLive) {
       ONCELOG_TRY(add_log(name->partition, {&root, path}));
+    } else if (root.is_maintenance() && name->state == DirectoryState::kDeleting) {
+      notes_.push_back(path + ": marked for deletion; ignored");
     } else if (is_obsolete(name->state, path)) {
       directories_.push_back({&root, path});
     } else {
@@ -63,6 +66,8 @@ void StartupScan::remove_leftovers() {
     if (!removed.ok()) notes_.push_back(to_string(removed.error()));
   };
   for (const auto& [root, path] : directories_) {
+    // An incomplete copy is left to the tool that repeats the move, with both directories.
+    if (root->is_maintenance() && roots_ == 1) continue;
     if (!root->has_failed()) warn(remove_partition_directory(io_.files(), path));
   }
   for (const auto& [root, path] : temporary_files_) {

@@ -41,6 +41,7 @@ class StartupScan {
 
   Io& io_;
   std::vector<std::string>& notes_;
+  int roots_ = 0;
   std::map<TopicPartition, LogLocation> logs_;
   std::vector<Leftover> directories_;  // deleted logs and incomplete copies
   std::vector<Leftover> temporary_files_;

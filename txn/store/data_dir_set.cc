@@ -68,7 +68,7 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan) {
     return {};
   };
   Result<std::unique_ptr<DataDir>> root =
-      DataDir::open(io_.files(), {path, options_.broker_epoch}, notes_);
+      DataDir::open(io_.files(), {path, options_.broker_epoch, options_.maintenance}, notes_);
   if (!root.ok()) return leave_out(root.error());
   const Result<std::vector<DirEntry>> entries = io_.files().list(path);
   if (!entries.ok()) return leave_out(entries.error());
@@ -103,7 +103,14 @@ Status DataDirSet::prepare(DataDir& root, const std::string& cluster_id) {
   };
   // The replay consults the clean-shutdown marker, which `begin` removes.
   ONCELOG_TRY(root.replay_journal(replay, notes_));
-  ONCELOG_TRY(root.begin(cluster_id, options_.node_id));
+  MetaProperties identity{1, cluster_id, options_.node_id, std::nullopt};
+  for (const std::unique_ptr<DataDir>& other : roots_) {
+    // Kafka does not start if its data directories disagree on these.
+    if (!options_.maintenance || !other->meta()) continue;
+    identity = *other->meta();
+    identity.directory_id.reset();
+  }
+  ONCELOG_TRY(root.begin(identity));
   // An earlier process may have created, renamed or deleted a log and died before syncing that.
   return io_.files().sync_directory(root.path());
 }
@@ -215,8 +222,10 @@ void DataDirSet::stop_background_work() {
 }
 
 Status DataDirSet::unlock() {
-  io_.fence();
   Status first;
+  for (const std::unique_ptr<DataDir>& root : roots_)
+    keep_first_error(first, root->remove_borrowed_lock_file());
+  io_.fence();
   for (const std::unique_ptr<DataDir>& root : roots_)
     keep_first_error(first, root->unlock());
   return first;

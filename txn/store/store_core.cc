@@ -232,6 +232,7 @@ Result<std::string> StoreCore::delete_claimed(const TopicPartition& name, Regist
   DataDir& root = *log.location.root;
   ONCELOG_TRY(root.failure());
   log.is_unclean = true;
+  root.note_data_loss();
   if (log.core) ONCELOG_TRY(abandon_log(*log.core, "the log was deleted"));
   ONCELOG_TRY_ASSIGN(std::string renamed,
                      mark_partition_directory(*io_, log.location, name, DirectoryState::kDeleting));

@@ -81,9 +81,11 @@ struct StoreOptions {
   /// Maximum cached descriptors of sealed segments, >= 8. A low RLIMIT_NOFILE reduces it.
   std::size_t open_files_max = 1024;
   std::uint32_t recovery_threads = 2;  ///< logs that `open_logs` recovers concurrently, 1..64
-  std::int64_t broker_epoch = -1;      ///< written to the clean-shutdown marker
-  std::string cluster_id = {};         ///< for a new meta.properties; empty: generated
-  std::int32_t node_id = 0;            ///< for a new meta.properties
+  /// Written to the clean-shutdown marker. With -1, the epoch found at startup is kept unless a log
+  /// was truncated or deleted: Kafka's controller takes it as proof that no record was lost.
+  std::int64_t broker_epoch = -1;
+  std::string cluster_id = {};  ///< for a new meta.properties; empty: generated
+  std::int32_t node_id = 0;     ///< for a new meta.properties
   /// Receives events. Like any callback, it must not make blocking calls of this library.
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
@@ -96,6 +98,10 @@ struct StoreOptions {
   /// it. On a full disk its space is released for transaction markers, checkpoints, retention,
   /// startup and shutdown. Other appends fail with kDiskFull until the reserve is restored.
   std::int64_t reserve_bytes = 16 << 20;
+  /// For tools that modify single logs of a stopped broker. The store keeps `*-delete` directories
+  /// and checkpointed high watermarks, saves an invalid checkpoint file before replacing it, and
+  /// leaves no new meta.properties or lock file in a directory that already has partitions.
+  bool maintenance = false;
 };
 
 struct LogSummary {
