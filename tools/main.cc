@@ -21,7 +21,7 @@ void fill_closed_streams() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  // Output into a closed pipe is an error like any other, not the end of the process.
+  // A closed pipe must not kill a command that is modifying files.
   std::signal(SIGPIPE, SIG_IGN);
   fill_closed_streams();
   using namespace oncelog::tools;  // NOLINT(google-build-using-namespace): the program is theirs

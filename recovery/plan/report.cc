@@ -1,6 +1,8 @@
 // The recovery report in words.
 #include "oncelog/recovery_report.h"
 
+#include "storage/base/message_text.h"
+
 namespace oncelog {
 namespace {
 
@@ -11,7 +13,7 @@ void add_list(std::string& out, const char* title, const std::vector<std::string
   out += ':';
   for (const std::string& item : items) {
     out += ' ';
-    out += item;
+    out += escape_controls(item);
   }
 }
 
@@ -36,9 +38,10 @@ std::string to_string(const DamageFinding& finding) {
   if (!finding.file.empty()) {
     out = finding.file + " at byte " + std::to_string(finding.position) + ", ";
   }
-  return out + "offsets " + std::to_string(finding.first_offset) + " to " +
-         (finding.last_offset < 0 ? "?" : std::to_string(finding.last_offset)) + ": " +
-         finding.what;
+  out += finding.last_offset < finding.first_offset
+             ? "from offset " + std::to_string(finding.first_offset)
+             : offset_range_text(finding.first_offset, finding.last_offset);
+  return out + ": " + finding.what;
 }
 
 std::string to_string(const RecoveryReport& report) {
@@ -46,18 +49,17 @@ std::string to_string(const RecoveryReport& report) {
                     std::string(to_string(report.verdict));
   if (report.rule != '-') out += std::string(" (rule ") + report.rule + ")";
   out += ", durable below offset " + std::to_string(report.durable_floor);
-  out += "\nscanned: " + std::to_string(report.batches_scanned) + " batches, " +
-         std::to_string(report.bytes_scanned) + " bytes";
+  out += "\nscanned: " + count_text(report.batches_scanned, "batch") + ", " +
+         count_text(report.bytes_scanned, "byte");
   if (report.truncated_bytes > 0) {
-    out += "\ntruncated: " + std::to_string(report.truncated_bytes) + " bytes, " +
+    out += "\ntruncated: " + count_text(report.truncated_bytes, "byte") + ", " +
            std::to_string(report.kept_bytes) + " of them kept";
   }
   add_list(out, "kept in", report.kept_files);
   for (const DamageFinding& damage : report.damage)
     out += "\ncorruption: " + to_string(damage);
   for (const GapFinding& gap : report.gaps) {
-    out += "\ngap: no segment holds offsets " + std::to_string(gap.first_offset) + " to " +
-           std::to_string(gap.last_offset);
+    out += "\ngap: no segment holds " + offset_range_text(gap.first_offset, gap.last_offset);
   }
   add_list(out, "rebuilt", report.rebuilt);
   add_list(out, "removed", report.removed);
@@ -77,7 +79,7 @@ std::string to_string(const RecoveryReport& report) {
            std::to_string(phase.bytes) + " bytes";
   }
   for (const std::string& note : report.notes)
-    out += "\nnote: " + note;
+    out += "\nnote: " + escape_controls(note);
   return out;
 }
 

@@ -5,6 +5,7 @@ find_package(nlohmann_json REQUIRED)
 
 add_library(oncelog_broker STATIC
   ../common/json.cc
+  ../common/terminal.cc
   apis.cc
   arrivals.cc
   broker.cc

@@ -79,14 +79,14 @@ Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments
   return offset;
 }
 
-struct Progress {
+struct ConsumePosition {
   Offset next = kNoOffset;
   std::int64_t records = 0;
 };
 
 /// Prints what there is from `progress.next` on. True when --max is reached, or nobody reads on.
 Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments& options,
-                       Progress& progress) {
+                       ConsumePosition& progress) {
   const auto wanted = [&] {
     const bool more = !options.count_max || progress.records < *options.count_max;
     return more && std::ferror(stdout) == 0;
@@ -106,7 +106,7 @@ Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments&
 }
 
 int consume(FileSystem& files, const ConsumeArguments& options) {
-  Progress progress;
+  ConsumePosition progress;
   for (int reopened = 0;;) {
     auto reader = PartitionInspector::open(files, options.directory, {options.high_watermark});
     if (!reader.ok()) return fail(reader.error());

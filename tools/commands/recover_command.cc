@@ -40,7 +40,7 @@ Result<Json> recover_one(Store& store, const std::string& directory,
   const LogOffsets offsets = log->offsets();
   if (!options.json) {
     print_line("{}: offsets {} to {}", directory, offsets.log_start, offsets.log_end);
-    print_line("{}", to_string(report));
+    print_lines(to_string(report));
   }
   ONCELOG_TRY(log->close());
   return Json::object({{"directory", directory},

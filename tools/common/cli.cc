@@ -9,6 +9,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "storage/base/message_text.h"
+#include "tools/common/terminal.h"
 #include "tools/version.h"
 
 namespace oncelog::tools {
@@ -63,12 +65,8 @@ class SummaryFormatter final : public CLI::Formatter {
 }  // namespace
 
 void print_error(std::string_view message) {
-  std::string line = "oncelog: ";
-  for (const char c : message)
-    line += c == '\n' ? ' ' : c;
-  line += '\n';
   std::fflush(stdout);
-  std::fwrite(line.data(), 1, line.size(), stderr);
+  write_line(stderr, "oncelog: " + escape_controls(message));
 }
 
 void print_error(const Error& error) {
@@ -253,8 +251,8 @@ int Cli::run(int argc, const char* const* argv) {
       if (inner->app->parsed()) command = inner;
     }
     const int code = command->action();
-    // A full disk or a closed pipe under stdout must not look like success.
-    if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) {
+    // A full disk must not look like success. A reader such as `head` may stop early.
+    if ((std::fflush(stdout) != 0 || std::ferror(stdout) != 0) && !stdout_reader_is_gone()) {
       print_error("cannot write to standard output");
       return kExitTrouble;
     }

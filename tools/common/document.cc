@@ -1,12 +1,14 @@
 // Streaming output in three forms.
 #include "tools/common/document.h"
 
+#include "storage/base/message_text.h"
+
 namespace oncelog::tools {
 namespace {
 
 std::string plain_value(const Json& value) {
-  if (value.is_string()) return std::string(value.as_string());
-  return value.is_null() ? "-" : to_text(value);
+  if (value.is_string()) return escape_controls(value.as_string());
+  return value.is_null() ? "-" : escape_controls(to_text(value));
 }
 
 }  // namespace
