@@ -8,6 +8,7 @@ add_library(oncelog_broker STATIC
   ../common/terminal.cc
   apis.cc
   arrivals.cc
+  batched.cc
   broker.cc
   client.cc
   configs.cc

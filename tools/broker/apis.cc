@@ -46,36 +46,36 @@ constexpr Api::Serve kServe = Served<kHandler>::serve;
 
 constexpr std::array kApis{
     //  key  name                     versions, and the first flexible one
-    Api{ 0, "Produce",                 0,  7,  9, kServe<&produce>},
-    Api{ 1, "Fetch",                   4, 11, 12, kServe<&fetch>},
-    Api{ 2, "ListOffsets",             1,  5,  6, kServe<&list_offsets>},
-    Api{ 3, "Metadata",                0,  8,  9, kServe<&metadata>},
-    Api{ 8, "OffsetCommit",            0,  7,  8, kServe<&offset_commit>},
-    Api{ 9, "OffsetFetch",             0,  7,  6, kServe<&offset_fetch>},
-    Api{10, "FindCoordinator",         0,  2,  3, kServe<&find_coordinator>},
-    Api{11, "JoinGroup",               0,  5,  6, kServe<&join_group>},
-    Api{12, "Heartbeat",               0,  3,  4, kServe<&heartbeat>},
-    Api{13, "LeaveGroup",              0,  3,  4, kServe<&leave_group>},
-    Api{14, "SyncGroup",               0,  3,  4, kServe<&sync_group>},
-    Api{15, "DescribeGroups",          0,  5,  5, kServe<&describe_groups>},
-    Api{16, "ListGroups",              0,  4,  3, kServe<&list_groups>},
-    Api{18, "ApiVersions",             0,  3,  3, kServe<&api_versions>},
-    Api{19, "CreateTopics",            0,  4,  5, kServe<&create_topics>},
-    Api{20, "DeleteTopics",            0,  3,  4, kServe<&delete_topics>},
-    Api{21, "DeleteRecords",           0,  1,  2, kServe<&delete_records>},
-    Api{22, "InitProducerId",          0,  4,  2, kServe<&init_producer_id>},
-    Api{23, "OffsetForLeaderEpoch",    0,  3,  4, kServe<&offset_for_leader_epoch>},
-    Api{24, "AddPartitionsToTxn",      0,  3,  3, kServe<&add_partitions_to_txn>},
-    Api{25, "AddOffsetsToTxn",         0,  3,  3, kServe<&add_offsets_to_txn>},
-    Api{26, "EndTxn",                  0,  3,  3, kServe<&end_txn>},
+    Api{ 0, "Produce",                 0, 12,  9, kServe<&produce>},
+    Api{ 1, "Fetch",                   4, 12, 12, kServe<&fetch>},
+    Api{ 2, "ListOffsets",             1,  7,  6, kServe<&list_offsets>},
+    Api{ 3, "Metadata",                0, 13,  9, kServe<&metadata>},
+    Api{ 8, "OffsetCommit",            0,  9,  8, kServe<&offset_commit>},
+    Api{ 9, "OffsetFetch",             0,  9,  6, kServe<&offset_fetch_batch>},
+    Api{10, "FindCoordinator",         0,  6,  3, kServe<&find_coordinator>},
+    Api{11, "JoinGroup",               0,  9,  6, kServe<&join_group>},
+    Api{12, "Heartbeat",               0,  4,  4, kServe<&heartbeat>},
+    Api{13, "LeaveGroup",              0,  5,  4, kServe<&leave_group>},
+    Api{14, "SyncGroup",               0,  5,  4, kServe<&sync_group>},
+    Api{15, "DescribeGroups",          0,  6,  5, kServe<&describe_groups>},
+    Api{16, "ListGroups",              0,  5,  3, kServe<&list_groups>},
+    Api{18, "ApiVersions",             0,  4,  3, kServe<&api_versions>},
+    Api{19, "CreateTopics",            0,  7,  5, kServe<&create_topics>},
+    Api{20, "DeleteTopics",            0,  5,  4, kServe<&delete_topics>},
+    Api{21, "DeleteRecords",           0,  2,  2, kServe<&delete_records>},
+    Api{22, "InitProducerId",          0,  5,  2, kServe<&init_producer_id>},
+    Api{23, "OffsetForLeaderEpoch",    0,  4,  4, kServe<&offset_for_leader_epoch>},
+    Api{24, "AddPartitionsToTxn",      0,  5,  3, kServe<&add_partitions_batch>},
+    Api{25, "AddOffsetsToTxn",         0,  4,  3, kServe<&add_offsets_to_txn>},
+    Api{26, "EndTxn",                  0,  5,  3, kServe<&end_txn>},
     Api{27, "WriteTxnMarkers",         0,  1,  1, kServe<&write_txn_markers>},
-    Api{28, "TxnOffsetCommit",         0,  3,  3, kServe<&txn_offset_commit>},
-    Api{32, "DescribeConfigs",         0,  3,  4, kServe<&describe_configs>},
-    Api{33, "AlterConfigs",            0,  1,  2, kServe<&alter_configs>},
-    Api{37, "CreatePartitions",        0,  1,  2, kServe<&create_partitions>},
+    Api{28, "TxnOffsetCommit",         0,  5,  3, kServe<&txn_offset_commit>},
+    Api{32, "DescribeConfigs",         0,  4,  4, kServe<&describe_configs>},
+    Api{33, "AlterConfigs",            0,  2,  2, kServe<&alter_configs>},
+    Api{37, "CreatePartitions",        0,  3,  2, kServe<&create_partitions>},
     Api{42, "DeleteGroups",            0,  2,  2, kServe<&delete_groups>},
-    Api{44, "IncrementalAlterConfigs", 0,  0,  1, kServe<&change_configs>},
-    Api{60, "DescribeCluster",         0,  0,  0, kServe<&describe_cluster>},
+    Api{44, "IncrementalAlterConfigs", 0,  1,  1, kServe<&change_configs>},
+    Api{60, "DescribeCluster",         0,  2,  0, kServe<&describe_cluster>},
     Api{61, "DescribeProducers",       0,  0,  0, kServe<&describe_producers>},
     Api{65, "DescribeTransactions",    0,  0,  0, kServe<&describe_transactions>},
     Api{66, "ListTransactions",        0,  1,  0, kServe<&list_transactions>},
@@ -99,9 +99,17 @@ ApiVersionsResponse all_versions() {
 }
 
 // NOLINTBEGIN(performance-unnecessary-value-param): every handler has this form.
-void api_versions(Broker&, const RequestContext&, ApiVersionsRequest,
+void api_versions(Broker&, const RequestContext& context, ApiVersionsRequest,
                   Reply<ApiVersionsResponse> reply) {
-  reply(all_versions());
+  constexpr std::int16_t kTransactionVersion = 1;  // KIP-890
+  // Older Java clients fail on a supported range that starts at 0.
+  constexpr std::int16_t kLevelZeroFrom = 4;
+  ApiVersionsResponse response = all_versions();
+  if (context.version >= kLevelZeroFrom)
+    response.supported = {{"transaction.version", 0, kTransactionVersion}};
+  response.finalized = {{"transaction.version", kTransactionVersion, kTransactionVersion}};
+  response.finalized_epoch = 1;
+  reply(std::move(response));
 }
 // NOLINTEND(performance-unnecessary-value-param)
 

@@ -35,6 +35,9 @@ struct RequestHeader {
 };
 void describe(Wire& wire, RequestHeader& it);
 
+/// The `flexible_from` of an API that has no flexible version.
+inline constexpr std::int16_t kNotFlexible = INT16_MAX;
+
 struct Api {
   /// Reads the request and has it answered. False when it cannot be read: `in` says why.
   using Serve = bool (*)(Broker& broker, const RequestContext& context, Wire& in, Wire out,

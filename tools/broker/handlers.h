@@ -5,6 +5,7 @@
 
 #include "tools/broker/protocol/messages/configs.h"
 #include "tools/broker/protocol/messages/fetch.h"
+#include "tools/broker/protocol/messages/group_offsets.h"
 #include "tools/broker/protocol/messages/metadata.h"
 #include "tools/broker/protocol/messages/offsets.h"
 #include "tools/broker/protocol/messages/produce.h"
@@ -69,5 +70,11 @@ void list_transactions(Broker&, const RequestContext&, ListTransactionsRequest,
                        Reply<ListTransactionsResponse>);
 void write_txn_markers(Broker&, const RequestContext&, WriteTxnMarkersRequest,
                        Reply<WriteTxnMarkersResponse>);
+
+// batched.cc
+void offset_fetch_batch(Broker&, const RequestContext&, OffsetFetchBatchRequest,
+                        Reply<OffsetFetchBatchResponse>);
+void add_partitions_batch(Broker&, const RequestContext&, AddPartitionsBatchRequest,
+                          Reply<AddPartitionsBatchResponse>);
 
 }  // namespace oncelog::tools::broker

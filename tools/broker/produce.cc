@@ -108,8 +108,9 @@ void ProduceCall::write(const std::string& topic, const Asked& asked, Answered& 
     return append(*partition->log, asked, 0, answered);
   }
   const BatchHeader& header = batch->header();
-  const TransactionalProducer producer{
-      *request_.transactional_id, {header.producer_id, header.producer_epoch}, 1};
+  const TransactionalProducer producer{*request_.transactional_id,
+                                       {header.producer_id, header.producer_epoch},
+                                       context_.version >= 12 ? 2 : 1};
   broker_.coordinator().begin_write(
       producer, partition->name, header.base_sequence,
       on_loop<Result<VerificationToken>>(

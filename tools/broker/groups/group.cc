@@ -102,6 +102,9 @@ Group::Member* Group::find_instance(const std::string& instance) {
 
 void Group::sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse>& reply) {
   KafkaError error = check_member(request.member, request.instance, request.generation);
+  const bool same_protocol = request.protocol_type.value_or(protocol_type_) == protocol_type_ &&
+                             request.protocol.value_or(protocol_) == protocol_;
+  if (error == KafkaError::kNone && !same_protocol) error = KafkaError::kInconsistentGroupProtocol;
   if (error == KafkaError::kNone && state_ == GroupState::kPreparing)
     error = KafkaError::kRebalanceInProgress;
   if (error != KafkaError::kNone) {
@@ -242,7 +245,7 @@ void Group::answer_join(Member& member, JoinGroupResponse response) {
 void Group::answer_sync(Member& member, KafkaError error) {
   if (!member.syncing) return;
   SyncGroupResponse response{error, {}};
-  if (error == KafkaError::kNone) response.assignment = member.assignment;
+  if (error == KafkaError::kNone) response = {error, member.assignment, protocol_type_, protocol_};
   world_.loop.post([reply = std::exchange(member.syncing, nullptr),
                     response = std::move(response)] { reply(response); });
   keep_alive(member);

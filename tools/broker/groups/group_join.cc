@@ -11,6 +11,7 @@ namespace {
 /// From this version of JoinGroup on a new member gets its id first and joins with it: when the
 /// answer is lost, no member stays behind that nobody is.
 constexpr std::int16_t kIdFirstVersion = 4;
+constexpr std::int16_t kSkipAssignmentVersion = 9;
 /// Members say how long others wait for them, and may say 0. While nobody is there, nobody waits.
 constexpr std::int32_t kAbsentWaitMsMin = 1'000;
 
@@ -126,11 +127,16 @@ void Group::replace_static(const std::string& old_id, const RequestContext& cont
 
   wait_for_join(member, context, request, reply);
   if (state_ != GroupState::kStable || choose_protocol() != protocol_) return rebalance();
-  // Nothing changes for the others. It is answered as one who follows, also when it leads: else it
-  // would share the work, and nobody would be told.
+  // A stable group would not distribute a new assignment. A returning leader must still learn the
+  // subscriptions, because it watches their topics for new partitions (KIP-814). Clients that
+  // cannot skip the assignment are treated as followers.
   JoinGroupResponse response = generation_for(member);
-  response.leader = old_leader;
-  response.members.clear();
+  if (context.version >= kSkipAssignmentVersion) {
+    response.skip_assignment = leader_ == id;
+  } else {
+    response.leader = old_leader;
+    response.members.clear();
+  }
   world_.store(metadata(), [self = weak_from_this(), id, response](const Status& stored) mutable {
     const std::shared_ptr<Group> group = self.lock();
     // A rebalance that began meanwhile answers it.
@@ -279,6 +285,7 @@ JoinGroupResponse Group::generation_for(const Member& member) const {
   JoinGroupResponse response;
   response.generation = generation_;
   response.protocol = protocol_;
+  response.protocol_type = protocol_type_;
   response.leader = leader_;
   response.member = member.id;
   if (member.id != leader_) return response;

@@ -18,6 +18,8 @@ enum class KafkaError : std::int16_t {
   kLeaderNotAvailable = 5,
   kNotLeaderOrFollower = 6,
   kRequestTimedOut = 7,
+  kMessageTooLarge = 10,
+  kOffsetMetadataTooLarge = 12,
   kCoordinatorLoadInProgress = 14,
   kCoordinatorNotAvailable = 15,
   kNotCoordinator = 16,
@@ -30,6 +32,7 @@ enum class KafkaError : std::int16_t {
   kUnknownMemberId = 25,
   kInvalidSessionTimeout = 26,
   kRebalanceInProgress = 27,
+  kInvalidTimestamp = 32,
   kUnsupportedVersion = 35,
   kTopicAlreadyExists = 36,
   kInvalidPartitions = 37,
@@ -53,9 +56,15 @@ enum class KafkaError : std::int16_t {
   kMemberIdRequired = 79,
   kGroupMaxSizeReached = 81,
   kFencedInstanceId = 82,
+  kGroupSubscribedToTopic = 86,
+  kInvalidRecord = 87,
   kUnstableOffsetCommit = 88,
   kProducerFenced = 90,
+  kUnknownTopicId = 100,
   kTransactionalIdNotFound = 105,
+  kMismatchedEndpointType = 114,
+  kUnsupportedEndpointType = 115,
+  kTransactionAbortable = 120,
 };
 
 inline KafkaError error_of(const Error& error) {

@@ -8,8 +8,8 @@ namespace {
 
 constexpr int kVarintBytesMax = 5;
 constexpr std::uint32_t kTagsMax = 1000;
-/// What a length of 16 bits can tell.
-constexpr std::size_t kPlainStringBytesMax = 32'767;
+/// Kafka applies this limit to flexible versions too. Names are stored with 16-bit lengths.
+constexpr std::size_t kWireStringBytesMax = 32'767;
 
 std::size_t bytes_of(const std::vector<FileRange>& files) {
   std::size_t sum = 0;
@@ -133,22 +133,34 @@ void Wire::text(std::string& value, std::optional<std::size_t> size) {
                  [](std::byte byte) { return static_cast<char>(byte); });
 }
 
-/// Of a string. Only messages may be longer than a field can say: names once came in such a field.
-std::size_t Wire::size_of(const std::string& value) const {
-  return format_.flexible ? value.size() : std::min(value.size(), kPlainStringBytesMax);
+void Wire::uuid(TopicId& value) {
+  for (std::uint8_t& byte : value)
+    integer(byte);
+}
+
+std::optional<std::size_t> Wire::string_length(const std::string* value) {
+  std::optional<std::size_t> size;
+  if (value != nullptr) size = std::min(value->size(), kWireStringBytesMax);
+  size = length(size, sizeof(std::int16_t));
+  if (size.value_or(0) > kWireStringBytesMax) fail("string exceeds 32767 bytes");
+  return size;
 }
 
 void Wire::string(std::string& value) {
-  const auto size = length(size_of(value), sizeof(std::int16_t));
+  const auto size = string_length(&value);
   if (!size) fail("non-nullable string is null");
   text(value, size);
 }
 
 void Wire::nullable_string(std::optional<std::string>& value) {
-  const auto size =
-      length(value ? std::optional(size_of(*value)) : std::nullopt, sizeof(std::int16_t));
+  const auto size = string_length(value ? &*value : nullptr);
   if (reading_) value = size ? std::optional(std::string()) : std::nullopt;
   if (value) text(*value, size);
+}
+
+void Wire::string_or_null(std::string& value, std::int16_t nullable_from) {
+  if (version() < nullable_from) return string(value);
+  text(value, string_length(value.empty() ? nullptr : &value));
 }
 
 void Wire::bytes(std::string& value) {
@@ -166,17 +178,28 @@ void Wire::records(RecordSet& value) {
     out_.files.push_back({out_.bytes.size(), range});
 }
 
-void Wire::tags() {
-  if (!format_.flexible) return;
-  if (!reading_) {
-    write_varint(0);
-    return;
+void Wire::write_tags(std::initializer_list<TaggedField> known) {
+  write_varint(static_cast<std::uint32_t>(std::ranges::count(known, true, &TaggedField::present)));
+  for (const TaggedField& field : known) {
+    if (!field.present) continue;
+    Wire value(format_);
+    field.describe_value(value);
+    write_varint(field.tag);
+    write_varint(static_cast<std::uint32_t>(value.out_.bytes.size()));
+    append(value.out_.bytes);
   }
+}
+
+void Wire::tags(std::initializer_list<TaggedField> known) {
+  if (!format_.flexible) return;
+  if (!reading_) return write_tags(known);
   const std::uint32_t present = read_varint();
   if (present > kTagsMax) fail("too many tagged fields");
   for (std::uint32_t i = 0; i < present && ok(); ++i) {
-    read_varint();  // which field
-    take_bytes(read_varint());
+    const auto* const field = std::ranges::find(known, read_varint(), &TaggedField::tag);
+    Wire value(take_bytes(read_varint()), format_);
+    if (field != known.end()) field->describe_value(value);
+    if (!value.ok()) fail(value.fault());
   }
 }
 

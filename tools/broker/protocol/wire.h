@@ -12,8 +12,11 @@
 // tagged fields.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <initializer_list>
 #include <optional>
 #include <span>
 #include <string>
@@ -26,6 +29,9 @@
 #include "tools/broker/protocol/errors.h"
 
 namespace oncelog::tools::broker {
+
+/// A topic's UUID. All zeros means that there is none.
+using TopicId = std::array<std::uint8_t, 16>;
 
 /// The record batches of one partition. Read: a part of the message's bytes, which it borrows.
 /// Written: those bytes, or ranges of files that the kernel sends by itself.
@@ -81,9 +87,12 @@ class Wire {
   void int32(std::int32_t& value) { integer(value); }
   void int64(std::int64_t& value) { integer(value); }
   void error(KafkaError& value);
-  /// Cut when it is longer than its length can say.
+  void uuid(TopicId& value);
+  /// Strings hold at most 32,767 bytes. A writer truncates a longer one, and a reader fails.
   void string(std::string& value);
   void nullable_string(std::optional<std::string>& value);
+  /// A string that is nullable from version `nullable_from` on, where empty represents null.
+  void string_or_null(std::string& value, std::int16_t nullable_from);
   /// Bytes that the broker keeps for clients; null is read as empty.
   void bytes(std::string& value);
   /// Null is read as empty.
@@ -105,8 +114,14 @@ class Wire {
     if (items) elements(*items, present.value_or(0), [](Wire& w, T& item) { describe(w, item); });
   }
 
-  /// The end of a struct: tagged fields, of which we know none. Nothing in versions without them.
-  void tags();
+  struct TaggedField {
+    std::uint32_t tag = 0;
+    bool present = false;  ///< whether a writer includes the field
+    std::function<void(Wire&)> describe_value;
+  };
+  /// The tagged fields that end each struct in flexible versions. `known` is sorted by tag. A
+  /// reader skips other tags.
+  void tags(std::initializer_list<TaggedField> known = {});
 
   /// Reading: everything so far was there. Always true of a writer.
   bool ok() const { return fault_ == nullptr; }
@@ -149,7 +164,8 @@ class Wire {
   std::optional<std::size_t> count(std::optional<std::size_t> value);
   std::span<std::byte> take_bytes(std::size_t size);
   void append(std::span<const std::byte> bytes);
-  std::size_t size_of(const std::string& value) const;
+  std::optional<std::size_t> string_length(const std::string* value);
+  void write_tags(std::initializer_list<TaggedField> known);
   void text(std::string& value, std::optional<std::size_t> size);
   void fail(const char* why);
 
@@ -160,6 +176,12 @@ class Wire {
   const char* fault_ = nullptr;
   Encoded out_;
 };
+
+/// The element of an array that was a single value in earlier versions of its message.
+template <class T>
+T& sole_element(std::vector<T>& items) {
+  return items.empty() ? items.emplace_back() : items.front();
+}
 
 /// The field in which a broker says for how long it holds a client back: never, here.
 inline void describe_throttle(Wire& wire) {

@@ -13,6 +13,7 @@ template <class Partition>
 struct ByTopic {
   std::string topic;
   std::vector<Partition> partitions;
+  TopicId id = {};  ///< replaces the name in Fetch, from version 13
 };
 template <class Partition>
 void describe(Wire& wire, ByTopic<Partition>& it) {
@@ -30,6 +31,7 @@ auto answer_each(const std::vector<ByTopic<Partition>>& topics, const Answer& an
   for (const ByTopic<Partition>& topic : topics) {
     ByTopic<Answered>& same = answers.emplace_back();
     same.topic = topic.topic;
+    same.id = topic.id;
     same.partitions.reserve(topic.partitions.size());
     for (const Partition& partition : topic.partitions)
       same.partitions.push_back(answer(topic.topic, partition));

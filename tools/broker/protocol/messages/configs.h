@@ -30,11 +30,13 @@ inline void describe(Wire& wire, DescribeConfigsRequest::Resource& it) {
   wire.int8(it.type);
   wire.string(it.name);
   wire.nullable_array(it.keys);
+  wire.tags();
 }
 inline void describe(Wire& wire, DescribeConfigsRequest& it) {
   wire.array(it.resources);
   if (wire.version() >= 1) wire.boolean(it.synonyms);
   if (wire.version() >= 3) wire.boolean(it.documentation);
+  wire.tags();
 }
 
 struct DescribeConfigsResponse {
@@ -67,6 +69,7 @@ inline void describe(Wire& wire, DescribeConfigsResponse::Synonym& it) {
   wire.string(it.name);
   wire.nullable_string(it.value);
   wire.int8(it.source);
+  wire.tags();
 }
 inline void describe(Wire& wire, DescribeConfigsResponse::Config& it) {
   wire.string(it.name);
@@ -80,6 +83,7 @@ inline void describe(Wire& wire, DescribeConfigsResponse::Config& it) {
     wire.int8(it.type);
     wire.nullable_string(it.documentation);
   }
+  wire.tags();
 }
 inline void describe(Wire& wire, DescribeConfigsResponse::Result& it) {
   wire.error(it.error);
@@ -87,10 +91,12 @@ inline void describe(Wire& wire, DescribeConfigsResponse::Result& it) {
   wire.int8(it.type);
   wire.string(it.name);
   wire.array(it.configs);
+  wire.tags();
 }
 inline void describe(Wire& wire, DescribeConfigsResponse& it) {
   describe_throttle(wire);
   wire.array(it.results);
+  wire.tags();
 }
 
 /// AlterConfigs replaces all that is set for a resource.
@@ -107,10 +113,12 @@ inline void describe(Wire& wire, AlterConfigsRequest::Resource& it) {
   wire.int8(it.type);
   wire.string(it.name);
   wire.array(it.configs);
+  wire.tags();
 }
 inline void describe(Wire& wire, AlterConfigsRequest& it) {
   wire.array(it.resources);
   wire.boolean(it.validate_only);
+  wire.tags();
 }
 
 /// IncrementalAlterConfigs changes what it names.
@@ -133,15 +141,18 @@ inline void describe(Wire& wire, ChangeConfigsRequest::Change& it) {
   wire.string(it.name);
   wire.int8(it.operation);
   wire.nullable_string(it.value);
+  wire.tags();
 }
 inline void describe(Wire& wire, ChangeConfigsRequest::Resource& it) {
   wire.int8(it.type);
   wire.string(it.name);
   wire.array(it.changes);
+  wire.tags();
 }
 inline void describe(Wire& wire, ChangeConfigsRequest& it) {
   wire.array(it.resources);
   wire.boolean(it.validate_only);
+  wire.tags();
 }
 
 /// Of both.
@@ -159,10 +170,12 @@ inline void describe(Wire& wire, AlterConfigsResponse::Result& it) {
   wire.nullable_string(it.message);
   wire.int8(it.type);
   wire.string(it.name);
+  wire.tags();
 }
 inline void describe(Wire& wire, AlterConfigsResponse& it) {
   describe_throttle(wire);
   wire.array(it.results);
+  wire.tags();
 }
 
 }  // namespace oncelog::tools::broker

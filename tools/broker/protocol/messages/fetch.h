@@ -10,9 +10,22 @@
 #include "oncelog/types.h"
 
 #include "tools/broker/protocol/messages/by_topic.h"
+#include "tools/broker/protocol/messages/metadata.h"
 #include "tools/broker/protocol/wire.h"
 
 namespace oncelog::tools::broker {
+
+inline constexpr std::int16_t kFetchByTopicIdFrom = 13;
+
+template <class Partition>
+void describe_fetch_topics(Wire& wire, std::vector<ByTopic<Partition>>& topics) {
+  if (wire.version() < kFetchByTopicIdFrom) return wire.array(topics);
+  wire.array(topics, [](Wire& fields, ByTopic<Partition>& topic) {
+    fields.uuid(topic.id);
+    fields.array(topic.partitions);
+    fields.tags();
+  });
+}
 
 struct FetchPartitionsRequest {
   struct Partition {
@@ -21,6 +34,7 @@ struct FetchPartitionsRequest {
     Offset offset = 0;
     Offset follower_log_start = kNoOffset;
     std::int32_t bytes_max = 0;
+    LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  ///< of the batch before `offset`
   };
   std::int32_t replica = -1;  ///< -1: a consumer
   std::int32_t wait_ms_max = 0;
@@ -37,11 +51,13 @@ inline void describe(Wire& wire, FetchPartitionsRequest::Partition& it) {
   wire.int32(it.partition);
   if (wire.version() >= 9) wire.int32(it.current_leader_epoch);
   wire.int64(it.offset);
+  if (wire.version() >= 12) wire.int32(it.last_fetched_epoch);
   if (wire.version() >= 5) wire.int64(it.follower_log_start);
   wire.int32(it.bytes_max);
+  wire.tags();
 }
 inline void describe(Wire& wire, FetchPartitionsRequest& it) {
-  wire.int32(it.replica);
+  if (wire.version() <= 14) wire.int32(it.replica);
   wire.int32(it.wait_ms_max);
   wire.int32(it.bytes_min);
   if (wire.version() >= 3) wire.int32(it.bytes_max);
@@ -50,9 +66,10 @@ inline void describe(Wire& wire, FetchPartitionsRequest& it) {
     wire.int32(it.session);
     wire.int32(it.session_epoch);
   }
-  wire.array(it.topics);
-  if (wire.version() >= 7) wire.array(it.forgotten);
+  describe_fetch_topics(wire, it.topics);
+  if (wire.version() >= 7) describe_fetch_topics(wire, it.forgotten);
   if (wire.version() >= 11) wire.string(it.rack);
+  wire.tags();
 }
 
 struct FetchPartitionsResponse {
@@ -69,14 +86,22 @@ struct FetchPartitionsResponse {
     std::optional<std::vector<Aborted>> aborted;  ///< null unless committed records were asked for
     std::int32_t preferred_replica = -1;
     RecordSet records;
+    /// The last epoch that the client's log shares with this one, and its end, if they diverge.
+    LeaderEpoch diverging_epoch = kNoLeaderEpoch;
+    Offset diverging_end = kNoOffset;
+    /// The current leader, if the client's leader epoch is stale (KIP-951).
+    std::int32_t leader = -1;
+    LeaderEpoch leader_epoch = kNoLeaderEpoch;
   };
   KafkaError error = KafkaError::kNone;
   std::int32_t session = 0;
   std::vector<ByTopic<Partition>> topics;
+  std::vector<BrokerNode> leaders = {};  ///< the endpoints of the leaders that partitions name
 };
 inline void describe(Wire& wire, FetchPartitionsResponse::Aborted& it) {
   wire.int64(it.producer);
   wire.int64(it.first_offset);
+  wire.tags();
 }
 inline void describe(Wire& wire, FetchPartitionsResponse::Partition& it) {
   wire.int32(it.partition);
@@ -87,6 +112,17 @@ inline void describe(Wire& wire, FetchPartitionsResponse::Partition& it) {
   if (wire.version() >= 4) wire.nullable_array(it.aborted);
   if (wire.version() >= 11) wire.int32(it.preferred_replica);
   wire.records(it.records);
+  const auto diverging = [&](Wire& fields) {
+    fields.int32(it.diverging_epoch);
+    fields.int64(it.diverging_end);
+    fields.tags();
+  };
+  const auto leader = [&](Wire& fields) {
+    fields.int32(it.leader);
+    fields.int32(it.leader_epoch);
+    fields.tags();
+  };
+  wire.tags({{0, it.diverging_end != kNoOffset, diverging}, {1, it.leader >= 0, leader}});
 }
 inline void describe(Wire& wire, FetchPartitionsResponse& it) {
   if (wire.version() >= 1) describe_throttle(wire);
@@ -94,7 +130,9 @@ inline void describe(Wire& wire, FetchPartitionsResponse& it) {
     wire.error(it.error);
     wire.int32(it.session);
   }
-  wire.array(it.topics);
+  describe_fetch_topics(wire, it.topics);
+  wire.tags(
+      {{0, wire.version() >= 16 && !it.leaders.empty(), [&](Wire& w) { w.array(it.leaders); }}});
 }
 
 }  // namespace oncelog::tools::broker

@@ -2,38 +2,58 @@
 #pragma once
 
 #include <cstdint>
-#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "tools/broker/protocol/operations.h"
 #include "tools/broker/protocol/wire.h"
 
 namespace oncelog::tools::broker {
 
 struct FindCoordinatorRequest {
-  std::string key;
-  std::int8_t key_type = 0;  ///< 0: a group, 1: a transactional id
+  std::vector<std::string> keys;  ///< exactly one before version 4
+  std::int8_t key_type = 0;       ///< 0: a group, 1: a transactional id, 2: a share partition
 };
 inline void describe(Wire& wire, FindCoordinatorRequest& it) {
-  wire.string(it.key);
+  if (wire.version() <= 3) wire.string(sole_element(it.keys));
   if (wire.version() >= 1) wire.int8(it.key_type);
+  if (wire.version() >= 4) wire.array(it.keys);
+  wire.tags();
 }
 
 struct FindCoordinatorResponse {
-  KafkaError error = KafkaError::kNone;
-  std::optional<std::string> message;
-  std::int32_t node = -1;
-  std::string host;
-  std::int32_t port = -1;
+  struct Coordinator {
+    std::string key;
+    KafkaError error = KafkaError::kNone;
+    std::optional<std::string> message;
+    std::int32_t node = -1;
+    std::string host;
+    std::int32_t port = -1;
+  };
+  std::vector<Coordinator> coordinators;  ///< exactly one before version 4
 };
-inline void describe(Wire& wire, FindCoordinatorResponse& it) {
-  if (wire.version() >= 1) describe_throttle(wire);
-  wire.error(it.error);
-  if (wire.version() >= 1) wire.nullable_string(it.message);
+inline void describe(Wire& wire, FindCoordinatorResponse::Coordinator& it) {
+  if (wire.version() >= 4) {
+    wire.string(it.key);
+  } else {
+    wire.error(it.error);
+    if (wire.version() >= 1) wire.nullable_string(it.message);
+  }
   wire.int32(it.node);
   wire.string(it.host);
   wire.int32(it.port);
+  if (wire.version() >= 4) {
+    wire.error(it.error);
+    wire.nullable_string(it.message);
+  }
+  wire.tags();
+}
+inline void describe(Wire& wire, FindCoordinatorResponse& it) {
+  if (wire.version() >= 1) describe_throttle(wire);
+  if (wire.version() <= 3) return describe(wire, sole_element(it.coordinators));
+  wire.array(it.coordinators);
+  wire.tags();
 }
 
 struct DescribeGroupsRequest {
@@ -62,8 +82,8 @@ struct DescribeGroupsResponse {
     std::string protocol_type;
     std::string protocol;
     std::vector<Member> members;
-    /// What the client may do with it is not known: nothing is refused.
-    std::int32_t operations = std::numeric_limits<std::int32_t>::min();
+    std::int32_t operations = kOperationsOmitted;
+    std::optional<std::string> message = {};
   };
   std::vector<Group> groups;
 };
@@ -78,6 +98,7 @@ inline void describe(Wire& wire, DescribeGroupsResponse::Member& it) {
 }
 inline void describe(Wire& wire, DescribeGroupsResponse::Group& it) {
   wire.error(it.error);
+  if (wire.version() >= 6) wire.nullable_string(it.message);
   wire.string(it.name);
   wire.string(it.state);
   wire.string(it.protocol_type);
@@ -93,10 +114,12 @@ inline void describe(Wire& wire, DescribeGroupsResponse& it) {
 }
 
 struct ListGroupsRequest {
-  std::vector<std::string> states;  ///< empty: all
+  std::vector<std::string> states;      ///< empty: all
+  std::vector<std::string> types = {};  ///< empty: all
 };
 inline void describe(Wire& wire, ListGroupsRequest& it) {
   if (wire.version() >= 4) wire.array(it.states);
+  if (wire.version() >= 5) wire.array(it.types);
   wire.tags();
 }
 
@@ -105,6 +128,7 @@ struct ListGroupsResponse {
     std::string name;
     std::string protocol_type;
     std::string state;
+    std::string type = "classic";
   };
   KafkaError error = KafkaError::kNone;
   std::vector<Group> groups;
@@ -113,6 +137,7 @@ inline void describe(Wire& wire, ListGroupsResponse::Group& it) {
   wire.string(it.name);
   wire.string(it.protocol_type);
   if (wire.version() >= 4) wire.string(it.state);
+  if (wire.version() >= 5) wire.string(it.type);
   wire.tags();
 }
 inline void describe(Wire& wire, ListGroupsResponse& it) {

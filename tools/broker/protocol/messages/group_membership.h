@@ -19,6 +19,7 @@ struct GroupProtocol {
 inline void describe(Wire& wire, GroupProtocol& it) {
   wire.string(it.name);
   wire.bytes(it.metadata);
+  wire.tags();
 }
 
 struct JoinGroupRequest {
@@ -29,6 +30,7 @@ struct JoinGroupRequest {
   std::optional<std::string> instance = {};  ///< of a static member
   std::string protocol_type;
   std::vector<GroupProtocol> protocols;  ///< the preferred one first
+  std::optional<std::string> reason = {};
 };
 inline void describe(Wire& wire, JoinGroupRequest& it) {
   wire.string(it.group);
@@ -38,6 +40,8 @@ inline void describe(Wire& wire, JoinGroupRequest& it) {
   if (wire.version() >= 5) wire.nullable_string(it.instance);
   wire.string(it.protocol_type);
   wire.array(it.protocols);
+  if (wire.version() >= 8) wire.nullable_string(it.reason);
+  wire.tags();
 }
 
 struct JoinGroupResponse {
@@ -52,20 +56,26 @@ struct JoinGroupResponse {
   std::string leader;
   std::string member;
   std::vector<Member> members;  ///< only the leader is told
+  std::optional<std::string> protocol_type = {};
+  bool skip_assignment = false;  ///< the leader must keep the current assignment (KIP-814)
 };
 inline void describe(Wire& wire, JoinGroupResponse::Member& it) {
   wire.string(it.id);
   if (wire.version() >= 5) wire.nullable_string(it.instance);
   wire.bytes(it.metadata);
+  wire.tags();
 }
 inline void describe(Wire& wire, JoinGroupResponse& it) {
   if (wire.version() >= 2) describe_throttle(wire);
   wire.error(it.error);
   wire.int32(it.generation);
-  wire.string(it.protocol);
+  if (wire.version() >= 7) wire.nullable_string(it.protocol_type);
+  wire.string_or_null(it.protocol, 7);
   wire.string(it.leader);
+  if (wire.version() >= 9) wire.boolean(it.skip_assignment);
   wire.string(it.member);
   wire.array(it.members);
+  wire.tags();
 }
 
 struct SyncGroupRequest {
@@ -78,27 +88,42 @@ struct SyncGroupRequest {
   std::string member;
   std::optional<std::string> instance = {};
   std::vector<Assignment> assignments = {};  ///< only the leader has any
+  std::optional<std::string> protocol_type = {};
+  std::optional<std::string> protocol = {};
 };
 inline void describe(Wire& wire, SyncGroupRequest::Assignment& it) {
   wire.string(it.member);
   wire.bytes(it.assignment);
+  wire.tags();
 }
 inline void describe(Wire& wire, SyncGroupRequest& it) {
   wire.string(it.group);
   wire.int32(it.generation);
   wire.string(it.member);
   if (wire.version() >= 3) wire.nullable_string(it.instance);
+  if (wire.version() >= 5) {
+    wire.nullable_string(it.protocol_type);
+    wire.nullable_string(it.protocol);
+  }
   wire.array(it.assignments);
+  wire.tags();
 }
 
 struct SyncGroupResponse {
   KafkaError error = KafkaError::kNone;
   std::string assignment;
+  std::optional<std::string> protocol_type = {};
+  std::optional<std::string> protocol = {};
 };
 inline void describe(Wire& wire, SyncGroupResponse& it) {
   if (wire.version() >= 1) describe_throttle(wire);
   wire.error(it.error);
+  if (wire.version() >= 5) {
+    wire.nullable_string(it.protocol_type);
+    wire.nullable_string(it.protocol);
+  }
   wire.bytes(it.assignment);
+  wire.tags();
 }
 
 struct HeartbeatRequest {
@@ -112,6 +137,7 @@ inline void describe(Wire& wire, HeartbeatRequest& it) {
   wire.int32(it.generation);
   wire.string(it.member);
   if (wire.version() >= 3) wire.nullable_string(it.instance);
+  wire.tags();
 }
 
 struct HeartbeatResponse {
@@ -120,12 +146,14 @@ struct HeartbeatResponse {
 inline void describe(Wire& wire, HeartbeatResponse& it) {
   if (wire.version() >= 1) describe_throttle(wire);
   wire.error(it.error);
+  wire.tags();
 }
 
 struct LeaveGroupRequest {
   struct Member {
     std::string id;  ///< may be empty with an instance
     std::optional<std::string> instance;
+    std::optional<std::string> reason = {};
   };
   std::string group;
   std::vector<Member> members;  ///< one before version 3
@@ -133,15 +161,17 @@ struct LeaveGroupRequest {
 inline void describe(Wire& wire, LeaveGroupRequest::Member& it) {
   wire.string(it.id);
   if (wire.version() >= 3) wire.nullable_string(it.instance);
+  if (wire.version() >= 5) wire.nullable_string(it.reason);
+  wire.tags();
 }
 inline void describe(Wire& wire, LeaveGroupRequest& it) {
   wire.string(it.group);
   if (wire.version() >= 3) {
     wire.array(it.members);
   } else {
-    it.members.resize(1);
-    describe(wire, it.members.front());
+    describe(wire, sole_element(it.members));
   }
+  wire.tags();
 }
 
 struct LeaveGroupResponse {
@@ -157,11 +187,13 @@ inline void describe(Wire& wire, LeaveGroupResponse::Member& it) {
   wire.string(it.id);
   wire.nullable_string(it.instance);
   wire.error(it.error);
+  wire.tags();
 }
 inline void describe(Wire& wire, LeaveGroupResponse& it) {
   if (wire.version() >= 1) describe_throttle(wire);
   wire.error(it.error);
   if (wire.version() >= 3) wire.array(it.members);
+  wire.tags();
 }
 
 }  // namespace oncelog::tools::broker

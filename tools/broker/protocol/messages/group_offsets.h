@@ -1,4 +1,4 @@
-// OffsetCommit, TxnOffsetCommit, OffsetFetch: up to where a group has read.
+// OffsetCommit, TxnOffsetCommit, OffsetFetch, OffsetDelete: up to where a group has read.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 
 #include "oncelog/types.h"
 
+#include "tools/broker/protocol/messages/by_topic.h"
 #include "tools/broker/protocol/wire.h"
 
 namespace oncelog::tools::broker {
@@ -54,8 +55,11 @@ inline void describe(Wire& wire, OffsetCommitRequest& it) {
       std::int64_t commit_ms = -1;  // version 1 lets the client say; our clock counts
       if (fields.version() == 1) fields.int64(commit_ms);
       fields.nullable_string(partition.metadata);
+      fields.tags();
     });
+    in_topic.tags();
   });
+  wire.tags();
 }
 
 /// The answer to both kinds of commits.
@@ -85,6 +89,7 @@ struct OffsetCommitResponse : CommitAnswers {};
 inline void describe(Wire& wire, OffsetCommitResponse& it) {
   if (wire.version() >= 3) describe_throttle(wire);
   wire.array(it.topics);
+  wire.tags();
 }
 
 struct TxnOffsetCommitRequest {
@@ -134,6 +139,8 @@ struct OffsetFetchRequest {
   std::string group;
   std::optional<std::vector<Topic>> topics;  ///< null: every partition that has an offset
   bool stable = false;                       ///< none while a transaction has newer ones
+  std::optional<std::string> member = {};    ///< used only by KIP-848 groups
+  std::int32_t member_epoch = -1;            ///< likewise
 };
 inline void describe(Wire& wire, OffsetFetchRequest::Topic& it) {
   wire.string(it.name);
@@ -161,6 +168,7 @@ struct OffsetFetchResponse {
   };
   std::vector<Topic> topics;
   KafkaError error = KafkaError::kNone;  ///< of the group; before version 2 partitions say it
+  std::string group = {};
 };
 inline void describe(Wire& wire, OffsetFetchResponse::Partition& it) {
   wire.int32(it.partition);
@@ -180,6 +188,61 @@ inline void describe(Wire& wire, OffsetFetchResponse& it) {
   wire.array(it.topics);
   if (wire.version() >= 2) wire.error(it.error);
   wire.tags();
+}
+
+/// OffsetFetch in any version. Before version 8 it has exactly one group.
+struct OffsetFetchBatchRequest {
+  std::vector<OffsetFetchRequest> groups;  ///< all with the same `stable`
+};
+inline void describe(Wire& wire, OffsetFetchBatchRequest& it) {
+  if (wire.version() <= 7) return describe(wire, sole_element(it.groups));
+  wire.array(it.groups, [](Wire& fields, OffsetFetchRequest& group) {
+    fields.string(group.group);
+    if (fields.version() >= 9) {
+      fields.nullable_string(group.member);
+      fields.int32(group.member_epoch);
+    }
+    fields.nullable_array(group.topics);
+    fields.tags();
+  });
+  bool stable = !it.groups.empty() && it.groups.front().stable;
+  wire.boolean(stable);
+  for (OffsetFetchRequest& group : it.groups)
+    group.stable = stable;
+  wire.tags();
+}
+
+struct OffsetFetchBatchResponse {
+  std::vector<OffsetFetchResponse> groups;
+};
+inline void describe(Wire& wire, OffsetFetchBatchResponse& it) {
+  if (wire.version() <= 7) return describe(wire, sole_element(it.groups));
+  describe_throttle(wire);
+  wire.array(it.groups, [](Wire& fields, OffsetFetchResponse& group) {
+    fields.string(group.group);
+    fields.array(group.topics);
+    fields.error(group.error);
+    fields.tags();
+  });
+  wire.tags();
+}
+
+struct OffsetDeleteRequest {
+  std::string group;
+  std::vector<ByTopic<std::int32_t>> topics;
+};
+inline void describe(Wire& wire, OffsetDeleteRequest& it) {
+  wire.string(it.group);
+  wire.array(it.topics);
+}
+
+struct OffsetDeleteResponse : CommitAnswers {
+  KafkaError error = KafkaError::kNone;
+};
+inline void describe(Wire& wire, OffsetDeleteResponse& it) {
+  wire.error(it.error);
+  describe_throttle(wire);
+  wire.array(it.topics);
 }
 
 }  // namespace oncelog::tools::broker

@@ -37,21 +37,36 @@ inline void describe(Wire& wire, ProduceRequest& it) {
 }
 
 struct ProduceResponse {
+  struct RecordError {
+    std::int32_t index = 0;  ///< of the record in its batch
+    std::optional<std::string> message;
+  };
   struct Partition {
     std::int32_t partition = 0;
     KafkaError error = KafkaError::kNone;
     Offset base_offset = kNoOffset;
     TimestampMs log_append_time = kNoTimestamp;
     Offset log_start = kNoOffset;
+    std::vector<RecordError> record_errors = {};
+    std::optional<std::string> message = {};
   };
   std::vector<ByTopic<Partition>> topics;
 };
+inline void describe(Wire& wire, ProduceResponse::RecordError& it) {
+  wire.int32(it.index);
+  wire.nullable_string(it.message);
+  wire.tags();
+}
 inline void describe(Wire& wire, ProduceResponse::Partition& it) {
   wire.int32(it.partition);
   wire.error(it.error);
   wire.int64(it.base_offset);
   if (wire.version() >= 2) wire.int64(it.log_append_time);
   if (wire.version() >= 5) wire.int64(it.log_start);
+  if (wire.version() >= 8) {
+    wire.array(it.record_errors);
+    wire.nullable_string(it.message);
+  }
   wire.tags();
 }
 inline void describe(Wire& wire, ProduceResponse& it) {

@@ -46,10 +46,12 @@ struct AddPartitionsToTxnRequest {
   std::string transactional_id;
   ProducerIdentity producer;
   std::vector<ByTopic<std::int32_t>> topics;
+  bool verify_only = false;  ///< check that the partitions are in the transaction; add none
 };
 inline void describe(Wire& wire, AddPartitionsToTxnRequest& it) {
   wire.string(it.transactional_id);
   describe(wire, it.producer);
+  if (wire.version() >= 4) wire.boolean(it.verify_only);
   wire.array(it.topics);
   wire.tags();
 }
@@ -60,6 +62,7 @@ struct AddPartitionsToTxnResponse {
     KafkaError error = KafkaError::kNone;
   };
   std::vector<ByTopic<Partition>> topics;
+  std::string transactional_id = {};
 };
 inline void describe(Wire& wire, AddPartitionsToTxnResponse::Partition& it) {
   wire.int32(it.partition);
@@ -67,8 +70,31 @@ inline void describe(Wire& wire, AddPartitionsToTxnResponse::Partition& it) {
   wire.tags();
 }
 inline void describe(Wire& wire, AddPartitionsToTxnResponse& it) {
-  describe_throttle(wire);
+  if (wire.version() <= 3) describe_throttle(wire);
+  if (wire.version() >= 4) wire.string(it.transactional_id);
   wire.array(it.topics);
+  wire.tags();
+}
+
+/// AddPartitionsToTxn in any version. Before version 4 it has exactly one transaction.
+struct AddPartitionsBatchRequest {
+  std::vector<AddPartitionsToTxnRequest> transactions;
+};
+inline void describe(Wire& wire, AddPartitionsBatchRequest& it) {
+  if (wire.version() <= 3) return describe(wire, sole_element(it.transactions));
+  wire.array(it.transactions);
+  wire.tags();
+}
+
+struct AddPartitionsBatchResponse {
+  std::vector<AddPartitionsToTxnResponse> transactions;
+  KafkaError error = KafkaError::kNone;
+};
+inline void describe(Wire& wire, AddPartitionsBatchResponse& it) {
+  if (wire.version() <= 3) return describe(wire, sole_element(it.transactions));
+  describe_throttle(wire);
+  wire.error(it.error);
+  wire.array(it.transactions);
   wire.tags();
 }
 
@@ -107,10 +133,12 @@ inline void describe(Wire& wire, EndTxnRequest& it) {
 
 struct EndTxnResponse {
   KafkaError error = KafkaError::kNone;
+  ProducerIdentity producer = {};  ///< for the next transaction
 };
 inline void describe(Wire& wire, EndTxnResponse& it) {
   describe_throttle(wire);
   wire.error(it.error);
+  if (wire.version() >= 5) describe(wire, it.producer);
   wire.tags();
 }
 
