@@ -6,6 +6,11 @@ find_package(nlohmann_json REQUIRED)
 add_library(oncelog_broker STATIC
   ../common/json.cc
   ../common/terminal.cc
+  ../metadata/cluster_metadata.cc
+  ../metadata/metadata_record.cc
+  ../metadata/topic_catalog.cc
+  ../metadata/topic_file.cc
+  ../metadata/topic_id.cc
   apis.cc
   arrivals.cc
   batched.cc
@@ -32,7 +37,6 @@ add_library(oncelog_broker STATIC
   server.cc
   session.cc
   topic_admin.cc
-  topic_file.cc
   topics.cc
   transactions.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})

@@ -15,16 +15,6 @@ constexpr std::int64_t kRetentionMs = 300'000;
 constexpr std::int64_t kProducerExpiryMs = 600'000;
 constexpr std::int64_t kCompactionMs = 15'000;
 
-/// As it stands in the data directory, where the store has put it.
-std::string read_cluster_id(FileSystem& files, const std::string& data_dir) {
-  constexpr std::string_view kKey = "cluster.id=";
-  const Result<std::string> text = read_text(files, data_dir + "/meta.properties");
-  const std::size_t at = text.ok() ? text->find(kKey) : std::string::npos;
-  if (at == std::string::npos) return "";
-  const std::size_t begin = at + kKey.size();
-  return text->substr(begin, text->find('\n', begin) - begin);
-}
-
 StoreOptions store_options(const BrokerOptions& options) {
   StoreOptions store;
   store.data_dirs = {options.data_dir};
@@ -73,7 +63,7 @@ Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) 
 
 Status Broker::start() {
   ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_)));
-  cluster_id_ = read_cluster_id(options_.io->files(), options_.data_dir);
+  cluster_id_ = read_meta_property(options_.io->files(), options_.data_dir, "cluster.id");
   ONCELOG_TRY_ASSIGN(topics_, Topics::open(loop_, store_, topic_options(options_)));
 
   OffsetStoreOptions offsets;

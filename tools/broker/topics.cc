@@ -85,7 +85,8 @@ LogOptions Topics::startup_options(const TopicPartition& name) const {
 }
 
 Status Topics::load() {
-  ONCELOG_TRY_ASSIGN(entries_, load_topics(options_.io->files(), options_.data_dir));
+  ONCELOG_TRY_ASSIGN(const TopicFile stored, load_topics(options_.io->files(), options_.data_dir));
+  entries_ = stored.topics;
   const TopicEntries before = entries_;
   adopt_logs();
   for (auto it = entries_.begin(); it != entries_.end();) {
@@ -113,6 +114,8 @@ Status Topics::load() {
       }
     }
     ONCELOG_TRY(made);
+    if (const auto& log = topic.partitions.front()->log)
+      topic.id = parse_topic_id(log->topic_id()).value_or(kNoTopicId);
   }
   if (entries_ == before) return {};
   Status saved = save();
@@ -124,6 +127,13 @@ Status Topics::load() {
 const Topic* Topics::find(const std::string& name) const {
   const auto found = topics_.find(name);
   return found == topics_.end() ? nullptr : &found->second;
+}
+
+const std::string* Topics::name_of(const TopicId& id) const {
+  for (const auto& [name, topic] : topics_) {
+    if (topic.id == id) return &name;
+  }
+  return nullptr;
 }
 
 std::shared_ptr<Partition> Topics::find(const std::string& topic, std::int32_t partition) const {
@@ -195,6 +205,7 @@ Status Topics::add_logs(const std::string& name, Topic& topic, std::int32_t part
     const TopicPartition partition{name, i};
     const Result<std::shared_ptr<Log>> log = store_->open_log(partition, options);
     if (!log.ok()) return log.error();
+    if (i == 0) topic.id = parse_topic_id((*log)->topic_id()).value_or(kNoTopicId);
     topic.partitions.push_back(serve(partition, log));
   }
   return {};
@@ -221,7 +232,7 @@ Status Topics::remove_leftovers(const std::string& name) {
 }
 
 Status Topics::save() const {
-  return save_topics(options_.io->files(), options_.data_dir, entries_);
+  return save_topics(options_.io->files(), options_.data_dir, {entries_});
 }
 
 void Topics::change(Change change) {

@@ -25,7 +25,7 @@
 #include "tools/broker/arrivals.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/protocol/errors.h"
-#include "tools/broker/topic_file.h"
+#include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 
@@ -40,6 +40,7 @@ struct Partition {
 struct Topic {
   TopicConfig config;                                  ///< what was set for it
   std::vector<std::shared_ptr<Partition>> partitions;  ///< by number
+  TopicId id = {};
 };
 
 /// What a client is told that takes `epoch` for that of the log's leader; -1: it does not know.
@@ -80,6 +81,7 @@ class Topics : public std::enable_shared_from_this<Topics> {
   const std::map<std::string, Topic>& all() const { return topics_; }
   /// Null when there is none; valid until the loop's next task.
   const Topic* find(const std::string& name) const;
+  const std::string* name_of(const TopicId& id) const;
   std::shared_ptr<Partition> find(const std::string& topic, std::int32_t partition) const;
 
   // Changes are made one after another, and are durable when `done` is called. kInvalidArgument:

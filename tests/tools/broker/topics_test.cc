@@ -253,10 +253,10 @@ TEST(BrokerTopics, AreRemovedFromAFullDisk) {
 TEST(TopicFile, IsReadAsItWasWritten) {
   const TopicEntries topics{{"a", {3, {{"retention.ms", "\"1\""}}, false}}, {"b", {1, {}, true}}};
 
-  const auto read = decode_topics(encode_topics(topics));
+  const auto read = decode_topics(encode_topics({topics}));
 
   ASSERT_TRUE(read.ok());
-  EXPECT_EQ(*read, topics);
+  EXPECT_EQ(read->topics, topics);
 }
 
 TEST(TopicFile, IsDamagedWhenItSaysOtherThings) {

@@ -1,0 +1,228 @@
+// Reconciles oncelog.topics with Kafka's metadata log and the directories that exist.
+#include "tools/metadata/topic_catalog.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "oncelog/partition_directory.h"
+#include "oncelog/partition_files.h"
+
+#include "tools/common/text.h"
+#include "tools/metadata/broker_synonyms.h"
+#include "tools/metadata/metadata_record.h"
+
+namespace oncelog::tools {
+namespace {
+
+/// From this number on, a suffix without a predecessor is more likely a date than a partition.
+constexpr std::int32_t kLonePartitionEnd = 1000;
+
+/// Kafka's dynamic defaults for one node, under their topic-level names.
+TopicConfig dynamic_defaults(const ClusterMetadata& cluster, const std::string& node) {
+  TopicConfig defaults;
+  for (const std::string& resource : {node, std::string()}) {
+    const auto config = cluster.broker_configs.find(resource);
+    if (config == cluster.broker_configs.end()) continue;
+    for (const BrokerSynonym& synonym : kBrokerSynonyms) {
+      const auto value = config->second.find(std::string(synonym.broker_name));
+      // The synonyms in minutes and hours cannot be set dynamically.
+      if (value != config->second.end() && synonym.factor == 1)
+        defaults.emplace(synonym.topic_name, value->second);
+    }
+  }
+  return defaults;
+}
+
+bool contradicts(const TopicConfig& a, const TopicConfig& b, const std::string& key) {
+  return a.contains(key) && b.contains(key) && a.at(key) != b.at(key);
+}
+
+class CatalogBuilder {
+ public:
+  CatalogBuilder(FileSystem& files, std::string data_dir, TopicFile stored)
+      : files_(files), data_dir_(std::move(data_dir)), catalog_{std::move(stored), {}} {}
+
+  Result<TopicCatalog> build(const std::optional<ClusterMetadata>& cluster) && {
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(data_dir_));
+    for (const DirEntry& entry : entries) {
+      const std::optional<TopicPartition> name = parse_partition_name(entry.name);
+      if (name && entry.type != FileType::kRegular && name->topic != kMetadataTopic)
+        present_[name->topic].insert(name->partition);
+    }
+    if (cluster && cluster->log_end != catalog_.metadata_end) ONCELOG_TRY(merge(*cluster));
+    for (const auto& [name, partitions] : present_)
+      adopt(name, partitions);
+    return std::move(catalog_);
+  }
+
+ private:
+  std::string path_of(const std::string& topic, std::int32_t partition) const {
+    return text("{}/{}-{}", data_dir_, topic, partition);
+  }
+
+  /// The id in partition.metadata; kNoTopicId if the file is missing or invalid.
+  Result<TopicId> stored_id(const std::string& topic, std::int32_t partition) const {
+    constexpr std::string_view kKey = "topic_id: ";
+    constexpr std::size_t kIdCharacters = 22;
+    const Result<std::string> lines =
+        read_text(files_, path_of(topic, partition) + "/partition.metadata");
+    if (!lines.ok() && lines.error().code != ErrorCode::kNotFound) return lines.error();
+    const std::size_t at = lines.ok() ? lines->find(kKey) : std::string::npos;
+    if (at == std::string::npos) return kNoTopicId;
+    return parse_topic_id(lines->substr(at + kKey.size(), kIdCharacters)).value_or(kNoTopicId);
+  }
+
+  /// Whether the directories belong to a different topic of the same name.
+  Result<bool> has_other_id(const std::string& name, const TopicId& id) {
+    bool differs = false;
+    for (const std::int32_t partition : present_[name]) {
+      ONCELOG_TRY_ASSIGN(const TopicId found, stored_id(name, partition));
+      if (found == id) return false;
+      differs = differs || found != kNoTopicId;
+    }
+    return differs;
+  }
+
+  /// Kafka has run since the topics file was written.
+  Status merge(const ClusterMetadata& cluster) {
+    catalog_.metadata_end = cluster.log_end;
+    std::erase_if(catalog_.topics, [&](const auto& stored) {
+      const std::string& name = stored.first;
+      if (cluster.topics.contains(name) || !present_[name].empty()) return false;
+      catalog_.notes.push_back(
+          {"topic_dropped", name, "Kafka deleted the topic or set its directories aside as stray"});
+      return true;
+    });
+    const TopicConfig defaults =
+        dynamic_defaults(cluster, read_meta_property(files_, data_dir_, "node.id"));
+    for (const auto& [name, topic] : cluster.topics) {
+      if (topic.partitions.empty()) continue;
+      ONCELOG_TRY_ASSIGN(const bool is_other, has_other_id(name, topic.id));
+      if (is_other) {
+        catalog_.notes.push_back({"topic_id_mismatch", name,
+                                  text("the directories do not have the id {} from the metadata "
+                                       "log, so its configuration is not used",
+                                       format_topic_id(topic.id))});
+        continue;
+      }
+      TopicEntry& entry = catalog_.topics[name];
+      // Kafka knew nothing of an unfinished deletion and may have appended records since.
+      if (entry.deleting || (entry.id != kNoTopicId && entry.id != topic.id)) entry = {};
+      // Partitions that oncelog added count only if Kafka has left them in place.
+      auto count = static_cast<std::int32_t>(topic.partitions.size());
+      while (count < entry.partitions && present_[name].contains(count))
+        ++count;
+      entry.partitions = count;
+      entry.id = topic.id;
+      entry.adopted = false;
+      TopicConfig config = topic.config;
+      config.insert(defaults.begin(), defaults.end());
+      merge_config(name, entry, config);
+    }
+    return {};
+  }
+
+  /// Applies the settings that changed in Kafka, and keeps those that changed only in oncelog.
+  void merge_config(const std::string& name, TopicEntry& entry, const TopicConfig& current) {
+    if (entry.kafka_config == current) return;
+    const TopicConfig own = entry.config;
+    const TopicConfig previous = entry.kafka_config.value_or(TopicConfig());
+    for (const auto& [key, value] : previous) {
+      if (!current.contains(key)) entry.config.erase(key);
+    }
+    for (const auto& [key, value] : current) {
+      if (!previous.contains(key) || previous.at(key) != value) entry.config[key] = value;
+    }
+    for (const std::string key : {"cleanup.policy", "retention.ms", "retention.bytes"}) {
+      if (entry.kafka_config || !contradicts(own, current, key)) continue;
+      entry.config["retention.ms"] = entry.config["retention.bytes"] = "-1";
+      if (key == "cleanup.policy") entry.config[key] = "delete";
+      catalog_.notes.push_back({"retention_disabled", name,
+                                text("{} is {} in oncelog.topics and {} in the metadata log, and "
+                                     "either may be newer; keeping all records",
+                                     key, own.at(key), current.at(key))});
+    }
+    entry.kafka_config = current;
+    entry.retention_known = false;
+  }
+
+  bool is_unfinished(const std::string& name, std::int32_t partition) const {
+    const auto target = catalog_.creating.find(name);
+    if (target == catalog_.creating.end() || partition >= target->second) return false;
+    const Result<bool> written = was_ever_written(files_, path_of(name, partition));
+    return !written.ok() || !*written;
+  }
+
+  /// Why a directory past the known partition count is not a partition; empty if it is one.
+  std::string objection(const std::string& name, std::int32_t partition,
+                        const TopicEntry& entry) const {
+    if (entry.deleting) return "a topic of this name is being deleted";
+    const auto segments =
+        list_partition_files(files_, path_of(name, partition), PartitionFileKind::kLog);
+    const bool is_next = partition == entry.partitions;
+    if (!is_next && segments.ok() && segments->empty()) return "it contains no segment";
+    if (entry.adopted) {
+      return is_next || partition < kLonePartitionEnd
+                 ? ""
+                 : text("{}-{} does not exist", name, partition - 1);
+    }
+    if (is_next && !entry.kafka_config) return "";
+    const Result<TopicId> id = stored_id(name, partition);
+    if (is_next && id.ok() && *id == entry.id) return "";
+    return text("the partition count of topic {} is {}", name, entry.partitions);
+  }
+
+  void adopt(const std::string& name, const std::set<std::int32_t>& partitions) {
+    TopicEntry& entry =
+        catalog_.topics.try_emplace(name, TopicEntry{.retention_known = false, .adopted = true})
+            .first->second;
+    for (const std::int32_t partition : partitions) {
+      if (partition >= entry.partitions) {
+        if (is_unfinished(name, partition)) continue;
+        if (const std::string why = objection(name, partition, entry); !why.empty()) {
+          catalog_.notes.push_back({"directory_ignored", text("{}-{}", name, partition),
+                                    text("not served as a partition: {}", why)});
+          continue;
+        }
+        entry.partitions = partition + 1;
+      }
+      if (entry.id != kNoTopicId) continue;
+      if (const Result<TopicId> id = stored_id(name, partition); id.ok()) entry.id = *id;
+    }
+    if (entry.partitions == 0) catalog_.topics.erase(name);
+  }
+
+  FileSystem& files_;
+  const std::string data_dir_;
+  TopicCatalog catalog_;
+  std::map<std::string, std::set<std::int32_t>> present_;  // partition directories by topic
+};
+
+}  // namespace
+
+Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& data_dir,
+                                        const std::string& metadata_dir) {
+  ONCELOG_TRY_ASSIGN(TopicFile stored, load_topics(files, data_dir));
+  ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> cluster,
+                     read_cluster_metadata(files, metadata_dir.empty() ? data_dir : metadata_dir));
+  if (!cluster && !metadata_dir.empty()) {
+    return make_error(ErrorCode::kNotFound, "metadata.log.dir has no __cluster_metadata-0")
+        .at(metadata_dir);
+  }
+  return CatalogBuilder(files, data_dir, std::move(stored)).build(cluster);
+}
+
+Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir) {
+  ONCELOG_TRY_ASSIGN(const std::vector<PartitionFile> segments,
+                     list_partition_files(files, partition_dir, PartitionFileKind::kLog));
+  return std::ranges::any_of(segments, [](const PartitionFile& segment) {
+    return segment.size > 0 || segment.base_offset > 0;
+  });
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,37 @@
+// The topics of a data directory, from oncelog.topics, Kafka's metadata log and the partition
+// directories. See docs/broker.md for the rules that combine them.
+//
+// THREADS  any thread. Calls block, take no lock and modify nothing.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+
+#include "tools/metadata/topic_file.h"
+
+namespace oncelog::tools {
+
+struct CatalogNote {
+  std::string event;  ///< one word, such as "directory_ignored"
+  std::string about;  ///< a topic or directory name
+  std::string message;
+};
+
+/// The contents that oncelog.topics should have now. Topics with `deleting` no longer exist, and
+/// not every partition of a topic need have a directory.
+struct TopicCatalog : TopicFile {
+  std::vector<CatalogNote> notes;
+};
+
+/// `metadata_dir` is Kafka's metadata.log.dir; empty means `data_dir`.
+/// Errors: those of `load_topics` and `read_cluster_metadata`.
+Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& data_dir,
+                                        const std::string& metadata_dir = {});
+
+/// Whether any segment file in a partition directory has a batch or a base offset above 0.
+Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir);
+
+}  // namespace oncelog::tools
