@@ -80,4 +80,15 @@ void copy_case(const GoldenCase& golden, const fs::path& target) {
   write_image(image, target);
 }
 
+void copy_broker_directory(const fs::path& target) {
+  fs::create_directories(target);
+  fs::copy(ONCELOG_SOURCE_DIR "/tests/golden/data/broker/data", target,
+           fs::copy_options::recursive);
+}
+
+nlohmann::json broker_expectations() {
+  return nlohmann::json::parse(
+      std::ifstream(ONCELOG_SOURCE_DIR "/tests/golden/data/broker/expect.json"));
+}
+
 }  // namespace oncelog::test

@@ -48,4 +48,9 @@ std::vector<GoldenCase> golden_recovery_cases();
 /// Copies a case's data root, without expect.json, to `target` (created), writable.
 void copy_case(const GoldenCase& golden, const std::filesystem::path& target);
 
+/// Copies the whole data directory of a cleanly stopped Kafka broker to `target` (created).
+void copy_broker_directory(const std::filesystem::path& target);
+/// The topics, partitions, groups and transactions that this broker reported to clients.
+nlohmann::json broker_expectations();
+
 }  // namespace oncelog::test
