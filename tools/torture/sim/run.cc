@@ -408,7 +408,7 @@ bool Run::met_disk_fault() const {
 /// these appends is acknowledged, and the states after their responses are checked as usual.
 bool Run::is_in_doubt() const {
   if (workload_.is_in_doubt()) return true;
-  if (!swarm_.background || !workload_.has_pipelined_appends()) return false;
+  if (!workload_.has_pipelined_appends()) return false;
   return is_full_ || faults().has(FaultKind::kDiskFull);
 }
 
