@@ -12,6 +12,7 @@
 #include "oncelog/control_record.h"
 #include "oncelog/record_batch.h"
 
+#include "storage/base/crc32c.h"
 #include "tests/support/kafka_loader.h"
 
 namespace oncelog::test {
@@ -24,12 +25,10 @@ using BatchesByEnd = std::map<Offset, std::vector<std::byte>>;
 
 BatchesByEnd batches_of(const GoldenCase& golden) {
   BatchesByEnd out;
-  for (const auto& [name, bytes] : golden.image().files) {
-    if (!kafka::ends_with(name, ".log")) continue;
-    kafka::FileBatches batches(bytes, 0, static_cast<std::int64_t>(bytes.size()));
-    while (const std::optional<kafka::FileBatch> batch = batches.next()) {
-      out[batch->last_offset].assign(batch->bytes.begin(), batch->bytes.end());
-    }
+  const DirectoryImage image = golden.image();
+  for (const kafka::StoredSegment& segment : kafka::stored_segments(image.files)) {
+    for (const RecordBatchView& batch : segment.batches)
+      out[batch.header().last_offset()].assign(batch.bytes().begin(), batch.bytes().end());
   }
   return out;
 }
@@ -41,7 +40,7 @@ Buffer as_sent(std::vector<std::byte> bytes) {
   overwrite(bytes, 12, -1, 4);
   if ((bytes[22] & kLogAppendTime) != std::byte{0}) {
     bytes[22] &= ~kLogAppendTime;
-    overwrite(bytes, 17, kafka::crc32c_of(std::span(bytes).subspan(21)), 4);
+    overwrite(bytes, 17, crc32c(std::span(bytes).subspan(21)), 4);
   }
   return Buffer(std::move(bytes));
 }

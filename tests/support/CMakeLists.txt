@@ -1,5 +1,4 @@
-# What several areas share: golden data, the fixtures of logs, coordinators and clients, and under the
-# tests' names for it the torture tool's model of Kafka's loader.
+# What several areas share: golden data, the fixtures of logs, coordinators and clients.
 find_package(nlohmann_json REQUIRED)
 add_library(oncelog_test_support STATIC
   ../golden/replay.cc
@@ -16,9 +15,11 @@ if(ONCELOG_BUILD_TOOLS)
   target_sources(oncelog_test_support PRIVATE ../tools/torture/torture_world.cc)
   target_link_libraries(oncelog_test_support PUBLIC oncelog_torture)
 else()
-  # Of the tools, the library's tests need only the model of Kafka.
-  file(GLOB kafka_model CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tools/torture/kafka/*.cc)
-  target_sources(oncelog_test_support PRIVATE ${kafka_model})
+  # Of the tools, the library's tests need only these checks.
+  foreach(name IN ITEMS check/event check/replay kafka/directory_image kafka/loader
+      kafka/stored_segments)
+    target_sources(oncelog_test_support PRIVATE ${PROJECT_SOURCE_DIR}/tools/torture/${name}.cc)
+  endforeach()
 endif()
 target_link_libraries(oncelog_test_support
   PUBLIC oncelog_sim nlohmann_json::nlohmann_json

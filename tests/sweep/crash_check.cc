@@ -2,7 +2,7 @@
 #include "tests/sweep/crash_check.h"
 
 #include <algorithm>
-#include <cstring>
+#include <array>
 #include <map>
 #include <optional>
 #include <utility>
@@ -12,6 +12,7 @@
 
 #include "tests/support/directory_image.h"
 #include "tests/support/kafka_loader.h"
+#include "tools/torture/check/replay.h"
 
 namespace oncelog::test {
 namespace {
@@ -36,47 +37,23 @@ bool may_be_shown(const History& history, std::uint32_t crc) {
 }
 
 /// The state that the first `count` batches of the history amount to.
-struct Replayed {
-  kafka::Producers producers;
-  std::map<Offset, ProducerId> open;
-  std::vector<kafka::AbortedTxn> aborted;
-  Offset last_stable = 0;
-};
-
-Replayed replay(const History& history, std::size_t count) {
-  FileMap no_files;
-  kafka::ProducerStates states(no_files, 0, 1);
-  Replayed out;
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::vector<std::byte>& bytes = history.sent[i].bytes;
-    const kafka::FileBatch batch =
-        *kafka::FileBatches(bytes, 0, static_cast<std::int64_t>(bytes.size())).next();
-    if (!batch.has_producer()) continue;
-    kafka::AppendInfo info = states.prepare(batch.producer_id);
-    const std::optional<kafka::CompletedTxn> done = info.append(batch);
-    states.update(info);
-    if (!done) continue;
-    if (done->aborted) {
-      out.aborted.push_back({done->producer_id, done->first_offset, done->last_offset,
-                             states.last_stable_offset(*done)});
-    }
-    states.complete(*done);
-  }
-  out.producers = states.producers();
-  out.open = states.ongoing();
-  out.last_stable = out.open.empty() ? history.end_of(count) : out.open.begin()->first;
+torture::Replay replay(const History& history, std::size_t count) {
+  torture::Replay out;
+  for (std::size_t i = 0; i < count; ++i)
+    out.apply(torture::submission_of(history.sent[i].bytes), history.sent[i].first_offset);
   return out;
 }
 
 /// Entries that begin at or above `log_start`. A segment below it that a crash took out of its
 /// removal comes back without its neighbours, so nobody can tell what lay there; the last stable
 /// offset of an entry may lie there too. What readers are shown is checked on its own.
-std::vector<kafka::AbortedTxn> from(Offset log_start, const std::vector<kafka::AbortedTxn>& all) {
-  std::vector<kafka::AbortedTxn> out;
-  for (kafka::AbortedTxn txn : all) {
+std::vector<std::array<std::int64_t, 4>> from(Offset log_start,
+                                              const std::vector<torture::ReplayedTxn>& all) {
+  std::vector<std::array<std::int64_t, 4>> out;
+  for (const torture::ReplayedTxn& txn : all) {
     if (txn.first_offset < log_start) continue;
-    txn.last_stable_offset = std::max(txn.last_stable_offset, log_start);
-    out.push_back(txn);
+    out.push_back(
+        {txn.producer_id, txn.first_offset, txn.last_offset, std::max(txn.last_stable, log_start)});
   }
   return out;
 }
@@ -94,11 +71,7 @@ void check_broker_has_all(const kafka::Loaded& loaded, const History& history, V
       out.push_back("a broker misses acknowledged offset " + std::to_string(sent.first_offset));
       return;
     }
-    const FileMap& files = loaded.files;
-    const std::vector<std::byte>& log = files.at(kafka::file_name(found->second.segment, ".log"));
-    const auto at = static_cast<std::size_t>(found->second.position);
-    if (log.size() < at + sent.bytes.size() ||
-        std::memcmp(log.data() + at, sent.bytes.data(), sent.bytes.size()) != 0) {
+    if (found->second.bytes != sent.bytes) {
       out.push_back("a broker has other bytes at offset " + std::to_string(sent.first_offset));
       return;
     }
@@ -108,10 +81,12 @@ void check_broker_has_all(const kafka::Loaded& loaded, const History& history, V
 void check_broker_shows_only_committed(const kafka::Loaded& loaded, const History& history,
                                        Violations& out) {
   std::size_t at = 0;
-  for (const Offset offset : loaded.read_committed_offsets) {
+  for (const Offset offset : loaded.committed) {
     while (at < loaded.batches.size() && loaded.batches[at].last_offset < offset)
       ++at;
-    if (at < loaded.batches.size() && may_be_shown(history, loaded.batches[at].crc)) continue;
+    if (at < loaded.batches.size() &&
+        may_be_shown(history, parse_batch(loaded.batches[at].bytes).crc))
+      continue;
     out.push_back("a broker shows offset " + std::to_string(offset) +
                   " of an aborted or open transaction");
     return;
@@ -120,18 +95,16 @@ void check_broker_shows_only_committed(const kafka::Loaded& loaded, const Histor
 
 void check_broker(const DirectoryImage& image, const History& history, const std::string& when,
                   Violations& out) {
-  const kafka::Loaded loaded = kafka::load(image, broker_config());
+  const std::vector<kafka::StoredSegment> segments = kafka::stored_segments(image.files);
+  if (when == kCrashed && kafka::has_torn_base_offset(segments)) return;
   Violations found;
-  // Eight bytes in front of a batch are outside its CRC. Where exactly they end a disk sector and
-  // only the next one was written, the batch checks and has offset 0: no writer of the format can
-  // prevent it, and a broker tries to split the segment. Our recovery cuts there.
-  if (loaded.overflow && when == kCrashed) return;
-  if (loaded.refused) {
-    found.push_back("a broker refuses the log: " + loaded.reason);
-  } else {
-    if (!loaded.segments_dropped.empty() && !loaded.ended_below_start) {
-      found.push_back("a broker drops segment " + std::to_string(loaded.segments_dropped[0]));
-    }
+  if (const Offset torn = kafka::first_torn_sealed_segment(segments); torn != kNoOffset)
+    found.push_back("a broker drops the segments after segment " + std::to_string(torn));
+  if (std::string wrong = kafka::wrong_trusted_file(image, segments); !wrong.empty())
+    found.push_back(std::move(wrong));
+  if (kafka::has_loader()) {
+    const kafka::Loaded loaded = kafka::load(image, broker_config()).value();
+    if (!loaded.refusal.empty()) found.push_back("a broker refuses the log: " + loaded.refusal);
     check_broker_has_all(loaded, history, found);
     check_broker_shows_only_committed(loaded, history, found);
   }
@@ -215,75 +188,67 @@ void check_committed_reads(const Log& log, const History& history, Violations& o
   }
 }
 
-bool same_producer(const ProducerInfo& ours, const kafka::ProducerEntry& theirs) {
+bool same_producer(const ProducerInfo& ours, const torture::ReplayedProducer& theirs) {
   if (ours.epoch != theirs.epoch || ours.coordinator_epoch != theirs.coordinator_epoch ||
       ours.last_timestamp != theirs.last_timestamp ||
-      ours.txn_first_offset != theirs.txn_first_offset.value_or(kNoOffset) ||
-      ours.batches.empty() != theirs.batches.empty()) {
+      ours.txn_first_offset != theirs.txn_first_offset ||
+      ours.batches.empty() != theirs.cached().empty()) {
     return false;
   }
   if (ours.batches.empty()) return true;
   const ProducerInfo::Batch& last = ours.batches.back();
-  const kafka::ProducerBatch& expected = theirs.batches.back();
+  const torture::ReplayedBatch& expected = theirs.cached().back();
   return last.last_sequence == expected.last_sequence && last.last_offset == expected.last_offset &&
-         last.first_sequence == expected.first_sequence();
+         last.first_sequence == expected.first_sequence;
 }
 
 void check_state(const LogState& state, const History& history, std::size_t count,
                  Violations& out) {
-  const Replayed expected = replay(history, count);
-  if (state.last_stable_offset != expected.last_stable) {
+  const torture::Replay expected = replay(history, count);
+  const Offset last_stable =
+      expected.open().empty() ? history.end_of(count) : expected.last_stable();
+  if (state.last_stable_offset != last_stable) {
     out.push_back("last stable offset is " + std::to_string(state.last_stable_offset) + ", not " +
-                  std::to_string(expected.last_stable));
+                  std::to_string(last_stable));
   }
   std::map<Offset, ProducerId> open;
   for (const OpenTxnInfo& txn : state.open_txns)
     open[txn.first_offset] = txn.producer_id;
-  if (open != expected.open) out.emplace_back("open transactions differ");
+  std::map<Offset, ProducerId> expected_open;
+  for (const torture::ReplayedTxn& txn : expected.open())
+    expected_open[txn.first_offset] = txn.producer_id;
+  if (open != expected_open) out.emplace_back("open transactions differ");
   for (const ProducerInfo& producer : state.producers) {
-    const auto found = expected.producers.find(producer.producer_id);
-    if (found == expected.producers.end() || !same_producer(producer, found->second)) {
+    const auto* const found = expected.find(producer.producer_id);
+    if (found == nullptr || !same_producer(producer, *found)) {
       out.push_back("producer " + std::to_string(producer.producer_id) + " differs");
     }
   }
-  if (state.producers.size() != expected.producers.size()) {
+  if (state.producers.size() != expected.producers().size()) {
     out.push_back(std::to_string(state.producers.size()) + " producers, not " +
-                  std::to_string(expected.producers.size()));
+                  std::to_string(expected.producers().size()));
   }
-  std::vector<kafka::AbortedTxn> aborted;
+  std::vector<torture::ReplayedTxn> aborted;
   for (const AbortedTxnInfo& txn : state.aborted_txns) {
     aborted.push_back({txn.producer_id, txn.first_offset, txn.last_offset, txn.last_stable_offset});
   }
-  if (from(state.log_start, aborted) != from(state.log_start, expected.aborted)) {
+  if (from(state.log_start, aborted) != from(state.log_start, expected.aborted())) {
     out.emplace_back("aborted transactions differ");
   }
 }
 
-/// Every index entry names a batch; without truncations it is also exactly Kafka's entry.
-void check_indexes(const DirectoryImage& image, const History& history, std::size_t count,
-                   Violations& out) {
-  const kafka::Loaded loaded = kafka::load(image, broker_config());
-  const kafka::Loaded rebuilt = kafka::load_from_logs(image, broker_config());
-  if (loaded.refused || rebuilt.refused) return;
-  std::map<std::pair<Offset, std::int64_t>, Offset> batches;
-  for (const kafka::ServedBatch& batch : loaded.batches) {
-    batches[{batch.segment, batch.position}] = batch.last_offset;
+/// Unless the log was truncated, its indexes are exactly those that Kafka builds from the segments.
+void check_indexes(const DirectoryImage& image, const History& history, Violations& out) {
+  if (history.was_truncated || !kafka::has_loader()) return;
+  const kafka::Loaded rebuilt =
+      kafka::load(kafka::without_derived_files(image), broker_config()).value();
+  if (!rebuilt.refusal.empty()) out.push_back("a broker cannot rebuild: " + rebuilt.refusal);
+  for (const auto& [name, bytes] : rebuilt.files) {
+    if (!name.ends_with(".index") && !name.ends_with(".timeindex")) continue;
+    const auto ours = image.files.find(name);
+    if (ours != image.files.end() && ours->second != bytes)
+      out.push_back(name + " differs from Kafka's");
   }
-  for (const kafka::SegmentEntry& entry : loaded.offset_index) {
-    const auto found = batches.find({entry.segment, entry.second});
-    if (found == batches.end() || found->second != entry.first) {
-      out.push_back("an index entry of segment " + std::to_string(entry.segment) +
-                    " names no batch");
-      return;
-    }
-  }
-  if (from(loaded.log_start, loaded.aborted) !=
-      from(loaded.log_start, replay(history, count).aborted)) {
-    out.emplace_back("transaction indexes differ");
-  }
-  if (history.was_truncated) return;
-  if (loaded.offset_index != rebuilt.offset_index) out.emplace_back("offset indexes differ");
-  if (loaded.time_index != rebuilt.time_index) out.emplace_back("time indexes differ");
 }
 
 /// The log opened again; the store must outlive it.
@@ -330,7 +295,7 @@ void check_ours(const std::shared_ptr<SimDisk>& disk, const History& history, Vi
     return;
   }
   check_broker(*image, history, "closed", out);
-  check_indexes(*image, history, *count, out);
+  check_indexes(*image, history, out);
 }
 
 }  // namespace

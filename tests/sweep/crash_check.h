@@ -14,8 +14,8 @@ namespace oncelog::test {
 
 /// Opens the log on `disk` (which it changes) and compares with `history`. Each broken promise is
 /// one sentence; none: all held.
-///  - a broker's load (kafka_loader.h) of the disk as it is drops no segment, has every
-///    acknowledged batch, and shows no record of an aborted or open transaction;
+///  - the files that Kafka trusts are right; with a loader (kafka_loader.h), Kafka serves every
+///    acknowledged batch and shows no record of an aborted or open transaction;
 ///  - oncelog serves the acknowledged batches, then a prefix of the unanswered ones, byte for byte;
 ///  - its producers, open and aborted transactions and last stable offset are those of a replay of
 ///    the history up to its log end; its indexes point at batches;

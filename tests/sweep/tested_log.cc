@@ -13,15 +13,11 @@ namespace oncelog::test {
 namespace {
 
 void set_base_offset(std::vector<std::byte>& bytes, Offset offset) {
-  kafka::Bytes field;
-  kafka::put(field, offset, 8);
-  std::copy(field.begin(), field.end(), bytes.begin());
+  overwrite(bytes, 0, offset, 8);
 }
 
 void set_leader_epoch(std::vector<std::byte>& bytes, LeaderEpoch epoch) {
-  kafka::Bytes field;
-  kafka::put(field, epoch, 4);
-  std::copy(field.begin(), field.end(), bytes.begin() + 12);
+  overwrite(bytes, 12, epoch, 4);
 }
 
 }  // namespace
@@ -65,8 +61,8 @@ Status TestedLog::append(Buffer buffer, Fate fate, const AppendOptions& options)
     refused_.clear();
   }
   set_base_offset(batch.bytes, batch.first_offset);
-  const kafka::FileBatch parsed = parse_batch(batch.bytes);
-  batch.last_offset = parsed.last_offset;
+  const BatchHeader parsed = parse_batch(batch.bytes);
+  batch.last_offset = parsed.last_offset();
   batch.crc = parsed.crc;
   history_.fates[batch.crc] = fate;
   if (!result.ok() && result.error().code == ErrorCode::kDiskFull) {

@@ -157,8 +157,8 @@ void Workload::send(Buffer bytes, Fate fate, const AppendOptions& options) {
   batch.first_offset = history_.end_of(history_.sent.size());
   overwrite(batch.bytes, 0, batch.first_offset, 8);
   overwrite(batch.bytes, 12, kLeaderEpoch, 4);
-  const kafka::FileBatch parsed = parse_batch(batch.bytes);
-  batch.last_offset = parsed.last_offset;
+  const BatchHeader parsed = parse_batch(batch.bytes);
+  batch.last_offset = parsed.last_offset();
   batch.crc = parsed.crc;
   history_.fates[batch.crc] = fate;
   const Offset expected = batch.first_offset;
@@ -194,7 +194,7 @@ void Workload::rebuild_producers() {
     producer.next_sequence = 0;
     producer.open_txn.clear();
     for (const SentBatch& batch : history_.sent) {
-      const kafka::FileBatch parsed = parse_batch(batch.bytes);
+      const BatchHeader parsed = parse_batch(batch.bytes);
       if (parsed.producer_id != producer.identity.id) continue;
       if (parsed.is_control()) {
         producer.open_txn.clear();

@@ -2,7 +2,6 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_tools_tests unit
     commands/command_test.cc
     commands/compare_command_test.cc
-    commands/hand_over_test.cc
     commands/hostile_use_test.cc
     commands/left_journal_test.cc
     commands/lso_command_test.cc

@@ -10,12 +10,9 @@ add_library(oncelog_torture STATIC
   check/log_state_check.cc
   check/replay.cc
   check/violation.cc
-  kafka/batch.cc
   kafka/directory_image.cc
-  kafka/fetch.cc
   kafka/loader.cc
-  kafka/producer_state.cc
-  kafka/segment.cc
+  kafka/stored_segments.cc
   kill/channel.cc
   kill/child.cc
   kill/descriptors.cc

@@ -79,14 +79,13 @@ TEST(Repair, WithCutLeavesNoErrorAndALogThatABrokerLoadsWhole) {
     const Json again = run_json("--cut " + copy.partition, 0);
     EXPECT_TRUE(again["actions"].items().empty()) << to_text(again);
     const auto image = test::read_image(copy.root, golden.partition_directory);
-    test::kafka::LoaderConfig config;
-    config.segment_index_bytes = 1 << 20;  // filled with zeros for each segment
-    const auto broker = test::kafka::load(image, config);
-    const auto logs_alone = test::kafka::load_from_logs(image, config);
-    ASSERT_FALSE(broker.refused) << broker.reason;
+    if (!test::kafka::has_loader()) continue;
+    const auto broker = test::kafka::load(image, {}).value();
+    const auto logs_alone =
+        test::kafka::load(test::kafka::without_derived_files(image), {}).value();
+    EXPECT_EQ(broker.refusal, "");
     EXPECT_EQ(broker.log_end, logs_alone.log_end);
-    EXPECT_EQ(broker.bytes_cut, 0);
-    EXPECT_EQ(broker.producers.size(), logs_alone.producers.size());
+    EXPECT_EQ(broker.committed, logs_alone.committed);
   }
 }
 

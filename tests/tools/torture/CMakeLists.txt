@@ -1,12 +1,13 @@
 # The torture tool's own parts: its oracle first of all, which must see what it is there to see.
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_torture_tests unit
-    broker_test.cc
     check_test.cc
     compacted_history_test.cc
     event_test.cc
     history_test.cc
     html_report_test.cc
+    kafka/broker_test.cc
+    kafka/image_test.cc
     seed_coverage_test.cc
     sim_run_test.cc
     txn_run_test.cc

@@ -60,8 +60,10 @@ class OracleFinds : public ::testing::Test {
   std::string found(Crash crash = Crash::kPower) {
     return names_of(world_.check(world_.fold(world_.events), crash).violations);
   }
-  std::string found_of_broker(Crash crash = Crash::kPower) {
-    return names_of(world_.check_broker(world_.fold(world_.events), crash));
+  /// `./test kafka` provides the loader.
+  void expect_with_kafka(const std::string& names) {
+    if (!kafka::has_loader()) return;
+    EXPECT_EQ(names_of(world_.check_broker(world_.fold(world_.events), Crash::kPower)), names);
   }
 
   TortureWorld world_;
@@ -70,14 +72,14 @@ class OracleFinds : public ::testing::Test {
 
 TEST_F(OracleFinds, NothingWhenNothingIsWrong) {
   EXPECT_EQ(found(), "");
-  EXPECT_EQ(found_of_broker(), "");
+  expect_with_kafka("");
 }
 
 TEST_F(OracleFinds, AnAcknowledgedBatchThatIsLost) {
   promise(Kind::kAcknowledged);
 
   EXPECT_EQ(found(), "acknowledged_lost");
-  EXPECT_EQ(found_of_broker(), "broker_loses");
+  expect_with_kafka("broker_loses");
 }
 
 TEST_F(OracleFinds, NoLossOfWhatWasOnlyWrittenWhenPowerGoes) {
@@ -110,7 +112,7 @@ TEST_F(OracleFinds, AnOffsetWithAnotherValue) {
   last(Kind::kSubmitted).content += 1;
 
   EXPECT_EQ(found(), "value_changed");
-  EXPECT_EQ(found_of_broker(), "broker_loses");
+  expect_with_kafka("broker_loses");
 }
 
 TEST_F(OracleFinds, WhatCameBackAfterItWasCut) {
@@ -147,7 +149,7 @@ TEST_F(OracleFinds, ALogStartThatWentBack) {
   world_.events.push_back(deleted);
 
   EXPECT_EQ(found(), "watermark_back");
-  EXPECT_EQ(found_of_broker(), "watermark_back");
+  expect_with_kafka("watermark_back");
 }
 
 // The oracle took the answer of a retention pass for what was asked, so a pass that deleted more
@@ -184,7 +186,7 @@ TEST_F(OracleFinds, AnAbortedTransactionThatIsVisible) {
   commit.batch_kind = BatchKind::kAbort;
 
   EXPECT_EQ(found(), "aborted_visible snapshot_differs");
-  EXPECT_EQ(found_of_broker(), "broker_shows_aborted");
+  expect_with_kafka("broker_shows_aborted");
 }
 
 TEST_F(OracleFinds, AProducerThatIsKnownOtherwise) {

@@ -157,15 +157,17 @@ void expect_broker_agrees(const std::shared_ptr<SimDisk>& disk, const Contents& 
   SimIo reader(disk);
   const auto image = test::image_of(reader.files(), "data", "t-0");
   ASSERT_TRUE(image.ok());
+  EXPECT_EQ(test::kafka::wrong_trusted_file(*image, test::kafka::stored_segments(image->files)),
+            "");
+  if (!test::kafka::has_loader()) return;
   test::kafka::LoaderConfig config;
   config.index_interval_bytes = crash_options().index_interval_bytes;
   config.segment_index_bytes = crash_options().segment_index_bytes;
   config.now_ms = SimClock::kStartMs;
-  const test::kafka::Loaded loaded = test::kafka::load(*image, config);
-  ASSERT_FALSE(loaded.refused) << loaded.reason;
-  EXPECT_TRUE(loaded.segments_dropped.empty());
+  const test::kafka::Loaded loaded = test::kafka::load(*image, config).value();
+  ASSERT_EQ(loaded.refusal, "");
   Contents shown;
-  for (const Offset offset : loaded.read_committed_offsets) {
+  for (const Offset offset : loaded.committed) {
     const auto found = before.find(offset);
     ASSERT_NE(found, before.end()) << "a broker shows offset " << offset;
     shown.insert(*found);

@@ -5,31 +5,31 @@
 #include <limits>
 #include <utility>
 
-#include "storage/base/endian.h"
-#include "tools/torture/kafka/loader.h"
+#include "tools/torture/kafka/stored_segments.h"
 
 namespace oncelog::torture {
 namespace {
 
-BrokerView summary_of(kafka::DirectoryImage image, const kafka::LoaderConfig& config) {
-  const kafka::LoadedBatches loaded = kafka::load_batches(std::move(image), config);
+BrokerView summary_of(const kafka::DirectoryImage& image, const kafka::LoaderConfig& config) {
   BrokerView view;
-  view.refused = loaded.refused && loaded.reason.empty() ? "no reason" : loaded.reason;
-  view.overflow = loaded.overflow;
-  view.offset_falls = loaded.offset_falls;
-  // A log that ends below its log start is begun anew there: what it held is deleted, and what it
-  // should have held above is missed with the batches.
-  if (!loaded.segments_dropped.empty() && !loaded.ended_below_start) {
-    view.dropped = loaded.segments_dropped.front();
+  const std::vector<kafka::StoredSegment> segments = kafka::stored_segments(image.files);
+  view.torn_base_offset = kafka::has_torn_base_offset(segments);
+  view.torn_sealed_segment = kafka::first_torn_sealed_segment(segments);
+  view.wrong_trusted_file = kafka::wrong_trusted_file(image, segments);
+  if (view.torn_base_offset || !kafka::has_loader()) return view;
+  const Result<kafka::Loaded> loaded = kafka::load(image, config);
+  if (!loaded.ok()) {
+    view.loader_error = to_string(loaded.error());
+    return view;
   }
-  view.log_start = loaded.log_start;
-  view.index_wrong = loaded.index_wrong;
-  view.batches.reserve(loaded.batches.size());
-  for (const kafka::LoadedBatches::Batch& batch : loaded.batches) {
-    constexpr std::size_t kRecordCountAt = 57;
-    const bool has_records = load_be<std::int32_t>(batch.bytes, kRecordCountAt) > 0;
+  view.loaded = true;
+  view.refused = loaded->refusal;
+  view.log_start = loaded->log_start;
+  const std::vector<Offset>& committed = loaded->committed;
+  for (const kafka::ServedBatch& batch : loaded->batches) {
+    const auto next = std::lower_bound(committed.begin(), committed.end(), batch.base_offset);
     view.batches.push_back({batch.base_offset, batch.last_offset, content_of(batch.bytes),
-                            batch.is_shown && has_records});
+                            next != committed.end() && *next <= batch.last_offset});
   }
   return view;
 }
@@ -48,23 +48,23 @@ class Comparison {
         out_(out) {}
 
   void run() {
-    // Eight bytes in front of a batch are outside its CRC. Where exactly they end a disk sector and
-    // only the next one was written, the batch checks and has offset 0: no writer of the format can
-    // prevent it, and a broker tries to split the segment, or, in the one that begins at 0, goes on
-    // from there or, when the batch is one to be indexed, empties it. Our recovery cuts there.
-    const bool offset_lost = view_.overflow || view_.offset_falls || begins_again();
-    if (offset_lost && crash_ != Crash::kNone) return;
+    if (view_.torn_base_offset) {
+      if (crash_ == Crash::kNone) broke(Invariant::kBrokerLoses, "finds offsets that decrease");
+      return;
+    }
+    if (view_.torn_sealed_segment != kNoOffset && in_order()) {
+      broke(Invariant::kBrokerLoses,
+            "drops the segments after torn segment " + std::to_string(view_.torn_sealed_segment));
+    }
+    if (!view_.wrong_trusted_file.empty())
+      broke(Invariant::kIndexWrong, "trusts a wrong file: " + view_.wrong_trusted_file);
+    if (!view_.loader_error.empty())
+      broke(Invariant::kBrokerLoses, "cannot be asked: " + view_.loader_error);
+    if (!view_.loaded) return;
     // A broker reads what lies before a segment without indexes, and expects no torn batch there.
     if (!view_.refused.empty()) {
       if (in_order()) broke(Invariant::kBrokerLoses, "refuses the log: " + view_.refused);
       return;
-    }
-    if (view_.dropped != kNoOffset && in_order()) {
-      broke(Invariant::kBrokerLoses, "drops segment " + std::to_string(view_.dropped));
-    }
-    if (view_.index_wrong != kNoOffset) {
-      broke(Invariant::kIndexWrong,
-            "looks up offsets by a wrong entry for offset " + std::to_string(view_.index_wrong));
     }
     if (view_.log_start < log_.log_start && view_.log_start != log_.restarting) {
       broke(Invariant::kWatermarkBack, "begins the log at offset " +
@@ -82,12 +82,6 @@ class Comparison {
   /// Without a sync between them, a later segment may be on the disk before an earlier one.
   bool in_order() const {
     return log_.durability == Durability::kDurable || crash_ != Crash::kPower;
-  }
-  /// Whether a batch behind others has offset 0.
-  bool begins_again() const {
-    return view_.batches.size() > 1 &&
-           std::any_of(view_.batches.begin() + 1, view_.batches.end(),
-                       [](const BrokerView::Batch& batch) { return batch.first_offset == 0; });
   }
   bool compare_batches();
   void compare_shown();

@@ -13,7 +13,7 @@
 #include "tools/torture/check/broker_files.h"
 #include "tools/torture/check/history.h"
 #include "tools/torture/check/violation.h"
-#include "tools/torture/kafka/segment.h"
+#include "tools/torture/kafka/loader.h"
 
 namespace oncelog::torture {
 
@@ -31,18 +31,19 @@ struct BrokerView {
     std::uint64_t content = 0;
     bool shown = false;  ///< to a read_committed consumer
   };
-  std::string refused;             ///< why the load fails; empty: it does not
-  bool overflow = false;           ///< it fails on a batch whose offset does not fit its segment
-  bool offset_falls = false;       ///< it empties a segment in which offsets do not rise
-  Offset dropped = kNoOffset;      ///< base of a segment that goes because one before it was cut
-  Offset index_wrong = kNoOffset;  ///< of an index entry that names no batch
+  bool torn_base_offset = false;
+  Offset torn_sealed_segment = kNoOffset;
+  std::string wrong_trusted_file;
+  std::string loader_error;
+  bool loaded = false;  ///< Kafka was asked; the remaining members are its response
+  std::string refused;
   Offset log_start = 0;
   std::vector<Batch> batches;
 };
 
-/// Gives directories to the model of a broker's load (kafka/loader.h) and compares. The broker
-/// sees them as they are: behind a crash and not yet recovered, or closed cleanly. It must serve
-/// everything that is promised to survive, drop no segment, and show nothing aborted or open.
+/// Checks that Kafka could take over the directories as they are, after a crash or a clean close.
+/// The stored files are always checked. With a loader (kafka/loader.h), Kafka must also serve every
+/// batch that has to survive, and show read_committed consumers nothing aborted or open.
 ///
 /// Remembers what it made of the last directories, since the crash states of a run share many.
 /// THREADS  one at a time.

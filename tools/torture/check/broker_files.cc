@@ -2,11 +2,12 @@
 #include "tools/torture/check/broker_files.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <utility>
+
+#include "tools/torture/kafka/loader.h"
 
 namespace oncelog::torture {
 namespace {
@@ -28,10 +29,11 @@ Result<std::size_t> append_file(FileSystem& files, const std::string& path,
   }
 }
 
-/// A load looks at names that begin with an offset, at leader epochs, and removes `.deleted`.
+/// Kafka's loader gets every file. The checks without it read only segments and their indexes.
 bool concerns_a_broker(const std::string& name) {
-  return std::isdigit(static_cast<unsigned char>(name.front())) != 0 ||
-         name == "leader-epoch-checkpoint";
+  static const bool everything = kafka::has_loader();
+  return everything || name.ends_with(".log") || name.ends_with(".index") ||
+         name.ends_with(".txnindex") || name.ends_with(".swap");
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // What a log's batches amount to: producers, transactions, last stable offset.
 //
 // The oracle's own reading of the rules of replication and replay, which knows batches only as
-// events; it shares nothing with the engine, nor with the model of a broker's load.
+// events; it shares nothing with the engine.
 #pragma once
 
 #include <array>

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <sstream>
 #include <utility>
 
 namespace oncelog::torture::kafka {
@@ -38,6 +39,28 @@ Result<DirectoryImage> image_of(FileSystem& files, const std::string& root,
   if (!inner.ok() && inner.error().code == ErrorCode::kNotFound) return image;
   ONCELOG_TRY_ASSIGN(image.files, std::move(inner));
   return image;
+}
+
+std::optional<Offset> checkpoint_entry(const DirectoryImage& image, const std::string& file) {
+  const auto found = image.root_files.find(file);
+  const std::size_t dash = image.partition_directory.rfind('-');
+  if (found == image.root_files.end() || dash == std::string::npos) return std::nullopt;
+  std::istringstream text(text_of(found->second));
+  std::int64_t version = -1;
+  std::int64_t count = -1;
+  text >> version >> count;
+  std::optional<Offset> out;
+  std::string topic;
+  std::string partition;
+  Offset offset = 0;
+  for (std::int64_t i = 0; i < count; ++i) {
+    if (!(text >> topic >> partition >> offset)) return std::nullopt;
+    if (topic == image.partition_directory.substr(0, dash) &&
+        partition == image.partition_directory.substr(dash + 1)) {
+      out = offset;
+    }
+  }
+  return version == 0 && !(text >> topic) ? out : std::nullopt;
 }
 
 std::vector<std::byte> bytes_of(const std::string& text) {

@@ -1,16 +1,18 @@
 // The files of one partition and of its data root as values in memory.
 //
 // What a crash left on a simulated disk and what lies in a golden directory take the same form, so
-// that the same models and comparisons work on both.
+// that the same checks work on both.
 #pragma once
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
+#include "oncelog/types.h"
 
 namespace oncelog::torture::kafka {
 
@@ -27,6 +29,9 @@ struct DirectoryImage {
 /// state can be looked at.
 Result<DirectoryImage> image_of(FileSystem& files, const std::string& root,
                                 const std::string& partition_directory);
+
+/// The partition's entry in a checkpoint file of the data directory, if there is a valid one.
+std::optional<Offset> checkpoint_entry(const DirectoryImage& image, const std::string& file);
 
 std::vector<std::byte> bytes_of(const std::string& text);
 std::string text_of(const std::vector<std::byte>& bytes);
