@@ -12,6 +12,9 @@ TEST_PACKAGES=(libgtest-dev libgmock-dev e2fsprogs xfsprogs btrfs-progs)
 CLIENT_PACKAGES=(librdkafka-dev kcat python3-kafka chromium)
 KAFKAJS=kafkajs@2.2.4
 
+# For ./test kafka, in addition to a JDK and Maven.
+KAFKA_TEST_PACKAGES=(librdkafka-dev kcat)
+
 # install_clients: all of them; kafkajs goes to build/kafkajs.
 install_clients() {
   install_packages "${CLIENT_PACKAGES[@]}"
@@ -122,4 +125,24 @@ build() {
     echo "building $build"
     "${command[@]}" -- --quiet -k 0 | sed '/^ninja: no work to do\.$/d'
   fi
+}
+
+# build_program: builds only build/release/bin/oncelog.
+build_program() {
+  install_packages "${BUILD_PACKAGES[@]}"
+  # The program needs none of the test packages. A working configuration left by ./test is kept only
+  # so that the tests are not rebuilt afterwards.
+  if ! cache_holds build/release -DONCELOG_BUILD_TESTS=ON ||
+    ! configure release -DONCELOG_BUILD_TESTS=ON 2>/dev/null; then
+    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF
+  fi
+  build release bin/oncelog
+}
+
+# maven ARGUMENT...: runs Maven on tests/kafka. A JDK or Maven from another source is accepted.
+maven() {
+  command -v javac >/dev/null || install_packages default-jdk-headless
+  command -v mvn >/dev/null || install_packages maven
+  MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" \
+    mvn --batch-mode --no-transfer-progress --file tests/kafka/pom.xml "$@"
 }

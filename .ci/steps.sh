@@ -40,12 +40,21 @@ step_shell() {
     xargs -0 shellcheck --external-sources
 }
 
+step_checkstyle() {
+  maven checkstyle:check
+}
+
 # The release build and its tests, with the optional Kafka clients. One of the tests installs the
 # library and builds a program against it.
 step_main() {
   install_clients
   ./test
   cp build/release/ctest.txt "$MAIN_REPORT"
+}
+
+# Fails if Maven cannot resolve Apache Kafka or a broker does not start.
+step_kafka() {
+  ./test kafka
 }
 
 step_bench() {
@@ -124,6 +133,10 @@ step_tsan() {
 step_posix() {
   build_release
   ONCELOG_IO=posix run_tests release -L '^(io|txn|store|tools)$'
+}
+
+step_kafka_long() {
+  ./test kafka long
 }
 
 step_fuzz() {
