@@ -39,6 +39,16 @@ void OngoingTxns::on_log_start(Offset log_start) {
   forget_finished_below(log_start);
 }
 
+void OngoingTxns::inherit_finished(const OngoingTxns& before, Offset log_end) {
+  unreplicated_.clear();
+  unreplicated_by_end_.clear();
+  for (const auto& [marker_offset, first_offset] : before.unreplicated_by_end_) {
+    if (marker_offset >= log_end) break;
+    unreplicated_.emplace(first_offset, before.unreplicated_.at(first_offset));
+    unreplicated_by_end_.emplace(marker_offset, first_offset);
+  }
+}
+
 std::optional<Offset> OngoingTxns::first_unstable(Offset log_start) const {
   std::optional<Offset> first;
   if (!open_.empty()) first = open_.begin()->first;

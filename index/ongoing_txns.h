@@ -41,6 +41,9 @@ class OngoingTxns {
   void on_high_watermark(Offset high_watermark);
   /// Forgets finished transactions whose marker lies below `log_start`; open ones stay.
   void on_log_start(Offset log_start);
+  /// Replaces the finished transactions with those of `before` whose marker is below `log_end`.
+  /// Snapshots do not hold them, so a replay finds more or fewer depending on where it starts.
+  void inherit_finished(const OngoingTxns& before, Offset log_end);
 
   /// The lowest undecided or not yet replicated transaction start, not below `log_start`.
   std::optional<Offset> first_unstable(Offset log_start) const;

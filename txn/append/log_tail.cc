@@ -37,8 +37,12 @@ LogTail::LogTail(const LogContext& log)
     : metadata_(log.metadata), lifecycle_(log.lifecycle), segments_(log.segments) {}
 
 void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producers) {
-  if (writer_) keep_cached_batches(producers_, producers);
+  const bool reloading = writer_ != nullptr;
   writer_ = std::move(writer);
+  if (reloading) {
+    keep_cached_batches(producers_, producers);
+    producers.txns().inherit_finished(producers_.txns(), ends().accepted_end());
+  }
   producers_ = std::move(producers);
   // The options may have changed during the load.
   producers_.set_options(producer_options_of(metadata_.options()));

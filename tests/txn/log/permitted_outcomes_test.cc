@@ -1,4 +1,5 @@
 // Correct but surprising outcomes that the torture checker has to allow for.
+#include <cerrno>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -47,6 +48,22 @@ TEST(PermittedOutcome, AMarkerTakesTheOffsetOfAnAppendThatAFullDiskRejected) {
 
   EXPECT_EQ(marker, 0);
   EXPECT_TRUE(rejected);
+}
+
+TEST(PermittedOutcome, AnOffsetIsReusedBeforeTheCallbackOfItsFailedAppendHasRun) {
+  bool answered = false;
+  SimStore store;
+  const auto log = store.open_log();
+  FaultRule full;
+  full.on = FaultPoint::kWrite;
+  full.file = "*.log";
+  full.sys_errno = ENOSPC;
+  ASSERT_TRUE(store.faults().add(full).ok());
+  log->append(make_batch({}), {}, [&](const Result<AppendResult>&) { answered = true; });
+  ASSERT_EQ(refusal(*log, make_batch({})), ErrorCode::kDiskFull);
+
+  EXPECT_EQ(must_append(*log, make_batch({})), 0);
+  EXPECT_FALSE(answered);
 }
 
 TEST(PermittedOutcome, AReserveThatPowerLossEmptiedIsTakenAgain) {
