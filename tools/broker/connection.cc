@@ -116,7 +116,14 @@ bool Connection::receive() {
 
 void Connection::send(Encoded answer) {
   output_.add(std::move(answer));
-  flush();
+  if (session_->is_idle()) return flush();
+  // One commit completes several pipelined requests. Sending their responses together saves system
+  // calls, and the client's next requests then arrive together and share a commit again.
+  if (std::exchange(flush_posted_, true)) return;
+  loop_.post([self = shared_from_this()] {
+    self->flush_posted_ = false;
+    self->flush();
+  });
 }
 
 void Connection::flush() {
@@ -149,6 +156,7 @@ void Connection::check_time() {
 void Connection::close(const std::string& why) {
   if (!socket_.is_open()) return;
   if (!why.empty()) log_event(Level::kWarn, "hung_up", text("{}:{}", peer_.host, peer_.port), why);
+  if (flush_posted_) (void)output_.send_to(socket_.get());  // best effort
   loop_.forget(socket_.get());
   socket_ = {};
   session_->end();

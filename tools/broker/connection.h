@@ -78,6 +78,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   bool ended_ = false;         // and all of that was read
   bool running_ = false;       // in `run`
   bool finishing_ = false;
+  bool flush_posted_ = false;
   bool waits_for_memory_ = false;
 };
 

@@ -84,6 +84,22 @@ std::shared_ptr<File> file_of(std::size_t bytes) {
 }
 
 // What the reader does not take stays in the file, not in memory.
+TEST(Output, SendsQueuedSmallMessagesInOneSystemCall) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends.data()), 0);
+  const Descriptor writer(ends[0]);
+  const Descriptor reader(ends[1]);
+  Output output;
+  for (const char* const hex : {"61", "62 63", "64"})
+    output.add({from_hex(hex), {}});
+
+  ASSERT_TRUE(output.send_to(writer.get()).ok());
+
+  std::array<char, 8> packet{};
+  EXPECT_EQ(::recv(reader.get(), packet.data(), packet.size(), 0), 4);
+  EXPECT_STREQ(packet.data(), "abcd");
+}
+
 TEST(Output, SendsBytesAndFilesInTheirOrderToASlowReader) {
   std::array<int, 2> ends{};
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);

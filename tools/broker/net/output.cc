@@ -5,10 +5,23 @@
 #include <sys/socket.h>
 
 #include <cerrno>
+#include <utility>
+#include <vector>
 
 #include "tools/broker/net/descriptor.h"
 
 namespace oncelog::tools::broker {
+
+void Output::add(Encoded message) {
+  constexpr std::size_t kJoinedBytesMax = 64 << 10;
+  if (messages_.empty() || !message.files.empty() ||
+      messages_.back().bytes.size() + message.bytes.size() > kJoinedBytesMax) {
+    messages_.push_back(std::move(message));
+    return;
+  }
+  std::vector<std::byte>& last = messages_.back().bytes;
+  last.insert(last.end(), message.bytes.begin(), message.bytes.end());
+}
 
 Status Output::send_to(int socket) {
   while (!messages_.empty()) {

@@ -14,7 +14,8 @@ namespace oncelog::tools::broker {
 /// files open, and no memory. THREADS  one.
 class Output {
  public:
-  void add(Encoded message) { messages_.push_back(std::move(message)); }
+  /// Small messages are joined to the one before them and sent in the same system call.
+  void add(Encoded message);
   bool is_empty() const { return messages_.empty(); }
   /// Sends what the socket takes now. An error when the other end is gone.
   Status send_to(int socket);
