@@ -96,6 +96,13 @@ public final class Kafka implements Broker {
     return this;
   }
 
+  /** Starts the node with the given command line, up to the main class. */
+  public Kafka startWith(String... jvm) throws Exception {
+    launch(List.of(jvm));
+    awaitStartup();
+    return this;
+  }
+
   /** In a cluster, stop the controller last: the other nodes need it to shut down. */
   @Override
   public void stop() throws Exception {
