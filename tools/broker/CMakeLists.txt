@@ -33,6 +33,9 @@ add_library(oncelog_broker STATIC
   produce.cc
   producers.cc
   protocol/wire.cc
+  record_errors.cc
+  rejection_log.cc
+  replicas.cc
   request_memory.cc
   server.cc
   session.cc

@@ -47,8 +47,8 @@ constexpr Api::Serve kServe = Served<kHandler>::serve;
 constexpr std::array kApis{
     //  key  name                     versions, and the first flexible one
     Api{ 0, "Produce",                 0, 12,  9, kServe<&produce>},
-    Api{ 1, "Fetch",                   4, 12, 12, kServe<&fetch>},
-    Api{ 2, "ListOffsets",             1,  7,  6, kServe<&list_offsets>},
+    Api{ 1, "Fetch",                   4, 17, 12, kServe<&fetch>},
+    Api{ 2, "ListOffsets",             1, 10,  6, kServe<&list_offsets>},
     Api{ 3, "Metadata",                0, 13,  9, kServe<&metadata>},
     Api{ 8, "OffsetCommit",            0,  9,  8, kServe<&offset_commit>},
     Api{ 9, "OffsetFetch",             0,  9,  6, kServe<&offset_fetch_batch>},
@@ -72,9 +72,11 @@ constexpr std::array kApis{
     Api{28, "TxnOffsetCommit",         0,  5,  3, kServe<&txn_offset_commit>},
     Api{32, "DescribeConfigs",         0,  4,  4, kServe<&describe_configs>},
     Api{33, "AlterConfigs",            0,  2,  2, kServe<&alter_configs>},
+    Api{35, "DescribeLogDirs",         0,  4,  2, kServe<&describe_log_dirs>},
     Api{37, "CreatePartitions",        0,  3,  2, kServe<&create_partitions>},
     Api{42, "DeleteGroups",            0,  2,  2, kServe<&delete_groups>},
     Api{44, "IncrementalAlterConfigs", 0,  1,  1, kServe<&change_configs>},
+    Api{46, "ListPartitionReassignments", 0, 0, 0, kServe<&list_reassignments>},
     Api{60, "DescribeCluster",         0,  2,  0, kServe<&describe_cluster>},
     Api{61, "DescribeProducers",       0,  0,  0, kServe<&describe_producers>},
     Api{65, "DescribeTransactions",    0,  0,  0, kServe<&describe_transactions>},

@@ -14,6 +14,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "tools/broker/net/loop.h"
+#include "tools/broker/rejection_log.h"
 #include "tools/broker/topics.h"
 
 namespace oncelog::tools::broker {
@@ -56,6 +57,7 @@ class Broker {
   const std::shared_ptr<OffsetStore>& offsets() { return offsets_; }
   Groups& groups() { return *groups_; }
   TransactionCoordinator& coordinator() { return *coordinator_; }
+  RejectionLog& rejections() { return rejections_; }
 
   /// Ends what is under way and closes the logs cleanly.
   Status close();
@@ -72,6 +74,7 @@ class Broker {
   std::shared_ptr<OffsetStore> offsets_;
   std::unique_ptr<Groups> groups_;
   std::shared_ptr<TransactionCoordinator> coordinator_;
+  RejectionLog rejections_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -24,41 +24,81 @@ constexpr std::size_t kSealedFilesMax = 128;
 using Wanted = FetchPartitionsRequest::Partition;
 using Found = FetchPartitionsResponse::Partition;
 
+/// A requested partition, or the error for its absence.
+struct FetchSource {
+  std::shared_ptr<Partition> partition;
+  KafkaError missing = KafkaError::kUnknownTopicOrPartition;
+};
+
+/// Compares the epoch of the client's last batch with the log's history, and reports in `out` where
+/// they diverge (KIP-595).
+KafkaError check_divergence(const Log& log, const Wanted& asked, Found& out) {
+  if (asked.last_fetched_epoch < 0) return KafkaError::kNone;
+  const Result<LeaderEpochEnd> end = log.end_offset_for_epoch(asked.last_fetched_epoch);
+  if (!end.ok()) return error_of(end.error());
+  const LogOffsets offsets = log.offsets();
+  if (end->end_offset == kNoOffset || asked.offset < offsets.log_start)
+    return KafkaError::kOffsetOutOfRange;
+  if (end->epoch < asked.last_fetched_epoch || end->end_offset < asked.offset) {
+    out.diverging_epoch = end->epoch;
+    out.diverging_end = end->end_offset;
+    out.high_watermark = offsets.high_watermark;
+    out.last_stable = offsets.last_stable;
+    out.log_start = offsets.log_start;
+  }
+  return KafkaError::kNone;
+}
+
 /// Reads the partitions of one request, in their order, until it has as much as was asked for.
 class PartitionReader {
  public:
-  explicit PartitionReader(const FetchPartitionsRequest& request, std::int16_t version)
+  PartitionReader(const FetchPartitionsRequest& request, std::int16_t version, std::int32_t node)
       : request_(request),
         version_(version),
+        node_(node),
         isolation_(request.isolation == 1 ? Isolation::kReadCommitted
                                           : Isolation::kReadUncommitted) {}
 
-  Found read(const Partition* partition, const Wanted& asked);
-  std::int64_t bytes() const { return bytes_; }
+  Found read(const FetchSource& source, const Wanted& asked);
+  /// The bytes that count towards fetch.min.bytes. Responses hold whole batches and so rarely reach
+  /// a limit exactly; a partition with a backlog counts as having reached its limit.
+  std::int64_t available_bytes() const { return available_bytes_; }
+  bool names_leader() const { return names_leader_; }
   bool failed() const { return failed_; }
   bool is_full() const { return sealed_files_ >= kSealedFilesMax; }
 
  private:
-  KafkaError check(const Partition* partition, const Wanted& asked) const;
+  KafkaError check(const FetchSource& source, const Wanted& asked, Found& out);
   Result<FetchPage> fetch(const Log& log, const Wanted& asked);
 
   const FetchPartitionsRequest& request_;
   const std::int16_t version_;
+  const std::int32_t node_;
   const Isolation isolation_;
   FetchBuffer buffer_;
   std::int64_t bytes_ = 0;
+  std::int64_t available_bytes_ = 0;
   std::size_t sealed_files_ = 0;
   bool failed_ = false;
+  bool names_leader_ = false;
 };
 
-KafkaError PartitionReader::check(const Partition* partition, const Wanted& asked) const {
-  if (partition == nullptr) return KafkaError::kUnknownTopicOrPartition;
+KafkaError PartitionReader::check(const FetchSource& source, const Wanted& asked, Found& out) {
+  const Partition* const partition = source.partition.get();
+  if (partition == nullptr) return source.missing;
   if (!partition->log) return KafkaError::kKafkaStorageError;
   constexpr std::int16_t kZstdFrom = 10;
   if (version_ < kZstdFrom && partition->log->options().compression == Codec::kZstd) {
     return KafkaError::kUnsupportedCompressionType;
   }
-  return check_epoch(*partition->log, asked.current_leader_epoch);
+  const KafkaError error = check_epoch(*partition->log, asked.current_leader_epoch);
+  constexpr std::int16_t kLeaderHintFrom = 16;
+  if (error == KafkaError::kFencedLeaderEpoch && version_ >= kLeaderHintFrom) {
+    out.leader = node_;
+    out.leader_epoch = partition->log->leader_epoch();
+    names_leader_ = true;
+  }
+  return error == KafkaError::kNone ? check_divergence(*partition->log, asked, out) : error;
 }
 
 Result<FetchPage> PartitionReader::fetch(const Log& log, const Wanted& asked) {
@@ -74,15 +114,22 @@ Result<FetchPage> PartitionReader::fetch(const Log& log, const Wanted& asked) {
     wanted.offset = page.error().offset;  // a reader cannot know of it, and goes on behind
     page = log.fetch(wanted, buffer_);
   }
+  if (page.ok()) {
+    const Offset end =
+        isolation_ == Isolation::kReadCommitted ? page->last_stable_offset : page->high_watermark;
+    available_bytes_ +=
+        page->next_offset < end ? std::max(page->bytes, wanted.bytes_max) : page->bytes;
+  }
   return page;
 }
 
-Found PartitionReader::read(const Partition* partition, const Wanted& asked) {
+Found PartitionReader::read(const FetchSource& source, const Wanted& asked) {
   Found out;
   out.partition = asked.partition;
-  out.error = check(partition, asked);
-  if (out.error == KafkaError::kNone) {
-    Result<FetchPage> page = fetch(*partition->log, asked);
+  out.error = check(source, asked, out);
+  const bool diverges = out.diverging_end != kNoOffset;
+  if (out.error == KafkaError::kNone && !diverges) {
+    Result<FetchPage> page = fetch(*source.partition->log, asked);
     if (page.ok()) {
       out.high_watermark = page->high_watermark;
       out.last_stable = page->last_stable_offset;
@@ -99,7 +146,7 @@ Found PartitionReader::read(const Partition* partition, const Wanted& asked) {
       out.error = error_of(page.error());
     }
   }
-  failed_ = failed_ || out.error != KafkaError::kNone;
+  failed_ = failed_ || diverges || out.error != KafkaError::kNone;
   return out;
 }
 
@@ -108,6 +155,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   FetchCall(Broker& broker, RequestContext context, FetchPartitionsRequest request,
             Reply<FetchPartitionsResponse> reply)
       : broker_(broker),
+        node_(this_broker(broker)),
         context_(std::move(context)),
         request_(std::move(request)),
         reply_(std::move(reply)) {}
@@ -118,7 +166,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
  private:
   /// What one look has found.
   struct Look {
-    std::vector<std::shared_ptr<Partition>> partitions;  // null: there is none
+    std::vector<FetchSource> partitions;
     FetchPartitionsResponse response;
     bool is_enough = false;
   };
@@ -138,6 +186,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   }
 
   Broker& broker_;
+  const BrokerNode node_;
   const RequestContext context_;
   const FetchPartitionsRequest request_;
   const Reply<FetchPartitionsResponse> reply_;
@@ -151,12 +200,19 @@ void FetchCall::look(bool may_block) {
   const auto look = std::make_shared<Look>();
   bool finds_records = false;
   for (const ByTopic<Wanted>& topic : request_.topics) {
+    // Resolved on every look: the topic can be deleted and recreated while the request waits.
+    const std::string* const name =
+        context_.version >= kFetchByTopicIdFrom ? broker_.topics().name_of(topic.id) : &topic.topic;
     for (const Wanted& asked : topic.partitions) {
-      const auto partition = broker_.topics().find(topic.topic, asked.partition);
+      if (name == nullptr) {
+        look->partitions.push_back({nullptr, KafkaError::kUnknownTopicId});
+        continue;
+      }
+      const auto partition = broker_.topics().find(*name, asked.partition);
       finds_records =
           finds_records || (partition && partition->log &&
                             visible_end(partition->log->offsets(), isolation()) > asked.offset);
-      look->partitions.push_back(partition);
+      look->partitions.push_back({partition});
     }
   }
   const auto judge = [self = shared_from_this(), look] { self->judge(look); };
@@ -169,13 +225,14 @@ void FetchCall::look(bool may_block) {
 
 /// Any thread.
 void FetchCall::read(Look& look) const {
-  PartitionReader reader(request_, context_.version);
+  PartitionReader reader(request_, context_.version, node_.node);
   std::size_t next = 0;
   look.response.topics = answer_each(request_.topics, [&](const std::string&, const Wanted& asked) {
-    return reader.read(look.partitions[next++].get(), asked);
+    return reader.read(look.partitions[next++], asked);
   });
+  if (reader.names_leader()) look.response.leaders = {node_};
   look.is_enough = reader.failed() || reader.is_full() || look.partitions.empty() ||
-                   reader.bytes() >= request_.bytes_min;
+                   reader.available_bytes() >= request_.bytes_min;
 }
 
 void FetchCall::judge(const std::shared_ptr<Look>& look) {
@@ -213,7 +270,7 @@ void FetchCall::wait(const Look& look) {
   };
   for (const ByTopic<Found>& topic : look.response.topics) {
     for (const Found& partition : topic.partitions) {
-      const std::shared_ptr<Arrivals>& arrivals = look.partitions[next++]->arrivals;
+      const std::shared_ptr<Arrivals>& arrivals = look.partitions[next++].partition->arrivals;
       const Offset seen = isolation() == Isolation::kReadCommitted ? partition.last_stable
                                                                    : partition.high_watermark;
       places_.push_back({arrivals, arrivals->wait(isolation(), seen, arrived)});
@@ -240,13 +297,14 @@ void FetchCall::finish(FetchPartitionsResponse response) {
 
 void fetch(Broker& broker, const RequestContext& context, FetchPartitionsRequest request,
            Reply<FetchPartitionsResponse> reply) {
-  if (request.session != 0) {
-    // There are no sessions here: each request names all that it wants.
+  if (request.session != 0 && request.session_epoch > 0) {
+    // The broker creates no fetch sessions, so it cannot serve an incremental fetch.
     FetchPartitionsResponse refused;
     refused.error = KafkaError::kFetchSessionIdNotFound;
     return reply(std::move(refused));
   }
   request.bytes_max = std::min(request.bytes_max, broker.options().fetch_bytes_max);
+  request.bytes_min = std::min(request.bytes_min, request.bytes_max);
   std::make_shared<FetchCall>(broker, context, std::move(request), std::move(reply))->look(true);
 }
 

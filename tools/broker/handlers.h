@@ -10,6 +10,7 @@
 #include "tools/broker/protocol/messages/offsets.h"
 #include "tools/broker/protocol/messages/produce.h"
 #include "tools/broker/protocol/messages/producers.h"
+#include "tools/broker/protocol/messages/replicas.h"
 #include "tools/broker/protocol/messages/topics.h"
 #include "tools/broker/protocol/messages/transactions.h"
 #include "tools/broker/request.h"
@@ -19,6 +20,7 @@ namespace oncelog::tools::broker {
 class Broker;
 
 // metadata.cc
+BrokerNode this_broker(const Broker& broker);
 void metadata(Broker&, const RequestContext&, MetadataRequest, Reply<MetadataResponse>);
 void describe_cluster(Broker&, const RequestContext&, DescribeClusterRequest,
                       Reply<DescribeClusterResponse>);
@@ -76,5 +78,11 @@ void offset_fetch_batch(Broker&, const RequestContext&, OffsetFetchBatchRequest,
                         Reply<OffsetFetchBatchResponse>);
 void add_partitions_batch(Broker&, const RequestContext&, AddPartitionsBatchRequest,
                           Reply<AddPartitionsBatchResponse>);
+
+// replicas.cc
+void describe_log_dirs(Broker&, const RequestContext&, DescribeLogDirsRequest,
+                       Reply<DescribeLogDirsResponse>);
+void list_reassignments(Broker&, const RequestContext&, ListReassignmentsRequest,
+                        Reply<ListReassignmentsResponse>);
 
 }  // namespace oncelog::tools::broker

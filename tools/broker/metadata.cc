@@ -10,11 +10,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-BrokerNode this_broker(const Broker& broker) {
-  const BrokerOptions& options = broker.options();
-  return {options.node_id, options.host, options.port, {}};
-}
-
 MetadataResponse::Partition describe_partition(const Partition& partition, std::int32_t node) {
   MetadataResponse::Partition out;
   out.partition = partition.name.partition;
@@ -40,40 +35,61 @@ MetadataResponse::Topic describe_topic(Broker& broker, const std::string& name) 
     out.error = allowed.ok() ? KafkaError::kUnknownTopicOrPartition : KafkaError::kInvalidTopic;
     return out;
   }
+  out.id = topic->id;
   out.partitions.reserve(topic->partitions.size());
   for (const std::shared_ptr<Partition>& partition : topic->partitions)
     out.partitions.push_back(describe_partition(*partition, broker.options().node_id));
   return out;
 }
 
-void answer(Broker& broker, const std::vector<std::string>& names,
-            const Reply<MetadataResponse>& reply) {
+MetadataResponse::Topic describe_topic(Broker& broker, const TopicId& id) {
+  if (const std::string* const name = broker.topics().name_of(id))
+    return describe_topic(broker, *name);
+  MetadataResponse::Topic out;
+  out.error = KafkaError::kUnknownTopicId;
+  out.id = id;
+  return out;
+}
+
+/// REQUIRES: `request.topics` is not null.
+MetadataResponse collect_metadata(Broker& broker, const MetadataRequest& request) {
   MetadataResponse response;
   response.brokers = {this_broker(broker)};
   response.cluster_id = broker.cluster_id();
   response.controller = broker.options().node_id;
-  response.topics.reserve(names.size());
-  for (const std::string& name : names)
+  response.topics.reserve(request.topics->size() + request.ids.size());
+  for (const std::string& name : *request.topics)
     response.topics.push_back(describe_topic(broker, name));
-  reply(std::move(response));
+  for (const TopicId& id : request.ids)
+    response.topics.push_back(describe_topic(broker, id));
+  for (MetadataResponse::Topic& topic : response.topics) {
+    if (request.topic_operations && topic.error != KafkaError::kUnknownTopicId)
+      topic.operations = kTopicOperations;
+  }
+  if (request.cluster_operations) response.operations = kClusterOperations;
+  return response;
 }
 
-/// Makes the first topic that is missing, then the next, then answers.
-void create_missing(Broker& broker, std::vector<std::string> names, std::size_t from,
-                    const Reply<MetadataResponse>& reply) {
+/// Creates the missing topics one at a time, starting at index `from`, and then responds.
+void create_missing(Broker& broker, const std::shared_ptr<const MetadataRequest>& request,
+                    std::size_t from, const Reply<MetadataResponse>& reply) {
+  const std::vector<std::string>& names = *request->topics;
   const TopicEntry entry{broker.options().partitions, {}, false};
   while (from < names.size() && !broker.topics().check_new(names[from], entry).ok())
     ++from;
-  if (from == names.size()) return answer(broker, names, reply);
-  const std::string name = names[from];
-  // When it fails the answer says that there is no such topic, and the client asks again.
-  broker.topics().create(name, entry,
-                         [&broker, names = std::move(names), from, reply](const Status&) {
-                           create_missing(broker, names, from + 1, reply);
-                         });
+  if (from == names.size()) return reply(collect_metadata(broker, *request));
+  // After a failure the topic is reported as unknown, and the client retries.
+  broker.topics().create(names[from], entry, [&broker, request, from, reply](const Status&) {
+    create_missing(broker, request, from + 1, reply);
+  });
 }
 
 }  // namespace
+
+BrokerNode this_broker(const Broker& broker) {
+  const BrokerOptions& options = broker.options();
+  return {options.node_id, options.host, options.port, {}};
+}
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
@@ -81,22 +97,31 @@ void metadata(Broker& broker, const RequestContext& context, MetadataRequest req
               Reply<MetadataResponse> reply) {
   const bool all = !request.topics || (context.version == 0 && request.topics->empty());
   if (all) {
-    std::vector<std::string> names;
+    std::vector<std::string>& names = request.topics.emplace();
     names.reserve(broker.topics().all().size());
     for (const auto& [name, topic] : broker.topics().all())
       names.push_back(name);
-    return answer(broker, names, reply);
+    return reply(collect_metadata(broker, request));
   }
   drop_repeated(*request.topics);
+  drop_repeated(request.ids);
   if (!request.auto_create || !broker.options().auto_create) {
-    return answer(broker, *request.topics, reply);
+    return reply(collect_metadata(broker, request));
   }
-  create_missing(broker, std::move(*request.topics), 0, reply);
+  create_missing(broker, std::make_shared<const MetadataRequest>(std::move(request)), 0, reply);
 }
 
-void describe_cluster(Broker& broker, const RequestContext&, DescribeClusterRequest,
+void describe_cluster(Broker& broker, const RequestContext&, DescribeClusterRequest request,
                       Reply<DescribeClusterResponse> reply) {
   DescribeClusterResponse response;
+  if (request.endpoint_type != kBrokerEndpoints) {
+    response.error = request.endpoint_type == kControllerEndpoints
+                         ? KafkaError::kMismatchedEndpointType
+                         : KafkaError::kUnsupportedEndpointType;
+    response.message = "this is a broker endpoint; use bootstrap.servers";
+    return reply(std::move(response));
+  }
+  if (request.operations) response.operations = kClusterOperations;
   response.cluster_id = broker.cluster_id();
   response.controller = broker.options().node_id;
   response.brokers = {this_broker(broker)};

@@ -40,21 +40,37 @@ void ask_logs(Broker& broker, const std::vector<ByTopic<Asked>>& topics, Reply<R
       [response, reply = std::move(reply)] { reply(std::move(*response)); });
 }
 
+constexpr TimestampMs kEarliestLocalTimestamp = -4;
+constexpr TimestampMs kLatestTieredTimestamp = -5;
+
+/// Versions 7, 8 and 9 of ListOffsets each add one negative timestamp with a special meaning.
+TimestampMs lowest_timestamp_of(std::int16_t version) {
+  if (version >= 9) return kLatestTieredTimestamp;
+  if (version == 8) return kEarliestLocalTimestamp;
+  return version == 7 ? kMaxTimestamp : kEarliestTimestamp;
+}
+
 }  // namespace
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-void list_offsets(Broker& broker, const RequestContext&, ListOffsetsRequest request,
+void list_offsets(Broker& broker, const RequestContext& context, ListOffsetsRequest request,
                   Reply<ListOffsetsResponse> reply) {
   const Isolation isolation =
       request.isolation == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
   ask_logs(broker, request.topics, std::move(reply),
-           [isolation](const Log& log, const ListOffsetsRequest::Partition& asked) {
+           [isolation, lowest = lowest_timestamp_of(context.version)](
+               const Log& log, const ListOffsetsRequest::Partition& asked) {
              ListOffsetsResponse::Partition out;
              out.partition = asked.partition;
-             out.error = check_epoch(log, asked.current_leader_epoch);
+             out.error = asked.timestamp < lowest ? KafkaError::kUnsupportedVersion
+                                                  : check_epoch(log, asked.current_leader_epoch);
              if (out.error != KafkaError::kNone) return out;
-             const auto found = log.offset_for_timestamp(asked.timestamp, isolation);
+             // There is no tiered storage, so the whole log is local.
+             if (asked.timestamp == kLatestTieredTimestamp) return out;
+             const auto found = log.offset_for_timestamp(
+                 asked.timestamp == kEarliestLocalTimestamp ? kEarliestTimestamp : asked.timestamp,
+                 isolation);
              if (!found.ok()) {
                out.error = error_of(found.error());
                return out;

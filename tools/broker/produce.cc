@@ -1,32 +1,51 @@
-// Produce: every batch to its log, one answer when the last one is as safe as was asked for.
+// Produce: appends each batch to its log, and responds once all have the requested durability.
 //
-// The batches are handed to their logs one after another, so that they are committed together; then
-// the connection's next request may begin. The first batch that a transaction writes to a partition
-// needs the coordinator's leave.
+// The connection's next request starts as soon as every batch is queued, so that pipelined requests
+// share a commit. A transactional batch is first verified by the coordinator.
+//
+// THREADS  Each stage (verification, append) collects its results on the store's thread, one per
+// slot, and wakes the loop once, however many partitions the request has.
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "oncelog/message_set.h"
 #include "oncelog/record_batch.h"
 
 #include "tools/broker/broker.h"
 #include "tools/broker/handlers.h"
+#include "tools/broker/record_errors.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
 
-/// Producers of these versions know fewer errors than the coordinator has, and go by what they
-/// know: to retry, to abort, or to give up.
-KafkaError produce_error(const Error& error) {
-  constexpr std::array kPassing{ErrorCode::kConcurrentTransactions, ErrorCode::kCoordinatorLoading,
-                                ErrorCode::kCoordinatorNotAvailable, ErrorCode::kNotCoordinator};
+// The first Produce version with each feature.
+constexpr std::int16_t kProduceBatchesFrom = 3;
+constexpr std::int16_t kProduceZstdFrom = 7;
+constexpr std::int16_t kProduceRecordErrorsFrom = 8;
+constexpr std::int16_t kProduceAbortableFrom = 11;
+constexpr std::int16_t kProduceTransactionsV2From = 12;
+
+/// Per response. A small compressed batch can hold millions of invalid records.
+constexpr std::size_t kRecordErrorsMax = 10'000;
+
+/// Maps coordinator errors to ones that make a client of this version retry, abort or give up.
+KafkaError produce_error(const Error& error, std::int16_t version) {
+  constexpr std::array kRetriable{ErrorCode::kCoordinatorLoading,
+                                  ErrorCode::kCoordinatorNotAvailable, ErrorCode::kNotCoordinator};
   if (error.code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
-  if (error.code == ErrorCode::kTransactionAbortable) return KafkaError::kInvalidTxnState;
-  const bool is_passing = std::find(kPassing.begin(), kPassing.end(), error.code) != kPassing.end();
-  return is_passing ? KafkaError::kNotEnoughReplicas : error_of(error);
+  if (error.code == ErrorCode::kTransactionAbortable && version < kProduceAbortableFrom)
+    return KafkaError::kInvalidTxnState;
+  if (error.code == ErrorCode::kConcurrentTransactions && version < kProduceTransactionsV2From)
+    return KafkaError::kNotEnoughReplicas;
+  return std::ranges::count(kRetriable, error.code) > 0 ? KafkaError::kNotEnoughReplicas
+                                                        : error_of(error);
 }
 
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
@@ -41,139 +60,195 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void run();
 
  private:
-  using Asked = ProduceRequest::Partition;
-  using Answered = ProduceResponse::Partition;
+  using Outcome = ProduceResponse::Partition;
+  /// A batch that passed the checks that need no log.
+  struct Slot {
+    std::shared_ptr<Partition> partition;
+    std::span<std::byte> bytes;
+    Outcome* outcome = nullptr;  // in `response_`
+    std::optional<BatchHeader> header = {};
+    VerificationToken guard = 0;
+    std::optional<Error> error = {};
+  };
+  /// Counts the operations of a stage. Until the last completes, `next` keeps the call alive.
+  struct Stage {
+    Stage(Loop& event_loop, Loop::Task task) : loop(event_loop), next(std::move(task)) {}
+    void complete_one() {
+      if (--pending == 0) loop.post(std::exchange(next, nullptr));
+    }
 
-  /// What can be said without the log.
-  KafkaError check(const std::string& topic, const Asked& asked) const;
-  void write(const std::string& topic, const Asked& asked, Answered& answered);
-  Result<Buffer> batch_of(const Asked& asked) const;
-  void append(Log& log, const Asked& asked, VerificationToken guard, Answered& answered);
-  /// One more is with its log, or never will be.
-  void count_appended();
-  /// One more has its outcome.
-  void count_answered();
-  void answer();
+    Loop& loop;
+    Loop::Task next;
+    std::atomic<std::size_t> pending{1};  // one more until all have been started
+  };
+
+  void admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome);
+  void add_all(TransactionalProducer producer);
+  void verify_all();
+  void append_all();
+  Result<Buffer> batch_of(std::span<std::byte> bytes) const;
+  void reject(const std::string& topic, Outcome& outcome, KafkaError error,
+              const std::string& reason);
+  void report_failure(const Slot& slot, const Error& error);
+  void respond();
 
   Broker& broker_;
   const RequestContext context_;
   const ProduceRequest request_;
   const Reply<std::optional<ProduceResponse>> reply_;
   ProduceResponse response_;
-  // Both count partitions, and one more until all of them were looked at.
-  std::size_t to_append_ = 1;
-  std::size_t to_answer_ = 1;
+  std::vector<Slot> slots_;
+  std::size_t record_errors_left_ = kRecordErrorsMax;
 };
 
 void ProduceCall::run() {
   response_.topics =
-      answer_each(request_.topics, [&](const std::string& topic, const Asked& asked) {
-        const KafkaError error = check(topic, asked);
-        if (error == KafkaError::kNone) {
-          ++to_append_;
-          ++to_answer_;
-        }
-        return Answered{asked.partition, error, kNoOffset, kNoTimestamp, kNoOffset};
+      answer_each(request_.topics, [](const std::string&, const ProduceRequest::Partition& asked) {
+        return Outcome{asked.partition};
       });
   for (std::size_t i = 0; i < request_.topics.size(); ++i) {
-    const ByTopic<Asked>& topic = request_.topics[i];
-    for (std::size_t j = 0; j < topic.partitions.size(); ++j) {
-      Answered& answered = response_.topics[i].partitions[j];
-      if (answered.error == KafkaError::kNone) write(topic.topic, topic.partitions[j], answered);
+    const ByTopic<ProduceRequest::Partition>& topic = request_.topics[i];
+    for (std::size_t j = 0; j < topic.partitions.size(); ++j)
+      admit(topic.topic, topic.partitions[j].records.bytes, response_.topics[i].partitions[j]);
+  }
+  if (slots_.empty()) return respond();
+  if (request_.transactional_id) return verify_all();
+  append_all();
+}
+
+void ProduceCall::admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome) {
+  const auto refuse = [&](KafkaError error, const std::string& reason) {
+    reject(topic, outcome, error, reason);
+  };
+  Slot slot{broker_.topics().find(topic, outcome.partition), bytes, &outcome};
+  if (!slot.partition)
+    return refuse(KafkaError::kUnknownTopicOrPartition, "the partition does not exist");
+  if (request_.acks < -1 || request_.acks > 1)
+    return refuse(KafkaError::kInvalidRequiredAcks,
+                  text("acks is {}, must be -1, 0 or 1", request_.acks));
+  if (is_internal(topic))
+    return refuse(KafkaError::kInvalidTopic, "clients cannot write to an internal topic");
+  if (!slot.partition->log)
+    return refuse(KafkaError::kKafkaStorageError, "the partition is offline");
+  if (const Result<RecordBatchView> batch = RecordBatchView::parse(bytes); batch.ok())
+    slot.header = batch->header();
+  if (slot.header && slot.header->codec_bits() == static_cast<int>(Codec::kZstd) &&
+      context_.version < kProduceZstdFrom) {
+    return refuse(KafkaError::kUnsupportedCompressionType,
+                  text("zstd needs Produce version 7, not {}", context_.version));
+  }
+  slots_.push_back(std::move(slot));
+}
+
+/// Adds all partitions to the transaction with one flush of the coordinator's log. `begin_write`
+/// would add them one at a time. It runs after this, and reports any error per partition.
+void ProduceCall::add_all(TransactionalProducer producer) {
+  std::vector<TopicPartition> names;
+  for (const Slot& slot : slots_) {
+    if (!slot.header || !slot.header->is_transactional()) continue;
+    const ProducerIdentity identity{slot.header->producer_id, slot.header->producer_epoch};
+    if (names.empty()) producer.identity = identity;
+    if (identity == producer.identity) names.push_back(slot.partition->name);
+  }
+  if (names.size() > 1) broker_.coordinator().add_partitions(producer, names, [](const Status&) {});
+}
+
+void ProduceCall::verify_all() {
+  const auto stage =
+      std::make_shared<Stage>(broker_.loop(), [self = shared_from_this()] { self->append_all(); });
+  TransactionalProducer producer{
+      *request_.transactional_id, {}, context_.version >= kProduceTransactionsV2From ? 2 : 1};
+  if (producer.transaction_version == 2) add_all(producer);
+  for (Slot& slot : slots_) {
+    if (!slot.header || !slot.header->is_transactional()) continue;
+    const auto verified = [stage, &slot](const Result<VerificationToken>& guard) {
+      if (guard.ok()) {
+        slot.guard = *guard;
+      } else {
+        slot.error = guard.error();
+      }
+      stage->complete_one();
+    };
+    producer.identity = {slot.header->producer_id, slot.header->producer_epoch};
+    ++stage->pending;
+    broker_.coordinator().begin_write(producer, slot.partition->name, slot.header->base_sequence,
+                                      verified);
+  }
+  stage->complete_one();
+}
+
+void ProduceCall::append_all() {
+  const auto stage =
+      std::make_shared<Stage>(broker_.loop(), [self = shared_from_this()] { self->respond(); });
+  AppendOptions options;
+  if (request_.acks == -1) options.durability = Durability::kDurable;
+  for (Slot& slot : slots_) {
+    if (slot.error) continue;
+    Result<Buffer> batch = batch_of(slot.bytes);
+    if (!batch.ok()) {
+      slot.error = batch.error();
+      continue;
     }
+    const auto appended = [stage, &slot](const Result<AppendResult>& result) {
+      if (result.ok()) {
+        slot.outcome->base_offset = result->first_offset;
+        slot.outcome->log_append_time = result->log_append_time;
+        slot.outcome->log_start = result->log_start;
+      } else {
+        slot.error = result.error();
+      }
+      stage->complete_one();
+    };
+    options.guard = slot.guard;
+    ++stage->pending;
+    slot.partition->log->append(std::move(batch).value(), options, appended);
   }
-  count_appended();
-  count_answered();
+  stage->complete_one();
+  context_.caller->go_on(context_.number);
 }
 
-KafkaError ProduceCall::check(const std::string& topic, const Asked& asked) const {
-  if (request_.acks < -1 || request_.acks > 1) return KafkaError::kInvalidRequiredAcks;
-  if (is_internal(topic)) return KafkaError::kInvalidTopic;
-  const std::shared_ptr<Partition> partition = broker_.topics().find(topic, asked.partition);
-  if (!partition) return KafkaError::kUnknownTopicOrPartition;
-  if (!partition->log) return KafkaError::kKafkaStorageError;
-  constexpr std::int16_t kZstdFrom = 7;
-  const Result<RecordBatchView> batch = RecordBatchView::parse(asked.records.bytes);
-  if (batch.ok() && batch->header().codec_bits() == static_cast<int>(Codec::kZstd) &&
-      context_.version < kZstdFrom) {
-    return KafkaError::kUnsupportedCompressionType;
-  }
-  return KafkaError::kNone;
-}
-
-void ProduceCall::write(const std::string& topic, const Asked& asked, Answered& answered) {
-  const std::shared_ptr<Partition> partition = broker_.topics().find(topic, asked.partition);
-  const Result<RecordBatchView> batch = RecordBatchView::parse(asked.records.bytes);
-  if (!request_.transactional_id || !batch.ok() || !batch->header().is_transactional()) {
-    return append(*partition->log, asked, 0, answered);
-  }
-  const BatchHeader& header = batch->header();
-  const TransactionalProducer producer{*request_.transactional_id,
-                                       {header.producer_id, header.producer_epoch},
-                                       context_.version >= 12 ? 2 : 1};
-  broker_.coordinator().begin_write(
-      producer, partition->name, header.base_sequence,
-      on_loop<Result<VerificationToken>>(
-          broker_.loop(), [self = shared_from_this(), partition, &asked,
-                           &answered](const Result<VerificationToken>& guard) {
-            if (guard.ok()) return self->append(*partition->log, asked, *guard, answered);
-            answered.error = produce_error(guard.error());
-            self->count_appended();
-            self->count_answered();
-          }));
-}
-
-/// Where it lies in the request: it stays there until the log is done with it. What clients sent
-/// before there were batches is copied into one.
-Result<Buffer> ProduceCall::batch_of(const Asked& asked) const {
-  constexpr std::int16_t kBatchesFrom = 3;
+/// The log writes a batch straight from the request's memory. Only legacy messages are copied.
+Result<Buffer> ProduceCall::batch_of(std::span<std::byte> bytes) const {
   constexpr std::size_t kMagicAt = 16;  // in messages and in batches
-  const std::span<std::byte> bytes = asked.records.bytes;
-  const bool has_messages =
-      context_.version < kBatchesFrom && bytes.size() > kMagicAt && bytes[kMagicAt] < std::byte{2};
+  const bool has_messages = context_.version < kProduceBatchesFrom && bytes.size() > kMagicAt &&
+                            bytes[kMagicAt] < std::byte{2};
   if (has_messages) return convert_message_set(bytes);
   return Buffer(bytes, [memory = context_.memory] {});
 }
 
-void ProduceCall::append(Log& log, const Asked& asked, VerificationToken guard,
-                         Answered& answered) {
-  AppendOptions options;
-  options.guard = guard;
-  if (request_.acks == -1) options.durability = Durability::kDurable;
-  Result<Buffer> batch = batch_of(asked);
-  if (!batch.ok()) {
-    answered.error = error_of(batch.error());
-    count_appended();
-    return count_answered();
+void ProduceCall::reject(const std::string& topic, Outcome& outcome, KafkaError error,
+                         const std::string& reason) {
+  outcome.error = error;
+  outcome.message = reason;
+  broker_.rejections().report(broker_.loop().now_ms(), context_, {topic, outcome.partition}, error,
+                              reason);
+}
+
+void ProduceCall::report_failure(const Slot& slot, const Error& error) {
+  Outcome& outcome = *slot.outcome;
+  const Log& log = *slot.partition->log;
+  reject(slot.partition->name.topic, outcome, produce_error(error, context_.version),
+         error.message);
+  const bool blames_records =
+      error.code == ErrorCode::kInvalidRecord || error.code == ErrorCode::kInvalidTimestamp;
+  if (blames_records || error.code == ErrorCode::kOutOfOrderSequence ||
+      error.code == ErrorCode::kInvalidProducerEpoch) {
+    outcome.log_start = log.offsets().log_start;
   }
-  log.append(std::move(batch).value(), options,
-             on_loop<Result<AppendResult>>(broker_.loop(), [self = shared_from_this(), &answered](
-                                                               const Result<AppendResult>& result) {
-               if (result.ok()) {
-                 answered.base_offset = result->first_offset;
-                 answered.log_append_time = result->log_append_time;
-                 answered.log_start = result->log_start;
-               } else {
-                 answered.error = produce_error(result.error());
-               }
-               self->count_answered();
-             }));
-  count_appended();
+  if (!blames_records || context_.version < kProduceRecordErrorsFrom) return;
+  outcome.record_errors =
+      find_record_errors(slot.bytes, log.options(), broker_.loop().now_ms(), record_errors_left_);
+  record_errors_left_ -= outcome.record_errors.size();
 }
 
-void ProduceCall::count_appended() {
-  if (--to_append_ == 0) context_.caller->go_on(context_.number);
-}
-
-void ProduceCall::count_answered() {
-  if (--to_answer_ == 0) answer();
-}
-
-void ProduceCall::answer() {
+void ProduceCall::respond() {
+  for (const Slot& slot : slots_) {
+    if (slot.error) report_failure(slot, *slot.error);
+  }
   if (request_.acks != 0) return reply_(std::move(response_));
-  // The client hears nothing of it, unless its connection ends: then it asks where to write.
-  for (const ByTopic<Answered>& topic : response_.topics) {
-    for (const Answered& partition : topic.partitions) {
+  // Without a response, closing the connection is the only way to make the client refresh metadata.
+  for (const ByTopic<Outcome>& topic : response_.topics) {
+    for (const Outcome& partition : topic.partitions) {
       if (partition.error == KafkaError::kNone) continue;
       context_.caller->hang_up(text("Produce with acks=0 failed for {}-{}: error {}", topic.topic,
                                     partition.partition, static_cast<int>(partition.error)));

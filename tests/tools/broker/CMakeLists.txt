@@ -6,6 +6,7 @@ if(ONCELOG_BUILD_TOOLS)
     excess_test.cc
     pipelining_test.cc
     produce_fetch_test.cc
+    recent_versions_test.cc
     server_test.cc
     session_test.cc
     sim_broker.cc

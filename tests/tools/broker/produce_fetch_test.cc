@@ -40,7 +40,9 @@ TEST_F(ProduceFetch, GivesBackWhatWasWrittenInEveryVersion) {
   }
   for (std::int16_t version = find_api(kFetch)->lowest; version <= find_api(kFetch)->highest;
        ++version) {
-    const auto fetched = fetch(fetch_from("orders", next - 2), version);
+    FetchPartitionsRequest request = fetch_from("orders", next - 2);
+    request.topics[0].id = sim_.broker().topics().all().at("orders").id;
+    const auto fetched = fetch(request, version);
     EXPECT_EQ(fetched.high_watermark, next);
     EXPECT_EQ(values_of(fetched), (std::vector<std::string>{"a", "b"}));
   }
@@ -196,6 +198,7 @@ TEST_F(ProduceFetch, GivesOneBatchThatIsLargerThanWhatWasAskedFor) {
 TEST_F(ProduceFetch, HasNoSessions) {
   FetchPartitionsRequest request = fetch_from("orders", 0);
   request.session = 5;
+  request.session_epoch = 1;
 
   const auto answer = client_.call<FetchPartitionsResponse>(kFetch, 11, request);
 
@@ -214,7 +217,7 @@ TEST_F(ProduceFetch, FindsOffsetsByTimeAndEpoch) {
   EXPECT_EQ(list(-1).offset, 2);
   EXPECT_EQ(list(SimClock::kStartMs).offset, 0);
   EXPECT_EQ(list(SimClock::kStartMs + 1).offset, -1);
-  EXPECT_EQ(list(-9).error, KafkaError::kInvalidRequest);
+  EXPECT_EQ(list(-9).error, KafkaError::kUnsupportedVersion);
   OffsetForLeaderEpochRequest request;
   request.topics = {{"orders", {{0, kNoLeaderEpoch, 0}}}};
   const auto end =

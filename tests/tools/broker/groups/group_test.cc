@@ -292,6 +292,38 @@ TEST_F(GroupTest, GivesARestartedStaticMemberItsPlaceWithoutARebalance) {
   EXPECT_EQ(stored_.back().members.size(), 2U);
 }
 
+TEST_F(GroupTest, ReturnsTheSubscriptionsToARestartedStaticLeader) {
+  Consumer one{.instance = "a"};
+  Consumer two{.instance = "b"};
+  settle({&one, &two});
+  Consumer leader{.version = 9, .instance = "a"};
+  Consumer follower{.version = 9, .instance = "b"};
+
+  send_join(leader);
+  send_join(follower);
+
+  ASSERT_TRUE(leader.joined && follower.joined);
+  EXPECT_EQ(leader.joined->leader, leader.id);
+  EXPECT_EQ(leader.joined->members.size(), 2U);
+  EXPECT_TRUE(leader.joined->skip_assignment);
+  EXPECT_FALSE(follower.joined->skip_assignment);
+  sync(leader);
+  EXPECT_EQ(leader.synced->assignment, "for " + one.id);
+}
+
+TEST_F(GroupTest, RejectsASyncThatNamesAnotherProtocol) {
+  Consumer one;
+  join(one);
+  KafkaError error = KafkaError::kNone;
+
+  group_->sync(
+      {.group = "g", .generation = generation_of(one), .member = one.id, .protocol = "sticky"},
+      [&](const SyncGroupResponse& response) { error = response.error; });
+  loop_.run();
+
+  EXPECT_EQ(error, KafkaError::kInconsistentGroupProtocol);
+}
+
 TEST_F(GroupTest, KeepsTheOffsetsOfAStaticMemberFromItsFormerSelf) {
   Consumer one{.instance = "a"};
   settle({&one});
