@@ -81,6 +81,7 @@ IoCompletion execute(IoRequest request, Transfer transfer) {
   IoCompletion completion;
   completion.kind = request.kind;
   completion.token = request.token;
+  completion.path = IoPath::kBlocking;
   Transfer::Next next = transfer.needs_os() ? Transfer::Next::kContinue : Transfer::Next::kDone;
   while (next == Transfer::Next::kContinue)
     next = transfer.advance_blocking(call(request, transfer));

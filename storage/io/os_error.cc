@@ -31,9 +31,17 @@ Error os_error(int number, std::string message, std::string path) {
 }
 
 Error as_sync_failure(Error error) {
+  if (error.code == ErrorCode::kDiskFull) error.code = ErrorCode::kIo;
   if (!is_shortage(error)) return error;
   error.message += ": " + errno_text(error.sys_errno);
   error.sys_errno = EIO;
+  return error;
+}
+
+Status as_rewritable(Status synced) {
+  if (synced.ok() || code_of_errno(synced.error().sys_errno) != ErrorCode::kDiskFull) return synced;
+  Error error = std::move(synced).error();
+  error.code = ErrorCode::kDiskFull;
   return error;
 }
 

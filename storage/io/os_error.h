@@ -15,7 +15,11 @@ ErrorCode code_of_errno(int number) noexcept;
 Error os_error(int number, std::string message, std::string path);
 
 /// The error to report for a sync that ran and failed. The kernel may have dropped dirty pages, so
-/// an errno that callers would retry (shortage.h) becomes EIO and is named in the message.
+/// callers must not retry: kDiskFull becomes kIo, and the errno of a shortage (shortage.h) becomes
+/// EIO and is named in the message.
 Error as_sync_failure(Error error);
+
+/// Restores kDiskFull for the sync or close of a file that a retry rewrites from its first byte.
+Status as_rewritable(Status synced);
 
 }  // namespace oncelog

@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <ctime>
 #include <iterator>
@@ -20,6 +21,9 @@
 
 namespace oncelog {
 namespace {
+
+/// Enough for writes, which rarely wait for the disk.
+constexpr std::size_t kWriteWorkers = 4;
 
 IoCompletion answer(IoRequest request) {
   Status status = check_request(request);
@@ -44,14 +48,14 @@ void wait_readable(int fd, const Deadline& deadline) {
 
 }  // namespace
 
-Result<std::unique_ptr<IoQueue>> PosixIoQueue::create() {
+Result<std::unique_ptr<IoQueue>> PosixIoQueue::create(std::size_t workers_max) {
   UniqueFd event(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!event.valid()) return os_error(errno, "cannot create an eventfd", {});
-  std::unique_ptr<PosixIoQueue> queue(new PosixIoQueue(std::move(event)));
+  std::unique_ptr<PosixIoQueue> queue(new PosixIoQueue(std::move(event), workers_max));
   PosixIoQueue& self = *queue;
   ONCELOG_TRY_ASSIGN(queue->threads_, start_background_threads(
-                                          kWorkers, "oncelog-io", [&self] { self.work(); },
-                                          [&self] { self.stop(); }));
+                                          std::min(kWriteWorkers, workers_max), "oncelog-io",
+                                          [&self] { self.work(); }, [&self] { self.stop(); }));
   return std::unique_ptr<IoQueue>(std::move(queue));
 }
 
@@ -75,12 +79,26 @@ void PosixIoQueue::submit(IoRequest request) {
 
 void PosixIoQueue::hand_over() {
   if (submitted_.empty()) return;
+  for (const IoRequest& request : submitted_) {
+    if (request.kind == IoRequest::Kind::kSync) ++syncs_;
+  }
+  add_workers();
   const std::lock_guard lock(mutex_);
   for (IoRequest& request : submitted_) {
     waiting_.push_back(std::move(request));
     work_to_do_.notify_one();
   }
   submitted_.clear();
+}
+
+/// Keeps a worker free for writes. If no thread can be started, requests wait for the existing
+/// ones.
+void PosixIoQueue::add_workers() {
+  while (threads_.size() < std::min(workers_max_, syncs_ + 1)) {
+    Result<std::thread> started = start_background_thread("oncelog-io", [this] { work(); });
+    if (!started.ok()) return;
+    threads_.push_back(std::move(started).value());
+  }
 }
 
 void PosixIoQueue::work() {
@@ -92,6 +110,8 @@ void PosixIoQueue::work() {
     waiting_.pop_front();
     lock.unlock();
     IoCompletion completion = answer(std::move(request));
+    if (completion.path == IoPath::kBlocking) completion.path = IoPath::kWorker;
+    if (completion.kind == IoRequest::Kind::kSync) --syncs_;
     lock.lock();
     done_.push_back(std::move(completion));
     signal_event();
@@ -127,7 +147,8 @@ std::size_t PosixIoQueue::take_done(std::vector<IoCompletion>& done, bool& woken
 
 std::size_t PosixIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t timeout_ns) {
   const Deadline deadline(timeout_ns);
-  if (timeout_ns != 0 && in_flight_ == 1 && submitted_.size() == 1) {
+  if (timeout_ns != 0 && in_flight_ == 1 && submitted_.size() == 1 &&
+      submitted_.front().may_block) {
     done.push_back(answer(std::move(submitted_.front())));  // quicker than a thread and back
     submitted_.clear();
     --in_flight_;

@@ -1,5 +1,5 @@
-// IoQueue that makes blocking calls on a few threads: where io_uring is refused. A `poll` that
-// would sleep for a single operation makes it itself.
+// IoQueue on worker threads, for systems without io_uring. A `poll` that would sleep for a single
+// operation runs it itself if the request allows that.
 //
 // THREADS  one driver at a time; `wake` from any thread. Workers need no `poll` to go on with what
 // one has handed to them.
@@ -23,10 +23,8 @@ namespace oncelog {
 
 class PosixIoQueue final : public IoQueue {
  public:
-  /// Syncs of different files should run at the same time; more threads than this gain little.
-  static constexpr std::size_t kWorkers = 4;
-
-  static Result<std::unique_ptr<IoQueue>> create();
+  /// Starts a few workers, and up to `workers_max` when that many syncs are in flight.
+  static Result<std::unique_ptr<IoQueue>> create(std::size_t workers_max);
   PosixIoQueue(const PosixIoQueue&) = delete;
   PosixIoQueue& operator=(const PosixIoQueue&) = delete;
   ~PosixIoQueue() override;
@@ -38,14 +36,18 @@ class PosixIoQueue final : public IoQueue {
   int native_handle() const noexcept override { return event_.get(); }
 
  private:
-  explicit PosixIoQueue(UniqueFd event) : event_(std::move(event)) {}
+  PosixIoQueue(UniqueFd event, std::size_t workers_max)
+      : workers_max_(workers_max), event_(std::move(event)) {}
   void hand_over();  // what was submitted, to the workers
+  void add_workers();
   void work();
   void stop();
   void signal_event();  // REQUIRES: mutex_ is held
   std::size_t take_done(std::vector<IoCompletion>& done, bool& woken);
 
-  const UniqueFd event_;  // readable while event_signalled_
+  const std::size_t workers_max_;
+  std::atomic<std::size_t> syncs_{0};  // handed to the workers and not finished
+  const UniqueFd event_;               // readable while event_signalled_
   std::atomic<std::size_t> in_flight_{0};
   std::vector<IoRequest> submitted_;  // driver only
   std::mutex mutex_;                  // guards what follows, up to the threads

@@ -90,7 +90,7 @@ void SmallWrites::help() {
     if (!helping_) return;
     lock.unlock();
     for (std::size_t i = next_++; i < shared_.size(); i = next_++)
-      made.push_back(make_small_write(std::move(shared_[i])));
+      made.emplace_back(make_small_write(std::move(shared_[i]))).path = IoPath::kWorker;
     lock.lock();
     std::move(made.begin(), made.end(), std::back_inserter(made_));
     made.clear();

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::uint32_t kRingEntriesMax = 4096;
 constexpr std::uint32_t kExecutorThreadsMax = 64;
+constexpr std::uint32_t kSyncConcurrencyMax = 1024;
 constexpr const char* kVariable = "ONCELOG_IO";
 
 Status check_options(const SystemIoOptions& options) {
@@ -23,11 +24,15 @@ Status check_options(const SystemIoOptions& options) {
     return make_error(ErrorCode::kInvalidArgument, "executor_threads must be 1..64, not " +
                                                        std::to_string(options.executor_threads));
   }
+  if (options.sync_concurrency < 1 || options.sync_concurrency > kSyncConcurrencyMax) {
+    return make_error(ErrorCode::kInvalidArgument, "sync_concurrency must be 1..1024, not " +
+                                                       std::to_string(options.sync_concurrency));
+  }
   return {};
 }
 
 Result<SystemIo::Choice> choose(const SystemIoOptions& options) {
-  SystemIo::Choice choice{options.backend, options.ring_entries, false};
+  SystemIo::Choice choice{options.backend, options.ring_entries, false, options.sync_concurrency};
   if (options.backend != IoBackend::kAutomatic) return choice;
   // NOLINTNEXTLINE(concurrency-mt-unsafe): read-only; the caller must not call setenv meanwhile
   const char* wish = std::getenv(kVariable);
@@ -47,8 +52,9 @@ Result<SystemIo::Choice> choose(const SystemIoOptions& options) {
 }  // namespace
 
 Result<std::unique_ptr<IoQueue>> SystemIo::make_queue() {
-  if (choice_.backend == IoBackend::kPosix) return PosixIoQueue::create();
-  Result<std::unique_ptr<IoQueue>> ring = UringIoQueue::create(choice_.ring_entries);
+  if (choice_.backend == IoBackend::kPosix) return PosixIoQueue::create(choice_.sync_concurrency);
+  Result<std::unique_ptr<IoQueue>> ring =
+      UringIoQueue::create(choice_.ring_entries, choice_.sync_concurrency);
   {
     const std::lock_guard lock(mutex_);
     if (ring.ok()) {
@@ -58,7 +64,7 @@ Result<std::unique_ptr<IoQueue>> SystemIo::make_queue() {
     }
   }
   if (ring.ok() || choice_.backend == IoBackend::kUring) return ring;
-  return PosixIoQueue::create();
+  return PosixIoQueue::create(choice_.sync_concurrency);
 }
 
 std::string SystemIo::description() const {

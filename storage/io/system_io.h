@@ -23,6 +23,7 @@ class SystemIo final : public Io {
     IoBackend backend = IoBackend::kAutomatic;
     std::uint32_t ring_entries = 0;
     bool by_environment = false;
+    std::uint32_t sync_concurrency = 0;
   };
 
   SystemIo(const Choice& choice, std::unique_ptr<PosixFileSystem> files,

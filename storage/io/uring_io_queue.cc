@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <ctime>
 #include <iterator>
@@ -75,13 +76,14 @@ Error refused(int number) {
 
 }  // namespace
 
-Result<std::unique_ptr<IoQueue>> UringIoQueue::create(std::uint32_t entries) {
+Result<std::unique_ptr<IoQueue>> UringIoQueue::create(std::uint32_t entries,
+                                                      std::uint32_t workers_max) {
   std::unique_ptr<UringIoQueue> queue(new UringIoQueue);
-  ONCELOG_TRY(queue->start(entries));
+  ONCELOG_TRY(queue->start(entries, workers_max));
   return std::unique_ptr<IoQueue>(std::move(queue));
 }
 
-Status UringIoQueue::start(std::uint32_t entries) {
+Status UringIoQueue::start(std::uint32_t entries, std::uint32_t workers_max) {
   event_.reset(::eventfd(0, EFD_CLOEXEC));  // blocking: the ring would answer EAGAIN otherwise
   if (!event_.valid()) return os_error(errno, "cannot create an eventfd", {});
   io_uring_params params{};
@@ -95,7 +97,10 @@ Status UringIoQueue::start(std::uint32_t entries) {
   const int flags = ::fcntl(ring_.ring_fd, F_GETFD);
   ONCELOG_ASSERT(flags >= 0);
   ONCELOG_ASSERT((flags & FD_CLOEXEC) != 0);  // a child must not inherit our files through it
-  in_kernel_max_ = params.cq_entries - 1;     // one place for the eventfd
+  // Kernels before 5.15 reject this and keep their limit of four workers per CPU.
+  std::array<unsigned, 2> workers{workers_max, 0};
+  static_cast<void>(io_uring_register_iowq_max_workers(&ring_, workers.data()));
+  in_kernel_max_ = params.cq_entries - 1;  // one place for the eventfd
   fill_ring();
   // A policy may allow to make a ring and forbid to use it.
   const int submitted = io_uring_submit(&ring_);
@@ -129,7 +134,7 @@ void UringIoQueue::submit(IoRequest request) {
   const bool needs_kernel = status.ok() && transfer.needs_os();
   const bool is_small =
       request.kind == IoRequest::Kind::kWrite && transfer.bytes_left() <= kSmallWriteBytesMax;
-  if (needs_kernel && is_small) {
+  if (needs_kernel && is_small && request.may_block) {
     small_writes_.add(std::move(request));
     return;
   }
@@ -138,6 +143,7 @@ void UringIoQueue::submit(IoRequest request) {
     waiting_.push_back(index);
   } else {
     release(index, std::move(status), refused_);
+    refused_.back().path = IoPath::kOther;
   }
 }
 
@@ -159,6 +165,7 @@ void UringIoQueue::release(std::size_t index, Status status, std::vector<IoCompl
   IoCompletion completion;
   completion.kind = operation.request.kind;
   completion.token = operation.request.token;
+  completion.path = IoPath::kRing;
   if (status.ok() && completion.kind == IoRequest::Kind::kRead) {
     completion.bytes = static_cast<std::int64_t>(operation.transfer.bytes_done());
   }
@@ -332,7 +339,8 @@ std::size_t UringIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t tim
   const auto finished = [&] { return woken || done.size() > before || deadline.passed(); };
   do {
     const bool sleeps = !finished();
-    if (sleeps && in_kernel_ == 0 && waiting_.size() == 1) {
+    if (sleeps && in_kernel_ == 0 && waiting_.size() == 1 &&
+        operations_[waiting_.front()].request.may_block) {
       make_here(waiting_.front(), done);
       waiting_.pop_front();
     } else {

@@ -47,7 +47,7 @@ class UringIoQueue final : public IoQueue {
  public:
   /// `entries` is the size of the submission ring, 1..4096. When the kernel refuses, the message of
   /// the error names the cause (see uring_refusal.h).
-  static Result<std::unique_ptr<IoQueue>> create(std::uint32_t entries);
+  static Result<std::unique_ptr<IoQueue>> create(std::uint32_t entries, std::uint32_t workers_max);
   UringIoQueue(const UringIoQueue&) = delete;
   UringIoQueue& operator=(const UringIoQueue&) = delete;
   ~UringIoQueue() override;
@@ -67,7 +67,7 @@ class UringIoQueue final : public IoQueue {
   };
 
   UringIoQueue() = default;
-  Status start(std::uint32_t entries);
+  Status start(std::uint32_t entries, std::uint32_t workers_max);
 
   std::size_t take_operation(IoRequest request, const Transfer& transfer);
   /// Moves operations from the FIFO to the submission ring while both rings have room.

@@ -116,7 +116,10 @@ bool run(const Call& call, const Fault& fault, std::int64_t n) {
     }
     const bool has_space = fault.sys_errno != ENOSPC || fault.times > 0;
     const bool is_closed = !next.ok() && next.error().code == ErrorCode::kNotOpen;
-    if (fault.sys_errno == ENOSPC && has_space && !is_closed) {
+    // Only a sync reports ENOSPC as kIo, and that takes the log offline.
+    const bool sync_failed =
+        !next.ok() && next.error().code == ErrorCode::kIo && next.error().sys_errno == ENOSPC;
+    if (fault.sys_errno == ENOSPC && has_space && !is_closed && !sync_failed) {
       EXPECT_TRUE(next.ok()) << to_string(next.error());
     }
   }

@@ -210,6 +210,13 @@ Result<Offset> Log::set_high_watermark(Offset offset) {
   return ask<Offset>(core_->shard(), [&] { return core_->set_high_watermark(offset); });
 }
 
+void Log::set_high_watermark(Offset offset, std::function<void(Result<Offset>)> done) {
+  Shard& shard = core_->shard();
+  shard.post([core = core_, offset, answer = answer_once(shard, std::move(done))] {
+    answer(core->set_high_watermark(offset));
+  });
+}
+
 Status Log::assign_leader_epoch(LeaderEpoch epoch) {
   return wait_for_status(core_->shard(),
                          [&](Done done) { core_->assign_leader_epoch(epoch, std::move(done)); });
@@ -257,6 +264,16 @@ Result<VerificationToken> Log::start_verification(ProducerId producer_id, Produc
                                                   Sequence sequence, int transaction_version) {
   return ask<VerificationToken>(core_->shard(), [&] {
     return core_->start_verification(producer_id, epoch, sequence, transaction_version);
+  });
+}
+
+void Log::start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequence sequence,
+                             int transaction_version,
+                             std::function<void(Result<VerificationToken>)> done) {
+  Shard& shard = core_->shard();
+  shard.post([core = core_, producer_id, epoch, sequence, transaction_version,
+              answer = answer_once(shard, std::move(done))] {
+    answer(core->start_verification(producer_id, epoch, sequence, transaction_version));
   });
 }
 

@@ -323,6 +323,13 @@ void LogCore::finish_close(const Status& status) {
   reaper_.remove_last_files(compactor_.unfinished_files(), finish);
 }
 
+Status LogCore::abandon_and_wait(const std::string& reason) {
+  return shard().run_blocking([&](Shard::Waiter& waiter) {
+    abandon(make_error(ErrorCode::kNotOpen, reason).at(directory()));
+    tasks_.when_idle([&waiter] { waiter.finish(); });
+  });
+}
+
 void LogCore::abandon(const Error& why) {
   if (lifecycle_.is(LogPhase::kClosed)) return;
   const std::shared_ptr<void> self = tasks_.keep_alive();

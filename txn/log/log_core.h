@@ -76,6 +76,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   }
   /// Returns after the last callback that was queued until then.
   Status close_and_wait();
+  /// Closes the log without writing anything, and waits for its running I/O.
+  Status abandon_and_wait(const std::string& reason);
   /// The log is offline until it is reopened.
   bool has_failed() const { return lifecycle_.has_failed(); }
   bool is_closed() const { return lifecycle_.has_ended(); }  ///< or abandoned
@@ -144,8 +146,6 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void close(Done done);
   /// Ends the log without writing anything: it is deleted, or the store is destroyed.
   void abandon(const Error& why);
-  /// Calls `then` once nothing of an abandoned log is in flight.
-  void when_abandoned(std::function<void()> then) { tasks_.when_idle(std::move(then)); }
 
  private:
   LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_}; }

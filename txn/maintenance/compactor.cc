@@ -13,6 +13,16 @@ namespace {
 
 constexpr std::size_t kSkipsTold = 10;  // of one pass, as events
 
+std::string describe_compaction(const CompactionResult& pass) {
+  std::string text = "compaction removed ";
+  text += std::to_string(pass.records_read - pass.records_written) + " of " +
+          std::to_string(pass.records_read) + " records below offset " +
+          std::to_string(pass.cleaned_to) + " (" + std::to_string(pass.records_without_key) +
+          " without a key); " + std::to_string(pass.bytes_read) + " bytes before, " +
+          std::to_string(pass.bytes_written) + " after";
+  return text;
+}
+
 }  // namespace
 
 Compactor::Compactor(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail,
@@ -310,6 +320,9 @@ void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
   last.done = true;
   last.result = run.cleaner->result();
   env_.shard->metrics().count_compaction(last.result);
+  if (last.result.records_written < last.result.records_read) {
+    env_.notify(StoreEvent::Kind::kCompacted, metadata_.name(), describe_compaction(last.result));
+  }
   for (std::size_t i = 0; i < std::min(last.result.skipped.size(), kSkipsTold); ++i) {
     env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(),
                 "compaction skipped unreadable data: " + last.result.skipped[i].what);

@@ -31,7 +31,7 @@ std::size_t InFlightIo::run_handlers() {
     const Slot ended = std::exchange(slots_[slot], {});
     free_slots_.push_back(slot);
     --count_;
-    metrics_.count_io(completion.kind, ended.begun_ns, now_ns);
+    metrics_.count_io(completion, ended.begun_ns, now_ns);
     ended.done(std::move(completion));
   }
   completed_.clear();

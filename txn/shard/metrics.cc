@@ -18,6 +18,10 @@ static_assert(kLastBegin == std::uint64_t{1} << 34);  // 17 s
 /// Of 2^32: one in sixteen.
 constexpr std::uint32_t kSampledBelow = 1U << 28;
 
+IoPathCounts paths_since(const IoPathCounts& now, const IoPathCounts& earlier) {
+  return {now.ring - earlier.ring, now.worker - earlier.worker, now.blocking - earlier.blocking};
+}
+
 }  // namespace
 
 std::int64_t LatencyHistogram::bucket_end_ns(std::size_t bucket) {
@@ -70,6 +74,8 @@ StoreMetrics StoreMetrics::since(const StoreMetrics& earlier) const {
   later.compaction_bytes_read = compaction_bytes_read - earlier.compaction_bytes_read;
   later.compaction_bytes_written = compaction_bytes_written - earlier.compaction_bytes_written;
   later.compaction_skips = compaction_skips - earlier.compaction_skips;
+  later.writes = paths_since(writes, earlier.writes);
+  later.syncs = paths_since(syncs, earlier.syncs);
   return later;
 }
 
@@ -105,10 +111,22 @@ void MetricsRecorder::count_compaction(const CompactionResult& pass) {
   compaction_skips_ += pass.skipped.size();
 }
 
-void MetricsRecorder::count_io(IoRequest::Kind kind, std::int64_t begun_ns, std::int64_t ended_ns) {
+void IoPathRecorder::count(IoPath path) {
+  if (path == IoPath::kRing) ++ring_;
+  if (path == IoPath::kWorker) ++worker_;
+  if (path == IoPath::kBlocking) ++blocking_;
+}
+
+void MetricsRecorder::count_io(const IoCompletion& completion, std::int64_t begun_ns,
+                               std::int64_t ended_ns) {
   io_begun_ns_ = begun_ns;
-  if (kind == IoRequest::Kind::kWrite) write_.record(ended_ns - begun_ns);
-  if (kind == IoRequest::Kind::kSync) sync_.record(ended_ns - begun_ns);
+  if (completion.kind == IoRequest::Kind::kWrite) {
+    write_.record(ended_ns - begun_ns);
+    write_paths_.count(completion.path);
+  } else if (completion.kind == IoRequest::Kind::kSync) {
+    sync_.record(ended_ns - begun_ns);
+    sync_paths_.count(completion.path);
+  }
 }
 
 StoreMetrics MetricsRecorder::snapshot() const {
@@ -120,6 +138,8 @@ StoreMetrics MetricsRecorder::snapshot() const {
   out.write = write_.snapshot();
   out.index = index.snapshot();
   out.sync = sync_.snapshot();
+  out.writes = write_paths_.snapshot();
+  out.syncs = sync_paths_.snapshot();
   out.wake_up = wake_up.snapshot();
   out.segments_deleted = segments_deleted_.load(std::memory_order_relaxed);
   out.segments_untimed = segments_untimed_.load(std::memory_order_relaxed);

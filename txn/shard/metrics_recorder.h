@@ -14,7 +14,7 @@
 namespace oncelog {
 
 /// Of StoreEvent::Kind, which counts as numbers here.
-inline constexpr std::size_t kStoreEventKinds = 11;
+inline constexpr std::size_t kStoreEventKinds = 12;
 
 class LatencyRecorder {
  public:
@@ -24,6 +24,17 @@ class LatencyRecorder {
  private:
   std::array<std::atomic<std::uint64_t>, LatencyHistogram::kBuckets> counts_{};
   std::atomic<std::int64_t> sum_ns_{0};
+};
+
+class IoPathRecorder {
+ public:
+  void count(IoPath path);
+  IoPathCounts snapshot() const { return {ring_, worker_, blocking_}; }
+
+ private:
+  std::atomic<std::uint64_t> ring_{0};
+  std::atomic<std::uint64_t> worker_{0};
+  std::atomic<std::uint64_t> blocking_{0};
 };
 
 class MetricsRecorder {
@@ -43,7 +54,7 @@ class MetricsRecorder {
   void count_untimed_segment() { ++segments_untimed_; }
   void count_compaction(const CompactionResult& pass);
   /// The driver only: an operation has ended, and is now dealt with.
-  void count_io(IoRequest::Kind kind, std::int64_t begun_ns, std::int64_t ended_ns);
+  void count_io(const IoCompletion& completion, std::int64_t begun_ns, std::int64_t ended_ns);
   /// The driver only: when the operation that is dealt with began.
   std::int64_t io_begun_ns() const { return io_begun_ns_; }
   StoreMetrics snapshot() const;
@@ -66,6 +77,8 @@ class MetricsRecorder {
   std::atomic<std::uint64_t> compaction_skips_{0};
   LatencyRecorder write_;
   LatencyRecorder sync_;
+  IoPathRecorder write_paths_;
+  IoPathRecorder sync_paths_;
   std::int64_t io_begun_ns_ = 0;
 };
 

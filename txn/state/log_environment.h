@@ -7,6 +7,7 @@
 #include "oncelog/io.h"
 #include "oncelog/store.h"
 
+#include "storage/io/shared_sync.h"
 #include "txn/datadir/data_dir.h"
 #include "txn/segment/log_segment.h"
 #include "txn/shard/maintenance_queue.h"
@@ -18,6 +19,7 @@ struct LogEnvironment {
   Shard* shard = nullptr;
   SegmentCache* cache = nullptr;
   UpkeepLane* lane = nullptr;
+  SharedSync* shared_sync = nullptr;
   DataDir* root = nullptr;
   FileSystem* files = nullptr;
   Clock* clock = nullptr;

@@ -4,11 +4,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "index/derived_file.h"
+#include "recovery/plan/plan.h"
 #include "storage/segment/file_names.h"
+#include "txn/store/log_creation.h"
 #include "txn/store/parallel_for.h"
 
 namespace oncelog {
@@ -20,11 +23,28 @@ Status check_log_name(const TopicPartition& name) {
     return make_error(ErrorCode::kInvalidArgument,
                       "the partition must not be negative, got " + std::to_string(name.partition));
   }
+  if (is_broker_directory(to_string(name))) {
+    return make_error(ErrorCode::kInvalidArgument, to_string(name) + " is Kafka's metadata log");
+  }
   const std::size_t bytes = to_string(name).size();
   if (bytes <= kFileNameBytesMax) return {};
   return make_error(ErrorCode::kInvalidArgument,
                     "the partition directory name has " + std::to_string(bytes) +
                         " bytes; the maximum is " + std::to_string(kFileNameBytesMax));
+}
+
+Error appeared_after_startup(const std::string& path) {
+  return make_error(ErrorCode::kAlreadyExists,
+                    "cannot create the log: the path exists, but was not a partition directory "
+                    "when the store was opened")
+      .at(path);
+}
+
+/// Initialising a directory that has files would replace its topic id and leader epochs.
+Result<bool> has_partition_files(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  return std::ranges::any_of(
+      entries, [](const DirEntry& entry) { return !entry.name.starts_with(kTempPrefix); });
 }
 
 /// The source of an interrupted move is the log only if its destination is known not to have it.
@@ -54,6 +74,8 @@ struct LogOpener::Opening {
   TopicPartition name;
   LogOptions options;
   RegisteredLog log;
+  std::optional<Uuid> topic_id;
+  DataDir* create_in = nullptr;
   bool defers_syncs = false;
   bool is_unsynced = false;            // the result of recovery is not durable yet
   bool has_temporary_sidecar = false;  // it still has to be renamed
@@ -69,33 +91,44 @@ LogOpener::LogOpener(LogEnvironment environment, DataDirSet& directories, LogReg
       threads_(threads) {}
 
 LogOpener::Opened LogOpener::open(const TopicPartition& name, const LogOptions& options) const {
-  ONCELOG_TRY_ASSIGN(Opening opening, begin(name, options));
-  opening.status = create_and_load(opening, IfMissing::kCreate);
+  ONCELOG_TRY_ASSIGN(Opening opening, begin({name, options}, Mode::kOpenOrCreate));
+  opening.status = opening.log.run_cleanup();
+  if (opening.status.ok() && !opening.log.exists()) opening.status = create(opening);
+  if (opening.status.ok()) opening.status = check_and_load(opening);
   return finish(opening);
 }
 
-std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<TopicPartition>& names,
-                                                   const OptionsOf& options_of,
-                                                   IfMissing if_missing) const {
+std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<NewLog>& wanted,
+                                                   Mode mode) const {
   std::vector<Status> claims;
   std::vector<Opening> openings;
-  for (const TopicPartition& name : names) {
-    Result<Opening> opening = begin(name, options_of ? options_of(name) : LogOptions{});
+  for (const NewLog& log : wanted) {
+    Result<Opening> opening = begin(log, mode);
     claims.push_back(opening.status());
     if (opening.ok()) openings.push_back(std::move(opening).value());
   }
-  const bool defers_syncs = environment_.files->sync_file_system_reports_errors();
+  std::map<const DataDir*, std::size_t> log_counts = registry_.count_by_directory();
+  for (Opening& opening : openings)
+    opening.status = choose_directory(opening, mode, log_counts);
+  for (const std::unique_ptr<DataDir>& root : directories_.roots())
+    create_all_in(*root, openings);
+
+  // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
+  const bool defers_syncs = mode == Mode::kCreate
+                                ? environment_.shared_sync->is_worthwhile(openings.size())
+                                : environment_.files->sync_file_system_reports_errors();
+  const SharedSync::Batch batch = environment_.shared_sync->begin();
   parallel_for(environment_.shard->io(), threads_, openings.size(), [&](std::size_t i) {
     openings[i].defers_syncs = defers_syncs;
-    openings[i].status = create_and_load(openings[i], if_missing);
+    if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
   });
-  sync_file_systems(openings, &Opening::is_unsynced);
+  sync_file_systems(openings, &Opening::is_unsynced, batch);
   for (Opening& opening : openings) {
     if (!opening.has_temporary_sidecar || !opening.status.ok()) continue;
     opening.status =
         place_file(*environment_.files, opening.log.location.directory, std::string(kSidecarFile));
   }
-  sync_file_systems(openings, &Opening::has_temporary_sidecar);
+  sync_file_systems(openings, &Opening::has_temporary_sidecar, batch);
   std::vector<Opened> results;
   results.reserve(claims.size());
   std::size_t next = 0;
@@ -104,25 +137,70 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<TopicPartit
   return results;
 }
 
-Result<LogOpener::Opening> LogOpener::begin(const TopicPartition& name,
-                                            const LogOptions& options) const {
-  ONCELOG_TRY(validate(options));
-  ONCELOG_TRY(check_log_name(name));
-  ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_open(name));
-  log.is_unclean = true;
+Result<LogOpener::Opening> LogOpener::begin(const NewLog& wanted, Mode mode) const {
+  ONCELOG_TRY(validate(wanted.options));
+  ONCELOG_TRY(check_log_name(wanted.name));
+  std::optional<Uuid> topic_id;
+  if (!wanted.topic_id.empty()) {
+    const Result<Uuid> parsed = parse_uuid(wanted.topic_id);
+    if (!parsed.ok()) {
+      return make_error(
+                 ErrorCode::kInvalidArgument,
+                 "the topic id must be 22 characters of URL-safe base64, got " + wanted.topic_id)
+          .at(to_string(wanted.name));
+    }
+    topic_id = *parsed;
+  }
+  ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_open(wanted.name, mode == Mode::kCreate));
+  if (!log.exists()) log.is_unclean = true;
   log.is_damaged = false;
-  return Opening{name, options, std::move(log)};
+  return Opening{wanted.name, wanted.options, std::move(log), topic_id};
 }
 
-Status LogOpener::create_and_load(Opening& opening, IfMissing if_missing) const {
+/// Sets `create_in` if the log has to be created.
+Status LogOpener::choose_directory(Opening& opening, Mode mode,
+                                   std::map<const DataDir*, std::size_t>& log_counts) const {
   ONCELOG_TRY(opening.log.run_cleanup());
-  if (!opening.log.exists()) {
-    if (if_missing == IfMissing::kFail) {
-      return make_error(ErrorCode::kNotFound, "the log was deleted concurrently")
-          .at(to_string(opening.name));
-    }
-    ONCELOG_TRY(create(opening));
+  if (opening.log.exists()) return {};
+  if (mode == Mode::kOpen) {
+    return make_error(ErrorCode::kNotFound, "the log was deleted concurrently")
+        .at(to_string(opening.name));
   }
+  ONCELOG_TRY_ASSIGN(DataDir* const root, directories_.choose_for_new_log(log_counts));
+  const std::string path = root->path() + '/' + to_string(opening.name);
+  const Result<FileStat> found = environment_.files->stat(path);
+  if (found.ok()) return appeared_after_startup(path);
+  if (found.error().code != ErrorCode::kNotFound) return found.error();
+  ++log_counts[root];
+  opening.create_in = root;
+  return {};
+}
+
+void LogOpener::create_all_in(DataDir& root, std::vector<Opening>& openings) const {
+  Clock& clock = *environment_.clock;
+  std::vector<NewDirectory> created;
+  for (const Opening& opening : openings) {
+    if (opening.create_in != &root) continue;
+    const Uuid generated = make_uuid(root.path(), clock.wall_ms(), clock.monotonic_ns());
+    created.push_back({opening.name, opening.topic_id.value_or(generated)});
+  }
+  if (created.empty()) return;
+  create_partition_directories(environment_.shard->io(), *environment_.shared_sync, root, created);
+  std::size_t next = 0;
+  for (Opening& opening : openings) {
+    if (opening.create_in != &root) continue;
+    const NewDirectory& directory = created.at(next++);
+    opening.status = directory.status;
+    if (!directory.is_placed) continue;
+    opening.log.location = {&root, directory.path};
+    if (directory.status.ok()) continue;
+    opening.log.cleanup = [&files = *environment_.files, &root] {
+      return files.sync_directory(root.path());
+    };
+  }
+}
+
+Status LogOpener::check_and_load(Opening& opening) const {
   DataDir& root = *opening.log.location.root;
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(root.failure());
@@ -141,7 +219,14 @@ Status LogOpener::create(Opening& opening) const {
   const LogLocation location{root, root->path() + '/' + to_string(opening.name)};
   const Status made = environment_.files->make_directory(location.directory);
   if (!made.ok() && made.error().code != ErrorCode::kAlreadyExists) return made.error();
-  Status initialised = initialise_partition_directory(environment_.shard->io(), location);
+  bool is_adopted = false;
+  if (!made.ok()) {
+    ONCELOG_TRY_ASSIGN(is_adopted, has_partition_files(*environment_.files, location.directory));
+  }
+  if (is_adopted) opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
+  Status initialised = is_adopted
+                           ? environment_.files->sync_directory(root->path())
+                           : initialise_partition_directory(environment_.shard->io(), location);
   if (initialised.ok()) {
     opening.log.location = location;
   } else if (made.ok()) {
@@ -164,7 +249,10 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   facts.clean = facts.clean && !log.is_modified;
   if (log.is_modified) ONCELOG_TRY(directories_.journal(root).settle(name));
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, log.location.directory, facts, options));
-  log.is_modified = true;
+  log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
+  if (plan->refusal) return *plan->refusal;
+  const bool was_modified = std::exchange(log.is_modified, true);
+  const bool was_unclean = std::exchange(log.is_unclean, true);
   RecoveryEffects effects;
   effects.before_cut = [&](Offset recovery_point) -> Status {
     ONCELOG_TRY(root.left_journal().settle(name));  // a replay must not undo the truncation
@@ -172,10 +260,13 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
     return root.write();
   };
   if (opening.defers_syncs) effects.synced_later = root.device();
-  log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));
   log.is_damaged = loaded.read_only;  // otherwise the corruption has been truncated
-  if (!loaded.read_only) {
+  if (loaded.read_only) {             // it stays as clean as it was
+    log.is_modified = was_modified;
+    log.is_unclean = was_unclean;
+  } else {
+    if (loaded.report.verdict != Verdict::kNone) root.note_data_loss();
     root.lower_cleaned_to(name, loaded.log_end);
     // A stale high watermark would expose the records that reuse the truncated offsets.
     if (root.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(root.write());
@@ -220,13 +311,14 @@ Status LogOpener::load(Opening& opening) const {
 }
 
 /// Syncs each data directory in which a log has the flag `needs_sync`.
-void LogOpener::sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync) const {
+void LogOpener::sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
+                                  SharedSync::Batch batch) const {
   for (const std::unique_ptr<DataDir>& root : directories_.roots()) {
     const auto is_waiting = [&](const Opening& opening) {
       return opening.log.location.root == root.get() && opening.status.ok() && opening.*needs_sync;
     };
     if (std::none_of(openings.begin(), openings.end(), is_waiting)) continue;
-    const Status synced = environment_.files->sync_file_system(root->path());
+    const Status synced = environment_.shared_sync->sync(batch, root->path(), root->device());
     for (Opening& opening : openings) {
       if (is_waiting(opening)) opening.status = synced;
     }

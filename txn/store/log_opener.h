@@ -1,7 +1,8 @@
 // Creates and recovers logs, one at a time or in bulk.
 //
-// A bulk open runs in phases: recover all logs, sync each file system once, rename the new sidecars
-// into place and sync again. Syncing every file would dominate the time to open small logs.
+// A bulk open runs in phases: create the missing directories, recover all logs, sync each file
+// system once, rename the new sidecars into place and sync again. Syncing every file would dominate
+// the time to open small logs.
 //
 // INVARIANTS
 //   I11  A log is returned only when it, and a sidecar that covers it, are durable.
@@ -11,6 +12,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -29,7 +31,7 @@ class LogOpener {
  public:
   using Opened = Result<std::shared_ptr<LogCore>>;
   using OptionsOf = std::function<LogOptions(const TopicPartition&)>;
-  enum class IfMissing : std::uint8_t { kFail, kCreate };
+  enum class Mode : std::uint8_t { kOpen, kOpenOrCreate, kCreate };
 
   /// Borrows the references. Each log gets a copy of `environment` with its own `root`.
   LogOpener(LogEnvironment environment, DataDirSet& directories, LogRegistry& registry,
@@ -37,18 +39,21 @@ class LogOpener {
 
   /// Creates the log if it is missing. Errors: see Store::open_log.
   Opened open(const TopicPartition& name, const LogOptions& options) const;
-  /// Returns one result per name, in order.
-  std::vector<Opened> open_all(const std::vector<TopicPartition>& names,
-                               const OptionsOf& options_of, IfMissing if_missing) const;
+  /// Returns one result per log, in order.
+  std::vector<Opened> open_all(const std::vector<NewLog>& wanted, Mode mode) const;
 
  private:
   struct Opening;
-  Result<Opening> begin(const TopicPartition& name, const LogOptions& options) const;
-  Status create_and_load(Opening& opening, IfMissing if_missing) const;
+  Result<Opening> begin(const NewLog& wanted, Mode mode) const;
+  Status choose_directory(Opening& opening, Mode mode,
+                          std::map<const DataDir*, std::size_t>& log_counts) const;
+  void create_all_in(DataDir& root, std::vector<Opening>& openings) const;
+  Status check_and_load(Opening& opening) const;
   Status create(Opening& opening) const;
   Result<LoadedLog> recover(Opening& opening) const;
   Status load(Opening& opening) const;
-  void sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync) const;
+  void sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
+                         SharedSync::Batch batch) const;
   Opened finish(Opening& opening) const;
 
   const LogEnvironment environment_;

@@ -41,7 +41,7 @@ void LogRegistry::release(const TopicPartition& name, const RegisteredLog& log) 
   if (!log.exists() && !log.cleanup) entries_.erase(name);
 }
 
-Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name) {
+Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name, bool must_be_new) {
   std::shared_ptr<LogCore> closed;  // destroyed after the lock is released
   const MutexLock lock(mutex_);
   Entry& entry = entries_[name];
@@ -51,16 +51,23 @@ Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name) {
                                                      : "the log is being opened, moved or deleted")
         .at(to_string(name));
   }
+  if (must_be_new && entry.log.exists()) {
+    return make_error(ErrorCode::kAlreadyExists, "the log already exists").at(to_string(name));
+  }
   closed.swap(entry.log.core);
   entry.claim = Claim::kOpen;
   return entry.log;
 }
 
 void LogRegistry::end_open(const TopicPartition& name, const RegisteredLog& log) {
-  release(name, log);
-  const std::shared_ptr<StoreWatcher> observer = watcher();
-  if (!observer || !log.core) return;
-  shard_.post([observer, core = log.core] { observer->on_log_opened(*core); });
+  if (!log.core) return release(name, log);
+  const MutexLock lock(mutex_);
+  entries_.at(name) = {log, Claim::kNone};
+  // Posted under the lock, so that it precedes the appends of any thread that finds the log.
+  if (std::shared_ptr<StoreWatcher> current = watcher_.lock()) {
+    shard_.post(
+        [observer = std::move(current), core = log.core] { observer->on_log_opened(*core); });
+  }
 }
 
 Result<RegisteredLog> LogRegistry::begin_move(const TopicPartition& name) {
@@ -141,9 +148,9 @@ std::set<const DataDir*> LogRegistry::unclean_directories() const {
   for (const auto& [name, entry] : entries_) {
     const RegisteredLog& log = entry.log;
     if (!log.exists()) continue;
-    // A log that was never opened is as clean as its directory was at startup.
-    const bool is_clean =
-        log.core ? log.core->closed_clean() : !log.is_unclean && log.location.root->was_clean();
+    // A log that was never opened for writing is as clean as its directory was at startup.
+    const bool is_clean = (log.core && log.core->closed_clean()) ||
+                          (!log.is_unclean && log.location.root->was_clean());
     if (!is_clean) unclean.insert(log.location.root);
   }
   return unclean;

@@ -48,8 +48,9 @@ class LogRegistry {
   void add(const std::map<TopicPartition, LogLocation>& found);
   void clear();
 
-  /// Also claims a name without a log. kAlreadyExists if the log is open or claimed.
-  Result<RegisteredLog> begin_open(const TopicPartition& name);
+  /// Also claims a name without a log. kAlreadyExists if the log is open or claimed, or if it
+  /// exists and `must_be_new`.
+  Result<RegisteredLog> begin_open(const TopicPartition& name, bool must_be_new);
   void end_open(const TopicPartition& name, const RegisteredLog& log);
   /// kNotFound, kBusy, kNotOpen. The log remains visible to `find`.
   Result<RegisteredLog> begin_move(const TopicPartition& name);

@@ -11,8 +11,10 @@ namespace oncelog {
 namespace {
 
 constexpr std::array<std::string_view, kStoreEventKinds> kEventNames{
-    "recovered",      "rolled",           "cut",   "damaged",          "disk_full",     "failed",
-    "space_returned", "directory_failed", "moved", "segments_deleted", "journal_failed"};
+    "recovered",        "rolled",           "cut",
+    "damaged",          "disk_full",        "failed",
+    "space_returned",   "directory_failed", "moved",
+    "segments_deleted", "journal_failed",   "compacted"};
 /// Histogram bounds: powers of two of nanoseconds, from about 1 us to 17 s.
 constexpr int kFirstBound = 10;
 constexpr int kLastBound = 34;
@@ -84,12 +86,22 @@ void add_histogram(Page& page, std::string_view step, const LatencyHistogram& hi
   page.sample(labels, count, "_count");
 }
 
+void add_io_paths(Page& page, std::string_view operation, const IoPathCounts& counts) {
+  const std::string prefix = label("operation", operation) + ',';
+  page.sample(prefix + label("path", "ring"), counts.ring);
+  page.sample(prefix + label("path", "worker"), counts.worker);
+  page.sample(prefix + label("path", "blocking"), counts.blocking);
+}
+
 void add_counters(Page& page, const MetricsPage& metrics) {
   const StoreMetrics& counters = metrics.counters;
   page.metric("appends_total", "counter", "Appends that were accepted.");
   page.sample({}, counters.appends);
   page.metric("appended_bytes_total", "counter", "Bytes of accepted appends, as stored.");
   page.sample({}, counters.appended_bytes);
+  page.metric("io_operations_total", "counter", "Segment and journal writes and syncs, by path.");
+  add_io_paths(page, "write", counters.writes);
+  add_io_paths(page, "sync", counters.syncs);
   page.metric("events_total", "counter", "Store events, by kind.");
   for (std::size_t i = 0; i < kEventNames.size(); ++i)
     page.sample(label("event", kEventNames[i]), metrics.events[i]);

@@ -33,6 +33,14 @@ std::vector<OpenOutcome> Store::open_logs(
   return core_->open_logs(options_of);
 }
 
+std::vector<OpenOutcome> Store::create_logs(const std::vector<NewLog>& new_logs) {
+  return core_->open_batch(new_logs, LogOpener::Mode::kCreate);
+}
+
+Result<std::shared_ptr<Log>> Store::find_log(const TopicPartition& name) {
+  return core_->find_log(name);
+}
+
 std::vector<LogSummary> Store::logs() const {
   return core_->logs();
 }
@@ -46,7 +54,11 @@ Status Store::move_log(const TopicPartition& name, const std::string& data_dir) 
 }
 
 Status Store::delete_log(const TopicPartition& name) {
-  return core_->delete_log(name);
+  return core_->delete_logs({name}).at(0);
+}
+
+std::vector<Status> Store::delete_logs(const std::vector<TopicPartition>& names) {
+  return core_->delete_logs(names);
 }
 
 std::size_t Store::poll(std::int64_t timeout_ns) {

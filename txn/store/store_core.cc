@@ -11,6 +11,7 @@
 #include "storage/io/background_thread.h"
 #include "storage/io/shortage.h"
 #include "txn/datadir/partition_directory.h"
+#include "txn/store/log_deletion.h"
 #include "txn/store/log_move.h"
 #include "txn/store/metrics_text.h"
 
@@ -77,6 +78,7 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
       events_(options_, shard_),
       directories_(options_, *io_, shard_, events_),
       cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max)),
+      shared_sync_(io_->files()),
       housekeeping_(options_, io_->clock(), shard_),
       registry_(shard_),
       opener_(log_environment(), directories_, registry_, events_, options_.recovery_threads),
@@ -119,6 +121,7 @@ LogEnvironment StoreCore::log_environment() {
   environment.shard = &shard_;
   environment.cache = cache_.get();
   environment.lane = &housekeeping_.lane();
+  environment.shared_sync = &shared_sync_;
   environment.files = &io_->files();
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
@@ -152,22 +155,31 @@ std::vector<OpenOutcome> StoreCore::open_logs(const LogOpener::OptionsOf& option
   for (const LogSummary& summary : logs()) {
     if (!summary.open) names.push_back(summary.name);
   }
-  return open_logs(names, options_of, LogOpener::IfMissing::kFail);
+  return open_logs(names, options_of, LogOpener::Mode::kOpen);
 }
 
 std::vector<OpenOutcome> StoreCore::open_logs(const std::vector<TopicPartition>& names,
                                               const LogOpener::OptionsOf& options_of,
-                                              LogOpener::IfMissing if_missing) {
+                                              LogOpener::Mode mode) {
+  std::vector<NewLog> wanted;
+  wanted.reserve(names.size());
+  for (const TopicPartition& name : names)
+    wanted.push_back({name, options_of ? options_of(name) : LogOptions{}});
+  return open_batch(wanted, mode);
+}
+
+std::vector<OpenOutcome> StoreCore::open_batch(const std::vector<NewLog>& wanted,
+                                               LogOpener::Mode mode) {
   const CallGate::Call call(calls_);
   Status allowed = check_not_in_callback();
   if (allowed.ok()) allowed = call.status();
   const std::vector<LogOpener::Opened> opened =
-      allowed.ok() ? opener_.open_all(names, options_of, if_missing)
-                   : std::vector<LogOpener::Opened>(names.size(), allowed.error());
+      allowed.ok() ? opener_.open_all(wanted, mode)
+                   : std::vector<LogOpener::Opened>(wanted.size(), allowed.error());
   std::vector<OpenOutcome> outcomes;
-  outcomes.reserve(names.size());
-  for (std::size_t i = 0; i < names.size(); ++i)
-    outcomes.push_back({names[i], make_handle(opened.at(i))});
+  outcomes.reserve(wanted.size());
+  for (std::size_t i = 0; i < wanted.size(); ++i)
+    outcomes.push_back({wanted[i].name, make_handle(opened.at(i))});
   return outcomes;
 }
 
@@ -212,53 +224,22 @@ Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, D
   return moved;
 }
 
-Status StoreCore::delete_log(const TopicPartition& name) {
-  ONCELOG_TRY(check_not_in_callback());
+std::vector<Status> StoreCore::delete_logs(const std::vector<TopicPartition>& names) {
+  const CallGate::Call call(calls_);
+  Status allowed = check_not_in_callback();
+  if (allowed.ok()) allowed = call.status();
+  if (!allowed.ok()) return std::vector<Status>(names.size(), allowed);
+  return delete_together(shard_, directories_, registry_, names);
+}
+
+Result<std::shared_ptr<Log>> StoreCore::find_log(const TopicPartition& name) {
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
-  ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_delete(name));
-  const Result<std::string> renamed = delete_claimed(name, log);
-  registry_.end_delete(name, log);
-  ONCELOG_TRY(renamed.status());
-  // The name is free again: a new log gets a directory of its own.
-  ONCELOG_TRY(remove_partition_directory(io_->files(), *renamed));
-  return shard_.drain_callbacks();
-}
-
-/// Durably renames the log's directory for deletion, and returns its new path.
-Result<std::string> StoreCore::delete_claimed(const TopicPartition& name, RegisteredLog& log) {
-  ONCELOG_TRY(log.run_cleanup());
-  if (!log.exists()) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
-  DataDir& root = *log.location.root;
-  ONCELOG_TRY(root.failure());
-  log.is_unclean = true;
-  root.note_data_loss();
-  if (log.core) ONCELOG_TRY(abandon_log(*log.core, "the log was deleted"));
-  ONCELOG_TRY_ASSIGN(std::string renamed,
-                     mark_partition_directory(*io_, log.location, name, DirectoryState::kDeleting));
-  log = {};
-  const auto commit = [this, &root, name]() -> Status {
-    ONCELOG_TRY(io_->files().sync_directory(root.path()));
-    ONCELOG_TRY(directories_.journal(root).forget(name));
-    return root.forget(name);  // a new log of this name starts at offset 0
-  };
-  const Status committed = commit();
-  if (committed.ok()) return renamed;
-  log.cleanup = [this, commit, renamed]() -> Status {
-    ONCELOG_TRY(commit());
-    static_cast<void>(remove_partition_directory(io_->files(), renamed));  // or at the next startup
-    return {};
-  };
-  return committed.error();
-}
-
-/// Closes the log without writing anything, and waits for its running I/O.
-Status StoreCore::abandon_log(LogCore& log, const std::string& reason) {
-  const Error error = make_error(ErrorCode::kNotOpen, reason).at(log.directory());
-  return shard_.run_blocking([&](Shard::Waiter& waiter) {
-    log.abandon(error);
-    log.when_abandoned([&waiter] { waiter.finish(); });
-  });
+  const Presence found = registry_.find(name);
+  if (!found.exists) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
+  if (!found.open)
+    return make_error(ErrorCode::kNotOpen, "the log is not open").at(to_string(name));
+  return make_handle(found.open);
 }
 
 Status StoreCore::checkpoint() {
@@ -310,7 +291,7 @@ void StoreCore::shut_down() {
   const bool was_open = calls_.close();
   directories_.abandon_replays();
   for (const std::shared_ptr<LogCore>& core : registry_.cores())
-    static_cast<void>(abandon_log(*core, "the store is closed"));
+    static_cast<void>(core->abandon_and_wait("the store is closed"));
   if (was_open) directories_.abandon();
   if (options_.driver == Driver::kOwnThread) static_cast<void>(shard_.drain_callbacks());
   shard_.drop_callbacks();

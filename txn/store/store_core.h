@@ -49,7 +49,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   std::vector<LogSummary> logs() const { return registry_.summaries(); }
   std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
   Status move_log(const TopicPartition& name, const std::string& data_dir);
-  Status delete_log(const TopicPartition& name);
+  std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
+  Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
   std::size_t poll(std::int64_t timeout_ns) { return shard_.poll(timeout_ns); }
   int native_handle() const { return shard_.native_handle(); }
   Status checkpoint();
@@ -63,9 +64,10 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   void shut_down();
 
   // For the coordinator, the offset store and the clients.
-  std::vector<OpenOutcome> open_logs(
-      const std::vector<TopicPartition>& names, const LogOpener::OptionsOf& options_of,
-      LogOpener::IfMissing if_missing = LogOpener::IfMissing::kCreate);
+  std::vector<OpenOutcome> open_logs(const std::vector<TopicPartition>& names,
+                                     const LogOpener::OptionsOf& options_of,
+                                     LogOpener::Mode mode = LogOpener::Mode::kOpenOrCreate);
+  std::vector<OpenOutcome> open_batch(const std::vector<NewLog>& wanted, LogOpener::Mode mode);
   using Presence = LogRegistry::Presence;
   Presence find(const TopicPartition& name) const { return registry_.find(name); }
   Status watch(const std::shared_ptr<StoreWatcher>& observer) { return registry_.watch(observer); }
@@ -78,8 +80,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   LogEnvironment log_environment();
   Result<std::shared_ptr<Log>> make_handle(const LogOpener::Opened& opened);
   Status move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to);
-  Result<std::string> delete_claimed(const TopicPartition& name, RegisteredLog& log);
-  Status abandon_log(LogCore& log, const std::string& reason);
+
   void tick();
 
   const StoreOptions options_;
@@ -87,6 +88,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   const EventSink events_;
   DataDirSet directories_;
   const std::shared_ptr<SegmentCache> cache_;  // io_ outlives it and holds a weak reference
+  SharedSync shared_sync_;
   Housekeeping housekeeping_;
   LogRegistry registry_;
   const LogOpener opener_;

@@ -37,6 +37,8 @@ EventNames names_of(StoreEvent::Kind kind) {
       return {"info", "segments_deleted"};
     case StoreEvent::Kind::kJournalFailed:
       return {"error", "journal_failed"};
+    case StoreEvent::Kind::kCompacted:
+      return {"info", "compacted"};
   }
   return {"info", "unknown"};
 }

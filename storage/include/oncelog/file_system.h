@@ -3,7 +3,7 @@
 // Errors of any call, with `Error::sys_errno` set:
 // - kNotFound: ENOENT.
 // - kAlreadyExists: EEXIST.
-// - kDiskFull: ENOSPC, EDQUOT or EFBIG.
+// - kDiskFull: ENOSPC, EDQUOT or EFBIG, except from a sync or `close`.
 // - kUnsupported: the file system lacks `allocate` or `start_writeback`.
 // - kIo: any other system error.
 #pragma once
@@ -73,8 +73,8 @@ class File {
   /// Starts writing dirty pages of the range to the disk; a hint, durable only after `sync`.
   virtual Status start_writeback(std::int64_t position, std::int64_t bytes) = 0;
   /// fdatasync: on success, data and size are durable. Never retry a failed sync, because the
-  /// kernel may have dropped the pages. An implementation must report it with EIO instead of
-  /// ENOMEM, EMFILE or ENFILE, which the library retries.
+  /// kernel may have dropped the pages. An implementation must report it as kIo, and with EIO
+  /// instead of ENOMEM, EMFILE or ENFILE, because the library retries those and kDiskFull.
   virtual Status sync() = 0;
   virtual Result<FileStat> stat() = 0;
   /// Sets the modification time, so that a rewritten file keeps its age. The next write updates it,

@@ -73,6 +73,9 @@ struct SystemIoOptions {
   IoBackend backend = IoBackend::kAutomatic;
   std::uint32_t ring_entries = 256;    ///< submission ring size per queue, 1..4096
   std::uint32_t executor_threads = 2;  ///< background threads, 1..64
+  /// Syncs and writes that a queue runs concurrently, 1..1024. Each needs a thread, which is
+  /// started on demand. Before Linux 5.15, io_uring ignores it and allows four per CPU.
+  std::uint32_t sync_concurrency = 64;
   /// For tools that run as root in a broker's directory. A replaced file keeps its owner, group and
   /// mode. A new file or directory takes them from the checkpoint files next to it, or else from
   /// its parent. Changes that the process is not permitted to make are skipped.

@@ -20,6 +20,17 @@ struct IoRequest {
   std::shared_ptr<File> file;
   std::int64_t position = 0;    ///< kWrite, kRead
   std::vector<Buffer> buffers;  ///< kWrite: written consecutively; kRead: one buffer to fill
+  /// Allows `poll` to run the operation as a blocking call, which saves a thread handoff but can
+  /// exceed the timeout.
+  bool may_block = true;
+};
+
+/// How a queue ran an operation.
+enum class IoPath : std::uint8_t {
+  kOther,     ///< simulated, rejected or not reported
+  kRing,      ///< through io_uring
+  kWorker,    ///< by a system call on a worker thread
+  kBlocking,  ///< by a system call inside `poll`
 };
 
 /// The result of one operation, which returns ownership of its buffers.
@@ -29,6 +40,7 @@ struct IoCompletion {
   Status status;           ///< a write succeeds only when every byte is written
   std::int64_t bytes = 0;  ///< kRead: bytes read, fewer than asked only at the end of the file
   std::vector<Buffer> buffers;
+  IoPath path = IoPath::kOther;
 };
 
 /// Asynchronous writes, syncs and reads of one shard.

@@ -300,8 +300,7 @@ TEST_F(SystemIoTest, OtherFailingCallsAreTold) {
   };
   using Root = const std::string&;
   expect({SYS_fdatasync, EIO, ErrorCode::kIo, EIO}, [](Io&, File& f, Root) { return f.sync(); });
-  expect({SYS_fdatasync, ENOSPC, ErrorCode::kDiskFull, 0},
-         [](Io&, File& f, Root) { return f.sync(); });
+  expect({SYS_fdatasync, ENOSPC, ErrorCode::kIo, 0}, [](Io&, File& f, Root) { return f.sync(); });
   expect({SYS_ftruncate, EIO, ErrorCode::kIo, EIO},
          [](Io&, File& f, Root) { return f.truncate(1); });
   expect({SYS_fallocate, EOPNOTSUPP, ErrorCode::kUnsupported, 0},

@@ -243,7 +243,13 @@ TEST(LogFailure, ATruncationThatAFullDiskStoppedIsFinishedBeforeTheLogGoesOn) {
       const Status cut = log->truncate(end);
       met = store.faults().hits() > 0;
       store.faults().clear();
-      EXPECT_TRUE(cut.ok() || cut.error().code == ErrorCode::kDiskFull);
+      if (!cut.ok() && cut.error().code == ErrorCode::kIo) {  // the fault hit a sync
+        EXPECT_EQ(append_error(*log, sequenced(6)).code, ErrorCode::kIo);
+        store.kill_and_reopen(log, options);
+        ASSERT_TRUE(log->truncate(end).ok());
+      } else {
+        EXPECT_TRUE(cut.ok() || cut.error().code == ErrorCode::kDiskFull);
+      }
 
       EXPECT_EQ(must_append(*log, sequenced(static_cast<Sequence>(end))), end);
 

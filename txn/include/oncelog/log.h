@@ -111,6 +111,8 @@ class Log {
   /// Raises the high watermark, clamped to the log's range, and returns its new value. After the
   /// first call it no longer advances automatically.
   Result<Offset> set_high_watermark(Offset offset);
+  /// The asynchronous form, which is allowed in a callback. `done` may be null.
+  void set_high_watermark(Offset offset, std::function<void(Result<Offset>)> done);
   /// Starts a leader epoch at the log end. Later appends are stamped with it.
   ///
   /// Errors:
@@ -151,6 +153,10 @@ class Log {
   /// - kConcurrentTransactions: a transaction of an earlier epoch is still open.
   Result<VerificationToken> start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                Sequence sequence, int transaction_version = 1);
+  /// The asynchronous form, which is allowed in a callback.
+  void start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequence sequence,
+                          int transaction_version,
+                          std::function<void(Result<VerificationToken>)> done);
   /// Expires idle producers and returns their number.
   Result<std::size_t> expire_producers();
   /// Deletes segments by age, size and log start offset, and returns their number. Also removes
@@ -158,8 +164,8 @@ class Log {
   Result<std::size_t> apply_retention();
 
   /// Durably copies the log to `data_dir`/<topic>-<partition> while appends continue, and returns
-  /// the copy's end offset. Rolls first. On one file system, sealed segments are hard-linked:
-  /// oncelog never changes such a file in place, but Kafka can, which affects both logs.
+  /// the copy's end offset. Rolls first. The copy is independent of the log, and uses reflinks
+  /// where possible.
   ///
   /// Errors:
   /// - kAlreadyExists: `data_dir` already has the partition.

@@ -25,6 +25,13 @@ struct LatencyHistogram {
   LatencyHistogram since(const LatencyHistogram& earlier) const;
 };
 
+/// Completed operations on segments and journals, by the way they reached the kernel.
+struct IoPathCounts {
+  std::uint64_t ring = 0;      ///< through io_uring
+  std::uint64_t worker = 0;    ///< system calls on a worker thread
+  std::uint64_t blocking = 0;  ///< system calls on the thread that drives the store
+};
+
 /// Totals over all logs since the store was opened. Each counter is exact, but the snapshot as a
 /// whole is not atomic.
 struct StoreMetrics {
@@ -48,6 +55,9 @@ struct StoreMetrics {
   std::uint64_t compaction_bytes_read = 0;     ///< size of the segments that were compacted
   std::uint64_t compaction_bytes_written = 0;  ///< size of their replacements
   std::uint64_t compaction_skips = 0;  ///< unreadable batches and segments, counted in every pass
+
+  IoPathCounts writes = {};
+  IoPathCounts syncs = {};
 
   /// The difference from `earlier`, an older snapshot of the same store.
   StoreMetrics since(const StoreMetrics& earlier) const;

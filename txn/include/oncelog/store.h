@@ -54,6 +54,7 @@ struct StoreEvent {
     /// The shared journal of a data directory is unusable. Appends remain durable, because each log
     /// syncs its own segment instead.
     kJournalFailed,
+    kCompacted,  ///< compaction removed records; the message gives their number and offset range
   };
   Kind kind = Kind::kRecovered;
   TopicPartition log;  ///< the topic is empty for a data directory, which the message names
@@ -123,7 +124,14 @@ struct DataDirSummary {
   std::int64_t reserve_bytes = 0;  ///< current size of `oncelog.reserve`
 };
 
-/// The result of `Store::open_logs` for one log.
+/// A log for `Store::create_logs`.
+struct NewLog {
+  TopicPartition name;
+  LogOptions options = {};
+  std::string topic_id = {};  ///< 22 characters of URL-safe base64; empty: generated
+};
+
+/// The result of `Store::open_logs` or `Store::create_logs` for one log.
 struct OpenOutcome {
   TopicPartition name;
   Result<std::shared_ptr<Log>> log;
@@ -177,6 +185,22 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotFound: the log was deleted concurrently.
   std::vector<OpenOutcome> open_logs(
       const std::function<LogOptions(const TopicPartition&)>& options_of);
+  /// Creates and opens logs, which share their flushes. Returns one outcome per log, in order. Each
+  /// appears atomically with its topic id, but a crash can leave any subset of them.
+  ///
+  /// Errors, for each log:
+  /// - those of `open_log`. After kIo or kDiskFull the log may exist, empty and closed.
+  /// - kInvalidArgument: the topic id is malformed.
+  /// - kAlreadyExists: the log exists, open or not.
+  std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
+
+  /// Returns another handle to a log that is open. Does no I/O and is allowed in a callback.
+  ///
+  /// Errors:
+  /// - kNotFound: the log does not exist.
+  /// - kNotOpen: the log or the store is not open.
+  Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
+
   /// All logs, open or not, sorted by name.
   std::vector<LogSummary> logs() const;
   /// All data directories, including failed ones.
@@ -204,10 +228,16 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotOpen: the store is closed.
   Status delete_log(const TopicPartition& name);
 
+  /// Deletes the named logs, which share their flushes. Returns one status per name, in order.
+  /// After a crash, each log is either complete or deleted.
+  ///
+  /// Errors, for each log: those of `delete_log`.
+  std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
+
   /// For Driver::kCaller: processes ready work and runs callbacks. Returns the number of
   /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`.
   std::size_t poll(std::int64_t timeout_ns = 0);
-  /// A descriptor that is readable when `poll` has work; -1 in the simulator.
+  /// A descriptor that is readable when `poll` has work, including timers; -1 in the simulator.
   int native_handle() const;
   /// Durably writes the offset checkpoint files of all data directories.
   ///

@@ -1,0 +1,79 @@
+// The steps of creating partition directories.
+#include "txn/store/log_creation.h"
+
+#include <functional>
+#include <span>
+
+#include "index/derived_file.h"
+#include "storage/segment/file_names.h"
+#include "txn/datadir/partition_directory.h"
+
+namespace oncelog {
+namespace {
+
+Status stage_new_directory(Io& io, const DataDir& root, bool shares_syncs,
+                           NewDirectory& directory) {
+  FileSystem& files = io.files();
+  const Uuid unique = make_uuid(root.path(), io.clock().wall_ms(), io.clock().monotonic_ns());
+  const std::string path =
+      root.path() + '/' +
+      marked_directory_name(directory.name, DirectoryState::kDeleting, hex_of(unique));
+  ONCELOG_TRY(files.make_directory(path));
+  directory.path = path;
+  for (const std::string& empty : {std::string(kLeaderEpochFile), file_name(FileKind::kLog, 0)})
+    ONCELOG_TRY(files.open(path + '/' + empty, OpenMode::kCreateExclusive).status());
+  // Kafka loads a `-delete` directory before removing it, so even here the file must not be torn.
+  const std::string name(kPartitionMetadataFile);
+  const std::string text = encode_partition_metadata(directory.topic_id);
+  const auto bytes = std::as_bytes(std::span(text));
+  return shares_syncs ? prepare_file(files, path, name, bytes)
+                      : replace_file(files, path, name, bytes);
+}
+
+Status place_new_directory(FileSystem& files, const DataDir& root, NewDirectory& directory) {
+  const std::string path = root.path() + '/' + to_string(directory.name);
+  ONCELOG_TRY(files.rename(directory.path, path));
+  directory.path = path;
+  directory.is_placed = true;
+  return {};
+}
+
+}  // namespace
+
+void create_partition_directories(Io& io, SharedSync& shared, DataDir& root,
+                                  std::vector<NewDirectory>& directories) {
+  FileSystem& files = io.files();
+  const auto for_each = [&](const std::function<Status(NewDirectory&)>& step) {
+    for (NewDirectory& directory : directories) {
+      if (directory.status.ok()) directory.status = step(directory);
+    }
+  };
+  const auto for_all = [&](const Status& status) {
+    for_each([&](const NewDirectory&) { return status; });
+  };
+
+  // Checkpoints may remain of an earlier log of the same name that was not deleted completely.
+  for (const NewDirectory& directory : directories)
+    for_all(root.forget(directory.name));
+  if (root.dirty()) for_all(root.write());
+
+  const bool shares_syncs = shared.is_worthwhile(directories.size());
+  const SharedSync::Batch batch = shared.begin();
+  for_each([&](NewDirectory& one) { return stage_new_directory(io, root, shares_syncs, one); });
+  if (shares_syncs) {
+    for_all(shared.sync(batch, root.path(), root.device()));
+    for_each([&](const NewDirectory& one) {
+      return place_file(files, one.path, std::string(kPartitionMetadataFile));
+    });
+    for_all(shared.sync(batch, root.path(), root.device()));
+  }
+  for_each([&](NewDirectory& one) { return place_new_directory(files, root, one); });
+  for_all(files.sync_directory(root.path()));
+
+  for (const NewDirectory& directory : directories) {
+    if (directory.is_placed || directory.path.empty()) continue;
+    static_cast<void>(remove_partition_directory(files, directory.path));  // or at the next startup
+  }
+}
+
+}  // namespace oncelog
