@@ -1,6 +1,8 @@
-// `oncelog checkpoint`: copies a partition while somebody writes to it.
+// `oncelog checkpoint`: copies a partition or data directory, which may be in use.
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "oncelog/partition_copy.h"
 
@@ -9,6 +11,7 @@
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/replayed_view.h"
 
 namespace oncelog::tools {
 namespace {
@@ -16,27 +19,70 @@ namespace {
 struct CheckpointArguments {
   std::string directory;
   std::string destination;
+  bool hard_links = false;
   bool json = false;
 };
+
+/// Returns a view without files unless a crash left a journal.
+Result<JournalView> checkpoint_source(FileSystem& files, const PartitionListing& listing) {
+  if (listing.partitions.empty()) return JournalView{};
+  ONCELOG_TRY_ASSIGN(PartitionDirectory first, find_partition(files, listing.partitions.front()));
+  if (first.in_use && listing.is_data_dir)
+    print_error("the source is in use, so its partitions are copied at different moments");
+  JournalView view;
+  if (first.has_journal && !first.in_use) {
+    auto replayed = open_replayed_view(files, listing.data_dir);
+    if (replayed.ok()) {
+      view = std::move(replayed).value();
+      first.has_journal = false;
+    } else if (listing.is_data_dir || replayed.error().code != ErrorCode::kDamaged) {
+      return replayed;
+    } else {  // the segments of one partition can still be saved, with a warning
+      print_error(replayed.error());
+    }
+  }
+  print_notes(first);
+  return view;
+}
+
+Result<std::vector<PartitionCopy>> make_checkpoint(Io& io, const PartitionListing& listing,
+                                                   const CheckpointArguments& arguments) {
+  ONCELOG_TRY_ASSIGN(const JournalView view, checkpoint_source(io.files(), listing));
+  const CopyOptions options{arguments.hard_links, view.files.get()};
+  const std::string destination = absolute_path(arguments.destination);
+  const Progress progress(text("copying {}", arguments.directory));
+  if (listing.is_data_dir) return copy_data_directory(io, listing.data_dir, destination, options);
+  ONCELOG_TRY_ASSIGN(const auto copy, copy_partition_directory(io, listing.partitions.front(),
+                                                               destination, options));
+  return std::vector{copy};
+}
 
 int run(const CheckpointArguments& arguments) {
   const auto io = system_io();
   if (!io.ok()) return fail(io.error());
-  const auto partition = find_partition((*io)->files(), arguments.directory);
-  if (!partition.ok()) return fail(partition.error());
-  print_notes(*partition);
-  const auto copy =
-      copy_partition_directory(**io, partition->path, absolute_path(arguments.destination));
-  if (!copy.ok()) return fail(copy.error());
+  const auto listing = list_partitions((*io)->files(), arguments.directory);
+  if (!listing.ok()) return fail(listing.error());
+  for (const auto& [path, reason] : listing->skipped) {
+    if (!path.ends_with("/__cluster_metadata-0"))
+      print_error(text("{}: not copied: {}", path, reason));
+  }
+  const auto copies = make_checkpoint(**io, *listing, arguments);
+  if (!copies.ok()) return fail(copies.error());
+  Json partitions = Json::array();
+  for (const PartitionCopy& copy : *copies) {
+    partitions.push(Json::object({{"ok", true},
+                                  {"directory", copy.path},
+                                  {"logStartOffset", copy.log_start},
+                                  {"logEndOffset", copy.log_end},
+                                  {"segments", copy.segments}}));
+    if (arguments.json) continue;
+    print_line("{}: copied {}, log end offset {}", copy.path, count_text(copy.segments, "segment"),
+               copy.log_end);
+  }
   if (arguments.json) {
-    print_line("{}", to_text(Json::object({{"ok", true},
-                                           {"directory", copy->path},
-                                           {"logStartOffset", copy->log_start},
-                                           {"logEndOffset", copy->log_end},
-                                           {"segments", copy->segments}})));
-  } else {
-    print_line("{}: copied {} segments, log end offset {}", copy->path, copy->segments,
-               copy->log_end);
+    print_line("{}", to_text(listing->is_data_dir
+                                 ? Json::object({{"ok", true}, {"partitions", partitions}})
+                                 : partitions.items().front()));
   }
   return kExitFine;
 }
@@ -46,13 +92,15 @@ int run(const CheckpointArguments& arguments) {
 void add_checkpoint(Cli& cli) {
   const auto arguments = std::make_shared<CheckpointArguments>();
   cli.add("checkpoint",
-          "Make a consistent, durable copy of a partition.\n"
-          "A broker may be writing to the source. Sealed segments are hard-linked if DEST\n"
-          "is on the same file system; everything else is copied. DEST is created if\n"
-          "missing. It may contain other partitions but must not be in use.",
+          "Make a durable copy of a partition or data directory.\n"
+          "A broker may be writing to the source, which is not modified. The copy is\n"
+          "independent, and uses reflinks where possible. DEST is created if missing and\n"
+          "must not be in use. To copy a whole data directory, DEST must be empty.",
           "oncelog checkpoint /var/lib/kafka/data/orders-0 /var/lib/kafka/backup")
-      .path("DIR", arguments->directory, "partition directory")
+      .path("DIR", arguments->directory, "partition directory or data directory")
       .path("DEST", arguments->destination, "destination data directory")
+      .flag("--hard-links", arguments->hard_links,
+            "hard-link sealed segments; a truncation by Kafka then affects both copies")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

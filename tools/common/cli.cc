@@ -140,6 +140,12 @@ Command& Command::flag(std::string_view names, bool& into, std::string_view help
   return *this;
 }
 
+Command& Command::texts(std::string_view names, std::vector<std::string>& into,
+                        std::string_view help) {
+  impl_->app->add_option(std::string(names), into, std::string(help))->allow_extra_args(false);
+  return *this;
+}
+
 Command& Command::text(std::string_view names, std::string& into, std::string_view help) {
   impl_->app->add_option(std::string(names), into, std::string(help));
   return *this;

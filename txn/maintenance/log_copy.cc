@@ -1,4 +1,4 @@
-// Links, copies, syncs, names.
+// Builds the copy under a temporary name and renames it once it is durable.
 #include "txn/maintenance/log_copy.h"
 
 #include <algorithm>
@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "recovery/inspect/repair.h"
+#include "storage/io/clone_file.h"
 #include "storage/segment/copy_bytes.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/data_dir.h"
@@ -14,10 +16,17 @@
 namespace oncelog {
 namespace {
 
+Error changed_during_copy(const std::string& path) {
+  return make_error(ErrorCode::kBusy, "the file changed during the copy; retry").at(path);
+}
+
 class Copier {
  public:
   Copier(Io& io, const CopySource& source, const std::string& data_dir)
-      : files_(io.files()), source_(source), data_dir_(data_dir) {
+      : files_(io.files()),
+        source_files_(source.files != nullptr ? *source.files : files_),
+        source_(source),
+        data_dir_(data_dir) {
     const Uuid id = make_uuid(data_dir, io.clock().wall_ms(), io.clock().monotonic_ns());
     target_ =
         data_dir_ + '/' + marked_directory_name(source.name, DirectoryState::kDeleting, hex_of(id));
@@ -41,13 +50,14 @@ class Copier {
   /// The data directory learns of the log before it is there: records that were deleted must not
   /// come back with it.
   Status place(DataDir& root) {
-    const std::string marker = data_dir_ + '/' + std::string(kCleanShutdownFile);
-    ONCELOG_TRY(remove_if_exists(files_, marker));  // it says nothing of this log
+    ONCELOG_TRY_ASSIGN(const bool is_clean, uphold_clean_marker());
     ONCELOG_TRY(root.forget(source_.name));
     const bool starts_inside =
         !source_.segments.empty() && source_.log_start > source_.segments.front().base_offset;
     root.set_log_start(source_.name, starts_inside ? source_.log_start : kNoOffset);
-    root.set_recovery_point(source_.name, std::min(source_.recovery_point, source_.log_end));
+    root.set_recovery_point(source_.name, is_clean
+                                              ? source_.log_end
+                                              : std::min(source_.recovery_point, source_.log_end));
     if (source_.high_watermark) {
       root.set_high_watermark(source_.name, std::min(*source_.high_watermark, source_.log_end));
     }
@@ -66,18 +76,48 @@ class Copier {
   }
 
  private:
+  /// A clean-shutdown marker makes Kafka trust the indexes and producer snapshot of every log.
+  /// Builds them for the copy, or removes the marker if the copy is corrupt. Returns whether the
+  /// destination has a marker afterwards.
+  Result<bool> uphold_clean_marker() {
+    const std::string marker = data_dir_ + '/' + std::string(kCleanShutdownFile);
+    if (const auto stat = files_.stat(marker); !stat.ok()) {
+      if (stat.error().code == ErrorCode::kNotFound) return false;
+      return stat.error();
+    }
+    RootFacts facts;
+    facts.log_start = source_.log_start;
+    facts.recovery_point = source_.log_end;
+    ONCELOG_TRY_ASSIGN(Repair repair, plan_log_repair(files_, target_, facts, {}));
+    if (repair.needs_cut || !repair.left.empty()) {
+      ONCELOG_TRY(files_.unlink(marker));
+      ONCELOG_TRY(files_.sync_directory(data_dir_));
+      return false;
+    }
+    if (repair.plan != nullptr) ONCELOG_TRY(apply(files_, std::move(repair.plan)));
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(target_));
+    for (const DirEntry& entry : entries) {
+      ONCELOG_TRY_ASSIGN(const auto file,
+                         files_.open(target_ + '/' + entry.name, OpenMode::kReadWrite));
+      ONCELOG_TRY(file->sync());
+    }
+    ONCELOG_TRY(files_.sync_directory(target_));
+    return true;
+  }
+
   Status copy_segment(std::size_t i) {
     const CopySource::Segment& segment = source_.segments[i];
     const bool last = i + 1 == source_.segments.size();
     const std::string name = file_name(FileKind::kLog, segment.base_offset);
     if (last && source_.last_is_active) return copy_part(name, segment.bytes);
-    Status linked = files_.link(source_.directory + '/' + name, target_ + '/' + name);
-    if (linked.ok()) {
+    const std::string path = source_.directory + '/' + name;
+    if (source_.hard_links && source_files_.link(path, target_ + '/' + name).ok()) {
       ONCELOG_TRY(sync(name, segment.bytes));
-    } else if (linked.error().code == ErrorCode::kNotFound) {
-      return linked;
-    } else {  // another file system, or one without links
-      ONCELOG_TRY(copy_part(name, segment.bytes));
+    } else {
+      ONCELOG_TRY_ASSIGN(const auto from, source_files_.open(path, OpenMode::kRead));
+      ONCELOG_TRY_ASSIGN(const FileStat stat, from->stat());
+      if (stat.size != segment.bytes) return changed_during_copy(path);
+      ONCELOG_TRY(copy_to_new_file(*from, segment.bytes, files_, target_ + '/' + name));
     }
     const Offset end = last ? source_.log_end : source_.segments[i + 1].base_offset;
     if (end > source_.recovery_point) return {};
@@ -91,32 +131,25 @@ class Copier {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                        files_.open(target_ + '/' + name, OpenMode::kReadWrite));
     ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-    if (stat.size != bytes) {
-      return make_error(ErrorCode::kBusy, "the segment changed during the copy; retry")
-          .at(source_.directory + '/' + name);
-    }
+    if (stat.size != bytes) return changed_during_copy(source_.directory + '/' + name);
     return file->sync();
   }
 
   Status copy_part(const std::string& name, std::int64_t bytes) {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> from,
-                       files_.open(source_.directory + '/' + name, OpenMode::kRead));
-    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> to,
-                       files_.open(target_ + '/' + name, OpenMode::kCreateExclusive));
-    ONCELOG_TRY(copy_bytes(*from, 0, bytes, *to));
-    ONCELOG_TRY(to->sync());
-    return to->close();
+                       source_files_.open(source_.directory + '/' + name, OpenMode::kRead));
+    return copy_to_new_file(*from, bytes, files_, target_ + '/' + name);
   }
 
   /// A small file, when it is there.
   Status copy_file(const std::string& name) {
-    const Result<FileStat> stat = files_.stat(source_.directory + '/' + name);
+    const Result<FileStat> stat = source_files_.stat(source_.directory + '/' + name);
     if (!stat.ok()) return stat.error().code == ErrorCode::kNotFound ? Status{} : stat.status();
     return copy_part(name, stat->size);
   }
 
   Status copy_snapshots() {
-    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(source_.directory));
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, source_files_.list(source_.directory));
     for (const DirEntry& entry : entries) {
       const auto name = parse_file_name(entry.name);
       const bool wanted = entry.type == FileType::kRegular && name &&
@@ -136,6 +169,7 @@ class Copier {
   }
 
   FileSystem& files_;
+  FileSystem& source_files_;
   const CopySource& source_;
   const std::string& data_dir_;
   std::string target_;
@@ -158,6 +192,21 @@ CopySource copy_source_of(const TopicPartition& name, const std::string& directo
   for (const LeaderEpochInfo& epoch : state.leader_epochs)
     source.epochs.assign(epoch.epoch, epoch.start_offset);
   return source;
+}
+
+Status copy_to_new_file(File& from, std::int64_t bytes, FileSystem& files,
+                        const std::string& path) {
+  ONCELOG_TRY_ASSIGN(const FileStat stat, from.stat());
+  if (stat.size < bytes) return changed_during_copy(from.path());
+  ONCELOG_TRY_ASSIGN(const auto to, files.open(path, OpenMode::kCreateExclusive));
+  if (!clone_file(from, *to)) ONCELOG_TRY(copy_bytes(from, 0, bytes, *to));
+  ONCELOG_TRY_ASSIGN(const FileStat copied, to->stat());
+  if (copied.size < bytes) return changed_during_copy(from.path());
+  if (copied.size > bytes) ONCELOG_TRY(to->truncate(bytes));
+  // Retention uses the modification time for segments without timestamps.
+  ONCELOG_TRY(to->set_modified_ms(stat.modified_ms));
+  ONCELOG_TRY(to->sync());
+  return to->close();
 }
 
 Status copy_partition(Io& io, const CopySource& source, const std::string& data_dir,

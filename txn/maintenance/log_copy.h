@@ -1,8 +1,7 @@
-// A copy of a partition, made from its files while somebody appends to them.
+// Copies a partition's files while the log is being appended to.
 //
-// What is complete is linked: two names of one file. Ours never change such a file in place, so the
-// two logs cannot harm each other. The rest is copied, the file that the copy's own appends will go
-// to always.
+// Files are reflinked where possible and copied otherwise. The destination keeps its clean-shutdown
+// marker, so that a broker need not recover its other logs.
 //
 // INVARIANTS  A crash leaves no half copy under the partition's name: it is made in a directory
 // that every loader removes, and gets its name when all of it is durable.
@@ -38,12 +37,18 @@ struct CopySource {
   Offset recovery_point = 0;
   std::optional<Offset> high_watermark;  ///< where somebody else moves it
   LeaderEpochCache epochs;
+  bool hard_links = false;      ///< share sealed segments with the source
+  FileSystem* files = nullptr;  ///< for reading the source; null: that of the destination
 };
 
 /// What of a log of ours is below `end`, the base of its active segment. `is_moved`: somebody else
 /// moves the high watermark.
 CopySource copy_source_of(const TopicPartition& name, const std::string& directory,
                           const LogState& state, Offset end, bool is_moved);
+
+/// Copies the first `bytes` of `from` to a new file with the same modification time, and syncs it.
+/// kBusy if `from` is shorter.
+Status copy_to_new_file(File& from, std::int64_t bytes, FileSystem& files, const std::string& path);
 
 /// Copies to `data_dir`/<topic>-<partition>, making the data directory when it is missing.
 /// `is_unchanged` is asked at the end: what was removed from the source meanwhile may be missing

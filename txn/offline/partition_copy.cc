@@ -7,8 +7,12 @@
 #include "oncelog/partition_files.h"
 
 #include "index/derived_file.h"
+#include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
+#include "storage/format/batch_header.h"
+#include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
+#include "txn/datadir/data_dir.h"
 #include "txn/maintenance/log_copy.h"
 
 namespace oncelog {
@@ -17,6 +21,19 @@ namespace {
 constexpr int kCopyTriesMax = 20;
 constexpr std::int64_t kEpochBytesMax = 1 << 24;
 
+/// While a .log.swap file exists, the .log files alone may lack records.
+Status require_no_swap(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(directory));
+  for (const DirEntry& entry : entries) {
+    const auto name = parse_file_name(entry.name);
+    if (!name || name->kind != FileKind::kLog || name->stage != FileStage::kSwap) continue;
+    return make_error(ErrorCode::kBusy,
+                      "a compaction is unfinished; retry, or recover the log if its broker crashed")
+        .at(directory + '/' + entry.name);
+  }
+  return {};
+}
+
 /// Sealed segments as they are; of the last one, the batches that are there by now.
 Result<CopySource> source_of(FileSystem& files, const PartitionDirectory& partition) {
   CopySource source;
@@ -24,6 +41,7 @@ Result<CopySource> source_of(FileSystem& files, const PartitionDirectory& partit
   source.directory = partition.path;
   ONCELOG_TRY_ASSIGN(const auto logs,
                      list_partition_files(files, partition.path, PartitionFileKind::kLog));
+  ONCELOG_TRY(require_no_swap(files, partition.path));
   if (logs.empty())
     return make_error(ErrorCode::kNotFound, "there is no .log file").at(partition.path);
   for (const PartitionFile& log : logs)
@@ -77,21 +95,108 @@ Result<bool> is_unchanged(FileSystem& files, const CopySource& source) {
   return true;
 }
 
+Status copy_whole_file(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto file, files.open(from, OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+  return copy_to_new_file(*file, stat.size, files, to);
+}
+
+Status copy_flat_directory(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
+  ONCELOG_TRY(files.make_directory(to));
+  for (const DirEntry& entry : entries) {
+    if (entry.type != FileType::kRegular || entry.name.ends_with(".deleted")) continue;
+    ONCELOG_TRY(copy_whole_file(files, from + '/' + entry.name, to + '/' + entry.name));
+  }
+  return files.sync_directory(to);
+}
+
+/// Offset checkpoints are not copied here: each partition's copy writes its own entries.
+Status copy_directory_metadata(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
+  for (const DirEntry& entry : entries) {
+    const std::string& name = entry.name;
+    if (name == "__cluster_metadata-0") {
+      ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
+    } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
+               name == "oncelog.topics" || name == "oncelog.producer-ids") {
+      ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
+    }
+  }
+  return files.sync_directory(to);
+}
+
+Status require_empty_destination(FileSystem& files, const std::string& path) {
+  const auto entries = files.list(path);
+  if (!entries.ok())
+    return entries.error().code == ErrorCode::kNotFound ? Status{} : entries.status();
+  for (const DirEntry& entry : *entries) {
+    if (entry.name == "lost+found" || entry.name == kLockFile) continue;
+    return make_error(ErrorCode::kAlreadyExists,
+                      "a data directory can only be copied into an empty directory")
+        .at(path + '/' + entry.name);
+  }
+  return {};
+}
+
 }  // namespace
+
+Status relabel_batch(std::span<std::byte> batch, ProducerId producer_id, LeaderEpoch leader_epoch) {
+  ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch));
+  if (view.bytes().size() != batch.size() || !view.crc_matches())
+    return make_error(ErrorCode::kCorruptBatch, "not exactly one batch with a valid CRC");
+  BatchHeader header = view.header();
+  header.producer_id = producer_id;
+  header.leader_epoch = leader_epoch;
+  encode_header(header, batch);
+  header.crc = batch_crc(batch);
+  encode_header(header, batch);
+  return {};
+}
+
+Result<std::vector<PartitionCopy>> copy_data_directory(Io& io, const std::string& path,
+                                                       const std::string& data_dir,
+                                                       const CopyOptions& options) {
+  if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
+  ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io.files(), path));
+  if (!listing.is_data_dir)
+    return make_error(ErrorCode::kInvalidArgument, "not a data directory").at(path);
+  ONCELOG_TRY(require_empty_destination(io.files(), data_dir));
+  std::vector<PartitionCopy> copies;
+  for (const std::string& partition : listing.partitions) {
+    ONCELOG_TRY_ASSIGN(PartitionCopy copy,
+                       copy_partition_directory(io, partition, data_dir, options));
+    copies.push_back(std::move(copy));
+  }
+  // Last, so that the copy knows every topic and producer id that its partitions contain.
+  std::vector<std::string> notes;
+  ONCELOG_TRY_ASSIGN(const auto locked, DataDir::open(io.files(), {data_dir}, notes));
+  ONCELOG_TRY(copy_directory_metadata(io.files(), listing.data_dir, locked->path()));
+  return copies;
+}
 
 Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
                                                const std::string& data_dir) {
+  return copy_partition_directory(io, path, data_dir, {});
+}
+
+Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
+                                               const std::string& data_dir,
+                                               const CopyOptions& options) {
+  FileSystem& files = options.source_files != nullptr ? *options.source_files : io.files();
   if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
   for (int tries = 1;; ++tries) {
-    ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(io.files(), path));
+    ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
     ONCELOG_TRY(require_partition_name(partition));
     ONCELOG_TRY(require_checkpoints(partition));
-    const Result<CopySource> source = source_of(io.files(), partition);
+    Result<CopySource> source = source_of(files, partition);
     Status copied = source.status();
     if (copied.ok()) {
-      copied = copy_partition(io, *source, destination,
-                              [&] { return is_unchanged(io.files(), *source); });
+      source->hard_links = options.hard_links;
+      source->files = &files;
+      copied =
+          copy_partition(io, *source, destination, [&] { return is_unchanged(files, *source); });
     }
     if (copied.ok()) {
       return PartitionCopy{destination + '/' + to_string(source->name), source->log_start,
