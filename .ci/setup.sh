@@ -4,12 +4,12 @@
 # ccache is used where it is there: a first build only takes longer with it.
 BUILD_PACKAGES=(cmake ninja-build g++ pkg-config
   liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev libisal-dev
-  libfmt-dev libcli11-dev nlohmann-json3-dev libfuse3-dev)
+  libfmt-dev libcli11-dev nlohmann-json3-dev libfuse3-dev librdkafka-dev)
 # The mkfs tools are for torture on real file systems; what lacks them skips it.
 TEST_PACKAGES=(libgtest-dev libgmock-dev e2fsprogs xfsprogs btrfs-progs)
 
 # Real clients for the broker's tests, and a browser for its pages; what lacks them skips these.
-CLIENT_PACKAGES=(librdkafka-dev kcat python3-kafka chromium)
+CLIENT_PACKAGES=(kcat python3-kafka chromium)
 KAFKAJS=kafkajs@2.2.4
 
 # For ./test kafka, in addition to a JDK and Maven.

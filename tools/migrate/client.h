@@ -1,0 +1,70 @@
+// One librdkafka client of the target cluster.
+//
+// Throughout this folder, kBusy marks a failure that may pass, such as a broker restart.
+// THREADS  one thread; calls block for at most about the connection's timeout.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tools/migrate/properties.h"
+#include "tools/migrate/rdkafka.h"
+
+namespace oncelog::tools::migrate {
+
+struct Connection {
+  std::string brokers;
+  Properties properties = {};  ///< the user's, for every client
+  int timeout_ms = 60'000;
+};
+
+/// Rejects properties on which exactly-once delivery or the comparison depend.
+Status check_client_properties(const Properties& properties);
+
+struct ClusterLayout {
+  std::vector<std::int32_t> brokers;
+  std::map<std::string, std::vector<std::int32_t>> leaders;  ///< by topic and partition; -1: none
+};
+
+class Client {
+ public:
+  using DeliveryCallback = void (*)(rd_kafka_t*, const rd_kafka_message_t*, void*);
+  /// The user's properties override `defaults`.
+  static Result<Client> open(rd_kafka_type_t type, const Connection& connection,
+                             Properties defaults, DeliveryCallback on_delivery = nullptr);
+
+  rd_kafka_t* get() const { return handle_.get(); }
+  int timeout_ms() const { return timeout_ms_; }
+  /// All topics, or only `topic`. Also refreshes the client's own metadata.
+  Result<ClusterLayout> layout(rd_kafka_topic_t* topic = nullptr) const;
+  /// Takes ownership of `config`. Destroy the result before the client.
+  Result<Owned<rd_kafka_topic_t>> topic(const std::string& name,
+                                        rd_kafka_topic_conf_t* config = nullptr) const;
+
+  /// Converts a result of librdkafka to "cannot <action>: <reason>".
+  Status check(std::string_view action, rd_kafka_resp_err_t code,
+               const char* detail = nullptr) const;
+  /// Takes ownership of `error`, which is null on success.
+  Status check(std::string_view action, rd_kafka_error_t* error) const;
+
+ private:
+  struct LastLog;
+  Client() = default;
+
+  std::shared_ptr<LastLog> log_;  // outlives the handle, whose threads write to it
+  Owned<rd_kafka_t> handle_{nullptr, nullptr};
+  int timeout_ms_ = 0;
+};
+
+/// Fails early if librdkafka, the address or the credentials are unusable.
+Status check_connection(const Connection& connection);
+
+/// Repeats `attempt` while it fails with kBusy, for up to `timeout_ms`.
+Status retry_while_busy(int timeout_ms, const std::function<Status()>& attempt);
+
+}  // namespace oncelog::tools::migrate

@@ -1,0 +1,17 @@
+// Prepares a copy of the source whose partition directories can join a Kafka cluster.
+//
+// Offsets are unchanged. Open transactions are ended, producer ids that a cluster could allocate
+// are renumbered, and leader epochs are reset to 0. See docs/migration.md for the layout.
+#pragma once
+
+#include <string>
+
+#include "tools/migrate/source.h"
+
+namespace oncelog::tools::migrate {
+
+/// `destination` is an absolute path that does not exist. It appears atomically and durably.
+Status export_files(FileSystem& files, const Source& source, const std::string& destination,
+                    TimestampMs now);
+
+}  // namespace oncelog::tools::migrate
