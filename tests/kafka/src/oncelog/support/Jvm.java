@@ -11,11 +11,11 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /** Command lines for child JVMs that start quickly, with a class-data-sharing archive of Kafka. */
-final class Jvm {
+public final class Jvm {
   private Jvm() {}
 
   /** The command up to the main class. The first call in a build directory creates the archive. */
-  static synchronized List<String> command() throws Exception {
+  public static synchronized List<String> command() throws Exception {
     List<String> entries =
         List.of(System.getProperty("java.class.path").split(File.pathSeparator));
     List<String> jars = entries.stream().filter(entry -> entry.endsWith(".jar")).toList();
