@@ -124,7 +124,7 @@ bool SegmentWriter::group_fits(std::int64_t group_bytes, std::int64_t next_bytes
 }
 
 void SegmentWriter::start_group() {
-  const bool durable = queue_.front().durable && options_.sync_before_roll;
+  const bool durable = options_.sync_before_roll;  // even if the sync is deferred
   const JournalLane::Way way = lane_.way_of(queued_bytes_, durable);
   if (way == JournalLane::Way::kNotYet) return;
   if (way == JournalLane::Way::kSyncFirst) {

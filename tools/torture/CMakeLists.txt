@@ -49,6 +49,7 @@ add_library(oncelog_torture STATIC
   sim/tally.cc
   txn/local_txn_world.cc
   txn/offsets_run.cc
+  txn/producer_run.cc
   txn/sim_txn_world.cc
   txn/txn_call.cc
   txn/txn_history.cc

@@ -30,6 +30,8 @@ class AppendOp {
   ValidatedAppend input;
   AppendOptions options;
   bool may_wait = false;  ///< the caller blocks: wait for room instead of kBusy
+  /// Acknowledge once written, even on a durable log. The caller flushes the log when it needs to.
+  bool defer_sync = false;
 
   // Set by the log when it accepts the append.
   ShortVector<ProducerInput> batches;  ///< with their final offsets

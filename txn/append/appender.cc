@@ -228,8 +228,8 @@ void Appender::accept(AppendOp& op) {
     op.answer(std::move(decision).error());
     return;
   }
-  op.durable = metadata_.options().durability == Durability::kDurable ||
-               op.options.durability == Durability::kDurable;
+  op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
+                                  op.options.durability == Durability::kDurable);
   if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
     answer_duplicate(op, *duplicate);
     return;
@@ -250,7 +250,7 @@ void Appender::answer_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
   if (metadata_.options().timestamp_type == TimestampType::kLogAppendTime) {
     op.result.log_append_time = duplicate.timestamp;
   }
-  if (op.options.durability == Durability::kDurable) tail_.writer().request_sync();
+  if (op.durable && op.end > tail_.ends().durable_end()) tail_.writer().request_sync();
   tail_.acks().add_duplicate(op);
   tail_.publish();
   tail_.writer().pump();

@@ -17,6 +17,8 @@ constexpr std::int64_t kLingerMsMax = INT64_MAX / kNsPerMs;  // longer than any 
 /// More than a record takes besides its key, its value and its headers' bytes.
 constexpr std::size_t kRecordOverheadBytes = 32;
 constexpr std::size_t kHeaderOverheadBytes = 10;
+/// Bounds the memory for unsynced batches, over all partitions.
+constexpr std::size_t kRetainedBytesMax = 4 << 20;
 
 /// Failures that pass by themselves.
 constexpr std::array kPassing{ErrorCode::kBusy, ErrorCode::kDiskFull,
@@ -46,6 +48,34 @@ Error no_transaction() {
   return make_error(ErrorCode::kInvalidTxnState, "no transaction is open");
 }
 
+/// The sequence that the log expects next. The shard's driver only.
+Result<Sequence> expected_sequence(const LogCore& log, const ProducerIdentity& producer) {
+  const KnownProducer* const known = log.producers().producers().find(producer.id);
+  if (known != nullptr && known->epoch > producer.epoch) {
+    return make_error(ErrorCode::kProducerFenced,
+                      "producer " + std::to_string(producer.id) + ": the transaction of epoch " +
+                          std::to_string(producer.epoch) + " was aborted")
+        .at(log.directory());
+  }
+  if (known == nullptr || known->epoch < producer.epoch || !known->has_batches()) return 0;
+  return increment_sequence(known->last_sequence(), 1);
+}
+
+/// Makes the producer's batches below `next_sequence` durable. A flush alone does not show that,
+/// because the log may have been reopened or truncated. The shard's driver only.
+void sync_batches(const std::shared_ptr<LogCore>& log, const ProducerIdentity& producer,
+                  Sequence next_sequence, const Done& done) {
+  log->flush([log, producer, next_sequence, done](const Status& flushed) {
+    if (!flushed.ok()) return done(flushed);
+    const Result<Sequence> expected = expected_sequence(*log, producer);
+    if (!expected.ok() || *expected == next_sequence) return done(expected.status());
+    done(make_error(ErrorCode::kOutOfOrderSequence,
+                    "the log lost records of the transaction: it expects sequence " +
+                        std::to_string(*expected) + " instead of " + std::to_string(next_sequence))
+             .at(log->directory()));
+  });
+}
+
 }  // namespace
 
 ProducerCore::ProducerCore(Backend backend, ProducerOptions options)
@@ -62,7 +92,10 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
   if (is_transactional()) request.transactional_id = options_.transactional_id;
   ProducerIdentity identity;
   ONCELOG_TRY(persist([&]() -> Status {
-    ONCELOG_TRY_ASSIGN(identity, backend_.coordinator->init_producer(request));
+    const auto start = [&](const auto& done) {
+      coordinator().init_producer(request, done, sync_mode());
+    };
+    ONCELOG_TRY_ASSIGN(identity, wait_for<ProducerIdentity>(store().shard(), start));
     return {};
   }));
   return identity;
@@ -123,7 +156,12 @@ Status ProducerCore::send(const TopicPartition& name, const RecordInput& record,
     return partition.error();
   }
   fill(**partition, record, std::move(done));
-  return send_due(false);
+  ONCELOG_TRY(send_due(false));
+  std::size_t retained_bytes = 0;
+  for (const auto& entry : partitions_)
+    retained_bytes += entry.second.unsynced.size_bytes();
+  if (retained_bytes >= kRetainedBytesMax) failure_ = sync();
+  return failure_;
 }
 
 /// The partition, whose batch was sent when the record does not fit into it.
@@ -156,7 +194,8 @@ void ProducerCore::fill(Partition& partition, const RecordInput& record, Callbac
 
 Status ProducerCore::flush() {
   ONCELOG_TRY(failure_);
-  return send_due(true);
+  ONCELOG_TRY(send_due(true));
+  return sync();
 }
 
 /// Sends what is full or has waited long enough, or all; returns why records were given up.
@@ -191,11 +230,16 @@ Status ProducerCore::try_to_send(std::vector<Sending>& left) {
   if (is_transactional()) ONCELOG_TRY(join_transaction(left));
   std::vector<LogAppend> appends;
   appends.reserve(left.size());
-  for (const Sending& sending : left) {
+  for (Sending& sending : left) {
+    sending.log = store().find(sending.partition->name).open;
+    // An offset that is reported to a callback must not change when lost batches are resent.
+    const bool reported = std::ranges::any_of(sending.partition->callbacks,
+                                              [](const Callback& done) { return done != nullptr; });
     // A copy: the log patches what it gets, and may still write it when it answers that it failed.
-    appends.push_back({store().find(sending.partition->name).open,
+    appends.push_back({sending.log.lock(),
                        Buffer::copy_of(sending.batch.bytes()),
-                       {.guard = sending.guard}});
+                       {.guard = sending.guard},
+                       sync_mode() == AppendSync::kDeferred && !reported});
   }
   const std::vector<Result<AppendResult>> answers =
       append_together(store().shard(), std::move(appends));
@@ -203,7 +247,7 @@ Status ProducerCore::try_to_send(std::vector<Sending>& left) {
   std::vector<Sending> tried = std::exchange(left, {});
   for (std::size_t i = 0; i < tried.size(); ++i) {
     if (answers[i].ok()) {
-      on_stored(*tried[i].partition, *answers[i]);
+      on_stored(tried[i], *answers[i]);
     } else if (may_retry(answers[i].error())) {
       again = answers[i].status();
       left.push_back(std::move(tried[i]));
@@ -217,24 +261,108 @@ Status ProducerCore::try_to_send(std::vector<Sending>& left) {
 /// Has the partitions in the transaction before anything is written to them.
 Status ProducerCore::join_transaction(std::vector<Sending>& sendings) {
   std::vector<TopicPartition> joining;
-  for (Sending& sending : sendings) {
-    const Partition& partition = *sending.partition;
-    if (partition.in_transaction) continue;
-    joining.push_back(partition.name);
-    const std::shared_ptr<LogCore> log = store().find(partition.name).open;
-    if (log == nullptr) continue;  // the append says so
-    ONCELOG_TRY_ASSIGN(sending.guard, ask<VerificationToken>(store().shard(), [&] {
-                         return log->start_verification(identity_.id, identity_.epoch,
-                                                        partition.next_sequence, 2);
-                       }));
+  for (const Sending& sending : sendings) {
+    Partition& partition = *sending.partition;
+    if (store().find(partition.name).open != partition.written_to.lock())
+      partition.in_transaction = false;
+    if (!partition.in_transaction) joining.push_back(partition.name);
   }
   if (joining.empty()) return {};
   coordinator_knows_ = true;  // perhaps, whatever the answer is
-  return backend_.coordinator->add_partitions(who(), joining);
+  ONCELOG_TRY(wait_for_status(store().shard(), [&](const Done& done) {
+    coordinator().add_partitions(who(), joining, done, sync_mode());
+  }));
+  // An abort from here on raises the epoch in these logs, so it cannot leave a batch undecided.
+  for (Sending& sending : sendings) {
+    const Partition& partition = *sending.partition;
+    const std::shared_ptr<LogCore> log = store().find(partition.name).open;
+    if (partition.in_transaction || log == nullptr) continue;  // the append reports a closed log
+    ONCELOG_TRY(resend_lost(partition));
+    ONCELOG_TRY_ASSIGN(sending.guard, guard_for(*log, partition.next_sequence));
+  }
+  return {};
 }
 
-void ProducerCore::on_stored(Partition& partition, const AppendResult& result) {
+Result<VerificationToken> ProducerCore::guard_for(LogCore& log, Sequence sequence) const {
+  return ask<VerificationToken>(store().shard(), [&] {
+    return log.start_verification(identity_.id, identity_.epoch, sequence, 2);
+  });
+}
+
+/// Appends the unsynced batches that the log lost when it was reopened.
+Status ProducerCore::resend_lost(const Partition& partition) {
+  const std::shared_ptr<LogCore> log = store().find(partition.name).open;
+  if (partition.unsynced.empty() || log == nullptr || log == partition.written_to.lock()) return {};
+  ONCELOG_TRY_ASSIGN(const Sequence expected, ask<Sequence>(store().shard(), [&] {
+                       return expected_sequence(*log, identity_);
+                     }));
+  ONCELOG_TRY(wait_for_status(store().shard(), [&](const Done& done) {
+    coordinator().add_partitions(who(), {partition.name}, done, sync_mode());
+  }));
+  for (const UnsyncedBatches::Batch& batch : partition.unsynced.from(expected)) {
+    ONCELOG_TRY_ASSIGN(const VerificationToken guard, guard_for(*log, batch.base_sequence));
+    std::vector<LogAppend> append;
+    append.push_back({log, Buffer::copy_of(batch.bytes.bytes()), {.guard = guard}, true});
+    for (const Result<AppendResult>& result : append_together(store().shard(), std::move(append)))
+      ONCELOG_TRY(result.status());
+  }
+  return {};
+}
+
+/// Makes the transaction's batches and its list of partitions durable.
+Status ProducerCore::sync() {
+  if (unsynced_logs_.empty()) return {};
+  ONCELOG_TRY(persist([&] { return try_to_sync(); }));
+  unsynced_logs_.clear();
+  for (auto& [name, partition] : partitions_)
+    partition.unsynced = {};
+  return {};
+}
+
+Status ProducerCore::try_to_sync() {
+  for (const auto& [name, partition] : partitions_)
+    ONCELOG_TRY(resend_lost(partition));
+  return wait_for_status(store().shard(), [this](const Done& done) { start_syncs(done); });
+}
+
+/// Starts all syncs in one round of the shard, so that they run concurrently.
+void ProducerCore::start_syncs(const Done& done) {
+  struct Progress {
+    std::size_t left = 1;  // the coordinator
+    Status status;
+  };
+  const auto progress = std::make_shared<Progress>();
+  const Done finish_one = [progress, done](const Status& status) {
+    if (progress->status.ok()) progress->status = status;
+    if (--progress->left == 0) done(progress->status);
+  };
+  std::vector<TopicPartition> names;
+  for (const TopicPartition& name : unsynced_logs_) {
+    const StoreCore::Presence log = store().find(name);
+    if (!log.exists) continue;  // a deleted partition gets no marker either
+    names.push_back(name);
+    const auto found = partitions_.find(name);
+    if (found == partitions_.end() || found->second.unsynced.empty()) continue;
+    ++progress->left;
+    if (log.open == nullptr) {
+      finish_one(make_error(ErrorCode::kNotOpen, "the log is not open").at(to_string(name)));
+    } else {
+      sync_batches(log.open, identity_, found->second.next_sequence, finish_one);
+    }
+  }
+  coordinator().add_partitions(who(), names, finish_one);
+}
+
+void ProducerCore::on_stored(Sending& sending, const AppendResult& result) {
+  Partition& partition = *sending.partition;
   partition.in_transaction = is_transactional();
+  partition.written_to = sending.log;
+  if (is_transactional()) unsynced_logs_.insert(partition.name);
+  if (is_transactional() && !result.durable) {
+    partition.unsynced.add({partition.next_sequence, std::move(sending.batch)});
+  } else {
+    partition.unsynced = {};
+  }
   const std::vector<Callback> callbacks = std::exchange(partition.callbacks, {});
   partition.next_sequence =
       increment_sequence(partition.next_sequence, static_cast<std::int32_t>(callbacks.size()));
@@ -276,7 +404,11 @@ Status ProducerCore::send_offsets(const std::string& group,
     ONCELOG_TRY_ASSIGN(const VerificationToken guard,
                        backend_.offsets->start_verification(group, identity_));
     coordinator_knows_ = true;
-    ONCELOG_TRY(backend_.coordinator->add_offsets(who(), group));
+    const auto add = [&](const auto& done) {
+      coordinator().add_offsets(who(), group, done, sync_mode());
+    };
+    ONCELOG_TRY_ASSIGN(const TopicPartition log, wait_for<TopicPartition>(store().shard(), add));
+    unsynced_logs_.insert(log);
     return backend_.offsets->commit(group, offsets, {.producer = identity_, .guard = guard});
   });
   if (!sent.ok()) failure_ = sent;
@@ -315,6 +447,7 @@ Status ProducerCore::end(bool commit) {
     ONCELOG_TRY(persist([&] { return try_end(commit); }));
   }
   partitions_.clear();
+  unsynced_logs_.clear();
   in_transaction_ = false;
   coordinator_knows_ = false;
   failure_ = {};

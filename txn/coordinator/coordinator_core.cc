@@ -120,19 +120,23 @@ void CoordinatorCore::wait(NamedId& id, Change::Waiting waiting) {
   change.waiting.push_back(std::move(waiting));
 }
 
-void CoordinatorCore::append(LogCore& log, Buffer bytes, Then then) {
+/// Makes `stop` wait until the returned function has been called.
+CoordinatorCore::Then CoordinatorCore::track(Then then) {
   ++appends_;
-  ShardAppend::start(log, std::move(bytes), shared_from_this(),
-                     [this, then = std::move(then)](const Status& appended) {
-                       then(appended);
-                       if (--appends_ == 0 && !stoppers_.empty()) end_stop();
-                     });
+  return [this, then = std::move(then)](const Status& status) {
+    then(status);
+    if (--appends_ == 0 && !stoppers_.empty()) end_stop();
+  };
+}
+
+void CoordinatorCore::append(LogCore& log, Buffer bytes, Then then, AppendSync sync) {
+  ShardAppend::start(log, std::move(bytes), shared_from_this(), track(std::move(then)), sync);
 }
 
 /// Appends to a partition of the transaction log. What may be tried again is told from a log that
 /// has failed, of which nobody knows what it holds until it is loaded anew.
-void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then) {
-  append(*state.log, std::move(bytes), [&state, then = std::move(then)](const Status& appended) {
+void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, AppendSync sync) {
+  Then translated = [&state, then = std::move(then)](const Status& appended) {
     if (appended.ok()) {
       then(appended);
       return;
@@ -145,19 +149,40 @@ void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then) {
       state.failure = why;
     }
     then(why);
-  });
+  };
+  append(*state.log, std::move(bytes), std::move(translated), sync);
 }
 
-/// T1: the record counts from the moment when it is durable.
-void CoordinatorCore::store_record(NamedId& id, const TxnLogValue& value, const Then& then) {
+/// T1: the record takes effect when its append succeeds.
+void CoordinatorCore::store_record(NamedId& id, const TxnLogValue& value, const Then& then,
+                                   AppendSync sync) {
   ONCELOG_ASSERT(id.second.change != nullptr);
   StateLog& state = logs_[static_cast<std::size_t>(id.second.partition)];
-  append_state(state,
-               make_record(encode_txn_log_key(id.first), encode_txn_log_value(value), now_ms()),
-               [&id, value, then](const Status& stored) {
-                 if (stored.ok()) id.second.record = value;
-                 then(stored);
-               });
+  append_state(
+      state, make_record(encode_txn_log_key(id.first), encode_txn_log_value(value), now_ms()),
+      [&id, value, then, sync](const Status& stored) {
+        if (stored.ok()) {
+          id.second.record = value;
+          id.second.unsynced = sync == AppendSync::kDeferred;
+        }
+        then(stored);
+      },
+      sync);
+}
+
+CoordinatorEpoch CoordinatorCore::coordinator_epoch(const NamedId& id) const {
+  const StateLog& state = logs_[static_cast<std::size_t>(id.second.partition)];
+  const std::optional<EpochEntry> latest = state.log->epochs().latest();
+  return latest ? latest->epoch : 0;
+}
+
+std::vector<std::shared_ptr<LogCore>> CoordinatorCore::open_logs() const {
+  std::vector<std::shared_ptr<LogCore>> open;
+  for (const auto& [name, seen] : seen_logs_) {
+    std::shared_ptr<LogCore> log = seen.lock();
+    if (log != nullptr && !log->is_closed()) open.push_back(std::move(log));
+  }
+  return open;
 }
 
 void CoordinatorCore::save_producer_ids(ProducerId end, const Then& then) {
@@ -178,16 +203,8 @@ void CoordinatorCore::save_producer_ids(ProducerId end, const Then& then) {
       then);
 }
 
-void CoordinatorCore::on_log_opened(LogCore& log) {
-  ids_.pass_in_log(log.producers().producers().largest_id());  // H-032
-  log.require_verification();
-  try_blocked([&](const Change& change) {
-    return std::find(change.unmarked.begin(), change.unmarked.end(), log.name()) !=
-           change.unmarked.end();
-  });
-}
-
 void CoordinatorCore::on_log_deleted(const TopicPartition& name) {
+  if (!store_.find(name).exists) seen_logs_.erase(name);
   try_blocked([&](const Change& change) {
     return std::find(change.unmarked.begin(), change.unmarked.end(), name) != change.unmarked.end();
   });

@@ -4,7 +4,8 @@
 //   an end      the same for the decision | a marker in every partition | the complete record
 //
 // INVARIANTS
-//   T1  what is in memory of an id is its last durable record: one that failed changed nothing.
+//   T1  an id's state in memory is its last written record. Only the complete record and a deferred
+//       addition of partitions take effect before they are durable (docs/transactions.md).
 //   T2  no marker before the decision is durable, no complete record before every marker is.
 //   T3  one change of an id at a time. Who comes meanwhile looks again when it has ended, in order.
 //   T4  after `stop` nothing is begun: who opens the state next finds all that this one did.
@@ -13,6 +14,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -23,6 +25,7 @@
 #include "txn/coordinator/coordinator_state.h"
 #include "txn/coordinator/producer_ids.h"
 #include "txn/coordinator/transaction_rules.h"
+#include "txn/log/shard_append.h"
 #include "txn/store/store_core.h"
 
 namespace oncelog {
@@ -32,6 +35,8 @@ class CoordinatorCore final : public StoreWatcher,
  public:
   template <class T>
   using Answer = std::function<void(Result<T>)>;
+
+  static CoordinatorCore& of(const TransactionCoordinator& handle) { return *handle.core_; }
 
   /// The store outlives it.
   CoordinatorCore(StoreCore& store, const CoordinatorOptions& options);
@@ -44,11 +49,15 @@ class CoordinatorCore final : public StoreWatcher,
   const std::vector<StateLog>& logs() const { return logs_; }
 
   // Each calls `done` once, perhaps before it returns.
-  void init_producer(const InitProducer& request, const Answer<ProducerIdentity>& done);
+  /// With kDeferred, the new producer may pass kDeferred to `add_partitions`.
+  void init_producer(const InitProducer& request, const Answer<ProducerIdentity>& done,
+                     AppendSync additions = AppendSync::kNow);
+  /// After kDeferred, the producer must add all its partitions with kNow before it commits.
   void add_partitions(const TransactionalProducer& producer,
-                      const std::vector<TopicPartition>& partitions, const Done& done);
+                      const std::vector<TopicPartition>& partitions, const Done& done,
+                      AppendSync sync = AppendSync::kNow);
   void add_offsets(const TransactionalProducer& producer, const std::string& group,
-                   const Answer<TopicPartition>& done);
+                   const Answer<TopicPartition>& done, AppendSync sync = AppendSync::kNow);
   void begin_write(const TransactionalProducer& producer, const TopicPartition& partition,
                    Sequence first_sequence, const Answer<VerificationToken>& done);
   Status verify(const TransactionalProducer& producer,
@@ -69,6 +78,15 @@ class CoordinatorCore final : public StoreWatcher,
  private:
   using Then = std::function<void(const Status&)>;
   class Pass;
+  struct InitRequest : InitProducer {
+    bool defers_sync = false;
+  };
+  /// An interrupted transaction that is open in a partition.
+  struct Orphan {
+    std::string transactional_id;
+    ProducerId producer_id = kNoProducerId;
+    TopicPartition partition;
+  };
 
   // coordinator_core.cc
   Status check_running() const;
@@ -89,29 +107,41 @@ class CoordinatorCore final : public StoreWatcher,
       }
     });
   }
-  void append(LogCore& log, Buffer bytes, Then then);
-  void append_state(StateLog& state, Buffer bytes, Then then);
-  void store_record(NamedId& id, const TxnLogValue& value, const Then& then);
+  Then track(Then then);
+  void append(LogCore& log, Buffer bytes, Then then, AppendSync sync = AppendSync::kNow);
+  void append_state(StateLog& state, Buffer bytes, Then then, AppendSync sync = AppendSync::kNow);
+  void store_record(NamedId& id, const TxnLogValue& value, const Then& then,
+                    AppendSync sync = AppendSync::kNow);
+  CoordinatorEpoch coordinator_epoch(const NamedId& id) const;
+  std::vector<std::shared_ptr<LogCore>> open_logs() const;
   void save_producer_ids(ProducerId end, const Then& then);
   TimestampMs now_ms() const { return store_.clock().wall_ms(); }
   // coordinator_requests.cc
   Result<std::int32_t> offsets_partition_count();
-  void init(const InitProducer& request, ProducerEpoch replaces,
+  Status check_collision(const NamedId& id, const LogCore& log) const;
+  bool collides(const NamedId& id) const;
+  void init(const InitRequest& request, ProducerEpoch replaces,
             const Answer<ProducerIdentity>& done);
-  void init_after_abort(NamedId& id, const InitProducer& request, ProducerEpoch replaces,
+  void init_after_abort(NamedId& id, const InitRequest& request, ProducerEpoch replaces,
                         const Answer<ProducerIdentity>& done);
-  void take_over(NamedId& id, const ProducerIdentity& next, const InitProducer& request,
+  void take_over(NamedId& id, const ProducerIdentity& next, const InitRequest& request,
                  ProducerEpoch replaces, const Answer<ProducerIdentity>& done);
   // coordinator_end.cc
   void fence_and_abort(NamedId& id, const Then& decided);
+  void begin_decision(NamedId& id, const Decision& decision, const Then& decided);
   void decide(NamedId& id, const Decision& decision, const Then& decided);
   void complete(NamedId& id);
   void send_marker(NamedId& id, const TopicPartition& partition);
+  void append_marker(const NamedId& id, LogCore& log, const ProducerIdentity& producer, bool commit,
+                     const Then& ended);
   void on_markers_done(NamedId& id);
   void block(NamedId& id);
   void try_blocked(const std::function<bool(const Change&)>& which);
   // coordinator_passes.cc
   void complete_decided(const std::shared_ptr<Pass>& pass);
+  void inspect_logs(const std::vector<std::shared_ptr<LogCore>>& opened);
+  void resolve_orphans(const std::shared_ptr<Pass>& pass);
+  void resolve_orphan(const Orphan& orphan, const Then& resolved);
   void abort_timed_out(StateLog& state, const std::shared_ptr<Pass>& pass);
   void expire_idle(StateLog& state, const std::shared_ptr<Pass>& pass);
   void forget(StateLog& state, Buffer tombstones, const std::vector<NamedId*>& ids,
@@ -123,6 +153,8 @@ class CoordinatorCore final : public StoreWatcher,
   std::int32_t offsets_partitions_ = 0;  // cached by `offsets_partition_count`
   std::vector<StateLog> logs_;           // as many from `start` on
   ProducerIds ids_;
+  std::map<TopicPartition, std::weak_ptr<LogCore>> seen_logs_;
+  std::vector<Orphan> orphans_;    // unresolved, and not being resolved
   std::vector<NamedId*> blocked_;  // those whose change says so
   std::size_t appends_ = 0;        // in flight
   std::vector<Done> stoppers_;

@@ -15,14 +15,21 @@
 
 #include "storage/base/assert.h"
 #include "txn/coordinator/coordinator_core.h"
+#include "txn/coordinator/partition_rules.h"
 
 namespace oncelog {
 namespace {
 
-/// The log has seen a later marker of the producer: its part of the transaction has ended.
-bool is_past(const Error& error) {
+bool is_stale_marker(const Error& error) {
   return error.code == ErrorCode::kInvalidProducerEpoch ||
          error.code == ErrorCode::kCoordinatorFenced;
+}
+
+/// Whether a flushed log has a transaction of the producer without a durable marker.
+bool awaits_marker(const LogCore& log, ProducerId producer_id) {
+  const std::vector<OngoingTxn> undecided =
+      log.producers().txns().undecided(log.view().marks().durable_end);
+  return std::ranges::find(undecided, producer_id, &OngoingTxn::producer_id) != undecided.end();
 }
 
 }  // namespace
@@ -43,7 +50,11 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
   }
   const Result<EndStep> step = decide_end(id.second.record, producer, how.commit);
   if (!step.ok()) {
-    done(step.error());
+    // Kafka Streams recovers from a timeout only if its commit is reported as fenced.
+    const bool may_have_timed_out =
+        options_.resume_after_timeout && id.second.record.state == TransactionState::kCompleteAbort;
+    const Status current = check_producer(id.second.record, producer);
+    done(may_have_timed_out && !current.ok() ? current.error() : step.error());
     return;
   }
   if (*step == EndStep::kRepeat) {
@@ -65,6 +76,10 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
   Decision decision;
   decision.commit = how.commit;
   decision.transaction_version = producer.transaction_version;
+  begin_decision(id, decision, decided);
+}
+
+void CoordinatorCore::begin_decision(NamedId& id, const Decision& decision, const Then& decided) {
   begin_change(id);
   if (!needs_producer_id(id.second.record, decision)) {
     decide(id, decision, decided);
@@ -104,8 +119,7 @@ void CoordinatorCore::fence_and_abort(NamedId& id, const Then& decided) {
   Decision decision;
   decision.transaction_version = id.second.record.client_transaction_version;
   decision.fences = true;
-  begin_change(id);
-  decide(id, decision, decided);
+  begin_decision(id, decision, decided);
 }
 
 /// `decided` runs when the decision is durable, before the markers go out. REQUIRES: a change.
@@ -144,20 +158,40 @@ void CoordinatorCore::send_marker(NamedId& id, const TopicPartition& partition) 
     return;
   }
   const TxnLogValue& record = id.second.record;
-  const bool commit = record.state == TransactionState::kPrepareCommit;
-  EndTxnMarker marker;
-  marker.type = commit ? ControlType::kCommit : ControlType::kAbort;
-  const StateLog& state = logs_[static_cast<std::size_t>(id.second.partition)];
-  if (const std::optional<EpochEntry> epoch = state.log->epochs().latest()) {
-    marker.coordinator_epoch = epoch->epoch;
+  bool commit = record.state == TransactionState::kPrepareCommit;
+  const KnownProducer* const known = log.open->producers().producers().find(record.producer_id);
+  if (known != nullptr && has_interrupted_txn(record, known)) {
+    // The next transaction is open, so the log has this marker. A copy would end that transaction.
+    if (known->epoch == record.producer_epoch) return;
+    commit = false;  // the open transaction is an aborted one
   }
   ++change.markers_in_flight;
-  append(*log.open, make_end_txn_marker(identity_of(record), marker, now_ms()),
-         [this, &id, partition](const Status& marked) {
-           Change& ending = *id.second.change;
-           if (!marked.ok() && !is_past(marked.error())) ending.unmarked.push_back(partition);
-           if (--ending.markers_in_flight == 0) on_markers_done(id);
-         });
+  append_marker(id, *log.open, identity_of(record), commit,
+                [this, &id, partition](const Status& marked) {
+                  Change& ending = *id.second.change;
+                  if (!marked.ok()) ending.unmarked.push_back(partition);
+                  if (--ending.markers_in_flight == 0) on_markers_done(id);
+                });
+}
+
+/// Succeeds if the marker is durable, or is stale and the producer has no transaction to end.
+void CoordinatorCore::append_marker(const NamedId& id, LogCore& log,
+                                    const ProducerIdentity& producer, bool commit,
+                                    const Then& ended) {
+  EndTxnMarker marker{commit ? ControlType::kCommit : ControlType::kAbort, coordinator_epoch(id)};
+  // A store has one coordinator, so a higher coordinator epoch was imported with the partition.
+  if (const KnownProducer* const known = log.producers().producers().find(producer.id))
+    marker.coordinator_epoch = std::max(marker.coordinator_epoch, known->coordinator_epoch);
+  Then appended = [this, target = log.shared_from_this(), producer, ended](const Status& marked) {
+    if (marked.ok() || !is_stale_marker(marked.error())) return ended(marked);
+    // The later marker that makes this one stale may not be durable yet.
+    target->flush([self = shared_from_this(), target, producer, marked,
+                   then = track(ended)](const Status& flushed) {
+      const Status outcome = flushed.ok() && awaits_marker(*target, producer.id) ? marked : flushed;
+      target->shard().at_round_end(self, [then, outcome] { then(outcome); });
+    });
+  };
+  append(log, make_end_txn_marker(producer, marker, now_ms()), std::move(appended));
 }
 
 void CoordinatorCore::on_markers_done(NamedId& id) {
@@ -167,14 +201,16 @@ void CoordinatorCore::on_markers_done(NamedId& id) {
     return;
   }
   ++id.second.change->markers_in_flight;  // nobody begins anew while the record is on its way
-  store_record(id, completed(id.second.record, now_ms()), [this, &id](const Status& stored) {
+  const Then written = [this, &id](const Status& stored) {
     --id.second.change->markers_in_flight;
     if (stored.ok()) {
       end_change(id);
     } else {
       block(id);
     }
-  });
+  };
+  // If a power loss drops this record, the next startup repeats the markers.
+  store_record(id, completed(id.second.record, now_ms()), written, AppendSync::kDeferred);
 }
 
 /// The transaction stays decided, and the calls that wait for its completion are told to come back.
@@ -183,9 +219,11 @@ void CoordinatorCore::block(NamedId& id) {
   ONCELOG_ASSERT(!change.blocked && change.markers_in_flight == 0);
   change.blocked = true;
   blocked_.push_back(&id);
-  const Error why =
-      make_error(ErrorCode::kConcurrentTransactions,
-                 "cannot complete the transaction of \"" + id.first + "\": a log is unavailable");
+  const std::string cause = change.unmarked.empty() ? "the transaction log is unavailable"
+                                                    : to_string(change.unmarked.front()) +
+                                                          " is unavailable or rejects its marker";
+  const Error why = make_error(ErrorCode::kConcurrentTransactions,
+                               "cannot complete the transaction of \"" + id.first + "\": " + cause);
   for (const Change::Waiting& waiting : std::exchange(change.waiting, {}))
     waiting(why);
 }

@@ -1,7 +1,10 @@
 // What the coordinator does by itself: completing what was decided, time-outs, expiry.
+#include <algorithm>
+#include <unordered_map>
 #include <utility>
 
 #include "txn/coordinator/coordinator_core.h"
+#include "txn/coordinator/partition_rules.h"
 
 namespace oncelog {
 namespace {
@@ -37,13 +40,88 @@ class CoordinatorCore::Pass {
 
 void CoordinatorCore::start(LoadedState state, const Done& done) {
   logs_ = std::move(state.logs);
-  ids_.pass(state.last_producer_id);
+  ids_.start(state.last_producer_id, state.random);
+  for (StateLog& log : logs_) {
+    for (auto& [name, known] : log.ids) {
+      note_interruption(known.record);
+      known.unsynced = known.record.defers_sync;  // if only the coordinator was reopened
+    }
+  }
+  inspect_logs(open_logs());
   running_ = true;
-  const auto pass = std::make_shared<Pass>([this, done](const Result<std::size_t>&) {
-    // What timed out while nobody looked. What cannot be done now is tried again by the clock.
+  // Steps that fail here are retried periodically.
+  const auto orphans = std::make_shared<Pass>([this, done](const Result<std::size_t>&) {
     abort_timed_out([done](const Result<std::size_t>&) { done({}); });
   });
-  complete_decided(pass);
+  complete_decided(std::make_shared<Pass>([this, orphans](const Result<std::size_t>&) {
+    resolve_orphans(orphans);
+    orphans->end({});
+  }));
+}
+
+void CoordinatorCore::on_log_opened(LogCore& log) {
+  log.require_verification();
+  seen_logs_[log.name()] = log.weak_from_this();
+  if (!running_) return;
+  inspect_logs({log.shared_from_this()});
+  try_blocked([&](const Change& change) {
+    return std::ranges::find(change.unmarked, log.name()) != change.unmarked.end();
+  });
+  resolve_orphans(std::make_shared<Pass>(nullptr));
+}
+
+/// Keeps new producer ids clear of those in the logs, and collects the logs' orphans.
+void CoordinatorCore::inspect_logs(const std::vector<std::shared_ptr<LogCore>>& opened) {
+  std::unordered_map<ProducerId, std::vector<TopicPartition>> open_txns;
+  for (const std::shared_ptr<LogCore>& log : opened) {
+    ids_.pass_nearby(log->producers().producers());
+    for (const OngoingTxn& txn : log->producers().txns().open())
+      open_txns[txn.producer_id].push_back(log->name());
+  }
+  if (open_txns.empty()) return;
+  for (const StateLog& state : logs_) {
+    for (const auto& [name, known] : state.ids) {
+      for (const ProducerIdentity& identity : known.record.interrupted) {
+        const auto found = open_txns.find(identity.id);
+        if (found == open_txns.end()) continue;
+        for (const TopicPartition& partition : found->second)
+          orphans_.push_back({name, identity.id, partition});
+        open_txns.erase(found);
+      }
+    }
+  }
+}
+
+void CoordinatorCore::resolve_orphans(const std::shared_ptr<Pass>& pass) {
+  for (const Orphan& orphan : std::exchange(orphans_, {})) {
+    pass->begin();
+    resolve_orphan(orphan, [this, orphan, pass](const Status& resolved) {
+      if (!resolved.ok()) orphans_.push_back(orphan);
+      pass->end({});
+    });
+  }
+}
+
+/// Adds the partition to the transaction again. If the transaction has ended, it was aborted,
+/// because a commit removes it from `interrupted`.
+void CoordinatorCore::resolve_orphan(const Orphan& orphan, const Then& resolved) {
+  const Result<NamedId*> found = find(orphan.transactional_id, ErrorCode::kTransactionalIdNotFound);
+  const std::shared_ptr<LogCore> log = store_.find(orphan.partition).open;
+  // Reopening the coordinator or the log finds the orphan again.
+  if (!found.ok() || log == nullptr) return resolved({});
+  NamedId& id = **found;
+  if (id.second.change) {
+    return retry_later(
+        id, [this, orphan, resolved] { resolve_orphan(orphan, resolved); }, resolved);
+  }
+  const KnownProducer* const known = log->producers().producers().find(orphan.producer_id);
+  if (known == nullptr || !has_interrupted_txn(id.second.record, known)) return resolved({});
+  const ProducerIdentity writer{known->id, known->epoch};
+  if (writer == identity_of(id.second.record)) {
+    add_partitions({id.first, writer}, {orphan.partition}, resolved, AppendSync::kDeferred);
+  } else {
+    append_marker(id, *log, writer, false, resolved);
+  }
 }
 
 void CoordinatorCore::complete_decided(const std::shared_ptr<Pass>& pass) {
@@ -70,6 +148,7 @@ void CoordinatorCore::abort_timed_out(const Answer<std::size_t>& done) {
   const auto pass = std::make_shared<Pass>(done);
   for (StateLog& state : logs_)
     abort_timed_out(state, pass);
+  resolve_orphans(pass);
   pass->end({});
 }
 
@@ -78,7 +157,11 @@ void CoordinatorCore::abort_timed_out(StateLog& state, const std::shared_ptr<Pas
   for (NamedId& id : state.ids) {
     if (id.second.change || !is_timed_out(id.second.record, now)) continue;
     pass->begin();
-    fence_and_abort(id, [this, &id, pass](const Status& decided) {
+    Decision decision;
+    decision.transaction_version = id.second.record.client_transaction_version;
+    // Without the fence, the producer's own abort is handled as a retry of this one.
+    decision.fences = !options_.resume_after_timeout || decision.transaction_version < 2;
+    begin_decision(id, decision, [this, &id, pass](const Status& decided) {
       if (!decided.ok()) {
         pass->end(decided);
         return;
@@ -137,6 +220,7 @@ void CoordinatorCore::on_tick() {
   StateLog& state = logs_[next_checked_++ % logs_.size()];
   const auto pass = std::make_shared<Pass>(nullptr);
   abort_timed_out(state, pass);
+  resolve_orphans(pass);
   expire_idle(state, pass);
   pass->end({});
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "txn/coordinator/coordinator_core.h"
+#include "txn/coordinator/partition_rules.h"
 #include "txn/records/name_partition.h"
 #include "txn/records/offset_records.h"
 #include "txn/store/internal_logs.h"
@@ -31,7 +32,7 @@ TransactionInfo info_of(const NamedId& id) {
 }  // namespace
 
 void CoordinatorCore::init_producer(const InitProducer& request,
-                                    const Answer<ProducerIdentity>& done) {
+                                    const Answer<ProducerIdentity>& done, AppendSync additions) {
   if (const Status running = check_running(); !running.ok()) {
     done(running.error());
     return;
@@ -52,12 +53,32 @@ void CoordinatorCore::init_producer(const InitProducer& request,
                         std::to_string(options_.timeout_max_ms) + " ms"));
     return;
   }
-  init(request, request.expected ? request.expected->epoch : kNoProducerEpoch, done);
+  init({request, additions == AppendSync::kDeferred},
+       request.expected ? request.expected->epoch : kNoProducerEpoch, done);
+}
+
+Status CoordinatorCore::check_collision(const NamedId& id, const LogCore& log) const {
+  const TxnLogValue& record = id.second.record;
+  const KnownProducer* const known = log.producers().producers().find(record.producer_id);
+  if (known == nullptr || !is_foreign_producer(record, coordinator_epoch(id), log.name(), *known))
+    return {};
+  return make_error(ErrorCode::kInvalidProducerIdMapping,
+                    "the partition has state for producer id " + std::to_string(known->id) +
+                        " (epoch " + std::to_string(known->epoch) + ") that the coordinator of \"" +
+                        id.first +
+                        "\" did not write; initialize the producer again to get a new id")
+      .at(log.directory());
+}
+
+bool CoordinatorCore::collides(const NamedId& id) const {
+  return std::ranges::any_of(open_logs(), [&](const std::shared_ptr<LogCore>& log) {
+    return !check_collision(id, *log).ok();
+  });
 }
 
 /// `replaces` is the epoch under which the caller knew itself when it called, -1 when it did not
 /// say.
-void CoordinatorCore::init(const InitProducer& request, ProducerEpoch replaces,
+void CoordinatorCore::init(const InitRequest& request, ProducerEpoch replaces,
                            const Answer<ProducerIdentity>& done) {
   const std::string& name = *request.transactional_id;
   const Result<StateLog*> state = log_of(name);
@@ -82,6 +103,7 @@ void CoordinatorCore::init(const InitProducer& request, ProducerEpoch replaces,
       return;
     }
     step = *decided;
+    if (step == InitStep::kNextEpoch && collides(id)) step = InitStep::kNewProducerId;
   }
   switch (step) {
     case InitStep::kRepeat:
@@ -110,7 +132,7 @@ void CoordinatorCore::init(const InitProducer& request, ProducerEpoch replaces,
   }
 }
 
-void CoordinatorCore::init_after_abort(NamedId& id, const InitProducer& request,
+void CoordinatorCore::init_after_abort(NamedId& id, const InitRequest& request,
                                        ProducerEpoch replaces,
                                        const Answer<ProducerIdentity>& done) {
   fence_and_abort(id, [this, &id, request, replaces, done](const Status& decided) {
@@ -119,7 +141,7 @@ void CoordinatorCore::init_after_abort(NamedId& id, const InitProducer& request,
       return;
     }
     // Who was the producer until now is so still when the abort is complete: the fence was for it.
-    InitProducer again = request;
+    InitRequest again = request;
     if (again.expected) again.expected = identity_of(id.second.record);
     retry_later(
         id, [this, again, replaces, done] { init(again, replaces, done); }, done);
@@ -127,23 +149,24 @@ void CoordinatorCore::init_after_abort(NamedId& id, const InitProducer& request,
 }
 
 void CoordinatorCore::take_over(NamedId& id, const ProducerIdentity& next,
-                                const InitProducer& request, ProducerEpoch replaces,
+                                const InitRequest& request, ProducerEpoch replaces,
                                 const Answer<ProducerIdentity>& done) {
-  store_record(id, initialised(id.second.record, next, request.timeout_ms, now_ms()),
-               [this, &id, next, replaces, done](const Status& stored) {
-                 if (stored.ok()) {
-                   id.second.replaced = replaces;
-                   done(next);
-                 } else {
-                   done(stored.error());
-                 }
-                 end_change(id);
-               });
+  TxnLogValue value = initialised(id.second.record, next, request.timeout_ms, now_ms());
+  value.defers_sync = request.defers_sync;
+  store_record(id, value, [this, &id, next, replaces, done](const Status& stored) {
+    if (stored.ok()) {
+      id.second.replaced = replaces;
+      done(next);
+    } else {
+      done(stored.error());
+    }
+    end_change(id);
+  });
 }
 
 void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
                                      const std::vector<TopicPartition>& partitions,
-                                     const Done& done) {
+                                     const Done& done, AppendSync sync) {
   const Result<NamedId*> found =
       find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
   if (!found.ok()) {
@@ -154,28 +177,37 @@ void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
   KnownId& known = id.second;
   if (known.change) {
     retry_later(
-        id, [this, producer, partitions, done] { add_partitions(producer, partitions, done); },
+        id,
+        [this, producer, partitions, done, sync] {
+          add_partitions(producer, partitions, done, sync);
+        },
         done);
     return;
   }
   Status status = check_producer(known.record, producer);
   for (const TopicPartition& partition : partitions) {
     if (!status.ok()) break;
-    if (store_.find(partition).exists) continue;
+    const StoreCore::Presence log = store_.find(partition);
+    if (log.open != nullptr) status = check_collision(id, *log.open);
+    if (log.exists) continue;
     status = make_error(ErrorCode::kNotFound, "partition does not exist").at(to_string(partition));
   }
-  const bool open = known.record.state == TransactionState::kOngoing;
-  if (!status.ok() || partitions.empty() || (open && has_partitions(known.record, partitions))) {
+  if (!may_defer_sync(known.record)) sync = AppendSync::kNow;
+  const bool added = known.record.state == TransactionState::kOngoing &&
+                     has_partitions(known.record, partitions) &&
+                     (sync == AppendSync::kDeferred || !known.unsynced);
+  if (!status.ok() || partitions.empty() || added) {
     done(status);
     return;
   }
   begin_change(id);
-  store_record(id,
-               with_partitions(known.record, partitions, producer.transaction_version, now_ms()),
-               [this, &id, done](const Status& stored) {
-                 done(stored);
-                 end_change(id);
-               });
+  store_record(
+      id, with_partitions(known.record, partitions, producer.transaction_version, now_ms()),
+      [this, &id, done](const Status& stored) {
+        done(stored);
+        end_change(id);
+      },
+      sync);
 }
 
 /// Determined on use, because the offset store may create its logs after the coordinator opens. A
@@ -199,7 +231,7 @@ Result<std::int32_t> CoordinatorCore::offsets_partition_count() {
 }
 
 void CoordinatorCore::add_offsets(const TransactionalProducer& producer, const std::string& group,
-                                  const Answer<TopicPartition>& done) {
+                                  const Answer<TopicPartition>& done, AppendSync sync) {
   const Result<std::int32_t> count = offsets_partition_count();
   if (!count.ok()) {
     done(count.error());
@@ -211,13 +243,16 @@ void CoordinatorCore::add_offsets(const TransactionalProducer& producer, const s
     return;
   }
   const TopicPartition log{std::string(kOffsetsLogTopic), *partition};
-  add_partitions(producer, {log}, [log, done](const Status& added) {
-    if (added.ok()) {
-      done(log);
-    } else {
-      done(added.error());
-    }
-  });
+  add_partitions(
+      producer, {log},
+      [log, done](const Status& added) {
+        if (added.ok()) {
+          done(log);
+        } else {
+          done(added.error());
+        }
+      },
+      sync);
 }
 
 /// First the guard, then the question: a marker that comes between the two takes the guard away,
@@ -244,6 +279,9 @@ void CoordinatorCore::begin_write(const TransactionalProducer& producer,
     done(make_error(ErrorCode::kNotFound, "partition does not exist or is not open")
              .at(to_string(partition)));
     return;
+  }
+  if (producer.identity == identity_of((*id)->second.record)) {
+    if (const Status own = check_collision(**id, *log); !own.ok()) return done(own.error());
   }
   const Result<VerificationToken> guard = log->start_verification(
       producer.identity.id, producer.identity.epoch, first_sequence, producer.transaction_version);

@@ -1,9 +1,14 @@
 // Opening and reading the transaction log.
 #include "txn/coordinator/coordinator_state.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
+#include "storage/base/xxh3.h"
 #include "txn/records/name_partition.h"
 #include "txn/store/internal_logs.h"
 
@@ -95,6 +100,16 @@ class StateReader {
   ProducerId last_producer_id_ = kNoProducerId;
 };
 
+/// Deterministic in the simulator, where it depends only on the clock and the directory.
+std::uint64_t random_for_producer_ids(Io& io, std::string seed) {
+  seed += std::to_string(io.clock().wall_ms());
+  seed += std::to_string(io.clock().monotonic_ns());
+  std::array<char, 16> entropy{};
+  if (io.has_threads() && ::getentropy(entropy.data(), entropy.size()) == 0)
+    seed.append(entropy.data(), entropy.size());
+  return xxh3_64(std::as_bytes(std::span(seed)));
+}
+
 }  // namespace
 
 Result<LoadedState> load_coordinator_state(StoreCore& store, std::int32_t partitions) {
@@ -111,6 +126,7 @@ Result<LoadedState> load_coordinator_state(StoreCore& store, std::int32_t partit
         return {};
       });
   if (!opened.ok()) return opened.error();
+  loaded.random = random_for_producer_ids(store.shard().io(), loaded.logs.front().log->directory());
   return loaded;
 }
 

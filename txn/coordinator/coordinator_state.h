@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -39,7 +40,8 @@ struct Change {
 };
 
 struct KnownId {
-  TxnLogValue record;  ///< the last durable one; without producer id: none yet
+  TxnLogValue record;     ///< the last one written; without producer id: none yet
+  bool unsynced = false;  ///< `record` may not be durable
   ProducerEpoch replaced = kNoProducerEpoch;  ///< see `decide_init`
   std::int32_t partition = 0;                 ///< of the transaction log
   std::unique_ptr<Change> change;
@@ -57,6 +59,7 @@ struct StateLog {
 struct LoadedState {
   std::vector<StateLog> logs;
   ProducerId last_producer_id = kNoProducerId;  ///< the highest that is named in them
+  std::uint64_t random = 0;                     ///< for `ProducerIds::start`
 };
 
 /// Opens the partitions of the transaction log, creates missing ones, and reads all. Blocks. A

@@ -9,8 +9,30 @@ namespace oncelog {
 namespace {
 
 constexpr ProducerId kLastId = std::numeric_limits<ProducerId>::max();
+/// Leaves room for about a million restarts below 2^52. JSON readers represent such ids exactly.
+constexpr std::uint64_t kFirstIdRange = std::uint64_t{1} << 51;
+constexpr std::uint64_t kSkipRange = std::uint64_t{1} << 32;
+constexpr ProducerId kNearbyIds = ProducerId{1} << 32;
 
 }  // namespace
+
+void ProducerIds::start(ProducerId last_stored, std::uint64_t random) {
+  skip_ = static_cast<ProducerId>(random % kSkipRange);
+  if (last_stored < kFirstId) {
+    pass(kFirstId + static_cast<ProducerId>(random % kFirstIdRange));
+  } else {
+    pass(std::min(last_stored, kLastId - skip_) + skip_);
+  }
+}
+
+void ProducerIds::pass_nearby(const ProducerTable& producers) {
+  if (producers.largest_id() < next_) return;
+  ProducerId highest = kNoProducerId;
+  for (const auto& [id, entry] : producers) {
+    if (id >= next_ && id - next_ < kNearbyIds) highest = std::max(highest, id);
+  }
+  if (highest != kNoProducerId) pass(std::min(highest, kLastId - skip_) + skip_);
+}
 
 void ProducerIds::next(Answer done) {
   if (!has_next()) {

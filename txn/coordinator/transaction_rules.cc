@@ -1,4 +1,4 @@
-// The coordinator's rules. References: TXN_COORDINATOR.md 3.
+// The coordinator's rules.
 #include "txn/coordinator/transaction_rules.h"
 
 #include <algorithm>
@@ -11,10 +11,6 @@ namespace oncelog {
 namespace {
 
 constexpr ProducerEpoch kLastEpoch = kProducerEpochMax + 1;  // of markers and fences only
-
-bool is_complete(TransactionState state) {
-  return state == TransactionState::kCompleteCommit || state == TransactionState::kCompleteAbort;
-}
 
 Error fenced(const TxnLogValue& record, const ProducerIdentity& caller) {
   return make_error(ErrorCode::kProducerFenced, "epoch " + std::to_string(caller.epoch) +
@@ -47,12 +43,6 @@ const TxnLogValue::Topic* find_topic(const TxnLogValue& record, const std::strin
   return found == record.topics->end() ? nullptr : &*found;
 }
 
-bool has_partition(const TxnLogValue& record, const TopicPartition& partition) {
-  const TxnLogValue::Topic* const topic = find_topic(record, partition.topic);
-  return topic != nullptr && std::find(topic->partitions.begin(), topic->partitions.end(),
-                                       partition.partition) != topic->partitions.end();
-}
-
 void add_partition(std::vector<TxnLogValue::Topic>& topics, const TopicPartition& partition) {
   const auto found =
       std::find_if(topics.begin(), topics.end(),
@@ -68,6 +58,16 @@ void add_partition(std::vector<TxnLogValue::Topic>& topics, const TopicPartition
 
 bool is_prepared(TransactionState state) {
   return state == TransactionState::kPrepareCommit || state == TransactionState::kPrepareAbort;
+}
+
+bool is_complete(TransactionState state) {
+  return state == TransactionState::kCompleteCommit || state == TransactionState::kCompleteAbort;
+}
+
+bool has_partition(const TxnLogValue& record, const TopicPartition& partition) {
+  const TxnLogValue::Topic* const topic = find_topic(record, partition.topic);
+  return topic != nullptr && std::find(topic->partitions.begin(), topic->partitions.end(),
+                                       partition.partition) != topic->partitions.end();
 }
 
 std::vector<TopicPartition> partitions_of(const TxnLogValue& record) {
@@ -110,6 +110,7 @@ TxnLogValue initialised(const TxnLogValue& record, const ProducerIdentity& next,
   if (next.id != record.producer_id) value.previous_producer_id = record.producer_id;
   value.client_transaction_version = record.client_transaction_version;
   value.unknown_fields = record.unknown_fields;
+  value.interrupted = record.interrupted;
   return value;
 }
 
@@ -183,6 +184,7 @@ TxnLogValue prepared(const TxnLogValue& record, const Decision& decision, Timest
   value.version = 1;
   value.state =
       decision.commit ? TransactionState::kPrepareCommit : TransactionState::kPrepareAbort;
+  if (decision.commit) std::erase(value.interrupted, identity_of(record));
   const int raise = (decision.transaction_version >= 2 ? 1 : 0) + (decision.fences ? 1 : 0);
   value.producer_epoch =
       static_cast<ProducerEpoch>(std::min<int>(record.producer_epoch + raise, kLastEpoch));

@@ -36,6 +36,7 @@ inline ProducerIdentity identity_of(const TxnLogValue& record) {
 }
 /// Decided, and not complete.
 bool is_prepared(TransactionState state);
+bool is_complete(TransactionState state);
 std::vector<TopicPartition> partitions_of(const TxnLogValue& record);
 
 // ---- init_producer
@@ -55,6 +56,7 @@ TxnLogValue initialised(const TxnLogValue& record, const ProducerIdentity& next,
 // ---- add_partitions, verify
 /// kInvalidProducerIdMapping, kProducerFenced; kInvalidArgument for an unknown protocol version.
 Status check_producer(const TxnLogValue& record, const TransactionalProducer& producer);
+bool has_partition(const TxnLogValue& record, const TopicPartition& partition);
 bool has_partitions(const TxnLogValue& record, const std::vector<TopicPartition>& partitions);
 /// REQUIRES: not prepared.
 TxnLogValue with_partitions(const TxnLogValue& record,

@@ -48,6 +48,7 @@ std::vector<Result<AppendResult>> append_together(Shard& shard, std::vector<LogA
     if (!input.ok()) continue;
     started.back()->input = std::move(input).value();
     started.back()->options = append.options;
+    started.back()->defer_sync = append.defer_sync;
     ++waiting;
   }
   const Status ran = shard.run_blocking([&](Shard::Waiter& own) {

@@ -17,6 +17,7 @@ struct LogAppend {
   std::shared_ptr<LogCore> log;  ///< of the shard's store; null: answered kNotOpen
   Buffer bytes;
   AppendOptions options;
+  bool defer_sync = false;  ///< see AppendOp
 };
 
 /// The answers, in the order of the appends. Each is as that of a blocking `Log::append`.

@@ -3,11 +3,13 @@
 
 namespace oncelog {
 
-void ShardAppend::start(LogCore& log, Buffer bytes, std::shared_ptr<void> owner, Then then) {
+void ShardAppend::start(LogCore& log, Buffer bytes, std::shared_ptr<void> owner, Then then,
+                        AppendSync sync) {
   auto append = std::make_unique<ShardAppend>(log.shard(), std::move(owner), std::move(then));
   append->options.origin = AppendOrigin::kCoordinator;
   append->options.durability = Durability::kDurable;
   append->may_wait = true;
+  append->defer_sync = sync == AppendSync::kDeferred;
   Result<ValidatedAppend> input = log.validate(std::move(bytes), append->options);
   if (!input.ok()) {
     append.release()->answer(std::move(input).error());

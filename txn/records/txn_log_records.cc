@@ -1,6 +1,9 @@
 // Records of the transaction log: keys and values.
 #include "txn/records/txn_log_records.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "storage/base/assert.h"
 
 namespace oncelog {
@@ -12,6 +15,9 @@ constexpr std::int16_t kLastVersion = 1;
 constexpr std::uint32_t kPreviousProducerIdTag = 0;
 constexpr std::uint32_t kNextProducerIdTag = 1;
 constexpr std::uint32_t kClientVersionTag = 2;
+// Kafka numbers its tags from 0 and skips those it does not know.
+constexpr std::uint32_t kDefersSyncTag = 16'000;
+constexpr std::uint32_t kInterruptedTag = 16'001;
 
 MessageForm form_of(std::int16_t version) {
   return version >= kFirstFlexible ? MessageForm::kFlexible : MessageForm::kPlain;
@@ -66,7 +72,32 @@ std::vector<TaggedField> tagged_fields_of(const TxnLogValue& value) {
   if (value.client_transaction_version != 0)
     fields.push_back(
         {kClientVersionTag, MessageWriter::bytes_of(value.client_transaction_version)});
+  if (value.defers_sync)
+    fields.push_back({kDefersSyncTag, MessageWriter::bytes_of(std::int8_t{1})});
+  if (!value.interrupted.empty()) {
+    MessageWriter out(MessageForm::kPlain);
+    for (const ProducerIdentity& identity : value.interrupted) {
+      out.integer(identity.id);
+      out.integer(identity.epoch);
+    }
+    fields.push_back({kInterruptedTag, std::move(out).take()});
+  }
   return fields;
+}
+
+Result<std::vector<ProducerIdentity>> take_interrupted(std::vector<TaggedField>& fields) {
+  std::vector<ProducerIdentity> identities;
+  const auto field = std::ranges::find(fields, kInterruptedTag, &TaggedField::tag);
+  if (field == fields.end()) return identities;
+  MessageReader in(std::as_bytes(std::span(field->data)), MessageForm::kPlain);
+  identities.resize(field->data.size() / (sizeof(ProducerId) + sizeof(ProducerEpoch)));
+  for (ProducerIdentity& identity : identities) {
+    identity.id = in.integer<ProducerId>();
+    identity.epoch = in.integer<ProducerEpoch>();
+  }
+  ONCELOG_TRY(in.finish("__transaction_state list of interrupted transactions"));
+  fields.erase(field);
+  return identities;
 }
 
 }  // namespace
@@ -149,6 +180,8 @@ Result<TxnLogValue> decode_txn_log_value(std::span<const std::byte> bytes) {
   value.previous_producer_id = in.integer_of(fields, kPreviousProducerIdTag, kNoProducerId);
   value.next_producer_id = in.integer_of(fields, kNextProducerIdTag, kNoProducerId);
   value.client_transaction_version = in.integer_of<std::int16_t>(fields, kClientVersionTag, 0);
+  value.defers_sync = in.integer_of<std::int8_t>(fields, kDefersSyncTag, 0) != 0;
+  ONCELOG_TRY_ASSIGN(value.interrupted, take_interrupted(fields));
   value.unknown_fields = std::move(fields);
   ONCELOG_TRY(in.finish("__transaction_state value"));
   return value;

@@ -1,7 +1,7 @@
 // Records of __transaction_state: a transactional id, and what its coordinator knows of it.
 //
-// FORMAT  TXN_COORDINATOR.md 4. Values of version 0 are plain, those of version 1 flexible with
-// three tagged fields. A record without a value takes the id away.
+// FORMAT  Values of version 0 are plain. Those of version 1 are flexible, with three tagged fields
+// of Kafka's and two of oncelog's (docs/transactions.md). A tombstone deletes the id.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 #include "oncelog/transaction_state.h"
 #include "oncelog/types.h"
@@ -47,6 +48,10 @@ struct TxnLogValue {
   ProducerId next_producer_id = kNoProducerId;
   std::int16_t client_transaction_version = 0;
   std::vector<TaggedField> unknown_fields = {};
+  /// The producer may write to a partition before the record that adds it is durable.
+  bool defers_sync = false;
+  /// Uncommitted transactions whose partition list a power loss may have shortened, oldest first.
+  std::vector<ProducerIdentity> interrupted = {};
   friend bool operator==(const TxnLogValue&, const TxnLogValue&) = default;
 };
 

@@ -4,12 +4,15 @@ oncelog_add_tests(oncelog_clients_tests unit
   ../offsets/offset_table_test.cc
   client_limits_test.cc
   consumer_test.cc
+  deferred_sync_test.cc
   exactly_once_test.cc
-  producer_test.cc)
+  producer_test.cc
+  producer_timeout_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)
 
 # A crash at every I/O operation of transactions, from the coordinator to the consumer.
 oncelog_add_tests(oncelog_clients_sweep_tests crash
   clients_sweep_test.cc
+  producer_sweep_test.cc
   ../coordinator/coordinator_sweep_test.cc)
 target_link_libraries(oncelog_clients_sweep_tests PRIVATE oncelog_test_support)

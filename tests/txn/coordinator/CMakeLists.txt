@@ -3,6 +3,7 @@ oncelog_add_tests(oncelog_coordinator_tests unit
   coordinator_test.cc
   coordinator_traps_test.cc
   coordinator_use_test.cc
+  id_collision_test.cc
   producer_ids_test.cc
   transaction_rules_test.cc)
 target_link_libraries(oncelog_coordinator_tests PRIVATE oncelog_test_support)

@@ -10,6 +10,7 @@
 
 #include "storage/sim/random.h"
 #include "tools/torture/txn/offsets_run.h"
+#include "tools/torture/txn/producer_run.h"
 #include "tools/torture/txn/sim_txn_world.h"
 
 namespace oncelog::torture {
@@ -377,7 +378,9 @@ TxnRunResult run_txn_seed(const TxnRunOptions& options) {
   TxnRunResult result = run_txns(options, world, history);
   const TxnRunResult offsets = run_offsets_seed(options);
   result.add(offsets);
-  result.trace_hash = world.trace_hash() ^ offsets.trace_hash;
+  const TxnRunResult producer = run_producer_seed(options);
+  result.add(producer);
+  result.trace_hash = world.trace_hash() ^ offsets.trace_hash ^ producer.trace_hash;
   return result;
 }
 

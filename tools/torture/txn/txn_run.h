@@ -35,7 +35,8 @@ struct TxnRunResult {
 /// `history`.
 TxnRunResult run_txns(const TxnRunOptions& options, TxnWorld& world, TxnHistory& history);
 
-/// The same on a simulated machine of its own, followed by `run_offsets_seed`.
+/// The same on a simulated machine of its own, followed by `run_offsets_seed` and
+/// `run_producer_seed`.
 TxnRunResult run_txn_seed(const TxnRunOptions& options);
 
 }  // namespace oncelog::torture

@@ -12,7 +12,8 @@ namespace {
 constexpr std::int64_t kRecordMs = 1'700'000'000'000;
 constexpr std::int64_t kPauseNs = 1'000'000;
 
-/// Not only up to the last stable offset, where somebody else's open transaction would hide them.
+}  // namespace
+
 Result<std::vector<std::string>> committed_values(const Log& log) {
   std::vector<std::string> values;
   FetchBuffer buffer;
@@ -32,8 +33,6 @@ Result<std::vector<std::string>> committed_values(const Log& log) {
     request.offset = page.next_offset;
   }
 }
-
-}  // namespace
 
 Status TxnServer::open(std::shared_ptr<Io> io, const std::string& data_dir, Driver driver) {
   abandon();

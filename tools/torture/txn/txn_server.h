@@ -16,6 +16,9 @@
 
 namespace oncelog::torture {
 
+/// Includes committed values past the last stable offset.
+Result<std::vector<std::string>> committed_values(const Log& log);
+
 /// THREADS  one.
 class TxnServer {
  public:

@@ -31,7 +31,8 @@ struct ProducerOptions {
   std::int32_t transaction_timeout_ms = 60'000;  ///< an open transaction is aborted after this
   std::size_t batch_bytes = 16'384;              ///< batch.size
   /// linger.ms: how long a batch waits for more records. There is no background thread: the batch
-  /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored.
+  /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored;
+  /// inside a transaction, see `defer_sync`.
   std::int64_t linger_ms = 0;
   Codec codec = Codec::kNone;
   std::int64_t retry_ms = 100;                 ///< retry.backoff.ms, >= 1
@@ -40,6 +41,10 @@ struct ProducerOptions {
   /// the backend to use, or an error to keep the current one. If unset, kNotOpen, kIo and
   /// kNotCoordinator are not retried.
   std::function<Result<Backend>(const Error& why)> reopen = nullptr;
+  /// Inside a transaction, a `send` without a callback waits for the write but not for the sync.
+  /// `flush` and `commit` sync all partitions concurrently. After a power loss, open the logs and
+  /// the coordinator with oncelog before Kafka uses the directory; see docs/transactions.md.
+  bool defer_sync = true;
 };
 
 /// Retriable errors are retried until `delivery_timeout_ms`. After a failed send inside a
@@ -49,7 +54,7 @@ struct ProducerOptions {
 ///
 /// Errors common to all functions:
 /// - kProducerFenced, kInvalidProducerEpoch: another producer took the transactional id, or the
-///   transaction timed out. Open a new producer.
+///   transaction timed out. Open a new producer, or see CoordinatorOptions::resume_after_timeout.
 /// - kInvalidArgument: called inside a store callback, or `reopen` returned an incomplete backend.
 /// - Those of Log::append and TransactionCoordinator.
 class Producer {
@@ -73,7 +78,8 @@ class Producer {
   /// - kInvalidTxnState: the producer is transactional and no transaction is open.
   Status send(const TopicPartition& partition, const RecordInput& record,
               std::function<void(Result<Offset>)> done = nullptr);
-  /// Sends all buffered records and waits for their acknowledgement.
+  /// Sends all buffered records and waits for their acknowledgement. Inside a transaction, also
+  /// makes them durable.
   Status flush();
 
   /// Begins a transaction.

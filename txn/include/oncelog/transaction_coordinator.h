@@ -32,6 +32,9 @@ struct CoordinatorOptions {
   std::int32_t offsets_partitions = kPartitionsFromDirectory;
   std::int32_t timeout_max_ms = 900'000;             ///< transaction.max.timeout.ms, >= 1
   std::int64_t id_expiration_ms = 7 * 86'400'000LL;  ///< transactional.id.expiration.ms, >= 1
+  /// Lets a version 2 producer whose transaction timed out abort it and continue, as Kafka does.
+  /// Until it aborts, its writes and commits fail. If false, the producer is fenced permanently.
+  bool resume_after_timeout = false;
 };
 
 struct InitProducer {
@@ -88,7 +91,8 @@ struct TransactionInfo {
 /// - kConcurrentTransactions: the previous transaction cannot complete because a log is closed,
 ///   full or failed; retry.
 /// - kProducerFenced: the epoch is not the current one.
-/// - kInvalidProducerIdMapping: the transactional id is unknown or has another producer id.
+/// - kInvalidProducerIdMapping: the transactional id is unknown or has another producer id, or
+///   another producer has used the producer id in a partition; call `init_producer`.
 /// - kCoordinatorNotAvailable: the disk or an append queue is full; retry.
 /// - kNotCoordinator: the coordinator is closed or a state log failed; close and reopen it.
 /// - kInvalidArgument: invalid id or transaction version, or a blocking call inside a callback.
@@ -110,7 +114,9 @@ class TransactionCoordinator {
   TransactionCoordinator& operator=(const TransactionCoordinator&) = delete;
   ~TransactionCoordinator();
 
-  /// Assigns a producer id and epoch, fencing earlier producers of the transactional id.
+  /// Assigns a producer id and epoch, fencing earlier producers of the transactional id. New
+  /// producer ids start at a random value above 2^40. A stored id is replaced if another producer
+  /// has used it in an open log.
   /// Errors:
   /// - kInvalidTransactionTimeout: `timeout_ms` is not in 1..timeout_max_ms.
   /// - kCoordinatorLoading: no producer id can be allocated now.
@@ -189,6 +195,7 @@ class TransactionCoordinator {
   Status close();
 
  private:
+  friend class CoordinatorCore;       // gives Producer access to `core_`
   std::shared_ptr<StoreCore> store_;  // what it runs on
   std::shared_ptr<CoordinatorCore> core_;
 };

@@ -1,0 +1,221 @@
+// Single logs are flushed at random, so that batches outlive the records that added their
+// partitions.
+#include "tools/torture/txn/producer_run.h"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/producer.h"
+#include "oncelog/sim.h"
+
+#include "storage/sim/random.h"
+#include "tools/torture/txn/txn_server.h"
+
+namespace oncelog::torture {
+namespace {
+
+class ProducerRun {
+ public:
+  explicit ProducerRun(const TxnRunOptions& options) : options_(options), random_(options.seed) {}
+
+  TxnRunResult run() {
+    Status status = replace_producer();
+    for (int i = 0; i < options_.steps && status.ok() && result_.violations.empty(); ++i) {
+      if (random_.percent(options_.crash_percent))
+        io_->crash_at(io_->operation_count() + random_.below(30));
+      status = step();
+      if (io_->dead()) status = replace_producer();
+    }
+    if (status.ok()) status = replace_producer();
+    if (!status.ok()) violated(to_string(status.error()));
+    result_.transactions = history_.size();
+    result_.trace_hash ^= io_->trace_hash();
+    return std::move(result_);
+  }
+
+ private:
+  void note(const std::string& line) const {
+    if (options_.trace) options_.trace("producer: " + line);
+  }
+  void violated(const std::string& what) { result_.violations.push_back("producer: " + what); }
+
+  void crash() {
+    constexpr std::array kLosses{PowerCut::kNoneKept, PowerCut::kPrefix, PowerCut::kSubset,
+                                 PowerCut::kTorn};
+    note("crash");
+    ++result_.crashes;
+    result_.trace_hash ^= io_->trace_hash();
+    if (random_.percent(20)) {
+      disk_->kill(random_.next());
+    } else {
+      const PowerCut loss = kLosses[random_.below(kLosses.size())];
+      disk_->power_cut(loss, random_.next());
+    }
+    logs_ = {};
+    backend_ = {};
+  }
+
+  Status open_logs(std::uint64_t percent) {
+    for (std::size_t i = 0; i < kTxnLogs; ++i) {
+      if (logs_[i] || !random_.percent(percent)) continue;
+      LogOptions small;
+      small.segment_bytes = 4096;
+      if (i == 0) small.durability = Durability::kWritten;
+      ONCELOG_TRY_ASSIGN(logs_[i],
+                         backend_.store->open_log({"t", static_cast<std::int32_t>(i)}, small));
+    }
+    return {};
+  }
+
+  /// Leaves some logs closed.
+  Status restart() {
+    if (io_) crash();
+    SimOptions simulation;
+    simulation.seed = random_.next();
+    simulation.clock = clock_;
+    io_ = std::make_shared<SimIo>(disk_, simulation);
+    StoreOptions store{
+        .data_dirs = {"data"}, .io = io_, .driver = Driver::kCaller, .background = false};
+    if (options_.seed % 3 == 0) {
+      store.commit = CommitStrategy::kSharedJournal;
+      store.journal_bytes_max = 64 << 10;
+      store.journal_logs_min = options_.seed % 2 == 0 ? 1 : 2;
+    }
+    ONCELOG_TRY_ASSIGN(backend_.store, Store::open(store));
+    ONCELOG_TRY(open_logs(70));
+    if (random_.percent(20)) io_->crash_at(io_->operation_count() + random_.below(150));
+    ONCELOG_TRY_ASSIGN(backend_.offsets, OffsetStore::open(backend_.store, {.partitions = 1}));
+    ONCELOG_TRY_ASSIGN(backend_.coordinator,
+                       TransactionCoordinator::open(backend_.store, {.partitions = 1}));
+    return {};
+  }
+
+  Result<Backend> reopen(const Error& why) {
+    note("retry after " + to_string(why));
+    if (io_->dead()) ONCELOG_TRY(restart());
+    ONCELOG_TRY(open_logs(100));
+    return backend_;
+  }
+
+  Status try_to_replace_producer() {
+    producer_ = nullptr;
+    txn_.reset();
+    ONCELOG_TRY(restart());
+    ProducerOptions producer{.transactional_id = "p", .retry_ms = 1, .delivery_timeout_ms = 0};
+    // Ends the open transaction without the closed logs, unless they hold up its markers.
+    const Status early = Producer::open(backend_, producer).status();
+    if (!early.ok() && early.error().code != ErrorCode::kConcurrentTransactions)
+      return early.error();
+    ONCELOG_TRY(open_logs(100));
+    producer.defer_sync = random_.percent(85);
+    producer.linger_ms = random_.percent(20) ? 60'000 : 0;
+    if (random_.percent(50)) {
+      producer.delivery_timeout_ms = 100;
+      producer.reopen = [this](const Error& why) { return reopen(why); };
+    }
+    ONCELOG_TRY_ASSIGN(producer_, Producer::open(backend_, producer));
+    for (const std::shared_ptr<Log>& log : logs_)
+      ONCELOG_TRY(log->flush());
+    return check();
+  }
+
+  Status replace_producer() {
+    while (true) {
+      Status replaced = try_to_replace_producer();
+      if (!io_->dead()) return replaced;
+    }
+  }
+
+  Status step() {
+    const std::uint64_t dice = random_.below(100);
+    const std::size_t log = random_.below(kTxnLogs);
+    if (!txn_) {
+      ONCELOG_TRY(producer_->begin());
+      txn_ = history_.begin();
+      return send(log);
+    }
+    if (dice < 45) return send(log);
+    if (dice < 65) return logs_[log]->flush();
+    if (dice < 68) return producer_->flush();
+    if (dice >= 78) return end(dice < 95);
+    note("send offsets");
+    with_offsets_.push_back(*txn_);
+    return producer_->send_offsets("g", {{{"in", 0}, static_cast<Offset>(*txn_)}});
+  }
+
+  Status send(std::size_t log) {
+    const std::string value = std::to_string(next_value_++);
+    const TopicPartition name = logs_[log]->name();
+    note("send " + value + " to " + to_string(name));
+    history_.add(*txn_, log, value);
+    if (random_.percent(90)) return producer_->send(name, {.value = value});
+    return producer_->send(name, {.value = value}, [](const Result<Offset>&) {});
+  }
+
+  Status end(bool commit) {
+    note(commit ? "commit" : "abort");
+    const std::size_t txn = *std::exchange(txn_, std::nullopt);
+    history_.set_outcome(txn, commit ? TxnOutcome::kUnknown : TxnOutcome::kAborted);
+    if (!commit) return producer_->abort();
+    ONCELOG_TRY(producer_->commit());
+    history_.set_outcome(txn, TxnOutcome::kCommitted);
+    ++result_.commits;
+    return random_.percent(20) ? check() : Status();
+  }
+
+  /// REQUIRES: the producer has no open transaction.
+  Status check() {
+    TxnValues shown;
+    for (const std::shared_ptr<Log>& log : logs_) {
+      ONCELOG_TRY_ASSIGN(std::vector<std::string> values, committed_values(*log));
+      shown.push_back(std::move(values));
+    }
+    ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> offsets,
+                       backend_.offsets->stable_offsets("g"));
+    if (io_->dead()) return {};
+    for (const std::shared_ptr<Log>& log : logs_) {
+      if (log->offsets().last_stable < log->offsets().high_watermark)
+        violated("a transaction hangs in " + to_string(log->name()));
+    }
+    for (const std::string& broken : history_.check(shown))
+      violated(broken);
+    history_.settle(shown);
+    Offset expected = kNoOffset;
+    for (const std::size_t txn : with_offsets_) {
+      if (history_.outcome(txn) == TxnOutcome::kCommitted) expected = static_cast<Offset>(txn);
+    }
+    const Offset found = offsets.empty() ? kNoOffset : offsets.front().offset;
+    if (found != expected)
+      violated("the group's offset is " + std::to_string(found) + ", not " +
+               std::to_string(expected));
+    return {};
+  }
+
+  const TxnRunOptions& options_;
+  sim::Random random_;
+  std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
+  std::shared_ptr<SimClock> clock_ = std::make_shared<SimClock>();
+  std::shared_ptr<SimIo> io_;
+  Backend backend_;
+  std::array<std::shared_ptr<Log>, kTxnLogs> logs_;
+  std::unique_ptr<Producer> producer_;
+  TxnHistory history_;
+  std::optional<std::size_t> txn_;
+  std::vector<std::size_t> with_offsets_;  // transactions that sent their number as an offset
+  std::uint64_t next_value_ = 0;
+  TxnRunResult result_;
+};
+
+}  // namespace
+
+TxnRunResult run_producer_seed(const TxnRunOptions& options) {
+  return ProducerRun(options).run();
+}
+
+}  // namespace oncelog::torture

@@ -1,0 +1,56 @@
+// Rules for interrupted transactions and colliding producer ids.
+#include "txn/coordinator/partition_rules.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "txn/coordinator/producer_ids.h"
+#include "txn/coordinator/transaction_rules.h"
+
+namespace oncelog {
+namespace {
+
+/// Older entries matter only to a log that has stayed closed for that many restarts.
+constexpr std::size_t kInterruptedMax = 8;
+
+ProducerIdentity writing_identity(const TxnLogValue& record) {
+  return is_prepared(record.state) ? next_identity(record) : identity_of(record);
+}
+
+bool is_interrupted(const TxnLogValue& record, const ProducerIdentity& identity) {
+  return std::ranges::find(record.interrupted, identity) != record.interrupted.end();
+}
+
+}  // namespace
+
+bool may_defer_sync(const TxnLogValue& record) {
+  return record.defers_sync && writing_identity(record).id >= ProducerIds::kFirstId;
+}
+
+void note_interruption(TxnLogValue& record) {
+  // An older release keeps the flag for a version 1 producer, whose transactions share an epoch.
+  if (record.state != TransactionState::kEmpty && record.client_transaction_version < 2) return;
+  if (!may_defer_sync(record) || is_interrupted(record, writing_identity(record))) return;
+  if (record.interrupted.size() >= kInterruptedMax)
+    record.interrupted.erase(record.interrupted.begin());
+  record.interrupted.push_back(writing_identity(record));
+}
+
+bool has_interrupted_txn(const TxnLogValue& record, const KnownProducer* known) {
+  return known != nullptr && known->has_open_txn() &&
+         is_interrupted(record, {known->id, known->epoch});
+}
+
+bool is_foreign_producer(const TxnLogValue& record, CoordinatorEpoch coordinator_epoch,
+                         const TopicPartition& partition, const KnownProducer& known) {
+  if (has_partition(record, partition)) return false;
+  if (known.epoch > record.producer_epoch || known.coordinator_epoch > coordinator_epoch)
+    return true;
+  if (known.has_open_txn()) return !has_interrupted_txn(record, &known);
+  const bool epoch_is_unused =
+      record.state == TransactionState::kEmpty ||
+      (is_complete(record.state) && record.client_transaction_version >= 2);
+  return epoch_is_unused && known.epoch == record.producer_epoch && known.has_batches();
+}
+
+}  // namespace oncelog
