@@ -103,7 +103,7 @@ ApiVersionsResponse all_versions() {
 // NOLINTBEGIN(performance-unnecessary-value-param): every handler has this form.
 void api_versions(Broker&, const RequestContext& context, ApiVersionsRequest,
                   Reply<ApiVersionsResponse> reply) {
-  constexpr std::int16_t kTransactionVersion = 1;  // KIP-890
+  constexpr std::int16_t kTransactionVersion = 2;  // KIP-890
   // Older Java clients fail on a supported range that starts at 0.
   constexpr std::int16_t kLevelZeroFrom = 4;
   ApiVersionsResponse response = all_versions();

@@ -73,6 +73,7 @@ Status Broker::start() {
   CoordinatorOptions coordinator;
   coordinator.partitions = partitions_of(kTransactionsTopic);
   coordinator.offsets_partitions = offsets.partitions;
+  coordinator.resume_after_timeout = true;
   ONCELOG_TRY_ASSIGN(coordinator_, TransactionCoordinator::open(store_, coordinator));
   return {};
 }

@@ -1,7 +1,9 @@
-// Producers and their transactions: the coordinator's answers, in words that the client knows.
+// The transaction APIs of producers.
 //
-// These clients speak the older protocol: they name each partition before they write to it, and
-// keep their epoch from one transaction to the next.
+// A version 1 producer adds each partition before it writes and keeps its epoch. With version 2
+// (KIP-890), Produce and TxnOffsetCommit add the partition, and EndTxn returns a new epoch.
+#include <cstddef>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,6 +35,29 @@ std::vector<TopicPartition> names_of(const std::vector<ByTopic<std::int32_t>>& t
       names.push_back({topic.topic, partition});
   }
   return names;
+}
+
+/// Checks each partition separately, as a partition's leader asks before a version 1 write.
+void verify_partitions(Broker& broker, const TransactionalProducer& producer,
+                       AddPartitionsToTxnResponse unverified,
+                       const Reply<AddPartitionsToTxnResponse>& reply) {
+  const auto response = std::make_shared<AddPartitionsToTxnResponse>(std::move(unverified));
+  const auto left = std::make_shared<std::size_t>(1);
+  const auto finish_one = [response, left, reply] {
+    if (--*left == 0) reply(std::move(*response));
+  };
+  for (ByTopic<AddPartitionsToTxnResponse::Partition>& topic : response->topics) {
+    for (AddPartitionsToTxnResponse::Partition& partition : topic.partitions) {
+      ++*left;
+      const auto verified = [&partition, finish_one](const Status& status) {
+        partition.error = error_of(status);
+        finish_one();
+      };
+      broker.coordinator().verify(producer, {{topic.topic, partition.partition}},
+                                  on_loop<Status>(broker.loop(), verified));
+    }
+  }
+  finish_one();
 }
 
 }  // namespace
@@ -76,6 +101,8 @@ void add_partitions_to_txn(Broker& broker, const RequestContext& context,
             exists ? KafkaError::kOperationNotAttempted : KafkaError::kUnknownTopicOrPartition};
       });
   if (!all_exist) return reply(std::move(response));
+  if (request.verify_only)
+    return verify_partitions(broker, producer_of(request), std::move(response), reply);
   broker.coordinator().add_partitions(
       producer_of(request), names_of(request.topics),
       on_loop<Status>(broker.loop(), [context, response, reply](const Status& added) mutable {
@@ -101,13 +128,18 @@ void add_offsets_to_txn(Broker& broker, const RequestContext& context,
 void end_txn(Broker& broker, const RequestContext& context, EndTxnRequest request,
              Reply<EndTxnResponse> reply) {
   constexpr std::int16_t kFencedFrom = 2;
-  // Answered when the decision is durable: the markers follow, and the next transaction waits for
-  // them.
-  broker.coordinator().end(producer_of(request), {request.commit, false},
-                           on_loop<Result<TransactionEnd>>(
-                               broker.loop(), [context, reply](const Result<TransactionEnd>& end) {
-                                 reply({error_for(end.status(), context, kFencedFrom)});
-                               }));
+  constexpr std::int16_t kNewEpochFrom = 5;
+  TransactionalProducer producer = producer_of(request);
+  if (context.version >= kNewEpochFrom) producer.transaction_version = 2;
+  const auto decided = [context, reply](const Result<TransactionEnd>& end) {
+    EndTxnResponse response;
+    response.error = error_for(end.status(), context, kFencedFrom);
+    if (end.ok()) response.producer = end->next;
+    reply(response);
+  };
+  // The response does not wait for the markers; the producer's next transaction does.
+  broker.coordinator().end(producer, {request.commit, false},
+                           on_loop<Result<TransactionEnd>>(broker.loop(), decided));
 }
 
 // NOLINTEND(performance-unnecessary-value-param)

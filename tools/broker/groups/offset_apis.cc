@@ -140,8 +140,8 @@ void offset_commit(Broker& broker, const RequestContext&, OffsetCommitRequest re
                           const Status& stored) { answer(reply, answers, error_of(stored)); }));
 }
 
-void txn_offset_commit(Broker& broker, const RequestContext&, TxnOffsetCommitRequest request,
-                       Reply<TxnOffsetCommitResponse> reply) {
+void txn_offset_commit(Broker& broker, const RequestContext& context,
+                       TxnOffsetCommitRequest request, Reply<TxnOffsetCommitResponse> reply) {
   const auto sorted = std::make_shared<Sorted>(sort_out(broker, request.topics, kNoTimestamp));
   const KafkaError error = broker.groups().check_transactional_commit(request.group, request.who);
   const Result<TopicPartition> log = broker.offsets()->log_of(request.group);
@@ -152,9 +152,10 @@ void txn_offset_commit(Broker& broker, const RequestContext&, TxnOffsetCommitReq
   const auto stored = [sorted, reply](const Status& status) {
     answer(reply, sorted->answers, transactional_error(status));
   };
+  constexpr std::int16_t kAddsPartitionFrom = 5;
   // The offsets' log lets in only what the transaction's coordinator has confirmed.
   broker.coordinator().begin_write(
-      {request.transactional_id, producer, 1}, *log, 0,
+      {request.transactional_id, producer, context.version >= kAddsPartitionFrom ? 2 : 1}, *log, 0,
       on_loop<Result<VerificationToken>>(
           broker.loop(), [&broker, sorted, stored, producer,
                           group = request.group](const Result<VerificationToken>& guard) {
