@@ -22,7 +22,8 @@ enum AclOperationBit : std::int32_t {
 
 /// The client did not request the operations.
 inline constexpr std::int32_t kOperationsOmitted = std::numeric_limits<std::int32_t>::min();
-inline constexpr std::int32_t kGroupOperations = kAclRead | kAclDelete | kAclDescribe;
+inline constexpr std::int32_t kGroupOperations =
+    kAclRead | kAclDelete | kAclDescribe | kAclDescribeConfigs | kAclAlterConfigs;
 inline constexpr std::int32_t kTopicOperations = kAclRead | kAclWrite | kAclCreate | kAclDelete |
                                                  kAclAlter | kAclDescribe | kAclDescribeConfigs |
                                                  kAclAlterConfigs;
