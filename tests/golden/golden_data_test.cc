@@ -1,4 +1,4 @@
-// The golden data is there, whole, and what its README says.
+// The fixtures are complete.
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
@@ -9,25 +9,20 @@ namespace {
 
 TEST(GoldenData, EveryCaseHasItsPartitionDirectoryWithTheFilesItNames) {
   std::vector<GoldenCase> cases = golden_cases();
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   for (GoldenCase& golden : golden_recovery_cases())
     cases.push_back(std::move(golden));
 
   for (const GoldenCase& golden : cases) {
     SCOPED_TRACE(golden.name);
-    if (!golden.expect().contains("files")) continue;
-    const DirectoryImage image = golden.image();
-    for (const auto& file : golden.expect().at("files")) {
-      const auto found = image.files.find(file.at("name").get<std::string>());
-      ASSERT_NE(found, image.files.end()) << file;
-      EXPECT_EQ(found->second.size(), file.at("size").get<std::size_t>()) << file;
-    }
+    nlohmann::json sizes = nlohmann::json::object();
+    for (const auto& [name, bytes] : golden.image().files)
+      sizes[name] = bytes.size();
+    EXPECT_EQ(sizes, golden.expect().at("files"));
   }
 }
 
 TEST(GoldenData, ACopyIsWritableAndGoesWithItsDirectory) {
   const std::vector<GoldenCase> cases = golden_cases();
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   std::filesystem::path path;
   {
     const TempDirectory directory;

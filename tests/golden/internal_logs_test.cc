@@ -58,6 +58,7 @@ TEST(InternalLogs, AreEncodedAsKafkaDoes) {
     } else if (golden.name == "consumer-offsets") {
       records = for_each_record(golden, [](const RecordView& record) {
         expect_same(record.key, decode_offset_log_key, encode_offset_log_key);
+        if (to_hex(*record.key).starts_with("0002")) return;  // group metadata is not decoded
         expect_same(record.value, decode_offset_log_value, encode_offset_log_value);
       });
     } else {
@@ -66,7 +67,6 @@ TEST(InternalLogs, AreEncodedAsKafkaDoes) {
     ++cases;
     EXPECT_GT(records, 0);
   }
-  if (cases == 0) GTEST_SKIP() << kNoGoldenData;
   EXPECT_EQ(cases, 2);
 }
 

@@ -1,56 +1,17 @@
 // Carrying out the operations of golden cases.
 #include "tests/golden/replay.h"
 
-#include <algorithm>
-#include <optional>
-#include <span>
 #include <utility>
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "oncelog/control_record.h"
-#include "oncelog/record_batch.h"
-
-#include "storage/base/crc32c.h"
-#include "tests/support/kafka_loader.h"
+#include "storage/base/base64.h"
 
 namespace oncelog::test {
 namespace {
 
 using nlohmann::json;
-
-/// The batches in a case's log files, by last offset.
-using BatchesByEnd = std::map<Offset, std::vector<std::byte>>;
-
-BatchesByEnd batches_of(const GoldenCase& golden) {
-  BatchesByEnd out;
-  const DirectoryImage image = golden.image();
-  for (const kafka::StoredSegment& segment : kafka::stored_segments(image.files)) {
-    for (const RecordBatchView& batch : segment.batches)
-      out[batch.header().last_offset()].assign(batch.bytes().begin(), batch.bytes().end());
-  }
-  return out;
-}
-
-/// The batch as its producer sent it: no offset, no leader epoch, its own timestamps.
-Buffer as_sent(std::vector<std::byte> bytes) {
-  constexpr std::byte kLogAppendTime{0x08};
-  overwrite(bytes, 0, 0, 8);
-  overwrite(bytes, 12, -1, 4);
-  if ((bytes[22] & kLogAppendTime) != std::byte{0}) {
-    bytes[22] &= ~kLogAppendTime;
-    overwrite(bytes, 17, crc32c(std::span(bytes).subspan(21)), 4);
-  }
-  return Buffer(std::move(bytes));
-}
-
-bool is_marker(const std::string& op) {
-  return op == "commitMarker" || op == "abortMarker";
-}
-bool is_append(const std::string& op) {
-  return is_marker(op) || op == "append" || op == "appendIdempotent" || op == "appendTransactional";
-}
 
 ErrorCode code_of(const std::string& exception) {
   static const std::map<std::string, ErrorCode> codes{
@@ -72,119 +33,51 @@ ErrorCode code_of(const std::string& exception) {
   return found->second;
 }
 
-/// Some batch with the ids of a refused append.
-Buffer any_batch(const json& op) {
-  const std::string kind = op.at("op").get<std::string>();
-  const TimestampMs now = op.at("timeMs").get<TimestampMs>();
-  const ProducerIdentity producer{op.at("producerId").get<ProducerId>(),
-                                  op.at("producerEpoch").get<ProducerEpoch>()};
-  if (is_marker(kind)) {
-    // A coordinator that was fenced sent its marker with an older epoch than the last one.
-    const ControlType type = kind == "commitMarker" ? ControlType::kCommit : ControlType::kAbort;
-    return make_end_txn_marker(producer, {.type = type, .coordinator_epoch = 0}, now);
-  }
-  RecordBatchBuilder batch({.producer = producer,
-                            .base_sequence = op.at("baseSequence").get<Sequence>(),
-                            .transactional = kind == "appendTransactional"});
-  batch.add({.timestamp_ms = now, .key = "k", .value = "v"});
-  return std::move(batch).finish();
+Status replay_append(const json& op, Log& log) {
+  AppendOptions options;
+  if (op.at("origin") == "COORDINATOR") options.origin = AppendOrigin::kCoordinator;
+  if (op.at("origin") == "REPLICATION") options.origin = AppendOrigin::kReplica;
+  options.leader_epoch = op.at("leaderEpoch").get<LeaderEpoch>();
+  const Offset end = log.offsets().log_end;
+
+  const Result<AppendResult> result =
+      log.append(Buffer(decode_base64(op.at("batch").get<std::string>()).value()), options);
+
+  if (!result.ok()) return result.error();
+  const auto last = op.value<Offset>("lastOffset", -1);
+  EXPECT_EQ(result->first_offset, op.value<Offset>("firstOffset", -1));
+  EXPECT_EQ(result->last_offset, last);
+  EXPECT_EQ(result->duplicate, last >= 0 && last < end);
+  EXPECT_EQ(log.offsets().high_watermark, log.offsets().log_end);
+  return {};
 }
 
-class Replay {
- public:
-  Replay(const GoldenCase& golden, Log& log, ManualClockIo& io)
-      : log_(log), io_(io), batches_(batches_of(golden)) {}
+Status replay_compaction(const json& op, Log& log) {
+  ONCELOG_TRY_ASSIGN(const CompactionResult result, log.compact());
+  EXPECT_EQ(op.at("firstDirtyOffset"), result.cleaned_from);
+  EXPECT_EQ(op.at("firstUncleanableOffset"), result.cleanable_to);
+  EXPECT_EQ(op.at("cleanedTo"), result.cleaned_to);
+  EXPECT_EQ(op.at("messagesRead"), result.records_read);
+  EXPECT_EQ(op.at("messagesWritten"), result.records_written);
+  return {};
+}
 
-  void run(const json& op) {
-    const std::string kind = op.at("op").get<std::string>();
-    if (is_append(kind)) return append(op);
-    if (kind == "appendAsFollower") return append_as_follower(op);
-    if (kind == "becomeLeader") {
-      EXPECT_EQ(op.at("startOffset"), log_.offsets().log_end);
-      expect_ok(log_.assign_leader_epoch(op.at("epoch").get<LeaderEpoch>()));
-    } else if (kind == "roll") {
-      const Result<Offset> base = log_.roll();
-      ASSERT_TRUE(base.ok()) << to_string(base.error());
-      EXPECT_EQ(op.at("baseOffset"), *base);
-    } else if (kind == "truncateTo") {
-      expect_ok(log_.truncate(op.at("offset").get<Offset>()));
-    } else if (kind == "truncateFullyAndStartAt") {
-      expect_ok(log_.truncate_fully(op.at("offset").get<Offset>()));
-    } else if (kind == "updateHighWatermark") {
-      expect_ok(log_.set_high_watermark(op.at("offset").get<Offset>()).status());
-    } else if (kind == "deleteRecords") {
-      expect_ok(log_.delete_records(op.at("offset").get<Offset>()).status());
-    } else if (kind == "deleteOldSegments") {
-      const Result<std::size_t> count = log_.apply_retention();
-      ASSERT_TRUE(count.ok()) << to_string(count.error());
-      EXPECT_EQ(op.at("segments"), *count);
-    } else if (kind == "removeExpiredProducers") {
-      expect_ok(log_.expire_producers().status());
-    } else if (kind != "transactionState") {
-      ADD_FAILURE() << "unknown operation " << kind;
-    }
+Status replay_operation(const json& op, Log& log) {
+  const std::string kind = op.at("op").get<std::string>();
+  if (kind == "append") return replay_append(op, log);
+  if (kind == "clean") return replay_compaction(op, log);
+  if (kind == "becomeLeader") return log.assign_leader_epoch(op.at("epoch").get<LeaderEpoch>());
+  if (kind == "truncateTo") return log.truncate(op.at("offset").get<Offset>());
+  if (kind == "truncateFullyAndStartAt") return log.truncate_fully(op.at("offset").get<Offset>());
+  if (kind == "deleteRecords") {
+    ONCELOG_TRY(log.delete_records(op.at("offset").get<Offset>()).status());
+    return log.apply_retention().status();
   }
-
- private:
-  static void expect_ok(const Status& status) {
-    EXPECT_TRUE(status.ok()) << to_string(status.error());
-  }
-
-  void append(const json& op) {
-    const bool refused = op.at("result") != "ok";
-    io_.set_wall_ms(op.at("timeMs").get<std::int64_t>());
-    AppendOptions options;
-    options.origin = is_marker(op.at("op").get<std::string>()) ? AppendOrigin::kCoordinator
-                                                               : AppendOrigin::kClient;
-    options.leader_epoch = op.at("leaderEpoch").get<LeaderEpoch>();
-    const Offset last = op.at("lastOffset").get<Offset>();
-    const bool duplicate = !refused && last < log_.offsets().log_end;
-
-    const Result<AppendResult> result =
-        log_.append(refused ? any_batch(op) : as_sent(batches_.at(last)), options);
-
-    if (refused) {
-      ASSERT_FALSE(result.ok());
-      EXPECT_EQ(to_string(result.error().code), to_string(code_of(op.at("result"))));
-      return;
-    }
-    ASSERT_TRUE(result.ok()) << to_string(result.error());
-    EXPECT_EQ(op.at("firstOffset"), result->first_offset);
-    EXPECT_EQ(op.at("lastOffset"), result->last_offset);
-    EXPECT_EQ(result->duplicate, duplicate);
-    EXPECT_EQ(log_.offsets().high_watermark, log_.offsets().log_end);
-  }
-
-  /// Everything up to the last offset that came; nothing came of a batch newer than the leader.
-  void append_as_follower(const json& op) {
-    const Offset last = op.at("lastOffset").get<Offset>();
-    const LeaderEpoch leader_epoch = op.at("leaderEpoch").get<LeaderEpoch>();
-    std::vector<std::byte> bytes;
-    for (auto batch = batches_.lower_bound(log_.offsets().log_end);
-         batch != batches_.end() && batch->first <= last; ++batch) {
-      bytes.insert(bytes.end(), batch->second.begin(), batch->second.end());
-    }
-    if (last < 0) {
-      RecordBatchBuilder newer(
-          {.base_offset = log_.offsets().log_end, .leader_epoch = leader_epoch + 1});
-      newer.add({.timestamp_ms = io_.clock().wall_ms(), .value = "v"});
-      const Buffer dropped = std::move(newer).finish();
-      bytes.assign(dropped.bytes().begin(), dropped.bytes().end());
-    }
-    const Offset end = log_.offsets().log_end;
-
-    const Result<AppendResult> result = log_.append(
-        Buffer(std::move(bytes)), {.origin = AppendOrigin::kReplica, .leader_epoch = leader_epoch});
-
-    ASSERT_TRUE(result.ok()) << to_string(result.error());
-    EXPECT_EQ(last, result->last_offset);
-    EXPECT_EQ(log_.offsets().log_end, last < 0 ? end : last + 1);
-  }
-
-  Log& log_;
-  ManualClockIo& io_;
-  BatchesByEnd batches_;
-};
+  EXPECT_EQ(kind, "roll");
+  ONCELOG_TRY_ASSIGN(const Offset base, log.roll());
+  EXPECT_EQ(op.at("baseOffset"), base);
+  return {};
+}
 
 StoreOptions store_options(const std::string& directory, std::shared_ptr<Io> io) {
   StoreOptions options;
@@ -197,23 +90,24 @@ StoreOptions store_options(const std::string& directory, std::shared_ptr<Io> io)
 
 }  // namespace
 
-std::string why_not_replayable(const GoldenCase& golden) {
-  const BatchesByEnd batches = batches_of(golden);
-  bool has_data = false;
-  for (const json& op : golden.expect().value("ops", json::array())) {
-    const std::string kind = op.at("op").get<std::string>();
-    if (kind == "clean" || kind == "truncateTo" || kind == "appendLegacy" ||
-        (kind == "truncateFullyAndStartAt" && has_data)) {
-      return kind;
+void replay_operations(const GoldenCase& golden, Log& log,
+                       const std::function<void(TimestampMs)>& set_clock, std::size_t first) {
+  const json& ops = golden.expect().at("ops");
+  for (std::size_t i = first; i < ops.size(); ++i) {
+    const json& op = ops[i];
+    SCOPED_TRACE(op.dump());
+    set_clock(op.at("timeMs").get<TimestampMs>());
+
+    const Status status = replay_operation(op, log);
+
+    if (op.contains("error")) {
+      ASSERT_FALSE(status.ok());
+      EXPECT_EQ(to_string(status.error().code), to_string(code_of(op.at("error"))));
+    } else {
+      ASSERT_TRUE(status.ok()) << to_string(status.error());
     }
-    const bool appends = is_append(kind) || kind == "appendAsFollower";
-    const Offset last = appends ? op.at("lastOffset").get<Offset>() : -1;
-    if (last < 0) continue;
-    has_data = true;
-    if (batches.count(last) == 0)
-      return "what was appended up to offset " + std::to_string(last) + " is gone";
+    ASSERT_EQ(op.at("logEnd"), log.offsets().log_end);
   }
-  return {};
 }
 
 LogOptions options_of(const GoldenCase& golden) {
@@ -248,12 +142,7 @@ void replay(const GoldenCase& golden, const std::string& directory) {
   Result<std::shared_ptr<Log>> log = (*store)->open_log(partition_of(golden), options_of(golden));
   ASSERT_TRUE(log.ok()) << to_string(log.error());
 
-  Replay steps(golden, **log, *io);
-  for (const json& op : golden.expect().value("ops", json::array())) {
-    SCOPED_TRACE(op.dump());
-    steps.run(op);
-    if (::testing::Test::HasFatalFailure()) return;
-  }
+  replay_operations(golden, **log, [&](TimestampMs now) { io->set_wall_ms(now); });
 
   io->set_wall_ms(golden.now_ms());
   const Status closed = (*store)->close();

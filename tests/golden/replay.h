@@ -1,6 +1,8 @@
 // Replays what Apache Kafka's storage code was told to do, through the public interface.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -37,16 +39,16 @@ class ManualClockIo final : public Io {
   ManualClock clock_;
 };
 
-/// Why a case cannot be replayed; empty when it can: what its operations appended is all still in
-/// its log files.
-std::string why_not_replayable(const GoldenCase& golden);
-
 /// Options of the case's configuration; fails the test on a name that is not known.
 LogOptions options_of(const GoldenCase& golden);
 TopicPartition partition_of(const GoldenCase& golden);
 /// A store on the system's disk that nobody drives but its caller, at the case's time.
 Result<std::shared_ptr<Store>> open_store_at(const GoldenCase& golden,
                                              const std::string& directory);
+
+/// Runs a case's operations from index `first` on `log`, and expects Kafka's result for each.
+void replay_operations(const GoldenCase& golden, Log& log,
+                       const std::function<void(TimestampMs)>& set_clock, std::size_t first = 0);
 
 /// Executes a case's operations in `directory` and closes the store cleanly; each operation's
 /// result is expected to be Kafka's.

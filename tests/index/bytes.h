@@ -43,24 +43,13 @@ inline std::uint64_t test_seed() {
   return text == nullptr ? 20240611 : std::strtoull(text, nullptr, 10);
 }
 
-inline std::filesystem::path golden_cases() {
-  const char* const shared = std::getenv("ONCELOG_SHARED_DIR");
-  const std::filesystem::path base =
-      shared == nullptr ? std::filesystem::path(ONCELOG_SOURCE_DIR) / "../shared" : shared;
-  return base / "golden/cases";
-}
-
 /// All files below the golden cases whose name ends in `suffix`, sorted.
 inline std::vector<std::filesystem::path> golden_files(const std::string& suffix) {
   std::vector<std::filesystem::path> out;
-  std::error_code error;
-  for (std::filesystem::recursive_directory_iterator it(golden_cases(), error), end;
-       !error && it != end; it.increment(error)) {
-    const std::string name = it->path().filename().string();
-    if (it->is_regular_file() && name.size() >= suffix.size() &&
-        name.compare(name.size() - suffix.size(), suffix.size(), suffix) == 0) {
-      out.push_back(it->path());
-    }
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(
+           ONCELOG_SOURCE_DIR "/tests/golden/data/cases")) {
+    if (entry.is_regular_file() && entry.path().string().ends_with(suffix))
+      out.push_back(entry.path());
   }
   std::sort(out.begin(), out.end());
   return out;

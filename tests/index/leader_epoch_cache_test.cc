@@ -132,7 +132,7 @@ TEST(LeaderEpochCache, NamesTheLineOfEveryKindOfDamage) {
 
 TEST(LeaderEpochCache, ReadsWhatABrokerWrote) {
   const auto files = golden_files("leader-epoch-checkpoint");
-  if (files.empty()) GTEST_SKIP() << "no golden data in " << golden_cases();
+  ASSERT_FALSE(files.empty());
   for (const auto& file : files) {
     const std::string text = read_text(file);
     const auto cache = LeaderEpochCache::decode(text);

@@ -189,7 +189,7 @@ TEST(ProducerSnapshot, RefusesEntriesThatCannotBe) {
 
 TEST(ProducerSnapshot, ReadsWhatABrokerWrote) {
   const auto files = golden_files(".snapshot");
-  if (files.empty()) GTEST_SKIP() << "no golden data in " << golden_cases();
+  ASSERT_FALSE(files.empty());
   for (const auto& file : files) {
     const auto bytes = read_bytes(file);
     auto producers = decode_producer_snapshot(bytes, std::stoll(file.stem().string()));

@@ -79,7 +79,7 @@ TEST(OffsetCheckpoint, NeverReservesByTheClaimedCount) {
 
 TEST(OffsetCheckpoint, ReadsWhatABrokerWrote) {
   const auto files = golden_files("-offset-checkpoint");
-  if (files.empty()) GTEST_SKIP() << "no golden data in " << golden_cases();
+  ASSERT_FALSE(files.empty());
   for (const auto& file : files) {
     const std::string text = read_text(file);
 
@@ -137,7 +137,7 @@ TEST(PartitionMetadata, RefusesAnythingElse) {
 
 TEST(PartitionMetadata, EqualsWhatABrokerWrote) {
   const auto files = golden_files("partition.metadata");
-  if (files.empty()) GTEST_SKIP() << "no golden data in " << golden_cases();
+  ASSERT_FALSE(files.empty());
   for (const auto& file : files) {
     const std::string text = read_text(file);
     const auto id = decode_partition_metadata(text);

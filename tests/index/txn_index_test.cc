@@ -149,7 +149,7 @@ TEST(TxnIndexDeathTest, AbortsOnMarkersThatDoNotRise) {
 
 TEST(TxnIndex, ReadsWhatABrokerWrote) {
   const auto files = golden_files(".txnindex");
-  if (files.empty()) GTEST_SKIP() << "no golden data in " << golden_cases();
+  ASSERT_FALSE(files.empty());
   for (const auto& file : files) {
     const auto bytes = read_bytes(file);
     const auto index = TxnIndex::decode(bytes, std::stoll(file.stem().string()));

@@ -2,7 +2,6 @@
 #include "tests/support/golden.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <fstream>
 
 #include <nlohmann/json.hpp>
@@ -16,7 +15,6 @@ namespace fs = std::filesystem;
 
 std::vector<fs::path> directories_in(const fs::path& parent) {
   std::vector<fs::path> out;
-  if (!fs::is_directory(parent)) return out;
   for (const fs::directory_entry& entry : fs::directory_iterator(parent)) {
     if (entry.is_directory()) out.push_back(entry.path());
   }
@@ -24,15 +22,22 @@ std::vector<fs::path> directories_in(const fs::path& parent) {
   return out;
 }
 
-GoldenCase load_case(const fs::path& root, const std::string& name) {
+GoldenCase load_case(const fs::path& root) {
   GoldenCase golden;
-  golden.name = name;
+  golden.name = root.filename().string();
   golden.root = root;
   nlohmann::json expect;
   std::ifstream(root / "expect.json") >> expect;
   golden.partition_directory = expect.at("dir").get<std::string>();
   golden.expected = std::make_shared<const nlohmann::json>(std::move(expect));
   return golden;
+}
+
+std::vector<GoldenCase> load_cases(const fs::path& parent) {
+  std::vector<GoldenCase> out;
+  for (const fs::path& path : directories_in(parent))
+    out.push_back(load_case(path));
+  return out;
 }
 
 }  // namespace
@@ -45,33 +50,30 @@ std::int64_t GoldenCase::now_ms() const {
   return expect().at("nowMs").get<std::int64_t>();
 }
 
-std::optional<fs::path> shared_directory() {
-  const char* const given = std::getenv("ONCELOG_SHARED_DIR");
-  const fs::path path =
-      given != nullptr ? fs::path(given) : fs::path(ONCELOG_SOURCE_DIR "/../shared");
-  if (!fs::is_directory(path)) return std::nullopt;
-  return path;
+DirectoryImage GoldenCase::image() const {
+  DirectoryImage out = read_image(root, partition_directory);
+  if (!expect().contains("base")) return out;
+  const fs::path base = root.parent_path() / expect().at("base").get<std::string>();
+  for (const auto& [file, bytes] : read_files(base / partition_directory)) {
+    if (expect().at("files").contains(file)) out.files.try_emplace(file, bytes);
+  }
+  return out;
 }
 
 std::vector<GoldenCase> golden_cases() {
-  std::vector<GoldenCase> out;
-  const std::optional<fs::path> shared = shared_directory();
-  if (!shared) return out;
-  for (const fs::path& path : directories_in(*shared / "golden" / "cases")) {
-    out.push_back(load_case(path, path.filename().string()));
-  }
-  return out;
+  return load_cases(ONCELOG_SOURCE_DIR "/tests/golden/data/cases");
+}
+
+GoldenCase golden_case(const std::string& name) {
+  return load_case(fs::path(ONCELOG_SOURCE_DIR "/tests/golden/data/cases") / name);
 }
 
 std::vector<GoldenCase> golden_recovery_cases() {
-  std::vector<GoldenCase> out;
-  const std::optional<fs::path> shared = shared_directory();
-  if (!shared) return out;
-  for (const fs::path& path : directories_in(*shared / "golden-recovery")) {
-    out.push_back(load_case(path / "in", path.filename().string()));
-    if (fs::is_directory(path / "out")) out.back().out = path / "out";
-  }
-  return out;
+  return load_cases(ONCELOG_SOURCE_DIR "/tests/golden/data/recovery");
+}
+
+GoldenCase golden_recovery_case(const std::string& name) {
+  return load_case(fs::path(ONCELOG_SOURCE_DIR "/tests/golden/data/recovery") / name);
 }
 
 void copy_case(const GoldenCase& golden, const fs::path& target) {

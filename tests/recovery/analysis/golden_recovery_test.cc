@@ -64,7 +64,6 @@ const std::map<std::string, Offset>& damaged_cases() {
 
 TEST(GoldenRecovery, WithOnDamageCutTheStateIsKafkasOrLosesLess) {
   const auto cases = golden_recovery_cases();
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   for (const GoldenCase& golden : cases) {
     const GoldenCopy copy(golden);
     RecoverOptions options = recover_options_of(golden);
@@ -89,7 +88,6 @@ TEST(GoldenRecovery, WithOnDamageCutTheStateIsKafkasOrLosesLess) {
 
 TEST(GoldenRecovery, ByDefaultDamageIsRefusedAndNothingIsChanged) {
   const auto cases = golden_recovery_cases();
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   for (const GoldenCase& golden : cases) {
     const GoldenCopy copy(golden);
     const FileMap before = read_files(copy.directory);
@@ -107,62 +105,53 @@ TEST(GoldenRecovery, ByDefaultDamageIsRefusedAndNothingIsChanged) {
 }
 
 TEST(GoldenRecovery, ACutKeepsTheRemovedBytes) {
-  for (const GoldenCase& golden : golden_recovery_cases()) {
-    if (golden.name != "crc-active") continue;
-    const GoldenCopy copy(golden);
-    const FileMap before = read_files(copy.directory);
-    const std::vector<std::byte>& log_bytes = before.at("00000000000000000055.log");
-    RecoverOptions options = recover_options_of(golden);
-    options.on_damage = OnDamage::kCut;
-    Offset lowered_to = -1;
-    auto plan = analyse(real_files(), copy.directory, copy.root, options);
-    ASSERT_TRUE(plan.ok());
+  const GoldenCase golden = golden_recovery_case("crc-active");
+  const GoldenCopy copy(golden);
+  const FileMap before = read_files(copy.directory);
+  const std::vector<std::byte>& log_bytes = before.at("00000000000000000055.log");
+  RecoverOptions options = recover_options_of(golden);
+  options.on_damage = OnDamage::kCut;
+  Offset lowered_to = -1;
+  auto plan = analyse(real_files(), copy.directory, copy.root, options);
+  ASSERT_TRUE(plan.ok());
 
-    const auto log = apply(real_files(), std::move(plan).value(), {[&](Offset to) {
-                             lowered_to = to;
-                             return Status{};
-                           }});
+  const auto log = apply(real_files(), std::move(plan).value(), {[&](Offset to) {
+                           lowered_to = to;
+                           return Status{};
+                         }});
 
-    ASSERT_TRUE(log.ok());
-    EXPECT_EQ(lowered_to, 58);
-    EXPECT_EQ(log->report.truncated_bytes, 819 - 335);
-    EXPECT_EQ(log->report.kept_bytes, 819 - 335);
-    const FileMap after = read_files(copy.directory);
-    EXPECT_EQ(after.at("00000000000000000055.log").size(), 335U);
-    EXPECT_EQ(after.at("oncelog-damaged-55-335.bin"),
-              std::vector<std::byte>(log_bytes.begin() + 335, log_bytes.end()));
-    return;
-  }
-  GTEST_SKIP() << kNoGoldenData;
+  ASSERT_TRUE(log.ok());
+  EXPECT_EQ(lowered_to, 58);
+  EXPECT_EQ(log->report.truncated_bytes, 819 - 335);
+  EXPECT_EQ(log->report.kept_bytes, 819 - 335);
+  const FileMap after = read_files(copy.directory);
+  EXPECT_EQ(after.at("00000000000000000055.log").size(), 335U);
+  EXPECT_EQ(after.at("oncelog-damaged-55-335.bin"),
+            std::vector<std::byte>(log_bytes.begin() + 335, log_bytes.end()));
 }
 
 TEST(GoldenRecovery, ReadOnlyServesWhatStandsBehindTheDamage) {
-  for (const GoldenCase& golden : golden_recovery_cases()) {
-    if (golden.name != "crc-old-below-recovery-point") continue;
-    const GoldenCopy copy(golden);
-    const FileMap before = read_files(copy.directory);
-    RecoverOptions options = recover_options_of(golden);
-    options.on_damage = OnDamage::kReadOnly;
+  const GoldenCase golden = golden_recovery_case("crc-old-below-recovery-point");
+  const GoldenCopy copy(golden);
+  const FileMap before = read_files(copy.directory);
+  RecoverOptions options = recover_options_of(golden);
+  options.on_damage = OnDamage::kReadOnly;
 
-    const auto log = recover_directory(real_files(), copy.directory, copy.root, options);
+  const auto log = recover_directory(real_files(), copy.directory, copy.root, options);
 
-    ASSERT_TRUE(log.ok());
-    EXPECT_TRUE(log->read_only);
-    EXPECT_EQ(log->log_end, 63);
-    ASSERT_EQ(log->damaged.size(), 1U);
-    EXPECT_EQ(log->damaged[0].first_offset, 20);
-    EXPECT_EQ(log->damaged[0].last_offset, 21);
-    ASSERT_NE(log->segments[1].offset_index, nullptr);
-    EXPECT_EQ(log->segments[1].next_offset, 28);
-    EXPECT_EQ(read_files(copy.directory), before);
-    return;
-  }
-  GTEST_SKIP() << kNoGoldenData;
+  ASSERT_TRUE(log.ok());
+  EXPECT_TRUE(log->read_only);
+  EXPECT_EQ(log->log_end, 63);
+  ASSERT_EQ(log->damaged.size(), 1U);
+  EXPECT_EQ(log->damaged[0].first_offset, 20);
+  EXPECT_EQ(log->damaged[0].last_offset, 21);
+  ASSERT_NE(log->segments[1].offset_index, nullptr);
+  EXPECT_EQ(log->segments[1].next_offset, 28);
+  EXPECT_EQ(read_files(copy.directory), before);
 }
 
 TEST(GoldenRecovery, OpeningAgainFindsNothingLeftToDo) {
   const auto cases = golden_recovery_cases();
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   for (const GoldenCase& golden : cases) {
     const GoldenCopy copy(golden);
     RecoverOptions options = recover_options_of(golden);
@@ -188,7 +177,6 @@ TEST(GoldenRecovery, OpeningAgainFindsNothingLeftToDo) {
 
 TEST(GoldenLogs, ThatWereClosedCleanlyOpenAsKafkaOpensThem) {
   const auto cases = golden_cases();
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   for (const GoldenCase& golden : cases) {
     const GoldenCopy copy(golden);
 
@@ -209,7 +197,6 @@ TEST(GoldenLogs, ReadOnlyLoadingChangesNoByte) {
   auto cases = golden_cases();
   const auto damaged = golden_recovery_cases();
   cases.insert(cases.end(), damaged.begin(), damaged.end());
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   for (const GoldenCase& golden : cases) {
     const GoldenCopy copy(golden);
     const FileMap before = read_files(copy.directory);

@@ -43,7 +43,6 @@ Result<VerifyReport> verify_copy(const GoldenCopy& copy, bool deep = false) {
 
 TEST(Verify, FindsNothingWrongWithLogsThatKafkaClosed) {
   const auto cases = golden_cases();
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   for (const GoldenCase& golden : cases) {
     for (const bool deep : {false, true}) {
       const GoldenCopy copy(golden);
@@ -81,7 +80,6 @@ const std::map<std::string, std::set<std::string>>& cases_with_errors() {
 
 TEST(Verify, NamesTheFileOfEachDamagedGoldenCase) {
   const auto cases = golden_recovery_cases();
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   for (const GoldenCase& golden : cases) {
     const GoldenCopy copy(golden);
     const FileMap before = read_files(copy.directory);
@@ -213,7 +211,6 @@ TEST(Verify, FindsAnyFlippedBitInAnIndexOfALogOfOurs) {
 TEST(Verify, FindsAnyFlippedBitThatSomethingContradicts) {
   auto cases = golden_cases();
   std::erase_if(cases, [](const GoldenCase& golden) { return golden.name == "legacy-magic"; });
-  if (cases.empty()) GTEST_SKIP() << kNoGoldenData;
   const char* const given = std::getenv("ONCELOG_SEED");
   const std::uint64_t seed =
       given != nullptr ? std::strtoull(given, nullptr, 10) : std::random_device()();

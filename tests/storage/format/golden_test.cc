@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -29,21 +28,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using nlohmann::json;
-
-fs::path shared_directory() {
-  const char* given = std::getenv("ONCELOG_SHARED_DIR");  // NOLINT(concurrency-mt-unsafe)
-  return given != nullptr ? fs::path(given) : fs::path(ONCELOG_SOURCE_DIR) / ".." / "shared";
-}
-
-std::vector<fs::path> golden_cases() {
-  std::vector<fs::path> out;
-  const fs::path directory = shared_directory() / "golden" / "cases";
-  std::error_code missing;
-  for (const auto& entry : fs::directory_iterator(directory, missing)) {
-    if (fs::exists(entry.path() / "expect.json")) out.push_back(entry.path());
-  }
-  return out;
-}
 
 std::vector<std::byte> read_file(const fs::path& path) {
   std::ifstream in(path, std::ios::binary);
@@ -135,10 +119,9 @@ void read_segment(const fs::path& path, Found& found) {
 }
 
 TEST(Golden, EveryBatchAndRecordReadsAsKafkaSays) {
-  const auto cases = golden_cases();
-  if (cases.empty()) GTEST_SKIP() << "no golden data under " << shared_directory();
   std::size_t batches = 0;
-  for (const fs::path& directory : cases) {
+  for (const fs::path& directory :
+       fs::directory_iterator(ONCELOG_SOURCE_DIR "/tests/golden/data/cases")) {
     SCOPED_TRACE(directory.string());
     std::ifstream in(directory / "expect.json");
     const json expected = json::parse(in);

@@ -15,12 +15,9 @@ namespace {
 class OpenTransactions : public ::testing::Test {
  protected:
   void SetUp() override {
-    for (const test::GoldenCase& golden : test::golden_cases()) {
-      if (golden.name != "txn-open") continue;
-      test::copy_case(golden, root_.path() / "data");
-      partition_ = (root_.path() / "data" / golden.partition_directory).string();
-    }
-    if (partition_.empty()) GTEST_SKIP() << test::kNoGoldenData;
+    const test::GoldenCase golden = test::golden_case("txn-open");
+    test::copy_case(golden, root_.path() / "data");
+    partition_ = (root_.path() / "data" / golden.partition_directory).string();
   }
   Json json_of(const std::string& arguments) const {
     const ProgramRun run = run_program(arguments + " --json " + partition_);

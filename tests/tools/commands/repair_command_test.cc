@@ -41,7 +41,6 @@ Json run_json(const std::string& arguments, int exit_code) {
 
 TEST(Repair, LeavesEachDirectoryVerifiedOrSaysWhatIsLeft) {
   const auto cases = test::golden_recovery_cases();
-  if (cases.empty()) GTEST_SKIP() << test::kNoGoldenData;
   for (const test::GoldenCase& golden : cases) {
     SCOPED_TRACE(golden.name);
     const Copy copy(golden);
@@ -66,7 +65,6 @@ TEST(Repair, LeavesEachDirectoryVerifiedOrSaysWhatIsLeft) {
 
 TEST(Repair, WithCutLeavesNoErrorAndALogThatABrokerLoadsWhole) {
   const auto cases = test::golden_recovery_cases();
-  if (cases.empty()) GTEST_SKIP() << test::kNoGoldenData;
   for (const test::GoldenCase& golden : cases) {
     SCOPED_TRACE(golden.name);
     const Copy copy(golden);
@@ -90,34 +88,26 @@ TEST(Repair, WithCutLeavesNoErrorAndALogThatABrokerLoadsWhole) {
 }
 
 TEST(Repair, KeepsTheMarkOfACleanShutdown) {
-  for (const test::GoldenCase& golden : test::golden_recovery_cases()) {
-    if (golden.name != "clean-corrupt-index") continue;
-    const Copy copy(golden);
-    const std::string marker = ".kafka_cleanshutdown";
-    const test::FileMap before = copy.root_files();
-    ASSERT_TRUE(before.contains(marker));
+  const test::GoldenCase golden = test::golden_recovery_case("clean-corrupt-index");
+  const Copy copy(golden);
+  const std::string marker = ".kafka_cleanshutdown";
+  const test::FileMap before = copy.root_files();
+  ASSERT_TRUE(before.contains(marker));
 
-    run_json(copy.partition, 0);
+  run_json(copy.partition, 0);
 
-    EXPECT_EQ(copy.root_files().at(marker), before.at(marker));
-    return;
-  }
-  GTEST_SKIP() << test::kNoGoldenData;
+  EXPECT_EQ(copy.root_files().at(marker), before.at(marker));
 }
 
 TEST(Repair, WritesATopicId) {
-  for (const test::GoldenCase& golden : test::golden_cases()) {
-    if (golden.name != "plain-none") continue;
-    const Copy copy(golden);
-    const std::string id = "AAECAwQFBgcICQoLDA0ODw";
+  const test::GoldenCase golden = test::golden_case("plain-none");
+  const Copy copy(golden);
+  const std::string id = "AAECAwQFBgcICQoLDA0ODw";
 
-    run_json(copy.partition + " --topic-id " + id, 0);
+  run_json(copy.partition + " --topic-id " + id, 0);
 
-    EXPECT_EQ(test::text_of(copy.files().at("partition.metadata")), "version: 0\ntopic_id: " + id);
-    EXPECT_EQ(run_program("repair --topic-id short " + copy.partition).exit_code, 2);
-    return;
-  }
-  GTEST_SKIP() << test::kNoGoldenData;
+  EXPECT_EQ(test::text_of(copy.files().at("partition.metadata")), "version: 0\ntopic_id: " + id);
+  EXPECT_EQ(run_program("repair --topic-id short " + copy.partition).exit_code, 2);
 }
 
 }  // namespace

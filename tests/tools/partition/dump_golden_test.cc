@@ -1,7 +1,6 @@
 // `dump` against directories that Apache Kafka's own storage code wrote, and what it says is in
 // them.
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -22,18 +21,14 @@ namespace {
 namespace fs = std::filesystem;
 
 fs::path cases_directory() {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): tests have one thread here
-  const char* shared = std::getenv("ONCELOG_SHARED_DIR");
-  return fs::path(shared != nullptr ? shared : ONCELOG_SOURCE_DIR "/../shared") / "golden/cases";
+  return ONCELOG_SOURCE_DIR "/tests/golden/data/cases";
 }
 
 std::vector<std::string> case_names() {
   std::vector<std::string> names;
-  std::error_code missing;
-  for (const auto& entry : fs::directory_iterator(cases_directory(), missing))
+  for (const auto& entry : fs::directory_iterator(cases_directory()))
     names.push_back(entry.path().filename().string());
   std::sort(names.begin(), names.end());
-  if (names.empty()) names.emplace_back("none");
   return names;
 }
 
@@ -71,7 +66,6 @@ class DumpGolden : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(DumpGolden, AgreesWithKafkaInEveryField) {
   const fs::path directory = cases_directory() / GetParam();
-  if (!fs::exists(directory)) GTEST_SKIP() << "the golden data is not there";
   const auto text = read_text_file((directory / "expect.json").string());
   ASSERT_TRUE(text.ok());
   const auto expected = parse_json(*text);
@@ -118,8 +112,6 @@ Json dumped_record(const std::string& golden, const std::string& directory, Offs
 }
 
 TEST(DumpInternalLogs, ShowsKeysAndValuesDecoded) {
-  if (!fs::exists(cases_directory())) GTEST_SKIP() << "the golden data is not there";
-
   const Json id = dumped_record("transaction-state", "__transaction_state-7", 19);
   const Json committed = dumped_record("consumer-offsets", "__consumer_offsets-12", 6);
   const Json group = dumped_record("consumer-offsets", "__consumer_offsets-12", 20);

@@ -32,14 +32,10 @@ class ViewPage : public ::testing::Test {
     // NOLINTNEXTLINE(concurrency-mt-unsafe)
     if (std::system("command -v chromium >/dev/null") != 0)
       GTEST_SKIP() << "no browser: install Debian's package chromium";
-    for (const test::GoldenCase& golden : test::golden_cases()) {
-      if (golden.name != "txn-open") continue;
-      const std::string partition = (golden.root / golden.partition_directory).string();
-      const ProgramRun run = run_program("view " + partition + " -o " + page_);
-      ASSERT_EQ(run.exit_code, 0) << run.errors;
-      return;
-    }
-    GTEST_SKIP() << test::kNoGoldenData;
+    const test::GoldenCase golden = test::golden_case("txn-open");
+    const std::string partition = (golden.root / golden.partition_directory).string();
+    const ProgramRun run = run_program("view " + partition + " -o " + page_);
+    ASSERT_EQ(run.exit_code, 0) << run.errors;
   }
   std::string after(const std::string& script) const {
     std::ofstream(page_, std::ios::app)

@@ -114,39 +114,35 @@ TEST(OffsetTable, TellsTransactionsApart) {
 // Written and compacted by Kafka: every value version, a committed, an aborted and an open
 // transaction, removals, records of the groups themselves.
 TEST(OffsetTable, UnderstandsALogThatKafkaWrote) {
-  for (const test::GoldenCase& golden : test::golden_cases()) {
-    if (golden.name != "consumer-offsets") continue;
-    const test::TempDirectory directory;
-    test::copy_case(golden, directory.path() / "data");
-    const auto store = test::open_store_at(golden, (directory.path() / "data").string());
-    const auto log = (*store)->open_log(test::partition_of(golden), test::options_of(golden));
-    FetchBuffer buffer;
-    const auto page = (*log)->fetch({}, buffer);
-    OffsetTable table;
+  const test::GoldenCase golden = test::golden_case("consumer-offsets");
+  const test::TempDirectory directory;
+  test::copy_case(golden, directory.path() / "data");
+  const auto store = test::open_store_at(golden, (directory.path() / "data").string());
+  const auto log = (*store)->open_log(test::partition_of(golden), test::options_of(golden));
+  FetchBuffer buffer;
+  const auto page = (*log)->fetch({}, buffer);
+  OffsetTable table;
 
-    for (const RecordBatchView& batch : page->batches())
-      ASSERT_TRUE(table.apply(batch).ok());
+  for (const RecordBatchView& batch : page->batches())
+    ASSERT_TRUE(table.apply(batch).ok());
 
-    std::string text;
-    for (const auto& [group, places] : table.groups()) {
-      for (const auto& [partition, place] : places) {
-        text += group + ' ' + to_string(partition) + ' ';
-        text += place.committed ? std::to_string(place.committed->offset) : "none";
-        text += place.pending > 0 ? " pending\n" : "\n";
-      }
+  std::string text;
+  for (const auto& [group, places] : table.groups()) {
+    for (const auto& [partition, place] : places) {
+      text += group + ' ' + to_string(partition) + ' ';
+      text += place.committed ? std::to_string(place.committed->offset) : "none";
+      text += place.pending > 0 ? " pending\n" : "\n";
     }
-    EXPECT_EQ(text,
-              "group-1 orders-1 101\n"
-              "group-1 orders-2 102\n"
-              "group-1 orders-3 103\n"
-              "group-1 orders-4 104\n"
-              "group-1 orders-9 1004\n"
-              "group-2 orders-1 7\n"
-              "group-tx orders-0 10\n"
-              "group-tx orders-1 30 pending\n");
-    return;
   }
-  GTEST_SKIP() << test::kNoGoldenData;
+  EXPECT_EQ(text,
+            "group-1 orders-1 101\n"
+            "group-1 orders-2 102\n"
+            "group-1 orders-3 103\n"
+            "group-1 orders-4 104\n"
+            "group-1 orders-9 1004\n"
+            "group-2 orders-1 7\n"
+            "group-tx orders-0 10\n"
+            "group-tx orders-1 30 pending\n");
 }
 
 }  // namespace

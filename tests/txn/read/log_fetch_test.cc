@@ -352,13 +352,9 @@ TEST(LogFetch, ServesWhatIsGoodAroundADamagedHeader) {
 }
 
 TEST(LogFetch, GivesLegacyBatchesAsBatchesOfTheNewFormat) {
-  const std::vector<test::GoldenCase> cases = test::golden_cases();
-  if (cases.empty()) GTEST_SKIP() << test::kNoGoldenData;
-  const auto found = std::find_if(cases.begin(), cases.end(),
-                                  [](const auto& one) { return one.name == "legacy-magic"; });
-  if (found == cases.end()) GTEST_SKIP() << "no case legacy-magic";
+  const test::GoldenCase golden = test::golden_case("legacy-magic");
   const auto disk = std::make_shared<SimDisk>();
-  for (const auto& entry : std::filesystem::directory_iterator(found->root / "topic-0")) {
+  for (const auto& entry : std::filesystem::directory_iterator(golden.root / "topic-0")) {
     std::ifstream in(entry.path(), std::ios::binary);
     const std::string text((std::istreambuf_iterator<char>(in)), {});
     ASSERT_TRUE(disk->write_file("data/t-0/" + entry.path().filename().string(),
