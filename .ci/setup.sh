@@ -127,18 +127,6 @@ build() {
   fi
 }
 
-# build_program: builds only build/release/bin/oncelog.
-build_program() {
-  install_packages "${BUILD_PACKAGES[@]}"
-  # The program needs none of the test packages. A working configuration left by ./test is kept only
-  # so that the tests are not rebuilt afterwards.
-  if ! cache_holds build/release -DONCELOG_BUILD_TESTS=ON ||
-    ! configure release -DONCELOG_BUILD_TESTS=ON 2>/dev/null; then
-    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF
-  fi
-  build release bin/oncelog
-}
-
 # maven ARGUMENT...: runs Maven on tests/kafka. A JDK or Maven from another source is accepted.
 maven() {
   command -v javac >/dev/null || install_packages default-jdk-headless
