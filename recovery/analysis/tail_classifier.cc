@@ -23,6 +23,8 @@ Status TailClassifier::set_floor() {
   window_bytes_ = plan_.sidecar.window_bytes();
   floor_ = std::max({plan_.root.recovery_point.value_or(0), plan_.sidecar.floor(),
                      plan_.root.journal_end.value_or(0)});
+  if (plan_.root.protects_high_watermark)
+    floor_ = std::max(floor_, plan_.root.high_watermark.value_or(0));
   if (plan_.sidecar.sidecar && !plan_.sidecar.foreign_writer && window_bytes_ >= 0) {
     for (std::size_t i = plan_.segments.size(); i-- > 1;) {
       const OpenSegment& segment = plan_.segments[i].open;

@@ -41,6 +41,10 @@ bool begins_unlisted(const Sidecar& sidecar, const LoadedSegment& active) {
          active.facts.base_offset != sidecar.active.segment.base_offset;
 }
 
+std::string removal_text(const std::string& name, bool keeps_bytes) {
+  return keeps_bytes ? "rename " + name + " to oncelog-damaged-*" : "remove " + name;
+}
+
 }  // namespace
 
 LoadedLog to_loaded_log(RecoveryPlan&& plan) {
@@ -94,7 +98,7 @@ const RecoveryReport& report_of(const RecoveryPlan& plan) {
 std::vector<std::string> actions_of(const RecoveryPlan& plan) {
   std::vector<std::string> out;
   for (const std::string& name : plan.names.removals)
-    out.push_back((plan.names.set_aside.contains(name) ? "set aside " : "remove ") + name);
+    out.push_back(removal_text(name, plan.names.set_aside.contains(name)));
   for (const FileRename& rename : plan.names.renames)
     out.push_back("rename " + rename.from + " to " + rename.to);
   for (const SplitPlan& split : plan.splits) {
@@ -103,14 +107,13 @@ std::vector<std::string> actions_of(const RecoveryPlan& plan) {
   }
   if (plan.read_only) return out;
   if (plan.lowers_floor) {
-    out.push_back("lower the recovery point to " + std::to_string(plan.log_end));
+    out.push_back("lower the checkpointed offsets to " + std::to_string(plan.log_end));
   }
   if (plan.removes_sidecar) out.push_back("remove " + std::string(kSidecarFile));
   for (const Offset offset : plan.snapshot_removals)
     out.push_back("remove " + file_name(FileKind::kSnapshot, offset));
   for (std::size_t i = plan.segments.size(); i-- > plan.segments_kept;) {
-    const bool keep = plan.sets_aside(i);
-    out.push_back((keep ? "set aside " : "remove ") + plan.segments[i].files.log);
+    out.push_back(removal_text(plan.segments[i].files.log, plan.sets_aside(i)));
   }
   for (std::size_t i = 0; i < plan.segments_kept; ++i) {
     const SegmentPlan& segment = plan.segments[i];
@@ -118,8 +121,9 @@ std::vector<std::string> actions_of(const RecoveryPlan& plan) {
     const std::int64_t size = at_cut ? plan.cut->position : segment.facts.size;
     if ((at_cut || segment.zero_tail_bytes > 0) && size < segment.open.size) {
       const bool keep = at_cut && plan.cut->keep_bytes;
-      out.push_back("cut " + segment.files.log + " from " + std::to_string(segment.open.size) +
-                    " to " + std::to_string(size) + (keep ? ", keeping the bytes" : ""));
+      out.push_back("truncate " + segment.files.log + " from " + std::to_string(segment.open.size) +
+                    " to " + std::to_string(size) +
+                    (keep ? " bytes, saving the rest in oncelog-damaged-*" : " bytes"));
     }
     const auto write = [&](bool wanted, FileKind kind) {
       if (wanted) out.push_back("write " + file_name(kind, segment.open.base_offset));

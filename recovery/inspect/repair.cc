@@ -33,6 +33,19 @@ bool lacks_snapshot(const RecoveryPlan& plan) {
   return !has_one && !plan.producers.producers().empty();
 }
 
+/// Recovery leaves the active segment's indexes to the log's close, and a repair opens no log.
+void complete_active_indexes(RecoveryPlan& plan) {
+  if (plan.segments_kept == 0) return;
+  SegmentPlan& active = plan.segments[plan.segments_kept - 1];
+  if (active.facts.last_batch_position < 0 || !active.offset_index || !active.time_index) return;
+  active.write_offset_index |= active.files.offset_index.empty();
+  active.write_time_index |= active.files.time_index.empty();
+  if (!active.write_time_index) return;
+  // After a clean shutdown, Kafka takes the largest timestamp from the last entry.
+  active.time_index->maybe_append(active.facts.largest_timestamp,
+                                  active.facts.largest_timestamp_offset, true);
+}
+
 /// What the plan replaces or removes; of logs that are cut, from which byte on.
 class ChangedPlaces {
  public:
@@ -76,6 +89,7 @@ bool is_taken_out(const VerifyFinding& finding, const RecoveryPlan& plan) {
 
 /// The log ends where the root's files will say that it does.
 bool is_about_the_end(const VerifyFinding& finding, const RecoveryPlan& plan) {
+  if (plan.lowers_floor && finding.offset >= plan.log_end) return true;
   return finding.position >= 0 && finding.offset == plan.log_end && plan.root.clean;
 }
 
@@ -86,7 +100,9 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory, co
   RecoverOptions recover;
   recover.on_damage = options.cut ? OnDamage::kCut : OnDamage::kFail;
   recover.on_holed_tail = options.cut ? OnHoledTail::kCut : OnHoledTail::kFail;
-  Analysis analysis(files, directory, root, recover, AnalysisMode::kRecover);
+  RootFacts protective = root;
+  protective.protects_high_watermark = true;
+  Analysis analysis(files, directory, protective, recover, AnalysisMode::kRecover);
   analysis.read_everything();
   analysis.distrust(distrusted_files(repair.found));
   Result<RecoveryPlanPtr> plan = analysis.run();
@@ -98,9 +114,15 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory, co
   if (!plan.ok() || (*plan)->refusal) {
     std::copy_if(findings.begin(), findings.end(), std::back_inserter(repair.left), is_error);
     repair.needs_cut = plan.ok();
+    if (!plan.ok() || !repair.left.empty()) return repair;
+    for (const DamageFinding& damage : (*plan)->report.damage) {
+      repair.left.push_back(
+          {damage.file, damage.position, damage.first_offset, Severity::kError, damage.what});
+    }
     return repair;
   }
   repair.plan = std::move(plan).value();
+  complete_active_indexes(*repair.plan);
   repair.plan->write_snapshot = lacks_snapshot(*repair.plan);
   if (options.topic_id && repair.plan->topic_id != options.topic_id) {
     repair.plan->topic_id = options.topic_id;

@@ -51,6 +51,8 @@ struct RootFacts {
   std::optional<Offset> high_watermark;
   std::optional<Offset> journal_end;  ///< of what the journal's replay found acknowledged
   std::string journal_note;           ///< what the replay did to the log; empty: nothing
+  /// Treat data below `high_watermark` as durable, so that only OnDamage::kCut truncates it.
+  bool protects_high_watermark = false;
 };
 
 struct LoadedSegment {
@@ -95,7 +97,7 @@ using RecoveryPlanPtr = std::unique_ptr<RecoveryPlan, RecoveryPlanDeleter>;
 /// Reads only. Errors: I/O errors; kDamaged for overlapping segments (both named).
 Result<RecoveryPlanPtr> analyse(FileSystem& files, const std::string& directory,
                                 const RootFacts& root, const RecoverOptions& options);
-/// What `apply` would report and do, one action per line ("cut 00..55.log from 819 to 335").
+/// What `apply` would report and do, one action per line ("write 00..55.index").
 const RecoveryReport& report_of(const RecoveryPlan& plan);
 std::vector<std::string> actions_of(const RecoveryPlan& plan);
 

@@ -97,10 +97,18 @@ Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options&
   }
   auto directory = std::make_unique<DataDir>(files, options, std::move(*lock));
   directory->created_lock_file_ = is_missing;
-  const Status loaded = directory->read(notes);
-  if (loaded.ok()) return directory;
-  static_cast<void>(directory->remove_borrowed_lock_file());
-  return loaded.error();
+  ONCELOG_TRY(directory->read(notes));
+  return directory;
+}
+
+DataDir::~DataDir() {
+  static_cast<void>(remove_borrowed_lock_file());
+}
+
+Status DataDir::unlock() {
+  const Status removed = remove_borrowed_lock_file();
+  const Status closed = lock_->close();
+  return removed.ok() ? closed : removed;
 }
 
 Status DataDir::remove_borrowed_lock_file() {
@@ -190,6 +198,10 @@ Status DataDir::begin(const MetaProperties& identity) {
     }));
     meta_ = identity;
   }
+  return mark_unclean();
+}
+
+Status DataDir::mark_unclean() {
   ONCELOG_TRY(remove_clean_marker());
   // Also for the checkpoints: a process that died may have renamed what was read here and not
   // synced the name, and a log start that was served once must not go back.
@@ -232,6 +244,7 @@ RootFacts DataDir::facts_of(const TopicPartition& name) const {
   facts.recovery_point = find(recovery_points_);
   facts.log_start = find(log_starts_);
   facts.high_watermark = find(high_watermarks_);
+  facts.protects_high_watermark = options_.maintenance;
   if (const auto replayed = replayed_.find(name); replayed != replayed_.end()) {
     facts.journal_end = replayed->second.durable_end;
     facts.journal_note = replayed->second.note;

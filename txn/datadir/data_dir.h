@@ -48,7 +48,12 @@ class DataDir {
   Status begin(const std::string& cluster_id, std::int32_t node_id);
   /// The same, with the complete contents for a missing meta.properties.
   Status begin(const MetaProperties& identity);
+  /// `begin` without creating meta.properties.
+  Status mark_unclean();
   DataDir(FileSystem& files, Options options, std::shared_ptr<File> lock);
+  DataDir(const DataDir&) = delete;
+  DataDir& operator=(const DataDir&) = delete;
+  ~DataDir();
 
   const std::string& path() const { return options_.path; }
   /// FileStat::device of the directory.
@@ -116,7 +121,7 @@ class DataDir {
   /// be modified afterwards.
   Status remove_borrowed_lock_file();
   /// Gives the lock back.
-  Status unlock() { return lock_->close(); }
+  Status unlock();
 
  private:
   struct Checkpoint {

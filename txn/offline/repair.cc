@@ -7,6 +7,7 @@
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/repair.h"
 #include "txn/offline/repair_session.h"
+#include "txn/offline/truncation_survey.h"
 
 namespace oncelog {
 namespace {
@@ -34,7 +35,8 @@ Result<PartitionDirectory> find_repairable(FileSystem& files, const std::string&
   return directory;
 }
 
-PartitionRepair describe_repair(const PartitionDirectory& directory, const Repair& repair) {
+Result<PartitionRepair> describe_repair(FileSystem& files, const PartitionDirectory& directory,
+                                        const Repair& repair) {
   PartitionRepair out;
   out.before = repair.found;
   out.before.directory = directory;
@@ -42,6 +44,9 @@ PartitionRepair describe_repair(const PartitionDirectory& directory, const Repai
     out.actions.push_back({action});
   out.remaining = repair.left;
   out.needs_truncation = repair.needs_cut;
+  if (repair.plan != nullptr) {
+    ONCELOG_TRY_ASSIGN(out.truncation, survey_truncation(files, *repair.plan));
+  }
   return out;
 }
 
@@ -104,7 +109,10 @@ Result<RepairReport> lock_and_repair(FileSystem& files, const PartitionListing& 
     auto repair = plan_log_repair(files, directory.path, root_facts_of(directory), parsed);
     planned = repair.status();
     if (!planned.ok()) break;
-    PartitionRepair& outcome = report.partitions.emplace_back(describe_repair(directory, *repair));
+    auto described = describe_repair(files, directory, *repair);
+    planned = described.status();
+    if (!planned.ok()) break;
+    PartitionRepair& outcome = report.partitions.emplace_back(std::move(described).value());
     if (approved != nullptr) planned = check_still_current(approved->partitions[i], outcome);
     if (!planned.ok()) break;
     outcome.applied = !outcome.actions.empty();
@@ -128,6 +136,7 @@ Result<RepairPlan> plan_repair(FileSystem& files, const std::string& path,
                                const RepairOptions& options) {
   ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(files, path));
   ONCELOG_TRY_ASSIGN(const auto parsed, parse_repair_options(options, listing.partitions.size()));
+  if (!listing.partitions.empty()) ONCELOG_TRY(verify_meta_properties(files, listing.data_dir));
   RepairPlan plan;
   plan.options_ = options;
   plan.report_.data_dir = listing.data_dir;
@@ -135,7 +144,8 @@ Result<RepairPlan> plan_repair(FileSystem& files, const std::string& path,
     ONCELOG_TRY_ASSIGN(const PartitionDirectory directory, find_repairable(files, partition));
     ONCELOG_TRY_ASSIGN(const Repair repair,
                        plan_log_repair(files, directory.path, root_facts_of(directory), parsed));
-    plan.report_.partitions.push_back(describe_repair(directory, repair));
+    ONCELOG_TRY_ASSIGN(PartitionRepair described, describe_repair(files, directory, repair));
+    plan.report_.partitions.push_back(std::move(described));
   }
   return plan;
 }

@@ -1,9 +1,11 @@
 // Executes repair plans under the data directory's lock.
 #include "txn/offline/repair_session.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
-#include "index/derived_file.h"
+#include "storage/segment/file_names.h"
 
 namespace oncelog {
 
@@ -13,42 +15,38 @@ RepairSession::RepairSession(FileSystem& files, std::unique_ptr<DataDir> directo
 Result<RepairSession> RepairSession::lock(FileSystem& files, const std::string& data_dir) {
   ONCELOG_TRY(files.stat(data_dir));  // DataDir::open would create it
   std::vector<std::string> notes;
-  ONCELOG_TRY_ASSIGN(auto directory, DataDir::open(files, {data_dir}, notes));
+  ONCELOG_TRY_ASSIGN(auto directory,
+                     DataDir::open(files, {.path = data_dir, .maintenance = true}, notes));
   return RepairSession(files, std::move(directory));
-}
-
-Status RepairSession::remove_clean_marker() {
-  constexpr std::int64_t kCleanMarkerBytesMax = 1 << 20;
-  const std::string path = directory_->path() + '/' + std::string(kCleanShutdownFile);
-  auto marker = read_whole_file(*files_, path, kCleanMarkerBytesMax);
-  if (!marker.ok() && marker.error().code == ErrorCode::kNotFound) return {};
-  ONCELOG_TRY_ASSIGN(removed_marker_, std::move(marker));
-  ONCELOG_TRY(files_->unlink(path));
-  return files_->sync_directory(directory_->path());
 }
 
 Status RepairSession::execute(const PartitionDirectory& partition, Repair repair) {
   ONCELOG_TRY(apply_name_fixes(*files_, partition.path, repair.name_fixes));
   if (repair.plan == nullptr) return {};
-  ONCELOG_TRY(remove_clean_marker());
   const TopicPartition& name = *partition.name;
+  // The data directory's marker and checkpoints do not cover the metadata log.
+  if (is_broker_directory(to_string(name))) return apply(*files_, std::move(repair.plan)).status();
+  if (!std::exchange(has_begun_, true)) ONCELOG_TRY(directory_->mark_unclean());
   RecoveryEffects effects;
-  effects.before_cut = [&](Offset recovery_point) -> Status {
-    directory_->set_recovery_point(name, recovery_point);
+  effects.before_cut = [&](Offset end) -> Status {
+    directory_->set_recovery_point(name,
+                                   std::min(end, partition.checkpoints.recovery_point.value_or(0)));
+    directory_->lower_high_watermark(name, end);
+    directory_->lower_cleaned_to(name, end);
     return directory_->write();
   };
   ONCELOG_TRY_ASSIGN(const LoadedLog log, apply(*files_, std::move(repair.plan), effects));
+  if (log.report.verdict != Verdict::kNone) directory_->note_data_loss();
   directory_->lower_high_watermark(name, log.log_end);
+  directory_->lower_cleaned_to(name, log.log_end);
   // The marker will be restored, and it implies that the whole log and its indexes are durable.
-  if (removed_marker_) directory_->set_recovery_point(name, log.log_end);
+  if (directory_->was_clean()) directory_->set_recovery_point(name, log.log_end);
   return {};
 }
 
 Status RepairSession::finish() {
   ONCELOG_TRY(directory_->write());
-  if (!removed_marker_) return {};
-  return replace_file(*files_, directory_->path(), std::string(kCleanShutdownFile),
-                      *removed_marker_);
+  return directory_->was_clean() ? directory_->write_clean_marker() : Status{};
 }
 
 }  // namespace oncelog

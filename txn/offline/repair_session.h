@@ -4,11 +4,8 @@
 // THREADS  one thread.
 #pragma once
 
-#include <cstddef>
 #include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "oncelog/partition_directory.h"
 
@@ -29,11 +26,10 @@ class RepairSession {
 
  private:
   RepairSession(FileSystem& files, std::unique_ptr<DataDir> directory);
-  Status remove_clean_marker();
 
   FileSystem* files_;
   std::unique_ptr<DataDir> directory_;
-  std::optional<std::vector<std::byte>> removed_marker_;
+  bool has_begun_ = false;
 };
 
 }  // namespace oncelog

@@ -279,7 +279,9 @@ TEST(CrashState, DamageThatIsCutLowersTheFloorOnceAndKeepsEverything) {
   EXPECT_EQ(lowered, std::vector<Offset>{1});
   EXPECT_EQ(log->log_end, 1);
   EXPECT_EQ(log->report.kept_files.size(), 2U);
-  EXPECT_NE(std::find(actions.begin(), actions.end(), "set aside " + log_name(3)), actions.end());
+  EXPECT_NE(
+      std::find(actions.begin(), actions.end(), "rename " + log_name(3) + " to oncelog-damaged-*"),
+      actions.end());
   EXPECT_FALSE(io.files().stat(std::string(LogImage::kDirectory) + "/oncelog.sidecar").ok());
 }
 

@@ -8,10 +8,12 @@
 // THREADS  any thread. Calls block.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "oncelog/control_record.h"
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 #include "oncelog/verify.h"
@@ -31,6 +33,25 @@ struct RepairAction {
   friend bool operator==(const RepairAction&, const RepairAction&) = default;
 };
 
+/// A transaction that is open after a truncation. If it had ended before, no coordinator will end
+/// it again, and it blocks read_committed consumers until a marker is appended.
+struct TruncatedTxn {
+  ProducerId producer_id = kNoProducerId;
+  Offset first_offset = 0;
+  /// The producer's first readable marker in the removed data. Corrupt bytes may hide an earlier
+  /// one.
+  std::optional<ControlType> marker = {};
+  Offset marker_offset = kNoOffset;
+};
+
+struct RepairTruncation {
+  Offset log_end = 0;       ///< after the repair
+  Offset previous_end = 0;  ///< according to the checkpoints and the readable batches
+  std::int64_t markers_removed =
+      0;  ///< readable markers, including those of wholly removed transactions
+  std::vector<TruncatedTxn> open_transactions;
+};
+
 struct PartitionRepair {
   VerifyReport before;                ///< the partition before the repair, with its path
   std::vector<RepairAction> actions;  ///< in order of execution
@@ -38,6 +59,7 @@ struct PartitionRepair {
   std::vector<VerifyFinding> remaining;
   bool needs_truncation = false;  ///< only RepairOptions::truncate can repair this log
   bool applied = false;           ///< there were actions, and they were executed
+  std::optional<RepairTruncation> truncation = {};  ///< set if the actions remove data
 };
 
 struct RepairReport {
@@ -67,6 +89,7 @@ class RepairPlan {
 /// batches, takes no lock and modifies nothing. Errors:
 /// - those of `list_partitions`.
 /// - kInvalidArgument: a directory is not named <topic>-<partition>, or `topic_id` is invalid.
+/// - kDamaged: meta.properties is malformed.
 /// - kIo: a file of a partition, or a checkpoint file, cannot be read.
 Result<RepairPlan> plan_repair(FileSystem& files, const std::string& path,
                                const RepairOptions& options = {});
@@ -79,7 +102,6 @@ Result<RepairPlan> plan_repair(FileSystem& files, const std::string& path,
 /// - kBusy: a partition changed after it was planned. Plan again.
 /// - kPolicyViolation: a crash left a journal (PartitionDirectory::has_journal). Open and close a
 ///   Store to replay it, then plan again.
-/// - kDamaged: meta.properties is malformed.
 /// - kIo, kDiskFull: a write failed.
 Result<RepairReport> apply_repair(FileSystem& files, const RepairPlan& plan);
 
