@@ -5,6 +5,7 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/cli.h"
+#include "tools/common/scratch_cleanup.h"
 
 namespace {
 
@@ -48,5 +49,6 @@ int main(int argc, char** argv) {
   add_torture(cli);
   add_bench(cli);
   add_serve(cli);
+  add_scratch_cleanup(cli);
   return cli.run(argc, argv);
 }

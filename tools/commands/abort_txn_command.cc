@@ -1,25 +1,29 @@
 // `oncelog abort-txn`: ends a transaction that nobody else will end.
 #include <algorithm>
+#include <filesystem>
 #include <memory>
+#include <sstream>
 #include <string>
-#include <utility>
+#include <vector>
 
 #include "oncelog/control_record.h"
+#include "oncelog/transaction_log.h"
 
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
-#include "tools/partition/partition_writer.h"
 
 namespace oncelog::tools {
 namespace {
 
-struct AbortArguments {
+struct AbortArguments : WriteFlags {
   std::string directory;
   std::int64_t first_offset = 0;
-  bool json = false;
+  std::string log_dirs;
+  bool commit = false;
+  bool force = false;
 };
 
 /// The producer whose open transaction begins at the offset.
@@ -40,60 +44,114 @@ Result<ProducerInfo> producer_of(const LogState& state, Offset first_offset) {
 struct Ended {
   ProducerInfo producer;
   CoordinatorEpoch coordinator_epoch = 0;
+  OpenTxnStatus status = OpenTxnStatus::kUnknown;
   AppendResult marker;
   LogOffsets offsets;
 };
 
-Result<Ended> abort_transaction(Log& log, Offset first_offset, TimestampMs now_ms) {
+/// Fails if the coordinator would end the transaction itself, possibly with the other outcome.
+Result<OpenTxnStatus> check_coordinator(const EditedLog& edited, const ProducerInfo& producer,
+                                        const std::string& log_dirs) {
+  std::vector<std::string> data_dirs{edited.place.root};
+  std::istringstream others(log_dirs);
+  for (std::string other; std::getline(others, other, ',');) {
+    std::error_code ignored;
+    if (!other.empty() && !std::filesystem::equivalent(other, edited.place.root, ignored))
+      data_dirs.push_back(absolute_path(other));
+  }
+  const Progress progress("reading __transaction_state");
+  ONCELOG_TRY_ASSIGN(const auto state, read_transaction_log(edited.io.files(), data_dirs));
+  const auto status = state.status_of(edited.place.name, producer.producer_id, producer.epoch);
+  const TransactionLogEntry* const entry = state.find(producer.producer_id);
+  if (status == OpenTxnStatus::kHanging) return status;
+  std::string reason;
+  if (entry != nullptr && status != OpenTxnStatus::kUnknown) {
+    reason = text(
+        "the coordinator holds the transaction of transactional id {} open ({}, {}), and "
+        "ending it in one partition could split it; start the broker, which completes it or "
+        "aborts it after its timeout of {} ms",
+        entry->transactional_id, to_string(status),
+        count_text(entry->partitions.size(), "partition"), entry->timeout_ms);
+  } else if (entry != nullptr) {
+    reason = text(
+        "the local state of transactional id {} is out of date, so its transaction may be running",
+        entry->transactional_id);
+  } else if (!state.errors.empty()) {
+    reason = text("cannot check whether the transaction is running: {}",
+                  to_string(state.errors.front()));
+  } else {
+    return status;
+  }
+  return make_error(ErrorCode::kPolicyViolation, text("{}; --force overrides this check", reason));
+}
+
+Result<Ended> end_transaction(const EditedLog& edited, const AbortArguments& options) {
   Ended ended;
-  ONCELOG_TRY_ASSIGN(const LogState state, log.state());
-  ONCELOG_TRY_ASSIGN(ended.producer, producer_of(state, first_offset));
+  ONCELOG_TRY_ASSIGN(const LogState state, edited.log.state());
+  ONCELOG_TRY_ASSIGN(ended.producer, producer_of(state, options.first_offset));
+  if (!options.force) {
+    ONCELOG_TRY_ASSIGN(ended.status, check_coordinator(edited, ended.producer, options.log_dirs));
+  }
   // A producer that never saw a marker knows no coordinator yet.
   ended.coordinator_epoch = std::max<CoordinatorEpoch>(ended.producer.coordinator_epoch, 0);
+  const ControlType type = options.commit ? ControlType::kCommit : ControlType::kAbort;
   AppendOptions append;
   append.origin = AppendOrigin::kCoordinator;
   ONCELOG_TRY_ASSIGN(
       ended.marker,
-      log.append(make_end_txn_marker({ended.producer.producer_id, ended.producer.epoch},
-                                     {ControlType::kAbort, ended.coordinator_epoch}, now_ms),
-                 append));
-  ended.offsets = log.offsets();
+      edited.log.append(
+          make_end_txn_marker({ended.producer.producer_id, ended.producer.epoch},
+                              {type, ended.coordinator_epoch}, edited.io.clock().wall_ms()),
+          append));
+  ONCELOG_TRY(edited.publish_appends());
+  ended.offsets = edited.log.offsets();
   return ended;
 }
 
-void print(const AbortArguments& options, const std::string& directory, const Ended& ended) {
+void print(const AbortArguments& options, const Ended& ended) {
+  const char* const marker = options.commit ? "COMMIT" : "ABORT";
   if (options.json) {
-    print_line("{}", to_text(Json::object({{"ok", true},
-                                           {"directory", directory},
-                                           {"producerId", ended.producer.producer_id},
-                                           {"producerEpoch", ended.producer.epoch},
-                                           {"coordinatorEpoch", ended.coordinator_epoch},
-                                           {"firstOffset", options.first_offset},
-                                           {"markerOffset", ended.marker.first_offset},
-                                           {"lastStableOffset", ended.offsets.last_stable},
-                                           {"highWatermark", ended.offsets.high_watermark}})));
+    options.print_json(Json::object({{"ok", true},
+                                     {"directory", absolute_path(options.directory)},
+                                     {"producerId", ended.producer.producer_id},
+                                     {"producerEpoch", ended.producer.epoch},
+                                     {"coordinatorEpoch", ended.coordinator_epoch},
+                                     {"coordinatorStatus", to_string(ended.status)},
+                                     {"firstOffset", options.first_offset},
+                                     {"marker", marker},
+                                     {"markerOffset", ended.marker.first_offset},
+                                     {"lastStableOffset", ended.offsets.last_stable},
+                                     {"highWatermark", ended.offsets.high_watermark}}));
     return;
   }
-  print_line("ABORT at offset {}: producer {}, epoch {}, coordinator epoch {}",
+  print_line("{} at offset {}: producer {}, epoch {}, coordinator epoch {}", marker,
              ended.marker.first_offset, ended.producer.producer_id, ended.producer.epoch,
              ended.coordinator_epoch);
   print_line("last stable offset {}, high watermark {}", ended.offsets.last_stable,
              ended.offsets.high_watermark);
+  if (ended.status == OpenTxnStatus::kUnknown && !options.force) {
+    print_line(
+        "no coordinator state was found for this producer; in a cluster, another broker may have "
+        "it");
+  }
 }
 
 int run(const AbortArguments& options) {
-  const auto io = system_io();
-  if (!io.ok()) return fail(io.error());
-  const std::string directory = absolute_path(options.directory);
-  const auto ended = in_store_of(
-      options.directory, [&](Store& store, const TopicPartition& name) -> Result<Ended> {
-        ONCELOG_TRY_ASSIGN(const auto log, store.open_log(name, {}));
-        auto aborted = abort_transaction(*log, options.first_offset, (*io)->clock().wall_ms());
-        if (!aborted.ok()) return Error(aborted.error()).at(directory);
-        return aborted;
-      });
-  if (!ended.ok()) return fail(ended.error());
-  print(options, directory, *ended);
+  options.announce();
+  Ended ended;
+  const Status status = edit_log({.directory = options.directory, .dry_run = options.dry_run},
+                                 [&](const EditedLog& edited) -> Status {
+                                   ONCELOG_TRY_ASSIGN(ended, end_transaction(edited, options));
+                                   return {};
+                                 });
+  if (!status.ok()) {
+    Error error = status.error();
+    if (error.path.empty()) error.path = absolute_path(options.directory);
+    return fail(error);
+  }
+  print(options, ended);
+  warn_of_lagging_high_watermark(ended.offsets,
+                                 "the marker takes effect when the broker advances it");
   return kExitFine;
 }
 
@@ -101,18 +159,24 @@ int run(const AbortArguments& options) {
 
 void add_abort_txn(Cli& cli) {
   const auto options = std::make_shared<AbortArguments>();
-  cli.add("abort-txn",
-          "Abort a hanging transaction.\n"
-          "Appends an ABORT marker for the transaction that `explain-lso` reports, so that\n"
-          "read_committed consumers can continue. This modifies only the local replica. For\n"
-          "a replicated partition, use kafka-transactions.sh, or abort on the replica that\n"
-          "will become leader. Locks the data directory, so the broker must be stopped.",
-          "oncelog abort-txn /var/lib/kafka/data/orders-0 1042")
-      .path("DIR", options->directory, "partition directory")
+  Command command =
+      cli.add("abort-txn",
+              "Abort a hanging transaction.\n"
+              "Appends an ABORT marker for the transaction that `explain-lso` reports, so that\n"
+              "read_committed consumers can continue. This modifies only the local replica. For\n"
+              "a replicated partition, use kafka-transactions.sh, or abort on the replica that\n"
+              "will become leader. Locks the data directory, so the broker must be stopped.\n"
+              "Refuses a transaction that __transaction_state still holds open.",
+              "oncelog abort-txn /var/lib/kafka/data/orders-0 1042");
+  command.path("DIR", options->directory, "partition directory")
       .required_number("FIRST-OFFSET", options->first_offset,
                        "first offset of the transaction, from `explain-lso`", 0)
-      .flag("--json", options->json, "print a JSON object")
-      .action([options] { return run(*options); });
+      .flag("--commit", options->commit,
+            "append a COMMIT marker instead, to replace one that `repair --cut` removed")
+      .text("--log-dirs", options->log_dirs,
+            "other data directories with __transaction_state, separated by commas")
+      .flag("--force", options->force, "do not check __transaction_state");
+  options->declare(command).action([options] { return run(*options); });
 }
 
 }  // namespace oncelog::tools

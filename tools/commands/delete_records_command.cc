@@ -6,52 +6,46 @@
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
+#include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
-#include "tools/partition/partition_writer.h"
 
 namespace oncelog::tools {
 namespace {
 
-struct DeleteArguments {
+struct DeleteArguments : WriteFlags {
   std::string directory;
   std::int64_t before = 0;
-  bool json = false;
 };
 
 struct Deleted {
+  Offset previous_log_start = 0;
   Offset log_start = 0;
   std::size_t segments = 0;
 };
 
-Result<Deleted> delete_records(Store& store, const TopicPartition& name, Offset before) {
-  LogOptions options;
-  // Nothing but the log start decides what goes, and it goes at once.
-  options.retention_ms = -1;
-  options.retention_bytes = -1;
-  options.file_delete_delay_ms = 0;
-  ONCELOG_TRY_ASSIGN(const auto log, store.open_log(name, options));
-  Deleted deleted;
-  ONCELOG_TRY_ASSIGN(deleted.log_start, log->delete_records(before));
-  ONCELOG_TRY_ASSIGN(deleted.segments, log->apply_retention());
-  ONCELOG_TRY(log->close());
-  return deleted;
-}
-
 int run(const DeleteArguments& arguments) {
-  const auto deleted =
-      in_store_of(arguments.directory, [&](Store& store, const TopicPartition& name) {
-        return delete_records(store, name, arguments.before);
-      });
-  if (!deleted.ok()) return fail(deleted.error());
+  arguments.announce();
+  Deleted deleted;
+  const auto delete_records = [&](const EditedLog& edited) -> Status {
+    deleted.previous_log_start = edited.before.log_start;
+    ONCELOG_TRY_ASSIGN(deleted.log_start, edited.log.delete_records(arguments.before));
+    ONCELOG_TRY_ASSIGN(deleted.segments, edited.log.apply_retention());
+    return edited.remove_deleted_files();
+  };
+  const Status status =
+      edit_log({.directory = arguments.directory, .dry_run = arguments.dry_run}, delete_records);
+  if (!status.ok()) return fail(status.error());
   const std::string directory = absolute_path(arguments.directory);
   if (arguments.json) {
-    print_line("{}", to_text(Json::object({{"ok", true},
-                                           {"directory", directory},
-                                           {"logStartOffset", deleted->log_start},
-                                           {"segmentsDeleted", deleted->segments}})));
+    arguments.print_json(Json::object({{"ok", true},
+                                       {"directory", directory},
+                                       {"previousLogStartOffset", deleted.previous_log_start},
+                                       {"logStartOffset", deleted.log_start},
+                                       {"segmentsDeleted", deleted.segments}}));
   } else {
-    print_line("{}: log start offset {}, {} segments deleted", directory, deleted->log_start,
-               deleted->segments);
+    print_line("{}: deleted {} and {}; log start offset {}", directory,
+               offset_range_text(deleted.previous_log_start, deleted.log_start - 1),
+               count_text(deleted.segments, "segment"), deleted.log_start);
   }
   return kExitFine;
 }
@@ -60,16 +54,16 @@ int run(const DeleteArguments& arguments) {
 
 void add_delete_records(Cli& cli) {
   const auto arguments = std::make_shared<DeleteArguments>();
-  cli.add("delete-records",
-          "Delete the records below an offset.\n"
-          "Advances the log start offset and deletes the segments that are entirely below\n"
-          "it. Locks the data directory, so the broker must be stopped.",
-          "oncelog delete-records /var/lib/kafka/data/orders-0 120000")
-      .path("DIR", arguments->directory, "partition directory")
+  Command command =
+      cli.add("delete-records",
+              "Delete the records below an offset.\n"
+              "Advances the log start offset and deletes the segments that are entirely below\n"
+              "it. Locks the data directory, so the broker must be stopped.",
+              "oncelog delete-records /var/lib/kafka/data/orders-0 120000");
+  command.path("DIR", arguments->directory, "partition directory")
       .required_number("OFFSET", arguments->before,
-                       "new log start offset, or -1 for the high watermark", -1)
-      .flag("--json", arguments->json, "print a JSON object")
-      .action([arguments] { return run(*arguments); });
+                       "new log start offset, or -1 for the high watermark", -1);
+  arguments->declare(command).action([arguments] { return run(*arguments); });
 }
 
 }  // namespace oncelog::tools

@@ -1,9 +1,11 @@
 // `oncelog produce`: lines of standard input become records of a partition.
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
-#include <limits>
 #include <memory>
 #include <optional>
+#include <random>
 #include <string>
 #include <utility>
 
@@ -11,11 +13,11 @@
 #include "oncelog/record_batch.h"
 
 #include "tools/commands/commands.h"
+#include "tools/common/interrupt.h"
 #include "tools/common/json.h"
 #include "tools/common/line_reader.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
-#include "tools/partition/partition_writer.h"
+#include "tools/partition/log_edit.h"
 
 namespace oncelog::tools {
 namespace {
@@ -23,7 +25,7 @@ namespace {
 /// What a record may take beside its key and value, with room to spare.
 constexpr std::size_t kRecordOverheadBytes = 64;
 
-struct ProduceArguments {
+struct ProduceArguments : WriteFlags {
   std::string directory;
   std::string key_separator;
   std::string codec;
@@ -33,7 +35,6 @@ struct ProduceArguments {
   bool abort = false;
   std::optional<std::int64_t> producer_id;
   std::int64_t producer_epoch = 0;
-  bool json = false;
 };
 
 /// Who writes: none, or a producer that goes on where the log knows it.
@@ -42,17 +43,15 @@ struct ProducerPosition {
   Sequence next_sequence = kNoSequence;
 };
 
-/// An id above all that the log knows; the lowest free one when there is none above.
-ProducerId unused_producer_id(const std::vector<ProducerInfo>& by_id) {
-  if (by_id.empty()) return 0;
-  if (by_id.back().producer_id < std::numeric_limits<ProducerId>::max()) {
-    return by_id.back().producer_id + 1;
+/// A broker would take the first batch of its own producer with the same id for a duplicate. Kafka
+/// counts ids from 0 and oncelog's coordinator starts below 2^52; JSON is exact up to 2^53.
+ProducerId unused_producer_id(const std::vector<ProducerInfo>& known) {
+  std::random_device random;
+  std::uniform_int_distribution<ProducerId> ids(ProducerId{3} << 51, (ProducerId{1} << 53) - 1);
+  for (;;) {
+    const ProducerId id = ids(random);
+    if (std::ranges::count(known, id, &ProducerInfo::producer_id) == 0) return id;
   }
-  ProducerId free = 0;
-  for (const ProducerInfo& producer : by_id) {
-    if (producer.producer_id == free) ++free;
-  }
-  return free;
 }
 
 Result<ProducerPosition> make_writer(const Log& log, const ProduceArguments& options) {
@@ -72,12 +71,21 @@ Result<ProducerPosition> make_writer(const Log& log, const ProduceArguments& opt
   return writer;
 }
 
+struct Produced {
+  ProducerIdentity producer;
+  std::int64_t records = 0;
+  Offset first_offset = kNoOffset;
+  Offset last_offset = kNoOffset;
+  Offset marker_offset = kNoOffset;
+  bool is_committed = false;
+};
+
 /// Collects lines into batches and appends them one by one.
 class LineAppender {
  public:
   LineAppender(Log& log, const ProduceArguments& options, const ProducerPosition& writer,
                Clock& clock)
-      : log_(log), options_(options), writer_(writer), clock_(clock) {}
+      : log_(log), options_(options), writer_(writer), clock_(clock), produced_{writer.identity} {}
 
   Status run(LineReader& lines) {
     const auto bytes_max = static_cast<std::size_t>(log_.options().message_bytes_max);
@@ -98,34 +106,14 @@ class LineAppender {
     ONCELOG_TRY_ASSIGN(
         const AppendResult result,
         log_.append(make_end_txn_marker(writer_.identity, marker, clock_.wall_ms()), append));
-    marker_offset_ = result.first_offset;
-    ended_by_ = type == ControlType::kAbort ? ", aborted" : ", committed";
+    produced_.marker_offset = result.first_offset;
+    produced_.is_committed = type == ControlType::kCommit;
     return {};
   }
 
-  std::int64_t records() const { return records_; }
-  void print(bool ok) const {
-    if (options_.json) {
-      print_line("{}", to_text(summary(ok)));
-    } else if (records_ > 0) {
-      print_line("{} records at offsets {} to {}{}", records_, first_offset_, last_offset_,
-                 ended_by_);
-    } else if (ok) {
-      print_line("0 records");
-    }
-  }
+  const Produced& produced() const { return produced_; }
 
  private:
-  Json summary(bool ok) const {
-    return Json::object({{"ok", ok},
-                         {"records", records_},
-                         {"firstOffset", first_offset_},
-                         {"lastOffset", last_offset_},
-                         {"producerId", writer_.identity.id},
-                         {"producerEpoch", writer_.identity.epoch},
-                         {"markerOffset", marker_offset_}});
-  }
-
   void add(std::string_view text) {
     if (!builder_) {
       RecordBatchOptions batch;
@@ -159,9 +147,9 @@ class LineAppender {
     if (writer_.next_sequence != kNoSequence)
       writer_.next_sequence =
           static_cast<Sequence>((std::int64_t{writer_.next_sequence} + count) & INT32_MAX);
-    if (first_offset_ == kNoOffset) first_offset_ = appended->first_offset;
-    last_offset_ = appended->last_offset;
-    records_ += count;
+    if (produced_.first_offset == kNoOffset) produced_.first_offset = appended->first_offset;
+    produced_.last_offset = appended->last_offset;
+    produced_.records += count;
     return {};
   }
 
@@ -170,36 +158,48 @@ class LineAppender {
   ProducerPosition writer_;
   Clock& clock_;
   std::optional<RecordBatchBuilder> builder_;
-  std::int64_t records_ = 0;
-  Offset first_offset_ = kNoOffset;
-  Offset last_offset_ = kNoOffset;
-  Offset marker_offset_ = kNoOffset;
-  const char* ended_by_ = "";
+  Produced produced_;
 };
 
-/// Prints what was stored also when it was not all: who tries again has to know.
-Status produce(Store& store, const TopicPartition& name, const ProduceArguments& options,
-               Clock& clock) {
-  LogOptions log_options;
-  if (options.durability == "written") log_options.durability = Durability::kWritten;
-  ONCELOG_TRY_ASSIGN(const auto log, store.open_log(name, log_options));
-  ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(*log, options));
-  LineAppender appender(*log, options, writer, clock);
-  LineReader lines(stdin, static_cast<std::size_t>(log_options.decompressed_bytes_max));
+Status append_lines(const EditedLog& edited, const ProduceArguments& options,
+                    LineAppender& appender) {
+  LineReader lines(STDIN_FILENO,
+                   static_cast<std::size_t>(edited.log.options().decompressed_bytes_max));
   Status status = appender.run(lines);
-  if (options.transaction && appender.records() > 0) {
-    // Half of the input is no transaction; left open it would hold back every reader.
-    const bool abort = options.abort || !status.ok();
+  if (options.transaction && appender.produced().records > 0) {
+    // Ctrl-C also ends the process that writes to the pipe, so the end of input proves nothing.
+    const bool abort = options.abort || !status.ok() || pending_interrupt() != 0;
     const Status ended =
         appender.end_transaction(abort ? ControlType::kAbort : ControlType::kCommit);
     if (status.ok()) status = ended;
   }
-  const Status closed = log->close();
-  if (status.ok()) status = closed;
-  const Status store_closed = store.close();
-  if (status.ok()) status = store_closed;
-  appender.print(status.ok());
-  return status;
+  const Status published = edited.publish_appends();
+  ONCELOG_TRY(status);
+  if (edited.before.high_watermark < edited.before.log_end) {
+    warn_of_lagging_high_watermark(edited.log.offsets(),
+                                   "the records are visible when the broker advances it");
+  }
+  ONCELOG_TRY(published);
+  return {};
+}
+
+void print(const ProduceArguments& options, const Produced& produced, bool ok) {
+  if (options.json) {
+    options.print_json(Json::object({{"ok", ok},
+                                     {"records", produced.records},
+                                     {"firstOffset", produced.first_offset},
+                                     {"lastOffset", produced.last_offset},
+                                     {"producerId", produced.producer.id},
+                                     {"producerEpoch", produced.producer.epoch},
+                                     {"markerOffset", produced.marker_offset}}));
+  } else if (produced.records > 0) {
+    const char* const outcome = produced.is_committed ? ", committed" : ", aborted";
+    print_line("{} at {}{}", count_text(produced.records, "record"),
+               offset_range_text(produced.first_offset, produced.last_offset),
+               produced.marker_offset == kNoOffset ? "" : outcome);
+  } else if (ok) {
+    print_line("0 records");
+  }
 }
 
 int run(const ProduceArguments& options) {
@@ -207,28 +207,45 @@ int run(const ProduceArguments& options) {
     print_error("--abort requires --transaction");
     return kExitTrouble;
   }
-  const auto place = partition_place(options.directory);
-  if (!place.ok()) return fail(place.error());
-  const auto io = system_io();
-  if (!io.ok()) return fail(io.error());
-  const auto store = open_store(place->root);
-  if (!store.ok()) return fail(store.error());
-  const Status produced = produce(**store, place->name, options, (*io)->clock());
-  return produced.ok() ? kExitFine : fail(produced.error());
+  options.announce();
+  defer_interrupts();
+  LogEdit edit{.directory = options.directory,
+               .dry_run = options.dry_run,
+               .previews_first = false,
+               .creates_log = true};
+  if (options.durability == "written") edit.options.durability = Durability::kWritten;
+  std::optional<Produced> produced;
+  int interrupt = 0;
+  const Status status = edit_log(edit, [&](const EditedLog& edited) -> Status {
+    ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(edited.log, options));
+    LineAppender appender(edited.log, options, writer, edited.io.clock());
+    Status appended = append_lines(edited, options, appender);
+    produced = appender.produced();
+    if (!produced->is_committed) interrupt = pending_interrupt();
+    return appended;
+  });
+  // Also after a failure: a retry has to know which records were stored.
+  if (produced) print(options, *produced, status.ok() && interrupt == 0);
+  if (!status.ok()) return fail(status.error());
+  if (interrupt == 0) return kExitFine;
+  std::fflush(stdout);
+  exit_by_signal(interrupt);
 }
 
 }  // namespace
 
 void add_produce(Cli& cli) {
   const auto options = std::make_shared<ProduceArguments>();
-  cli.add("produce",
-          "Append lines from standard input as records.\n"
-          "DIR is <data directory>/<topic>-<partition> and is created if missing. By\n"
-          "default each batch is synced before the next is written. After an error, prints\n"
-          "the offsets that were stored and aborts the transaction, if any. Locks the data\n"
-          "directory, so the broker must be stopped.",
-          "seq 1000 | oncelog produce data/orders-0 --transaction")
-      .path("DIR", options->directory, "partition directory")
+  Command command =
+      cli.add("produce",
+              "Append lines from standard input as records.\n"
+              "DIR is <data directory>/<topic>-<partition> and is created if missing. By\n"
+              "default each batch is synced before the next is written. After an error, prints\n"
+              "the offsets that were stored and aborts the transaction, if any. Locks the data\n"
+              "directory, so the broker must be stopped. Ctrl-C stores the complete lines read\n"
+              "so far and also aborts the transaction.",
+              "seq 1000 | oncelog produce data/orders-0 --transaction");
+  command.path("DIR", options->directory, "partition directory")
       .text("--key-separator", options->key_separator,
             "split each line into key and value at this text")
       .choice("--codec", options->codec, {"none", "gzip", "snappy", "lz4", "zstd"},
@@ -239,10 +256,9 @@ void add_produce(Cli& cli) {
       .flag("--transaction", options->transaction, "write all input in one transaction")
       .flag("--abort", options->abort, "abort the transaction instead of committing it")
       .number("--producer-id", options->producer_id,
-              "producer id (default: none, or an unused one with --transaction)", 0)
-      .number("--producer-epoch", options->producer_epoch, "producer epoch", 0, INT16_MAX)
-      .flag("--json", options->json, "print a JSON summary")
-      .action([options] { return run(*options); });
+              "producer id (default: none, or a random one with --transaction)", 0)
+      .number("--producer-epoch", options->producer_epoch, "producer epoch", 0, INT16_MAX);
+  options->declare(command).action([options] { return run(*options); });
 }
 
 }  // namespace oncelog::tools

@@ -7,20 +7,19 @@
 #include "oncelog/recovery_report.h"
 
 #include "tools/commands/commands.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
-#include "tools/partition/partition_writer.h"
+#include "tools/partition/repair_advice.h"
 #include "tools/partition/report_json.h"
 
 namespace oncelog::tools {
 namespace {
 
-struct RecoverArguments {
+struct RecoverArguments : WriteFlags {
   std::string path;
   std::string on_damage;
   std::string on_holed_tail;
-  bool json = false;
 };
 
 LogOptions log_options(const RecoverArguments& options) {
@@ -31,16 +30,34 @@ LogOptions log_options(const RecoverArguments& options) {
   return out;
 }
 
+/// Truncating corrupt data may have removed the markers of transactions that had ended.
+Result<std::vector<std::string>> steps_after_recovery(const Log& log, FileSystem& files,
+                                                      const std::string& data_dir) {
+  std::vector<TruncatedTxn> open;
+  if (log.recovery_report().verdict == Verdict::kDamage &&
+      log.options().on_damage == OnDamage::kCut) {
+    ONCELOG_TRY_ASSIGN(const LogState state, log.state());
+    open.reserve(state.open_txns.size());
+    for (const OpenTxnInfo& txn : state.open_txns)
+      open.push_back({txn.producer_id, txn.first_offset});
+  }
+  return steps_for_open_transactions(files, data_dir, log.directory(), open);
+}
+
 /// Opens one log and describes it.
-Result<Json> recover_one(Store& store, const std::string& directory,
+Result<Json> recover_one(Store& store, FileSystem& files, const std::string& directory,
                          const RecoverArguments& options) {
   ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
-  ONCELOG_TRY_ASSIGN(const auto log, store.open_log(place.name, log_options(options)));
+  ONCELOG_TRY_ASSIGN(const auto log,
+                     open_for_maintenance(store, files, place, log_options(options)));
+  ONCELOG_TRY_ASSIGN(const auto steps, steps_after_recovery(*log, files, place.root));
   const RecoveryReport& report = log->recovery_report();
   const LogOffsets offsets = log->offsets();
   if (!options.json) {
-    print_line("{}: offsets {} to {}", directory, offsets.log_start, offsets.log_end);
+    print_line("{}: {}", directory, log_range_text(offsets.log_start, offsets.log_end));
     print_lines(to_string(report));
+    for (const std::string& step : steps)
+      print_line("next: {}", step);
   }
   ONCELOG_TRY(log->close());
   return Json::object({{"directory", directory},
@@ -48,15 +65,27 @@ Result<Json> recover_one(Store& store, const std::string& directory,
                        {"logEndOffset", offsets.log_end},
                        {"highWatermark", offsets.high_watermark},
                        {"lastStableOffset", offsets.last_stable},
+                       {"nextSteps", Json::Array(steps.begin(), steps.end())},
                        {"report", report_json(report)}});
 }
 
-int recover_all(Store& store, const std::vector<std::string>& partitions,
-                const RecoverArguments& options) {
+Result<int> recover_all(const RecoverArguments& options) {
+  ONCELOG_TRY_ASSIGN(const auto io, writer_io(options.dry_run));
+  ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io->files(), options.path));
+  for (const std::string& directory : listing.partitions) {
+    ONCELOG_TRY(partition_place(directory));
+    ONCELOG_TRY(check_may_modify(directory));
+  }
+  std::shared_ptr<Store> store;
+  if (!listing.partitions.empty()) {
+    ONCELOG_TRY_ASSIGN(store, open_store({listing.data_dir}, io));
+  } else if (!options.json) {
+    print_line("{}: no partitions", options.path);
+  }
   int code = kExitFine;
   Json::Array logs;
-  for (const std::string& directory : partitions) {
-    auto recovered = recover_one(store, directory, options);
+  for (const std::string& directory : listing.partitions) {
+    auto recovered = recover_one(*store, io->files(), directory, options);
     if (recovered.ok()) {
       logs.push_back(std::move(recovered).value());
       continue;
@@ -66,50 +95,38 @@ int recover_all(Store& store, const std::vector<std::string>& partitions,
                                  {"error", to_string(recovered.error().code)},
                                  {"message", to_string(recovered.error())}}));
   }
+  const Status closed = store ? store->close() : Status{};
+  if (!closed.ok()) code = std::max(code, fail(closed.error()));
   if (options.json)
-    print_line("{}", to_text(Json::object({{"ok", code == kExitFine}, {"logs", std::move(logs)}})));
+    options.print_json(Json::object({{"ok", code == kExitFine}, {"logs", std::move(logs)}}));
   return code;
 }
 
 int run(const RecoverArguments& options) {
-  const auto io = system_io();
-  if (!io.ok()) return fail(io.error());
-  const auto listing = list_partitions((*io)->files(), options.path);
-  if (!listing.ok()) return fail(listing.error());
-  if (listing->partitions.empty()) {
-    print_line("{}", options.json ? R"({"ok":true,"logs":[]})" : options.path + ": no partitions");
-    return kExitFine;
-  }
-  const auto place = partition_place(listing->partitions.front());
-  if (!place.ok()) return fail(place.error());
-  const auto store = open_store(place->root);
-  if (!store.ok()) return fail(store.error());
-  const int code = recover_all(**store, listing->partitions, options);
-  // With one log that did not open the store must not be called clean: it is let go instead.
-  if (code != kExitFine) return code;
-  const Status closed = (*store)->close();
-  return closed.ok() ? kExitFine : fail(closed.error());
+  options.announce();
+  const Result<int> code = recover_all(options);
+  return code.ok() ? *code : fail(code.error());
 }
 
 }  // namespace
 
 void add_recover(Cli& cli) {
   const auto options = std::make_shared<RecoverArguments>();
-  cli.add("recover",
-          "Run crash recovery and close the logs cleanly.\n"
-          "Opens one partition, or every partition of a data directory, prints the recovery\n"
-          "report and updates the data directory's checkpoints. Corrupt data is not\n"
-          "modified unless --on-damage says so. Data covered by oncelog.sidecar is not read\n"
-          "again; use `verify` to check every batch. Locks the data directory, so the\n"
-          "broker must be stopped.",
-          "oncelog recover /var/lib/kafka/data/orders-0")
-      .path("PATH", options->path, "partition directory or data directory")
+  Command command =
+      cli.add("recover",
+              "Run crash recovery and close the logs cleanly.\n"
+              "Opens one partition, or every partition of a data directory, prints the recovery\n"
+              "report and updates the data directory's checkpoints. Corrupt data is not\n"
+              "modified unless --on-damage says so. Data covered by oncelog.sidecar is not read\n"
+              "again; use `verify` to check every batch. Locks the data directory, so the\n"
+              "broker must be stopped.",
+              "oncelog recover /var/lib/kafka/data/orders-0");
+  command.path("PATH", options->path, "partition directory or data directory")
       .choice("--on-damage", options->on_damage, {"fail", "read_only", "cut"},
               "on corrupt durable data: fail, leave it in place, or truncate and keep a copy")
       .choice("--on-holed-tail", options->on_holed_tail, {"cut", "fail"},
-              "on a hole in unacknowledged data: truncate and keep a copy, or fail")
-      .flag("--json", options->json, "print a JSON object")
-      .action([options] { return run(*options); });
+              "on a hole in unacknowledged data: truncate and keep a copy, or fail");
+  options->declare(command).action([options] { return run(*options); });
 }
 
 }  // namespace oncelog::tools

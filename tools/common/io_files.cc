@@ -10,6 +10,9 @@
 #include <filesystem>
 #include <system_error>
 
+#include "tools/common/interrupt.h"
+#include "tools/common/scratch_cleanup.h"
+
 namespace oncelog::tools {
 namespace {
 
@@ -55,14 +58,25 @@ Result<TemporaryDirectory> TemporaryDirectory::make(const std::string& prefix) {
 Result<TemporaryDirectory> TemporaryDirectory::make_in(const std::string& parent,
                                                        const std::string& prefix) {
   std::string name = parent + "/" + prefix + "-XXXXXX";
-  if (::mkdtemp(name.data()) == nullptr)
-    return os_error(ErrorCode::kIo, "cannot create a temporary directory", name, errno);
+  const sigset_t interrupts = interrupt_signal_set();
+  sigset_t previous{};
+  ::pthread_sigmask(SIG_BLOCK, &interrupts, &previous);  // until the directory is registered
+  const int failure = ::mkdtemp(name.data()) == nullptr ? errno : 0;
+  if (failure == 0) register_scratch(name);
+  ::pthread_sigmask(SIG_SETMASK, &previous, nullptr);
+  if (failure != 0)
+    return os_error(ErrorCode::kIo, "cannot create a temporary directory", name, failure);
   return TemporaryDirectory(std::move(name));
 }
 
 TemporaryDirectory::~TemporaryDirectory() {
   std::error_code ignored;
   if (!path_.empty()) std::filesystem::remove_all(path_, ignored);
+  unregister_scratch(path_);
+}
+
+void TemporaryDirectory::keep() {
+  unregister_scratch(std::exchange(path_, {}));
 }
 
 std::string program_beside(std::string_view name) {

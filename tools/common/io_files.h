@@ -16,7 +16,7 @@ Result<std::string> read_text_file(const std::string& path);
 /// Path of a program beside this one; it need not be there.
 std::string program_beside(std::string_view name);
 
-/// A directory that goes with this object, content and all.
+/// A directory that is removed with this object, or on Ctrl-C if its prefix starts with "oncelog-".
 class TemporaryDirectory {
  public:
   /// Under $TMPDIR (/tmp).
@@ -28,8 +28,8 @@ class TemporaryDirectory {
   TemporaryDirectory& operator=(TemporaryDirectory&&) = delete;
   ~TemporaryDirectory();
   const std::string& path() const { return path_; }
-  /// It stays.
-  void keep() { path_.clear(); }
+  /// Cancels the removal.
+  void keep();
 
  private:
   explicit TemporaryDirectory(std::string path) : path_(std::move(path)) {}

@@ -1,7 +1,13 @@
 // Reading standard input line by line.
 #include "tools/common/line_reader.h"
 
+#include <unistd.h>
+
+#include <algorithm>
 #include <cerrno>
+
+#include "tools/common/interrupt.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {
@@ -10,27 +16,37 @@ constexpr const char* kName = "standard input";
 
 }  // namespace
 
+Status LineReader::refill() {
+  constexpr std::size_t kChunkBytes = 16 << 10;
+  buffer_.resize(kChunkBytes);
+  consumed_ = 0;
+  wait_for_input_or_interrupt(fd_);
+  const ssize_t count = pending_interrupt() != 0 ? 0 : ::read(fd_, buffer_.data(), buffer_.size());
+  const int failure = errno;
+  buffer_.resize(static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
+  at_end_ = count == 0;
+  if (count >= 0 || failure == EINTR || failure == EAGAIN) return {};
+  Error error = make_error(ErrorCode::kIo, text("cannot read line {}", lines_));
+  error.sys_errno = failure;
+  return std::move(error).at(kName);
+}
+
 Result<std::optional<std::string_view>> LineReader::next() {
   line_.clear();
   ++lines_;
-  errno = 0;
-  int byte = ::getc_unlocked(in_);
-  const bool any = byte != EOF;
-  for (; byte != EOF && byte != '\n'; byte = ::getc_unlocked(in_)) {
-    if (line_.size() == line_bytes_max_) {
-      return make_error(ErrorCode::kMessageTooLarge, "line " + std::to_string(lines_) +
-                                                         " is longer than " +
-                                                         std::to_string(line_bytes_max_) + " bytes")
+  while (!at_end_) {
+    const std::size_t end = std::min(buffer_.find('\n', consumed_), buffer_.size());
+    if (line_.size() + end - consumed_ > line_bytes_max_) {
+      return make_error(ErrorCode::kMessageTooLarge,
+                        text("line {} is longer than {} bytes", lines_, line_bytes_max_))
           .at(kName);
     }
-    line_ += static_cast<char>(byte);
+    line_.append(buffer_, consumed_, end - consumed_);
+    consumed_ = end + 1;
+    if (end < buffer_.size()) return std::optional<std::string_view>(line_);
+    ONCELOG_TRY(refill());
   }
-  if (std::ferror(in_) != 0) {
-    Error error = make_error(ErrorCode::kIo, "cannot read line " + std::to_string(lines_));
-    error.sys_errno = errno;
-    return std::move(error).at(kName);
-  }
-  if (!any) return std::optional<std::string_view>{};
+  if (line_.empty() || pending_interrupt() != 0) return std::optional<std::string_view>{};
   return std::optional<std::string_view>(line_);
 }
 

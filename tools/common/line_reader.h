@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,17 +13,22 @@ namespace oncelog::tools {
 
 class LineReader {
  public:
-  /// LIFETIME  borrows the stream.
-  LineReader(std::FILE* in, std::size_t line_bytes_max)
-      : in_(in), line_bytes_max_(line_bytes_max) {}
+  /// LIFETIME  borrows the descriptor.
+  LineReader(int fd, std::size_t line_bytes_max) : fd_(fd), line_bytes_max_(line_bytes_max) {}
 
   /// The next line without its end, valid until the next call; nothing after the last one. kIo when
   /// the input cannot be read, which is not its end; kMessageTooLarge for a line beyond the bound.
+  /// After a deferred interrupt, the input ends with the last complete line already read.
   Result<std::optional<std::string_view>> next();
 
  private:
-  std::FILE* in_;
+  Status refill();
+
+  const int fd_;
   const std::size_t line_bytes_max_;
+  std::string buffer_;
+  std::size_t consumed_ = 0;
+  bool at_end_ = false;
   std::string line_;
   std::int64_t lines_ = 0;
 };

@@ -102,7 +102,8 @@ TEST_F(HostileUse, ATransactionFindsAProducerIdBesideTheLargest) {
   const ProgramRun run = run_program("produce " + at("t-0") + " --transaction --json <" + lines);
 
   EXPECT_EQ(run.exit_code, 0) << run.errors;
-  EXPECT_EQ(parsed(run)["producerId"].as_integer(-1), 0);
+  EXPECT_GT(parsed(run)["producerId"].as_integer(-1), 1LL << 52) << "a broker may assign this id";
+  EXPECT_LT(parsed(run)["producerId"].as_integer(-1), 1LL << 53);
 }
 
 // Offsets are copied from file names, and leading zeros once made them octal.

@@ -18,6 +18,7 @@
 #include "tools/torture/disk/file_system.h"
 #include "tools/torture/disk/loop_device.h"
 #include "tools/torture/disk/sandbox.h"
+#include "tools/torture/disk/stop.h"
 #include "tools/torture/full/ballast.h"
 #include "tools/torture/full/board.h"
 #include "tools/torture/full/life.h"
@@ -191,6 +192,7 @@ std::optional<std::string> why_not_here() {
 }
 
 Result<Tally> run_rounds(const Options& options) {
+  disk::stop_on_signals();
   ONCELOG_TRY_ASSIGN(const disk::ScratchDirectory scratch, disk::ScratchDirectory::make());
   ONCELOG_TRY_ASSIGN(const SmallDisk disk, SmallDisk::make(scratch.path()));
   ONCELOG_TRY_ASSIGN(SharedBoard board, SharedBoard::make());
@@ -202,8 +204,10 @@ Result<Tally> run_rounds(const Options& options) {
   };
   Rounds rounds(disk, board);
   for (std::int64_t i = 0; i < options.rounds; ++i) {
-    ONCELOG_TRY_ASSIGN(const bool is_right,
-                       rounds.run(options.seed + static_cast<std::uint64_t>(i)));
+    Tally completed = told(rounds);
+    Result<bool> outcome = rounds.run(options.seed + static_cast<std::uint64_t>(i));
+    if (disk::stop_wanted()) return completed;  // the signal may have disturbed this round
+    ONCELOG_TRY_ASSIGN(const bool is_right, std::move(outcome));
     if (options.progress) options.progress(told(rounds));
     if (!is_right) break;
   }
