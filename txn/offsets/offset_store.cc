@@ -82,6 +82,16 @@ class OffsetStoreCore {
   Result<Prepared> prepare_group(const std::string& name, const GroupMetadata* group);
   bool is_expired(const OffsetTable::Place& place, TimestampMs now_ms) const;
 
+  template <class Choose>
+  Result<std::size_t> remove_everywhere(const Choose& choose) {
+    std::size_t count = 0;
+    for (const std::unique_ptr<OffsetLog>& log : logs_) {
+      ONCELOG_TRY_ASSIGN(const std::size_t removed, log->remove(choose, now_ms()));
+      count += removed;
+    }
+    return count;
+  }
+
  private:
   OffsetLogValue value_of(const GroupOffset& offset, TimestampMs now_ms) const;
 
@@ -153,7 +163,7 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
   const TimestampMs now = now_ms();
   for (const GroupOffset& offset : offsets) {
     ONCELOG_TRY(check_topic_name(offset.partition.topic));
-    if (offset.offset < 0 || offset.partition.partition < 0) {
+    if ((offset.offset < 0 && !how.allow_negative) || offset.partition.partition < 0) {
       return make_error(ErrorCode::kInvalidArgument, "negative offset or partition: offset " +
                                                          std::to_string(offset.offset) + " for " +
                                                          to_string(offset.partition));
@@ -322,25 +332,44 @@ Status OffsetStore::remove(const std::string& group,
   return make_error(ErrorCode::kNotFound, "group \"" + group + "\" has no such offset");
 }
 
+Result<std::size_t> OffsetStore::remove_topic(const std::string& topic) {
+  const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
+    OffsetLog::Keys keys;
+    for (const auto& [group, places] : table.groups()) {
+      for (auto it = places.lower_bound({topic, 0}); it != places.end() && it->first.topic == topic;
+           ++it)
+        keys.emplace_back(group, it->first);
+    }
+    return keys;
+  };
+  return core_->remove_everywhere(choose);
+}
+
 Result<std::size_t> OffsetStore::expire(
     const std::function<bool(const std::string& group)>& in_use) {
+  std::optional<std::string> asked;  // `in_use` is called at most once per group
+  bool is_used = false;
+  return expire_by_topic([&](const std::string& group, const std::string&) {
+    if (in_use && std::exchange(asked, group) != group) is_used = in_use(group);
+    return is_used;
+  });
+}
+
+Result<std::size_t> OffsetStore::expire_by_topic(
+    const std::function<bool(const std::string& group, const std::string& topic)>& in_use) {
   const TimestampMs now_ms = core_->now_ms();
   const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting& is_committing) {
     OffsetLog::Keys keys;
     for (const auto& [group, places] : table.groups()) {
-      if (is_committing(group) || (in_use && in_use(group))) continue;
+      if (is_committing(group)) continue;
       for (const auto& [partition, place] : places) {
+        if (in_use && in_use(group, partition.topic)) continue;
         if (core_->is_expired(place, now_ms)) keys.emplace_back(group, partition);
       }
     }
     return keys;
   };
-  std::size_t count = 0;
-  for (const std::unique_ptr<OffsetLog>& log : core_->logs()) {
-    ONCELOG_TRY_ASSIGN(const std::size_t removed, log->remove(choose, now_ms));
-    count += removed;
-  }
-  return count;
+  return core_->remove_everywhere(choose);
 }
 
 void OffsetStore::store_group(const GroupMetadata& group, std::function<void(Status)> done) {

@@ -46,6 +46,8 @@ struct OffsetCommit {
   /// With a producer id, the offsets take effect when that producer's transaction commits.
   ProducerIdentity producer = {};
   VerificationToken guard = 0;  ///< from `start_verification`
+  /// Accepts negative offsets, as Kafka does. Some clients commit -1 or -2 to reset a group.
+  bool allow_negative = false;
 };
 
 /// Reads reflect the logs up to their high watermarks. Transaction markers in the logs decide
@@ -106,9 +108,15 @@ class OffsetStore {
   /// Errors:
   /// - kNotFound: no offset matches.
   Status remove(const std::string& group, const std::vector<TopicPartition>& partitions = {});
+  /// Durably deletes the offsets of all groups for a topic, including pending ones, and returns
+  /// their number. Commits that have not completed yet may survive.
+  Result<std::size_t> remove_topic(const std::string& topic);
   /// Deletes expired offsets and returns their number. Keeps pending offsets and the groups for
   /// which `in_use` returns true. `in_use` must not call this object.
   Result<std::size_t> expire(const std::function<bool(const std::string& group)>& in_use = {});
+  /// Like `expire`, with a decision for each topic of a group.
+  Result<std::size_t> expire_by_topic(
+      const std::function<bool(const std::string& group, const std::string& topic)>& in_use);
 
   /// Durably stores a group's members and generation.
   /// Errors:
