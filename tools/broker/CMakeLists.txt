@@ -15,6 +15,7 @@ add_library(oncelog_broker STATIC
   arrivals.cc
   batched.cc
   broker.cc
+  broker_settings.cc
   client.cc
   configs.cc
   connection.cc
@@ -40,6 +41,9 @@ add_library(oncelog_broker STATIC
   server.cc
   session.cc
   topic_admin.cc
+  topic_config.cc
+  topic_startup.cc
+  topic_storage.cc
   topics.cc
   transactions.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})

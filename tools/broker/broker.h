@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
+#include "tools/broker/groups/group.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/rejection_log.h"
 #include "tools/broker/topics.h"
@@ -21,6 +23,10 @@ namespace oncelog::tools::broker {
 
 class Groups;
 
+/// Values by Kafka's broker-level names, such as "log.retention.hours".
+using BrokerSettings = std::map<std::string, std::string>;
+
+/// broker_settings.cc has Kafka's names for these.
 struct BrokerOptions {
   std::string data_dir;
   std::string host = "127.0.0.1";  ///< clients are told to connect to this address,
@@ -36,6 +42,20 @@ struct BrokerOptions {
   LogOptions log = {};               ///< defaults of topics
   std::shared_ptr<Io> io = nullptr;  ///< null: the machine's
   Driver driver = Driver::kOwnThread;
+  TopicConfig topic_defaults = {};          ///< set by the operator; applied on top of `log`
+  std::string metadata_dir = {};            ///< of Kafka's metadata log; empty: `data_dir`
+  std::int32_t offsets_partitions = 0;      ///< 0: `internal_partitions`
+  std::int32_t transaction_partitions = 0;  ///< 0: `internal_partitions`
+  bool delete_topics = true;
+  bool compaction = true;
+  std::int64_t compaction_interval_ms = 15'000;
+  std::int64_t retention_interval_ms = 300'000;
+  std::int32_t producer_expiry_interval_ms = 600'000;
+  std::int32_t offset_metadata_bytes_max = 4096;
+  std::int32_t offset_retention_minutes = 7 * 24 * 60;
+  std::int64_t offset_expiry_interval_ms = 600'000;
+  GroupOptions group = {};
+  CoordinatorOptions coordinator = {};  ///< the partition counts are taken from the topics
 };
 
 /// Everything that handlers work on. THREADS  the loop's, but for `open` and `close`, which block.
@@ -70,7 +90,7 @@ class Broker {
   const BrokerOptions options_;
   std::string cluster_id_;
   std::shared_ptr<Store> store_;
-  std::shared_ptr<Topics> topics_;
+  std::unique_ptr<Topics> topics_;
   std::shared_ptr<OffsetStore> offsets_;
   std::unique_ptr<Groups> groups_;
   std::shared_ptr<TransactionCoordinator> coordinator_;

@@ -1,133 +1,101 @@
 // DescribeConfigs, AlterConfigs, IncrementalAlterConfigs.
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "tools/broker/broker.h"
+#include "tools/broker/broker_settings.h"
 #include "tools/broker/handlers.h"
+#include "tools/broker/refusal.h"
 #include "tools/broker/repeated.h"
-#include "tools/broker/topic_defaults.h"
+#include "tools/broker/topic_config.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
 
-using Described = DescribeConfigsResponse::Config;
+using ConfigOperation = ChangeConfigsRequest::Operation;
 
-Described describe_value(std::string_view name, std::string value, ConfigSource source) {
-  Described out;
-  out.name = name;
-  out.value = std::move(value);
-  out.is_default = source == ConfigSource::kDefault;
-  out.source = static_cast<std::int8_t>(source);
-  out.synonyms.push_back({out.name, out.value, out.source});
-  return out;
-}
-
-std::vector<Described> describe_topic(const TopicConfig& config) {
-  std::vector<Described> out;
-  out.reserve(kTopicDefaults.size());
-  for (const TopicDefault& known : kTopicDefaults) {
-    const auto set = config.find(std::string(known.name));
-    out.push_back(set == config.end()
-                      ? describe_value(known.name, std::string(known.value), ConfigSource::kDefault)
-                      : describe_value(known.name, set->second, ConfigSource::kTopic));
-    out.back().type = static_cast<std::int8_t>(known.type);
-  }
-  return out;
-}
-
-std::vector<Described> describe_broker(const BrokerOptions& options) {
-  const std::array values{
-      std::pair("auto.create.topics.enable", text("{}", options.auto_create)),
-      std::pair("broker.id", text("{}", options.node_id)),
-      std::pair("log.dirs", options.data_dir),
-      std::pair("num.partitions", text("{}", options.partitions)),
-  };
-  std::vector<Described> out;
-  out.reserve(values.size());
-  for (const auto& [name, value] : values) {
-    out.push_back(describe_value(name, value, ConfigSource::kBroker));
-    out.back().read_only = true;
-  }
-  return out;
-}
+constexpr auto kResourceKey = [](const auto& resource) {
+  return std::pair(resource.type, resource.name);
+};
 
 DescribeConfigsResponse::Result describe_resource(
-    const Broker& broker, const Topics& topics, const DescribeConfigsRequest::Resource& resource) {
+    Broker& broker, const DescribeConfigsRequest::Resource& resource) {
   DescribeConfigsResponse::Result out;
   out.type = resource.type;
   out.name = resource.name;
-  if (resource.type == static_cast<std::int8_t>(ResourceType::kTopic)) {
-    const Topic* const topic = topics.find(resource.name);
-    if (topic == nullptr) {
-      out.error = KafkaError::kUnknownTopicOrPartition;
+  const auto type = static_cast<ResourceType>(resource.type);
+  if (type == ResourceType::kTopic) {
+    if (const Topic* const topic = broker.topics().find(resource.name)) {
+      out.configs = describe_topic_config(broker.options(), topic->config);
     } else {
-      out.configs = describe_topic(topic->config);
+      out.error = check_name(resource.name).ok() ? KafkaError::kUnknownTopicOrPartition
+                                                 : KafkaError::kInvalidTopic;
     }
-  } else if (resource.type == static_cast<std::int8_t>(ResourceType::kBroker)) {
-    out.configs = describe_broker(broker.options());
-  } else {
-    out.error = KafkaError::kInvalidRequest;
-    out.message = text("unsupported resource type {}", int{resource.type});
+  } else if (type != ResourceType::kBroker) {
+    report(out,
+           {KafkaError::kInvalidRequest, text("unsupported resource type {}", int{resource.type})});
+  } else if (resource.name == std::to_string(broker.options().node_id)) {
+    out.configs = describe_broker_config(broker.options());
+  } else if (!resource.name.empty()) {  // the empty name means dynamic defaults, and there are none
+    report(out, {KafkaError::kInvalidRequest,
+                 text("expected broker id {}, got {}", broker.options().node_id, resource.name)});
   }
-  if (resource.keys) {
-    std::erase_if(out.configs, [&](const Described& config) {
-      return std::find(resource.keys->begin(), resource.keys->end(), config.name) ==
-             resource.keys->end();
+  if (resource.keys && !resource.keys->empty()) {
+    std::erase_if(out.configs, [&](const auto& config) {
+      return std::ranges::count(*resource.keys, config.name) == 0;
     });
   }
   return out;
 }
 
-/// Adds `words` to a list, or takes them out of it.
-std::string change_list(std::string_view list, std::string_view words, bool add) {
-  const auto split = [](std::string_view rest) {
-    std::vector<std::string> out;
-    while (!rest.empty()) {
-      out.emplace_back(rest.substr(0, rest.find(',')));
-      rest.remove_prefix(std::min(rest.size(), out.back().size() + 1));
-    }
-    return out;
-  };
-  std::vector<std::string> now = split(list);
-  for (const std::string& word : split(words)) {
-    std::erase(now, word);
-    if (add) now.push_back(word);
+Status change_value(TopicConfig& config, const ChangeConfigsRequest::Change& change,
+                    const TopicConfig& defaults) {
+  const std::string& name = change.name;
+  const auto operation = static_cast<ConfigOperation>(change.operation);
+  if (operation == ConfigOperation::kSet) config[name] = change.value.value_or("");
+  if (operation == ConfigOperation::kDelete) config.erase(name);
+  if (operation == ConfigOperation::kSet || operation == ConfigOperation::kDelete) return {};
+  const Setting* const setting = find_topic_setting(name);
+  if (setting == nullptr || setting->type != ConfigType::kList) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("cannot append to or subtract from {}: it is not a list", name));
   }
-  std::string joined;
-  for (const std::string& word : now)
-    joined += (joined.empty() ? "" : ",") + word;
-  return joined;
-}
-
-TopicConfig change_values(TopicConfig config,
-                          const std::vector<ChangeConfigsRequest::Change>& changes) {
-  using Operation = ChangeConfigsRequest::Operation;
-  for (const ChangeConfigsRequest::Change& change : changes) {
-    const std::string value = change.value.value_or("");
-    const auto operation = static_cast<Operation>(change.operation);
-    if (operation == Operation::kSet) {
-      config[change.name] = value;
-    } else if (operation == Operation::kDelete) {
-      config.erase(change.name);
-    } else {
-      const std::string now = config.contains(change.name)
-                                  ? config[change.name]
-                                  : std::string(default_of(change.name).value_or(""));
-      config[change.name] = change_list(now, value, operation == Operation::kAppend);
+  if (defaults.contains(name)) config.emplace(name, defaults.at(name));
+  config.emplace(name, setting->default_value.value_or(""));
+  std::vector<std::string> elements = split_list(config.at(name));
+  for (const std::string& element : split_list(change.value.value_or(""))) {
+    if (operation == ConfigOperation::kSubtract) {
+      std::erase(elements, element);
+    } else if (!element.empty()) {
+      elements.push_back(element);
     }
   }
-  return config;
+  config[name] = join_list(elements);
+  return {};
 }
 
-/// Applies `change_of(resource)` to each topic, then answers.
-template <class Request, class ChangeOf>
-void alter(Broker& broker, const Request& request, const Reply<AlterConfigsResponse>& reply,
-           const ChangeOf& change_of) {
+Refusal check_resource(const ChangeConfigsRequest::Resource& resource) {
+  if (!repeated_keys(resource.changes, [](const auto& change) { return change.name; }).empty())
+    return {KafkaError::kInvalidRequest, "duplicate config name"};
+  for (const ChangeConfigsRequest::Change& change : resource.changes) {
+    const auto operation = static_cast<ConfigOperation>(change.operation);
+    if (operation < ConfigOperation::kSet || operation > ConfigOperation::kSubtract)
+      return {KafkaError::kInvalidRequest, text("unknown operation {}", int{change.operation})};
+    if (!change.value && operation != ConfigOperation::kDelete)
+      return {KafkaError::kInvalidRequest, text("null value for {}", change.name)};
+  }
+  if (static_cast<ResourceType>(resource.type) != ResourceType::kTopic || resource.name.empty())
+    return {KafkaError::kInvalidRequest, "only the configuration of a topic can be altered"};
+  return refusal_of(check_name(resource.name), KafkaError::kInvalidTopic);
+}
+
+/// With `replace`, overrides that the request does not set are deleted.
+void alter_resources(Broker& broker, const ChangeConfigsRequest& request, bool replace,
+                     const Reply<AlterConfigsResponse>& reply) {
   struct Pending {
     AlterConfigsResponse response;
     std::size_t left = 1;
@@ -136,28 +104,32 @@ void alter(Broker& broker, const Request& request, const Reply<AlterConfigsRespo
   const auto finish_one = [pending, reply] {
     if (--pending->left == 0) reply(std::move(pending->response));
   };
+  const auto repeated = repeated_keys(request.resources, kResourceKey);
   pending->response.results.reserve(request.resources.size());
-  for (const auto& resource : request.resources) {
+  for (const ChangeConfigsRequest::Resource& resource : request.resources) {
     AlterConfigsResponse::Result& result = pending->response.results.emplace_back();
     result.type = resource.type;
     result.name = resource.name;
-    if (resource.type != static_cast<std::int8_t>(ResourceType::kTopic)) {
-      result.error = KafkaError::kInvalidRequest;
-      result.message = "only topic configurations can be altered";
-      continue;
-    }
-    const auto tell = [&result, finish_one](const Status& status) {
-      const bool is_invalid = !status.ok() && status.error().code == ErrorCode::kInvalidArgument;
-      result.error = is_invalid ? KafkaError::kInvalidConfig : error_of(status);
-      if (!status.ok()) result.message = to_string(status.error());
+    report(result, repeated.contains(kResourceKey(resource))
+                       ? Refusal{KafkaError::kInvalidRequest, "duplicate resource"}
+                       : check_resource(resource));
+    if (result.error != KafkaError::kNone) continue;
+    const auto respond = [&result, finish_one](const Status& status) {
+      report(result, refusal_of(status, KafkaError::kInvalidConfig));
       finish_one();
     };
+    const auto change = [&broker, replace,
+                         changes = resource.changes](TopicConfig config) -> Result<TopicConfig> {
+      if (replace) config.clear();
+      for (const ChangeConfigsRequest::Change& one : changes)
+        ONCELOG_TRY(change_value(config, one, broker.options().topic_defaults));
+      return config;
+    };
     ++pending->left;
-    const Topics::ConfigChange change = change_of(resource);
     if (request.validate_only) {
-      tell(broker.topics().check_config(resource.name, change));
+      respond(broker.topics().check_config(resource.name, change).status());
     } else {
-      broker.topics().configure(resource.name, change, tell);
+      broker.topics().configure(resource.name, change, respond);
     }
   }
   finish_one();
@@ -165,19 +137,17 @@ void alter(Broker& broker, const Request& request, const Reply<AlterConfigsRespo
 
 }  // namespace
 
-// NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
+// NOLINTBEGIN(performance-unnecessary-value-param): the API table passes requests by value.
 
 void describe_configs(Broker& broker, const RequestContext&, DescribeConfigsRequest request,
                       Reply<DescribeConfigsResponse> reply) {
-  drop_repeated(request.resources, [](const DescribeConfigsRequest::Resource& resource) {
-    return std::pair(resource.type, resource.name);
-  });
+  drop_repeated(request.resources, kResourceKey);
   DescribeConfigsResponse response;
   response.results.reserve(request.resources.size());
   for (const DescribeConfigsRequest::Resource& resource : request.resources) {
-    response.results.push_back(describe_resource(broker, broker.topics(), resource));
+    response.results.push_back(describe_resource(broker, resource));
     if (request.synonyms) continue;
-    for (Described& config : response.results.back().configs)
+    for (DescribeConfigsResponse::Config& config : response.results.back().configs)
       config.synonyms.clear();
   }
   reply(std::move(response));
@@ -185,21 +155,21 @@ void describe_configs(Broker& broker, const RequestContext&, DescribeConfigsRequ
 
 void alter_configs(Broker& broker, const RequestContext&, AlterConfigsRequest request,
                    Reply<AlterConfigsResponse> reply) {
-  alter(broker, request, reply, [](const AlterConfigsRequest::Resource& resource) {
-    TopicConfig config;
-    for (const NamedValue& one : resource.configs)
-      config[one.name] = one.value.value_or("");
-    return [config](const TopicConfig&) { return config; };
-  });
+  ChangeConfigsRequest sets{{}, request.validate_only};
+  for (AlterConfigsRequest::Resource& resource : request.resources) {
+    sets.resources.push_back({resource.type, std::move(resource.name), {}});
+    for (NamedValue& one : resource.configs) {
+      sets.resources.back().changes.push_back({std::move(one.name),
+                                               static_cast<std::int8_t>(ConfigOperation::kSet),
+                                               std::move(one.value)});
+    }
+  }
+  alter_resources(broker, sets, true, reply);
 }
 
 void change_configs(Broker& broker, const RequestContext&, ChangeConfigsRequest request,
                     Reply<AlterConfigsResponse> reply) {
-  alter(broker, request, reply, [](const ChangeConfigsRequest::Resource& resource) {
-    return [changes = resource.changes](TopicConfig now) {
-      return change_values(std::move(now), changes);
-    };
-  });
+  alter_resources(broker, request, false, reply);
 }
 
 // NOLINTEND(performance-unnecessary-value-param)

@@ -19,4 +19,15 @@ void drop_repeated(std::vector<T>& asked) {
   drop_repeated(asked, [](const T& one) { return one; });
 }
 
+/// The keys that occur more than once.
+template <class T, class KeyOf>
+auto repeated_keys(const std::vector<T>& asked, const KeyOf& key_of) {
+  std::set<std::decay_t<decltype(key_of(asked.front()))>> seen;
+  decltype(seen) repeated;
+  for (const T& one : asked) {
+    if (!seen.insert(key_of(one)).second) repeated.insert(key_of(one));
+  }
+  return repeated;
+}
+
 }  // namespace oncelog::tools::broker

@@ -1,161 +1,245 @@
-// CreateTopics, DeleteTopics, CreatePartitions: one after another, then one answer.
+// CreateTopics, DeleteTopics and CreatePartitions. Checks are made in Kafka's order, which decides
+// the error of a request that breaks several rules.
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "tools/broker/broker.h"
+#include "tools/broker/broker_settings.h"
 #include "tools/broker/handlers.h"
+#include "tools/broker/refusal.h"
+#include "tools/broker/repeated.h"
+#include "tools/common/text.h"
+#include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 namespace {
 
-/// Calls `each(i, done)` for 0 to `count` - 1, the next one after `done` was called, then `end`.
+using Continue = std::function<void()>;
+
+/// Calls `each(i, next)` for `i` from `from` to `count` - 1, each after the previous one has
+/// called `next`, and then `end`.
 void one_by_one(Loop& loop, std::size_t count,
-                std::function<void(std::size_t, std::function<void()>)> each,
-                std::function<void()> end, std::size_t from = 0) {
+                const std::function<void(std::size_t, const Continue&)>& each, const Continue& end,
+                std::size_t from = 0) {
   if (from == count) return end();
-  // Posted, not called: an answer at once would go one level deeper each time.
+  // Posted, so that immediate responses do not recurse.
   each(from,
        [=, &loop] { loop.post([=, &loop] { one_by_one(loop, count, each, end, from + 1); }); });
 }
 
-/// What is wrong with a request is told with a message.
-template <class Answered>
-void refuse(Answered& answered, KafkaError error, std::string why) {
-  answered.error = error;
-  answered.message = std::move(why);
+/// Refuses names that occur twice, and calls `handle` for the other topics of the request.
+template <class Request, class Response, class Handle>
+void for_each_topic(Broker& broker, Request request, const Reply<Response>& reply, Handle handle) {
+  const auto name_of = [](const auto& topic) { return topic.name; };
+  const std::set<std::string> repeated = repeated_keys(request.topics, name_of);
+  drop_repeated(request.topics, name_of);
+  const auto asked = std::make_shared<const Request>(std::move(request));
+  const auto response = std::make_shared<Response>();
+  for (const auto& topic : asked->topics) {
+    auto& result = response->topics.emplace_back();
+    result.name = topic.name;
+    if (repeated.contains(topic.name))
+      report(result, {KafkaError::kInvalidRequest, "duplicate topic name"});
+  }
+  const auto each = [&broker, asked, response, handle](std::size_t i, const Continue& next) {
+    if (response->topics[i].error != KafkaError::kNone) return next();
+    handle(broker, asked->topics[i], asked->validate_only, response->topics[i], next);
+  };
+  one_by_one(broker.loop(), asked->topics.size(), each,
+             [response, reply] { reply(std::move(*response)); });
 }
 
-template <class Answered>
-void tell(Answered& answered, const Status& status, KafkaError invalid) {
-  if (status.ok()) return;
-  const bool is_invalid = status.error().code == ErrorCode::kInvalidArgument;
-  refuse(answered, is_invalid ? invalid : error_of(status), to_string(status.error()));
+Refusal invalid_assignment(const BrokerOptions& options) {
+  return {KafkaError::kInvalidReplicaAssignment,
+          text("each new partition must be assigned once, and only to broker {}", options.node_id)};
 }
 
-/// How many partitions a topic is to have; 0 when the request contradicts itself.
-std::int32_t partitions_of(const CreateTopicsRequest::Topic& topic, const BrokerOptions& options,
-                           CreateTopicsResponse::Topic& answered) {
-  const auto assigned = static_cast<std::int32_t>(topic.assignments.size());
-  if (assigned > 0) {
-    std::vector<bool> seen(topic.assignments.size());
-    for (const CreateTopicsRequest::Assignment& one : topic.assignments) {
-      const bool fits = one.partition >= 0 && one.partition < assigned &&
-                        !seen[static_cast<std::size_t>(one.partition)] &&
-                        one.brokers == std::vector{options.node_id};
-      if (!fits) {
-        refuse(answered, KafkaError::kInvalidReplicaAssignment,
-               "each partition must be assigned once, and only to broker " +
-                   std::to_string(options.node_id));
-        return 0;
-      }
-      seen[static_cast<std::size_t>(one.partition)] = true;
-    }
-    if (topic.partitions == -1 && topic.replicas == -1) return assigned;
-    refuse(answered, KafkaError::kInvalidRequest,
-           "replica assignments cannot be combined with a partition count or replication factor");
-    return 0;
+Refusal check_assignments(const CreateTopicsRequest::Topic& topic, const BrokerOptions& options) {
+  if (topic.partitions != -1 || topic.replicas != -1) {
+    return {KafkaError::kInvalidRequest,
+            "replica assignments cannot be combined with a partition count or replication factor"};
   }
-  if (topic.replicas != -1 && topic.replicas != 1) {
-    refuse(answered, KafkaError::kInvalidReplicationFactor,
-           "replication factor must be 1, got " + std::to_string(topic.replicas));
-    return 0;
+  std::set<std::int32_t> seen;
+  for (const CreateTopicsRequest::Assignment& one : topic.assignments) {
+    const bool in_range = one.partition >= 0 && one.partition < std::ssize(topic.assignments);
+    if (!in_range || !seen.insert(one.partition).second ||
+        one.brokers != std::vector{options.node_id})
+      return invalid_assignment(options);
   }
-  if (topic.partitions == -1) return options.partitions;
-  if (topic.partitions >= 1 && topic.partitions <= options.partitions_max) return topic.partitions;
-  refuse(answered, KafkaError::kInvalidPartitions,
-         "partition count must be in 1.." + std::to_string(options.partitions_max) + ", got " +
-             std::to_string(topic.partitions));
-  return 0;
+  return {};
+}
+
+Refusal check_counts(const CreateTopicsRequest::Topic& topic) {
+  const bool is_factor = topic.replicas == -1 || topic.replicas >= 1;
+  if (is_factor && topic.partitions != -1 && topic.partitions < 1) {
+    return {KafkaError::kInvalidPartitions,
+            text("partition count must be positive, got {}", topic.partitions)};
+  }
+  if (is_factor && topic.replicas <= 1) return {};
+  return {KafkaError::kInvalidReplicationFactor,
+          text("replication factor must be 1, got {}", topic.replicas)};
+}
+
+Refusal check_creation(Broker& broker, const CreateTopicsRequest::Topic& topic,
+                       const TopicEntry& entry) {
+  const Topics& topics = broker.topics();
+  const BrokerOptions& options = broker.options();
+  Status name = topics.check_new(topic.name, {1});
+  if (name.ok()) name = topics.check_conflicts(topic.name);
+  if (!name.ok())
+    return refusal_of(name, topic.name == kMetadataTopic ? KafkaError::kInvalidRequest
+                                                         : KafkaError::kInvalidTopic);
+  for (const NamedValue& config : topic.configs) {
+    if (!config.value) return {KafkaError::kInvalidConfig, text("null value for {}", config.name)};
+  }
+  if (const Status valid = topics.check_new(topic.name, {1, entry.config}); !valid.ok())
+    return refusal_of(valid, KafkaError::kInvalidConfig);
+  Refusal layout =
+      topic.assignments.empty() ? check_counts(topic) : check_assignments(topic, options);
+  if (layout.error != KafkaError::kNone) return layout;
+  const Status size = topics.check_new(topic.name, {entry.partitions});
+  return refusal_of(size.ok() ? topics.check_room(entry.partitions) : size,
+                    KafkaError::kPolicyViolation);
 }
 
 void create_one(Broker& broker, const CreateTopicsRequest::Topic& topic, bool validate_only,
-                CreateTopicsResponse::Topic& answered, std::function<void()> done) {
-  const std::int32_t partitions = partitions_of(topic, broker.options(), answered);
-  if (partitions == 0) return done();
-  TopicEntry entry{partitions, {}, false};
-  if (!broker.topics().check_new(topic.name, {1, {}, false}).ok() &&
-      !broker.topics().find(topic.name)) {
-    refuse(answered, KafkaError::kInvalidTopic,
-           "invalid topic name: use 1 to 249 characters from [a-zA-Z0-9._-]");
-    return done();
-  }
+                CreateTopicsResponse::Topic& result, const Continue& next) {
+  TopicEntry entry{topic.partitions == -1 ? broker.options().partitions : topic.partitions};
+  if (!topic.assignments.empty())
+    entry.partitions = static_cast<std::int32_t>(topic.assignments.size());
   for (const NamedValue& config : topic.configs)
     entry.config[config.name] = config.value.value_or("");
-  if (validate_only) {
-    tell(answered, broker.topics().check_new(topic.name, entry), KafkaError::kInvalidConfig);
-    return done();
+  report(result, check_creation(broker, topic, entry));
+  if (result.error != KafkaError::kNone) return next();
+  const auto respond = [&broker, &result, entry, next](const Status& created) {
+    report(result, refusal_of(created, KafkaError::kInvalidTopic));
+    if (!created.ok()) return next();
+    if (const Topic* const found = broker.topics().find(result.name)) result.id = found->id;
+    result.partitions = entry.partitions;
+    result.replicas = 1;
+    for (const auto& config : describe_topic_config(broker.options(), entry.config))
+      result.configs.push_back({config.name, config.value, false, config.source});
+    next();
+  };
+  if (validate_only) return respond({});
+  broker.topics().create(topic.name, entry, respond);
+}
+
+void extend_one(Broker& broker, const CreatePartitionsRequest::Topic& topic, bool validate_only,
+                CreatePartitionsResponse::Topic& result, const Continue& next) {
+  Topics& topics = broker.topics();
+  const auto respond = [&result, next](const Status& status) {
+    report(result, refusal_of(status, KafkaError::kInvalidPartitions));
+    next();
+  };
+  if (const Status valid = topics.check_extension(topic.name, topic.partitions); !valid.ok())
+    return respond(valid);
+  const std::size_t added =
+      static_cast<std::size_t>(topic.partitions) - topics.all().at(topic.name).partitions.size();
+  if (topic.assignments &&
+      *topic.assignments != std::vector(added, std::vector{broker.options().node_id})) {
+    report(result, invalid_assignment(broker.options()));
+    return next();
   }
-  broker.topics().create(topic.name, entry, [&answered, done](const Status& status) {
-    tell(answered, status, KafkaError::kInvalidConfig);
-    done();
-  });
+  if (validate_only) return respond({});
+  topics.extend(topic.name, topic.partitions, respond);
+}
+
+/// The name and id of a topic to delete, or the reason why it cannot be identified.
+DeleteTopicsResponse::Topic resolve_target(const Topics& topics, const TopicReference& target,
+                                           bool is_repeated) {
+  DeleteTopicsResponse::Topic result{.name = target.name.value_or(""), .id = target.id};
+  if (is_repeated || target.name.has_value() == (target.id != kNoTopicId)) {
+    report(result, {KafkaError::kInvalidRequest, "specify each topic once, by either name or id"});
+  } else if (const Topic* const topic = topics.find(result.name)) {
+    result.id = topic->id;
+  } else if (const std::string* const name = topics.name_of(target.id)) {
+    result.name = *name;
+  } else {
+    report(result,
+           {target.name ? KafkaError::kUnknownTopicOrPartition : KafkaError::kUnknownTopicId,
+            "the topic does not exist"});
+  }
+  return result;
+}
+
+std::vector<DeleteTopicsResponse::Topic> resolve_targets(const Topics& topics,
+                                                         std::vector<TopicReference> targets) {
+  const auto key_of = [](const TopicReference& target) {
+    return std::pair(target.name, target.id);
+  };
+  const auto repeated = repeated_keys(targets, key_of);
+  drop_repeated(targets, key_of);
+  std::vector<DeleteTopicsResponse::Topic> results;
+  std::map<TopicId, std::size_t> positions;
+  for (const TopicReference& target : targets) {
+    DeleteTopicsResponse::Topic result =
+        resolve_target(topics, target, repeated.contains(key_of(target)));
+    if (result.error == KafkaError::kNone && !positions.emplace(result.id, results.size()).second) {
+      report(results[positions[result.id]],
+             {KafkaError::kInvalidRequest, "the topic is specified by both name and id"});
+    } else {
+      results.push_back(std::move(result));
+    }
+  }
+  return results;
 }
 
 }  // namespace
 
-// NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
+// NOLINTBEGIN(performance-unnecessary-value-param): the API table passes requests by value.
 
 void create_topics(Broker& broker, const RequestContext&, CreateTopicsRequest request,
                    Reply<CreateTopicsResponse> reply) {
-  const auto asked = std::make_shared<const CreateTopicsRequest>(std::move(request));
-  const auto response = std::make_shared<CreateTopicsResponse>();
-  response->topics.reserve(asked->topics.size());
-  for (const CreateTopicsRequest::Topic& topic : asked->topics)
-    response->topics.push_back({topic.name, KafkaError::kNone, {}});
-  one_by_one(
-      broker.loop(), asked->topics.size(),
-      [&broker, asked, response](std::size_t i, std::function<void()> done) {
-        create_one(broker, asked->topics[i], asked->validate_only, response->topics[i],
-                   std::move(done));
-      },
-      [response, reply] { reply(std::move(*response)); });
-}
-
-void delete_topics(Broker& broker, const RequestContext&, DeleteTopicsRequest request,
-                   Reply<DeleteTopicsResponse> reply) {
-  const auto response = std::make_shared<DeleteTopicsResponse>();
-  response->topics.reserve(request.topics.size());
-  for (const std::string& name : request.topics)
-    response->topics.push_back({name, KafkaError::kNone});
-  one_by_one(
-      broker.loop(), response->topics.size(),
-      [&broker, response](std::size_t i, std::function<void()> done) {
-        DeleteTopicsResponse::Topic& topic = response->topics[i];
-        broker.topics().remove(topic.name, [&topic, done](const Status& status) {
-          const bool is_internal =
-              !status.ok() && status.error().code == ErrorCode::kInvalidArgument;
-          topic.error = is_internal ? KafkaError::kInvalidTopic : error_of(status);
-          done();
-        });
-      },
-      [response, reply] { reply(std::move(*response)); });
+  // Kafka's bound on the work of one request also bounds the configurations in the response.
+  const BrokerOptions& options = broker.options();
+  std::int64_t partitions = 0;
+  for (const CreateTopicsRequest::Topic& topic : request.topics)
+    partitions += std::max<std::int64_t>({1, topic.partitions, std::ssize(topic.assignments)});
+  if (partitions <= options.partitions_max)
+    return for_each_topic(broker, std::move(request), reply, create_one);
+  const Refusal excess{KafkaError::kPolicyViolation,
+                       text("a request can create at most {} partitions, got {}",
+                            options.partitions_max, partitions)};
+  for_each_topic(broker, std::move(request), reply,
+                 [excess](Broker&, const auto&, bool, auto& result, const Continue& next) {
+                   report(result, excess);
+                   next();
+                 });
 }
 
 void create_partitions(Broker& broker, const RequestContext&, CreatePartitionsRequest request,
                        Reply<CreatePartitionsResponse> reply) {
-  const auto asked = std::make_shared<const CreatePartitionsRequest>(std::move(request));
-  const auto response = std::make_shared<CreatePartitionsResponse>();
-  response->topics.reserve(asked->topics.size());
-  for (const CreatePartitionsRequest::Topic& topic : asked->topics)
-    response->topics.push_back({topic.name, KafkaError::kNone, {}});
-  one_by_one(
-      broker.loop(), asked->topics.size(),
-      [&broker, asked, response](std::size_t i, std::function<void()> done) {
-        const CreatePartitionsRequest::Topic& topic = asked->topics[i];
-        CreatePartitionsResponse::Topic& answered = response->topics[i];
-        const auto tell_outcome = [&answered, done](const Status& status) {
-          tell(answered, status, KafkaError::kInvalidPartitions);
-          done();
-        };
-        if (asked->validate_only) {
-          return tell_outcome(broker.topics().check_extension(topic.name, topic.partitions));
-        }
-        broker.topics().extend(topic.name, topic.partitions, tell_outcome);
-      },
-      [response, reply] { reply(std::move(*response)); });
+  for_each_topic(broker, std::move(request), reply, extend_one);
+}
+
+void delete_topics(Broker& broker, const RequestContext& context, DeleteTopicsRequest request,
+                   Reply<DeleteTopicsResponse> reply) {
+  for (std::string& name : request.topics)
+    request.targets.push_back({std::move(name)});
+  const auto response = std::make_shared<DeleteTopicsResponse>();
+  response->topics = resolve_targets(broker.topics(), std::move(request.targets));
+  const KafkaError disabled =
+      context.version < 3 ? KafkaError::kInvalidRequest : KafkaError::kTopicDeletionDisabled;
+  const auto each = [&broker, response, disabled](std::size_t i, const Continue& next) {
+    DeleteTopicsResponse::Topic& result = response->topics[i];
+    if (!broker.options().delete_topics) report(result, {disabled, "delete.topic.enable is false"});
+    if (result.error == KafkaError::kNone && broker.topics().name_of(result.id) == nullptr)
+      report(result, {KafkaError::kUnknownTopicOrPartition, "the topic was deleted concurrently"});
+    if (result.error != KafkaError::kNone) return next();
+    broker.topics().remove(result.name, [&result, next](const Status& status) {
+      report(result, refusal_of(status, KafkaError::kInvalidTopic));
+      next();
+    });
+  };
+  one_by_one(broker.loop(), response->topics.size(), each,
+             [response, reply] { reply(std::move(*response)); });
 }
 
 // NOLINTEND(performance-unnecessary-value-param)

@@ -1,23 +1,18 @@
-// Topics: what there is, and its life. A partition is a log of the store.
-//
-// What the file `oncelog.topics` says is written before a topic's first log is made and after its
-// last one is gone, so the next start finishes what a crash has cut short. Logs without an entry,
-// as a Kafka broker leaves them, are adopted with retention.ms=-1 because their configuration is
-// unknown.
+// The topics that the broker serves. A partition is a log of the store.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "oncelog/log_options.h"
+#include "oncelog/offset_store.h"
 #include "oncelog/result.h"
 #include "oncelog/store.h"
 #include "oncelog/types.h"
@@ -25,6 +20,7 @@
 #include "tools/broker/arrivals.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/protocol/errors.h"
+#include "tools/broker/topic_storage.h"
 #include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
@@ -41,6 +37,9 @@ struct Topic {
   TopicConfig config;                                  ///< what was set for it
   std::vector<std::shared_ptr<Partition>> partitions;  ///< by number
   TopicId id = {};
+  /// An offset commit holds a copy until it is stored, so that the topic's deletion can wait for
+  /// it.
+  std::shared_ptr<const void> commit_pin = std::make_shared<char>();
 };
 
 /// What a client is told that takes `epoch` for that of the log's leader; -1: it does not know.
@@ -50,87 +49,75 @@ inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
 inline constexpr std::string_view kTransactionsTopic = "__transaction_state";
 /// One of these two: clients only read them.
 bool is_internal(std::string_view topic);
+/// Errors: kInvalidArgument if Kafka would not accept the topic name.
+Status check_name(std::string_view topic);
 
-inline constexpr std::int32_t kUnlimitedLogs = std::numeric_limits<std::int32_t>::max();
-
-/// THREADS  the loop's, but for `open`, which blocks. LIFETIME  a change that blocks holds it, so
-/// it may outlive the broker a little.
-class Topics : public std::enable_shared_from_this<Topics> {
+/// THREADS  the loop's, except for `load` and `attach`, which block.
+class Topics {
  public:
-  struct Options {
-    std::shared_ptr<Io> io;
-    std::string data_dir;
-    LogOptions log = {};                   ///< of topics that are not configured otherwise
-    TopicEntries needed = {};              ///< made when they are not there
-    std::int32_t partitions_max = 10'000;  ///< of one topic
-    std::int32_t logs_max =
-        kUnlimitedLogs;  ///< of all topics; those that are there count, and stay
-  };
   using Done = std::function<void(Status)>;
+  using ConfigChange = std::function<Result<TopicConfig>(TopicConfig)>;
 
-  /// Opens every log of the store, and finishes what was begun. A log that does not open costs its
-  /// partition only.
-  static Result<std::shared_ptr<Topics>> open(Loop& loop, std::shared_ptr<Store> store,
-                                              Options options);
-  Topics(Loop& loop, std::shared_ptr<Store> store, Options options)
-      : loop_(loop), store_(std::move(store)), options_(std::move(options)) {}
+  Topics(Loop& loop, std::shared_ptr<Store> store, TopicOptions options);
   Topics(const Topics&) = delete;
   Topics& operator=(const Topics&) = delete;
   ~Topics() = default;
 
+  /// Opens all partitions. One that is missing or fails to open is offline.
+  Status load();
+  /// Completes the startup, once the offset store is open.
+  void attach(std::shared_ptr<OffsetStore> offsets) { storage_->attach(std::move(offsets)); }
+
   const std::map<std::string, Topic>& all() const { return topics_; }
-  /// Null when there is none; valid until the loop's next task.
+  /// Null if there is none; valid until the loop's next task.
   const Topic* find(const std::string& name) const;
   const std::string* name_of(const TopicId& id) const;
   std::shared_ptr<Partition> find(const std::string& topic, std::int32_t partition) const;
 
-  // Changes are made one after another, and are durable when `done` is called. kInvalidArgument:
-  // Kafka's rules for names, numbers and configurations are broken, or the topic is internal.
-  // Each `check` says what the change would be refused for.
-  /// kAlreadyExists; kPolicyViolation when there are too many logs for one more.
+  // Changes run one at a time, and are durable when `done` reports success. Each first makes the
+  // checks listed after it. kInvalidArgument means that a name, count or setting breaks Kafka's
+  // rules, or that the topic is internal.
   void create(const std::string& name, const TopicEntry& entry, Done done);
+  /// Errors: kAlreadyExists.
   Status check_new(const std::string& name, const TopicEntry& entry) const;
-  /// kNotFound; kInvalidArgument unless there are fewer partitions now.
+  /// Refuses a reserved name, and one that differs from another only in '.' and '_'.
+  Status check_conflicts(const std::string& name) const;
+  /// Errors: kPolicyViolation if that many more logs would exceed `logs_max`.
+  Status check_room(std::int32_t partitions) const;
+
   void extend(const std::string& name, std::int32_t partitions, Done done);
+  /// Errors: kNotFound, kPolicyViolation.
   Status check_extension(const std::string& name, std::int32_t partitions) const;
-  /// Puts what `change` makes of the configuration in its place. kNotFound.
-  using ConfigChange = std::function<TopicConfig(TopicConfig)>;
+
   void configure(const std::string& name, const ConfigChange& change, Done done);
-  Status check_config(const std::string& name, const ConfigChange& change) const;
-  /// kNotFound. Readers and writers are sent away at once. What cannot be removed now goes when it
-  /// is removed again, when the name is used again, or at the next start.
+  /// Returns the new overrides. Errors: kNotFound.
+  Result<TopicConfig> check_config(const std::string& name, const ConfigChange& change) const;
+
+  /// Also deletes the topic's group offsets. Succeeds once the deletion is committed, even if some
+  /// files can only be removed later. Errors: kNotFound.
   void remove(const std::string& name, Done done);
 
  private:
-  /// `begin` checks when its turn has come, `work` blocks on another thread, `end` shows the
-  /// outcome.
   struct Change {
-    std::function<Status()> begin;
-    std::function<Status()> work;
-    std::function<void()> end;
+    std::function<Status()> start;  ///< after success, leads to a later `finish_change`
     Done done;
   };
-  void change(Change change);
-  void next_change();
-  Status load();
-  void adopt_logs();
-  LogOptions startup_options(const TopicPartition& name) const;
-  Result<Topic> changeable(const std::string& name) const;
-  Result<LogOptions> log_options(const TopicConfig& config) const;
-  std::shared_ptr<Partition> serve(const TopicPartition& name,
-                                   const Result<std::shared_ptr<Log>>& log) const;
-  Status add_logs(const std::string& name, Topic& topic, std::int32_t partitions) const;
-  Status remove_logs(const std::string& name, std::int32_t partitions) const;
-  Status check_room(std::int32_t partitions) const;
-  Status remove_leftovers(const std::string& name);
-  Status save() const;
+  void enqueue(std::function<Status()> start, Done done);
+  void start_change();
+  void finish_change(const Status& status);
+  Status check_changeable(const std::string& name) const;
+  void add_partitions(const std::string& name, const TopicEntry& entry);
+  void clean_up(const std::string& name, const std::weak_ptr<const void>& commits,
+                const Status& outcome);
+  void publish(const std::string& name);
+  void serve(const std::vector<OpenOutcome>& logs);
 
   Loop& loop_;
-  const std::shared_ptr<Store> store_;
-  const Options options_;
+  const TopicOptions options_;
+  const std::shared_ptr<TopicStorage> storage_;  // used only by the running change
   std::map<std::string, Topic> topics_;
-  TopicEntries entries_;        // of the change under way: touched by it only
-  std::deque<Change> changes_;  // the first one is under way
+  std::map<TopicId, std::string> names_;
+  std::deque<Change> changes_;  // the first one is running
 };
 
 }  // namespace oncelog::tools::broker

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <csignal>
 #include <cstdint>
 #include <memory>
@@ -13,13 +12,17 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "tools/broker/broker.h"
+#include "tools/broker/broker_settings.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/net/event_loop.h"
 #include "tools/broker/server.h"
 #include "tools/broker/status/status_page.h"
+#include "tools/broker/topic_config.h"
 #include "tools/commands/commands.h"
+#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -36,10 +39,12 @@ constexpr unsigned kCloseSecondsMax = 25;
 struct ServeArguments {
   std::string data_dir;
   std::string address;
-  std::int64_t port = 9092;
+  std::optional<std::int64_t> port;
   std::string advertised;
   std::optional<std::int64_t> status_port;
-  std::int64_t partitions = 1;
+  std::optional<std::int64_t> partitions;
+  std::string config_file;
+  std::vector<std::string> overrides;
   std::int64_t connections_max = 10'000;
   std::int64_t request_memory_mib = 64;
   std::string durability;
@@ -71,23 +76,69 @@ void limit_closing() {
   ::alarm(kCloseSecondsMax);
 }
 
-/// What clients are told to connect to: HOST, HOST:PORT or, by default, where we listen. An address
-/// with colons in it stands in brackets when a port follows.
-Status set_advertised(broker::BrokerOptions& options, const std::string& advertised) {
-  constexpr std::int32_t kPortMax = 65'535;
-  const std::size_t colon = advertised.rfind(':');
-  const bool is_bare_address = advertised.find(':') != colon && advertised.front() != '[';
-  options.host = is_bare_address ? advertised : advertised.substr(0, colon);
-  if (options.host.size() > 2 && options.host.front() == '[' && options.host.back() == ']')
-    options.host = options.host.substr(1, options.host.size() - 2);
-  if (colon == std::string::npos || is_bare_address) return {};
-  const char* const end = advertised.data() + advertised.size();
-  const auto parsed = std::from_chars(advertised.data() + colon + 1, end, options.port);
-  const bool is_port =
-      parsed.ec == std::errc{} && parsed.ptr == end && options.port > 0 && options.port <= kPortMax;
-  if (is_port && !options.host.empty()) return {};
-  return make_error(ErrorCode::kInvalidArgument,
-                    text("--advertise must be HOST or HOST:PORT, got \"{}\"", advertised));
+struct HostAndPort {
+  std::string host;
+  std::optional<std::int32_t> port = {};
+};
+
+/// Parses HOST or HOST:PORT. An IPv6 address needs brackets if a port follows.
+Result<HostAndPort> parse_address(std::string_view flag, const std::string& address,
+                                  std::int64_t port_min) {
+  const std::size_t colon = address.rfind(':');
+  const bool has_port =
+      colon != std::string::npos && (address.find(':') == colon || address[colon - 1] == ']');
+  std::string_view host = std::string_view(address).substr(0, has_port ? colon : std::string::npos);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const std::int64_t port =
+      has_port ? broker::parse_integer(address.substr(colon + 1)).value_or(-1) : port_min;
+  if (host.empty() || host.find_first_of("[]/") != std::string::npos || port < port_min ||
+      port > UINT16_MAX) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("{} must be HOST or HOST:PORT, got \"{}\"", flag, address));
+  }
+  HostAndPort parsed{std::string(host)};
+  if (has_port) parsed.port = static_cast<std::int32_t>(port);
+  return parsed;
+}
+
+struct Listener {
+  HostAndPort bound;
+  HostAndPort advertised;
+};
+
+Result<Listener> listener_of(const ServeArguments& arguments) {
+  ONCELOG_TRY_ASSIGN(HostAndPort bound, parse_address("--listen", arguments.address, 0));
+  if (bound.port && arguments.port && *bound.port != *arguments.port) {
+    return make_error(ErrorCode::kInvalidArgument, text("--listen {} contradicts --port {}",
+                                                        arguments.address, *arguments.port));
+  }
+  if (arguments.port) bound.port = static_cast<std::int32_t>(*arguments.port);
+  HostAndPort advertised{bound.host};
+  if (!arguments.advertised.empty()) {
+    ONCELOG_TRY_ASSIGN(advertised, parse_address("--advertise", arguments.advertised, 1));
+  } else if (bound.host == "0.0.0.0" || bound.host == "::") {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--advertise is required when listening on a wildcard address");
+  }
+  return Listener{bound, advertised};
+}
+
+/// Unsupported names are skipped with a warning, so that Kafka's own file can be used.
+Result<broker::BrokerSettings> read_settings_file(const std::string& path) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
+  ONCELOG_TRY_ASSIGN(const FileStat stat, io->files().stat(path));
+  if (stat.type != FileType::kRegular)
+    return make_error(ErrorCode::kInvalidArgument, "--config must be a regular file").at(path);
+  ONCELOG_TRY_ASSIGN(const std::string contents, read_text(io->files(), path));
+  Result<broker::BrokerSettings> settings = broker::parse_properties(contents);
+  if (!settings.ok()) return std::move(settings).error().at(path);
+  std::erase_if(*settings, [&path](const auto& setting) {
+    if (broker::is_broker_setting(setting.first)) return false;
+    log_event(Level::kWarn, "setting_ignored", "broker",
+              text("{} in {} is not supported", setting.first, path));
+    return true;
+  });
+  return settings;
 }
 
 /// Lets us open as many files as the system allows, and says how many that are: half for logs, a
@@ -102,19 +153,24 @@ Result<std::int32_t> raise_file_limit() {
   return static_cast<std::int32_t>(std::min<rlim_t>(limit.rlim_cur, INT32_MAX));
 }
 
-Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments, std::int32_t port) {
-  broker::BrokerOptions options;
-  options.data_dir = arguments.data_dir;
-  options.host = arguments.address;
-  options.port = port;
-  if (!arguments.advertised.empty()) {
-    ONCELOG_TRY(set_advertised(options, arguments.advertised));
-  } else if (arguments.address == "0.0.0.0" || arguments.address == "::") {
-    return make_error(ErrorCode::kInvalidArgument,
-                      "--advertise is required when listening on a wildcard address");
+Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments) {
+  broker::BrokerSettings settings;
+  if (!arguments.config_file.empty()) {
+    ONCELOG_TRY_ASSIGN(settings, read_settings_file(arguments.config_file));
   }
-  options.auto_create = !arguments.no_auto_create;
-  options.partitions = static_cast<std::int32_t>(arguments.partitions);
+  for (const std::string& setting : arguments.overrides) {
+    const std::size_t equals = setting.find('=');
+    if (equals == std::string::npos) {
+      return make_error(ErrorCode::kInvalidArgument,
+                        text("--override must be NAME=VALUE, got \"{}\"", setting));
+    }
+    settings[setting.substr(0, equals)] = setting.substr(equals + 1);
+  }
+  broker::BrokerOptions options;
+  ONCELOG_TRY(broker::apply_settings(options, settings));
+  options.data_dir = arguments.data_dir;
+  if (arguments.no_auto_create) options.auto_create = false;
+  if (arguments.partitions) options.partitions = static_cast<std::int32_t>(*arguments.partitions);
   if (arguments.durability == "written") options.log.durability = Durability::kWritten;
   return options;
 }
@@ -134,14 +190,17 @@ Result<std::unique_ptr<broker::HttpServer>> serve_status(broker::EventLoop& loop
 
 Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const broker::Descriptor signals, catch_signals());
+  ONCELOG_TRY_ASSIGN(const Listener listener, listener_of(arguments));
+  ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments));
   ONCELOG_TRY_ASSIGN(const std::int32_t files_max, raise_file_limit());
   ONCELOG_TRY_ASSIGN(
       broker::Descriptor socket,
-      broker::listen_on(arguments.address, static_cast<std::int32_t>(arguments.port)));
+      broker::listen_on(listener.bound.host, listener.bound.port.value_or(options.port)));
   const std::int32_t port = broker::port_of(socket);
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::EventLoop> loop, broker::EventLoop::make());
+  options.host = listener.advertised.host;
+  options.port = listener.advertised.port.value_or(port);
   // Clients that connect while logs are opened wait in the socket's queue.
-  ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments, port));
   options.logs_max = files_max / 2;
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::Broker> node,
                      broker::Broker::open(*loop, std::move(options)));
@@ -160,7 +219,7 @@ Status serve(const ServeArguments& arguments) {
     log_event(Level::kInfo, "stopping", "broker", "");
     server.close(kPatienceMs, [&] { loop->stop(); });
   }));
-  log_event(Level::kInfo, "serving", text("{}:{}", arguments.address, port),
+  log_event(Level::kInfo, "serving", text("{}:{}", listener.bound.host, port),
             text("{} topics in {}, {}", node->topics().all().size(), arguments.data_dir,
                  node->store().io_description()));
   loop->run();
@@ -181,13 +240,17 @@ void add_serve(Cli& cli) {
           "of unknown configuration get retention.ms=-1. SIGTERM shuts down cleanly.",
           "oncelog serve data & echo hello | kcat -b 127.0.0.1 -t greetings -P")
       .path("DIR,--data", arguments->data_dir, "data directory; created if missing")
-      .text("--listen", arguments->address, "address to listen on (default 127.0.0.1)")
-      .number("--port", arguments->port, "port to listen on; 0: any", 0, 65535)
+      .text("--listen", arguments->address, "HOST or HOST:PORT to listen on (default 127.0.0.1)")
+      .number("--port", arguments->port, "port to listen on (default 9092); 0: any", 0, 65535)
       .text("--advertise", arguments->advertised,
             "HOST or HOST:PORT advertised to clients (default: the listen address)")
+      .text("--config", arguments->config_file,
+            "file of broker settings, such as Kafka's server.properties")
+      .texts("--override", arguments->overrides,
+             "NAME=VALUE of a broker setting, such as log.retention.hours=24; repeatable")
       .number("--status-port", arguments->status_port,
               "port of a status page on 127.0.0.1, with /metrics for Prometheus; 0: any", 0, 65535)
-      .number("--partitions", arguments->partitions, "default partition count of new topics", 1,
+      .number("--partitions", arguments->partitions, "partition count of new topics (default 1)", 1,
               10'000)
       .flag("--no-auto-create", arguments->no_auto_create, "disable automatic topic creation")
       .choice("--durability", arguments->durability, {"durable", "written"},

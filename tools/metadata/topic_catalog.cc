@@ -55,8 +55,19 @@ class CatalogBuilder {
         present_[name->topic].insert(name->partition);
     }
     if (cluster && cluster->log_end != catalog_.metadata_end) ONCELOG_TRY(merge(*cluster));
-    for (const auto& [name, partitions] : present_)
+    for (const auto& [name, partitions] : present_) {
+      ONCELOG_TRY(keep_if_used(name, partitions));
       adopt(name, partitions);
+    }
+    // A copy of a topic has its id until a broker has stored a new one.
+    std::map<TopicId, int> uses;
+    for (const auto& [name, entry] : catalog_.topics)
+      ++uses[entry.id];
+    for (auto& [name, entry] : catalog_.topics) {
+      const bool is_marked = std::ranges::binary_search(entries, deletion_marker(catalog_, entry),
+                                                        {}, &DirEntry::name);
+      if (is_marked && uses[entry.id] == 1) entry.deleting = true;
+    }
     return std::move(catalog_);
   }
 
@@ -153,9 +164,19 @@ class CatalogBuilder {
 
   bool is_unfinished(const std::string& name, std::int32_t partition) const {
     const auto target = catalog_.creating.find(name);
-    if (target == catalog_.creating.end() || partition >= target->second) return false;
-    const Result<bool> written = was_ever_written(files_, path_of(name, partition));
-    return !written.ok() || !*written;
+    return target != catalog_.creating.end() && partition < target->second;
+  }
+
+  /// An unfinished creation is not undone if another program has written to its partitions.
+  Status keep_if_used(const std::string& name, const std::set<std::int32_t>& partitions) {
+    const std::int32_t count =
+        catalog_.topics.contains(name) ? catalog_.topics.at(name).partitions : 0;
+    for (const std::int32_t partition : partitions) {
+      if (partition < count || !is_unfinished(name, partition)) continue;
+      ONCELOG_TRY_ASSIGN(const bool written, was_ever_written(files_, path_of(name, partition)));
+      if (written) catalog_.creating.erase(name);
+    }
+    return {};
   }
 
   /// Why a directory past the known partition count is not a partition; empty if it is one.

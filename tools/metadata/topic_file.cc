@@ -60,6 +60,10 @@ Result<TopicEntry> decode_entry(std::string_view topic, const Json& item) {
 
 }  // namespace
 
+std::string deletion_marker(const TopicFile& contents, const TopicEntry& entry) {
+  return text("oncelog.deleted.{}.{}", format_topic_id(entry.id), contents.metadata_end);
+}
+
 std::string encode_topics(const TopicFile& contents) {
   Json list = Json::array();
   for (const auto& [name, entry] : contents.topics) {

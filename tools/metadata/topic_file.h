@@ -48,6 +48,10 @@ struct TopicFile {
   friend bool operator==(const TopicFile&, const TopicFile&) = default;
 };
 
+/// The name of an empty file that stands for `deleting` when a full disk prevents saving. It stops
+/// applying once Kafka has run, because Kafka keeps the topic.
+std::string deletion_marker(const TopicFile& contents, const TopicEntry& entry);
+
 std::string encode_topics(const TopicFile& contents);
 /// Errors: kDamaged for invalid contents.
 Result<TopicFile> decode_topics(std::string_view json);

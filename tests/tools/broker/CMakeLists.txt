@@ -15,4 +15,12 @@ if(ONCELOG_BUILD_TOOLS)
     transactions_test.cc
     wire_test.cc)
   target_link_libraries(oncelog_broker_tests PRIVATE oncelog_tools)
+  oncelog_add_tests(oncelog_topics_tests unit
+    ../metadata/cluster_metadata_test.cc
+    group_offsets_test.cc
+    settings_test.cc
+    sim_broker.cc
+    topic_atomicity_test.cc
+    topic_startup_test.cc)
+  target_link_libraries(oncelog_topics_tests PRIVATE oncelog_broker oncelog_sim oncelog_test_support)
 endif()

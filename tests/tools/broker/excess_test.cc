@@ -52,6 +52,8 @@ TEST(Excess, ManyRefusedChangesWaitBehindOneThatTakesTime) {
   create_topic(client, "orders");
   AlterConfigsRequest request;
   request.resources.resize(100'000, {kTopicResource, "x", {}});
+  for (std::size_t i = 0; i < request.resources.size(); ++i)
+    request.resources[i].name = std::to_string(i);
   request.resources.front().name = "orders";
 
   const auto response = client.call<AlterConfigsResponse>(kAlterConfigs, 1, request);

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/topic_defaults.h"
+#include "tools/broker/topic_config.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -154,7 +154,7 @@ TEST(BrokerTopics, AreConfiguredWhileTheyAreUsed) {
   EXPECT_EQ(sim.broker().topics().find("orders", 0)->log->options().retention_ms, 7);
 
   AlterConfigsRequest replace;
-  replace.resources = {{2, "orders", {{"segment.ms", "9"}}}, {2, "orders", {{"segment.ms", "x"}}}};
+  replace.resources = {{2, "orders", {{"segment.ms", "9"}}}, {2, "other", {{"segment.ms", "x"}}}};
   const auto replaced = client.call<AlterConfigsResponse>(kAlterConfigs, 1, replace);
   EXPECT_EQ(replaced.results.at(0).error, KafkaError::kNone);
   EXPECT_EQ(replaced.results.at(1).error, KafkaError::kInvalidConfig);
@@ -164,12 +164,13 @@ TEST(BrokerTopics, AreConfiguredWhileTheyAreUsed) {
 
 TEST(BrokerTopics, HaveTheDefaultsThatTheyTell) {
   std::map<std::string, std::string> all;
-  for (const TopicDefault& known : kTopicDefaults)
-    all.emplace(known.name, known.value);
+  for (const Setting& known : topic_settings()) {
+    if (known.default_value) all.emplace(known.name, *known.default_value);
+  }
   LogOptions set;
   set.retention_ms = 1;
   set.segment_bytes = 14;
-  ASSERT_TRUE(apply_config(set, all).ok());
+  set = log_options_of(set, all, {}).value();
 
   const LogOptions defaults;
   EXPECT_EQ(set.retention_ms, defaults.retention_ms);
@@ -221,8 +222,10 @@ TEST(BrokerTopics, HaveNoRecordsOfATopicWhoseDeletionFailed) {
     sim.io().fail_at(failing, EIO);
 
     const DeleteTopicsRequest request{{"orders"}, 1000};
-    client.call<DeleteTopicsResponse>(kDeleteTopics, 3, request);
+    const auto first = client.call<DeleteTopicsResponse>(kDeleteTopics, 3, request);
     if (sim.io().operation_count() <= failing) break;
+    if (first.topics.at(0).error != KafkaError::kNone)
+      client.call<DeleteTopicsResponse>(kDeleteTopics, 3, request);
     create_topic(client, "orders", 2);
 
     const auto fetched = client.call<FetchPartitionsResponse>(kFetch, 11, fetch_from("orders", 0));

@@ -26,6 +26,8 @@ void txn_offset_commit(Broker& broker, const RequestContext& context,
                        TxnOffsetCommitRequest request, Reply<TxnOffsetCommitResponse> reply);
 void offset_fetch(Broker& broker, const RequestContext& context, OffsetFetchRequest request,
                   Reply<OffsetFetchResponse> reply);
+void offset_delete(Broker& broker, const RequestContext& context, OffsetDeleteRequest request,
+                   Reply<OffsetDeleteResponse> reply);
 void describe_groups(Broker& broker, const RequestContext& context, DescribeGroupsRequest request,
                      Reply<DescribeGroupsResponse> reply);
 void list_groups(Broker& broker, const RequestContext& context, ListGroupsRequest request,

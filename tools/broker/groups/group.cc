@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdio>
 #include <random>
+#include <span>
 #include <utility>
 
 namespace oncelog::tools::broker {
@@ -276,6 +277,25 @@ std::int32_t Group::rebalance_timeout_ms() const {
   for (const auto& [id, member] : members_)
     longest = std::max(longest, member.rebalance_timeout_ms);
   return longest;
+}
+
+std::optional<std::set<std::string>> Group::subscribed_topics() const {
+  std::set<std::string> subscribed;
+  for (const auto& [id, member] : members_) {
+    if (!is_consumer_group()) return std::nullopt;
+    for (const GroupProtocol& protocol : member.protocols) {
+      // Every version of a subscription begins with these two fields.
+      std::string bytes = protocol.metadata;
+      Wire wire(std::as_writable_bytes(std::span(bytes)), {});
+      std::int16_t version = 0;
+      std::vector<std::string> topics;
+      wire.int16(version);
+      wire.array(topics);
+      if (!wire.ok()) return std::nullopt;
+      subscribed.insert(topics.begin(), topics.end());
+    }
+  }
+  return subscribed;
 }
 
 GroupMetadata Group::metadata() const {

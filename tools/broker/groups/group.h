@@ -82,6 +82,10 @@ class Group : public std::enable_shared_from_this<Group> {
   /// Nobody is in it, nor about to come.
   bool is_unused() const { return state_ == GroupState::kEmpty && promised_.empty(); }
   GroupMetadata metadata() const;
+  bool is_consumer_group() const { return protocol_type_ == "consumer"; }
+  /// The topics that any member subscribes to. Nothing if that is unknown, because the members are
+  /// not consumers or a subscription is malformed.
+  std::optional<std::set<std::string>> subscribed_topics() const;
   DescribeGroupsResponse::Group description() const;
 
  private:

@@ -2,6 +2,7 @@
 #include "tools/broker/groups/groups.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -88,6 +89,10 @@ LeaveGroupResponse Groups::leave(const LeaveGroupRequest& request) {
     response.members.push_back({member.id, member.instance, error});
   }
   return response;
+}
+
+void Groups::ensure_exists(const std::string& name) {
+  if (!groups_.contains(name)) groups_.emplace(name, std::make_shared<Group>(world_, name));
 }
 
 KafkaError Groups::check_commit(const std::string& group, const Committer& who) {
@@ -195,19 +200,23 @@ void Groups::forget(const std::string& name) {
 }
 
 void Groups::expire(std::function<void()> done) {
-  std::set<std::string> in_use;
+  // The topics whose offsets each group keeps; no set means all.
+  std::map<std::string, std::optional<std::set<std::string>>> in_use;
   const std::int64_t now_ms = loop_.now_ms();
   for (const auto& [name, group] : groups_) {
     if (!group->is_unused() || now_ms - group->metadata().state_ms < options_.retention_ms)
-      in_use.insert(name);
+      in_use[name] =
+          group->state() == GroupState::kStable ? group->subscribed_topics() : std::nullopt;
   }
   const auto expire_offsets = [offsets = offsets_, in_use]() -> Result<std::vector<std::string>> {
-    ONCELOG_TRY_ASSIGN(const std::size_t expired, offsets->expire([&](const std::string& name) {
-      return in_use.count(name) > 0;
-    }));
+    const auto is_used = [&](const std::string& group, const std::string& topic) {
+      const auto found = in_use.find(group);
+      return found != in_use.end() && (!found->second || found->second->contains(topic));
+    };
+    ONCELOG_TRY_ASSIGN(const std::size_t expired, offsets->expire_by_topic(is_used));
     if (expired > 0) {
       log_event(Level::kInfo, "offsets_expired", "groups",
-                "deleted " + std::to_string(expired) + " expired offsets of inactive groups");
+                "deleted " + std::to_string(expired) + " expired offsets");
     }
     return offsets->groups();
   };

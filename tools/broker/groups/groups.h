@@ -40,6 +40,8 @@ class Groups {
   void sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse>& reply);
   KafkaError heartbeat(const HeartbeatRequest& request);
   LeaveGroupResponse leave(const LeaveGroupRequest& request);
+  /// Creates an empty group if there is none. As in Kafka, it outlasts its offsets until `expire`.
+  void ensure_exists(const std::string& name);
   KafkaError check_commit(const std::string& group, const Committer& who);
   KafkaError check_transactional_commit(const std::string& group, const Committer& who) const;
 
@@ -49,7 +51,8 @@ class Groups {
   /// Removes groups without members, and their offsets.
   void remove(const std::vector<std::string>& names, const Reply<DeleteGroupsResponse>& reply);
   /// Forgets offsets whose time is over, and groups without members and offsets. A group's offsets
-  /// live as long as it has members, and from then on for the retention time at least.
+  /// live while a member subscribes to their topic, and for the retention time after it became
+  /// empty.
   void expire(std::function<void()> done);
 
   /// Those that have or had members, by name.

@@ -1,13 +1,18 @@
-// OffsetCommit, TxnOffsetCommit, OffsetFetch.
+// OffsetCommit, TxnOffsetCommit, OffsetFetch, OffsetDelete.
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <memory>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "tools/broker/ask.h"
 #include "tools/broker/broker.h"
+#include "tools/broker/event_log.h"
 #include "tools/broker/groups/apis.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -15,7 +20,8 @@ namespace {
 /// What of a commit can be stored, and the answers for all of it.
 struct Sorted {
   std::vector<GroupOffset> offsets;
-  CommitAnswers answers;  ///< kNone: stored, if the rest of it goes well
+  CommitAnswers answers;                       ///< kNone: stored, if the rest of it goes well
+  std::set<std::shared_ptr<const void>> pins;  ///< Topic::commit_pin of each topic
 };
 
 Sorted sort_out(Broker& broker, const std::vector<CommittedOffsets>& topics,
@@ -30,8 +36,9 @@ Sorted sort_out(Broker& broker, const std::vector<CommittedOffsets>& topics,
       KafkaError error = KafkaError::kNone;
       if (broker.topics().find(name.topic, name.partition) == nullptr) {
         error = KafkaError::kUnknownTopicOrPartition;
-      } else if (one.offset < 0) {
-        error = KafkaError::kInvalidRequest;
+      } else if (one.metadata &&
+                 std::ssize(*one.metadata) > broker.options().offset_metadata_bytes_max) {
+        error = KafkaError::kOffsetMetadataTooLarge;
       } else {
         out.offsets.push_back({.partition = name,
                                .offset = one.offset,
@@ -39,6 +46,8 @@ Sorted sort_out(Broker& broker, const std::vector<CommittedOffsets>& topics,
                                .metadata = one.metadata.value_or(""),
                                .expire_ms = expire_ms});
       }
+      if (error != KafkaError::kUnknownTopicOrPartition)
+        out.pins.insert(broker.topics().all().at(name.topic).commit_pin);
       answer.partitions.push_back({one.partition, error});
     }
     out.answers.topics.push_back(std::move(answer));
@@ -46,12 +55,13 @@ Sorted sort_out(Broker& broker, const std::vector<CommittedOffsets>& topics,
   return out;
 }
 
-/// Answers `error` for all partitions that had no error of their own.
+/// Answers `error` for all partitions that exist.
 template <class Response>
 void answer(const Reply<Response>& reply, CommitAnswers answers, KafkaError error) {
   for (CommitAnswers::Topic& topic : answers.topics) {
     for (CommitAnswers::Partition& partition : topic.partitions) {
-      if (partition.error == KafkaError::kNone) partition.error = error;
+      if (error != KafkaError::kNone && partition.error != KafkaError::kUnknownTopicOrPartition)
+        partition.error = error;
     }
   }
   Response response;
@@ -60,11 +70,12 @@ void answer(const Reply<Response>& reply, CommitAnswers answers, KafkaError erro
 }
 
 /// As the group's coordinator says it to producers, who know fewer words than the transaction's.
-KafkaError transactional_error(const Status& status) {
+KafkaError transactional_error(const Status& status, std::int16_t version) {
   if (status.ok()) return KafkaError::kNone;
   if (status.error().code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
   // From clients of a later protocol only.
-  if (status.error().code == ErrorCode::kTransactionAbortable) return KafkaError::kInvalidTxnState;
+  if (status.error().code == ErrorCode::kTransactionAbortable && version < 4)
+    return KafkaError::kInvalidTxnState;
   return error_of(status);
 }
 
@@ -85,7 +96,7 @@ OffsetFetchResponse::Partition fetched(const GroupOffset& found, bool stable) {
 std::vector<OffsetFetchResponse::Topic> all_of(const std::vector<GroupOffset>& found, bool stable) {
   std::vector<OffsetFetchResponse::Topic> topics;
   for (const GroupOffset& one : found) {
-    if (one.offset == kNoOffset && !stable) continue;
+    if (one.pending && one.commit_ms == kNoTimestamp && !stable) continue;
     if (topics.empty() || topics.back().name != one.partition.topic)
       topics.push_back({one.partition.topic, {}});
     topics.back().partitions.push_back(fetched(one, stable));
@@ -118,11 +129,48 @@ std::vector<OffsetFetchResponse::Topic> those_asked_for(
   return topics;
 }
 
+KafkaError check_committer(Broker& broker, const std::string& group, const Committer& who,
+                           std::int16_t version) {
+  if (!broker.offsets()->log_of(group).ok()) return KafkaError::kInvalidGroupId;
+  if (version >= 9 && who.generation >= 0 && !broker.groups().all().contains(group))
+    return KafkaError::kGroupIdNotFound;
+  return broker.groups().check_commit(group, who);
+}
+
+/// Stores the valid offsets and passes the outcome to `done`.
+void store_offsets(Broker& broker, const std::string& group, Sorted sorted, OffsetCommit how,
+                   const std::function<void(const CommitAnswers&, const Status&)>& done) {
+  if (!sorted.pins.empty()) broker.groups().ensure_exists(group);
+  if (sorted.offsets.empty()) return done(sorted.answers, {});
+  how.allow_negative = true;
+  const auto commit = std::make_shared<Sorted>(std::move(sorted));
+  broker.offsets()->commit(group, commit->offsets, how,
+                           on_loop<Status>(broker.loop(), [commit, done](const Status& stored) {
+                             commit->pins.clear();
+                             done(commit->answers, stored);
+                           }));
+}
+
+/// Without `must_have_offsets`, the group is known to exist.
+KafkaError delete_offsets(OffsetStore& offsets, const std::string& group,
+                          const std::vector<TopicPartition>& partitions, bool must_have_offsets) {
+  const Result<std::vector<GroupOffset>> found = offsets.offsets(group);
+  if (!found.ok()) return error_of(found.error());
+  if (found->empty() && must_have_offsets) return KafkaError::kGroupIdNotFound;
+  if (partitions.empty()) return KafkaError::kNone;  // `remove` would take it to mean all
+  const Status removed = offsets.remove(group, partitions);
+  if (!removed.ok())
+    return removed.error().code == ErrorCode::kNotFound ? KafkaError::kNone : error_of(removed);
+  log_event(Level::kInfo, "offsets_deleted", "groups",
+            text("a client deleted offsets of group {}", group));
+  return KafkaError::kNone;
+}
+
 }  // namespace
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-void offset_commit(Broker& broker, const RequestContext&, OffsetCommitRequest request,
+void offset_commit(Broker& broker, const RequestContext& context, OffsetCommitRequest request,
                    Reply<OffsetCommitResponse> reply) {
   constexpr std::int64_t kEnd = std::numeric_limits<std::int64_t>::max();
   const std::int64_t now_ms = broker.loop().now_ms();
@@ -130,40 +178,42 @@ void offset_commit(Broker& broker, const RequestContext&, OffsetCommitRequest re
                                      ? kNoTimestamp
                                      : now_ms + std::min(request.retention_ms, kEnd - now_ms);
   Sorted sorted = sort_out(broker, request.topics, expire_ms);
-  const KafkaError error = broker.groups().check_commit(request.group, request.who);
-  if (error != KafkaError::kNone || sorted.offsets.empty())
-    return answer(reply, std::move(sorted.answers), error);
-  broker.offsets()->commit(
-      request.group, sorted.offsets, {},
-      on_loop<Status>(broker.loop(),
-                      [answers = std::move(sorted.answers), reply = std::move(reply)](
-                          const Status& stored) { answer(reply, answers, error_of(stored)); }));
+  const KafkaError error = check_committer(broker, request.group, request.who, context.version);
+  if (error != KafkaError::kNone) return answer(reply, std::move(sorted.answers), error);
+  store_offsets(broker, request.group, std::move(sorted), {},
+                [reply](const CommitAnswers& answers, const Status& stored) {
+                  answer(reply, answers, error_of(stored));
+                });
 }
 
 void txn_offset_commit(Broker& broker, const RequestContext& context,
                        TxnOffsetCommitRequest request, Reply<TxnOffsetCommitResponse> reply) {
-  const auto sorted = std::make_shared<Sorted>(sort_out(broker, request.topics, kNoTimestamp));
+  const Sorted early = sort_out(broker, request.topics, kNoTimestamp);
   const KafkaError error = broker.groups().check_transactional_commit(request.group, request.who);
   const Result<TopicPartition> log = broker.offsets()->log_of(request.group);
-  if (error != KafkaError::kNone || sorted->offsets.empty() || !log.ok())
-    return answer(reply, sorted->answers, log.ok() ? error : KafkaError::kInvalidGroupId);
+  if (error != KafkaError::kNone || early.offsets.empty() || !log.ok())
+    return answer(reply, early.answers, log.ok() ? error : KafkaError::kInvalidGroupId);
 
   const ProducerIdentity producer{request.producer_id, request.producer_epoch};
-  const auto stored = [sorted, reply](const Status& status) {
-    answer(reply, sorted->answers, transactional_error(status));
+  const auto respond = [reply, version = context.version](const CommitAnswers& answers,
+                                                          const Status& status) {
+    answer(reply, answers, transactional_error(status, version));
   };
-  constexpr std::int16_t kAddsPartitionFrom = 5;
-  // The offsets' log lets in only what the transaction's coordinator has confirmed.
+  const auto verified = [&broker, request, producer, reply,
+                         respond](const Result<VerificationToken>& guard) {
+    // A topic may have been deleted, or the member fenced, while the coordinator was asked.
+    Sorted sorted = sort_out(broker, request.topics, kNoTimestamp);
+    if (!guard.ok()) return respond(sorted.answers, guard.status());
+    const KafkaError fenced =
+        broker.groups().check_transactional_commit(request.group, request.who);
+    if (fenced != KafkaError::kNone) return answer(reply, sorted.answers, fenced);
+    store_offsets(broker, request.group, std::move(sorted), {.producer = producer, .guard = *guard},
+                  respond);
+  };
+  // From version 5 the commit itself adds the offsets partition to the transaction.
   broker.coordinator().begin_write(
-      {request.transactional_id, producer, context.version >= kAddsPartitionFrom ? 2 : 1}, *log, 0,
-      on_loop<Result<VerificationToken>>(
-          broker.loop(), [&broker, sorted, stored, producer,
-                          group = request.group](const Result<VerificationToken>& guard) {
-            if (!guard.ok()) return stored(guard.status());
-            broker.offsets()->commit(group, sorted->offsets,
-                                     {.producer = producer, .guard = *guard},
-                                     on_loop<Status>(broker.loop(), stored));
-          }));
+      {request.transactional_id, producer, context.version >= 5 ? 2 : 1}, *log, 0,
+      on_loop<Result<VerificationToken>>(broker.loop(), verified));
 }
 
 void offset_fetch(Broker& broker, const RequestContext&, OffsetFetchRequest request,
@@ -173,13 +223,53 @@ void offset_fetch(Broker& broker, const RequestContext&, OffsetFetchRequest requ
       [offsets = broker.offsets(), group = request.group] { return offsets->offsets(group); },
       [request, reply](const Result<std::vector<GroupOffset>>& found) {
         OffsetFetchResponse response;
-        if (!found.ok()) response.error = error_of(found.error());
+        // An invalid group id has no offsets.
+        if (!found.ok() && found.error().code != ErrorCode::kInvalidArgument)
+          response.error = error_of(found.error());
         const std::vector<GroupOffset> none;
         const std::vector<GroupOffset>& offsets = found.ok() ? *found : none;
         response.topics = request.topics ? those_asked_for(*request.topics, offsets, request.stable,
                                                            response.error)
                                          : all_of(offsets, request.stable);
         reply(std::move(response));
+      });
+}
+
+void offset_delete(Broker& broker, const RequestContext&, OffsetDeleteRequest request,
+                   Reply<OffsetDeleteResponse> reply) {
+  if (!broker.offsets()->log_of(request.group).ok())
+    return reply({{}, KafkaError::kInvalidGroupId});
+  const bool is_known = broker.groups().all().contains(request.group);
+  std::optional<std::set<std::string>> subscribed(std::in_place);
+  if (is_known) {
+    const Group& group = *broker.groups().all().at(request.group);
+    if (group.state() != GroupState::kEmpty && !group.is_consumer_group())
+      return reply({{}, KafkaError::kNonEmptyGroup});
+    subscribed = group.subscribed_topics();
+  }
+  OffsetDeleteResponse response;
+  std::vector<TopicPartition> partitions;
+  for (const ByTopic<std::int32_t>& topic : request.topics) {
+    response.topics.push_back({topic.topic, {}});
+    for (const std::int32_t partition : topic.partitions) {
+      KafkaError error = KafkaError::kNone;
+      if (broker.topics().find(topic.topic, partition) == nullptr) {
+        error = KafkaError::kUnknownTopicOrPartition;
+      } else if (!subscribed || subscribed->contains(topic.topic)) {
+        error = KafkaError::kGroupSubscribedToTopic;
+      } else {
+        partitions.push_back({topic.topic, partition});
+      }
+      response.topics.back().partitions.push_back({partition, error});
+    }
+  }
+  ask(
+      broker.loop(),
+      [offsets = broker.offsets(), name = request.group, partitions, is_known] {
+        return delete_offsets(*offsets, name, partitions, !is_known);
+      },
+      [response, reply](KafkaError error) {
+        reply(error == KafkaError::kNone ? response : OffsetDeleteResponse{{}, error});
       });
 }
 

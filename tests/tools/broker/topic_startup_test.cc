@@ -1,0 +1,174 @@
+// The topics that the broker finds in directories written by Kafka, operators and older versions.
+#include <algorithm>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/tools/broker/requests.h"
+#include "tests/tools/metadata/metadata_log.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+LogOptions options_in_force(SimBroker& sim, const std::string& topic) {
+  return sim.broker().topics().all().at(topic).partitions.at(0)->log->options();
+}
+
+/// One character per partition: '+' if it is online, '-' if not.
+std::string partition_states(SimBroker& sim, const std::string& topic) {
+  std::string states;
+  if (const Topic* const found = sim.broker().topics().find(topic)) {
+    for (const auto& partition : found->partitions)
+      states += partition->log ? '+' : '-';
+  }
+  return states;
+}
+
+std::ptrdiff_t count_paths(const SimDisk& disk, const std::string& prefix) {
+  return std::ranges::count_if(disk.paths(),
+                               [&](const auto& path) { return path.starts_with(prefix); });
+}
+
+MetadataLog kafka_topic(const TopicConfig& config = {}) {
+  MetadataLog log;
+  log.create("t", {1});
+  put_partition(*log.disk, "t-0", {1});
+  for (const auto& [key, value] : config)
+    log.configure("t", key, value);
+  return log;
+}
+
+TEST(TopicStartup, UsesOnlyRetentionThatIsKnown) {
+  struct Case {
+    TopicConfig config;
+    TopicConfig defaults;
+    std::int64_t retention_ms = 0;
+  };
+  for (const Case& one :
+       std::vector<Case>{{{}, {}, -1},
+                         {{{"retention.bytes", "5"}}, {}, -1},
+                         {{{"cleanup.policy", "compact, delete"}}, {}, -1},
+                         {{{"cleanup.policy", ""}, {"retention.ms", "5"}}, {}, -1},
+                         {{{"retention.ms", "5"}, {"message.format.version", "3.0"}}, {}, 5},
+                         {{}, {{"retention.ms", "6"}}, 6}}) {
+    SimBroker sim([&](BrokerOptions& options) { options.topic_defaults = one.defaults; },
+                  kafka_topic(one.config).disk);
+    EXPECT_EQ(options_in_force(sim, "t").retention_ms, one.retention_ms);
+    sim.kill();
+    EXPECT_EQ(options_in_force(sim, "t").retention_ms, one.retention_ms);
+  }
+}
+
+TEST(TopicStartup, PrefersThisNodesDynamicDefaultToTheClusters) {
+  MetadataLog log = kafka_topic();
+  log.configure("", "log.retention.ms", "7", 4);
+  log.configure("0", "log.retention.ms", "8", 4);
+  log.configure("1", "log.retention.ms", "9", 4);
+  SimBroker sim({}, log.disk);
+  EXPECT_EQ(options_in_force(sim, "t").retention_ms, 8);
+}
+
+TEST(TopicStartup, KeepsRecordsIfOtherFilesContradictTheMetadataLog) {
+  for (const auto& [file, contents] : TopicConfig{
+           {"cleaner-offset-checkpoint", "0\n1\nt 0 0\n"},
+           {"t-0/partition.metadata", text("version: 0\ntopic_id: {}", format_topic_id({2}))},
+           {"oncelog.topics", R"({"version":1,"topics":[{"name":"t","partitions":1,)"
+                              R"("config":{"retention.ms":"9"}}]})"}}) {
+    const MetadataLog log = kafka_topic({{"retention.ms", "5"}, {"retention.bytes", "5"}});
+    put_text(*log.disk, text("/data/{}", file), contents);
+    SimBroker sim({}, log.disk);
+    EXPECT_EQ(options_in_force(sim, "t").retention_ms, -1) << file;
+    EXPECT_EQ(options_in_force(sim, "t").retention_bytes, -1) << file;
+  }
+}
+
+TEST(TopicStartup, ShieldsAnUnknownTopicFromBrokerDefaults) {
+  const auto disk = std::make_shared<SimDisk>();
+  put_partition(*disk, "t-0", {1});
+  const TopicConfig defaults{
+      {"retention.ms", "1"}, {"retention.bytes", "1"}, {"cleanup.policy", "compact"}};
+  SimBroker sim([&](BrokerOptions& options) { options.topic_defaults = defaults; }, disk);
+  EXPECT_EQ(options_in_force(sim, "t").retention_ms, -1);
+  EXPECT_EQ(options_in_force(sim, "t").retention_bytes, -1);
+  EXPECT_FALSE(options_in_force(sim, "t").cleanup_compact);
+}
+
+TEST(TopicStartup, DisablesRetentionWhenKafkaReturnsToItsStaticDefault) {
+  MetadataLog log = kafka_topic({{"retention.ms", "5"}});
+  SimBroker sim({}, log.disk);
+  log.configure("t", "retention.ms", std::nullopt);
+  sim.restart();
+  EXPECT_EQ(options_in_force(sim, "t").retention_ms, -1);
+}
+
+TEST(TopicStartup, DoesNotReviveADeletedKafkaTopic) {
+  SimBroker sim({}, kafka_topic().disk);
+  SimClient(sim).call<DeleteTopicsResponse>(kDeleteTopics, 3, DeleteTopicsRequest{{"t"}, 9});
+  sim.restart();
+  EXPECT_EQ(partition_states(sim, "t"), "");
+}
+
+TEST(TopicStartup, AbandonsUnfinishedChangesIfThePartitionsWereUsedSince) {
+  const MetadataLog log = kafka_topic();
+  put_partition(*log.disk, "new-0", {2});
+  put_text(
+      *log.disk, "/data/oncelog.topics",
+      encode_topics({{{"t", {.partitions = 1, .deleting = true, .id = {1}}}}, {{"new", 1}}, 1}));
+  SimBroker sim({}, log.disk);
+  EXPECT_EQ(partition_states(sim, "t"), "+");
+  EXPECT_EQ(partition_states(sim, "new"), "+");
+}
+
+TEST(TopicStartup, InventsNoPartitionsAndLeavesOtherDirectoriesAlone) {
+  MetadataLog log;
+  log.create("share", {1}, 4);
+  for (const char* const name : {"share-0", "share-2", "share-7", "share-0.bak-20240131", "copy-1"})
+    put_partition(*log.disk, name, {1});
+  const std::ptrdiff_t files = count_paths(*log.disk, "/data/share-7");
+  SimBroker sim({}, log.disk);
+  sim.restart();
+  const CreatePartitionsRequest request{{{"share", 8, {}}}, 9, false};
+  const auto extended =
+      SimClient(sim).call<CreatePartitionsResponse>(kCreatePartitions, 1, request);
+
+  EXPECT_EQ(extended.topics.at(0).error, KafkaError::kPolicyViolation);
+  EXPECT_EQ(partition_states(sim, "share"), "+-+-");
+  EXPECT_EQ(partition_states(sim, "copy"), "-+");
+  EXPECT_EQ(partition_states(sim, "share-0.bak"), "");
+  EXPECT_EQ(count_paths(*log.disk, "/data/share-1"), 0);
+  EXPECT_EQ(count_paths(*log.disk, "/data/share-7"), files);
+  EXPECT_EQ(sim.broker().topics().all().at("share").id, TopicId{1});
+  EXPECT_NE(sim.broker().topics().all().at("copy").id, TopicId{1});
+}
+
+TEST(TopicStartup, RefusesAPartOfAnInternalTopic) {
+  MetadataLog log;
+  log.create("__consumer_offsets", {1}, 3);
+  put_partition(*log.disk, "__consumer_offsets-0", {1});
+  const auto io = std::make_shared<SimIo>(log.disk);
+  SimLoop loop(io->clock());
+
+  const Error error =
+      Broker::open(loop, {.data_dir = "/data", .io = io, .driver = Driver::kCaller}).error();
+
+  EXPECT_NE(error.message.find("2 of 3 partitions (1, 2)"), std::string::npos) << error.message;
+  for (const char* const path : {"/data/__consumer_offsets-1", "/data/__t", "/data/oncelog.topics"})
+    EXPECT_EQ(count_paths(*log.disk, path), 0) << path;
+}
+
+TEST(TopicStartup, CompletesCreationsThatOlderCodeLeftUnfinished) {
+  const auto disk = std::make_shared<SimDisk>();
+  put_partition(*disk, "t-0", {1});
+  put_text(*disk, "/data/__consumer_offsets-2/00000000000000000000.log", "");
+  put_text(*disk, "/data/oncelog.topics",
+           R"({"version":1,"topics":[{"name":"t","partitions":3,)"
+           R"("config":{"segment.bytes":"99","producer.id.expiration.ms":"7"}}]})");
+  SimBroker sim({}, disk);
+  EXPECT_EQ(partition_states(sim, "t"), "+++");
+  EXPECT_EQ(partition_states(sim, "__consumer_offsets"), "+++");
+  EXPECT_EQ(options_in_force(sim, "t").segment_bytes, 99);
+  EXPECT_EQ(options_in_force(sim, "t").producer_expiration_ms, 7);
+}
+
+}  // namespace
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,72 @@
+// The durable side of topics: oncelog.topics, the partitions' logs and their group offsets.
+//
+// INVARIANTS
+//   A change commits when the topics file is replaced, and is served only after that.
+//   The file announces new partitions before their logs exist, and keeps a deleted topic until its
+//   logs and offsets are gone. Leftovers are therefore never adopted, and are removed before the
+//   name is used again.
+// THREADS  one call at a time; calls block.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "oncelog/log_options.h"
+#include "oncelog/offset_store.h"
+#include "oncelog/result.h"
+#include "oncelog/store.h"
+
+#include "tools/broker/topic_options.h"
+#include "tools/metadata/topic_file.h"
+
+namespace oncelog::tools::broker {
+
+class TopicStorage {
+ public:
+  TopicStorage(std::shared_ptr<Store> store, TopicOptions options)
+      : store_(std::move(store)), options_(std::move(options)) {}
+
+  /// Determines the topics, opens their logs and creates the internal topics. Returns an outcome
+  /// for each partition that has a directory.
+  Result<std::vector<OpenOutcome>> load();
+  /// Resumes interrupted deletions. Call it once, after `load` and before any change.
+  void attach(std::shared_ptr<OffsetStore> offsets);
+  const TopicEntries& entries() const { return file_.topics; }
+
+  /// Creates a topic, or extends it if it exists, to `wanted.partitions`. Returns the new logs.
+  Result<std::vector<OpenOutcome>> add_partitions(const std::string& name,
+                                                  const TopicEntry& wanted);
+  /// After an error, `entries` shows whether the change was committed.
+  Status configure(const std::string& name, const TopicConfig& config);
+  /// Commits a deletion. After an error, `entries` shows whether the topic may still be served.
+  Status mark_deleted(const std::string& name);
+  /// Removes what a deletion or a failed creation left of a topic. Failures are also logged.
+  Status clean_up(const std::string& name);
+
+ private:
+  Status save();
+  Status commit(TopicFile next);
+  std::vector<OpenOutcome> open_logs();
+  std::string marker_path(const std::string& name) const;
+  LogOptions options_of(const std::string& name, const TopicConfig& config) const;
+  Result<std::vector<OpenOutcome>> create_logs(const std::string& name, const TopicEntry& entry,
+                                               std::int32_t begin);
+  std::vector<TopicPartition> logs_between(const std::string& name, std::int32_t begin,
+                                           std::int32_t end) const;
+  Status delete_logs(const std::string& name, std::int32_t begin, std::int32_t end,
+                     std::string_view reason);
+  Status undo_creation(const std::string& name);
+  Status finish_deletion(const std::string& name);
+
+  const std::shared_ptr<Store> store_;
+  const TopicOptions options_;
+  std::shared_ptr<OffsetStore> offsets_;
+  TopicFile file_;
+  bool is_saved_ = false;  // the disk is known to hold `file_` durably
+};
+
+}  // namespace oncelog::tools::broker
