@@ -31,6 +31,12 @@ class CrashStateTest {
   private final AtomicInteger loads = new AtomicInteger();
   private final List<Sample> samples = new CopyOnWriteArrayList<>();
 
+  static {
+    // It logs an error for each index that it rebuilds.
+    System.setProperty(
+        "org.slf4j.simpleLogger.log.org.apache.kafka.storage.internals.log.LogLoader", "off");
+  }
+
   private record Sample(Image image, Loader.Loaded loaded) {}
 
   @BeforeEach
