@@ -210,15 +210,17 @@ void LogCheck::check_aborted(const LogState& state) {
       return ours.producer_id == expected.producer_id && ours.last_offset == expected.last_offset;
     }
     // A rebuilt entry starts at the first batch that compaction left. check_visible proves that it
-    // still hides every aborted record.
-    const bool shortened = !is_exact && expected.first_offset < history_.compacted &&
-                           ours.first_offset > expected.first_offset;
+    // still hides every aborted record. Any crash can cause a rebuild.
+    const bool shortened =
+        expected.first_offset < history_.compacted && ours.first_offset > expected.first_offset;
     const bool first_same = shortened || ours.first_offset == expected.first_offset ||
                             (!is_exact && expected.first_offset < start);
     const Offset stable = std::max(ours.last_stable_offset, start);
     const Offset expected_stable = std::max(expected.last_stable, start);
-    const bool stable_same = stable == expected_stable || (!is_exact && stable > expected_stable &&
-                                                           stable <= expected.last_offset + 1);
+    const bool may_be_later = !is_exact || expected.last_stable < history_.compacted;
+    const bool stable_same =
+        stable == expected_stable ||
+        (may_be_later && stable > expected_stable && stable <= expected.last_offset + 1);
     return ours.producer_id == expected.producer_id && ours.last_offset == expected.last_offset &&
            first_same && stable_same;
   };
@@ -232,8 +234,7 @@ void LogCheck::check_aborted(const LogState& state) {
   std::size_t must = 0;
   // An entry goes with the last of its data.
   const auto counts = [&](const ReplayedTxn& txn) {
-    return txn.first_offset >= start &&
-           (is_exact ? txn.last_offset : txn.first_offset) >= history_.compacted;
+    return txn.first_offset >= start && txn.first_offset >= history_.compacted;
   };
   for (const ReplayedTxn& expected : all)
     must += counts(expected) ? 1U : 0U;
