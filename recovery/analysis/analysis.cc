@@ -147,7 +147,7 @@ Status Analysis::notice_what_is_cached() {
 /// only a full scan can rebuild is missing or invalid. REQUIRES: the sidecar covers the log.
 Result<bool> Analysis::take_covered_segments() {
   const Sidecar& sidecar = *plan_->sidecar.sidecar;
-  if (!epochs_.confirm_up_to(sidecar.active.segment) &&
+  if (!epochs_.confirm_up_to(sidecar) &&
       sidecar.active.offset != plan_->segments.front().open.base_offset) {
     return false;
   }

@@ -11,11 +11,10 @@
 namespace oncelog {
 namespace {
 
-/// Whether the last batch of a segment, if it has one, carries a leader epoch.
-bool has_epoch(const SidecarSegment& segment) {
-  if (segment.last_batch_position < 0) return false;
+LeaderEpoch last_epoch_of(const SidecarSegment& segment) {
+  if (segment.last_batch_position < 0) return kNoLeaderEpoch;
   const auto header = decode_header(segment.last_batch_header);
-  return header.ok() && header->leader_epoch >= 0;
+  return header.ok() ? header->leader_epoch : kNoLeaderEpoch;
 }
 
 /// What a batch adds to a history: an epoch above its latest.
@@ -42,8 +41,13 @@ Status EpochRecovery::load(FileSystem& files) {
   return {};
 }
 
-bool EpochRecovery::confirm_up_to(const SidecarSegment& checkpoint) {
-  if (on_disk_.entries().empty() && has_epoch(checkpoint)) trusted_ = false;
+/// The file is saved independently of the sidecar, so it can be the older of the two.
+bool EpochRecovery::confirm_up_to(const Sidecar& sidecar) {
+  LeaderEpoch last = last_epoch_of(sidecar.active.segment);
+  for (std::size_t i = sidecar.sealed.size(); i-- > 0 && last < 0;)
+    last = last_epoch_of(sidecar.sealed[i]);
+  const std::optional<EpochEntry> latest = on_disk_.latest();
+  if (last > (latest ? latest->epoch : kNoLeaderEpoch)) trusted_ = false;
   return trusted_;
 }
 

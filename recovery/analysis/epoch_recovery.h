@@ -19,7 +19,7 @@ class EpochRecovery {
   Status load(FileSystem& files);
   /// Whether the file can replace a scan of the batches below the sidecar's checkpoint. If not, it
   /// is no longer trusted.
-  bool confirm_up_to(const SidecarSegment& checkpoint);
+  bool confirm_up_to(const Sidecar& sidecar);
   void add(const BatchHeader& header);
   /// The lowest epoch that a batch after those added may have.
   LeaderEpoch next_epoch_min() const;

@@ -70,7 +70,8 @@ void LogCheckpoints::add_seal(Seal seal) {
 }
 
 void LogCheckpoints::on_durable(Offset durable_end) {
-  durable_end_ = durable_end;
+  const bool advanced = durable_end > std::exchange(durable_end_, durable_end);
+  if (advanced && !epochs_.last.ok() && !epochs_.running) write_epochs({});
   if (ONCELOG_MUTANT(kRecoveryPointEarly) && advance_recovery_point(durable_end)) write_root();
   start_seal();
 }
