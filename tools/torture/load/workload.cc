@@ -279,7 +279,7 @@ void Workload::show() {
 
 void Workload::resume_clients(LogNumber log) {
   const Result<LogState> state = logs_[log]->state();
-  facts_[log].stale = false;
+  facts_[log].stale = !state.ok();
   if (state.ok()) clients_.resume(log, *state);
 }
 

@@ -52,6 +52,7 @@ class Run : private EventSink {
   void check_nothing_is_left();
   void check_running();
   bool open_logs();
+  void repair_disk();
   void perform(const Operation& operation);
   void crash(const Operation& operation);
   void add_disk_fault(const Operation& operation);
@@ -239,6 +240,16 @@ bool Run::begin_life() {
   return open_logs();
 }
 
+/// Drops the store, which has reported a fault, and removes all faults.
+void Run::repair_disk() {
+  workload_.abandon();
+  met_ = faults();
+  plan_->clear();
+  armed_.clear();
+  disk_->set_capacity(-1);
+  is_full_ = false;
+}
+
 bool Run::open_logs() {
   const bool first = !served_;
   served_ = true;
@@ -252,13 +263,7 @@ bool Run::open_logs() {
     return std::find(logs.begin(), logs.end(), nullptr) != logs.end();
   };
   if ((!opened.ok() || refused()) && disturbed()) {
-    // It failed loudly. The disk is repaired.
-    workload_.abandon();
-    met_ = faults();
-    plan_->clear();
-    armed_.clear();
-    disk_->set_capacity(-1);
-    is_full_ = false;
+    repair_disk();
     opened = workload_.open(io);
   }
   if (!opened.ok()) {
@@ -267,8 +272,13 @@ bool Run::open_logs() {
     return false;
   }
   if (!first) {
+    const std::int64_t hits = plan_->hits();
     const CheckResult result =
         check_recovered(workload_.logs(), workload_.errors(), history_, {crashed_, 0});
+    if (!result.violations.empty() && plan_->hits() > hits) {  // the check's own read was failed
+      repair_disk();
+      return open_logs();
+    }
     examiner_.note(result.violations, "the run itself");
     Moment moment;
     moment.operations = operations_;
