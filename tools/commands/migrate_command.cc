@@ -154,6 +154,12 @@ Result<Json> run_migration(const MigrateArguments& arguments, migrate::Findings&
       ONCELOG_TRY(migrate::export_files(io->files(), *source, absolute_path(arguments.to_files),
                                         io->clock().wall_ms()));
   }
+  if (findings.resumed) {
+    findings.notes.emplace_back(
+        "an interrupted run may have left aborted records in the target; consumers must use "
+        "isolation.level=read_committed to skip them");
+    print_error(text("note: {}", findings.notes.back()));
+  }
   if (!arguments.json) print_migration(arguments, *source, result);
   return migration_json(*source, result);
 }

@@ -11,6 +11,7 @@ namespace oncelog::tools::migrate {
 struct Findings {
   std::vector<std::string> refusals;
   std::vector<std::string> notes;
+  bool resumed = false;  ///< the target may hold aborted records of an interrupted run
 
   /// kPolicyViolation if there are refusals.
   Status verdict() const {

@@ -125,6 +125,7 @@ Status check_contents(const TargetReader& reader, const PlannedTopic& topic, Fin
                              to_string(name), range.end, progress.target_end));
     }
     if (progress.phase != Phase::kCopying) continue;
+    findings.resumed = findings.resumed || range.end > range.begin;
     Status read = reader.read(name, {std::max(range.begin, progress.target_end), range.end},
                               [](const rd_kafka_message_t& message) {
                                 return make_error(

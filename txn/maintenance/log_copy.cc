@@ -213,10 +213,11 @@ Status copy_partition(Io& io, const CopySource& source, const std::string& data_
                       const std::function<Result<bool>()>& is_unchanged) {
   std::vector<std::string> notes;
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<DataDir> root,
-                     DataDir::open(io.files(), {data_dir}, notes));
+                     DataDir::open(io.files(), {.path = data_dir, .maintenance = true}, notes));
   const std::string directory = data_dir + '/' + to_string(source.name);
   const Result<FileStat> there = io.files().stat(directory);
   if (there.ok()) {
+    static_cast<void>(root->remove_borrowed_lock_file());
     return make_error(ErrorCode::kAlreadyExists, "the partition directory already exists")
         .at(directory);
   }
@@ -233,6 +234,7 @@ Status copy_partition(Io& io, const CopySource& source, const std::string& data_
   }
   if (status.ok()) status = copier.place(*root);
   if (!status.ok()) copier.give_up();
+  static_cast<void>(root->remove_borrowed_lock_file());
   const Status unlocked = root->unlock();
   return status.ok() ? unlocked : status;
 }

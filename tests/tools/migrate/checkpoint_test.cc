@@ -1,0 +1,82 @@
+// `checkpoint`: independent copies, whole data directories and Kafka's clean-shutdown marker.
+#include "tests/support/golden.h"
+#include "tests/tools/migrate/source_fixture.h"
+
+namespace oncelog::tools {
+namespace {
+
+using CheckpointCommand = SourceFixture;
+
+TEST_F(CheckpointCommand, SharesSegmentsOnlyOnRequest) {
+  append(0, testing::make_batch({.value = "a"}));
+  append(1, testing::make_batch({.value = "b"}), 1);
+
+  run("checkpoint @data/t-0 @copy");
+  run("checkpoint @data/t-0 @linked --hard-links");
+  std::filesystem::resize_file(segment("copy/t-0"), 0);
+
+  EXPECT_EQ(committed("data/t-0"), "a0\nb0\n");
+  EXPECT_TRUE(std::filesystem::equivalent(segment("data/t-0"), segment("linked/t-0")));
+  EXPECT_FALSE(std::filesystem::equivalent(segment("data/t-0", 1), segment("linked/t-0", 1)));
+}
+
+TEST_F(CheckpointCommand, CopiesABrokersDirectoryWithoutChangingIt) {
+  test::copy_broker_directory(at("data"));
+  const auto before = contents("data");
+
+  run("checkpoint @data @copy");
+
+  EXPECT_TRUE(contents("data") == before);
+  run("verify @copy");
+  // The plan lists topics, their configuration, record counts and groups.
+  EXPECT_EQ(run("migrate @copy --to-files @x --skip-undecided --dry-run").out,
+            run("migrate @data --to-files @x --skip-undecided --dry-run").out);
+  expect_failure("checkpoint @data @copy", 2, "empty directory");
+}
+
+TEST_F(CheckpointCommand, KeepsTheDestinationsCleanMarkerTrue) {
+  test::copy_broker_directory(at("broker"));
+  const std::string marker = read_text_file(at("broker/.kafka_cleanshutdown")).value();
+  append(0,
+         testing::make_batch({.producer_id = 1, .epoch = 0, .sequence = 0, .transactional = true}));
+  append(1, testing::make_marker(1, 0, ControlType::kAbort));
+
+  run("checkpoint @data/t-0 @broker");
+
+  EXPECT_EQ(read_text_file(at("broker/.kafka_cleanshutdown")).value(), marker);
+  EXPECT_EQ(std::filesystem::file_size(at("broker/t-0/00000000000000000000.txnindex")), 34U);
+  EXPECT_TRUE(std::filesystem::exists(at("broker/t-0/00000000000000000002.snapshot")));
+  EXPECT_FALSE(std::filesystem::exists(at("broker/.lock")));
+}
+
+TEST_F(CheckpointCommand, RemovesTheCleanMarkerForACorruptCopy) {
+  test::copy_broker_directory(at("broker"));
+  append(0, testing::make_batch({}));
+  append(1, testing::make_batch({}), 1);
+  std::filesystem::resize_file(segment("data/t-0"), 65);
+
+  run("checkpoint @data/t-0 @broker");
+
+  EXPECT_FALSE(std::filesystem::exists(at("broker/.kafka_cleanshutdown")));
+}
+
+TEST_F(CheckpointCommand, IncludesBatchesThatOnlyTheJournalHolds) {
+  crash_with_journal();
+  const auto before = contents("data");
+
+  run("checkpoint @data @copy");
+
+  EXPECT_EQ(committed("copy/t-0"), "a0\nb0\n");
+  EXPECT_TRUE(contents("data") == before);
+}
+
+TEST_F(CheckpointCommand, RefusesAnUnfinishedSegmentSwap) {
+  append(0, testing::make_batch({}));
+  append(1, testing::make_batch({}), 1);
+  std::filesystem::rename(segment("data/t-0"), segment("data/t-0") + ".swap");
+
+  expect_failure("checkpoint @data/t-0 @copy", 2, "compaction is unfinished");
+}
+
+}  // namespace
+}  // namespace oncelog::tools
