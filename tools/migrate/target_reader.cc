@@ -9,7 +9,8 @@
 namespace oncelog::tools::migrate {
 namespace {
 
-constexpr std::int64_t kPrefetchBytes = 40 << 20;
+// Applies to values and to overhead separately. One queue fills while another is being visited.
+constexpr std::int64_t kPrefetchBytes = 16 << 20;
 
 struct RangeRead {
   const Client& client;
@@ -72,7 +73,7 @@ Result<TargetReader::Range> TargetReader::range_of(const TopicPartition& name) c
 }
 
 Status TargetReader::read(const TopicPartition& name, Range range, const Visitor& visit) const {
-  constexpr int kPollMs = 100;
+  constexpr int kPollMs = 20;
   RangeRead state{client_, visit, text("read {} from the target", to_string(name)), range, {}};
   if (state.is_finished()) return {};
   ONCELOG_TRY_ASSIGN(const auto topic, client_.topic(name.topic));
@@ -92,6 +93,10 @@ Status TargetReader::read(const TopicPartition& name, Range range, const Visitor
           text("timed out at offset {}; the leader is unavailable or a transaction is open",
                state.remaining.begin);
       state.status = client_.check(state.action, RD_KAFKA_RESP_ERR__TIMED_OUT, reason.c_str());
+    } else {
+      // Once its queue was full, librdkafka 2.0 pauses for a second unless another request wakes
+      // it.
+      state.status = range_of(name).status();
     }
   }
   rd().rd_kafka_consume_stop(topic.get(), name.partition);

@@ -20,8 +20,7 @@ final class Manual {
   private static final Map<String, String> SCRIPTS = Map.of(
       "kafka-topics.sh", "tools.TopicCommand",
       "kafka-reassign-partitions.sh", "tools.reassign.ReassignPartitionsCommand",
-      "kafka-consumer-groups.sh", "tools.consumer.group.ConsumerGroupCommand",
-      "connect-mirror-maker.sh", "connect.mirror.MirrorMaker");
+      "kafka-consumer-groups.sh", "tools.consumer.group.ConsumerGroupCommand");
 
   private final Sandbox box;
   private final List<String> environment;
@@ -31,13 +30,16 @@ final class Manual {
     Path bin = Files.createDirectory(box.path("bin"));
     Files.createSymbolicLink(bin.resolve("oncelog"), Env.program());
     for (var script : SCRIPTS.entrySet()) {
-      String text = "#!/bin/sh\nexec '%s' org.apache.kafka.%s \"$@\"\n"
-          .formatted(String.join("' '", Jvm.command()), script.getValue());
-      Path file = Files.writeString(bin.resolve(script.getKey()), text);
-      assertTrue(file.toFile().setExecutable(true));
+      addScript(script.getKey(), Jvm.command(), script.getValue());
     }
     environment = new ArrayList<>(List.of(variables));
     environment.add("PATH=" + bin + ":" + System.getenv("PATH"));
+  }
+
+  void addScript(String name, List<String> jvm, String kafkaClass) throws Exception {
+    String text = "#!/bin/sh\nexec '%s' org.apache.kafka.%s \"$@\"\n"
+        .formatted(String.join("' '", jvm), kafkaClass);
+    assertTrue(Files.writeString(box.path("bin").resolve(name), text).toFile().setExecutable(true));
   }
 
   /** The first code block after a heading. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import oncelog.support.Clients;
+import oncelog.support.Env;
 import oncelog.support.Kafka;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
@@ -22,6 +23,9 @@ class MirrorMakerTest {
 
   @Test
   void copiesCommittedRecordsAndGroupOffsetsFromARunningBroker() throws Exception {
+    box.run("mvn", "-q", "-B", "-f", Env.source().resolve("tests/kafka/mirror-maker.xml"),
+        "org.apache.maven.plugins:maven-dependency-plugin:2.8:copy-dependencies",
+        "-DoutputDirectory=" + box.path("libs")).ok();
     var orders = new TopicPartition("orders", 0);
     Serve source = new Serve(box, box.path("data")).start();
     source.clients().createTopic("orders", 1);
@@ -35,8 +39,11 @@ class MirrorMakerTest {
     Kafka.startAll(kafka, kafka.addBroker(2, box.path("kafka2")));
     Clients cluster = kafka.clients();
 
-    new Manual(box, "SOURCE=" + source.address(), "BOOTSTRAP=" + kafka.address())
-        .start("MirrorMaker 2");
+    Manual manual = new Manual(box, "SOURCE=" + source.address(), "BOOTSTRAP=" + kafka.address());
+    manual.addScript("connect-mirror-maker.sh",
+        List.of("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", "libs/*"),
+        "connect.mirror.MirrorMaker");
+    manual.start("MirrorMaker 2");
     Wait.until("the group's offset", () -> cluster.groupOffsets("billing").containsKey(orders));
     source.clients().produce("orders", "c");
     Wait.until("the new record", () -> cluster.highWatermark(orders) >= 3);
