@@ -41,6 +41,8 @@ class Copier {
     ONCELOG_TRY(copy_file(std::string(kPartitionMetadataFile)));
     LeaderEpochCache epochs = source_.epochs;
     epochs.truncate_from_end(source_.log_end);
+    // An empty file would contradict the batches, whereas a missing one is rebuilt from them.
+    if (epochs.entries().empty()) return files_.sync_directory(target_);
     const std::string text = epochs.encode();
     ONCELOG_TRY(replace_file(files_, target_, std::string(kLeaderEpochFile),
                              std::as_bytes(std::span(text)), false));

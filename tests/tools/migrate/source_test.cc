@@ -26,10 +26,12 @@ class MigrationSource : public SourceFixture {
     append_bytes(segment(text("data/{}-0", topic)), std::move(batch).finish().bytes());
   }
 
-  void store_transaction(ProducerId id, TransactionState state) const {
+  void store_transaction(ProducerId id, TransactionState state, ProducerEpoch epoch = 1) const {
     TxnLogValue value;
+    value.version = 1;
+    value.client_transaction_version = 2;
     value.producer_id = id;
-    value.producer_epoch = 0;
+    value.producer_epoch = epoch;
     value.state = state;
     value.topics = std::vector<TxnLogValue::Topic>{{"t", {0}, {}}};
     append_internal("__transaction_state", {.base_offset = id},
@@ -56,7 +58,7 @@ TEST_F(MigrationSource, EndsOpenTransactionsAsTheirCoordinatorDecided) {
   append(1, in_transaction(1, "committing"));
   append(2, in_transaction(2, "aborting"));
   append(3, testing::make_batch({.value = "plain"}));
-  store_transaction(0, TransactionState::kOngoing);
+  store_transaction(0, TransactionState::kOngoing, 0);
   store_transaction(1, TransactionState::kPrepareCommit);
   store_transaction(2, TransactionState::kPrepareAbort);
 
@@ -64,6 +66,14 @@ TEST_F(MigrationSource, EndsOpenTransactionsAsTheirCoordinatorDecided) {
   run("migrate @data --to-files @out --skip-undecided");
 
   EXPECT_EQ(committed("out/data/t-0"), "committing0\nplain0\n");
+}
+
+// A power loss can leave the previous transaction's decision as the coordinator's last record.
+TEST_F(MigrationSource, DoesNotApplyADecisionToTheNextTransaction) {
+  append(0, in_transaction(0, "next"));
+  store_transaction(0, TransactionState::kPrepareCommit, 0);
+
+  expect_failure("migrate @data --to-files @out", 2, "undecided transaction");
 }
 
 TEST_F(MigrationSource, RenumbersOnlyLowProducerIdsAndResetsLeaderEpochs) {
