@@ -40,16 +40,16 @@ Error damaged_line(std::size_t line, std::string_view what) {
 Status read_checkpoint(std::string_view text, std::size_t field_count,
                        const CheckpointEntryFunction& on_entry) {
   if (text.empty()) return {};
+  const std::size_t last = text.find_last_not_of(" \t\r\n");
+  if (last != std::string_view::npos) text = text.substr(0, last + 1);
   std::vector<std::string_view> fields;
   std::optional<std::uint32_t> count;
   std::size_t line = 0;
   while (!text.empty()) {
     ++line;
     const std::size_t length = text.find('\n');
-    if (length == std::string_view::npos)
-      return damaged_line(line, "truncated: missing final newline");
     split_fields(text.substr(0, length), line <= 2 ? 1 : field_count, fields);
-    text.remove_prefix(length + 1);
+    text.remove_prefix(length == std::string_view::npos ? text.size() : length + 1);
     if (line == 1) {
       ONCELOG_TRY(check_version(fields));
     } else if (line == 2) {

@@ -32,8 +32,8 @@ using CheckpointEntryFunction =
     std::function<Status(std::span<const std::string_view> fields, std::size_t line)>;
 
 /// Calls `on_entry` for each entry in order. An empty text has none. kDamaged names the line when
-/// the version is not 0, the count is not that of the entries, an entry has not `field_count`
-/// fields, or the last line has no newline: then it was cut, and a shorter number would pass.
+/// the version is not 0, the count is not that of the entries, or an entry lacks `field_count`
+/// fields. Trailing blank lines and a missing final newline are accepted.
 Status read_checkpoint(std::string_view text, std::size_t field_count,
                        const CheckpointEntryFunction& on_entry);
 

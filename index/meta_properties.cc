@@ -156,7 +156,7 @@ std::string encode_meta_properties(const MetaProperties& properties) {
     out += "directory.id=" + escaped(*properties.directory_id) + '\n';
   }
   out += "version=" + std::to_string(properties.version) + '\n';
-  if (!properties.cluster_id.empty()) {
+  if (properties.version == 1 || !properties.cluster_id.empty()) {
     out += "cluster.id=" + escaped(properties.cluster_id) + '\n';
   }
   return out;
@@ -175,7 +175,7 @@ Result<MetaProperties> decode_meta_properties(std::string_view text) {
   if (!number.has_value() || *number < 0 || *number > 1) return damaged("version is not 0 or 1");
   out.version = *number;
   if (const auto id = values.find("cluster.id"); id != values.end()) out.cluster_id = id->second;
-  if (out.version == 1 && out.cluster_id.empty()) return damaged("cluster.id is missing");
+  if (out.version == 1 && !values.contains("cluster.id")) return damaged("cluster.id is missing");
   const std::string node_key = out.version == 0 ? "broker.id" : "node.id";
   if (const auto node = values.find(node_key); node != values.end()) {
     out.node_id = parse_number<std::int32_t>(node->second);

@@ -29,11 +29,20 @@ void SegmentPass::add(const ScannedBatch& batch) {
   build.add(batch);
   if (offset_check) offset_check->add(batch);
   if (time_check) time_check->add(batch);
-  if (!batch.header.is_control() || !batch.header.has_producer()) return;
-  const auto marker = marker_of(batch);
-  if (marker.ok() && *marker && (*marker)->type == ControlType::kAbort) {
-    abort_markers.emplace_back(batch.header.base_offset, batch.header.producer_id);
+  const BatchHeader& header = batch.header;
+  if (!header.has_producer() || header.record_count == 0) return;
+  if (!header.is_control()) {
+    if (header.is_transactional()) open_records.try_emplace(header.producer_id, header.base_offset);
+    return;
   }
+  const auto marker = marker_of(batch);
+  if (!marker.ok() || !*marker) return;
+  if ((*marker)->type == ControlType::kAbort) {
+    abort_markers.emplace_back(header.base_offset, header.producer_id);
+    const auto first = open_records.find(header.producer_id);
+    if (first != open_records.end()) aborted_records.emplace(header.base_offset, first->second);
+  }
+  open_records.erase(header.producer_id);
 }
 
 Result<std::vector<std::byte>> IndexRecovery::read_derived(const std::string& name) const {
@@ -62,6 +71,7 @@ Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
   const Offset base = segment.open.base_offset;
   ONCELOG_TRY(start_check(segment.files.offset_index, base, pass.offset_check));
   ONCELOG_TRY(start_check(segment.files.time_index, base, pass.time_check));
+  pass.open_records.swap(open_records_);
   // What we open we write our way, and a sidecar says that we did. In a directory of others the
   // older form is no fault.
   const bool others = mode_ == AnalysisMode::kLook && !plan_.sidecar.sidecar;
@@ -121,6 +131,7 @@ Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
   SegmentPass pass(
       SegmentBuild(facts, std::move(offsets), std::move(times), build_options(plan_.options)));
   pass.from_beginning = false;
+  skipped_batches_ = true;
   return pass;
 }
 
@@ -128,6 +139,8 @@ Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed)
   SegmentPlan& segment = plan_.segments[i];
   const auto name = [&](FileKind kind) { return file_name(kind, segment.open.base_offset); };
   const bool empty = segment.facts.last_batch_position < 0;
+  open_records_.swap(pass.open_records);
+  skipped_batches_ |= segment.has_hole;
   if (sealed) pass.build.close_time_index();
   if (segment.has_hole) {
     // Served as it is, with indexes in memory that know a way across the hole.
@@ -229,29 +242,63 @@ Status IndexRecovery::finish_txn_index(std::size_t i, SegmentPass& pass) {
     pass.aborted = std::move(all);
   }
   std::unique_ptr<TxnIndex> rebuilt = make_txn_index(base, pass.aborted);
-  const bool missing = segment.files.txn_index.empty() && rebuilt->empty();
-  bool keep = missing;
-  if (!keep && file != nullptr) {
+  if (segment.files.txn_index.empty()) file = std::make_unique<TxnIndex>(base);
+  bool keep = false;
+  if (file != nullptr) {
     ONCELOG_TRY_ASSIGN(keep, explains(*file, *rebuilt, pass));
   }
-  if (keep && file != nullptr) {
+  if (keep) {
     segment.txn_index = std::move(file);
     return {};
   }
   segment.txn_index = std::move(rebuilt);
-  segment.write_txn_index = !keep;
-  if (!keep) plan_.report.rebuilt.push_back(file_name(FileKind::kTxnIndex, base));
+  segment.write_txn_index = true;
+  plan_.report.rebuilt.push_back(file_name(FileKind::kTxnIndex, base));
   return {};
 }
 
+/// Whether `offset` is inside the log but in no batch. A snapshot may still name it.
+Result<bool> IndexRecovery::was_compacted_away(Offset offset) const {
+  if (skipped_batches_ || offset < plan_.segments.front().open.base_offset) return false;
+  ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(offset));
+  return !covered;
+}
+
+/// The stored and the replayed entry may differ where the lower offset names removed data. Replay
+/// has the lower one if a snapshot opened a transaction whose marker was later compacted away.
+Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const AbortedTxn& replayed,
+                                           const SegmentPass& pass) const {
+  const auto agree = [&](Offset stored, Offset derived) -> Result<bool> {
+    if (stored == derived) return true;
+    if (stored > derived) return was_compacted_away(derived);
+    ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(stored));
+    return !covered;
+  };
+  if (entry.producer_id != replayed.producer_id) return false;
+  if (entry.first_offset > replayed.first_offset) {
+    const auto first = pass.aborted_records.find(entry.last_offset);
+    if (first != pass.aborted_records.end() && entry.first_offset > first->second) return false;
+  }
+  ONCELOG_TRY_ASSIGN(const bool starts_agree, agree(entry.first_offset, replayed.first_offset));
+  if (!starts_agree) return false;
+  return agree(entry.last_stable_offset, replayed.last_stable_offset);
+}
+
 /// Whether the file says what the log says, or what compaction leaves: an entry keeps the first
-/// offset of data that is gone, and stays while its marker does.
+/// offset of data that is gone, and stays while its marker does. Kafka's cleaner drops it earlier,
+/// once the transaction has no records left.
 Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebuilt,
                                      SegmentPass& pass) {
+  // The cleaner never touches the active segment. Recovery restores the entries of oncelog's logs.
+  const bool may_omit_entries =
+      pass.build.facts().base_offset < plan_.segments.back().open.base_offset &&
+      (mode_ == AnalysisMode::kLook || !plan_.sidecar.sidecar);
   for (std::size_t i = 0; i < rebuilt.size(); ++i) {
     const AbortedTxn entry = rebuilt.entry(i);
     const std::optional<AbortedTxn> saved = file.find(entry.last_offset);
     if (saved && saved->producer_id == entry.producer_id) continue;
+    const bool has_records = skipped_batches_ || pass.aborted_records.contains(entry.last_offset);
+    if (!saved && !has_records && may_omit_entries) continue;
     pass.txn_fault = "no entry for the abort at offset " + std::to_string(entry.last_offset);
     return false;
   }
@@ -265,17 +312,11 @@ Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebui
       const std::pair<Offset, ProducerId> marker{entry.last_offset, entry.producer_id};
       if (!std::ranges::binary_search(pass.abort_markers, marker)) return false;
     }
-    if (same &&
-        (entry.producer_id != same->producer_id || entry.first_offset > same->first_offset ||
-         entry.last_stable_offset > same->last_stable_offset)) {
-      return false;
-    }
-    if (!same || entry.first_offset != same->first_offset) {
+    if (same) {
+      ONCELOG_TRY_ASSIGN(const bool explained, explains_entry(entry, *same, pass));
+      if (!explained) return false;
+    } else {
       ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(entry.first_offset));
-      if (covered) return false;
-    }
-    if (same && entry.last_stable_offset != same->last_stable_offset) {
-      ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(entry.last_stable_offset));
       if (covered) return false;
     }
   }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,10 @@ struct SegmentPass {
   std::optional<TimeIndexCheck> time_check;
   std::vector<AbortedTxn> aborted;                           ///< in marker order
   std::vector<std::pair<Offset, ProducerId>> abort_markers;  ///< ascending
+  /// The first remaining record of each open transaction. Carried from segment to segment.
+  std::unordered_map<ProducerId, Offset> open_records;
+  /// The same for aborted transactions, by marker offset. No entry if no record remains.
+  std::unordered_map<Offset, Offset> aborted_records;
   bool from_beginning = true;
   std::string txn_fault;  ///< of the aborted index file, when it has to be written again
   std::int64_t txn_fault_position = -1;
@@ -64,12 +69,17 @@ class IndexRecovery {
   /// kDamaged when it is oversized or does not decode.
   Result<std::unique_ptr<TxnIndex>> read_txn_index(const std::string& name, Offset base) const;
   Status finish_txn_index(std::size_t i, SegmentPass& pass);
+  Result<bool> was_compacted_away(Offset offset) const;
+  Result<bool> explains_entry(const AbortedTxn& entry, const AbortedTxn& replayed,
+                              const SegmentPass& pass) const;
   Result<bool> explains(const TxnIndex& file, const TxnIndex& rebuilt, SegmentPass& pass);
   Result<std::optional<TimestampMs>> last_timestamp_in(const std::string& name) const;
 
   FileSystem& files_;
   RecoveryPlan& plan_;
   AnalysisMode mode_;
+  std::unordered_map<ProducerId, Offset> open_records_;  // between two passes
+  bool skipped_batches_ = false;                         // so `open_records_` is incomplete
 };
 
 }  // namespace oncelog

@@ -70,7 +70,31 @@ void Replay::merge(const ProducerList& saved) {
   }
 }
 
+/// An old snapshot can show a transaction as open whose records and marker were compacted away.
+/// If its producer has expired too, its absence from the next snapshot is the only sign of its end.
+void Replay::end_vanished_transactions(const ProducerList& saved) {
+  std::unordered_set<ProducerId> vanished = std::exchange(open_without_records_, {});
+  for (const auto& [producer_id, entry] : saved) {
+    const bool had_no_records = vanished.erase(producer_id) > 0;
+    if (!entry.has_open_txn()) continue;
+    const std::optional<ProducerEntry> replayed = state_.find(producer_id);
+    if (had_no_records || !replayed || !replayed->has_open_txn())
+      open_without_records_.insert(producer_id);
+  }
+  ProducerList ended;
+  for (const ProducerId producer_id : vanished) {
+    if (const auto entry = state_.find(producer_id))
+      ended.emplace_back(producer_id, *entry).second.txn_first_offset = kNoOffset;
+  }
+  if (!ended.empty()) merge(ended);
+}
+
 void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
+  if (complete) {
+    open_without_records_.clear();
+  } else {
+    end_vanished_transactions(saved);
+  }
   if (!complete && options_.now_ms <= 0) {
     merge(saved);
     state_.set_map_end(offset);
@@ -105,6 +129,7 @@ void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
     state_.set_map_end(batch.header.next_offset());
     return;
   }
+  if (batch.header.record_count > 0) open_without_records_.erase(batch.header.producer_id);
   ProducerInput input{batch.header, std::nullopt};
   Result<std::optional<EndTxnMarker>> marker = marker_of(batch);
   if (marker.ok() && !ONCELOG_MUTANT(kTxnsFromSnapshot)) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 #include "oncelog/control_record.h"
@@ -53,10 +54,13 @@ class Replay {
  private:
   bool is_expired(const ProducerEntry& entry) const;
   void merge(const ProducerList& saved);
+  void end_vanished_transactions(const ProducerList& saved);
   void note(std::string text);
 
   ReplayOptions options_;
   ProducerState state_;
+  /// Producers whose open transaction is known from a snapshot and has no records in the log.
+  std::unordered_set<ProducerId> open_without_records_;
   std::vector<std::string> notes_;
 };
 

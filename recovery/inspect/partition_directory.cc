@@ -2,6 +2,7 @@
 #include "recovery/inspect/partition_directory.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "index/text_files.h"
@@ -50,8 +51,26 @@ struct ListedDirectory {
              name->stage == FileStage::kLive;
     });
   }
-  bool is_partition() const { return parse_partition_name(last_component(path)) || has_segments(); }
+  /// A data directory may be named like a partition, as "kafka-logs-1" is.
+  bool is_partition() const {
+    const auto belongs_to_data_dir = [](const DirEntry& entry) {
+      return entry.name == kMetaPropertiesFile || entry.name == kRecoveryPointFile ||
+             (entry.type == FileType::kDirectory && parse_partition_name(entry.name));
+    };
+    return has_segments() || (parse_partition_name(last_component(path)) &&
+                              std::ranges::none_of(entries, belongs_to_data_dir));
+  }
 };
+
+bool has_data_dir_files(FileSystem& files, const std::string& directory) {
+  const std::array<std::string_view, 5> names{kMetaPropertiesFile, kRecoveryPointFile,
+                                              kLogStartFile, kHighWatermarkFile,
+                                              kCleanShutdownFile};
+  return std::ranges::any_of(names, [&](std::string_view name) {
+    const auto stat = files.stat(directory + '/' + std::string(name));
+    return stat.ok() && stat->type == FileType::kRegular;
+  });
+}
 
 Result<ListedDirectory> list_directory(FileSystem& files, const std::string& path) {
   if (path.empty()) return make_error(ErrorCode::kInvalidArgument, "the path is empty");
@@ -77,11 +96,12 @@ Result<bool> contains_journal(FileSystem& files, const std::string& data_dir) {
   return stat.ok();
 }
 
-bool is_data_dir_file(const DirEntry& entry) {
-  const std::string& name = entry.name;
-  return entry.type == FileType::kRegular &&
-         (name == kMetaPropertiesFile || name == kRecoveryPointFile || name == kLogStartFile ||
-          name == kHighWatermarkFile || name == kCleanShutdownFile);
+std::string reason_to_skip(const std::string& name) {
+  if (is_broker_directory(name)) return "internal broker directory";
+  const auto parsed = parse_directory_name(name);
+  if (!parsed) return "not named <topic>-<partition>";
+  if (parsed->state == DirectoryState::kDeleting) return "marked for deletion";
+  return parsed->state == DirectoryState::kStray ? "stray replica" : "future replica";
 }
 
 }  // namespace
@@ -120,14 +140,19 @@ Result<PartitionListing> list_partitions(FileSystem& files, const std::string& p
     return out;
   }
   for (const DirEntry& entry : listed.entries) {
+    const std::string inner = listed.path + '/' + entry.name;
+    const bool named = parse_partition_name(entry.name).has_value();
+    if (named && entry.type == FileType::kOther)
+      out.skipped.push_back({inner, "broken symbolic link or special file", true});
     if (entry.type != FileType::kDirectory) continue;
-    if (is_broker_directory(entry.name)) {
-      out.skipped.push_back({listed.path + '/' + entry.name, "internal broker directory"});
-    } else if (parse_partition_name(entry.name)) {
-      out.partitions.push_back(listed.path + '/' + entry.name);
+    if (named && !is_broker_directory(entry.name)) {
+      out.partitions.push_back(inner);
+    } else {
+      out.skipped.push_back({inner, reason_to_skip(entry.name)});
+      if (named) out.metadata_log = inner;
     }
   }
-  if (std::any_of(listed.entries.begin(), listed.entries.end(), is_data_dir_file)) return out;
+  if (out.metadata_log || has_data_dir_files(files, listed.path)) return out;
   // Any directory can contain a folder named "x-1". Callers may write here, so require a segment.
   for (const std::string& partition : out.partitions) {
     ONCELOG_TRY_ASSIGN(const ListedDirectory inner, list_directory(files, partition));

@@ -8,9 +8,12 @@
 #include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/analysis.h"
+#include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/name_fixes.h"
 #include "recovery/inspect/snapshot_check.h"
 #include "recovery/inspect/verify_batch.h"
+#include "recovery/inspect/verify_file.h"
+#include "storage/base/message_text.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -49,7 +52,12 @@ class Verifier {
   void finish(const RecoveryPlan& plan);
   void finish_names(const RecoveryPlan& plan);
   bool is_in_the_way(const RecoveryPlan& plan, const std::string& entry) const;
-  void add(VerifyFinding finding);
+  void report_losses(const RecoveryPlan& plan);
+  bool is_metadata_log() const {
+    return is_broker_directory(directory_.substr(directory_.rfind('/') + 1));
+  }
+  Status check_metadata_snapshots(const RecoveryPlan& plan);
+  void add(VerifyFinding finding) { recorder_.add(std::move(finding)); }
   /// Whether derived files up to `end` were vouched for: then a contradiction is no crash's work.
   bool is_vouched(Offset end, bool sealed) const {
     return root_.clean || (sealed && end <= root_.recovery_point.value_or(0));
@@ -60,8 +68,7 @@ class Verifier {
   const RootFacts& root_;
   const VerifyOptions& options_;
   VerifyReport out_;
-  std::size_t errors_listed_ = 0;
-  std::size_t notes_listed_ = 0;
+  VerifyRecorder recorder_{out_, options_};
   std::vector<Offset> snapshots_;
   std::size_t next_snapshot_ = 0;
   SnapshotCheck snapshot_check_;
@@ -70,17 +77,6 @@ class Verifier {
   std::int64_t last_position_ = 0;
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
 };
-
-void Verifier::add(VerifyFinding finding) {
-  const bool error = finding.severity == Severity::kError;
-  std::size_t& listed = error ? errors_listed_ : notes_listed_;
-  if (listed < options_.findings_max) {
-    ++listed;
-    out_.findings.push_back(std::move(finding));
-  } else {
-    ++(error ? out_.errors_dropped : out_.notes_dropped);
-  }
-}
 
 Status Verifier::read_what_is_compared() {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
@@ -155,14 +151,8 @@ void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch
 Status Verifier::on_batch(const SegmentPlan& segment, const ScannedBatch& batch) {
   ONCELOG_TRY(check_snapshots_up_to(batch.header.base_offset));
   check_epoch(segment, batch);
-  for (std::string& what : check_batch(batch, options_.deep)) {
-    add({segment.files.log, batch.position, batch.header.base_offset, Severity::kError,
-         std::move(what)});
-  }
+  recorder_.check_batch(segment.files.log, batch);
   snapshot_check_.add(batch);
-  ++out_.batches;
-  out_.records += batch.header.record_count;
-  out_.bytes += batch.header.size_bytes();
   last_log_ = segment.files.log;
   last_position_ = batch.position;
   return {};
@@ -263,6 +253,7 @@ bool Verifier::is_in_the_way(const RecoveryPlan& plan, const std::string& entry)
 
 void Verifier::finish_names(const RecoveryPlan& plan) {
   for (const std::string& name : plan.names.foreign) {
+    if (is_metadata_log() && (name == "quorum-state" || name.ends_with(".checkpoint"))) continue;
     if (is_in_the_way(plan, name)) {
       add({name, -1, kNoOffset, Severity::kError,
            "a directory occupies the name of a required file"});
@@ -282,16 +273,46 @@ void Verifier::finish_names(const RecoveryPlan& plan) {
   }
 }
 
-void Verifier::finish(const RecoveryPlan& plan) {
-  for (const DamageFinding& damage : plan.report.damage) {
-    add({damage.file, damage.position, damage.first_offset, Severity::kError, damage.what});
+void Verifier::report_losses(const RecoveryPlan& plan) {
+  ReadableLog log{directory_, plan.log_start, plan.log_end, plan.sidecar.covers};
+  if (plan.cut) {
+    log.last_file = plan.segments[plan.cut->segment].files.log;
+    log.end_position = plan.cut->position;
+  } else if (plan.segments_kept > 0) {
+    log.last_file = plan.segments[plan.segments_kept - 1].files.log;
+    log.end_position = plan.segments[plan.segments_kept - 1].facts.size;
   }
-  finish_names(plan);
+  std::vector<DamageFinding> losses = plan.report.damage;
+  for (DamageFinding& loss :
+       find_committed_losses(files_, log, plan.report, root_.high_watermark)) {
+    if (plan.cut && !loss.file.empty()) loss.what += ": " + plan.cut->why;
+    losses.push_back(std::move(loss));
+  }
+  Offset counted_from = kNoOffset;  // several invalid places can share one range
+  for (DamageFinding& loss : losses) {
+    if (loss.last_offset >= loss.first_offset && loss.first_offset != counted_from) {
+      counted_from = loss.first_offset;
+      out_.affected_records += loss.last_offset - loss.first_offset + 1;
+      loss.what += "; " + affected_records_text(loss.first_offset, loss.last_offset);
+    }
+    add({loss.file, loss.position, loss.first_offset, Severity::kError, loss.what});
+  }
+  // In a copied partition or the metadata log, nothing shows that the later batches are expendable.
+  const bool has_checkpoint = root_.high_watermark || root_.recovery_point || plan.sidecar.sidecar;
+  if (plan.cut && plan.report.verdict == Verdict::kHoledTail && !has_checkpoint) {
+    add({log.last_file, log.end_position, plan.log_end, Severity::kError,
+         plan.cut->why + "; valid batches follow, and recovery would truncate " +
+             count_text(plan.report.truncated_bytes, "byte")});
+  }
   for (const GapFinding& gap : plan.report.gaps) {
     add({"", -1, gap.first_offset, Severity::kNote,
-         "no segment holds offsets " + std::to_string(gap.first_offset) + " to " +
-             std::to_string(gap.last_offset)});
+         "no segment holds " + offset_range_text(gap.first_offset, gap.last_offset)});
   }
+}
+
+void Verifier::finish(const RecoveryPlan& plan) {
+  report_losses(plan);
+  finish_names(plan);
   for (const SmallFileFault& fault : plan.small_file_faults)
     add({fault.file, -1, kNoOffset, Severity::kError, fault.what});
   for (const std::string& note : plan.report.notes) {
@@ -313,6 +334,20 @@ void Verifier::finish(const RecoveryPlan& plan) {
          "the log ends at offset " + std::to_string(plan.log_end) +
              ", but the clean shutdown recorded offset " + std::to_string(*root_.recovery_point)});
   }
+}
+
+Status Verifier::check_metadata_snapshots(const RecoveryPlan& plan) {
+  for (const std::string& name : plan.names.foreign) {
+    if (!name.ends_with(".checkpoint")) continue;
+    ONCELOG_TRY_ASSIGN(VerifyReport snapshot,
+                       verify_single_file(files_, {plan.path_of(name)}, options_));
+    ++out_.snapshots;
+    out_.errors_dropped += snapshot.errors_dropped;
+    out_.batches_over_limit += snapshot.batches_over_limit;
+    for (VerifyFinding& finding : snapshot.findings)
+      add(std::move(finding));
+  }
+  return {};
 }
 
 Result<VerifyReport> Verifier::run() {
@@ -342,6 +377,7 @@ Result<VerifyReport> Verifier::run() {
   }
   plan_ = plan->get();
   ONCELOG_TRY(check_snapshots_up_to((*plan)->log_end));
+  if (is_metadata_log()) ONCELOG_TRY(check_metadata_snapshots(**plan));
   finish(**plan);
   out_.log_start = (*plan)->log_start;
   out_.log_end = (*plan)->log_end;

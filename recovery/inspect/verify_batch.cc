@@ -2,9 +2,12 @@
 #include "recovery/inspect/verify_batch.h"
 
 #include <utility>
+#include <vector>
 
 #include "recovery/analysis/replay.h"
 #include "storage/format/legacy_batch.h"
+#include "storage/format/record.h"
+#include "storage/format/record_skim.h"
 
 namespace oncelog {
 namespace {
@@ -34,7 +37,10 @@ void check_header(const BatchHeader& header, std::vector<std::string>& out) {
 
 /// Each record whole, offsets rising within the batch, the area filled exactly.
 Status check_records(const ScannedBatch& batch) {
+  if (batch.header.magic < 2) return read_records_of(batch.bytes).status();
   ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes));
+  ONCELOG_TRY_ASSIGN(const PlainRecords plain, plain_records(view, {}));
+  if (skim_records(plain.bytes, batch.header)) return {};
   ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(view));
   Offset before = batch.header.base_offset - 1;
   for (;;) {
@@ -50,33 +56,52 @@ Status check_records(const ScannedBatch& batch) {
   }
 }
 
-std::string decode_failure_text(const Error& error) {
-  return (error.code == ErrorCode::kMessageTooLarge ? "records not checked: " : "") + error.message;
-}
-
 }  // namespace
 
-std::vector<std::string> check_batch(const ScannedBatch& batch, bool deep) {
-  std::vector<std::string> out;
-  const BatchHeader& header = batch.header;
-  if (header.magic < 2) {
-    if (deep || header.codec_bits() == 0) {
-      const auto records = read_records_of(batch.bytes);
-      if (!records.ok()) out.push_back(decode_failure_text(records.error()));
-    }
-    return out;
+bool exceeds_decode_limit(const Error& error) {
+  // The codecs report their limit as kCorruptBatch, because a producer must receive that code.
+  return error.code == ErrorCode::kMessageTooLarge ||
+         (error.code == ErrorCode::kCorruptBatch &&
+          error.message.find("decompressed size exceeds") != std::string::npos);
+}
+
+void VerifyRecorder::add(VerifyFinding finding) {
+  const bool error = finding.severity == Severity::kError;
+  std::size_t& listed = error ? errors_listed_ : notes_listed_;
+  if (listed < options_.findings_max) {
+    ++listed;
+    report_.findings.push_back(std::move(finding));
+  } else {
+    ++(error ? report_.errors_dropped : report_.notes_dropped);
   }
-  check_header(header, out);
-  if (!out.empty()) return out;
-  if (deep || header.codec_bits() == 0) {
-    const Status status = check_records(batch);
-    if (!status.ok()) out.push_back(decode_failure_text(status.error()));
+}
+
+void VerifyRecorder::check_batch(const std::string& file, const ScannedBatch& batch) {
+  const BatchHeader& header = batch.header;
+  ++report_.batches;
+  report_.records += header.record_count;
+  report_.bytes += header.size_bytes();
+  if (options_.on_progress) options_.on_progress(header.size_bytes());
+  std::vector<std::string> faults;
+  if (header.magic == 2) check_header(header, faults);
+  if (!options_.deep && header.codec_bits() != 0) {
+    ++report_.compressed_batches_skipped;
+  } else if (const Status records = faults.empty() ? check_records(batch) : Status{};
+             !records.ok()) {
+    if (exceeds_decode_limit(records.error())) {
+      ++report_.batches_over_limit;
+      add({file, batch.position, header.base_offset, Severity::kNote,
+           "the CRC is valid, but the records were not checked: " + records.error().message});
+      return;
+    }
+    faults.push_back(records.error().message);
   }
   // A broker fails to load the log over a marker that cannot be read.
-  if (const auto marker = marker_of(batch); out.empty() && !marker.ok()) {
-    out.push_back("control record cannot be read: " + marker.error().message);
-  }
-  return out;
+  if (const auto marker = marker_of(batch); faults.empty() && !marker.ok())
+    faults.push_back("control record cannot be read: " + marker.error().message);
+  if (!faults.empty()) report_.affected_records += header.record_count;
+  for (std::string& what : faults)
+    add({file, batch.position, header.base_offset, Severity::kError, std::move(what)});
 }
 
 }  // namespace oncelog

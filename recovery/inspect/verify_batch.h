@@ -1,14 +1,30 @@
-// What can be said of one batch by itself, beyond its CRC. Internal to recovery.
+// Builds a VerifyReport: checks single batches beyond their CRC, and limits the findings.
 #pragma once
 
+#include <cstddef>
 #include <string>
-#include <vector>
+
+#include "oncelog/verify.h"
 
 #include "storage/segment/segment_scanner.h"
 
 namespace oncelog {
 
-/// What is wrong with a valid batch; empty when nothing is. `deep` decompresses.
-std::vector<std::string> check_batch(const ScannedBatch& batch, bool deep);
+/// Borrows the report and the options.
+class VerifyRecorder {
+ public:
+  VerifyRecorder(VerifyReport& report, const VerifyOptions& options)
+      : report_(report), options_(options) {}
+
+  void add(VerifyFinding finding);
+  /// Checks the header and the records of a batch with a valid CRC, and counts it.
+  void check_batch(const std::string& file, const ScannedBatch& batch);
+
+ private:
+  VerifyReport& report_;
+  const VerifyOptions& options_;
+  std::size_t errors_listed_ = 0;
+  std::size_t notes_listed_ = 0;
+};
 
 }  // namespace oncelog

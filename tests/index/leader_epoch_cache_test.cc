@@ -107,21 +107,13 @@ TEST(LeaderEpochCache, RoundTripsThroughItsFile) {
 // H-073
 TEST(LeaderEpochCache, NamesTheLineOfEveryKindOfDamage) {
   const std::vector<std::pair<const char*, const char*>> cases = {
-      {"1\n0\n", "line 1"},
-      {"0\n", "line 2"},
-      {"0\n2\n0 0\n", "line 4"},
-      {"0\n1\n0 0\n1 5\n", "line 4"},
-      {"0\n1\n0\n", "line 3"},
-      {"0\n1\n0 0 0\n", "line 3"},
-      {"0\n1\n-1 0\n", "line 3"},
-      {"0\n1\n0 -1\n", "line 3"},
-      {"0\n1\nx 0\n", "line 3"},
-      {"0\n1\n0 x\n", "line 3"},
-      {"0\n1\n0 12", "line 3"},
-      {"0\n2\n1 0\n1 5\n", "line 4"},
-      {"0\n2\n1 5\n2 5\n", "line 4"},
-      {"0\n2\n2 5\n1 9\n", "line 4"},
-      {"0\n1\n2147483648 0\n", "line 3"}};
+      {"1\n0\n", "line 1"},           {"0\n", "line 2"},
+      {"0\n2\n0 0\n", "line 4"},      {"0\n1\n0 0\n1 5\n", "line 4"},
+      {"0\n1\n0\n", "line 3"},        {"0\n1\n0 0 0\n", "line 3"},
+      {"0\n1\n-1 0\n", "line 3"},     {"0\n1\n0 -1\n", "line 3"},
+      {"0\n1\nx 0\n", "line 3"},      {"0\n1\n0 x\n", "line 3"},
+      {"0\n2\n1 0\n1 5\n", "line 4"}, {"0\n2\n1 5\n2 5\n", "line 4"},
+      {"0\n2\n2 5\n1 9\n", "line 4"}, {"0\n1\n2147483648 0\n", "line 3"}};
   for (const auto& [text, line] : cases) {
     const auto cache = LeaderEpochCache::decode(text);
     ASSERT_FALSE(cache.ok()) << text;

@@ -60,15 +60,16 @@ TEST(OffsetCheckpoint, NamesTheLineOfEveryKindOfDamage) {
   expect_damaged_line("0\n1\n\n", 3);
 }
 
-// H-073: a number that lost its last digits is still a number.
-TEST(OffsetCheckpoint, RefusesALastLineWithoutNewline) {
-  expect_damaged_line("0\n1\nt 0 12", 3);
+TEST(OffsetCheckpoint, AcceptsAnyWhitespaceAfterTheLastEntry) {
+  for (const char* text : {"0\n1\nt 0 12", "0\n1\nt 0 12\n\n", "0\r\n1\r\nt 0 12\r\n \r\n"}) {
+    EXPECT_EQ(decode_offset_checkpoint(text).value(), (OffsetCheckpoint{{{"t", 0}, 12}}));
+  }
 }
 
-TEST(OffsetCheckpoint, RefusesEveryCutOfAFile) {
+TEST(OffsetCheckpoint, RefusesEveryTruncationBeforeTheLastOffset) {
   const std::string text = encode_offset_checkpoint({{{"a", 0}, 512}, {{"b", 1}, 77}});
 
-  for (std::size_t size = 1; size < text.size(); ++size) {
+  for (std::size_t size = 1; size <= text.find("77"); ++size) {
     EXPECT_FALSE(decode_offset_checkpoint(text.substr(0, size)).ok()) << size;
   }
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/explain_lso.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/plan/sidecar_places.h"
@@ -13,12 +14,24 @@
 namespace oncelog {
 namespace {
 
+void add_committed_losses(FileSystem& files, LoadedLog& log, Offset high_watermark) {
+  ReadableLog readable{log.directory, log.log_start, log.log_end, log.sidecar_covers};
+  if (!log.segments.empty()) {
+    readable.last_file = log.segments.back().log_file;
+    readable.end_position = log.segments.back().facts.size;
+  }
+  for (DamageFinding& loss : find_committed_losses(files, readable, log.report, high_watermark))
+    log.report.damage.push_back(std::move(loss));
+}
+
 Result<OfflineLog> load_offline(FileSystem& files, const PartitionDirectory& directory,
                                 const InspectOptions& options) {
   ONCELOG_TRY_ASSIGN(LoadedLog log, load_read_only(files, directory.path, root_facts_of(directory),
                                                    RecoverOptions{}));
   PartitionOffsets offsets;
   std::optional<Offset> known = directory.checkpoints.high_watermark;
+  if (known)
+    add_committed_losses(files, log, std::min(*known, options.high_watermark.value_or(*known)));
   if (options.high_watermark) {
     known = options.high_watermark;
     offsets.high_watermark_source = HighWatermarkSource::kOption;
@@ -102,6 +115,17 @@ Result<LogState> PartitionInspector::state_at(Offset end) const {
 
 Result<LsoExplanation> PartitionInspector::explain_lso() const {
   return explain_last_stable_offset(*files_, loaded_->log, offsets().high_watermark);
+}
+
+Result<std::optional<Offset>> PartitionInspector::offset_for_time(TimestampMs timestamp) const {
+  return find_offset_for_time(*files_, *loaded_, timestamp);
+}
+
+Result<Offset> PartitionInspector::offset_of_last(std::int64_t count, Isolation isolation) const {
+  if (count < 0)
+    return make_error(ErrorCode::kInvalidArgument,
+                      "negative record count " + std::to_string(count));
+  return OfflineReader(*files_, *loaded_, isolation).offset_of_last(count);
 }
 
 Result<Offset> PartitionInspector::read(const RecordReadOptions& options,

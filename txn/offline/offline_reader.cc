@@ -5,6 +5,7 @@
 
 #include "index/derived_file.h"
 #include "index/offset_index.h"
+#include "recovery/inspect/committed_loss.h"
 #include "storage/format/legacy_batch.h"
 #include "storage/segment/file_names.h"
 
@@ -52,6 +53,8 @@ Result<Offset> OfflineReader::read(Offset from, const Visit& visit) {
   for (const LoadedSegment& segment : loaded_.log.segments) {
     if (segment.next_offset <= next) continue;
     if (segment.facts.base_offset >= bound_) break;
+    if (next < segment.facts.base_offset)
+      ONCELOG_TRY(check_nothing_lost(next, segment.facts.base_offset));
     ONCELOG_TRY_ASSIGN(const Stop stop, read_segment(segment, next, visit));
     if (stop == Stop::kWanted) return next;
     withheld = stop == Stop::kBound;
@@ -61,15 +64,37 @@ Result<Offset> OfflineReader::read(Offset from, const Visit& visit) {
   return withheld ? next : std::max(next, bound_);
 }
 
+/// Markers, aborted records and compaction make offsets sparse, so it counts backwards in growing
+/// windows.
+Result<Offset> OfflineReader::offset_of_last(std::int64_t count) {
+  const Offset start = loaded_.log.log_start;
+  Offset from = bound_;
+  std::int64_t found = 0;
+  while (found < count && from > start) {
+    const Offset end = from;
+    from -= std::min(from - start, std::max(count - found, bound_ - from));
+    ONCELOG_TRY(read(from, [&](const RecordView& record) {
+                  if (record.offset < end) ++found;
+                  return record.offset < end;
+                }).status());
+  }
+  if (found <= count) return from;
+  return read(from, [&](const RecordView&) { return --found > count; });
+}
+
 /// Durable records from `next` on that are gone. What lies at or above a known high watermark was
 /// never shown to anyone; the bound itself says nothing, for a log that lost its end has a low one.
-Status OfflineReader::check_nothing_lost(Offset next) const {
+Status OfflineReader::check_nothing_lost(Offset next, Offset end) const {
   for (const DamageFinding& finding : loaded_.log.report.damage) {
+    if (finding.first_offset >= end) continue;
     const std::optional<Offset>& limit = loaded_.known_high_watermark;
     if (isolation_ != Isolation::kLogEnd && limit && finding.first_offset >= *limit) continue;
     if (finding.last_offset >= 0 && finding.last_offset < next) continue;
     const std::string& directory = loaded_.directory.path;
-    return make_error(ErrorCode::kDamaged, finding.what)
+    std::string what = finding.what;
+    if (finding.last_offset >= finding.first_offset)
+      what += "; " + affected_records_text(finding.first_offset, finding.last_offset);
+    return make_error(ErrorCode::kDamaged, std::move(what))
         .at(finding.file.empty() ? directory : directory + "/" + finding.file, finding.position)
         .with_offset(finding.first_offset);
   }
@@ -123,6 +148,38 @@ bool OfflineReader::is_aborted(const BatchHeader& header) const {
   if (producer == aborted_.end()) return false;
   const auto txn = producer->second.lower_bound(header.base_offset);
   return txn != producer->second.end() && txn->second <= header.base_offset;
+}
+
+Result<std::optional<Offset>> find_offset_for_time(FileSystem& files, const OfflineLog& loaded,
+                                                   TimestampMs timestamp) {
+  // Skips segments and batches by their maximum timestamps, without decoding records.
+  Offset from = loaded.log.log_start;
+  for (const LoadedSegment& segment : loaded.log.segments) {
+    if (segment.next_offset <= from) continue;
+    if (segment.facts.largest_timestamp < timestamp) {
+      from = segment.next_offset;
+      continue;
+    }
+    ONCELOG_TRY_ASSIGN(const auto file,
+                       files.open(loaded.directory.path + "/" + segment.log_file, OpenMode::kRead));
+    SegmentScanner scanner(*file,
+                           {.end = segment.facts.size, .segment_base = segment.facts.base_offset});
+    for (;;) {
+      ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+      if (!batch || batch->header.max_timestamp >= timestamp) break;
+      from = std::max(from, batch->header.next_offset());
+    }
+    break;
+  }
+  std::optional<Offset> found;
+  ONCELOG_TRY(OfflineReader(files, loaded, Isolation::kLogEnd)
+                  .read(from,
+                        [&](const RecordView& record) {
+                          if (record.timestamp >= timestamp) found = record.offset;
+                          return !found;
+                        })
+                  .status());
+  return found;
 }
 
 }  // namespace oncelog

@@ -18,6 +18,7 @@ class OfflineReader {
   OfflineReader(FileSystem& files, const OfflineLog& loaded, Isolation isolation);
 
   Result<Offset> read(Offset from, const Visit& visit);
+  Result<Offset> offset_of_last(std::int64_t count);
 
  private:
   enum class Stop : std::uint8_t {
@@ -26,7 +27,7 @@ class OfflineReader {
     kWanted,  ///< by the visitor
   };
   Result<Stop> read_segment(const LoadedSegment& segment, Offset& next, const Visit& visit);
-  Status check_nothing_lost(Offset next) const;
+  Status check_nothing_lost(Offset next, Offset end = INT64_MAX) const;
   Result<bool> read_batch(const ScannedBatch& batch, Offset& next, const Visit& visit) const;
   bool is_aborted(const BatchHeader& header) const;
 
@@ -37,5 +38,9 @@ class OfflineReader {
   /// Per producer: last offset (the marker's) to first offset. Empty unless read_committed.
   std::map<ProducerId, std::map<Offset, Offset>> aborted_;
 };
+
+/// See PartitionInspector::offset_for_time.
+Result<std::optional<Offset>> find_offset_for_time(FileSystem& files, const OfflineLog& loaded,
+                                                   TimestampMs timestamp);
 
 }  // namespace oncelog

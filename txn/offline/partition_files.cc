@@ -10,8 +10,10 @@
 #include "index/producer_snapshot.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
+#include "recovery/inspect/verify_file.h"
 #include "storage/base/endian.h"
 #include "storage/segment/file_names.h"
+#include "storage/segment/segment_scanner.h"
 #include "txn/offline/offline_state.h"
 
 namespace oncelog {
@@ -66,7 +68,62 @@ Result<IndexContents<Row>> read_rows(FileSystem& files, const PartitionFile& fil
   return out;
 }
 
+Offset first_offset_in(FileSystem& files, const std::string& segment) {
+  const auto file = files.open(segment, OpenMode::kRead);
+  if (!file.ok()) return 0;
+  // A compressed message set of magic 0 or 1 starts with its last offset, so it must be decoded.
+  SegmentScanner scanner(**file, {.headers_only = true, .allow_overflow = true});
+  if (const auto batch = scanner.next(); batch.ok() && *batch) return (*batch)->header.base_offset;
+  return 0;
+}
+
+bool is_growing(FileSystem& files, const PartitionFile& file) {
+  const auto partition = find_partition(files, file.path.substr(0, file.path.rfind('/')));
+  if (!partition.ok() || !partition->in_use) return false;
+  const auto segments = list_partition_files(files, partition->path, PartitionFileKind::kLog);
+  return segments.ok() && !segments->empty() && segments->back().base_offset == file.base_offset;
+}
+
 }  // namespace
+
+Result<IdentifiedFile> identify_file(FileSystem& files, const std::string& path) {
+  using enum PartitionFileKind;
+  IdentifiedFile out;
+  ONCELOG_TRY_ASSIGN(out.file.path, files.absolute_path(path));
+  ONCELOG_TRY_ASSIGN(const FileStat stat, files.stat(out.file.path));
+  if (stat.type != FileType::kRegular)
+    return make_error(ErrorCode::kInvalidArgument, "not a regular file").at(path);
+  out.file.size = stat.size;
+  std::string_view live = out.file.path;
+  for (const FileStage stage : {FileStage::kDeleted, FileStage::kCleaned, FileStage::kSwap}) {
+    if (live.ends_with(suffix_of(stage))) live.remove_suffix(suffix_of(stage).size());
+  }
+  if (live.ends_with(".checkpoint")) return out;
+  for (const PartitionFileKind kind : {kLog, kOffsetIndex, kTimeIndex, kTxnIndex, kSnapshot}) {
+    if (!live.ends_with(suffix_of(file_kind_of(kind)))) continue;
+    const auto numbered = parse_file_name(out.file.name().substr(0, 20).append(".log"));
+    const std::string segment =
+        kind == kLog ? out.file.path : std::string(live.substr(0, live.rfind('.'))).append(".log");
+    out.kind = kind;
+    out.file.base_offset = numbered ? numbered->base_offset : first_offset_in(files, segment);
+    out.growing = is_growing(files, out.file);
+    return out;
+  }
+  return make_error(ErrorCode::kInvalidArgument,
+                    "not a directory or a .log, .index, .timeindex, .txnindex, .snapshot or "
+                    ".checkpoint file")
+      .at(path);
+}
+
+Result<VerifyReport> verify_file(FileSystem& files, const std::string& path,
+                                 const VerifyOptions& options) {
+  ONCELOG_TRY_ASSIGN(const IdentifiedFile found, identify_file(files, path));
+  const PartitionFile& file = found.file;
+  auto report = verify_single_file(
+      files, {file.path, file_kind_of(found.kind), file.base_offset, found.growing}, options);
+  if (report.ok()) report->directory.path = file.path.substr(0, file.path.rfind('/'));
+  return report;
+}
 
 std::string PartitionFile::name() const {
   return path.substr(path.rfind('/') + 1);

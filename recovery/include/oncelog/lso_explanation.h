@@ -39,7 +39,8 @@ struct OpenTxnDetails {
 
   /// Whether it appears to have been opened by a write that arrived after the previous
   /// transaction's marker. The coordinator never ends such a transaction. This is a heuristic:
-  /// producers that set old record timestamps can trigger it too.
+  /// producers that set old record timestamps trigger it too, so use it only to explain a
+  /// transaction that oncelog/transaction_log.h reports as hanging.
   bool is_late_write() const;
 };
 

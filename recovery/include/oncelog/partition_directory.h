@@ -29,7 +29,8 @@ struct PartitionCheckpoints {
 };
 
 struct PartitionDirectory {
-  std::string path;      ///< as FileSystem::absolute_path returns it, normalized
+  /// Absolute and normalized. Symbolic links are not resolved, so pass the data directory's entry.
+  std::string path;
   std::string data_dir;  ///< the parent directory
   /// Empty if the directory is not named <topic>-<partition>. It then has no checkpoints.
   std::optional<TopicPartition> name;
@@ -52,13 +53,15 @@ struct PartitionListing {
   struct Skipped {
     std::string path;
     std::string reason;
+    bool unreadable = false;  ///< named like a partition, but not a readable directory
   };
   std::string data_dir;
   bool is_data_dir = false;             ///< the given path is `data_dir`, not one partition
   bool has_journal = false;             ///< as in PartitionDirectory
   std::vector<std::string> partitions;  ///< paths, sorted by name
-  /// Subdirectories with data that is not listed, such as a broker's metadata log.
+  /// All other subdirectories, including the metadata log.
   std::vector<Skipped> skipped;
+  std::optional<std::string> metadata_log = {};  ///< the path of __cluster_metadata-0
 };
 
 /// Lists the partition at `path`, or the partitions of the data directory at `path`. Errors:

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,7 +21,7 @@ namespace oncelog {
 
 enum class Severity : std::uint8_t {
   kNote,   ///< harmless, or expected after a crash and fixed by recovery, such as a torn write
-  kError,  ///< durable data is corrupt, missing or inconsistent, or Kafka cannot load the directory
+  kError,  ///< durable or committed data is corrupt or missing, or Kafka cannot load the log
 };
 /// "note" or "error".
 std::string_view to_string(Severity severity) noexcept;
@@ -40,6 +41,8 @@ struct VerifyOptions {
   std::int64_t index_interval_bytes = 4096;     ///< the topic's index.interval.bytes, >= 0
   std::int64_t segment_index_bytes = 10485760;  ///< the topic's segment.index.bytes, >= 4
   std::size_t findings_max = 1000;              ///< applies to errors and to notes separately
+  /// Called on the calling thread with the size of each batch that was checked.
+  std::function<void(std::int64_t bytes)> on_progress = {};
 };
 
 struct VerifyReport {
@@ -56,6 +59,12 @@ struct VerifyReport {
   Offset log_start = 0;
   Offset log_end = 0;
   RecoveryReport recovery;  ///< what opening the log would find
+  /// Offsets that are corrupt or missing although they were durable or below the high watermark.
+  std::int64_t affected_records = 0;
+  /// Compressed batches whose records were not decoded, because `deep` was not set.
+  std::int64_t compressed_batches_skipped = 0;
+  /// Batches with a valid CRC that are too large to decode. Each is a note, not an error.
+  std::int64_t batches_over_limit = 0;
 
   bool has_errors() const;
 };
@@ -67,6 +76,9 @@ struct VerifyReport {
 /// - kIo: a file of the partition, or a checkpoint file, cannot be read.
 Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path,
                                       const VerifyOptions& options = {});
+
+/// Whether decoding failed on one of DecompressLimits, which is no evidence of corruption.
+bool exceeds_decode_limit(const Error& error);
 
 /// Checks a data directory's meta.properties. A missing file is valid. Errors:
 /// - kDamaged: the file is malformed, so the data directory cannot be opened.

@@ -72,6 +72,7 @@ class PartitionInspector {
   const PartitionDirectory& directory() const;
   const PartitionOffsets& offsets() const;
   /// What loading found. Loading may skip checkpointed data; `verify_partition` reads all of it.
+  /// `damage` also lists data that is missing below the checkpointed high watermark.
   const RecoveryReport& recovery_report() const;
   /// Sorted by first offset.
   std::vector<OpenTxnInfo> open_transactions() const;
@@ -97,6 +98,11 @@ class PartitionInspector {
   /// - those of RecordReader.
   /// - kInvalidArgument: `visit` is null.
   Result<Offset> read(const RecordReadOptions& options, const RecordVisitor& visit) const;
+  /// The first record whose timestamp is at least `timestamp`, if any. Errors: those of `read`.
+  Result<std::optional<Offset>> offset_for_time(TimestampMs timestamp) const;
+  /// The offset from which `read` returns the last `count` records, or all if there are fewer.
+  /// Errors: those of `read`, and kInvalidArgument if `count` is negative.
+  Result<Offset> offset_of_last(std::int64_t count, Isolation isolation) const;
 
  private:
   PartitionInspector(FileSystem& files, std::shared_ptr<const OfflineLog> loaded);

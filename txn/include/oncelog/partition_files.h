@@ -20,6 +20,7 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
+#include "oncelog/verify.h"
 
 namespace oncelog {
 
@@ -46,6 +47,26 @@ struct PartitionFile {
 Result<std::vector<PartitionFile>> list_partition_files(FileSystem& files,
                                                         const std::string& directory,
                                                         PartitionFileKind kind);
+
+struct IdentifiedFile {
+  PartitionFile file;  ///< with an absolute path
+  PartitionFileKind kind = PartitionFileKind::kLog;
+  /// It belongs to the last segment of a partition whose data directory is in use.
+  bool growing = false;
+};
+
+/// Identifies one file by its suffix, which .deleted, .cleaned or .swap may follow. A KRaft
+/// snapshot
+/// (.checkpoint) has the format of a segment. If the name does not start with a 20-digit offset,
+/// the base offset is that of the segment's first batch, or else 0. Errors:
+/// - kInvalidArgument: the suffix is unknown, or the path is not a regular file.
+Result<IdentifiedFile> identify_file(FileSystem& files, const std::string& path);
+
+/// Verifies one file. An index is compared with its segment if that is next to it. No checkpoint is
+/// used, so an incomplete last batch is an error unless the file is growing. Of the report's
+/// `directory`, only `path` is set. Errors: those of `identify_file`.
+Result<VerifyReport> verify_file(FileSystem& files, const std::string& path,
+                                 const VerifyOptions& options = {});
 
 /// A batch of any magic in a segment file.
 struct SegmentBatch {

@@ -1,0 +1,67 @@
+// Compares the readable offsets of a log with its checkpointed high watermark.
+#include "recovery/inspect/committed_loss.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "oncelog/partition_directory.h"
+
+#include "index/derived_file.h"
+#include "index/text_files.h"
+#include "storage/base/message_text.h"
+
+namespace oncelog {
+namespace {
+
+/// The offset below which compaction may have left gaps.
+Offset cleaner_checkpoint_of(FileSystem& files, const std::string& directory) {
+  constexpr Offset kAnywhere = std::numeric_limits<Offset>::max();
+  const std::size_t name_begin = directory.rfind('/') + 1;
+  const auto name = parse_partition_name(directory.substr(name_begin));
+  const auto bytes =
+      read_whole_file(files, directory.substr(0, name_begin).append(kCleanerFile), 1 << 30);
+  if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? 0 : kAnywhere;
+  const auto offsets =
+      decode_offset_checkpoint({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
+  if (!offsets.ok() || !name) return kAnywhere;
+  const auto entry = offsets->find(*name);
+  return entry == offsets->end() ? 0 : entry->second;
+}
+
+}  // namespace
+
+std::string affected_records_text(Offset first, Offset last) {
+  return "up to " + count_text(last - first + 1, "record") + " affected (" +
+         offset_range_text(first, last) + ")";
+}
+
+std::vector<DamageFinding> find_committed_losses(FileSystem& files, const ReadableLog& log,
+                                                 const RecoveryReport& report,
+                                                 std::optional<Offset> high_watermark) {
+  using Kind = DamageFinding::Kind;
+  std::vector<DamageFinding> out;
+  if (!high_watermark) return out;
+  const std::string below =
+      " below the checkpointed high watermark " + std::to_string(*high_watermark);
+  if (!report.gaps.empty() && !log.sidecar_covers) {
+    const Offset dense_from = std::max(log.log_start, cleaner_checkpoint_of(files, log.directory));
+    for (const GapFinding& gap : report.gaps) {
+      const Offset first = std::max(gap.first_offset, dense_from);
+      const Offset last = std::min(gap.last_offset, *high_watermark - 1);
+      if (first <= last)
+        out.push_back(
+            {Kind::kShort, {}, -1, first, last, "a segment is missing or truncated" + below});
+    }
+  }
+  Offset first = log.log_end;
+  for (const DamageFinding& known : report.damage)
+    first = std::max(first, known.last_offset + 1);
+  if (first >= *high_watermark) return out;
+  const bool invalid =
+      report.verdict == Verdict::kTornTail || report.verdict == Verdict::kHoledTail;
+  out.push_back({invalid ? Kind::kBad : Kind::kShort, log.last_file, log.end_position, first,
+                 *high_watermark - 1, (invalid ? "invalid batch" : "the log ends") + below});
+  return out;
+}
+
+}  // namespace oncelog
