@@ -1,4 +1,5 @@
 // The public entry points of verification, which tolerate a concurrent writer.
+#include <set>
 #include <string>
 #include <utility>
 
@@ -31,6 +32,21 @@ Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path
     const auto now = find_partition(files, path);
     if (!now.ok() || now->checkpoints == report.directory.checkpoints) return report;
   }
+}
+
+std::vector<TopicPartition> find_absent_partitions(FileSystem& files, const std::string& data_dir) {
+  std::set<TopicPartition> absent;
+  for (const std::string_view checkpoint : {kHighWatermarkFile, kRecoveryPointFile}) {
+    const auto bytes = read_whole_file(files, data_dir + '/' + std::string(checkpoint), 1 << 30);
+    if (!bytes.ok()) continue;
+    const auto offsets =
+        decode_offset_checkpoint({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
+    if (!offsets.ok()) continue;
+    for (const auto& [name, offset] : *offsets) {
+      if (offset > 0 && !files.stat(data_dir + '/' + to_string(name)).ok()) absent.insert(name);
+    }
+  }
+  return {absent.begin(), absent.end()};
 }
 
 Status verify_meta_properties(FileSystem& files, const std::string& data_dir) {

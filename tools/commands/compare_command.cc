@@ -12,6 +12,7 @@
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/partition/each_partition.h"
 #include "tools/partition/partition.h"
 
 namespace oncelog::tools {
@@ -142,6 +143,7 @@ struct Comparison {
 };
 
 Result<Comparison> compare(FileSystem& files, const CompareArguments& arguments) {
+  Progress progress(text("comparing {}", arguments.first), segment_bytes(files, arguments.first));
   Comparison out;
   ONCELOG_TRY_ASSIGN(out.a, Side::open(files, arguments.first));
   ONCELOG_TRY_ASSIGN(out.b, Side::open(files, arguments.second));
@@ -159,6 +161,7 @@ Result<Comparison> compare(FileSystem& files, const CompareArguments& arguments)
     out.difference = difference_of(*out.a.at, *out.b.at);
     if (out.difference != Difference::kNone) return out;
     out.same_until = out.a.end;
+    progress.advance(out.a.at->header.size_bytes());
     ++out.batches;
   }
 }
@@ -217,15 +220,15 @@ void print_side(const Side& side) {
     print_line("  {}: {}", place, side.at->bad);
     return;
   }
-  print_line("  {}: offsets {} to {}, leader epoch {}, crc {:08x}, {} bytes, producer {}", place,
-             header.base_offset, header.last_offset(), header.leader_epoch, header.crc,
-             header.size_bytes(), header.producer_id);
+  print_line("  {}: {}, leader epoch {}, crc {:08x}, {} bytes, producer {}", place,
+             offset_range_text(header.base_offset, header.last_offset()), header.leader_epoch,
+             header.crc, header.size_bytes(), header.producer_id);
 }
 
 void print_text(const Comparison& result) {
   if (result.batches > 0) {
-    print_line("identical from offset {} to {}: {} batches", result.from, result.same_until - 1,
-               result.batches);
+    print_line("identical: {}, {}", offset_range_text(result.from, result.same_until - 1),
+               count_text(result.batches, "batch"));
   }
   if (result.difference == Difference::kNone) {
     const Side* const longer = result.a.at ? &result.a : result.b.at ? &result.b : nullptr;
@@ -243,10 +246,8 @@ void print_text(const Comparison& result) {
   print_side(result.b);
 }
 
-int run(const CompareArguments& arguments) {
-  const auto io = system_io();
-  if (!io.ok()) return fail(io.error());
-  const auto result = compare((*io)->files(), arguments);
+int compare_partitions(FileSystem& files, const CompareArguments& arguments) {
+  const auto result = compare(files, arguments);
   if (!result.ok()) return fail(result.error());
   if (arguments.json) {
     print_json(*result);
@@ -254,6 +255,55 @@ int run(const CompareArguments& arguments) {
     print_text(*result);
   }
   return result->difference == Difference::kNone ? kExitFine : kExitDamaged;
+}
+
+std::string counterpart_in(const PartitionListing& other, const std::string& path) {
+  return other.data_dir + path.substr(path.rfind('/'));
+}
+
+/// Brokers hold different sets of replicas, so a partition without a counterpart is only named.
+PartitionListing common_partitions(const PartitionListing& first, const PartitionListing& second) {
+  PartitionListing out = first;
+  out.partitions.clear();
+  out.skipped.insert(out.skipped.end(), second.skipped.begin(), second.skipped.end());
+  for (const auto& [own, other] : {std::pair(&first, &second), std::pair(&second, &first)}) {
+    for (const std::string& path : own->partitions) {
+      if (!std::ranges::binary_search(other->partitions, counterpart_in(*other, path))) {
+        out.skipped.push_back({path, text("not in {}", other->data_dir)});
+      } else if (own == &first) {
+        out.partitions.push_back(path);
+      }
+    }
+  }
+  return out;
+}
+
+int run(const CompareArguments& arguments) {
+  const auto io = system_io();
+  if (!io.ok()) return fail(io.error());
+  FileSystem& files = (*io)->files();
+  const auto first = list_partitions(files, arguments.first);
+  if (!first.ok()) return fail(first.error());
+  const auto second = list_partitions(files, arguments.second);
+  if (!second.ok()) return fail(second.error());
+  if (!first->is_data_dir || !second->is_data_dir) return compare_partitions(files, arguments);
+  const PartitionListing common = common_partitions(*first, *second);
+  if (common.partitions.empty()) {
+    print_error(text("{} and {} have no partition in common", first->data_dir, second->data_dir));
+    return kExitTrouble;
+  }
+  std::size_t matching = 0;
+  const int code = for_each_partition(common, arguments.json, [&](const std::string& path) {
+    if (!arguments.json) print_line("{}:", path);
+    const int one =
+        compare_partitions(files, {path, counterpart_in(*second, path), arguments.json});
+    if (one == kExitFine) ++matching;
+    return one;
+  });
+  if (!arguments.json)
+    print_line("no difference in {} of {}", matching,
+               count_text(common.partitions.size(), "partition"));
+  return code;
 }
 
 }  // namespace
@@ -266,9 +316,9 @@ void add_compare(Cli& cli) {
           "replicas contain. A longer log is not a difference. Exits with 1 if they differ\n"
           "or a batch is invalid. Read-only.",
           "oncelog compare /mnt/broker1/data/orders-0 /mnt/broker2/data/orders-0")
-      .path("DIR", arguments->first, "partition directory")
-      .path("OTHER", arguments->second, "the same partition on another broker")
-      .flag("--json", arguments->json, "print a JSON object")
+      .path("DIR", arguments->first, "partition directory or data directory")
+      .path("OTHER", arguments->second, "the same kind of directory from another broker")
+      .flag("--json", arguments->json, "print a JSON object per partition")
       .action([arguments] { return run(*arguments); });
 }
 

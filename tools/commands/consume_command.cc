@@ -13,6 +13,7 @@
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/common/times.h"
 #include "tools/partition/partition.h"
 
 namespace oncelog::tools {
@@ -24,6 +25,8 @@ constexpr int kReopensMax = 1000;
 struct ConsumeArguments {
   std::string directory;
   std::string from = "earliest";
+  std::string from_time;
+  std::optional<std::int64_t> last;
   std::optional<std::int64_t> count_max;
   std::optional<std::int64_t> high_watermark;
   bool read_committed = false;
@@ -31,6 +34,10 @@ struct ConsumeArguments {
   bool keys = false;
   bool offsets = false;
   bool json = false;
+
+  Isolation isolation() const {
+    return read_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+  }
 };
 
 std::string as_text(const OptionalBytes& bytes) {
@@ -67,6 +74,11 @@ void print_record(const RecordView& record, const ConsumeArguments& options) {
 }
 
 Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments& options) {
+  if (options.last) return reader.offset_of_last(*options.last, options.isolation());
+  if (const auto time = parse_time(options.from_time)) {
+    ONCELOG_TRY_ASSIGN(const auto found, reader.offset_for_time(*time));
+    return found.value_or(reader.offsets().log_end);
+  }
   if (options.from == "earliest") return reader.offsets().log_start;
   if (options.from == "latest")
     return options.read_committed ? reader.offsets().last_stable : reader.offsets().high_watermark;
@@ -86,28 +98,52 @@ struct ConsumePosition {
 
 /// Prints what there is from `progress.next` on. True when --max is reached, or nobody reads on.
 Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments& options,
-                       ConsumePosition& progress) {
+                       ConsumePosition& progress, Progress& meter) {
   const auto wanted = [&] {
     const bool more = !options.count_max || progress.records < *options.count_max;
     return more && std::ferror(stdout) == 0;
   };
   if (!wanted()) return true;
-  const Isolation isolation =
-      options.read_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
-  const auto next = reader.read({progress.next, isolation}, [&](const RecordView& record) {
-    print_record(record, options);
-    ++progress.records;
-    progress.next = record.offset + 1;
-    return wanted();
-  });
+  const auto next =
+      reader.read({progress.next, options.isolation()}, [&](const RecordView& record) {
+        print_record(record, options);
+        if (record.value) meter.advance(std::ssize(*record.value));
+        ++progress.records;
+        progress.next = record.offset + 1;
+        return wanted();
+      });
   if (!next.ok()) return next.error();
   progress.next = *next;
   return !wanted();
 }
 
+void explain_early_stop(const PartitionInspector& reader, const ConsumeArguments& options,
+                        Offset next) {
+  const PartitionOffsets& offsets = reader.offsets();
+  const std::string& path = reader.directory().path;
+  if (next < offsets.log_end) {
+    const bool unstable = options.read_committed && offsets.last_stable < offsets.high_watermark;
+    print_error(
+        text("{}: stopped at the {} {}; not read: {}; {}", path,
+             unstable ? "last stable offset" : "high watermark",
+             unstable ? offsets.last_stable : offsets.high_watermark,
+             offset_range_text(next, offsets.log_end - 1),
+             unstable ? "see `oncelog explain-lso`"
+                      : text("use --high-watermark {} to read to the log end", offsets.log_end)));
+  }
+  // A running broker is often in the middle of a write.
+  const Verdict verdict = reader.recovery_report().verdict;
+  if (verdict != Verdict::kNone && (verdict != Verdict::kTornTail || !reader.directory().in_use))
+    print_error(text(
+        "{}: the log has invalid or missing data that was not read; see `oncelog verify`", path));
+}
+
 int consume(FileSystem& files, const ConsumeArguments& options) {
+  Progress meter("consuming", 0, Progress::Output::kStream);
   ConsumePosition progress;
   for (int reopened = 0;;) {
+    std::optional<Progress> loading;
+    if (progress.next == kNoOffset) loading.emplace(text("loading {}", options.directory));
     auto reader = PartitionInspector::open(files, options.directory, {options.high_watermark});
     if (!reader.ok()) return fail(reader.error());
     if (progress.next == kNoOffset) {
@@ -116,7 +152,8 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       progress.next = *start;
       print_notes(reader->directory());
     }
-    const auto done = print_new(*reader, options, progress);
+    loading.reset();
+    const auto done = print_new(*reader, options, progress, meter);
     std::fflush(stdout);
     if (!done.ok()) {
       const bool deleted = done.error().code == ErrorCode::kNotFound;
@@ -125,7 +162,9 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       if (progress.records == 0) progress.next = kNoOffset;
       continue;
     }
+    if (stdout_reader_is_gone()) return kExitFine;
     if (*done || !options.follow) {
+      if (!*done) explain_early_stop(*reader, options, progress.next);
       if (options.json)
         print_line("{}", to_text(Json::object({{"records", progress.records},
                                                {"nextOffset", progress.next},
@@ -137,6 +176,17 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
 }
 
 int run(const ConsumeArguments& options) {
+  const bool by_time = !options.from_time.empty();
+  if ((by_time && options.last) || (options.from != "earliest" && (by_time || options.last))) {
+    print_error("--from, --from-time and --last are mutually exclusive");
+    return kExitTrouble;
+  }
+  if (by_time && !parse_time(options.from_time)) {
+    print_error(
+        text("--from-time must be ms since 1970 or a time like 2024-05-01T12:00:00Z, not {}",
+             options.from_time));
+    return kExitTrouble;
+  }
   const auto io = system_io();
   if (!io.ok()) return fail(io.error());
   return consume((*io)->files(), options);
@@ -155,6 +205,9 @@ void add_consume(Cli& cli) {
           "oncelog consume data/orders-0 --read-committed --from 1200 --max 10")
       .path("DIR", options->directory, "partition directory")
       .text("--from", options->from, "first offset, or earliest (default) or latest")
+      .text("--from-time", options->from_time,
+            "start at this timestamp: ms since 1970, or 2024-05-01T12:00:00Z")
+      .number("--last", options->last, "start this many records before the end", 0)
       .number("--max", options->count_max, "stop after this many records", 0)
       .flag("--read-committed", options->read_committed,
             "skip aborted records and stop at the last stable offset")

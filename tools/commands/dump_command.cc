@@ -25,6 +25,7 @@ struct DumpArguments {
   bool records = false;
   bool json = false;
   bool json_lines = false;
+  RecordFormat format;
   DumpFilter filter;
   std::optional<std::int64_t> high_watermark;
 };
@@ -32,27 +33,25 @@ struct DumpArguments {
 /// The parts of one dump, in the order in which they go out.
 class Dump {
  public:
-  Dump(FileSystem& files, const DumpArguments& options, PartitionDirectory partition)
+  Dump(FileSystem& files, const DumpArguments& options, PartitionDirectory partition,
+       const std::optional<IdentifiedFile>& only)
       : files_(files),
         options_(options),
         partition_(std::move(partition)),
-        batches_(files, partition_.path, options.filter),
-        derived_(files, partition_.path),
+        only_(only),
+        progress_("dumping",
+                  (only ? only->file.size : segment_bytes(files, partition_.path)) *
+                      (options.json && options.records ? 2 : 1),
+                  Progress::Output::kStream),
+        batches_(files, {partition_.path, only}, options.filter, options.format, progress_),
+        derived_(files, {partition_.path, only}),
         writer_(options.json         ? OutputForm::kJson
                 : options.json_lines ? OutputForm::kJsonLines
                                      : OutputForm::kText,
                 stdout) {}
 
   int run() {
-    auto loaded = PartitionInspector::open(files_, partition_.path, {options_.high_watermark});
-    if (loaded.ok()) {
-      loaded_.emplace(std::move(loaded).value());
-    } else if (exit_code_of(loaded.error()) != kExitDamaged &&
-               loaded.error().code != ErrorCode::kUnsupportedFormat) {
-      return fail(loaded.error());
-    } else {
-      findings_.push_back(to_string(loaded.error()));
-    }
+    if (const Status loaded = only_ ? Status{} : load(); !loaded.ok()) return fail(loaded.error());
     write();
     for (const std::string& finding : findings_)
       print_error(partition_.path + ": " + finding);
@@ -63,11 +62,26 @@ class Dump {
   }
 
  private:
+  Status load() {
+    const Progress loading(text("loading {}", partition_.path));
+    auto loaded = PartitionInspector::open(files_, partition_.path, {options_.high_watermark});
+    if (loaded.ok()) {
+      loaded_.emplace(std::move(loaded).value());
+    } else if (exit_code_of(loaded.error()) != kExitDamaged &&
+               loaded.error().code != ErrorCode::kUnsupportedFormat) {
+      return loaded.status();
+    } else {
+      findings_.push_back(to_string(loaded.error()));
+    }
+    return {};
+  }
+
   /// What does not read leaves a gap in the output, never half a document.
   void write() {
     keep(write_batches());
+    if (std::ferror(stdout) != 0) return collect_findings();
     keep(write_derived());
-    write_state();
+    if (!only_) write_state();
     collect_findings();
     writer_.member("segments", segments_json());
     writer_.member("findings", Json::array_of(findings_));
@@ -113,7 +127,8 @@ class Dump {
     writer_.begin_list("snapshots", "snapshot");
     const Offset start = loaded_ ? loaded_->offsets().log_start : kNoOffset;
     const Offset end = loaded_ ? loaded_->offsets().log_end : INT64_MAX;
-    ONCELOG_TRY(derived_.snapshots(start, end, list_items()));
+    ONCELOG_TRY(derived_.snapshots(start, end, writer_));
+    if (only_) return {};
     writer_.begin_list("abortedTxns", "abortedTxn");
     ONCELOG_TRY(derived_.txn_index([this](Json entry) {
       entry.erase("segment");
@@ -160,9 +175,14 @@ class Dump {
     }
     // Below the log end something is missing; behind it lies what opening would cut.
     const Offset end = loaded_ ? loaded_->offsets().log_end : 0;
+    const bool standalone = only_ && !only_->growing;
     for (const UnreadablePlace& place : batches_.unreadable()) {
       std::string line = text("{} at byte {}: {}", place.file, place.position, place.what);
-      if (!is_reported(place)) (place.offset < end ? findings_ : notes_).push_back(std::move(line));
+      const bool in_the_middle = only_ && !batches_.segments().empty() &&
+                                 place.offset < batches_.segments().back().next_offset;
+      const bool corrupt =
+          place.offset < end || in_the_middle || (standalone && !place.zero_filled);
+      if (!is_reported(place)) (corrupt ? findings_ : notes_).push_back(std::move(line));
     }
     for (const UnreadablePlace& place : derived_.unreadable())
       findings_.push_back(text("{} at byte {}: {}", place.file, place.position, place.what));
@@ -206,6 +226,8 @@ class Dump {
   FileSystem& files_;
   const DumpArguments& options_;
   PartitionDirectory partition_;
+  std::optional<IdentifiedFile> only_;
+  Progress progress_;
   std::optional<PartitionInspector> loaded_;
   BatchDump batches_;
   DerivedDump derived_;
@@ -223,9 +245,16 @@ int run(const DumpArguments& options) {
   const auto io = system_io();
   if (!io.ok()) return fail(io.error());
   FileSystem& files = (*io)->files();
+  if (is_regular_file(files, options.path)) {
+    const auto file = identify_file(files, options.path);
+    if (!file.ok()) return fail(file.error());
+    PartitionDirectory parent;
+    parent.path = file->file.path.substr(0, file->file.path.rfind('/'));
+    return Dump(files, options, std::move(parent), *file).run();
+  }
   auto partition = find_partition(files, options.path);
   if (!partition.ok()) return fail(partition.error());
-  return Dump(files, options, std::move(partition).value()).run();
+  return Dump(files, options, std::move(partition).value(), std::nullopt).run();
 }
 
 }  // namespace
@@ -234,11 +263,15 @@ void add_dump(Cli& cli) {
   const auto options = std::make_shared<DumpArguments>();
   cli.add("dump",
           "Print batches, records, indexes and snapshots.\n"
-          "Also prints producers and transactions. Keys and values are base64. If some data\n"
+          "Also prints producers and transactions. Decodes internal topics. If some data\n"
           "is corrupt, prints the rest and exits with 1. Read-only.",
           "oncelog dump /var/lib/kafka/data/orders-0 --records --json")
-      .path("PATH", options->path, "partition directory")
+      .path("PATH", options->path, "partition directory, or one segment, index or snapshot file")
       .flag("--records", options->records, "print records too")
+      .flag("--text", options->format.text,
+            "print records with keys and values as text, not base64")
+      .text("--topic", options->format.topic,
+            "decode records as those of this internal topic, for a copied file")
       .flag("--json", options->json, "print one JSON document")
       .flag("--jsonl", options->json_lines, "print JSON lines, then a summary")
       .number("--producer-id", options->filter.producer_id, "only this producer's batches", 0)
@@ -249,7 +282,10 @@ void add_dump(Cli& cli) {
       .number("--to-time", options->filter.to_time, "only records before this timestamp", -1)
       .number("--high-watermark", options->high_watermark,
               "override the checkpointed high watermark", 0)
-      .action([options] { return run(*options); });
+      .action([options] {
+        options->records |= options->format.text;
+        return run(*options);
+      });
 }
 
 }  // namespace oncelog::tools

@@ -1,29 +1,33 @@
 // `oncelog explain-lso`: what holds back read-committed readers, and the marker that frees them.
+#include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "oncelog/inspect.h"
 
 #include "tools/commands/commands.h"
+#include "tools/common/document.h"
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
+#include "tools/partition/each_partition.h"
 #include "tools/partition/lso_json.h"
 #include "tools/partition/partition.h"
 
 namespace oncelog::tools {
 namespace {
 
-/// transaction.max.timeout.ms of a broker, and what it adds before it calls a transaction late.
-constexpr std::int64_t kTxnAgeMaxMs = 900'000 + 300'000;
 constexpr std::size_t kOthersShownMax = 20;
 
 struct ExplainArguments {
   std::string directory;
+  std::string coordinator_dir;
   std::optional<std::int64_t> high_watermark;
   bool json = false;
 };
@@ -40,47 +44,90 @@ std::string_view name_of(LsoExplanation::Holder holder) {
   return "nothing";
 }
 
-Json explanation_json(const PartitionInspector& loaded, const LsoExplanation& lso,
-                      TimestampMs now_ms) {
-  Json::Array open;
-  for (const OpenTxnDetails& txn : lso.open)
-    open.push_back(open_txn_json(txn, now_ms));
-  return Json::object({{"directory", loaded.directory().path},
-                       {"heldBy", name_of(lso.holder)},
-                       {"logStartOffset", lso.log_start},
-                       {"lastStableOffset", lso.last_stable},
-                       {"highWatermark", lso.high_watermark},
-                       {"logEndOffset", lso.log_end},
-                       {"openTransactions", std::move(open)},
-                       {"markerAboveHighWatermark", lso.marker},
-                       {"heldRecords", lso.held_records},
-                       {"heldRecordsOfOthers", lso.held_records_of_others},
-                       {"heldBytes", lso.held_bytes},
-                       {"lastStableOffsetAfterMarker", lso.released_to},
-                       {"facts", facts_json(loaded)},
-                       {"damage", Json::array_of(damage_lines(loaded.recovery_report()))}});
+void print_json(const PartitionInspector& loaded, const LsoExplanation& lso,
+                const std::vector<TxnDiagnosis>& diagnoses, TimestampMs now_ms) {
+  DocumentWriter json(OutputForm::kJson, stdout);
+  const Json head =
+      Json::object({{"directory", loaded.directory().path},
+                    {"heldBy", name_of(lso.holder)},
+                    {"logStartOffset", lso.log_start},
+                    {"lastStableOffset", lso.last_stable},
+                    {"highWatermark", lso.high_watermark},
+                    {"logEndOffset", lso.log_end},
+
+                    {"markerAboveHighWatermark", lso.marker},
+                    {"heldRecords", lso.held_records},
+                    {"heldRecordsOfOthers", lso.held_records_of_others},
+                    {"heldBytes", lso.held_bytes},
+                    {"lastStableOffsetAfterMarker", lso.released_to},
+                    {"facts", facts_json(loaded)},
+                    {"damage", Json::array_of(damage_lines(loaded.recovery_report()))}});
+  for (const auto& [name, value] : head.members())
+    json.member(name, value);
+  json.begin_list("openTransactions", "open");
+  for (std::size_t i = 0; i < lso.open.size(); ++i)
+    json.item(open_txn_json(lso.open[i], diagnoses[i], now_ms));
+  json.finish();
 }
 
-void print_txn(const OpenTxnDetails& txn, TimestampMs now_ms) {
+void print_diagnosis(const OpenTxnDetails& txn, const TxnDiagnosis& diagnosis) {
+  const std::optional<TransactionLogEntry>& entry = diagnosis.entry;
+  if (entry) {
+    print_line("  transactional id {}: {} at epoch {}, updated {}, timeout {}",
+               entry->transactional_id, to_string(entry->state), entry->producer_epoch,
+               utc_text(entry->last_update_ms), span_text(entry->timeout_ms));
+  }
+  switch (diagnosis.status) {
+    case OpenTxnStatus::kUnknown:
+      print_line(
+          "  status unknown: no current record of this producer in the local __transaction_state");
+      break;
+    case OpenTxnStatus::kRunning:
+      print_line(
+          "  running: the producer will end it, or the coordinator will abort it at the timeout");
+      break;
+    case OpenTxnStatus::kCommitting:
+    case OpenTxnStatus::kAborting:
+      print_line("  {}: the coordinator has decided and will write the marker",
+                 to_string(diagnosis.status));
+      break;
+    case OpenTxnStatus::kHanging:
+      print_line(
+          "  hanging: the coordinator has no open transaction of this producer for this partition");
+      print_line("  (this assumes that the local replicas are in sync)");
+      if (txn.is_late_write()) {
+        print_line("  possible late write: its first records are older than the {} at offset {}",
+                   marker_name(txn.marker_before->type), txn.marker_before->offset);
+      }
+      if (entry && entry->state == TransactionState::kCompleteCommit)
+        print_line(
+            "  its last transaction committed; if this one only lost its marker, do not abort it");
+      break;
+  }
+}
+
+void print_txn(const OpenTxnDetails& txn, const TxnDiagnosis& diagnosis, TimestampMs now_ms) {
   if (txn.batches == 0) {
     print_line("  started at offset {}; all its batches were deleted", txn.first_offset);
   } else {
-    print_line("  offsets {} to {}: {} records in {} batches, sequences {} to {}", txn.first_offset,
-               txn.last_offset, txn.records, txn.batches, txn.first_sequence, txn.last_sequence);
+    print_line("  {}: {} in {}, sequences {} to {}",
+               offset_range_text(txn.first_offset, txn.last_offset),
+               count_text(txn.records, "record"), count_text(txn.batches, "batch"),
+               txn.first_sequence, txn.last_sequence);
   }
   const std::int64_t age = age_ms(txn, now_ms);
-  print_line("  last write {}{}", utc_text(txn.last_timestamp),
-             age < 0 ? std::string() : ", " + span_text(age) + " ago");
-  if (txn.is_late_write()) {
-    print_line("  possible late write: its first records are older than the {} at offset {};",
-               marker_name(txn.marker_before->type), txn.marker_before->offset);
-    print_line("  the coordinator never ends a transaction that a late write opened");
-  } else if (age > kTxnAgeMaxMs) {
-    print_line("  older than the default transaction.max.timeout.ms");
-  }
+  print_line("  last record timestamp {}{}", utc_text(txn.last_timestamp),
+             age < 0 ? std::string() : text(", {} ago", span_text(age)));
+  print_diagnosis(txn, diagnosis);
 }
 
-void print_release(const PartitionDirectory& partition, const LsoExplanation& lso) {
+void print_release(const PartitionDirectory& partition, const LsoExplanation& lso,
+                   OpenTxnStatus status) {
+  if (status != OpenTxnStatus::kHanging && status != OpenTxnStatus::kUnknown) return;
+  if (status == OpenTxnStatus::kUnknown)
+    print_line(
+        "it may still be running; before aborting it, check with --coordinator-dir or "
+        "kafka-transactions.sh");
   const OpenTxnDetails& txn = lso.open.front();
   print_line("an ABORT marker with producer {}, epoch {}, coordinator epoch {} would end it;",
              txn.producer_id, txn.producer_epoch, txn.coordinator_epoch);
@@ -94,10 +141,11 @@ void print_release(const PartitionDirectory& partition, const LsoExplanation& ls
   }
 }
 
-void print_text(const PartitionInspector& loaded, const LsoExplanation& lso, TimestampMs now_ms) {
+void print_text(const PartitionInspector& loaded, const LsoExplanation& lso,
+                const std::vector<TxnDiagnosis>& diagnoses, TimestampMs now_ms) {
   print_line("{}", loaded.directory().path);
-  print_line("offsets {} to {}, high watermark {}, last stable offset {}", lso.log_start,
-             lso.log_end, lso.high_watermark, lso.last_stable);
+  print_line("{}, high watermark {}, last stable offset {}",
+             log_range_text(lso.log_start, lso.log_end), lso.high_watermark, lso.last_stable);
   switch (lso.holder) {
     case LsoExplanation::Holder::kNothing:
       print_line("not held back: the last stable offset equals the high watermark");
@@ -111,20 +159,21 @@ void print_text(const PartitionInspector& loaded, const LsoExplanation& lso, Tim
     case LsoExplanation::Holder::kOpenTransaction:
       print_line("held by an open transaction of producer {}, epoch {}",
                  lso.open.front().producer_id, lso.open.front().producer_epoch);
-      print_txn(lso.open.front(), now_ms);
+      print_txn(lso.open.front(), diagnoses.front(), now_ms);
       break;
   }
   if (lso.last_stable < lso.high_watermark) {
-    print_line(
-        "hidden from read_committed consumers: offsets {} to {}, {} records, {} of them "
-        "outside open transactions",
-        lso.last_stable, lso.high_watermark - 1, lso.held_records, lso.held_records_of_others);
+    print_line("hidden from read_committed consumers: {}, {}, {} outside open transactions",
+               offset_range_text(lso.last_stable, lso.high_watermark - 1),
+               count_text(lso.held_records, "record"), lso.held_records_of_others);
   }
-  if (!lso.open.empty()) print_release(loaded.directory(), lso);
-  for (std::size_t i = 1; i < lso.open.size() && i <= kOthersShownMax; ++i) {
-    print_line("also open: producer {}, epoch {}", lso.open[i].producer_id,
-               lso.open[i].producer_epoch);
-    print_txn(lso.open[i], now_ms);
+  const std::size_t first_other = lso.holder == LsoExplanation::Holder::kOpenTransaction ? 1 : 0;
+  if (first_other == 1) print_release(loaded.directory(), lso, diagnoses.front().status);
+  for (std::size_t i = first_other; i < lso.open.size() && i <= kOthersShownMax; ++i) {
+    print_line("{}: producer {}, epoch {}", i == 0 ? "open transaction" : "also open",
+               lso.open[i].producer_id, lso.open[i].producer_epoch);
+    print_txn(lso.open[i], diagnoses[i], now_ms);
+    if (i == 0) print_release(loaded.directory(), lso, diagnoses.front().status);
   }
   if (lso.open.size() > kOthersShownMax + 1)
     print_line("and {} more", lso.open.size() - kOthersShownMax - 1);
@@ -134,18 +183,41 @@ void print_text(const PartitionInspector& loaded, const LsoExplanation& lso, Tim
 int run(const ExplainArguments& options) {
   const auto io = system_io();
   if (!io.ok()) return fail(io.error());
-  const auto loaded =
-      PartitionInspector::open((*io)->files(), options.directory, {options.high_watermark});
-  if (!loaded.ok()) return fail(loaded.error());
-  const auto lso = loaded->explain_lso();
-  if (!lso.ok()) return fail(lso.error());
-  const TimestampMs now_ms = (*io)->clock().wall_ms();
-  if (options.json) {
-    print_line("{}", to_text(explanation_json(*loaded, *lso, now_ms)));
-  } else {
-    print_text(*loaded, *lso, now_ms);
+  FileSystem& files = (*io)->files();
+  const auto listing = list_partitions(files, options.directory);
+  if (!listing.ok()) return fail(listing.error());
+  if (listing->is_data_dir && options.high_watermark)
+    return refuse_for_data_dir("--high-watermark", *listing);
+  CoordinatorView coordinator(
+      files, options.coordinator_dir.empty() ? listing->data_dir : options.coordinator_dir);
+  std::map<OpenTxnStatus, std::int64_t> counts;
+  const int code = for_each_partition(*listing, options.json, [&](const std::string& path) {
+    std::optional<Progress> progress(std::in_place, text("loading {}", path));
+    const auto loaded = PartitionInspector::open(files, path, {options.high_watermark});
+    if (!loaded.ok()) return fail(loaded.error());
+    const auto lso = loaded->explain_lso();
+    if (!lso.ok()) return fail(lso.error());
+    const std::vector<TxnDiagnosis> diagnoses = coordinator.diagnose(loaded->directory(), *lso);
+    progress.reset();
+    for (const TxnDiagnosis& diagnosis : diagnoses)
+      ++counts[diagnosis.status];
+    const TimestampMs now_ms = (*io)->clock().wall_ms();
+    if (options.json) {
+      print_json(*loaded, *lso, diagnoses, now_ms);
+    } else if (!listing->is_data_dir || !lso->open.empty() ||
+               lso->last_stable < lso->high_watermark) {
+      print_text(*loaded, *lso, diagnoses, now_ms);
+    }
+    return std::max(report_problems(*loaded), coordinator.exit_code());
+  });
+  if (listing->is_data_dir && !options.json) {
+    std::string open;
+    for (const auto& [status, total] : counts)
+      open += text("{}{} {}", open.empty() ? "" : ", ", total, to_string(status));
+    print_line("{}; open transactions: {}", count_text(listing->partitions.size(), "partition"),
+               open.empty() ? "none" : open);
   }
-  return report_problems(*loaded);
+  return code;
 }
 
 }  // namespace
@@ -155,13 +227,15 @@ void add_explain_lso(Cli& cli) {
   cli.add("explain-lso",
           "Explain what holds back the last stable offset.\n"
           "read_committed consumers stop at the last stable offset (LSO). Shows the open\n"
-          "transaction, its producer and age, the records that it hides, and the marker\n"
-          "that would release them. Read-only.",
+          "transactions and the records that they hide. Reads __transaction_state to name the\n"
+          "transactional id and to distinguish running from hanging transactions. Read-only.",
           "oncelog explain-lso /var/lib/kafka/data/orders-0")
-      .path("DIR", options->directory, "partition directory")
+      .path("DIR", options->directory, "partition directory or data directory")
+      .text("--coordinator-dir", options->coordinator_dir,
+            "data directory with __transaction_state, if it is another one")
       .number("--high-watermark", options->high_watermark,
               "override the checkpointed high watermark", 0)
-      .flag("--json", options->json, "print a JSON object")
+      .flag("--json", options->json, "print a JSON object per partition")
       .action([options] { return run(*options); });
 }
 

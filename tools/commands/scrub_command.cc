@@ -10,6 +10,7 @@
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/partition/each_partition.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/partition_writer.h"
 
@@ -18,6 +19,7 @@ namespace {
 
 struct ScrubArguments {
   std::string directory;
+  std::string from_partition;
   std::int64_t from = 0;
   std::int64_t rate_mib = 0;
   std::int64_t budget_ms = 0;
@@ -30,11 +32,16 @@ class Pace {
   Pace(const ScrubArguments& arguments, Clock& clock)
       : arguments_(arguments), clock_(clock), begun_ns_(clock.monotonic_ns()) {}
 
+  bool expired() const {
+    return arguments_.budget_ms > 0 &&
+           (clock_.monotonic_ns() - begun_ns_) / 1'000'000 >= arguments_.budget_ms;
+  }
+
   bool operator()(std::int64_t bytes) {
     constexpr std::int64_t kNsPerSecond = 1'000'000'000;
     bytes_ += bytes;
     const std::int64_t elapsed_ns = clock_.monotonic_ns() - begun_ns_;
-    if (arguments_.budget_ms > 0 && elapsed_ns / 1'000'000 >= arguments_.budget_ms) return false;
+    if (expired()) return false;
     if (arguments_.rate_mib == 0) return true;
     const double due_s =
         static_cast<double>(bytes_) / static_cast<double>(arguments_.rate_mib << 20);
@@ -77,34 +84,91 @@ void print(const ScrubArguments& arguments, const std::string& directory,
                                            {"findings", std::move(findings)}})));
     return;
   }
-  print_line("{}: {} sealed segments, {} batches, {} bytes read", directory, report.segments,
-             report.batches, report.bytes);
-  if (!report.finished) print_line("resume with --from {}", report.next_offset);
+  print_line("{}: {}, {}, {} read", directory, count_text(report.segments, "sealed segment"),
+             count_text(report.batches, "batch"), count_text(report.bytes, "byte"));
 }
 
-Result<ScrubReport> scrub(Store& store, const TopicPartition& name, const ScrubArguments& arguments,
-                          Clock& clock) {
-  LogOptions options;
-  options.on_damage = OnDamage::kReadOnly;  // to look at all of it
-  ONCELOG_TRY_ASSIGN(const auto log, store.open_log(name, options));
-  ScrubOptions how;
-  how.from = arguments.from;
-  how.on_read = Pace(arguments, clock);
-  return log->scrub(how);
-}
+/// Scrubs partitions under one rate limit and one time limit.
+class ScrubRun {
+ public:
+  ScrubRun(Io& io, const ScrubArguments& arguments, const PartitionListing& listing)
+      : files_(io.files()),
+        arguments_(arguments),
+        listing_(listing),
+        pace_(arguments, io.clock()) {}
+
+  int scrub_next(const std::string& path) {
+    if (stopped_) return kExitFine;
+    Progress progress(text("scrubbing {}", path), segment_bytes(files_, path));
+    const auto before = PartitionInspector::open(files_, path);
+    const bool corrupt = before.ok() && !before->directory().has_journal &&
+                         !before->recovery_report().damage.empty();
+    // Opening this log would take committed records for a torn write and truncate them.
+    if (corrupt && before->recovery_report().verdict != Verdict::kDamage)
+      return report_problems(*before);
+    const auto report = scrub(path, progress);
+    if (!report.ok()) {
+      stopped_ = report.error().code == ErrorCode::kLocked;
+      return fail(report.error());
+    }
+    print(arguments_, path, *report);
+    stopped_ = !report->finished;
+    if (stopped_ && !arguments_.json) {
+      print_line("resume with {}--from {}",
+                 listing_.is_data_dir
+                     ? text("--from-partition {} ", path.substr(path.rfind('/') + 1))
+                     : "",
+                 report->next_offset);
+    }
+    if (!std::ranges::all_of(report->findings, &ScrubFinding::repaired)) return kExitDamaged;
+    return corrupt ? report_problems(*before) : kExitFine;
+  }
+
+ private:
+  Result<ScrubReport> scrub(const std::string& path, Progress& progress) {
+    const bool is_first = path == listing_.partitions.front();
+    if (!is_first && pace_.expired()) return ScrubReport{.findings = {}, .finished = false};
+    ScrubOptions how;
+    how.from = is_first ? arguments_.from : 0;
+    how.on_read = [&](std::int64_t bytes) {
+      progress.advance(bytes);
+      return pace_(bytes);
+    };
+    return in_store_of(path, [&](Store& store, const TopicPartition& name) -> Result<ScrubReport> {
+      LogOptions options;
+      options.on_damage = OnDamage::kReadOnly;  // to look at all of it
+      ONCELOG_TRY_ASSIGN(const auto log, store.open_log(name, options));
+      return log->scrub(how);
+    });
+  }
+
+  FileSystem& files_;
+  const ScrubArguments& arguments_;
+  const PartitionListing& listing_;
+  Pace pace_;
+  bool stopped_ = false;
+};
 
 int run(const ScrubArguments& arguments) {
   const auto io = system_io();
   if (!io.ok()) return fail(io.error());
-  const auto report =
-      in_store_of(arguments.directory, [&](Store& store, const TopicPartition& name) {
-        return scrub(store, name, arguments, (*io)->clock());
-      });
-  if (!report.ok()) return fail(report.error());
-  print(arguments, absolute_path(arguments.directory), *report);
-  const bool all_right = std::all_of(report->findings.begin(), report->findings.end(),
-                                     [](const ScrubFinding& finding) { return finding.repaired; });
-  return all_right ? kExitFine : kExitDamaged;
+  auto listing = list_partitions((*io)->files(), arguments.directory);
+  if (!listing.ok()) return fail(listing.error());
+  if (!arguments.from_partition.empty()) {
+    const auto first = std::ranges::find(
+        listing->partitions, text("{}/{}", listing->data_dir, arguments.from_partition));
+    if (first == listing->partitions.end()) {
+      print_error(text("--from-partition: {} has no partition {}", arguments.directory,
+                       arguments.from_partition));
+      return kExitTrouble;
+    }
+    listing->partitions.erase(listing->partitions.begin(), first);
+  } else if (listing->is_data_dir && arguments.from != 0) {
+    return refuse_for_data_dir("--from without --from-partition", *listing);
+  }
+  ScrubRun scrubs(**io, arguments, *listing);
+  return for_each_partition(*listing, arguments.json,
+                            [&](const std::string& path) { return scrubs.scrub_next(path); });
 }
 
 }  // namespace
@@ -118,12 +182,14 @@ void add_scrub(Cli& cli) {
           "Locks the data directory, so the broker must be stopped. To scrub a log that is\n"
           "in use, call Log::scrub.",
           "oncelog scrub /var/lib/kafka/data/orders-0 --rate 50 --seconds 600")
-      .path("DIR", arguments->directory, "partition directory")
+      .path("DIR", arguments->directory, "partition directory or data directory")
       .number("--from", arguments->from, "offset at which to resume an earlier scrub", 0)
+      .text("--from-partition", arguments->from_partition,
+            "partition at which to resume in a data directory")
       .number("--rate", arguments->rate_mib, "maximum read rate in MiB/s; 0 is unlimited", 0,
               1 << 20)
       .seconds("--seconds", arguments->budget_ms, "time limit; 0 is unlimited", 0, INT32_MAX)
-      .flag("--json", arguments->json, "print a JSON object")
+      .flag("--json", arguments->json, "print a JSON object per partition")
       .action([arguments] { return run(*arguments); });
 }
 

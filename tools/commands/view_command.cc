@@ -27,11 +27,14 @@ Result<std::string> render_page(Io& io, const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const LsoExplanation lso, loaded.explain_lso());
   ONCELOG_TRY_ASSIGN(const Picture picture, make_picture(io.files(), loaded));
   print_notes(loaded.directory());
-  return view_page(picture, {loaded, verified, lso, io.clock().wall_ms()});
+  CoordinatorView coordinator(io.files(), loaded.directory().data_dir);
+  return view_page(picture, {loaded, verified, lso, io.clock().wall_ms(),
+                             coordinator.diagnose(loaded.directory(), lso)});
 }
 
 /// Starts again if a concurrent writer deletes a segment.
 Result<std::string> make_page(Io& io, const std::string& directory) {
+  const Progress progress(text("reading {}", directory));
   constexpr int kAttemptsMax = 20;
   for (int attempt = 1;; ++attempt) {
     auto page = render_page(io, directory);

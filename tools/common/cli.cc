@@ -10,6 +10,7 @@
 #include <CLI/CLI.hpp>
 
 #include "storage/base/message_text.h"
+#include "tools/common/links.h"
 #include "tools/common/terminal.h"
 #include "tools/version.h"
 
@@ -125,13 +126,17 @@ int fail(const Error& error) {
 }
 
 Command& Command::path(std::string_view name, std::string& into, std::string_view help) {
-  impl_->app->add_option(std::string(name), into, std::string(help))->required();
+  impl_->app->add_option(std::string(name), into, std::string(help))
+      ->transform(resolve_directory_links)
+      ->required();
   return *this;
 }
 
 Command& Command::paths(std::string_view name, std::vector<std::string>& into,
                         std::string_view help) {
-  impl_->app->add_option(std::string(name), into, std::string(help))->required();
+  impl_->app->add_option(std::string(name), into, std::string(help))
+      ->transform(resolve_directory_links)
+      ->required();
   return *this;
 }
 

@@ -17,7 +17,13 @@ std::string plain_text(const Json& object) {
   std::string out;
   for (const auto& [name, value] : object.members()) {
     if (!out.empty()) out += ' ';
-    out += name + '=' + plain_value(value);
+    out += name;
+    out += '=';
+    if (value.is_integer()) {
+      append_text(value, out);
+    } else {
+      out += plain_value(value);
+    }
   }
   return out;
 }
@@ -63,7 +69,7 @@ void DocumentWriter::begin_list(std::string_view name, std::string_view kind) {
   write(text + ":[");
 }
 
-bool DocumentWriter::item(const Json& value) {
+std::string DocumentWriter::item_text(const Json& value) const {
   std::string text;
   switch (form_) {
     case OutputForm::kText:
@@ -81,8 +87,27 @@ bool DocumentWriter::item(const Json& value) {
       break;
     }
   }
+  return text;
+}
+
+void DocumentWriter::item_with_list(const Json& head, std::string_view name, std::size_t count,
+                                    const std::function<Json(std::size_t)>& element) {
+  Json frame = head;
+  frame.set(name, Json::array());
+  const std::string text = item_text(frame);
+  const std::size_t list_end = text.rfind(']');
+  write(text.substr(0, list_end));
+  for (std::size_t i = 0; i < count; ++i) {
+    if (i > 0) write(",");
+    write(to_text(element(i)));
+  }
+  write(text.substr(list_end));
   any_item_ = true;
-  write(text);
+}
+
+bool DocumentWriter::item(const Json& value) {
+  write(item_text(value));
+  any_item_ = true;
   return std::ferror(out_) == 0;
 }
 

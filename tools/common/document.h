@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdio>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -28,9 +29,14 @@ class DocumentWriter {
   void begin_list(std::string_view name, std::string_view kind);
   /// False once the output has failed: then there is no sense in more.
   bool item(const Json& value);
+  /// An item whose last member, `name`, is a list of `count` elements that are built one at a time.
+  /// REQUIRES: `head` is an object.
+  void item_with_list(const Json& head, std::string_view name, std::size_t count,
+                      const std::function<Json(std::size_t)>& element);
   void finish();
 
  private:
+  std::string item_text(const Json& value) const;
   void end_list();
   void write(const std::string& text);
 

@@ -34,7 +34,9 @@ std::string_view control_name(ControlType type) {
   return "UNKNOWN";
 }
 
-Json bytes_json(const OptionalBytes& bytes) {
+Json bytes_json(const OptionalBytes& bytes, bool as_utf8) {
+  if (bytes && as_utf8)
+    return std::string_view(reinterpret_cast<const char*>(bytes->data()), bytes->size());
   return bytes ? Json(encode_base64(*bytes)) : Json();
 }
 
@@ -106,15 +108,15 @@ Json batch_json(Offset segment, const SegmentBatch& batch, const Result<Records>
   return out;
 }
 
-Json record_json(const BatchHeader& header, const RecordView& record) {
+Json record_json(const BatchHeader& header, const RecordView& record, bool as_utf8) {
   Json::Array headers;
   for (const RecordHeaderView& one : record.headers)
-    headers.push_back(Json::array({one.key, bytes_json(one.value)}));
+    headers.push_back(Json::array({one.key, bytes_json(one.value, as_utf8)}));
   return Json::object({{"offset", record.offset},
                        {"timestamp", record.timestamp},
                        {"sequence", record.sequence},
-                       {"key", bytes_json(record.key)},
-                       {"value", bytes_json(record.value)},
+                       {"key", bytes_json(record.key, as_utf8)},
+                       {"value", bytes_json(record.value, as_utf8)},
                        {"headers", std::move(headers)},
                        {"batchBaseOffset", header.base_offset}});
 }
@@ -126,11 +128,21 @@ std::string topic_of(const std::string& directory) {
 
 }  // namespace
 
-BatchDump::BatchDump(FileSystem& files, std::string directory, DumpFilter filter)
+Result<std::vector<PartitionFile>> DumpSource::list(FileSystem& files,
+                                                    PartitionFileKind kind) const {
+  if (!only) return list_partition_files(files, directory, kind);
+  return std::vector<PartitionFile>(only->kind == kind ? 1 : 0, only->file);
+}
+
+BatchDump::BatchDump(FileSystem& files, DumpSource source, DumpFilter filter, RecordFormat format,
+                     Progress& progress)
     : files_(files),
-      directory_(std::move(directory)),
-      topic_(topic_of(directory_)),
-      filter_(filter) {}
+      source_(std::move(source)),
+      format_(std::move(format)),
+      progress_(progress),
+      filter_(filter) {
+  if (format_.topic.empty()) format_.topic = topic_of(source_.directory);
+}
 
 bool DumpFilter::takes_batch(const BatchHeader& header) const {
   if (producer_id && header.producer_id != *producer_id) return false;
@@ -151,8 +163,7 @@ bool DumpFilter::takes_record(const BatchHeader& header, const RecordView& recor
 Status BatchDump::walk(const Visit& on_batch, const Visit& on_record) {
   segments_.clear();
   unreadable_.clear();
-  ONCELOG_TRY_ASSIGN(const auto logs,
-                     list_partition_files(files_, directory_, PartitionFileKind::kLog));
+  ONCELOG_TRY_ASSIGN(const auto logs, source_.list(files_, PartitionFileKind::kLog));
   Status first;
   for (const PartitionFile& log : logs) {
     if (!wanted_) break;
@@ -160,7 +171,7 @@ Status BatchDump::walk(const Visit& on_batch, const Visit& on_record) {
     const bool deleted = !walked.ok() && walked.error().code == ErrorCode::kNotFound;
     if (first.ok() && !deleted) first = std::move(walked);
   }
-  return first;
+  return first.ok() ? over_limit_ : first;
 }
 
 Status BatchDump::walk_segment(const PartitionFile& log, const Visit& on_batch,
@@ -169,7 +180,16 @@ Status BatchDump::walk_segment(const PartitionFile& log, const Visit& on_batch,
   SegmentSummary summary{log.base_offset, log.size, 0, log.base_offset, kNoTimestamp};
   while (wanted_) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-    if (!batch) break;
+    if (!batch) {
+      const auto bad = scanner.invalid();
+      if (!bad) break;
+      unreadable_.push_back(
+          {log.name(), bad->position, bad->what, bad->expected_offset, bad->zero_filled});
+      if (bad->zero_filled) break;
+      ONCELOG_TRY(scanner.skip_invalid().status());
+      continue;
+    }
+    progress_.advance(batch->header.size_bytes());
     ++summary.batches;
     summary.next_offset = batch->header.next_offset();
     summary.largest_timestamp = std::max(summary.largest_timestamp, batch->header.max_timestamp);
@@ -178,9 +198,6 @@ Status BatchDump::walk_segment(const PartitionFile& log, const Visit& on_batch,
     }
   }
   segments_.push_back(summary);
-  if (const auto bad = scanner.invalid())
-    unreadable_.push_back(
-        UnreadablePlace{log.name(), bad->position, bad->what, bad->expected_offset});
   return {};
 }
 
@@ -190,15 +207,19 @@ bool BatchDump::visit_batch(const PartitionFile& log, const SegmentBatch& batch,
   const bool records_wanted = on_record != nullptr || header.is_control();
   Result<Records> records = Records{};
   if (records_wanted) records = batch.records();
-  if (!records.ok())
+  if (!records.ok() && !exceeds_decode_limit(records.error())) {
     unreadable_.push_back(
-        UnreadablePlace{log.name(), batch.position, records.error().message, header.base_offset});
+        {log.name(), batch.position, records.error().message, header.base_offset});
+  } else if (!records.ok() && over_limit_.ok()) {
+    over_limit_ = make_error(ErrorCode::kMessageTooLarge, records.error().message)
+                      .at(log.path, batch.position);
+  }
   if (on_batch && !on_batch(batch_json(log.base_offset, batch, records))) return false;
   if (!on_record || !records.ok()) return true;
   return std::all_of(records->records.begin(), records->records.end(), [&](const RecordView& one) {
     if (!filter_.takes_record(header, one)) return true;
-    Json record = record_json(header, one);
-    if (!header.is_control()) add_internal_fields(topic_, one, record);
+    Json record = record_json(header, one, format_.text);
+    if (!header.is_control()) add_internal_fields(format_.topic, one, record);
     return on_record(record);
   });
 }

@@ -13,6 +13,7 @@
 #include "oncelog/types.h"
 
 #include "tools/common/json.h"
+#include "tools/common/terminal.h"
 #include "tools/partition/partition.h"
 
 namespace oncelog::tools {
@@ -42,17 +43,32 @@ struct UnreadablePlace {
   std::int64_t position = 0;
   std::string what;
   Offset offset = 0;  ///< smallest offset that may have stood there
+  bool zero_filled = false;
+};
+
+/// A partition directory, or one file in `directory`.
+struct DumpSource {
+  std::string directory;
+  std::optional<IdentifiedFile> only = {};
+
+  Result<std::vector<PartitionFile>> list(FileSystem& files, PartitionFileKind kind) const;
+};
+
+struct RecordFormat {
+  std::string topic;  ///< selects the decoder; empty: the directory's topic
+  bool text = false;  ///< keys, values and header values as text instead of base64
 };
 
 class BatchDump {
  public:
   /// Returns whether more is wanted.
   using Visit = std::function<bool(const Json&)>;
-  BatchDump(FileSystem& files, std::string directory, DumpFilter filter);
+  BatchDump(FileSystem& files, DumpSource source, DumpFilter filter, RecordFormat format,
+            Progress& progress);
 
-  /// Calls `on_batch` for each batch and, when it is set, `on_record` for its records. Reads on in
-  /// the next segment behind a bad place and behind an error of the file system; returns the first
-  /// of those. A segment that its writer deletes meanwhile is passed over.
+  /// Calls `on_batch` for each batch and, when it is set, `on_record` for its records. Continues
+  /// after invalid bytes, I/O errors and batches that are too large to decode, and returns the
+  /// first such error. Skips a segment that a concurrent writer deletes.
   Status walk(const Visit& on_batch, const Visit& on_record);
 
   /// Of the last walk.
@@ -65,11 +81,13 @@ class BatchDump {
                    const Visit& on_record);
 
   FileSystem& files_;
-  std::string directory_;
-  std::string topic_;  // empty: the directory is not called like a partition
+  DumpSource source_;
+  RecordFormat format_;
+  Progress& progress_;
   DumpFilter filter_;
   std::vector<SegmentSummary> segments_;
   std::vector<UnreadablePlace> unreadable_;
+  Status over_limit_;  // of the first batch that was too large to decode
   bool wanted_ = true;
 };
 

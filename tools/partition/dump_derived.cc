@@ -35,7 +35,7 @@ void DerivedDump::add_failure(const Error& error) {
 
 template <class Read>
 Status DerivedDump::index(PartitionFileKind kind, const Read& read, const Visit& visit) {
-  ONCELOG_TRY_ASSIGN(const auto files, list_partition_files(files_, directory_, kind));
+  ONCELOG_TRY_ASSIGN(const auto files, source_.list(files_, kind));
   for (const PartitionFile& file : files) {
     const auto contents = read(files_, file);
     if (!contents.ok()) {
@@ -66,11 +66,9 @@ Status DerivedDump::txn_index(const Visit& visit) {
   return index(PartitionFileKind::kTxnIndex, read_txn_index_file, visit);
 }
 
-Status DerivedDump::snapshots(Offset log_start, Offset log_end, const Visit& visit) {
-  ONCELOG_TRY_ASSIGN(const auto files,
-                     list_partition_files(files_, directory_, PartitionFileKind::kSnapshot));
-  ONCELOG_TRY_ASSIGN(const auto logs,
-                     list_partition_files(files_, directory_, PartitionFileKind::kLog));
+Status DerivedDump::snapshots(Offset log_start, Offset log_end, DocumentWriter& writer) {
+  ONCELOG_TRY_ASSIGN(const auto files, source_.list(files_, PartitionFileKind::kSnapshot));
+  ONCELOG_TRY_ASSIGN(const auto logs, source_.list(files_, PartitionFileKind::kLog));
   const auto is_base = [&](Offset offset) {
     return std::ranges::binary_search(logs, offset, {}, &PartitionFile::base_offset);
   };
@@ -83,12 +81,12 @@ Status DerivedDump::snapshots(Offset log_start, Offset log_end, const Visit& vis
   for (const PartitionFile& file : files) {
     const Offset at = file.base_offset;
     const bool stray = !is_base(at) && !(at == newest_stray && at >= last_base);
-    if (at > log_start && at <= log_end && !stray) snapshot(file, visit);
+    if (at > log_start && at <= log_end && !stray) snapshot(file, writer);
   }
   return {};
 }
 
-void DerivedDump::snapshot(const PartitionFile& file, const Visit& visit) {
+void DerivedDump::snapshot(const PartitionFile& file, DocumentWriter& writer) {
   const auto producers = read_snapshot_file(files_, file);
   if (!producers.ok()) {
     const Error& error = producers.error();
@@ -100,12 +98,12 @@ void DerivedDump::snapshot(const PartitionFile& file, const Visit& visit) {
     }
     return;
   }
-  Json::Array list;
-  for (const ProducerInfo& producer : *producers)
-    list.emplace_back(producer_json(producer)).erase("batches");
-  visit(Json::object({{"file", file.name()},
-                      {"offset", file.base_offset},
-                      {"entriesInFileOrder", std::move(list)}}));
+  const Json head = Json::object({{"file", file.name()}, {"offset", file.base_offset}});
+  writer.item_with_list(head, "entriesInFileOrder", producers->size(), [&](std::size_t i) {
+    Json producer = producer_json((*producers)[i]);
+    producer.erase("batches");
+    return producer;
+  });
 }
 
 std::int64_t DerivedDump::entry_count(PartitionFileKind kind, Offset base_offset) const {

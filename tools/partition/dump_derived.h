@@ -11,6 +11,7 @@
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
+#include "tools/common/document.h"
 #include "tools/common/json.h"
 #include "tools/partition/dump_batches.h"
 
@@ -21,14 +22,13 @@ namespace oncelog::tools {
 class DerivedDump {
  public:
   using Visit = std::function<void(const Json&)>;
-  DerivedDump(FileSystem& files, std::string directory)
-      : files_(files), directory_(std::move(directory)) {}
+  DerivedDump(FileSystem& files, DumpSource source) : files_(files), source_(std::move(source)) {}
 
   Status offset_index(const Visit& visit);
   Status time_index(const Visit& visit);
   Status txn_index(const Visit& visit);
   /// Snapshots that a load would keep, given the log's ends and its segment bases.
-  Status snapshots(Offset log_start, Offset log_end, const Visit& visit);
+  Status snapshots(Offset log_start, Offset log_end, DocumentWriter& writer);
 
   /// Number of entries of one segment's file; 0 when it is missing.
   std::int64_t entry_count(PartitionFileKind kind, Offset base_offset) const;
@@ -39,12 +39,12 @@ class DerivedDump {
  private:
   template <class Read>
   Status index(PartitionFileKind kind, const Read& read, const Visit& visit);
-  void snapshot(const PartitionFile& file, const Visit& visit);
+  void snapshot(const PartitionFile& file, DocumentWriter& writer);
   /// Ignores files that a concurrent writer deleted.
   void add_failure(const Error& error);
 
   FileSystem& files_;
-  std::string directory_;
+  DumpSource source_;
   std::map<std::pair<PartitionFileKind, Offset>, std::int64_t> counts_;
   std::vector<UnreadablePlace> unreadable_;
   std::vector<Error> failures_;

@@ -66,6 +66,20 @@ std::string absolute_path(const std::string& path) {
   return out;
 }
 
+bool is_regular_file(FileSystem& files, const std::string& path) {
+  const auto stat = files.stat(path);
+  return stat.ok() && stat->type == FileType::kRegular;
+}
+
+std::int64_t segment_bytes(FileSystem& files, const std::string& partition) {
+  const auto segments = list_partition_files(files, partition, PartitionFileKind::kLog);
+  if (!segments.ok()) return 0;
+  std::int64_t bytes = 0;
+  for (const PartitionFile& segment : *segments)
+    bytes += segment.size;
+  return bytes;
+}
+
 std::string describe_facts(const PartitionInspector& log) {
   return text("checkpoints found: {}; high watermark source: {}{}",
               checkpoints_text(log.directory().checkpoints),

@@ -96,8 +96,9 @@ Json marks_json(const Picture& picture, Offset origin) {
 /// Offsets as text: they are put into commands, and may be beyond what a script counts exactly.
 Json open_json(const Picture& picture, const ViewFacts& facts) {
   Json::Array out;
-  for (const OpenTxnDetails& txn : facts.lso.open) {
-    Json one = open_txn_json(txn, facts.now_ms);
+  for (std::size_t i = 0; i < facts.lso.open.size(); ++i) {
+    const OpenTxnDetails& txn = facts.lso.open[i];
+    Json one = open_txn_json(txn, facts.diagnoses.at(i), facts.now_ms);
     one.set("firstOffset", std::to_string(txn.first_offset));
     one.set("lastOffset", std::to_string(std::max(txn.last_offset, txn.first_offset)));
     const auto place =
@@ -153,17 +154,16 @@ std::string facts_line(const Picture& picture, const ViewFacts& facts) {
   const std::string verdict = errors == 0 ? "<span class=\"verdict good\">no errors</span>"
                                           : text("<span class=\"verdict bad\">{} {}</span>", errors,
                                                  errors == 1 ? "error" : "errors");
-  const std::string held =
-      lso.last_stable == lso.high_watermark
-          ? std::string("no records held back")
-          : text("read_committed consumers stop at {}, {} records before the end", lso.last_stable,
-                 lso.held_records);
+  const std::string held = lso.last_stable == lso.high_watermark
+                               ? std::string("no records held back")
+                               : text("read_committed consumers stop at {}, {} before the end",
+                                      lso.last_stable, count_text(lso.held_records, "record"));
   return "<p class=\"facts\">" +
-         text(
-             "<b>offsets {} to {}</b> · {} in {} segments · {} batches, {} records · "
-             "{} producers · {}<br>{}",
-             lso.log_start, lso.log_end, size_text(picture.bytes), picture.segments.size(),
-             picture.batches, picture.records, picture.producers, held, verdict) +
+         text("<b>{}</b> · {} in {} · {}, {} · {} · {}<br>{}",
+              log_range_text(lso.log_start, lso.log_end), size_text(picture.bytes),
+              count_text(picture.segments.size(), "segment"), count_text(picture.batches, "batch"),
+              count_text(picture.records, "record"), count_text(picture.producers, "producer"),
+              held, verdict) +
          "</p>";
 }
 

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "oncelog/inspect.h"
 #include "oncelog/types.h"
 #include "oncelog/verify.h"
 
+#include "tools/partition/coordinator_view.h"
 #include "tools/view/picture.h"
 
 namespace oncelog::tools {
@@ -16,6 +18,7 @@ struct ViewFacts {
   const VerifyReport& verified;
   const LsoExplanation& lso;
   TimestampMs now_ms = 0;
+  std::vector<TxnDiagnosis> diagnoses;  ///< one for each of `lso.open`
 };
 
 std::string view_page(const Picture& picture, const ViewFacts& facts);

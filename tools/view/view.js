@@ -421,6 +421,8 @@ function describeBatch(lane, i) {
 
 function describeOpen(txn) {
   const notes = [];
+  if (txn.status !== 'unknown')
+    notes.push(['According to __transaction_state, this transaction is ' + txn.status + '.']);
   if (txn.lateWrite)
     notes.push(['Possibly opened by a late write, which the coordinator will never end.']);
   notes.push(['Released by the marker ABORT, producer ' + txn.producerId + ', epoch ' +

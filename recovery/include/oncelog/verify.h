@@ -77,6 +77,11 @@ struct VerifyReport {
 Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path,
                                       const VerifyOptions& options = {});
 
+/// Partitions with a high watermark or recovery point above 0 in a data directory's checkpoints,
+/// but no directory. Kafka can leave such entries after a deletion. Unreadable checkpoints are
+/// ignored.
+std::vector<TopicPartition> find_absent_partitions(FileSystem& files, const std::string& data_dir);
+
 /// Whether decoding failed on one of DecompressLimits, which is no evidence of corruption.
 bool exceeds_decode_limit(const Error& error);
 

@@ -1,0 +1,55 @@
+// Follows a chain of links one step at a time.
+#include "tools/common/links.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include "oncelog/partition_directory.h"
+
+namespace oncelog::tools {
+namespace {
+
+bool holds_checkpoints(const std::filesystem::path& directory) {
+  std::error_code ignored;
+  for (const char* name : {"meta.properties", "recovery-point-offset-checkpoint",
+                           "replication-offset-checkpoint", "log-start-offset-checkpoint"}) {
+    if (std::filesystem::exists(directory / name, ignored)) return true;
+  }
+  return false;
+}
+
+std::filesystem::path without_trailing_dots(std::filesystem::path path) {
+  while (path.has_relative_path() && (!path.has_filename() || path.filename() == "."))
+    path = path.parent_path();
+  return path;
+}
+
+}  // namespace
+
+std::string resolve_directory_links(const std::string& path) {
+  namespace fs = std::filesystem;
+  constexpr int kLinksMax = 40;
+  std::error_code error;
+  if (!fs::is_directory(path, error)) return path;
+  const fs::path given = fs::absolute(path, error);
+  fs::path step = given;
+  fs::path named;  // the best step so far that is named like a partition
+  for (int links = 0; links <= kLinksMax; ++links) {
+    step = without_trailing_dots(step);
+    step = step.filename() == ".." ? fs::canonical(step, error)
+                                   : fs::canonical(step.parent_path(), error) / step.filename();
+    if (error) return path;
+    if (parse_partition_name(step.filename().string())) {
+      const bool in_data_dir = holds_checkpoints(step.parent_path());
+      if (in_data_dir || named.empty()) named = step;
+      if (in_data_dir) break;
+    }
+    const fs::path target = fs::read_symlink(step, error);
+    if (error) break;
+    step = step.parent_path() / target;
+  }
+  const fs::path& resolved = named.empty() ? step : named;
+  return resolved == without_trailing_dots(given.lexically_normal()) ? path : resolved.string();
+}
+
+}  // namespace oncelog::tools

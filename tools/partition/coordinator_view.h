@@ -1,0 +1,41 @@
+// Joins the open transactions of partitions with the coordinator's records on disk.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/inspect.h"
+#include "oncelog/transaction_log.h"
+
+namespace oncelog::tools {
+
+struct TxnDiagnosis {
+  OpenTxnStatus status = OpenTxnStatus::kUnknown;
+  std::optional<TransactionLogEntry> entry = {};
+};
+
+/// Reads __transaction_state when it is first needed, and prints read errors to stderr.
+class CoordinatorView {
+ public:
+  CoordinatorView(FileSystem& files, std::string data_dir)
+      : files_(files), data_dir_(std::move(data_dir)) {}
+
+  /// One element for each of `lso.open`.
+  std::vector<TxnDiagnosis> diagnose(const PartitionDirectory& partition,
+                                     const LsoExplanation& lso);
+  /// The exit code of the errors printed so far.
+  int exit_code() const { return exit_code_; }
+
+ private:
+  void load();
+  std::vector<TxnDiagnosis> look_up(const TopicPartition& name, const LsoExplanation& lso) const;
+
+  FileSystem& files_;
+  std::string data_dir_;
+  std::optional<TransactionLogContents> log_;
+  int exit_code_ = 0;
+};
+
+}  // namespace oncelog::tools
