@@ -14,6 +14,9 @@ if(ONCELOG_BUILD_TOOLS)
     demo/pipeline_test.cc
     partition/dump_golden_test.cc
     partition/partition_writer_test.cc
+    reading/habits_test.cc
+    reading/record_skim_test.cc
+    reading/verdict_test.cc
     script/expect_test.cc
     script/fault_rules_test.cc
     script/script_parser_test.cc
