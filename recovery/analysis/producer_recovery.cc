@@ -30,6 +30,7 @@ Status ProducerRecovery::begin(SidecarUse use) {
   choose_state_snapshots();
   if (at_checkpoint()) {
     replay_.adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
+    plan_.sidecar.sidecar->producers = ProducerList();  // frees it before snapshots are read
   } else if (!plan_.segments.empty()) {
     ONCELOG_TRY(adopt_snapshots_up_to(plan_.segments.front().open.base_offset));
   }

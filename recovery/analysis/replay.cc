@@ -95,31 +95,28 @@ void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
   } else {
     end_vanished_transactions(saved);
   }
-  if (!complete && options_.now_ms <= 0) {
+  const auto replace_all = [this](const auto& producers) {
+    state_.clear();
+    for (const auto& [producer_id, stored] : producers) {
+      ProducerEntry entry = stored;
+      if (ONCELOG_MUTANT(kEpochNotPersisted) && entry.epoch > 0) --entry.epoch;
+      if (!is_expired(entry)) state_.restore(producer_id, entry);
+    }
+  };
+  if (complete) {
+    replace_all(saved);
+  } else if (options_.now_ms <= 0) {
     merge(saved);
-    state_.set_map_end(offset);
-    return;
-  }
-  std::unordered_map<ProducerId, ProducerEntry> kept;
-  std::unordered_set<ProducerId> expired;
-  for (const auto& [producer_id, entry] : saved) {
-    if (is_expired(entry)) {
-      expired.insert(producer_id);
-      continue;
+  } else {
+    // A saved entry wins: after a gap, replay may show a transaction as open that has ended.
+    std::unordered_map<ProducerId, ProducerEntry> combined;
+    for (const auto& [producer_id, entry] : saved) {
+      const std::optional<ProducerEntry> replayed = state_.find(producer_id);
+      combined.emplace(producer_id, replayed ? completed(entry, *replayed) : entry);
     }
-    const std::optional<ProducerEntry> replayed = state_.find(producer_id);
-    kept.emplace(producer_id, complete || !replayed ? entry : completed(entry, *replayed));
-  }
-  if (!complete) {
-    for (const auto& [producer_id, entry] : state_.producers()) {
-      // Behind a gap what was replayed may show a transaction open that the saved entry saw end.
-      if (!is_expired(entry) && !expired.contains(producer_id)) kept.emplace(producer_id, entry);
-    }
-  }
-  state_.clear();
-  for (auto& [producer_id, entry] : kept) {
-    if (ONCELOG_MUTANT(kEpochNotPersisted) && entry.epoch > 0) --entry.epoch;
-    state_.restore(producer_id, entry);
+    for (const auto& [producer_id, entry] : state_.producers())
+      combined.emplace(producer_id, entry);
+    replace_all(combined);
   }
   state_.set_map_end(offset);
 }

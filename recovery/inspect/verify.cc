@@ -274,7 +274,8 @@ void Verifier::finish_names(const RecoveryPlan& plan) {
 }
 
 void Verifier::report_losses(const RecoveryPlan& plan) {
-  ReadableLog log{directory_, plan.log_start, plan.log_end, plan.sidecar.covers};
+  ReadableLog log{directory_, plan.log_start, plan.log_end,
+                  plan.sidecar.covers && !plan.sidecar.foreign_writer};
   if (plan.cut) {
     log.last_file = plan.segments[plan.cut->segment].files.log;
     log.end_position = plan.cut->position;

@@ -113,6 +113,7 @@ ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entr
   out.coordinator_epoch = entry.coordinator_epoch;
   out.last_timestamp = entry.last_timestamp;
   out.txn_first_offset = entry.txn_first_offset;
+  out.batches.reserve(entry.cached().size());
   for (const ProducerBatch& batch : entry.cached())
     out.batches.push_back(ProducerInfo::Batch{batch.first_sequence(), batch.last_sequence,
                                               batch.first_offset(), batch.last_offset,
