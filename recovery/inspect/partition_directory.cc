@@ -142,8 +142,10 @@ Result<PartitionListing> list_partitions(FileSystem& files, const std::string& p
   for (const DirEntry& entry : listed.entries) {
     const std::string inner = listed.path + '/' + entry.name;
     const bool named = parse_partition_name(entry.name).has_value();
-    if (named && entry.type == FileType::kOther)
-      out.skipped.push_back({inner, "broken symbolic link or special file", true});
+    if (named && entry.type == FileType::kOther) {
+      out.skipped.push_back({inner, "broken symbolic link or special file"});
+      out.unreadable.push_back(inner);
+    }
     if (entry.type != FileType::kDirectory) continue;
     if (named && !is_broker_directory(entry.name)) {
       out.partitions.push_back(inner);

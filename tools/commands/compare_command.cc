@@ -265,6 +265,7 @@ std::string counterpart_in(const PartitionListing& other, const std::string& pat
 PartitionListing common_partitions(const PartitionListing& first, const PartitionListing& second) {
   PartitionListing out = first;
   out.partitions.clear();
+  out.unreadable.insert(out.unreadable.end(), second.unreadable.begin(), second.unreadable.end());
   out.skipped.insert(out.skipped.end(), second.skipped.begin(), second.skipped.end());
   for (const auto& [own, other] : {std::pair(&first, &second), std::pair(&second, &first)}) {
     for (const std::string& path : own->partitions) {

@@ -103,7 +103,7 @@ class ScrubRun {
     const auto before = PartitionInspector::open(files_, path);
     const bool corrupt = before.ok() && !before->directory().has_journal &&
                          !before->recovery_report().damage.empty();
-    // Opening this log would take committed records for a torn write and truncate them.
+    // Opening and closing this log could record the loss of committed records as its normal state.
     if (corrupt && before->recovery_report().verdict != Verdict::kDamage)
       return report_problems(*before);
     const auto report = scrub(path, progress);
@@ -137,7 +137,8 @@ class ScrubRun {
     return in_store_of(path, [&](Store& store, const TopicPartition& name) -> Result<ScrubReport> {
       LogOptions options;
       options.on_damage = OnDamage::kReadOnly;  // to look at all of it
-      ONCELOG_TRY_ASSIGN(const auto log, store.open_log(name, options));
+      ONCELOG_TRY_ASSIGN(const auto log,
+                         open_for_maintenance(store, files_, {listing_.data_dir, name}, options));
       return log->scrub(how);
     });
   }

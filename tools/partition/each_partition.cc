@@ -14,7 +14,7 @@ int report_skipped(const PartitionListing& listing, Json* json) {
   for (const PartitionListing::Skipped& skipped : listing.skipped) {
     if (json != nullptr)
       json->push(Json::object({{"directory", skipped.path}, {"reason", skipped.reason}}));
-    if (skipped.unreadable) {
+    if (std::ranges::count(listing.unreadable, skipped.path) > 0) {
       print_error(text("{}: {}", skipped.path, skipped.reason));
       code = kExitTrouble;
     } else if (json == nullptr) {

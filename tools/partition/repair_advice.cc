@@ -39,6 +39,12 @@ std::string step_for_finding(const VerifyFinding& finding, const PartitionRepair
         "repair {} --cut` truncates the log and keeps a copy of the removed bytes",
         path);
   }
+  if (finding.file.empty() && finding.offset >= 0) {
+    return text(
+        "restore the segment with offset {} from a replica or backup, or accept the gap with "
+        "`oncelog recover {}`",
+        finding.offset, path);
+  }
   return text(
       "repair cannot correct {}: move it out of the directory if it does not belong there; "
       "otherwise restore the partition from a replica or backup",

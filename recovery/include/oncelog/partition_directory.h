@@ -53,7 +53,6 @@ struct PartitionListing {
   struct Skipped {
     std::string path;
     std::string reason;
-    bool unreadable = false;  ///< named like a partition, but not a readable directory
   };
   std::string data_dir;
   bool is_data_dir = false;             ///< the given path is `data_dir`, not one partition
@@ -62,6 +61,9 @@ struct PartitionListing {
   /// All other subdirectories, including the metadata log.
   std::vector<Skipped> skipped;
   std::optional<std::string> metadata_log = {};  ///< the path of __cluster_metadata-0
+  /// The skipped paths that are named like a partition but are not directories, such as broken
+  /// links.
+  std::vector<std::string> unreadable = {};
 };
 
 /// Lists the partition at `path`, or the partitions of the data directory at `path`. Errors:

@@ -72,6 +72,8 @@ const std::map<std::string, std::set<std::string>>& cases_with_errors() {
       {"empty-active", {"00000000000000000055.log"}},
       {"epoch-corrupt", {"leader-epoch-checkpoint"}},
       {"missing-index", {"00000000000000000014.index"}},
+      {"missing-segment", {""}},
+      {"no-files", {""}},
       {"missing-timeindex", {"00000000000000000014.timeindex"}},
       {"torn-tail", {"00000000000000000055.log"}},
   };

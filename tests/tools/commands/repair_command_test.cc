@@ -15,7 +15,7 @@ namespace {
 /// Their durable batches are bad or missing.
 const std::set<std::string>& damaged_cases() {
   static const std::set<std::string> names{"crc-active", "crc-old-below-recovery-point",
-                                           "empty-active", "torn-tail"};
+                                           "empty-active", "no-files", "torn-tail"};
   return names;
 }
 
@@ -42,6 +42,7 @@ Json run_json(const std::string& arguments, int exit_code) {
 TEST(Repair, LeavesEachDirectoryVerifiedOrSaysWhatIsLeft) {
   const auto cases = test::golden_recovery_cases();
   for (const test::GoldenCase& golden : cases) {
+    if (golden.name == "missing-segment") continue;  // has its own test
     SCOPED_TRACE(golden.name);
     const Copy copy(golden);
     const bool damaged = damaged_cases().contains(golden.name);
@@ -66,6 +67,7 @@ TEST(Repair, LeavesEachDirectoryVerifiedOrSaysWhatIsLeft) {
 TEST(Repair, WithCutLeavesNoErrorAndALogThatABrokerLoadsWhole) {
   const auto cases = test::golden_recovery_cases();
   for (const test::GoldenCase& golden : cases) {
+    if (golden.name == "missing-segment") continue;  // has its own test
     SCOPED_TRACE(golden.name);
     const Copy copy(golden);
 
@@ -85,6 +87,18 @@ TEST(Repair, WithCutLeavesNoErrorAndALogThatABrokerLoadsWhole) {
     EXPECT_EQ(broker.log_end, logs_alone.log_end);
     EXPECT_EQ(broker.committed, logs_alone.committed);
   }
+}
+
+TEST(Repair, NamesTheNextStepForAMissingSegment) {
+  const Copy copy(test::golden_recovery_case("missing-segment"));
+
+  const Json done = run_json("--cut " + copy.partition, 1);
+
+  EXPECT_NE(to_text(done["nextSteps"]).find("oncelog recover"), std::string::npos);
+  EXPECT_EQ(run_program("recover " + copy.partition).exit_code, 0);
+  const ProgramRun verified = run_program("verify " + copy.partition);
+  EXPECT_EQ(verified.exit_code, 0);
+  EXPECT_NE(verified.out.find("no segment holds offsets 28 to 40"), std::string::npos);
 }
 
 TEST(Repair, KeepsTheMarkOfACleanShutdown) {
