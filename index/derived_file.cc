@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "storage/io/os_error.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -30,8 +31,8 @@ Status write_file(FileSystem& files, const std::string& path, std::span<const st
   // A crash may have left a longer one of the same name.
   ONCELOG_TRY(file->truncate(0));
   ONCELOG_TRY(file->write_at(0, bytes));
-  if (sync) ONCELOG_TRY(file->sync());
-  return file->close();
+  if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
+  return as_rewritable(file->close());
 }
 
 Status replace_file(FileSystem& files, const std::string& directory, const std::string& name,
