@@ -73,6 +73,7 @@ void FaultIoQueue::submit_whole(std::uint64_t token, Operation& operation) {
   IoRequest inner;
   inner.kind = operation.request.kind;
   inner.token = token;
+  inner.may_block = operation.request.may_block;
   inner.file = operation.file == nullptr ? operation.request.file : operation.file->inner();
   inner.position = operation.request.position;
   inner.buffers = std::move(operation.request.buffers);
@@ -84,6 +85,7 @@ void FaultIoQueue::submit_part(std::uint64_t token, Operation& operation, std::s
   IoRequest inner;
   inner.kind = operation.request.kind;
   inner.token = token;
+  inner.may_block = operation.request.may_block;
   inner.file = operation.file->inner();
   const std::size_t begin = operation.transfer.bytes_done();
   inner.position = operation.request.position + static_cast<std::int64_t>(begin);
@@ -162,6 +164,7 @@ std::int64_t FaultIoQueue::timeout_until_due(std::int64_t timeout_ns) {
 void FaultIoQueue::part_done(IoCompletion completion) {
   const std::uint64_t token = completion.token;
   Operation& operation = operations_.at(token);
+  operation.path = completion.path;
   if (operation.whole) {
     operation.request.buffers = std::move(completion.buffers);
     if (operation.flips_bit && completion.bytes > 0) {
@@ -201,6 +204,7 @@ void FaultIoQueue::finish(std::uint64_t token, Status status, std::int64_t bytes
   completion.token = request.token;
   completion.status = std::move(status);
   completion.bytes = bytes;
+  completion.path = found->second.path;
   completion.buffers = std::move(request.buffers);
   operations_.erase(found);
   ready_.push_back(std::move(completion));

@@ -39,6 +39,7 @@ class FaultIoQueue final : public IoQueue {
     IoRequest request;  // as the caller gave it; without its buffers while they are inside
     FaultFile* file;    // of the request; none: passed on as it is
     Transfer transfer;
+    IoPath path = IoPath::kOther;    // of its last part
     std::int64_t answer = 0;         // what to tell `transfer` when the part in flight is written
     bool whole = false;              // the request itself is in flight, not a part of it
     bool flips_bit = false;          // kRead: in what is read
