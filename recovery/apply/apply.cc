@@ -247,7 +247,7 @@ Status Effects::start_empty_segment() {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                      files_.open(path_of(name), OpenMode::kCreate));
   ONCELOG_TRY(file->truncate(0));
-  ONCELOG_TRY(file->sync());
+  if (plan_.root.clean) ONCELOG_TRY(file->sync());  // otherwise `sync_logs` syncs it
   SegmentPlan segment;
   segment.files.base_offset = plan_.log_end;
   segment.files.log = name;

@@ -17,6 +17,8 @@ namespace {
 
 constexpr std::size_t kThreadNameMax = 15;  // pthread_setname_np
 
+thread_local bool is_priority_lowered = false;
+
 /// Blocks every signal while it lives; threads started meanwhile inherit that.
 class SignalsBlocked {
  public:
@@ -35,6 +37,7 @@ class SignalsBlocked {
 
 /// For the calling thread, which cannot take it back without privileges.
 void lower_priority(ThreadPriority priority) {
+  is_priority_lowered = true;
   const sched_param none{};
   if (priority == ThreadPriority::kIdle && ::sched_setscheduler(0, SCHED_IDLE, &none) == 0) return;
   constexpr int kNice = 10;
@@ -77,6 +80,10 @@ Result<std::vector<std::thread>> start_background_threads(std::size_t count,
     return started.error();
   }
   return threads;
+}
+
+bool has_lowered_priority() {
+  return is_priority_lowered;
 }
 
 void give_way() {

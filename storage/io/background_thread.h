@@ -27,6 +27,9 @@ Result<std::vector<std::thread>> start_background_threads(
     std::size_t count, const std::string& name, const std::function<void()>& body,
     const std::function<void()>& stop, ThreadPriority priority = ThreadPriority::kNormal);
 
+/// Whether the calling thread was started with a lowered priority, which new threads would inherit.
+bool has_lowered_priority();
+
 /// Between steps of a tenth of a millisecond, of work that nobody waits for: whoever wants the
 /// processor has it now, not when this thread's turn is over, which takes milliseconds.
 void give_way();

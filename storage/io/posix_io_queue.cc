@@ -94,6 +94,7 @@ void PosixIoQueue::hand_over() {
 /// Keeps a worker free for writes. If no thread can be started, requests wait for the existing
 /// ones.
 void PosixIoQueue::add_workers() {
+  if (has_lowered_priority()) return;
   while (threads_.size() < std::min(workers_max_, syncs_ + 1)) {
     Result<std::thread> started = start_background_thread("oncelog-io", [this] { work(); });
     if (!started.ok()) return;

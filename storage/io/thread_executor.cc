@@ -1,6 +1,7 @@
-// Executor on a fixed number of threads.
+// Executor on a pool of threads.
 #include "storage/io/thread_executor.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace oncelog {
@@ -14,6 +15,12 @@ Result<std::unique_ptr<ThreadExecutor>> ThreadExecutor::create(std::size_t threa
                      start_background_threads(
                          threads, is_low ? "oncelog-upkeep" : "oncelog-bg",
                          [&self] { self.work(); }, [&self] { self.stop(); }, priority));
+  return executor;
+}
+
+Result<std::unique_ptr<ThreadExecutor>> ThreadExecutor::create_growing(std::size_t threads_max) {
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<ThreadExecutor> executor, create(1));
+  executor->threads_max_ = threads_max;
   return executor;
 }
 
@@ -33,6 +40,11 @@ void ThreadExecutor::run(std::function<void()> task) {
   const std::lock_guard lock(mutex_);
   waiting_.push_back(std::move(task));
   work_to_do_.notify_one();
+  ++unfinished_;
+  if (stopping_ || threads_.size() >= std::min(unfinished_, threads_max_) || has_lowered_priority())
+    return;
+  Result<std::thread> started = start_background_thread("oncelog-bg", [this] { work(); });
+  if (started.ok()) threads_.push_back(std::move(started).value());
 }
 
 void ThreadExecutor::work() {
@@ -46,6 +58,7 @@ void ThreadExecutor::work() {
     task();
     task = nullptr;  // what it holds is released before the lock is taken
     lock.lock();
+    --unfinished_;
   }
 }
 

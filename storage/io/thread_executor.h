@@ -1,4 +1,4 @@
-// Executor on a fixed number of threads.
+// Executor on a pool of threads.
 //
 // THREADS  `run` from any thread, from a task too. The destructor returns when every accepted task,
 // and what those handed in, has ended; it must not be called from a task.
@@ -23,6 +23,8 @@ class ThreadExecutor final : public Executor {
  public:
   static Result<std::unique_ptr<ThreadExecutor>> create(
       std::size_t threads, ThreadPriority priority = ThreadPriority::kNormal);
+  /// Starts with one thread, and adds one whenever a task would have to wait.
+  static Result<std::unique_ptr<ThreadExecutor>> create_growing(std::size_t threads_max);
   ThreadExecutor(const ThreadExecutor&) = delete;
   ThreadExecutor& operator=(const ThreadExecutor&) = delete;
   ~ThreadExecutor() override;
@@ -36,6 +38,8 @@ class ThreadExecutor final : public Executor {
   std::mutex mutex_;  // guards what follows, up to the threads
   std::condition_variable work_to_do_;
   std::deque<std::function<void()>> waiting_;
+  std::size_t unfinished_ = 0;   // waiting or running
+  std::size_t threads_max_ = 0;  // 0: the pool does not grow
   bool stopping_ = false;
   std::vector<std::thread> threads_;
 };

@@ -10,11 +10,15 @@
 #include <cerrno>
 #include <ctime>
 #include <iterator>
-#include <limits>
+#include <thread>
 #include <utility>
 
+#include <poll.h>
+
 #include "storage/base/assert.h"
+#include "storage/io/background_thread.h"
 #include "storage/io/blocking_transfer.h"
+#include "storage/io/event_handle.h"
 #include "storage/io/os_error.h"
 #include "storage/io/request_check.h"
 #include "storage/io/uring_refusal.h"
@@ -36,14 +40,13 @@ void __tsan_release(void* address);  // NOLINT(bugprone-reserved-identifier)
 namespace oncelog {
 namespace {
 
-constexpr std::uint64_t kEventToken = std::numeric_limits<std::uint64_t>::max();
 constexpr std::size_t kBuffersPerCallMax = 1024;  // IOV_MAX
 constexpr std::int64_t kBackOffNs = 1'000'000;
 /// Copied to the page cache in less time than it takes to wake a thread for it, or little more.
 constexpr std::size_t kSmallWriteBytesMax = std::size_t{128} << 10;
 
-// Without these (all there since Linux 5.11) completions can be lost, iovecs must outlive the
-// submission, a time-out takes a ring entry, or reading the eventfd holds a kernel thread.
+// These identify Linux 5.11. Before it, completions can be lost or iovecs must outlive the
+// submission.
 constexpr unsigned kFeaturesNeeded =
     IORING_FEAT_NODROP | IORING_FEAT_SUBMIT_STABLE | IORING_FEAT_EXT_ARG | IORING_FEAT_FAST_POLL;
 
@@ -79,12 +82,21 @@ Error refused(int number) {
 Result<std::unique_ptr<IoQueue>> UringIoQueue::create(std::uint32_t entries,
                                                       std::uint32_t workers_max) {
   std::unique_ptr<UringIoQueue> queue(new UringIoQueue);
-  ONCELOG_TRY(queue->start(entries, workers_max));
+  // Closing a ring interrupts the system calls of the thread that created it, so use a temporary
+  // one.
+  Status started;
+  const auto set_up = [&] { started = queue->start(entries, workers_max); };
+  if (Result<std::thread> thread = start_background_thread("oncelog-ring", set_up); thread.ok()) {
+    thread->join();
+  } else {
+    set_up();
+  }
+  ONCELOG_TRY(started);
   return std::unique_ptr<IoQueue>(std::move(queue));
 }
 
 Status UringIoQueue::start(std::uint32_t entries, std::uint32_t workers_max) {
-  event_.reset(::eventfd(0, EFD_CLOEXEC));  // blocking: the ring would answer EAGAIN otherwise
+  event_.reset(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!event_.valid()) return os_error(errno, "cannot create an eventfd", {});
   io_uring_params params{};
   const int made = io_uring_queue_init_params(entries, &ring_, &params);
@@ -100,14 +112,11 @@ Status UringIoQueue::start(std::uint32_t entries, std::uint32_t workers_max) {
   // Kernels before 5.15 reject this and keep their limit of four workers per CPU.
   std::array<unsigned, 2> workers{workers_max, 0};
   static_cast<void>(io_uring_register_iowq_max_workers(&ring_, workers.data()));
-  in_kernel_max_ = params.cq_entries - 1;  // one place for the eventfd
-  fill_ring();
+  in_kernel_max_ = params.cq_entries;
   // A policy may allow to make a ring and forbid to use it.
-  const int submitted = io_uring_submit(&ring_);
-  if (submitted < 0) {
-    event_armed_ = false;
-    return refused(-submitted);
-  }
+  const int entered = io_uring_get_events(&ring_);
+  if (entered < 0) return refused(-entered);
+  ONCELOG_TRY_ASSIGN(handle_, watch_either(ring_.ring_fd, event_.get()));
   return {};
 }
 
@@ -117,11 +126,6 @@ UringIoQueue::~UringIoQueue() {
   while (in_flight_ > 0) {
     poll(dropped, -1);
     dropped.clear();
-  }
-  closing_ = true;
-  while (event_armed_) {
-    wake();
-    poll(dropped, -1);
   }
   hand_over(&ring_memory);
   io_uring_queue_exit(&ring_);
@@ -178,13 +182,6 @@ void UringIoQueue::release(std::size_t index, Status status, std::vector<IoCompl
 }
 
 void UringIoQueue::fill_ring() {
-  if (!event_armed_ && !closing_) {
-    io_uring_sqe* entry = io_uring_get_sqe(&ring_);
-    if (entry == nullptr) return;
-    io_uring_prep_read(entry, event_.get(), &event_count_, sizeof event_count_, 0);
-    io_uring_sqe_set_data64(entry, kEventToken);
-    event_armed_ = true;
-  }
   while (!waiting_.empty() && in_kernel_ < in_kernel_max_) {
     io_uring_sqe* entry = io_uring_get_sqe(&ring_);
     if (entry == nullptr) return;
@@ -240,43 +237,35 @@ void UringIoQueue::enter(const Deadline* wait_until) {
     if (io_uring_submit(&ring_) <= 0) break;
     fill_ring();
   }
-  int result = 0;
-  if (wait_until != nullptr) {
+  const int result = io_uring_sq_ready(&ring_) > 0 ? io_uring_submit(&ring_) : 0;
+  // After these errors the entries stay in the submission ring for the next call. Any other one
+  // means that the ring is broken, and the kernel may still be using the buffers.
+  ONCELOG_ASSERT(result >= 0 || result == -EINTR || result == -EAGAIN || result == -EBUSY ||
+                 result == -ENOMEM);
+  if (wait_until == nullptr || io_uring_cq_ready(&ring_) > 0) return;
+  if (io_uring_sq_ready(&ring_) == 0) {
+    std::array<pollfd, 2> watched{{{ring_.ring_fd, POLLIN, 0}, {event_.get(), POLLIN, 0}}};
     const timespec left = wait_until->left();
-    __kernel_timespec timeout{left.tv_sec, left.tv_nsec};
-    io_uring_cqe* ignored = nullptr;
-    result = io_uring_submit_and_wait_timeout(&ring_, &ignored, 1,
-                                              wait_until->never() ? nullptr : &timeout, nullptr);
-  } else if (io_uring_sq_ready(&ring_) > 0) {
-    result = io_uring_submit(&ring_);
+    const int ready =
+        ::ppoll(watched.data(), watched.size(), wait_until->never() ? nullptr : &left, nullptr);
+    if (ready >= 0 || errno == EINTR) return;
   }
-  if (result >= 0 || result == -ETIME || result == -EINTR) return;
-  // Short of memory, or completions must be taken first: what is in the submission ring stays
-  // there for the next call. Any other answer means that the ring is broken under us, and nobody
-  // could say any more what the kernel still does with our buffers.
-  ONCELOG_ASSERT(result == -EAGAIN || result == -EBUSY || result == -ENOMEM);
-  if (wait_until == nullptr) return;
   const timespec pause{0, kBackOffNs};
   ::nanosleep(&pause, nullptr);
 }
 
 bool UringIoQueue::reap(std::vector<IoCompletion>& done) {
-  bool woken = false;
   io_uring_cqe* completion = nullptr;
   while (io_uring_peek_cqe(&ring_, &completion) == 0) {
     const std::uint64_t token = completion->user_data;
     const std::int64_t result = completion->res;
     io_uring_cqe_seen(&ring_, completion);
-    if (token != kEventToken) {
-      finish(token, result, done);
-      continue;
-    }
-    // Also when the read failed (the thread that armed it has ended): once too often is harmless.
-    event_armed_ = false;
-    wake_sent_.exchange(false, std::memory_order_acq_rel);
-    woken = true;
+    finish(token, result, done);
   }
-  return woken;
+  // The flag is set before the write, so the read can still find nothing.
+  std::uint64_t count = 0;
+  if (!wake_sent_ || ::read(event_.get(), &count, sizeof count) < 0) return false;
+  return wake_sent_.exchange(false, std::memory_order_acq_rel);
 }
 
 void UringIoQueue::finish(std::size_t index, std::int64_t result, std::vector<IoCompletion>& done) {
@@ -349,7 +338,7 @@ std::size_t UringIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t tim
     woken = reap(done);
     small_writes_.take(done);
   } while (!finished());
-  // What came back to be sent again, and the eventfd, must not wait for the next poll: the caller
+  // What came back to be sent again must not wait for the next poll: the caller
   // may sleep on the ring's descriptor.
   enter(nullptr);
   if (io_uring_sq_ready(&ring_) > 0) wake();  // the kernel was short of memory: poll again

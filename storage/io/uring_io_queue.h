@@ -5,20 +5,19 @@
 // completion ring holds, so a completion is never dropped.
 //
 // The ring hands every sync and, on most file systems, every buffered write to a thread of the
-// kernel, which costs more than a small write does, and much more when others compute. So `poll`
-// makes small writes itself (many of them with the help of a thread, see small_writes.h), and a
-// single operation that it would sleep for, by blocking calls. Syncs, reads and large writes run at
-// the same time in the ring.
+// kernel, which costs more than a small write does, and much more when others compute. So for
+// requests with `may_block`, `poll` uses blocking calls for small writes (see small_writes.h) and
+// for a single operation that it would sleep for. Everything else runs concurrently in the ring.
 //
 // A request that the ring fails to run (Transfer::is_ring_failure) is submitted once more, and then
 // executed by a blocking call, which needs no kernel thread.
 //
-// `wake` writes to an eventfd that the ring itself reads, so that the ring's descriptor is the only
-// thing to sleep on. No thread of the kernel polls for us and no flag binds the ring to a thread:
-// the driver of a shard changes.
+// The kernel completes a request on the thread that submitted it, and the driver of a shard
+// changes. So an idle ring holds no request: `wake` writes to an eventfd that is polled next to the
+// ring.
 //
 // INVARIANTS
-//   What the kernel may touch (the operations' buffers, iovecs, the eventfd's counter) lives until
+//   What the kernel may touch (the operations' buffers, iovecs) lives until
 //   its completion was seen; the destructor waits for all of it.
 // THREADS  one driver at a time; `wake` from any thread.
 #pragma once
@@ -56,7 +55,7 @@ class UringIoQueue final : public IoQueue {
   std::size_t poll(std::vector<IoCompletion>& done, std::int64_t timeout_ns) override;
   void wake() override;
   std::size_t in_flight() const override { return in_flight_; }
-  int native_handle() const noexcept override { return ring_.ring_fd; }
+  int native_handle() const noexcept override { return handle_.get(); }
 
  private:
   struct Operation {
@@ -76,7 +75,7 @@ class UringIoQueue final : public IoQueue {
   void prepare_write(Operation& operation, io_uring_sqe& entry);
   /// Hands everything to the kernel; with `wait_until` sleeps for a completion.
   void enter(const Deadline* wait_until);
-  /// Takes all completions; whether `wake` was among them.
+  /// Takes all completions; returns whether `wake` was called.
   bool reap(std::vector<IoCompletion>& done);
   void finish(std::size_t index, std::int64_t result, std::vector<IoCompletion>& done);
   /// Makes small writes, or one operation that is not in the kernel, by blocking calls.
@@ -87,9 +86,7 @@ class UringIoQueue final : public IoQueue {
   io_uring ring_{};
   bool ring_made_ = false;
   UniqueFd event_;
-  std::uint64_t event_count_ = 0;  // written by the kernel while the eventfd is being read
-  bool event_armed_ = false;       // the ring reads the eventfd
-  bool closing_ = false;
+  UniqueFd handle_;                     // readable while the ring or the eventfd is
   std::atomic<bool> wake_sent_{false};  // the eventfd is readable and poll has not seen it
   std::atomic<bool> busy_here_{false};  // poll is making something by blocking calls
 

@@ -209,7 +209,9 @@ void SegmentWriter::finish_group(IoCompletion&& completion) {
     fail(completion.status.error());
     return;
   }
-  if (group_ends_.size() >= kLongGroup && sync_wanted_end_ >= group_ends_.back()) {
+  // Starting writeback can block, which the driver may do only where the write itself could.
+  const bool may_block = completion.path != IoPath::kRing && completion.path != IoPath::kWorker;
+  if (may_block && group_ends_.size() >= kLongGroup && sync_wanted_end_ >= group_ends_.back()) {
     const std::span<const Buffer> written(completion.buffers);
     const std::int64_t begin = position_ - size_of(written.first(group_zeros_at_));
     // The disk has something to do while the batches are indexed. A hint, whatever comes of it.
@@ -229,14 +231,17 @@ bool SegmentWriter::trim() {
   if (!zeros_.is_ahead_of(position_)) return true;
   trimming_ = true;
   auto status = std::make_shared<Status>();
-  run_aside_(
-      [file = file_, position = position_, status] {
-        *status = file->truncate(position);
-        if (!status->ok()) return;
-        if (const Status synced = file->sync(); !synced.ok())
-          *status = as_sync_failure(synced.error());
-      },
-      [this, status] { finish_trim(*status); });
+  run_aside_([file = file_, position = position_, status] { *status = file->truncate(position); },
+             [this, status] {
+               if (!status->ok()) return finish_trim(*status);
+               // Through the queue, so that the trims of many logs overlap.
+               IoRequest request;
+               request.kind = IoRequest::Kind::kSync;
+               request.file = file_;
+               submit_(std::move(request), [this](IoCompletion&& done) {
+                 finish_trim(done.status.ok() ? Status{} : as_sync_failure(done.status.error()));
+               });
+             });
   return false;
 }
 

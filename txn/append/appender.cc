@@ -87,8 +87,9 @@ void Appender::load(SegmentWriter::End end, JournalPlace journal, ProducerState 
     env_.shard->submit(std::move(request), tasks_.keep_alive(), std::move(done));
   };
   const auto run_aside = [this](std::function<void()> work, std::function<void()> then) {
-    env_.shard->background(std::move(work),
-                           [self = tasks_.keep_alive(), then = std::move(then)] { then(); });
+    env_.shard->background(
+        std::move(work), [self = tasks_.keep_alive(), then = std::move(then)] { then(); },
+        &env_.lane->flush_executor());
   };
   auto writer =
       std::make_unique<SegmentWriter>(*this, submit, run_aside, writer_options(), std::move(end));

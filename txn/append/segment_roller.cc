@@ -108,7 +108,8 @@ void SegmentRoller::on_roll_needed(Offset base) {
       [this, file](const Status& created) {
         if (!created.ok()) return finish_roll(created.error());
         finish_roll(std::move(*file));
-      });
+      },
+      &env_.lane->flush_executor());
 }
 
 /// The new file is there. Nothing is written to it yet, and before it everything is synced where
@@ -132,6 +133,7 @@ void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
       enter_segment(saved.error());
     }
   });
+  checkpoints_.expedite_sidecar();
 }
 
 /// The active segment is sealed, and the one that was created becomes the active one.

@@ -1,7 +1,9 @@
 // Snapshot, epochs, sidecar and indexes, in this order.
 #include "txn/checkpoint/final_files.h"
 
+#include <algorithm>
 #include <span>
+#include <utility>
 
 #include "index/derived_file.h"
 #include "index/sidecar.h"
@@ -11,16 +13,52 @@
 
 namespace oncelog {
 
+namespace {
+
+/// Ignores the recovery point: a close records the one from before it, so the next close differs.
+bool is_same_sidecar(std::span<const std::byte> stored, const std::vector<std::byte>& wanted) {
+  Result<Sidecar> left = decode_sidecar(stored);
+  const Result<Sidecar> right = decode_sidecar(wanted);
+  if (!left.ok() || !right.ok() || left->active.recovery_point > right->active.recovery_point)
+    return false;
+  left->active.recovery_point = right->active.recovery_point;
+  return encode_sidecar(*left) == wanted;
+}
+
+bool is_change_stored(FileSystem& files, const std::string& directory, const FileChange& change) {
+  const std::int64_t bytes_max = change.bytes ? std::ssize(*change.bytes) : 0;
+  const auto stored = read_whole_file(files, directory + '/' + change.name, bytes_max);
+  if (!change.bytes) return !stored.ok() && stored.error().code == ErrorCode::kNotFound;
+  if (!stored.ok()) return false;
+  return change.name == kSidecarFile ? is_same_sidecar(*stored, *change.bytes)
+                                     : *stored == *change.bytes;
+}
+
+}  // namespace
+
+FileUpdate FinalFiles::plan(const std::string& directory) const {
+  FileUpdate update{directory};
+  std::vector<FileChange>& changes = update.stages.emplace_back();
+  if (snapshot) changes.push_back({file_name(FileKind::kSnapshot, end), snapshot});
+  const auto text = std::as_bytes(std::span(epochs));
+  changes.push_back(
+      {std::string(kLeaderEpochFile), std::vector<std::byte>(text.begin(), text.end())});
+  changes.push_back({std::string(kSidecarFile), sidecar});
+  for (FileChange& change : index_file_changes(active_base, *indexes))
+    changes.push_back(std::move(change));
+  return update;
+}
+
+bool FinalFiles::are_stored(FileSystem& files, const std::string& directory) const {
+  if (snapshot) return false;
+  const FileUpdate update = plan(directory);
+  return std::ranges::all_of(update.stages.at(0), [&](const FileChange& change) {
+    return is_change_stored(files, directory, change);
+  });
+}
+
 Status FinalFiles::write(FileSystem& files, const std::string& directory) const {
-  constexpr bool kSyncLater = false;  // once, with the indexes
-  if (snapshot) {
-    ONCELOG_TRY(
-        replace_file(files, directory, file_name(FileKind::kSnapshot, end), *snapshot, kSyncLater));
-  }
-  ONCELOG_TRY(replace_file(files, directory, std::string(kLeaderEpochFile),
-                           std::as_bytes(std::span(epochs)), kSyncLater));
-  ONCELOG_TRY(replace_file(files, directory, std::string(kSidecarFile), sidecar, kSyncLater));
-  return write_index_files(files, directory, active_base, *indexes);
+  return apply_update(files, plan(directory));
 }
 
 void FinalFiles::tell(DataDir& root, const TopicPartition& name, Offset recovery_point) const {

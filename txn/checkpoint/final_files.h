@@ -14,6 +14,7 @@
 
 #include "txn/datadir/data_dir.h"
 #include "txn/segment/log_segment.h"
+#include "txn/shard/file_update.h"
 
 namespace oncelog {
 
@@ -27,6 +28,9 @@ struct FinalFiles {
   Offset log_start = kNoOffset;       ///< for the data directory; none: the files tell it
   Offset high_watermark = kNoOffset;  ///< the same; none: the log moves it itself
 
+  FileUpdate plan(const std::string& directory) const;
+  /// Whether the directory already has these files. False if one cannot be read. Blocks.
+  bool are_stored(FileSystem& files, const std::string& directory) const;
   /// Blocks; the names are durable when it returns.
   Status write(FileSystem& files, const std::string& directory) const;
   /// Tells the data directory of the log's offsets; it writes them later.

@@ -12,20 +12,19 @@
 
 namespace oncelog {
 
+std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentIndexes& indexes) {
+  std::vector<FileChange> changes;
+  changes.push_back({file_name(FileKind::kOffsetIndex, base_offset), indexes.offset->encode()});
+  changes.push_back({file_name(FileKind::kTimeIndex, base_offset), indexes.time->encode()});
+  changes.push_back({file_name(FileKind::kTxnIndex, base_offset), std::nullopt});
+  if (!indexes.txn->empty() && !ONCELOG_MUTANT(kAbortedIndexLost))
+    changes.back().bytes = indexes.txn->encode();
+  return changes;
+}
+
 Status write_index_files(FileSystem& files, const std::string& directory, Offset base_offset,
                          const SegmentIndexes& indexes) {
-  constexpr bool kSyncLater = false;
-  ONCELOG_TRY(replace_file(files, directory, file_name(FileKind::kOffsetIndex, base_offset),
-                           indexes.offset->encode(), kSyncLater));
-  ONCELOG_TRY(replace_file(files, directory, file_name(FileKind::kTimeIndex, base_offset),
-                           indexes.time->encode(), kSyncLater));
-  const std::string txn_name = file_name(FileKind::kTxnIndex, base_offset);
-  if (indexes.txn->empty() || ONCELOG_MUTANT(kAbortedIndexLost)) {
-    ONCELOG_TRY(remove_if_exists(files, directory + '/' + txn_name));
-  } else {
-    ONCELOG_TRY(replace_file(files, directory, txn_name, indexes.txn->encode(), kSyncLater));
-  }
-  return files.sync_directory(directory);
+  return apply_update(files, {directory, {index_file_changes(base_offset, indexes)}});
 }
 
 namespace {
@@ -34,14 +33,13 @@ namespace {
 constexpr std::size_t kIndexEntriesWorthSaving = 256;
 
 /// The indexes of an active segment as they were at `end`.
-Status write_indexes_below(FileSystem& files, const std::string& directory, Offset base, Offset end,
-                           const SegmentIndexes& indexes) {
+void add_indexes_below(FileUpdate& update, Offset base, Offset end, const SegmentIndexes& indexes) {
   SegmentIndexes below;
   below.offset = indexes.offset->copy_below(end);
   below.time = indexes.time->copy_below(end);
   below.txn = indexes.txn->copy_below(end);
   const bool worth_it = below.offset->size() >= kIndexEntriesWorthSaving || !below.txn->empty();
-  return worth_it ? write_index_files(files, directory, base, below) : Status{};
+  if (worth_it) update.stages.push_back(index_file_changes(base, below));
 }
 
 }  // namespace
@@ -88,14 +86,15 @@ void LogCheckpoints::start_seal() {
   if (sidecar_.running) return;  // it may be writing the same files; then it calls again
   sealing_ = true;
   const Seal& seal = seals_.front();
-  tasks_.run_retrying(
-      [&files = *env_.files, directory = metadata_.directory(), segment = seal.segment,
-       indexes = seal.indexes, end = seal.end, snapshot = seal.snapshot]() -> Status {
-        if (snapshot) {
-          ONCELOG_TRY(replace_file(files, directory, file_name(FileKind::kSnapshot, end), *snapshot,
-                                   false));
-        }
-        return write_index_files(files, directory, segment->base_offset(), *indexes);
+  tasks_.save(
+      [directory = metadata_.directory(), base = seal.segment->base_offset(),
+       indexes = seal.indexes, end = seal.end, snapshot = seal.snapshot] {
+        FileUpdate update{directory};
+        std::vector<FileChange>& changes =
+            update.stages.emplace_back(index_file_changes(base, *indexes));
+        if (snapshot)
+          changes.insert(changes.begin(), {file_name(FileKind::kSnapshot, end), snapshot});
+        return update;
       },
       [this](const Status& status) { finish_seal(status); });
 }
@@ -149,18 +148,16 @@ bool LogCheckpoints::advance_recovery_point(Offset durable_end) {
   return true;
 }
 
-void LogCheckpoints::run_repeated(Repeated& repeated,
-                                  const std::function<std::function<Status()>()>& make_work) {
+void LogCheckpoints::run_repeated(Repeated& repeated, const std::function<void(Done)>& start) {
   repeated.wanted = true;
   if (repeated.running) return;
   repeated.running = true;
   repeated.wanted = false;
   std::vector<Done> waiting = std::exchange(repeated.waiting, {});
-  tasks_.run_retrying(make_work(), [this, &repeated, make_work,
-                                    waiting = std::move(waiting)](const Status& status) {
+  start([this, &repeated, start, waiting = std::move(waiting)](const Status& status) {
     repeated.running = false;
     repeated.last = status;
-    if (repeated.wanted) run_repeated(repeated, make_work);
+    if (repeated.wanted) run_repeated(repeated, start);
     for (const Done& one : waiting)
       one(status);
   });
@@ -168,8 +165,8 @@ void LogCheckpoints::run_repeated(Repeated& repeated,
 
 void LogCheckpoints::write_root(Done done) {
   if (done) root_.waiting.push_back(std::move(done));
-  run_repeated(root_, [root = env_.root] {
-    return std::function<Status()>([root] { return root->write(); });
+  run_repeated(root_, [this](Done ended) {
+    tasks_.run_retrying([root = env_.root] { return root->write(); }, std::move(ended));
   });
 }
 
@@ -207,12 +204,13 @@ void LogCheckpoints::retry_after_shortage() {
 
 void LogCheckpoints::write_epochs(Done done) {
   if (done) epochs_.waiting.push_back(std::move(done));
-  run_repeated(epochs_, [this] {
-    return std::function<Status()>(
+  run_repeated(epochs_, [this](Done ended) {
+    tasks_.run_retrying(
         [&files = *env_.files, directory = metadata_.directory(), text = epochs_text_] {
           return replace_file(files, directory, std::string(kLeaderEpochFile),
                               std::as_bytes(std::span(text)));
-        });
+        },
+        std::move(ended));
   });
 }
 
@@ -224,18 +222,27 @@ void LogCheckpoints::save_sidecar(const Sidecar& sidecar, std::shared_ptr<Segmen
     done(saved);
     start_seal();
   });
-  run_repeated(sidecar_, [this] {
+  run_repeated(sidecar_, [this](Done ended) {
     Checkpoint now = std::exchange(checkpoint_, {});
     if (now.base <= sealed_base_ && !seal_waits(now.base)) now.indexes = nullptr;  // all are saved
-    return std::function<Status()>([&files = *env_.files, directory = metadata_.directory(),
-                                    now = std::move(now)] { return now.save(files, directory); });
+    tasks_.save([directory = metadata_.directory(),
+                 taken = std::move(now)] { return taken.plan(directory); },
+                std::move(ended));
+    if (std::exchange(is_sidecar_urgent_, false)) tasks_.expedite_saves();
   });
 }
 
+void LogCheckpoints::expedite_sidecar() {
+  is_sidecar_urgent_ = sidecar_.wanted;
+  tasks_.expedite_saves();
+}
+
 /// The indexes first: the sidecar tells an opening to go by them.
-Status LogCheckpoints::Checkpoint::save(FileSystem& files, const std::string& directory) const {
-  if (indexes) ONCELOG_TRY(write_indexes_below(files, directory, base, end, *indexes));
-  return replace_file(files, directory, std::string(kSidecarFile), sidecar);
+FileUpdate LogCheckpoints::Checkpoint::plan(const std::string& directory) const {
+  FileUpdate update{directory};
+  if (indexes) add_indexes_below(update, base, end, *indexes);
+  update.stages.emplace_back().push_back({std::string(kSidecarFile), sidecar});
+  return update;
 }
 
 }  // namespace oncelog

@@ -21,6 +21,7 @@
 #include "index/sidecar.h"
 #include "recovery/plan/recover.h"
 #include "txn/segment/log_segment.h"
+#include "txn/shard/file_update.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
 #include "txn/state/log_metadata.h"
@@ -85,6 +86,9 @@ class LogCheckpoints {
   /// checkpoint is saved first, or the next opening would have to read that part for it.
   void save_sidecar(const Sidecar& sidecar, std::shared_ptr<SegmentIndexes> indexes, Done done);
 
+  /// Appends wait for the last `save_sidecar`, so it does not queue behind other logs.
+  void expedite_sidecar();
+
   /// Why the files of a sealed segment could not be written.
   const std::optional<Error>& last_error() const { return last_error_; }
 
@@ -119,23 +123,26 @@ class LogCheckpoints {
     std::vector<Done> waiting;
     Status last;
   };
-  void run_repeated(Repeated& repeated, const std::function<std::function<Status()>()>& make_work);
+  void run_repeated(Repeated& repeated, const std::function<void(Done)>& start);
   Repeated root_;
   Repeated epochs_;
   std::string epochs_text_;
   Repeated sidecar_;
+  bool is_sidecar_urgent_ = false;  // for its next run
   struct Checkpoint {
     std::vector<std::byte> sidecar;
     std::shared_ptr<SegmentIndexes> indexes;
     Offset base = 0;  // of their segment
     Offset end = 0;   // entries below it are saved
-    /// Blocks.
-    Status save(FileSystem& files, const std::string& directory) const;
+    FileUpdate plan(const std::string& directory) const;
   };
   Checkpoint checkpoint_;
   Offset sealed_base_ = kNoOffset;  // of the last segment that was rolled away from
   std::optional<Error> last_error_;
 };
+
+/// The contents of a segment's .index, .timeindex and .txnindex.
+std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentIndexes& indexes);
 
 /// Writes one segment's .index, .timeindex and .txnindex and syncs the directory. Blocks.
 Status write_index_files(FileSystem& files, const std::string& directory, Offset base_offset,

@@ -317,12 +317,16 @@ void DataDir::lower_cleaned_to(const TopicPartition& name, Offset offset) {
   if (cleaned_to(name).value_or(offset) > offset) set_cleaned_to(name, offset);
 }
 
-Status DataDir::forget(const TopicPartition& name) {
+void DataDir::erase(const TopicPartition& name) {
   set_recovery_point(name, kNoOffset);
   set_log_start(name, kNoOffset);
   set(high_watermarks_, name, kNoOffset);
   forget_replay(name);
   set_cleaned_to(name, kNoOffset);
+}
+
+Status DataDir::forget(const TopicPartition& name) {
+  erase(name);
   return dirty() ? write() : Status{};
 }
 

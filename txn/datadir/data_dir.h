@@ -93,6 +93,8 @@ class DataDir {
   void set_cleaned_to(const TopicPartition& name, Offset offset);
   /// Behind a cut the offsets are given again, to records that were never cleaned (H-107).
   void lower_cleaned_to(const TopicPartition& name, Offset offset);
+  /// Removes a log from the checkpoints in memory; `write` makes that durable.
+  void erase(const TopicPartition& name);
   /// Takes a log out of the files, durably when it was in one.
   Status forget(const TopicPartition& name);
 

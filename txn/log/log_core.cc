@@ -17,7 +17,8 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
     : env_(std::move(env)),
       metadata_(std::move(name), std::move(directory), options),
       lifecycle_(metadata_, [this] { reloader_.recover(); }),
-      tasks_(env_, [this] { return tail_.is_idle(); }),
+      timer_(env_.deadlines, [this] { return tick(); }),
+      tasks_(env_, timer_, [this] { return tail_.is_idle(); }),
       reader_(segments_.view(), metadata_,
               [this] {
                 return ask<std::vector<OngoingTxn>>(shard(), [this] { return undecided_txns(); });
@@ -60,6 +61,7 @@ Status LogCore::install(LoadedLog loaded) {
   JournalPlace journal = journal_place(*env_.root, name(), loaded);
   Offset high_watermark = segments_.high_watermark();
   if (segments_.list() == nullptr) {  // the first load
+    timer_.set_owner(weak_from_this());
     tasks_.set_owner(weak_from_this());
     metadata_.set_recovered(std::move(loaded.report), loaded.topic_id);
     lifecycle_.transition(LogPhase::kOpen);
@@ -84,11 +86,17 @@ Status LogCore::install(LoadedLog loaded) {
   return {};
 }
 
-void LogCore::tick() {
+void LogCore::set_loaded_clean() {
+  loaded_clean_ = true;
+  sidecar_.on_save_started(sidecar_.end_offset());
+}
+
+std::int64_t LogCore::tick() {
   reloader_.tick();
-  if (!lifecycle_.is_open() || lifecycle_.read_only()) return;
-  checkpointer_.tick(appender_.last_append_ns());
-  reaper_.remove_due_files();
+  if (lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended)) return kNextTick;
+  if (!lifecycle_.is_open() || lifecycle_.read_only()) return kNoDeadline;
+  const std::int64_t checkpoint_ns = checkpointer_.tick(appender_.last_append_ns());
+  return std::min(checkpoint_ns, reaper_.tick());
 }
 
 Result<LogState> LogCore::state() const {
@@ -194,6 +202,7 @@ void LogCore::set_options(const LogOptions& options, Done done) {
 }
 
 void LogCore::apply_options(const LogOptions& options) {
+  timer_.wake();
   metadata_.set_options(options);
   // Compaction leaves gaps. A log that is being loaded anew will know it by itself.
   if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&
@@ -214,6 +223,7 @@ void LogCore::apply_options(const LogOptions& options) {
 }
 
 void LogCore::on_space_changed() {
+  timer_.wake();
   if (lifecycle_.is_open()) appender_.update_writer_options();
   const bool is_full = env_.root->reserve().is_full();
   if (lifecycle_.is(LogPhase::kSuspended) && !is_full) reloader_.recover();
@@ -227,17 +237,19 @@ void LogCore::fail(const Error& why) {
 Status LogCore::close_and_wait() {
   Status closed;
   ONCELOG_TRY(shard().run_blocking([&](Shard::Waiter& waiter) {
-    close([&](const Status& status) {
-      closed = status;
-      waiter.finish();
-    });
+    close(
+        [&](const Status& status) {
+          closed = status;
+          waiter.finish();
+        },
+        std::make_shared<CloseGroup>());
   }));
   // No completion runs after this call has returned.
   const Status drained = shard().drain_callbacks();
   return closed.ok() ? drained : closed;
 }
 
-void LogCore::close(Done done) {
+void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
   if (lifecycle_.is_closing()) {
     lifecycle_.begin_close(std::move(done));
     return;
@@ -247,7 +259,7 @@ void LogCore::close(Done done) {
     return;
   }
   if (lifecycle_.is(LogPhase::kReloading) || reloader_.waits_for_resources()) {
-    lifecycle_.defer([this, done = std::move(done)] { close(done); });
+    lifecycle_.defer([this, group, done = std::move(done)] { close(done, group); });
     return;
   }
   lifecycle_.begin_close(std::move(done));
@@ -262,10 +274,14 @@ void LogCore::close(Done done) {
   tail_.writer().request_sync();
   tail_.writer().request_trim();
   tail_.writer().pump();
-  tasks_.when_idle([this] {
+  tasks_.when_idle([this, group] {
     // Segments that were rolled away from come first. One try: what fails is the close's error.
     if (lifecycle_.is(LogPhase::kClosing)) checkpoints_.on_durable(tail_.ends().durable_end());
-    tasks_.when_idle([this] { write_final_files(); });
+    tasks_.when_idle([this, group] {
+      group->when_all_ready([this, self = tasks_.keep_alive()] {
+        tasks_.when_idle([this] { write_final_files(); });
+      });
+    });
   });
 }
 
@@ -285,12 +301,17 @@ void LogCore::write_final_files() {
   // Everything is synced. A page that outlives the log keeps its file, which then goes unasked.
   const bool is_pinned = segments_.active()->pinned_by_page();
   const std::shared_ptr<File> file = is_pinned ? nullptr : tail_.writer().file();
-  tasks_.run_retrying(
-      [&files = *env_.files, directory = directory(), last, file]() -> Status {
-        ONCELOG_TRY(last->write(files, directory));
-        const Status closed = file ? file->close() : Status{};
-        // The data is synced, and the descriptor is released whatever close returns.
-        return failed_by_shortage(closed) ? Status{} : closed;
+  const auto close_file = [file] {
+    const Status closed = file ? file->close() : Status{};
+    // The data is synced, and the descriptor is released whatever close returns.
+    return failed_by_shortage(closed) ? Status{} : closed;
+  };
+  // Only the first attempt may skip the files: a later one could find them renamed but not durable.
+  tasks_.save(
+      [&files = *env_.files, directory = directory(), last,
+       may_skip = loaded_clean_ && !tasks_.any_failed()]() mutable {
+        const bool skips = std::exchange(may_skip, false) && last->are_stored(files, directory);
+        return skips ? FileUpdate{directory} : last->plan(directory);
       },
       [this, last](const Status& status) {
         if (status.ok() && lifecycle_.is(LogPhase::kClosing)) {
@@ -300,7 +321,8 @@ void LogCore::write_final_files() {
           closed_clean_ = true;
         }
         finish_close(status);
-      });
+      },
+      close_file);
 }
 
 void LogCore::finish_close(const Status& status) {

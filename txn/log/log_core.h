@@ -30,6 +30,7 @@
 #include "txn/checkpoint/final_files.h"
 #include "txn/checkpoint/log_checkpoints.h"
 #include "txn/checkpoint/sidecar_builder.h"
+#include "txn/log/close_group.h"
 #include "txn/log/log_destination.h"
 #include "txn/log/log_gauges.h"
 #include "txn/log/log_reloader.h"
@@ -47,6 +48,7 @@
 #include "txn/state/log_lifecycle.h"
 #include "txn/state/log_metadata.h"
 #include "txn/state/log_tasks.h"
+#include "txn/state/log_timer.h"
 #include "txn/state/recovery_options.h"
 
 namespace oncelog {
@@ -87,6 +89,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Takes the recovered state and opens the active segment. An I/O error changes nothing.
   Status install(LoadedLog loaded);
   void set_recorded_unsynced_bytes(std::int64_t bytes) { sidecar_.set_unsynced_bytes_max(bytes); }
+  /// The log was loaded as a clean shutdown left it, so its derived files are current and durable.
+  void set_loaded_clean();
   Sidecar make_sidecar() const { return checkpointer_.make_sidecar(); }
 
   // ---- appends and replication
@@ -96,7 +100,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void when(Offset offset, Isolation isolation, Done ready) {
     tail_.when(offset, isolation, std::move(ready));
   }
-  Result<Offset> set_high_watermark(Offset offset) { return tail_.set_high_watermark(offset); }
+  Result<Offset> set_high_watermark(Offset offset) {
+    timer_.wake();
+    return tail_.set_high_watermark(offset);
+  }
   void assign_leader_epoch(LeaderEpoch epoch, Done done) {
     appender_.assign_leader_epoch(epoch, std::move(done));
   }
@@ -114,7 +121,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Result<std::size_t> expire_producers();
 
   // ---- maintenance
-  void tick();
+  /// Starts the periodic work, once the log is open.
+  void start_timer() { timer_.wake(); }
   void delete_records(Offset offset, std::function<void(Result<Offset>)> done) {
     retention_.delete_records(offset, std::move(done));
   }
@@ -143,13 +151,15 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void hand_over(const LogDestination& move, const Done& done);
 
   // ---- closing
-  void close(Done done);
+  void close(Done done, const std::shared_ptr<CloseGroup>& group);
   /// Ends the log without writing anything: it is deleted, or the store is destroyed.
   void abandon(const Error& why);
 
  private:
   LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_}; }
   FinalFiles final_files() { return checkpointer_.final_files(retention_.left_deleted()); }
+  /// Returns the next deadline.
+  std::int64_t tick();
   void apply_options(const LogOptions& options);
   void write_final_files();
   void finish_close(const Status& status);
@@ -158,6 +168,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogEnvironment env_;  // constant except for `root`, which only the driver uses
   LogMetadata metadata_;
   LogLifecycle lifecycle_;
+  LogTimer timer_;
   LogTasks tasks_;
   LogReader reader_;
   LogCheckpoints checkpoints_;
@@ -171,6 +182,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   SegmentSwapper swapper_;
   Compactor compactor_;
   LogReloader reloader_;
+  bool loaded_clean_ = false;
   bool closed_clean_ = false;
 };
 

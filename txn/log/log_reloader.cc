@@ -107,6 +107,7 @@ void LogReloader::truncate(Offset offset, bool fully, Done done) {
     return;
   }
   lifecycle_.transition(LogPhase::kReloading);
+  tasks_.expedite_saves();
   // The sidecar goes, and with it what tells of batches that a power cut took.
   tail_.start_sync();
   tasks_.when_idle(
@@ -227,6 +228,7 @@ void LogReloader::hand_over(const LogDestination& move,
     return;
   }
   lifecycle_.transition(LogPhase::kReloading);
+  tasks_.expedite_saves();
   tail_.start_sync();
   tasks_.when_idle([this, move, final_files, done, again] {
     if (!lifecycle_.is(LogPhase::kReloading)) {
@@ -338,6 +340,7 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
       // I11: without a sidecar the next opening takes the log for a broker's.
       checkpoints_.save_sidecar(checkpointer_.make_sidecar(), nullptr,
                                 [this, done](const Status& saved) { end_reload(saved, done); });
+      checkpoints_.expedite_sidecar();
       return;
     }
   }

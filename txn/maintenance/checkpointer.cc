@@ -34,15 +34,20 @@ Checkpointer::Checkpointer(const LogContext& log, LogCheckpoints& checkpoints,
       sidecar_(sidecar),
       tail_(tail) {}
 
-void Checkpointer::tick(std::int64_t last_append_ns) {
+std::int64_t Checkpointer::tick(std::int64_t last_append_ns) {
   checkpoints_.retry_after_shortage();
   const std::int64_t now = env_.clock->monotonic_ns();
   const Watermarks& marks = tail_.ends();
   const std::int64_t idle_ns = now - last_append_ns;
   if (marks.durable_end() == marks.accepted_end()) {
-    last_flush_ns_ = now;
-  } else if (idle_ns >= kIdleNs || (now - last_flush_ns_) / kMs >= metadata_.options().flush_ms) {
-    tail_.start_sync();
+    unsynced_since_ns_.reset();
+  } else {
+    // A write wakes the timer, so the first unsynced one came after the previous tick.
+    if (!unsynced_since_ns_) unsynced_since_ns_ = now - kTickMs * kMs;
+    if (idle_ns >= kIdleNs || (now - *unsynced_since_ns_) / kMs >= metadata_.options().flush_ms) {
+      unsynced_since_ns_ = now;
+      tail_.start_sync();
+    }
   }
   if (idle_ns >= kTrimIdleNs) {
     tail_.writer().request_trim();
@@ -53,18 +58,27 @@ void Checkpointer::tick(std::int64_t last_append_ns) {
   const Offset below_end = std::max(segments_.active()->base_offset(),
                                     std::min(marks.durable_end(), segments_.data_end()) - 1);
   if (idle_ns >= kIdleNs && checkpoints_.advance_recovery_point(below_end)) {
-    sidecar_.mark_stale();
-    checkpoints_.write_root();
+    sidecar_.mark_stale();  // DirectoryWatch writes the recovery points of all logs together
   }
   const auto producers = static_cast<std::int64_t>(tail_.producers().producers().size());
   const std::int64_t sidecar_bytes = std::max(kSidecarBytesMin, 8 * kProducerBytes * producers);
   const bool much = sidecar_.bytes_since_save() >= sidecar_bytes;
   if (much || (sidecar_.is_stale() && idle_ns >= kSidecarIdleNs)) save_sidecar({});
-  if (segments_.embedder_moves() && now - last_high_watermark_save_ns_ >= kHighWatermarkNs) {
-    last_high_watermark_save_ns_ = now;
-    env_.root->set_high_watermark(metadata_.name(), segments_.high_watermark());
-    if (env_.root->dirty()) checkpoints_.write_root();
-  }
+
+  const std::int64_t next_ns = checkpoint_high_watermark(now);
+  if (idle_ns < kIdleNs || unsynced_since_ns_) return kNextTick;
+  if (idle_ns < kTrimIdleNs) return std::min(next_ns, last_append_ns + kTrimIdleNs);
+  return sidecar_.is_stale() ? std::min(next_ns, last_append_ns + kSidecarIdleNs) : next_ns;
+}
+
+/// Returns the next deadline.
+std::int64_t Checkpointer::checkpoint_high_watermark(std::int64_t now_ns) {
+  if (!segments_.embedder_moves()) return kNoDeadline;
+  const std::int64_t due_ns = last_high_watermark_save_ns_ + kHighWatermarkNs;
+  if (now_ns < due_ns) return due_ns;
+  last_high_watermark_save_ns_ = now_ns;
+  env_.root->set_high_watermark(metadata_.name(), segments_.high_watermark());
+  return kNoDeadline;
 }
 
 void Checkpointer::save_sidecar(Done done) {

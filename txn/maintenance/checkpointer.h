@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "index/sidecar.h"
 #include "txn/append/log_tail.h"
@@ -24,8 +25,9 @@ class Checkpointer {
   Checkpointer(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
                LogTail& tail);
 
-  /// Starts the periodic work that is due. REQUIRES: the log is open and writable.
-  void tick(std::int64_t last_append_ns);
+  /// Starts the periodic work that is due, and returns the next deadline.
+  /// REQUIRES: the log is open and writable.
+  std::int64_t tick(std::int64_t last_append_ns);
   /// Saves a sidecar of everything accepted so far, once that is durable.
   void save_sidecar(Done done);
   /// REQUIRES: nothing is queued or in flight.
@@ -35,6 +37,8 @@ class Checkpointer {
   FinalFiles final_files(bool left_deleted);
 
  private:
+  std::int64_t checkpoint_high_watermark(std::int64_t now_ns);
+
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   LogTasks& tasks_;
@@ -43,7 +47,7 @@ class Checkpointer {
   SidecarBuilder& sidecar_;
   LogTail& tail_;
 
-  std::int64_t last_flush_ns_ = 0;
+  std::optional<std::int64_t> unsynced_since_ns_;
   std::int64_t last_high_watermark_save_ns_ = 0;
 };
 

@@ -28,6 +28,7 @@ void FileReaper::add_deleted(std::vector<std::string>& paths) {
       now_ms + std::min(metadata_.options().file_delete_delay_ms, kUnlimited - now_ms);
   for (std::string& path : paths)
     deleted_.add(std::move(path), due_ms);
+  if (env_.deadlines != nullptr) due_ms_.insert(due_ms);
 }
 
 bool FileReaper::take_due_files() {
@@ -36,9 +37,15 @@ bool FileReaper::take_due_files() {
   return !removal_.empty();
 }
 
-void FileReaper::remove_due_files() {
+std::int64_t FileReaper::tick() {
+  constexpr std::int64_t kWaitMaxMs = 1'000;  // the wall clock may jump
+  const std::int64_t now_ms = env_.clock->wall_ms();
   if (!removing_) removal_.try_again();
   begin_removal();
+  if (removing_) return kNextTick;
+  due_ms_.erase(due_ms_.begin(), due_ms_.upper_bound(now_ms));
+  if (due_ms_.empty()) return kNoDeadline;
+  return env_.clock->monotonic_ns() + std::min(*due_ms_.begin() - now_ms, kWaitMaxMs) * 1'000'000;
 }
 
 void FileReaper::begin_removal() {

@@ -3,6 +3,8 @@
 // THREADS  the shard's driver; removal runs on the executor.
 #pragma once
 
+#include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,7 +30,8 @@ class FileReaper {
   /// Starts to remove the files that are due. On a full disk all are due.
   void begin_removal();
   /// As `begin_removal`, including files that were skipped because a reader had them open.
-  void remove_due_files();
+  /// Returns the next deadline.
+  std::int64_t tick();
   bool is_removing() const { return removing_; }
   /// REQUIRES: is_removing().
   void when_removed(Done done) { removal_waiters_.push_back(std::move(done)); }
@@ -50,6 +53,7 @@ class FileReaper {
 
   DeletedFiles deleted_;
   FileRemoval removal_{*env_.files};  // the files that are due
+  std::set<std::int64_t> due_ms_;     // the wall-clock times in `deleted_`
   bool removing_ = false;
   std::vector<Done> removal_waiters_;
 };

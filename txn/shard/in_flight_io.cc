@@ -16,9 +16,17 @@ void InFlightIo::submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done
   free_slots_.pop_back();
   slots_[slot] = {std::move(owner), std::move(done), metrics_.now_ns()};
   ++count_;
-  unsubmitted_ = true;
   request.token = slot;
-  queue_.submit(std::move(request));
+  unsubmitted_.push_back(std::move(request));
+}
+
+void InFlightIo::poll(std::int64_t timeout_ns, DriverKind driver) {
+  for (IoRequest& request : unsubmitted_) {
+    request.may_block = policy_.allows(driver, request.kind, unsubmitted_.size(), count_);
+    queue_.submit(std::move(request));
+  }
+  unsubmitted_.clear();
+  queue_.poll(completed_, timeout_ns);
 }
 
 std::size_t InFlightIo::run_handlers() {
@@ -32,6 +40,7 @@ std::size_t InFlightIo::run_handlers() {
     free_slots_.push_back(slot);
     --count_;
     metrics_.count_io(completion, ended.begun_ns, now_ns);
+    if (completion.kind == IoRequest::Kind::kSync) policy_.on_sync(now_ns - ended.begun_ns);
     ended.done(std::move(completion));
   }
   completed_.clear();

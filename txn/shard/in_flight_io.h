@@ -12,6 +12,7 @@
 
 #include "oncelog/io_queue.h"
 
+#include "txn/shard/blocking_policy.h"
 #include "txn/shard/metrics_recorder.h"
 
 namespace oncelog {
@@ -25,17 +26,19 @@ class InFlightIo {
 
   /// Overwrites the request's token. Keeps `owner` alive until `done` has run.
   void submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done&& done);
-  /// Polls the queue and keeps the completions for `run_handlers`.
-  void poll(std::int64_t timeout_ns) {
-    unsubmitted_ = false;
-    queue_.poll(completed_, timeout_ns);
-  }
+  /// Passes the new requests to the queue, polls it and keeps the completions for `run_handlers`.
+  void poll(std::int64_t timeout_ns, DriverKind driver);
   /// Returns the number of handlers run. A handler may submit, but not poll.
   std::size_t run_handlers();
 
   std::size_t count() const { return count_; }
-  /// Whether the queue may hold requests that no `poll` has passed to the kernel yet.
-  bool has_unsubmitted() const { return unsubmitted_; }
+  /// Whether requests are waiting for the next `poll`.
+  bool has_unsubmitted() const { return !unsubmitted_.empty(); }
+  /// Whether there is exactly one request, which a waiting `poll` would run as a blocking call.
+  bool has_lone_blocking_call(DriverKind driver) const {
+    return count_ == 1 && has_unsubmitted() && policy_.allows(driver, unsubmitted_[0].kind, 1, 1);
+  }
+  BlockingPolicy& policy() { return policy_; }
 
  private:
   struct Slot {
@@ -50,7 +53,8 @@ class InFlightIo {
   std::vector<std::size_t> free_slots_;
   std::vector<IoCompletion> completed_;
   std::atomic<std::size_t> count_{0};
-  bool unsubmitted_ = false;
+  std::vector<IoRequest> unsubmitted_;  // the driver that polls decides whether they may block
+  BlockingPolicy policy_;
 };
 
 }  // namespace oncelog

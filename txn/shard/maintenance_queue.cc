@@ -13,6 +13,15 @@ Executor& UpkeepLane::executor() {
   return executor_ ? *executor_ : shard_.io().executor();
 }
 
+Executor& UpkeepLane::flush_executor() {
+  constexpr std::size_t kThreadsMax = 64;
+  if (!flush_executor_ && shard_.io().has_threads() && !has_lowered_priority()) {
+    Result<std::unique_ptr<ThreadExecutor>> started = ThreadExecutor::create_growing(kThreadsMax);
+    if (started.ok()) flush_executor_ = std::move(started).value();
+  }
+  return flush_executor_ ? *flush_executor_ : shard_.io().executor();
+}
+
 void UpkeepLane::ask_for_turn(Turn turn) {
   if (!pace_) pace_.emplace(shard_.metrics());
   waiting_.push_back(std::move(turn));

@@ -25,6 +25,9 @@ class UpkeepLane {
   /// For what takes long and nobody waits for. Its thread is started when this is first asked for;
   /// where there are none it is the executor of all.
   Executor& executor();
+  /// For rolls and checkpoints, which mostly wait for flushes. It adds threads on demand, and
+  /// CheckpointQueue uses only a few, so a roll does not wait for other logs' work.
+  Executor& flush_executor();
 
   /// Says whether it uses its turn; then `end_turn` follows.
   using Turn = std::function<bool()>;
@@ -39,6 +42,7 @@ class UpkeepLane {
   Shard& shard_;
   std::optional<UpkeepPace> pace_;  // of removals, from the first one on
   std::unique_ptr<ThreadExecutor> executor_;
+  std::unique_ptr<ThreadExecutor> flush_executor_;
   std::deque<Turn> waiting_;
   bool is_called_ = false;       // somebody has his turn, or will be given it
   std::int64_t free_at_ns_ = 0;  // then the next one has

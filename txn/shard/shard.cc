@@ -49,6 +49,30 @@ Status Shard::start_thread() {
   return {};
 }
 
+Status Shard::prepare_event_loop() {
+  if (queue_->native_handle() < 0) return {};
+  ONCELOG_TRY_ASSIGN(handle_, TimedHandle::create(queue_->native_handle()));
+  return {};
+}
+
+int Shard::native_handle() {
+  if (!handle_) return queue_->native_handle();
+  const std::lock_guard lock(token_mutex_);
+  if (!std::exchange(is_handle_watched_, true)) {
+    in_flight_.policy().set_shared();
+    set_alarm(timers_.next_ns());
+  }
+  return handle_->get();
+}
+
+/// Makes the event loop's descriptor readable at that time. REQUIRES: token_mutex_ is held.
+void Shard::set_alarm(std::int64_t at_ns) {
+  if (!is_handle_watched_ || std::exchange(alarm_ns_, at_ns) == at_ns) return;
+  handle_->set_timer(at_ns == ShardTimers::kNever
+                         ? -1
+                         : std::max<std::int64_t>(at_ns - io_->clock().monotonic_ns(), 0));
+}
+
 Shard::~Shard() {
   {
     const std::lock_guard lock(token_mutex_);
@@ -60,7 +84,7 @@ Shard::~Shard() {
   has_thread_ = false;
   // Without a thread, or after it: end what is in flight, so that no buffer or task outlives us.
   while (in_flight_.count() > 0 || background_count_ > 0 || mailbox_size_ > 0)
-    drive_once(-1, Runs::kNoCallbacks);
+    drive_once(-1, DriverKind::kBlockingCaller);
   while (posters_ > 0)
     std::this_thread::yield();
 }
@@ -112,7 +136,7 @@ Status Shard::run_blocking(const std::function<void(Waiter&)>& start) {
     driving_ = true;
     lock.unlock();
     while (!waiter.done_)
-      drive_once(-1, Runs::kNoCallbacks, &waiter);
+      drive_once(-1, DriverKind::kBlockingCaller, &waiter);
     lock.lock();
     Waiter* const next = let_go(has_work(), !callbacks_.empty());
     lock.unlock();
@@ -126,6 +150,8 @@ Status Shard::run_blocking(const std::function<void(Waiter&)>& start) {
 /// REQUIRES: token_mutex_ held by the driver.
 Shard::Waiter* Shard::let_go(bool work_is_left, bool callbacks_are_left) {
   driving_ = false;
+  set_alarm(timers_.next_ns());
+  poller_called_.notify_one();
   if (!has_thread_ && (work_is_left || callbacks_are_left)) queue_->wake();
   const bool is_earlier = timers_.next_ns() < thread_waits_until_ns_;  // than when the thread looks
   if (has_thread_ && (callbacks_are_left || is_earlier || (work_is_left && asleep_.empty()))) {
@@ -199,22 +225,35 @@ void Shard::drain_callbacks_once() {
   reached.park();
 }
 
+/// Waits while another thread drives, unless there are callbacks for the poller to run.
+void Shard::wait_for_token(std::unique_lock<std::mutex>& lock, std::int64_t timeout_ns) {
+  constexpr std::int64_t kWaitMaxNs = 3'600'000'000'000;  // a longer one could overflow
+  if (timeout_ns == 0) return;
+  const std::chrono::nanoseconds limit(timeout_ns < 0 ? kWaitMaxNs
+                                                      : std::min(timeout_ns, kWaitMaxNs));
+  poller_called_.wait_for(lock, limit,
+                          [this] { return !driving_ || (!has_thread_ && !callbacks_.empty()); });
+}
+
 std::size_t Shard::poll(std::int64_t timeout_ns) {
   if (in_callback()) return 0;
   bool mine = false;
   {
-    const std::lock_guard lock(token_mutex_);
-    mine = !driving_;  // else a blocking caller has it and hands it on
+    std::unique_lock lock(token_mutex_);
+    if (driving_) wait_for_token(lock, std::exchange(timeout_ns, 0));
+    if (driving_) set_alarm(ShardTimers::kNever);  // that driver runs the timers
+    mine = !driving_;                              // else a blocking caller has it and hands it on
     if (mine) driving_ = true;
   }
   std::size_t handled = 0;
   if (mine) {
-    handled = drive_once(timeout_ns, Runs::kCallbacks);
+    handled = drive_once(timeout_ns, DriverKind::kPoller);
     // What completions submitted reaches the kernel by another round only. A caller that sleeps as
     // long as it takes does so for that, too, unless there is something to call back.
     for (int i = 1; i < kRoundsMax && in_flight_.has_unsubmitted(); ++i)
-      handled += drive_once(timeout_ns < 0 && callbacks_.empty() ? -1 : 0, Runs::kCallbacks);
+      handled += drive_once(timeout_ns < 0 && callbacks_.empty() ? -1 : 0, DriverKind::kPoller);
     std::unique_lock lock(token_mutex_);
+    if (handled == 0) alarm_ns_.reset();  // it may have expired early by the Io's clock
     // Callbacks run below, and the queue's descriptor tells of operations that the kernel has.
     Waiter* const next = let_go(mailbox_size_ > 0 || in_flight_.has_unsubmitted(), false);
     lock.unlock();
@@ -235,7 +274,7 @@ std::int64_t Shard::bounded_timeout(std::int64_t timeout_ns) const {
   return timeout_ns < 0 ? left : std::min(timeout_ns, left);
 }
 
-std::size_t Shard::drive_once(std::int64_t timeout_ns, Runs runs, const Waiter* own) {
+std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own) {
   driven = this;
   // A sync follows the write that it was submitted by, before messages begin another write beside
   // it: the next group grows meanwhile.
@@ -243,7 +282,7 @@ std::size_t Shard::drive_once(std::int64_t timeout_ns, Runs runs, const Waiter* 
   std::size_t handled = 0;
   if (!queue_went_first_) {
     handled = run_messages();
-    end_round(runs);
+    end_round(driver);
   }
   if (own != nullptr && own->done_) timeout_ns = 0;
   if (handled > 0 && in_flight_.count() == 0) timeout_ns = 0;
@@ -252,23 +291,23 @@ std::size_t Shard::drive_once(std::int64_t timeout_ns, Runs runs, const Waiter* 
     ++handled;
   }
   // The queue makes a single operation on this thread, and messages may wait as long as that takes.
-  const bool single_operation = in_flight_.has_unsubmitted() && in_flight_.count() == 1;
+  const bool single_operation = in_flight_.has_lone_blocking_call(driver);
   if (timeout_ns != 0) {
     sleeping_ = true;
     if (mailbox_size_ > 0 && !single_operation) timeout_ns = 0;
-    if (runs == Runs::kCallbacks && !callbacks_.empty()) timeout_ns = 0;
+    if (driver != DriverKind::kBlockingCaller && !callbacks_.empty()) timeout_ns = 0;
   }
-  in_flight_.poll(bounded_timeout(timeout_ns));
+  in_flight_.poll(bounded_timeout(timeout_ns), driver);
   sleeping_ = false;
   handled += in_flight_.run_handlers();
   if (!timers_.empty()) timers_.run(io_->clock().monotonic_ns());
-  end_round(runs);
+  end_round(driver);
   driven = nullptr;
   return handled;
 }
 
 /// What the messages or completions that just ran gave rise to.
-void Shard::end_round(Runs runs) {
+void Shard::end_round(DriverKind driver) {
   std::size_t ended = 0;
   while (ended < at_round_end_.size()) {  // one may add others
     const AtRoundEnd last = std::move(at_round_end_[ended++]);
@@ -276,9 +315,10 @@ void Shard::end_round(Runs runs) {
   }
   at_round_end_.clear();
   callbacks_.publish_staged();
-  if (runs == Runs::kNoCallbacks && !callbacks_.empty() && has_thread_) {
+  if (driver == DriverKind::kBlockingCaller && !callbacks_.empty()) {
     const std::lock_guard lock(token_mutex_);
-    thread_called_.notify_one();
+    (has_thread_ ? thread_called_ : poller_called_).notify_one();
+    set_alarm(0);
   }
   wake_finished();
 }
@@ -327,7 +367,7 @@ void Shard::call_back(Message callback) {
 void Shard::announce_callbacks() {
   if (!has_thread_ || sleeping_) queue_->wake();
   const std::lock_guard lock(token_mutex_);
-  thread_called_.notify_one();
+  (has_thread_ ? thread_called_ : poller_called_).notify_one();
 }
 
 void Shard::thread_main() {
@@ -351,7 +391,7 @@ void Shard::thread_main() {
       lock.unlock();
       // Sleeps only while something is in flight: an idle shard's token is free for callers.
       do
-        drive_once(has_work() ? -1 : 0, Runs::kCallbacks);
+        drive_once(has_work() ? -1 : 0, DriverKind::kOwnThread);
       while (has_work() && callbacks_.empty());
       lock.lock();
       if (Waiter* const next = let_go(false, false)) {  // this thread sees itself what is left

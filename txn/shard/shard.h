@@ -36,6 +36,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -44,6 +45,7 @@
 #include "oncelog/result.h"
 
 #include "storage/base/thread_annotations.h"
+#include "storage/io/event_handle.h"
 #include "storage/io/parker.h"
 #include "txn/shard/callback_queue.h"
 #include "txn/shard/in_flight_io.h"
@@ -76,12 +78,16 @@ class Shard {
   void drop_callbacks() { callbacks_.drop_all(); }
   /// Driver::kCaller: one round, then callbacks. 0 inside a callback.
   std::size_t poll(std::int64_t timeout_ns);
-  int native_handle() const { return queue_->native_handle(); }
+  int native_handle();
 
   /// Before the first message: runs `tick` on the driver about every `interval_ms` (0: never).
   void set_tick(std::int64_t interval_ms, std::function<void()> tick);
   /// Starts the store's thread, once, after `set_tick`. Without it callers drive.
   Status start_thread();
+  /// Instead of `start_thread`: lets timers make `native_handle` readable.
+  Status prepare_event_loop();
+  /// The shard serves several data directories, so it must not block in a sync.
+  void set_several_disks() { in_flight_.policy().set_shared(); }
 
   // ---- driver only
   using IoDone = InFlightIo::Done;
@@ -115,13 +121,13 @@ class Shard {
     std::shared_ptr<void> owner;
     Message message;
   };
-  enum class Runs : std::uint8_t { kNoCallbacks, kCallbacks };
+
   /// One round. A driver that runs callbacks afterwards does not sleep while some are queued, and
   /// one whose own call has ended (`own`) does not sleep at all.
-  std::size_t drive_once(std::int64_t timeout_ns, Runs runs, const Waiter* own = nullptr);
+  std::size_t drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own = nullptr);
   bool put(Message message);
   std::size_t run_messages();
-  void end_round(Runs runs);
+  void end_round(DriverKind driver);
   void sleep(Waiter& waiter, std::unique_lock<std::mutex> lock);
   void call(Waiter* waiter);
   void wake_finished();
@@ -130,6 +136,8 @@ class Shard {
   bool has_work() const;
   Waiter* let_go(bool work_is_left, bool callbacks_are_left);
   void announce_callbacks();
+  void wait_for_token(std::unique_lock<std::mutex>& lock, std::int64_t timeout_ns);
+  void set_alarm(std::int64_t at_ns);
   std::int64_t bounded_timeout(std::int64_t timeout_ns) const;
 
   std::shared_ptr<Io> io_;
@@ -143,9 +151,13 @@ class Shard {
 
   std::mutex token_mutex_;
   std::condition_variable thread_called_;
-  bool driving_ = false;         // guarded by token_mutex_
-  bool stopping_ = false;        // guarded by token_mutex_
-  std::vector<Waiter*> asleep_;  // guarded by token_mutex_
+  std::condition_variable poller_called_;  // the token is free, or callbacks are queued
+  std::unique_ptr<TimedHandle> handle_;    // null without an event loop
+  bool is_handle_watched_ = false;         // guarded by token_mutex_
+  std::optional<std::int64_t> alarm_ns_;   // guarded by token_mutex_; none: must be set again
+  bool driving_ = false;                   // guarded by token_mutex_
+  bool stopping_ = false;                  // guarded by token_mutex_
+  std::vector<Waiter*> asleep_;            // guarded by token_mutex_
   std::uint32_t next_sign_ = 1;  // guarded by token_mutex_; several callers may have the same
   Bell bell_;                    // where they sleep
 

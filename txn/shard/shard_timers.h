@@ -15,6 +15,7 @@ namespace oncelog {
 class ShardTimers {
  public:
   using Message = std::function<void()>;
+  static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
   /// Runs `tick` every `interval_ns` from `now_ns` on, or as soon after that as `run` is called.
   void set_tick(std::int64_t interval_ns, Message tick, std::int64_t now_ns);
@@ -26,7 +27,6 @@ class ShardTimers {
   bool empty() const { return next_ns() == kNever; }
 
  private:
-  static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
   void find_next();
 
   std::int64_t tick_interval_ns_ = 0;

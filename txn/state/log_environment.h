@@ -10,8 +10,10 @@
 #include "storage/io/shared_sync.h"
 #include "txn/datadir/data_dir.h"
 #include "txn/segment/log_segment.h"
+#include "txn/shard/checkpoint_queue.h"
 #include "txn/shard/maintenance_queue.h"
 #include "txn/shard/shard.h"
+#include "txn/shard/shard_timers.h"
 
 namespace oncelog {
 
@@ -20,6 +22,8 @@ struct LogEnvironment {
   SegmentCache* cache = nullptr;
   UpkeepLane* lane = nullptr;
   SharedSync* shared_sync = nullptr;
+  CheckpointQueue* checkpoints = nullptr;
+  ShardTimers* deadlines = nullptr;  ///< run by the store's tick; null without periodic work
   DataDir* root = nullptr;
   FileSystem* files = nullptr;
   Clock* clock = nullptr;

@@ -27,14 +27,42 @@ void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) 
       },
       [this, owner = keep_alive(), status, done = std::move(done)] {
         --running_;
+        any_failed_ = any_failed_ || !status->ok();
         done(std::move(*status));
         check_idle();
       },
       executor);
 }
 
-void LogTasks::run_retrying(std::function<Status()> work, Done done) {
-  attempt(std::make_shared<RetriedTask>(RetriedTask{std::move(work), std::move(done), 0}));
+void LogTasks::run_retrying(std::function<Status()> work, Done done, Executor* executor) {
+  attempt(
+      std::make_shared<RetriedTask>(RetriedTask{std::move(work), std::move(done), 0, executor}));
+}
+
+void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish) {
+  ++running_;
+  CheckpointQueue::Job job;
+  job.owner = this;
+  // Shared, because a plan can hold a large snapshot.
+  job.plan = [shared = std::make_shared<PlanUpdate>(std::move(plan))] { return (*shared)(); };
+  job.finish = std::move(finish);
+  job.done = [this, self = keep_alive(), then = std::move(done)](const Status& status) {
+    --running_;
+    then(status);
+    check_idle();
+  };
+  const auto work = [&files = *env_.files, make = job.plan, last = job.finish]() -> Status {
+    ONCELOG_TRY(apply_update(files, make()));
+    return last ? last() : Status{};
+  };
+  job.run_alone = [this, work, then = job.done](const std::function<void()>& ended) {
+    const auto end = [ended, then](const Status& status) {
+      ended();
+      then(status);
+    };
+    run_retrying(work, end, &env_.lane->flush_executor());
+  };
+  env_.checkpoints->add(env_.root->path(), env_.root->device(), std::move(job));
 }
 
 void LogTasks::attempt(const std::shared_ptr<RetriedTask>& task) {
@@ -52,7 +80,8 @@ void LogTasks::attempt(const std::shared_ptr<RetriedTask>& task) {
           task->done(status);
           check_idle();
         });
-      });
+      },
+      task->executor);
 }
 
 void LogTasks::when_idle(std::function<void()> then) {
@@ -61,6 +90,7 @@ void LogTasks::when_idle(std::function<void()> then) {
 }
 
 void LogTasks::check_idle() {
+  timer_.wake();
   if (idle_waiters_.empty() || !idle()) return;
   // From the mailbox: we may be deep inside the writer, which the waiter may replace.
   for (std::function<void()>& waiter : std::exchange(idle_waiters_, {})) {

@@ -11,7 +11,9 @@
 
 #include "oncelog/result.h"
 
+#include "txn/shard/file_update.h"
 #include "txn/state/log_environment.h"
+#include "txn/state/log_timer.h"
 
 namespace oncelog {
 
@@ -23,8 +25,8 @@ bool failed_by_shortage(const Status& status);
 class LogTasks {
  public:
   /// `is_writer_idle` reports whether the log has no write, sync or roll pending.
-  LogTasks(const LogEnvironment& env, std::function<bool()> is_writer_idle)
-      : env_(env), is_writer_idle_(std::move(is_writer_idle)) {}
+  LogTasks(const LogEnvironment& env, LogTimer& timer, std::function<bool()> is_writer_idle)
+      : env_(env), timer_(timer), is_writer_idle_(std::move(is_writer_idle)) {}
 
   /// Names the object that contains all parts of the log. Call before any other method.
   void set_owner(std::weak_ptr<void> owner) { owner_ = std::move(owner); }
@@ -36,14 +38,21 @@ class LogTasks {
   void run(std::function<Status()> work, Done done, Executor* executor = nullptr);
   /// As `run`, and repeats `work` for a third of a second while descriptors or memory are short.
   /// The log is busy between attempts, but other tasks may overtake this one.
-  void run_retrying(std::function<Status()> work, Done done);
+  void run_retrying(std::function<Status()> work, Done done, Executor* executor = nullptr);
+  /// Replaces derived files through the CheckpointQueue, with the retries of `run_retrying`.
+  /// `finish` runs on the executor once they are durable.
+  void save(PlanUpdate plan, Done done, std::function<Status()> finish = nullptr);
+  /// Appends are waiting: starts the queued saves of this log ahead of those of other logs.
+  void expedite_saves() { env_.checkpoints->expedite(this); }
+  /// Whether a task has ever failed, which may have left a rename that is not durable.
+  bool any_failed() const { return any_failed_; }
   /// The log is abandoned: tasks that wait for another attempt return their last error.
   void stop_retrying() { may_retry_ = false; }
   bool busy() const { return running_ > 0; }
 
   /// Runs `then` once nothing is queued, in flight or being saved.
   void when_idle(std::function<void()> then);
-  /// Call when the writer may have become idle.
+  /// Call when the writer may have become idle. Also wakes the timer.
   void check_idle();
 
  private:
@@ -51,16 +60,19 @@ class LogTasks {
     std::function<Status()> work;
     Done done;
     std::size_t retries = 0;
+    Executor* executor = nullptr;
   };
 
   void attempt(const std::shared_ptr<RetriedTask>& task);
   bool idle() const { return !busy() && is_writer_idle_(); }
 
   const LogEnvironment& env_;
+  LogTimer& timer_;
   const std::function<bool()> is_writer_idle_;
   std::weak_ptr<void> owner_;
   std::size_t running_ = 0;
   bool may_retry_ = true;
+  bool any_failed_ = false;
   std::vector<std::function<void()>> idle_waiters_;
 };
 

@@ -129,10 +129,10 @@ void DataDirSet::report_failure(const std::string& path, const Error& error) con
                path + ": the data directory is offline: " + to_string(error));
 }
 
-bool DataDirSet::tick(const DirectoryWatch::Logs& open_logs) {
+bool DataDirSet::tick(const LogRegistry& logs) {
   for (const DataDir* const root : started_)
     journal(*root).tick();
-  return watch_.tick(open_logs);
+  return watch_.tick(logs);
 }
 
 Result<DataDir*> DataDirSet::find_online(const std::string& path) const {

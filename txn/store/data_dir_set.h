@@ -34,7 +34,7 @@ class DataDirSet {
   /// Locks and prepares the directories and returns their logs. Errors: see Store::open.
   Result<std::map<TopicPartition, LogLocation>> open();
   /// Returns whether a directory became full since the last tick.
-  bool tick(const DirectoryWatch::Logs& open_logs);
+  bool tick(const LogRegistry& logs);
 
   /// The directories that could be read, whether or not they have failed since.
   const std::vector<std::unique_ptr<DataDir>>& roots() const { return roots_; }

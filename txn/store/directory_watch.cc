@@ -14,6 +14,7 @@ constexpr std::int64_t kFirstNs = 2'000 * kMs;   // a store that lives shorter w
 constexpr std::int64_t kFullNs = 200 * kMs;      // between two looks at a full disk
 constexpr std::int64_t kPauseNs = 10'000 * kMs;  // when there is no space for a reserve
 constexpr std::int64_t kProbeNs = 1'000 * kMs;
+constexpr std::int64_t kCheckpointIntervalNs = 1'000 * kMs;
 constexpr std::size_t kProbesMax = 3;
 
 }  // namespace
@@ -27,12 +28,13 @@ void DirectoryWatch::add(DataDir& root) {
   watched_.back()->next_ns = clock_.monotonic_ns() + (had_reserve ? 0 : kFirstNs);
 }
 
-bool DirectoryWatch::tick(const Logs& logs) {
+bool DirectoryWatch::tick(const LogRegistry& logs) {
   if (is_stopped_) return false;
   bool got_full = false;
   for (const std::unique_ptr<Watched>& one : watched_) {
     if (tell_of_space(*one, logs)) got_full = true;
     look_for_failures(*one, logs);
+    write_checkpoints(*one);
     if (!one->is_busy && clock_.monotonic_ns() >= one->next_ns) look_after(*one);
   }
   return got_full;
@@ -44,7 +46,7 @@ void DirectoryWatch::stop(std::function<void()> then) {
   if (busy_ == 0) std::exchange(when_idle_, nullptr)();
 }
 
-bool DirectoryWatch::tell_of_space(Watched& one, const Logs& logs) {
+bool DirectoryWatch::tell_of_space(Watched& one, const LogRegistry& logs) {
   const bool is_full = one.root.reserve().is_full();
   if (is_full == one.is_full) return false;
   one.is_full = is_full;
@@ -52,16 +54,21 @@ bool DirectoryWatch::tell_of_space(Watched& one, const Logs& logs) {
   events_.emit(is_full ? StoreEvent::Kind::kDiskFull : StoreEvent::Kind::kSpaceReturned, {},
                one.root.path() + (is_full ? ": the disk is full; appends are rejected"
                                           : ": space is available; appends are accepted"));
-  for (const std::shared_ptr<LogCore>& log : logs) {
+  for (const std::shared_ptr<LogCore>& log : logs.cores()) {
     if (log->is_in(one.root)) log->on_space_changed();
   }
   return is_full;
 }
 
-void DirectoryWatch::look_for_failures(Watched& one, const Logs& logs) {
+void DirectoryWatch::look_for_failures(Watched& one, const LogRegistry& logs) {
   const Status failure = one.root.failure();
+  const std::uint64_t events =
+      shard_.metrics().events(static_cast<std::size_t>(StoreEvent::Kind::kFailed));
+  const bool is_healthy = failure.ok() && one.failed_logs == 0 && !one.root.is_doubtful() &&
+                          !one.root.left_journal().is_there();
+  if (std::exchange(one.failure_events, events) == events && is_healthy) return;
   std::size_t failed = 0;
-  for (const std::shared_ptr<LogCore>& log : logs) {
+  for (const std::shared_ptr<LogCore>& log : logs.cores()) {
     if (!log->is_in(one.root)) continue;
     const Status offline = failure.ok() ? one.root.left_journal().failure(log->name()) : failure;
     if (!offline.ok()) log->fail(offline.error());
@@ -72,6 +79,17 @@ void DirectoryWatch::look_for_failures(Watched& one, const Logs& logs) {
   if (!is_new || one.is_suspect || !failure.ok()) return;
   one.is_suspect = true;
   one.next_ns = clock_.monotonic_ns();
+}
+
+/// A failure makes the directory doubtful, and the probe that follows repeats the write.
+void DirectoryWatch::write_checkpoints(Watched& one) {
+  if (one.is_busy || one.is_suspect || one.root.has_failed()) return;
+  if (clock_.monotonic_ns() < one.next_checkpoint_ns || !one.root.dirty()) return;
+  run(
+      one, [&root = one.root] { return root.write(); },
+      [this, &one](const Status&) {
+        one.next_checkpoint_ns = clock_.monotonic_ns() + kCheckpointIntervalNs;
+      });
 }
 
 void DirectoryWatch::look_after(Watched& one) {

@@ -1,5 +1,5 @@
-// Looks after a store's data directories by the clock: takes their reserves, notices when one gets
-// full, has space again or fails, and tells the logs in it.
+// Periodic work on a store's data directories: writes their offset checkpoints, allocates their
+// reserves, and notifies the logs when one becomes full, has space again or fails.
 //
 // A directory has failed when its own files could not be written several times in a row. That is
 // tried as soon as one of its logs has failed, or one of its checkpoints. A log whose file is bad
@@ -20,13 +20,12 @@
 #include "txn/log/log_core.h"
 #include "txn/shard/shard.h"
 #include "txn/store/event_sink.h"
+#include "txn/store/log_registry.h"
 
 namespace oncelog {
 
 class DirectoryWatch {
  public:
-  using Logs = std::vector<std::shared_ptr<LogCore>>;
-
   /// `shard` need not be made yet.
   DirectoryWatch(Shard& shard, Clock& clock, const EventSink& events);
   DirectoryWatch(const DirectoryWatch&) = delete;
@@ -34,8 +33,8 @@ class DirectoryWatch {
   ~DirectoryWatch() = default;
 
   void add(DataDir& root);
-  /// `logs`: all that are open. Whether a directory got full since the last time.
-  bool tick(const Logs& logs);
+  /// Whether a directory got full since the last time.
+  bool tick(const LogRegistry& logs);
   /// Touches no directory any more when `then` is called.
   void stop(std::function<void()> then);
 
@@ -49,9 +48,12 @@ class DirectoryWatch {
     std::size_t failed_probes = 0;  // in a row
     bool is_suspect = false;
     std::int64_t next_ns = 0;
+    std::int64_t next_checkpoint_ns = 0;
+    std::uint64_t failure_events = 0;  // of the store, when the logs were last scanned
   };
-  bool tell_of_space(Watched& one, const Logs& logs);
-  void look_for_failures(Watched& one, const Logs& logs);
+  bool tell_of_space(Watched& one, const LogRegistry& logs);
+  void look_for_failures(Watched& one, const LogRegistry& logs);
+  void write_checkpoints(Watched& one);
   void look_after(Watched& one);
   void run(Watched& one, std::function<Status()> work, std::function<void(Status)> then);
   void end_probe(Watched& one, const Status& probed);

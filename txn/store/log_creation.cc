@@ -54,7 +54,7 @@ void create_partition_directories(Io& io, SharedSync& shared, DataDir& root,
 
   // Checkpoints may remain of an earlier log of the same name that was not deleted completely.
   for (const NewDirectory& directory : directories)
-    for_all(root.forget(directory.name));
+    root.erase(directory.name);
   if (root.dirty()) for_all(root.write());
 
   const bool shares_syncs = shared.is_worthwhile(directories.size());

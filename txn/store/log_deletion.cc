@@ -40,7 +40,7 @@ Status commit_deleted_names(FileSystem& files, DataDir& root, DirectoryJournal& 
   ONCELOG_TRY(files.sync_directory(root.path()));
   for (const TopicPartition& name : names) {
     ONCELOG_TRY(journal.forget(name));
-    ONCELOG_TRY(root.forget(name));  // a new log of this name starts at offset 0
+    root.erase(name);  // a new log of this name starts at offset 0
   }
   return root.dirty() ? root.write() : Status{};
 }

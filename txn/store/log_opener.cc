@@ -77,6 +77,7 @@ struct LogOpener::Opening {
   std::optional<Uuid> topic_id;
   DataDir* create_in = nullptr;
   bool defers_syncs = false;
+  bool was_clean = false;              // the clean-shutdown marker covers it
   bool is_unsynced = false;            // the result of recovery is not durable yet
   bool has_temporary_sidecar = false;  // it still has to be renamed
   Status status = {};
@@ -247,6 +248,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   options.clock = environment_.clock;
   RootFacts facts = root.facts_of(name);
   facts.clean = facts.clean && !log.is_modified;
+  opening.was_clean = facts.clean;
   if (log.is_modified) ONCELOG_TRY(directories_.journal(root).settle(name));
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, log.location.directory, facts, options));
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
@@ -301,6 +303,8 @@ Status LogOpener::load(Opening& opening) const {
   ONCELOG_TRY(core.install(std::move(loaded)));
   if (is_read_only) return {};
   core.set_recorded_unsynced_bytes(keeps_sidecar ? recorded : wanted);
+  if (keeps_sidecar && opening.was_clean && core.report().verdict == Verdict::kNone)
+    core.set_loaded_clean();
   if (keeps_sidecar) return {};
 
   const std::vector<std::byte> sidecar = encode_sidecar(core.make_sidecar());
@@ -335,6 +339,9 @@ LogOpener::Opened LogOpener::finish(Opening& opening) const {
   }
   registry_.end_open(opening.name, opening.log);
   ONCELOG_TRY(opening.status);
+  if (environment_.deadlines != nullptr) {
+    environment_.shard->post([core = opening.log.core] { core->start_timer(); });
+  }
   return opening.log.core;
 }
 

@@ -18,7 +18,6 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kTickMs = 50;
 constexpr std::int64_t kJournalBytesMin = 64 << 10;
 
 template <class Number>
@@ -80,6 +79,7 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
       cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max)),
       shared_sync_(io_->files()),
       housekeeping_(options_, io_->clock(), shard_),
+      checkpoints_(shard_, housekeeping_.lane(), shared_sync_),
       registry_(shard_),
       opener_(log_environment(), directories_, registry_, events_, options_.recovery_threads),
       shard_(io_, std::move(queue)) {
@@ -97,6 +97,8 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) 
   ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, io->make_queue());
   const std::shared_ptr<StoreCore> core(new StoreCore(options, std::move(io), std::move(queue)),
                                         destroy_store_core);
+  if (options.data_dirs.size() > 1) core->shard_.set_several_disks();
+  if (options.driver == Driver::kCaller) ONCELOG_TRY(core->shard_.prepare_event_loop());
   ONCELOG_TRY_ASSIGN(const auto found, core->directories_.open());
   core->registry_.add(found);
   if (options.background) core->shard_.set_tick(kTickMs, [raw = core.get()] { raw->tick(); });
@@ -122,6 +124,8 @@ LogEnvironment StoreCore::log_environment() {
   environment.cache = cache_.get();
   environment.lane = &housekeeping_.lane();
   environment.shared_sync = &shared_sync_;
+  environment.checkpoints = &checkpoints_;
+  if (options_.background) environment.deadlines = &log_deadlines_;
   environment.files = &io_->files();
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
@@ -129,12 +133,10 @@ LogEnvironment StoreCore::log_environment() {
 }
 
 void StoreCore::tick() {
-  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
-  for (const std::shared_ptr<LogCore>& core : cores)
-    core->tick();
+  log_deadlines_.run(clock().monotonic_ns());
   if (const std::shared_ptr<StoreWatcher> observer = watcher()) observer->on_tick();
-  if (directories_.tick(cores)) housekeeping_.hurry();
-  housekeeping_.tick(cores);
+  if (directories_.tick(registry_)) housekeeping_.hurry();
+  housekeeping_.tick(registry_);
 }
 
 Result<std::shared_ptr<Log>> StoreCore::make_handle(const LogOpener::Opened& opened) {
@@ -273,15 +275,33 @@ Result<std::string> StoreCore::metrics_text() {
   return encode_metrics(page);
 }
 
+/// Returns the first error in the order of the logs' names.
+Status StoreCore::close_logs() {
+  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
+  if (cores.empty()) return {};
+  std::vector<Status> results(cores.size());
+  std::size_t closing = cores.size();
+  ONCELOG_TRY(shard_.run_blocking([&](Shard::Waiter& waiter) {
+    const auto group = std::make_shared<CloseGroup>();
+    for (std::size_t i = 0; i < cores.size(); ++i) {
+      const auto closed = [&result = results[i], &closing, &waiter](const Status& status) {
+        result = status;
+        if (--closing == 0) waiter.finish();
+      };
+      cores[i]->close(closed, group);
+    }
+  }));
+  ONCELOG_TRY(shard_.drain_callbacks());
+  for (const Status& closed : results)
+    ONCELOG_TRY(closed);
+  return {};
+}
+
 Status StoreCore::close() {
   ONCELOG_TRY(check_not_in_callback());
   const MutexLock lock(close_mutex_);
   if (!calls_.close()) return {};
-  Status logs_closed;
-  for (const std::shared_ptr<LogCore>& core : registry_.cores()) {
-    Status closed = core->close_and_wait();
-    if (logs_closed.ok()) logs_closed = std::move(closed);
-  }
+  const Status logs_closed = close_logs();
   const Status directories_closed = directories_.close(registry_.unclean_directories());
   return logs_closed.ok() ? directories_closed : logs_closed;
 }

@@ -52,7 +52,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
   std::size_t poll(std::int64_t timeout_ns) { return shard_.poll(timeout_ns); }
-  int native_handle() const { return shard_.native_handle(); }
+  int native_handle() { return shard_.native_handle(); }
   Status checkpoint();
   StoreMetrics metrics() { return shard_.metrics().snapshot(); }
   Result<std::string> metrics_text();
@@ -81,6 +81,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Result<std::shared_ptr<Log>> make_handle(const LogOpener::Opened& opened);
   Status move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to);
 
+  Status close_logs();
   void tick();
 
   const StoreOptions options_;
@@ -90,6 +91,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   const std::shared_ptr<SegmentCache> cache_;  // io_ outlives it and holds a weak reference
   SharedSync shared_sync_;
   Housekeeping housekeeping_;
+  CheckpointQueue checkpoints_;
+  ShardTimers log_deadlines_;  // used by the driver only
   LogRegistry registry_;
   const LogOpener opener_;
   CallGate calls_;     // the calls that use the directories

@@ -246,7 +246,8 @@ TEST_F(CompactionPending, TruncationBetweenSwapsEndsThePass) {
 }
 
 TEST_F(CompactionPending, CloseBetweenSwapsEndsThePass) {
-  interrupt_first_swap([this] { core()->close([](const Status&) {}); });
+  interrupt_first_swap(
+      [this] { core()->close([](const Status&) {}, std::make_shared<CloseGroup>()); });
   ASSERT_TRUE(log_->close().ok());
   EXPECT_EQ(count_files(".cleaned"), 0);
   reopen_and_expect_intact();

@@ -1,0 +1,86 @@
+// Forms batches of checkpoint jobs.
+#include "txn/shard/checkpoint_queue.h"
+
+#include <utility>
+#include <vector>
+
+namespace oncelog {
+
+void CheckpointQueue::add(const std::string& root, std::uint64_t device, Job job) {
+  Directory& directory = directories_[root];
+  if (directory.path.empty()) {
+    directory.path = root;
+    directory.device = device;
+  }
+  directory.waiting.push_back(std::move(job));
+  schedule(directory);
+}
+
+void CheckpointQueue::expedite(const void* owner) {
+  std::list<Job> taken;
+  const auto take_from = [&](std::list<Job>& jobs) {
+    for (auto next = jobs.begin(); next != jobs.end();) {
+      const auto job = next++;
+      if (job->owner == owner) taken.splice(taken.end(), jobs, job);
+    }
+  };
+  for (auto& [path, directory] : directories_) {
+    take_from(directory.waiting);
+    take_from(directory.to_repeat);
+  }
+  for (const Job& job : taken)
+    job.run_alone([] {});
+}
+
+/// Waits for the end of the round, so that jobs which arrive together form one batch.
+void CheckpointQueue::schedule(Directory& directory) {
+  if (std::exchange(directory.is_scheduled, true)) return;
+  shard_.at_round_end(nullptr, [this, &directory] { dispatch(directory); });
+}
+
+void CheckpointQueue::dispatch(Directory& directory) {
+  constexpr std::size_t kAloneMax = 4;
+  directory.is_scheduled = false;
+  if (directory.batch.empty() && shared_.is_worthwhile(directory.waiting.size())) {
+    directory.batch.swap(directory.waiting);
+    shard_.background([this, &directory] { write_batch(directory); },
+                      [this, &directory] { end_batch(directory); }, &lane_.flush_executor());
+  }
+  while (directory.running_alone < kAloneMax) {
+    std::list<Job>& jobs = directory.to_repeat.empty() ? directory.waiting : directory.to_repeat;
+    if (jobs.empty()) return;
+    const Job job = std::move(jobs.front());
+    jobs.pop_front();
+    ++directory.running_alone;
+    job.run_alone([this, &directory] {
+      --directory.running_alone;
+      schedule(directory);
+    });
+  }
+}
+
+void CheckpointQueue::write_batch(Directory& directory) const {
+  std::vector<PlanUpdate> plans;
+  plans.reserve(directory.batch.size());
+  for (const Job& job : directory.batch)
+    plans.emplace_back(std::cref(job.plan));
+  const std::vector<bool> durable =
+      apply_updates_together(shard_.io().files(), shared_, directory.path, directory.device, plans);
+  std::size_t next = 0;
+  for (Job& job : directory.batch) {
+    if (durable[next++]) job.batch_result = job.finish ? job.finish() : Status{};
+  }
+}
+
+void CheckpointQueue::end_batch(Directory& directory) {
+  for (Job& job : std::exchange(directory.batch, {})) {
+    if (job.batch_result) {
+      job.done(*job.batch_result);
+    } else {
+      directory.to_repeat.push_back(std::move(job));
+    }
+  }
+  schedule(directory);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,70 @@
+// Schedules the writing of derived files for all logs of a shard.
+//
+// In each data directory, a few jobs run concurrently with their own fsyncs. When enough are
+// waiting, they run as one batch with shared flushes. A job that fails in a batch is repeated
+// alone, so no log fails because of another one's error.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "oncelog/result.h"
+
+#include "storage/io/shared_sync.h"
+#include "txn/shard/file_update.h"
+#include "txn/shard/maintenance_queue.h"
+#include "txn/shard/shard.h"
+
+namespace oncelog {
+
+class CheckpointQueue {
+ public:
+  /// Exactly one of `done` and `run_alone` is called.
+  struct Job {
+    const void* owner = nullptr;  ///< for `expedite`
+    PlanUpdate plan;
+    std::function<Status()> finish;           ///< optional; runs on the executor after the update
+    std::function<void(const Status&)> done;  ///< a batch ran `plan` and `finish`
+    std::function<void(std::function<void()> ended)> run_alone;
+    std::optional<Status> batch_result;  ///< used by the queue
+  };
+
+  /// Borrows all arguments. `shard` may be constructed later.
+  CheckpointQueue(Shard& shard, UpkeepLane& lane, SharedSync& shared)
+      : shard_(shard), lane_(lane), shared_(shared) {}
+
+  /// `root` and `device` identify the data directory. Jobs run in any order.
+  void add(const std::string& root, std::uint64_t device, Job job);
+  /// Starts the owner's waiting jobs now.
+  void expedite(const void* owner);
+
+ private:
+  struct Directory {
+    std::string path;
+    std::uint64_t device = 0;
+    std::list<Job> waiting;
+    std::list<Job> batch;      // the executor uses it while it is not empty
+    std::list<Job> to_repeat;  // alone
+    std::size_t running_alone = 0;
+    bool is_scheduled = false;
+  };
+
+  void schedule(Directory& directory);
+  void dispatch(Directory& directory);
+  void write_batch(Directory& directory) const;
+  void end_batch(Directory& directory);
+
+  Shard& shard_;
+  UpkeepLane& lane_;
+  SharedSync& shared_;
+  std::map<std::string, Directory> directories_;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,118 @@
+// Temporary files, syncs and renames.
+#include "txn/shard/file_update.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "index/derived_file.h"
+#include "storage/io/disk_share.h"
+
+namespace oncelog {
+namespace {
+
+struct StagedFile {
+  std::string name;
+  std::size_t stage = 0;
+  std::optional<std::int64_t> size = {};  // none: a removal
+};
+
+/// An update whose contents are in temporary files, so that a large batch needs little memory.
+struct StagedUpdate {
+  std::string directory;
+  std::vector<StagedFile> staged = {};
+  bool ok = true;
+
+  std::string temporary(const StagedFile& file) const {
+    return directory + '/' + temp_file_name(file.name);
+  }
+  bool reaches(std::size_t stage) const {
+    return ok && !staged.empty() && staged.back().stage >= stage;
+  }
+};
+
+StagedUpdate stage_update(FileSystem& files, std::uint64_t device, const FileUpdate& update) {
+  StagedUpdate out{update.directory};
+  if (update.stages.empty()) return out;
+  const Result<FileStat> directory = files.stat(update.directory);
+  out.ok = directory.ok() && directory->device == device;
+  for (std::size_t stage = 0; stage < update.stages.size(); ++stage) {
+    for (const FileChange& change : update.stages[stage]) {
+      if (!out.ok) return out;
+      StagedFile& file = out.staged.emplace_back(StagedFile{change.name, stage});
+      if (!change.bytes) continue;
+      file.size = std::ssize(*change.bytes);
+      out.ok = prepare_file(files, update.directory, change.name, *change.bytes).ok();
+    }
+  }
+  return out;
+}
+
+Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t stage) {
+  for (const StagedFile& file : update.staged) {
+    if (file.stage != stage) continue;
+    if (!file.size) {
+      ONCELOG_TRY(remove_if_exists(files, update.directory + '/' + file.name));
+      continue;
+    }
+    // Another program's syncfs may have consumed a writeback error. The file still reports it.
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> written,
+                       files.open(update.temporary(file), OpenMode::kRead));
+    ONCELOG_TRY(wait_for_writeback(*written, 0, *file.size));
+    ONCELOG_TRY(place_file(files, update.directory, file.name));
+  }
+  return {};
+}
+
+}  // namespace
+
+Status apply_update(FileSystem& files, const FileUpdate& update) {
+  for (const std::vector<FileChange>& stage : update.stages) {
+    for (const FileChange& change : stage) {
+      ONCELOG_TRY(change.bytes
+                      ? replace_file(files, update.directory, change.name, *change.bytes, false)
+                      : remove_if_exists(files, update.directory + '/' + change.name));
+    }
+    ONCELOG_TRY(files.sync_directory(update.directory));
+  }
+  return {};
+}
+
+std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
+                                         const std::string& root, std::uint64_t device,
+                                         const std::vector<PlanUpdate>& plans) {
+  const SharedSync::Batch batch = shared.begin();
+  std::vector<StagedUpdate> updates;
+  updates.reserve(plans.size());
+  for (const PlanUpdate& plan : plans)
+    updates.push_back(stage_update(files, device, plan()));
+
+  const auto any_reaches = [&](std::size_t stage) {
+    return std::ranges::any_of(updates,
+                               [stage](const StagedUpdate& one) { return one.reaches(stage); });
+  };
+  const auto sync_stage = [&](std::size_t stage) {
+    if (!any_reaches(stage) || shared.sync(batch, root, device).ok()) return;
+    for (StagedUpdate& update : updates) {
+      if (update.reaches(stage)) update.ok = false;
+    }
+  };
+  sync_stage(0);
+  for (std::size_t stage = 0; any_reaches(stage); ++stage) {
+    for (StagedUpdate& update : updates)
+      update.ok = update.ok && place_stage(files, update, stage).ok();
+    sync_stage(stage);
+  }
+
+  std::vector<bool> durable;
+  durable.reserve(updates.size());
+  for (const StagedUpdate& update : updates) {
+    durable.push_back(update.ok);
+    if (update.ok) continue;
+    for (const StagedFile& file : update.staged)
+      static_cast<void>(files.unlink(update.temporary(file)));  // or by the next recovery
+  }
+  return durable;
+}
+
+}  // namespace oncelog

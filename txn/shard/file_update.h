@@ -1,0 +1,45 @@
+// Replaces derived files of one log, or of many logs with shared flushes.
+//
+// INVARIANTS  I8: a file gets its name only after its contents are durable.
+// THREADS  any thread; all functions block.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+
+#include "storage/io/shared_sync.h"
+
+namespace oncelog {
+
+struct FileChange {
+  std::string name;
+  std::optional<std::vector<std::byte>> bytes;  ///< none: the file is removed if it exists
+};
+
+struct FileUpdate {
+  std::string directory;
+  /// Each stage is durable before the next one becomes visible. A name occurs at most once.
+  std::vector<std::vector<FileChange>> stages = {};
+};
+
+/// Builds an update on the thread that writes it. May be called again after a failure.
+using PlanUpdate = std::function<FileUpdate()>;
+
+/// Applies the update durably, with one fsync per file and stage. Safe to repeat.
+Status apply_update(FileSystem& files, const FileUpdate& update);
+
+/// Applies the updates with one syncfs of `root`, plus one per stage. Returns which are durable.
+/// The others failed or are not on `device`; `apply_update` completes them or finds their own
+/// error.
+std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
+                                         const std::string& root, std::uint64_t device,
+                                         const std::vector<PlanUpdate>& plans);
+
+}  // namespace oncelog

@@ -1,0 +1,44 @@
+// Runs a log's periodic work when it is due, so that idle logs cost nothing.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "txn/shard/shard_timers.h"
+
+namespace oncelog {
+
+/// The interval of the store's tick, and so the resolution of deadlines.
+inline constexpr std::int64_t kTickMs = 50;
+/// Deadlines are times of the monotonic clock, or one of these.
+inline constexpr std::int64_t kNextTick = std::numeric_limits<std::int64_t>::min();
+inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
+
+class LogTimer {
+ public:
+  /// `work` returns its next deadline. It never runs if `deadlines` is null.
+  LogTimer(ShardTimers* deadlines, std::function<std::int64_t()> work)
+      : deadlines_(deadlines), work_(std::move(work)) {}
+
+  /// Names the object that contains this one. Call before `wake`.
+  void set_owner(std::weak_ptr<void> owner) { owner_ = std::move(owner); }
+  /// The log has changed, so its deadline is recomputed at the next tick.
+  void wake() {
+    if (due_ns_ != kNextTick) set(kNextTick);
+  }
+
+ private:
+  void set(std::int64_t at_ns);
+
+  ShardTimers* const deadlines_;
+  const std::function<std::int64_t()> work_;
+  std::weak_ptr<void> owner_;
+  std::int64_t due_ns_ = kNoDeadline;
+};
+
+}  // namespace oncelog
