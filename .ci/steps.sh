@@ -40,6 +40,11 @@ step_shell() {
     xargs -0 shellcheck --external-sources
 }
 
+# ruff, gofmt and go vet.
+step_client_lint() {
+  tests/kafka/clients/run lint
+}
+
 step_checkstyle() {
   maven checkstyle:check
 }

@@ -1,0 +1,79 @@
+package oncelog.clients;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import oncelog.support.Clients;
+import oncelog.support.Env;
+import oncelog.support.Sandbox;
+import oncelog.support.Serve;
+import oncelog.support.Wait;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Runs the same program with several client libraries, changing only the settings that it needs.
+ *
+ * <ol>
+ *   <li>One producer sends the numbers 0 to 49 to each of the new topics many-0 to many-19.
+ *   <li>A member of the group "readers" prints those records as "topic value" and commits.
+ *   <li>Three transactions send "t0", "t1" and "t2" to the topics left and right, and offsets 1, 2
+ *       and 3 of many-0 for the group "copiers". The second aborts.
+ *   <li>A read_committed member of the group "auditors" prints the four committed records.
+ * </ol>
+ */
+class ClientProgramsTest {
+  private static final Path LAUNCHER = Env.source().resolve("tests/kafka/clients/run");
+
+  @RegisterExtension final Sandbox box = new Sandbox();
+
+  @Test
+  void java() throws Exception {
+    Serve broker = new Serve(box, box.path("data")).start();
+    verify(broker, box.java(JavaProgram.class.getName(), broker.address()).await().ok().out());
+  }
+
+  /** sarama does not negotiate: the suffix is its Version setting, which selects API versions. */
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(strings = {
+    "sarama", "sarama-2.4.0", "sarama-2.8.0", "sarama-4.0.0", "franz-go", "aiokafka"})
+  void otherLanguages(String client) throws Exception {
+    Serve broker = new Serve(box, box.path("data")).start();
+    verify(broker, box.run(LAUNCHER, client, broker.address()).ok().out());
+  }
+
+  private static void verify(Serve broker, String output) throws Exception {
+    Clients clients = broker.clients();
+    Map<TopicPartition, Long> committed = clients.groupOffsets("readers");
+    List<String> numbers =
+        IntStream.range(0, JavaProgram.RECORDS).mapToObj(String::valueOf).toList();
+    for (String topic : JavaProgram.MANY) {
+      var partition = new TopicPartition(topic, 0);
+      assertEquals(numbers, printedValues(output, topic), topic);
+      assertEquals(JavaProgram.RECORDS, clients.highWatermark(partition), topic);
+      assertEquals(JavaProgram.RECORDS, committed.get(partition), topic);
+    }
+    for (String topic : JavaProgram.PAIR) {
+      assertEquals(List.of("t0", "t2"), printedValues(output, topic), topic);
+      assertEquals(6, clients.highWatermark(new TopicPartition(topic, 0)), "records and markers");
+    }
+    Wait.until("the offset of the last transaction",
+        () -> clients.groupOffsets("copiers").equals(Map.of(new TopicPartition("many-0", 0), 3L)));
+    String log = broker.log();
+    assertFalse(log.contains("event=hung_up") || log.contains("event=batch_rejected"), log);
+  }
+
+  private static List<String> printedValues(String output, String topic) {
+    return output.lines().filter(line -> line.startsWith(topic + " "))
+        .map(line -> line.substring(topic.length() + 1)).toList();
+  }
+}
