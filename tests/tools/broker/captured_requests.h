@@ -12,7 +12,8 @@
 
 namespace oncelog::tools::broker {
 
-/// In fuzz/corpus/fuzz_broker, as <client>_<api>_<version>_<n>; in the order of their names.
+/// In fuzz/corpus/fuzz_broker, sorted by name. <client>_<api>_<version>_<n> holds one request, and
+/// java_<api> holds requests in every version.
 inline std::vector<std::filesystem::path> captured_files() {
   std::vector<std::filesystem::path> files;
   for (const auto& file : std::filesystem::directory_iterator(
@@ -26,7 +27,13 @@ inline std::vector<std::string> captured_requests() {
   std::vector<std::string> requests;
   for (const std::filesystem::path& path : captured_files()) {
     std::ifstream in(path, std::ios::binary);
-    requests.emplace_back(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
+    const std::string frames(std::istreambuf_iterator<char>(in), {});
+    for (std::size_t at = 0; at < frames.size(); at += requests.back().size()) {
+      std::size_t length = 0;
+      for (const char byte : frames.substr(at, 4))
+        length = length << 8 | static_cast<unsigned char>(byte);
+      requests.push_back(frames.substr(at, 4 + length));
+    }
   }
   return requests;
 }

@@ -2,6 +2,7 @@
 #include <cstdlib>
 #include <map>
 #include <random>
+#include <set>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -33,7 +34,7 @@ const std::map<std::int16_t, Again> kRequests{
     {2, &written_again<ListOffsetsRequest>},
     {3, &written_again<MetadataRequest>},
     {8, &written_again<OffsetCommitRequest>},
-    {9, &written_again<OffsetFetchRequest>},
+    {9, &written_again<OffsetFetchBatchRequest>},
     {10, &written_again<FindCoordinatorRequest>},
     {11, &written_again<JoinGroupRequest>},
     {12, &written_again<HeartbeatRequest>},
@@ -47,36 +48,49 @@ const std::map<std::int16_t, Again> kRequests{
     {21, &written_again<DeleteRecordsRequest>},
     {22, &written_again<InitProducerIdRequest>},
     {23, &written_again<OffsetForLeaderEpochRequest>},
-    {24, &written_again<AddPartitionsToTxnRequest>},
+    {24, &written_again<AddPartitionsBatchRequest>},
     {25, &written_again<AddOffsetsToTxnRequest>},
     {26, &written_again<EndTxnRequest>},
+    {27, &written_again<WriteTxnMarkersRequest>},
     {28, &written_again<TxnOffsetCommitRequest>},
     {32, &written_again<DescribeConfigsRequest>},
     {33, &written_again<AlterConfigsRequest>},
+    {35, &written_again<DescribeLogDirsRequest>},
     {37, &written_again<CreatePartitionsRequest>},
     {42, &written_again<DeleteGroupsRequest>},
+    {44, &written_again<ChangeConfigsRequest>},
+    {46, &written_again<ListReassignmentsRequest>},
+    {47, &written_again<OffsetDeleteRequest>},
+    {60, &written_again<DescribeClusterRequest>},
+    {61, &written_again<DescribeProducersRequest>},
+    {65, &written_again<DescribeTransactionsRequest>},
+    {66, &written_again<ListTransactionsRequest>},
 };
 
 TEST(CapturedRequests, AreReadAndWrittenToTheSameBytes) {
-  const std::vector<std::filesystem::path> files = captured_files();
-  const std::vector<std::string> requests = captured_requests();
-  for (std::size_t i = 0; i < files.size(); ++i) {
-    const auto bytes = std::as_bytes(std::span(requests[i]));
+  std::map<std::int16_t, std::set<std::int16_t>> versions;
+  for (const std::string& request : captured_requests()) {
+    const auto bytes = std::as_bytes(std::span(request));
     std::vector<std::byte> frame(bytes.begin(), bytes.end());
     Wire in(frame, {});
     std::int32_t length = 0;
     in.int32(length);
     RequestHeader header;
     describe(in, header);
+    SCOPED_TRACE(::testing::Message() << "API " << header.api << " version " << header.version);
+    versions[header.api].insert(header.version);
     const Api* const api = find_api(header.api);
     const auto again = kRequests.find(header.api);
-    ASSERT_TRUE(api != nullptr && again != kRequests.end()) << files[i];
-    ASSERT_LE(header.version, api->highest) << files[i];
+    ASSERT_TRUE(api != nullptr && again != kRequests.end());
+    ASSERT_LE(header.version, api->highest);
     in.become(api->format(header.version));
     in.tags();
-    EXPECT_EQ(to_hex(again->second(header, in)), to_hex(frame)) << files[i];
+    EXPECT_EQ(to_hex(again->second(header, in)), to_hex(frame));
   }
-  EXPECT_GE(files.size(), 30U);
+  for (const Api& api : apis()) {
+    EXPECT_EQ(std::ssize(versions[api.key]), api.highest - api.lowest + 1)
+        << api.name << " lacks seeds; run ONCELOG_WRITE_CORPUS=1 ./test kafka ProtocolVersionsTest";
+  }
 }
 
 // The same as the fuzz target, for a moment and without its guidance.

@@ -11,6 +11,8 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/broker/sim_broker.h"
@@ -29,7 +31,9 @@ class FuzzedBroker {
       begin_anew();
     }
     SimClient client(*sim_);
-    send(client, bytes);
+    // An earlier input may have deleted the topic that the seeds use.
+    if (sim_->broker().topics().find("orders") == nullptr) create_topic(client, "orders", 2);
+    send(client, with_topic_id(bytes));
     constexpr std::int64_t kRunMs = 5;
     sim_->run_for(kRunMs);
     return faults + client.faults();
@@ -55,6 +59,21 @@ class FuzzedBroker {
     sim_.reset();
     sim_ = std::make_unique<SimBroker>(&adjust, disk_->clone());
     inputs_ = 0;
+  }
+
+  /// A fuzzer cannot guess a topic id, so the seeds have a placeholder for that of "orders".
+  std::vector<std::byte> with_topic_id(std::span<const std::byte> input) const {
+    constexpr std::string_view kPlaceholder = "orders-topic-id!";
+    const auto placeholder = std::as_bytes(std::span(kPlaceholder));
+    std::vector<std::byte> bytes(input.begin(), input.end());
+    const Topic* const topic = sim_->broker().topics().find("orders");
+    if (topic == nullptr) return bytes;
+    const auto id = std::as_bytes(std::span(topic->id));
+    for (auto at = bytes.begin(); at != bytes.end();) {
+      at = std::search(at, bytes.end(), placeholder.begin(), placeholder.end());
+      if (at != bytes.end()) at = std::copy(id.begin(), id.end(), at);
+    }
+    return bytes;
   }
 
   void send(SimClient& client, std::span<const std::byte> bytes) const {

@@ -34,7 +34,8 @@ public final class Env {
     return seed;
   }
 
-  static Path cache() {
+  /** The build directory, for files that outlast a test. */
+  public static Path cache() {
     return Path.of(System.getProperty("oncelog.cache")).normalize();
   }
 }

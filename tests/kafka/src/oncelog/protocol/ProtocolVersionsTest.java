@@ -1,0 +1,159 @@
+package oncelog.protocol;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import oncelog.support.Broker;
+import oncelog.support.Env;
+import oncelog.support.Kafka;
+import oncelog.support.Sandbox;
+import oncelog.support.Serve;
+import oncelog.support.Wait;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.yaml.snakeyaml.LoaderOptions;
+import org.yaml.snakeyaml.Yaml;
+
+/**
+ * Runs the scenario of each API in protocol.yaml in every version that the broker offers.
+ *
+ * <p>{@code ONCELOG_WRITE_CORPUS=1} saves the requests as the fuzzer's seeds. The C++ tests check
+ * that the broker decodes and re-encodes those to the same bytes.
+ */
+class ProtocolVersionsTest {
+  private record Versions(short lowest, short highest) {}
+
+  // The fuzzed broker has this topic, and replaces the id "orders-topic-id!" with the real one.
+  private static final Map<String, Object> CORPUS_VALUES = Map.of("name", "orders",
+      "topicId", "b3JkZXJzLXRvcGljLWlkIQ", "member", "", "producer", 0);
+
+  @RegisterExtension final Sandbox box = new Sandbox();
+  private final Map<String, Versions> offered = new TreeMap<>();
+  private final Set<Object> fieldsReceived = new HashSet<>();
+  private final ByteArrayOutputStream requests = new ByteArrayOutputStream();
+  private Map<String, List<Map<String, Object>>> scenarios;
+  private Broker broker;
+  private Connection connection;
+
+  @BeforeEach
+  void readScenariosAndOfferedVersions() throws Exception {
+    LoaderOptions options = new LoaderOptions();
+    options.setMaxAliasesForCollections(1000);
+    try (InputStream text = getClass().getResourceAsStream("/protocol.yaml")) {
+      scenarios = new Yaml(options).load(text);
+    }
+    connect(new Serve(box, box.path("data")));
+    Map<?, ?> response = connection.call("API_VERSIONS", (short) 0, Map.of());
+    for (Object entry : (List<?>) response.get("api_keys")) {
+      Map<?, ?> api = (Map<?, ?>) entry;
+      offered.put(ApiMessageType.fromApiKey((Short) api.get("api_key")).name(),
+          new Versions((Short) api.get("min_version"), (Short) api.get("max_version")));
+    }
+  }
+
+  @Test
+  void everyOfferedVersionAgreesWithKafkaClients() {
+    assertAll(offered.keySet().stream().map(api -> () -> {
+      fieldsReceived.clear();
+      requests.reset();
+      runInEveryVersion(api);
+      Set<Object> unchecked = new HashSet<>();
+      scenarios.get(api).stream().filter(step -> api.equals(step.getOrDefault("api", api)))
+          .forEach(step -> collectNames(step.get("expect"), unchecked));
+      unchecked.removeAll(fieldsReceived);
+      assertEquals(Set.of(), unchecked, "expected fields that no version of " + api + " returned");
+      if (Env.number("ONCELOG_WRITE_CORPUS", 0) == 1) {
+        String file = "fuzz/corpus/fuzz_broker/java_" + api.toLowerCase(Locale.ROOT);
+        Files.write(Env.source().resolve(file), requests.toByteArray());
+      }
+    }));
+    assertEquals(scenarios.keySet(), offered.keySet());
+  }
+
+  @Test
+  @Tag("long")
+  void kafkaMeetsTheSameExpectations() throws Exception {
+    connect(new Kafka(box, box.path("kafka"), "log.retention.ms=-1"));
+    // Kafka creates its internal topics on first use.
+    broker.clients().transactionalProducer("first");
+    broker.clients().groupOffsets("first");
+    assertAll(offered.keySet().stream().map(api -> () -> runInEveryVersion(api)));
+  }
+
+  private void connect(Broker target) throws Exception {
+    broker = target.start();
+    connection = box.own(new Connection(broker.port()));
+  }
+
+  private void runInEveryVersion(String api) throws Exception {
+    var record = new SimpleRecord(1_700_000_000_000L, new byte[] {'k'}, new byte[] {'v'});
+    var keyless = new SimpleRecord(1_700_000_000_009L, new byte[] {'w'});
+    var batch = MemoryRecords.withRecords(0L, Compression.NONE, 0, record, keyless, record);
+    var idempotent = MemoryRecords.withIdempotentRecords(Compression.NONE, 9, (short) 4, 0, record);
+    Variables common = new Variables(Map.of("port", broker.port(), "directory", broker.directory(),
+        "node", broker instanceof Kafka ? 1 : 0, "batchSize", batch.sizeInBytes(),
+        "batch", ISO_8859_1.decode(batch.buffer()).toString(),
+        "idempotentBatch", ISO_8859_1.decode(idempotent.buffer()).toString()));
+    Versions versions = offered.get(api);
+    for (short version = versions.lowest(); version <= versions.highest(); version++) {
+      if (broker instanceof Kafka && Connection.isLegacy(api, version)) {
+        continue;
+      }
+      Variables variables = common.with(Map.of("name", api + "-" + version, "member", ""));
+      for (Map<String, Object> step : scenarios.get(api)) {
+        boolean applies = broker instanceof Serve || !step.containsKey("differs");
+        if (applies && version >= (int) step.getOrDefault("from", 0)) {
+          runStep(api, version, step, variables);
+        }
+      }
+    }
+  }
+
+  private void runStep(String testedApi, short testedVersion, Map<String, Object> step,
+      Variables variables) throws Exception {
+    String api = (String) step.getOrDefault("api", testedApi);
+    short version = api.equals(testedApi) ? testedVersion : offered.get(api).highest();
+    if (api.equals(testedApi)) {
+      Object seed = variables.with(CORPUS_VALUES).substitute(step.get("send"));
+      requests.write(connection.encode(api, version, seed));
+    }
+    Object request = variables.substitute(step.get("send"));
+    AtomicReference<Object> response = new AtomicReference<>();
+    // Kafka applies metadata changes after it has acknowledged them.
+    boolean matches = Wait.within(broker instanceof Kafka ? Wait.LIMIT : Duration.ZERO, () -> {
+      response.set(connection.call(api, version, request));
+      return variables.match(step.get("expect"), response.get());
+    });
+    assertTrue(matches, () -> "%s v%d, step %s: expected %s, got %s".formatted(
+        testedApi, testedVersion, api, step.get("expect"), response).replaceAll("\\P{Print}", "."));
+    collectNames(response.get(), fieldsReceived);
+  }
+
+  private static void collectNames(Object value, Set<Object> names) {
+    if (value instanceof Map<?, ?> fields) {
+      names.addAll(fields.keySet());
+      fields.values().forEach(item -> collectNames(item, names));
+    } else if (value instanceof List<?> items) {
+      items.forEach(item -> collectNames(item, names));
+    }
+  }
+}
