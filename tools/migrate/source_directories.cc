@@ -65,6 +65,10 @@ Status SourceDirectories::add(const PartitionListing& listing, Findings& finding
                       "not a data directory; give its parent, and select topics with --topic")
         .at(listing.partitions.front());
   }
+  if (!listing.unreadable.empty()) {
+    return make_error(ErrorCode::kIo, "the partition is not a readable directory")
+        .at(listing.unreadable.front());
+  }
   ONCELOG_TRY(lock(listing.data_dir));
   data_dirs_.push_back(listing.data_dir);
   if (read_meta_property(*files_, data_dirs_.front(), "cluster.id") !=

@@ -161,6 +161,10 @@ Result<std::vector<PartitionCopy>> copy_data_directory(Io& io, const std::string
   ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io.files(), path));
   if (!listing.is_data_dir)
     return make_error(ErrorCode::kInvalidArgument, "not a data directory").at(path);
+  if (!listing.unreadable.empty()) {
+    return make_error(ErrorCode::kIo, "the partition is not a readable directory")
+        .at(listing.unreadable.front());
+  }
   ONCELOG_TRY(require_empty_destination(io.files(), data_dir));
   std::vector<PartitionCopy> copies;
   for (const std::string& partition : listing.partitions) {

@@ -36,7 +36,8 @@ Status apply_coordinator_record(const RecordView& record, EntriesById& entries) 
            value.start_ms,
            value.last_update_ms,
            {},
-           0};
+           0,
+           value.client_transaction_version};
   if (!value.topics) return {};
   for (const TxnLogValue::Topic& topic : *value.topics) {
     for (const std::int32_t partition : topic.partitions)
@@ -122,8 +123,12 @@ OpenTxnStatus TransactionLogContents::status_of(const TopicPartition& partition,
   if (entry->producer_epoch < epoch) return OpenTxnStatus::kUnknown;
   if (std::ranges::count(entry->partitions, partition) == 0) return untracked;
   if (entry->state == TransactionState::kOngoing) return OpenTxnStatus::kRunning;
-  if (entry->state == TransactionState::kPrepareCommit) return OpenTxnStatus::kCommitting;
-  return entry->state == TransactionState::kPrepareAbort ? OpenTxnStatus::kAborting : untracked;
+  const bool commits = entry->state == TransactionState::kPrepareCommit;
+  if (!commits && entry->state != TransactionState::kPrepareAbort) return untracked;
+  // Version 2 stores the decision with the bumped epoch, which the next transaction then uses.
+  if (entry->transaction_version >= 2 && entry->producer_epoch == epoch)
+    return OpenTxnStatus::kUnknown;
+  return commits ? OpenTxnStatus::kCommitting : OpenTxnStatus::kAborting;
 }
 
 Result<TransactionLogContents> read_transaction_log(FileSystem& files,

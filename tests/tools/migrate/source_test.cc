@@ -153,6 +153,14 @@ TEST_F(MigrationSource, RefusesAMissingSegment) {
   expect_failure("migrate @data --to-files @out", 2, "no batch at offset 1");
 }
 
+TEST_F(MigrationSource, NeverLeavesOutAnUnreachablePartition) {
+  append(0, testing::make_batch({}));
+  std::filesystem::create_symlink(at("unmounted"), at("data/t-1"));
+
+  expect_failure("migrate @data --to-files @out", 2, "t-1");
+  expect_failure("checkpoint @data @out", 2, "t-1");
+}
+
 TEST_F(MigrationSource, RejectsWrongUsage) {
   append(0, testing::make_batch({}));
 

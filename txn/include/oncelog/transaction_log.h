@@ -30,6 +30,7 @@ struct TransactionLogEntry {
   TimestampMs last_update_ms = kNoTimestamp;
   std::vector<TopicPartition> partitions;  ///< of the current transaction
   std::int32_t log_partition = 0;          ///< the __transaction_state partition with the record
+  std::int16_t transaction_version = 0;    ///< 2 if ending a transaction bumps the epoch
 };
 
 /// The coordinator's view of a transaction that is open in a partition.
