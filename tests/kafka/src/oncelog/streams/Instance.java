@@ -1,0 +1,50 @@
+package oncelog.streams;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import oncelog.support.Child;
+import oncelog.support.Sandbox;
+import org.apache.kafka.common.utils.Utils;
+
+/** One process of {@link OrdersApplication}. Restarts keep its state directory. */
+final class Instance {
+  private final Sandbox box;
+  private final Path state;
+  private final List<String> settings;
+  private Child process;
+
+  Instance(Sandbox box, String name, List<String> common, String... own) throws Exception {
+    this.box = box;
+    state = box.path(name);
+    settings = new ArrayList<>(common);
+    settings.addAll(List.of(own));
+    settings.add("state.dir=" + state);
+  }
+
+  void start() throws Exception {
+    Files.createDirectories(state);
+    process = box.java(OrdersApplication.class.getName(), settings);
+  }
+
+  void kill() {
+    process.kill();
+  }
+
+  void wipeState() throws Exception {
+    Utils.delete(state.toFile());
+  }
+
+  void signal(String name) throws Exception {
+    box.run("sh", "-c", "kill -" + name + " " + process.pid()).ok();
+  }
+
+  /** Whether the instance has finished rebalancing and restoring. Fails if it has exited. */
+  boolean isRunning() throws Exception {
+    if (!process.isAlive()) {
+      throw new AssertionError("an instance exited:\n" + process.err());
+    }
+    return process.out().endsWith("RUNNING\n");
+  }
+}
