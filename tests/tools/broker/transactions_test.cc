@@ -1,4 +1,4 @@
-// Transactions as clients of the older protocol speak about them.
+// Transactions of versions 1 and 2 on the wire.
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/requests.h"
@@ -22,18 +22,27 @@ class BrokerTransactions : public ::testing::Test {
         .partitions.at(0)
         .error;
   }
-  KafkaError produce(const ProducerIdentity& producer, Sequence sequence,
-                     const std::string& value) {
+  KafkaError produce(const ProducerIdentity& producer, Sequence sequence, const std::string& value,
+                     std::int16_t version = 7) {
     Buffer batch =
         batch_of({value}, {.producer = producer, .base_sequence = sequence, .transactional = true});
     ProduceRequest request = produce_to("orders", 0, batch);
     request.transactional_id = "billing";
-    return client_.call<ProduceResponse>(kProduce, 7, request).topics.at(0).partitions.at(0).error;
+    return client_.call<ProduceResponse>(kProduce, version, request)
+        .topics.at(0)
+        .partitions.at(0)
+        .error;
   }
   KafkaError end(const ProducerIdentity& producer, bool commit, std::int16_t version = 3) {
     return client_
         .call<EndTxnResponse>(kEndTxn, version, EndTxnRequest{"billing", producer, commit})
         .error;
+  }
+  ProducerIdentity end_version2(const ProducerIdentity& producer, bool commit) {
+    const auto response =
+        client_.call<EndTxnResponse>(kEndTxn, 5, EndTxnRequest{"billing", producer, commit});
+    EXPECT_EQ(response.error, KafkaError::kNone);
+    return response.producer;
   }
   FetchPartitionsResponse::Partition fetch(std::int8_t isolation) {
     sim_.run_for(100);  // markers follow the decision
@@ -85,6 +94,37 @@ TEST_F(BrokerTransactions, KeepTheEpochFromOneToTheNext) {
     ASSERT_EQ(produce(producer, sequence++, "x"), KafkaError::kNone);
     ASSERT_EQ(end(producer, commit), KafkaError::kNone);
   }
+}
+
+TEST_F(BrokerTransactions, OfVersion2IgnoreDelayedRequestsOfThePreviousTransaction) {
+  ProducerIdentity producer = init().producer;
+  for (const bool commit : {true, false}) {
+    const ProducerIdentity previous = producer;
+    ASSERT_EQ(produce(previous, 0, "first", 12), KafkaError::kNone);
+    producer = end_version2(previous, commit);
+    EXPECT_EQ(end_version2(previous, commit), producer) << "a retry";
+    ASSERT_EQ(produce(producer, 0, "second", 12), KafkaError::kNone);
+
+    EXPECT_EQ(end(previous, commit, 5), KafkaError::kProducerFenced);
+    EXPECT_EQ(produce(previous, 1, "late", 12), KafkaError::kInvalidProducerEpoch);
+
+    EXPECT_EQ(values_of(fetch(1)).back(), "first") << "the second transaction is still open";
+    producer = end_version2(producer, true);
+  }
+}
+
+TEST_F(BrokerTransactions, OfVersion2ContinueAfterATimeoutAndAnAbort) {
+  const ProducerIdentity producer = init().producer;
+  ASSERT_EQ(produce(producer, 0, "timed out", 12), KafkaError::kNone);
+  sim_.run_for(60'000);  // the timeout
+  sim_.run_for(11'000);  // the coordinator's next check
+
+  EXPECT_EQ(produce(producer, 1, "late", 12), KafkaError::kInvalidProducerEpoch);
+  EXPECT_EQ(end(producer, true, 5), KafkaError::kProducerFenced);
+  const ProducerIdentity next = end_version2(producer, false);
+
+  EXPECT_EQ(produce(next, 0, "next", 12), KafkaError::kNone);
+  EXPECT_EQ(end(next, true, 5), KafkaError::kNone);
 }
 
 TEST_F(BrokerTransactions, RefuseRecordsForAPartitionThatWasNotAdded) {
