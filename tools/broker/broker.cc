@@ -50,7 +50,10 @@ TopicOptions topic_options(const BrokerOptions& options) {
 
 }  // namespace
 
-Broker::Broker(Loop& loop, BrokerOptions options) : loop_(loop), options_(std::move(options)) {}
+Broker::Broker(Loop& loop, BrokerOptions options)
+    : loop_(loop),
+      options_(std::move(options)),
+      held_files_(options_.io->files().descriptor_limit() / 16) {}
 
 Broker::~Broker() = default;
 

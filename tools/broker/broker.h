@@ -15,6 +15,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "tools/broker/groups/group.h"
+#include "tools/broker/held_files.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/rejection_log.h"
 #include "tools/broker/topics.h"
@@ -75,6 +76,7 @@ class Broker {
   Store& store() { return *store_; }
   /// For who reads apart from the loop: it may outlive the broker a little.
   const std::shared_ptr<OffsetStore>& offsets() { return offsets_; }
+  const HeldFiles& held_files() const { return held_files_; }
   Groups& groups() { return *groups_; }
   TransactionCoordinator& coordinator() { return *coordinator_; }
   RejectionLog& rejections() { return rejections_; }
@@ -88,6 +90,7 @@ class Broker {
 
   Loop& loop_;
   const BrokerOptions options_;
+  const HeldFiles held_files_;
   std::string cluster_id_;
   std::shared_ptr<Store> store_;
   std::unique_ptr<Topics> topics_;

@@ -88,9 +88,15 @@ Refusal check_resource(const ChangeConfigsRequest::Resource& resource) {
     if (!change.value && operation != ConfigOperation::kDelete)
       return {KafkaError::kInvalidRequest, text("null value for {}", change.name)};
   }
-  if (static_cast<ResourceType>(resource.type) != ResourceType::kTopic || resource.name.empty())
+  if (static_cast<ResourceType>(resource.type) != ResourceType::kTopic)
     return {KafkaError::kInvalidRequest, "only the configuration of a topic can be altered"};
-  return refusal_of(check_name(resource.name), KafkaError::kInvalidTopic);
+  for (const ChangeConfigsRequest::Change& change : resource.changes) {
+    TopicConfig unused;
+    if (const Status valid = change_value(unused, change, {}); !valid.ok())
+      return refusal_of(valid, KafkaError::kInvalidConfig);
+  }
+  return refusal_of(check_name(resource.name), resource.name.empty() ? KafkaError::kInvalidRequest
+                                                                     : KafkaError::kInvalidTopic);
 }
 
 /// With `replace`, overrides that the request does not set are deleted.

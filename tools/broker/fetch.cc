@@ -18,7 +18,8 @@ namespace {
 /// New records come one by one; a reader who wants many of them need not be asked each time.
 constexpr std::int64_t kLookAgainMs = 5;
 /// A response keeps its segment files open until it is sent. Once it holds this many that may be
-/// sealed, its remaining partitions return no records, as they do at the byte limit.
+/// sealed, its remaining partitions return no records, as they do at the byte limit. While all
+/// responses together exhaust their budget, one such file is enough.
 constexpr std::size_t kSealedFilesMax = 128;
 
 using Wanted = FetchPartitionsRequest::Partition;
@@ -52,8 +53,10 @@ KafkaError check_divergence(const Log& log, const Wanted& asked, Found& out) {
 /// Reads the partitions of one request, in their order, until it has as much as was asked for.
 class PartitionReader {
  public:
-  PartitionReader(const FetchPartitionsRequest& request, std::int16_t version, std::int32_t node)
+  PartitionReader(const FetchPartitionsRequest& request, std::int16_t version, std::int32_t node,
+                  const HeldFiles& held)
       : request_(request),
+        held_(held),
         version_(version),
         node_(node),
         isolation_(request.isolation == 1 ? Isolation::kReadCommitted
@@ -65,13 +68,14 @@ class PartitionReader {
   std::int64_t available_bytes() const { return available_bytes_; }
   bool names_leader() const { return names_leader_; }
   bool failed() const { return failed_; }
-  bool is_full() const { return sealed_files_ >= kSealedFilesMax; }
+  bool is_full() const { return sealed_files_ >= (held_.is_exhausted() ? 1 : kSealedFilesMax); }
 
  private:
   KafkaError check(const FetchSource& source, const Wanted& asked, Found& out);
   Result<FetchPage> fetch(const Log& log, const Wanted& asked);
 
   const FetchPartitionsRequest& request_;
+  const HeldFiles& held_;
   const std::int16_t version_;
   const std::int32_t node_;
   const Isolation isolation_;
@@ -141,7 +145,10 @@ Found PartitionReader::read(const FetchSource& source, const Wanted& asked) {
       bytes_ += page->bytes;
       // The active segment is open anyway.
       const bool ends_in_active = page->bytes > 0 && page->next_offset >= page->high_watermark;
-      sealed_files_ += page->file_ranges().size() - (ends_in_active ? 1U : 0U);
+      const std::size_t sealed = out.records.files.size() - (ends_in_active ? 1U : 0U);
+      for (std::size_t i = 0; i < sealed; ++i)
+        out.records.files[i].file = held_.hold(out.records.files[i].file);
+      sealed_files_ += sealed;
     } else {
       out.error = error_of(page.error());
     }
@@ -156,6 +163,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
             Reply<FetchPartitionsResponse> reply)
       : broker_(broker),
         node_(this_broker(broker)),
+        held_(broker.held_files()),
         context_(std::move(context)),
         request_(std::move(request)),
         reply_(std::move(reply)) {}
@@ -187,6 +195,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
 
   Broker& broker_;
   const BrokerNode node_;
+  const HeldFiles held_;
   const RequestContext context_;
   const FetchPartitionsRequest request_;
   const Reply<FetchPartitionsResponse> reply_;
@@ -225,7 +234,7 @@ void FetchCall::look(bool may_block) {
 
 /// Any thread.
 void FetchCall::read(Look& look) const {
-  PartitionReader reader(request_, context_.version, node_.node);
+  PartitionReader reader(request_, context_.version, node_.node, held_);
   std::size_t next = 0;
   look.response.topics = answer_each(request_.topics, [&](const std::string&, const Wanted& asked) {
     return reader.read(look.partitions[next++], asked);

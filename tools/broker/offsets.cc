@@ -58,28 +58,39 @@ void list_offsets(Broker& broker, const RequestContext& context, ListOffsetsRequ
                   Reply<ListOffsetsResponse> reply) {
   const Isolation isolation =
       request.isolation == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
-  ask_logs(broker, request.topics, std::move(reply),
-           [isolation, lowest = lowest_timestamp_of(context.version)](
-               const Log& log, const ListOffsetsRequest::Partition& asked) {
-             ListOffsetsResponse::Partition out;
-             out.partition = asked.partition;
-             out.error = asked.timestamp < lowest ? KafkaError::kUnsupportedVersion
-                                                  : check_epoch(log, asked.current_leader_epoch);
-             if (out.error != KafkaError::kNone) return out;
-             // There is no tiered storage, so the whole log is local.
-             if (asked.timestamp == kLatestTieredTimestamp) return out;
-             const auto found = log.offset_for_timestamp(
-                 asked.timestamp == kEarliestLocalTimestamp ? kEarliestTimestamp : asked.timestamp,
-                 isolation);
-             if (!found.ok()) {
-               out.error = error_of(found.error());
-               return out;
-             }
-             out.timestamp = found->timestamp;
-             out.offset = found->offset;
-             out.leader_epoch = found->leader_epoch;
-             return out;
-           });
+  const TimestampMs lowest = lowest_timestamp_of(context.version);
+  // As in Kafka, an unsupported timestamp takes precedence over an unknown partition.
+  const auto respond = [topics = request.topics, lowest, reply](ListOffsetsResponse response) {
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+      for (std::size_t j = 0; j < topics[i].partitions.size(); ++j) {
+        if (topics[i].partitions[j].timestamp < lowest)
+          response.topics[i].partitions[j].error = KafkaError::kUnsupportedVersion;
+      }
+    }
+    reply(std::move(response));
+  };
+  ask_logs<ListOffsetsResponse>(
+      broker, request.topics, respond,
+      [isolation, lowest](const Log& log, const ListOffsetsRequest::Partition& asked) {
+        ListOffsetsResponse::Partition out;
+        out.partition = asked.partition;
+        out.error = asked.timestamp < lowest ? KafkaError::kUnsupportedVersion
+                                             : check_epoch(log, asked.current_leader_epoch);
+        if (out.error != KafkaError::kNone) return out;
+        // There is no tiered storage, so the whole log is local.
+        if (asked.timestamp == kLatestTieredTimestamp) return out;
+        const auto found = log.offset_for_timestamp(
+            asked.timestamp == kEarliestLocalTimestamp ? kEarliestTimestamp : asked.timestamp,
+            isolation);
+        if (!found.ok()) {
+          out.error = error_of(found.error());
+          return out;
+        }
+        out.timestamp = found->timestamp;
+        out.offset = found->offset;
+        out.leader_epoch = found->leader_epoch;
+        return out;
+      });
 }
 
 void offset_for_leader_epoch(Broker& broker, const RequestContext&,

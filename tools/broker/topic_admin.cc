@@ -123,8 +123,9 @@ void create_one(Broker& broker, const CreateTopicsRequest::Topic& topic, bool va
     if (const Topic* const found = broker.topics().find(result.name)) result.id = found->id;
     result.partitions = entry.partitions;
     result.replicas = 1;
+    // Unlike DescribeConfigs, this response has the values as they were given.
     for (const auto& config : describe_topic_config(broker.options(), entry.config))
-      result.configs.push_back({config.name, config.value, false, config.source});
+      result.configs.push_back({config.name, config.synonyms.at(0).value, false, config.source});
     next();
   };
   if (validate_only) return respond({});

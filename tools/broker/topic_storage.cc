@@ -201,19 +201,25 @@ Status TopicStorage::mark_deleted(const std::string& name) {
   next.topics.at(name).deleting = true;
   Status committed = commit(next);
   if (is_saved_ && !failed_with(committed, ErrorCode::kDiskFull)) return committed;
-  FileSystem& files = options_.io->files();
   if (failed_with(committed, ErrorCode::kDiskFull)) {
     file_ = std::move(next);
     is_saved_ = false;
-    Status marked = files.open(marker_path(name), OpenMode::kCreate).status();
-    if (marked.ok()) marked = files.sync_directory(options_.data_dir);
-    // Without room even for an empty file, deleting the logs is the only way to get any.
-    return failed_with(marked, ErrorCode::kDiskFull) ? Status() : marked;
+    return save_deletion(name);
   }
   // A topic that the next start may delete must not accept more records.
-  const Result<TopicFile> on_disk = load_topics(files, options_.data_dir);
+  const Result<TopicFile> on_disk = load_topics(options_.io->files(), options_.data_dir);
   if (!on_disk.ok() || *on_disk == next) file_ = std::move(next);
   return committed;
+}
+
+/// Makes `deleting` durable: in the topics file or, on a full disk, as an empty file.
+Status TopicStorage::save_deletion(const std::string& name) {
+  if (Status saved = save(); !failed_with(saved, ErrorCode::kDiskFull)) return saved;
+  FileSystem& files = options_.io->files();
+  Status marked = files.open(marker_path(name), OpenMode::kCreate).status();
+  if (marked.ok()) marked = files.sync_directory(options_.data_dir);
+  // Without room even for an empty file, deleting the logs is the only way to get any.
+  return failed_with(marked, ErrorCode::kDiskFull) ? Status() : marked;
 }
 
 std::string TopicStorage::marker_path(const std::string& name) const {
@@ -234,8 +240,6 @@ Status TopicStorage::clean_up(const std::string& name) {
 /// Logs that the store no longer lists are included: it may have steps of their deletion to retry.
 Status TopicStorage::delete_logs(const std::string& name, std::int32_t begin, std::int32_t end,
                                  std::string_view reason) {
-  // The file on disk must not list them as live. A full disk fails a save before its rename.
-  if (const Status saved = save(); !failed_with(saved, ErrorCode::kDiskFull)) ONCELOG_TRY(saved);
   std::vector<TopicPartition> names(static_cast<std::size_t>(std::max(end - begin, 0)), {name, 0});
   for (TopicPartition& partition : names)
     partition.partition = begin++;
@@ -252,6 +256,8 @@ Status TopicStorage::delete_logs(const std::string& name, std::int32_t begin, st
 Status TopicStorage::undo_creation(const std::string& name) {
   if (!file_.creating.contains(name)) return {};
   const std::int32_t begin = file_.topics.contains(name) ? file_.topics.at(name).partitions : 0;
+  // The file on disk must not list the logs as live. A full disk fails a save before its rename.
+  if (const Status saved = save(); !failed_with(saved, ErrorCode::kDiskFull)) ONCELOG_TRY(saved);
   ONCELOG_TRY(delete_logs(name, begin, file_.creating.at(name), "its creation did not finish"));
   file_.creating.erase(name);
   is_saved_ = false;
@@ -261,9 +267,9 @@ Status TopicStorage::undo_creation(const std::string& name) {
 
 Status TopicStorage::finish_deletion(const std::string& name) {
   if (!offsets_ || !file_.topics.contains(name) || !file_.topics.at(name).deleting) return {};
+  ONCELOG_TRY(save_deletion(name));
   const Status deleted =
       delete_logs(name, 0, file_.topics.at(name).partitions, "the topic was deleted");
-  if (!is_saved_) ONCELOG_TRY(deleted);
   ONCELOG_TRY_ASSIGN(const std::size_t removed, offsets_->remove_topic(name));
   if (removed > 0)
     log_event(Level::kInfo, "offsets_deleted", name,

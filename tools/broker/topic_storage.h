@@ -49,6 +49,7 @@ class TopicStorage {
 
  private:
   Status save();
+  Status save_deletion(const std::string& name);
   Status commit(TopicFile next);
   std::vector<OpenOutcome> open_logs();
   std::string marker_path(const std::string& name) const;
