@@ -45,6 +45,8 @@ class DataDirSet {
   /// REQUIRES: `root` did not fail during `open`.
   DirectoryJournal& journal(const DataDir& root) { return journals_.at(&root); }
   std::vector<DataDirSummary> summaries() const;
+  /// Whether a directory could not be read at startup, so that its logs are unknown.
+  bool has_unlisted() const { return !unreadable_.empty(); }
   const std::vector<std::string>& notes() const { return notes_; }
   Status write_checkpoints();
 

@@ -65,12 +65,9 @@ std::int32_t resolve_partition_count(const Store& store, std::string_view topic,
   if (requested != kPartitionsFromDirectory) return requested;
   const std::int32_t stored =
       stored_partition_count(store.logs(), topic, kDefaultInternalPartitions);
-  for (const DataDirSummary& directory : store.data_dirs()) {
-    // The highest partitions may be stored there.
-    if (directory.state == DataDirSummary::State::kFailed)
-      return std::max(stored, kDefaultInternalPartitions);
-  }
-  return stored;
+  if (!StoreCore::of(store)->has_unlisted_directory()) return stored;
+  // The highest partitions may be stored there. No log can be created meanwhile.
+  return std::max(stored, kDefaultInternalPartitions);
 }
 
 LogOptions internal_log_options() {

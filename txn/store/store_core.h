@@ -47,6 +47,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options);
   std::vector<OpenOutcome> open_logs(const LogOpener::OptionsOf& options_of);
   std::vector<LogSummary> logs() const { return registry_.summaries(); }
+  bool has_unlisted_directory() const { return directories_.has_unlisted(); }
   std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
