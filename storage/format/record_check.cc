@@ -93,8 +93,9 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
     header_count += record->header_count;
     if (i == 0) out.first_timestamp = timestamp;
     out.max_timestamp = std::max(out.max_timestamp, timestamp);
-    if (rules.keys_required && !record->key) without_key.add(i);
-    if (time_checked && timestamp != kNoTimestamp && !in_time_range(timestamp, rules)) {
+    if (rules.keys_required && !record->key) {
+      without_key.add(i);
+    } else if (time_checked && timestamp != kNoTimestamp && !in_time_range(timestamp, rules)) {
       out_of_time.add(i);
     }
   }

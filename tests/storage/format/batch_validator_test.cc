@@ -292,8 +292,8 @@ TEST(ClientAppend, RefusesTimestampsOutsideTheRange) {
             ErrorCode::kInvalidTimestamp);
   EXPECT_EQ(refusal(one_record_at(std::numeric_limits<std::int64_t>::min()), range),
             ErrorCode::kInvalidTimestamp);
-  range.compacted = true;  // the null key comes second
-  EXPECT_EQ(refusal(one_record_at(kNow + 501), range), ErrorCode::kInvalidTimestamp);
+  range.compacted = true;  // within one record, the null key comes first
+  EXPECT_EQ(refusal(one_record_at(kNow + 501), range), ErrorCode::kInvalidRecord);
 }
 
 TEST(ClientAppend, HasNoLimitBeforeNowByDefault) {
