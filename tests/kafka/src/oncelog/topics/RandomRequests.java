@@ -141,6 +141,10 @@ final class RandomRequests {
       }
       request.topics().add(topic);
     } while (rarely());
+    if (request.topics().find(prefix + ".b") != null) {
+      // Kafka overlooks a name collision within one request.
+      request.topics().removeIf(topic -> topic.name().endsWith("_b"));
+    }
     return new Request(request, between(2, 7));
   }
 
@@ -148,7 +152,7 @@ final class RandomRequests {
     var request = new DeleteTopicsRequestData().setTimeoutMs(60_000);
     int version = any(6, between(1, 5));
     do {
-      String name = topic();
+      String name = topic().replaceFirst("^$", "unknown");
       boolean byId = random.nextBoolean();
       if (version < 6) {
         request.topicNames().add(name);
@@ -232,7 +236,9 @@ final class RandomRequests {
         .setAcks((short) (rarely() && rarely() ? 2 : -1));
     request.topicData().add(new TopicProduceData().setName(topic()).setPartitionData(
         List.of(new PartitionProduceData().setIndex(partition()).setRecords(batch))));
-    return new Request(request, between(3, 12));
+    int version = between(3, 12);
+    // Below version 7 zstd would be a second fault, which Kafka reports before invalid acks.
+    return new Request(request, request.acks() == -1 ? version : Math.max(version, 7));
   }
 
   private Request fetch() throws IOException {

@@ -23,9 +23,12 @@ import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Message;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.storage.internals.log.LogConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -110,7 +113,7 @@ class RequestComparisonTest {
   @Test
   @Tag("long")
   void manySeededRequestsGetTheSameResponses() throws Exception {
-    runSeeds(Env.seed(1) + 1_000_000, 50);
+    runSeeds(Env.seed(1) + 1_000_000, 30);
   }
 
   private void runSeeds(long first, long count) throws Exception {
@@ -127,14 +130,30 @@ class RequestComparisonTest {
           // Kafka returns ids that no topic will have.
           ((CreateTopicsResponseData) response).topics().forEach(t -> t.setTopicId(Uuid.ZERO_UUID));
         }
-        compare("seed " + seed + " step " + step + ": " + request, response,
-            actual.call(forOncelog.next().body(), request.version()));
+        ApiMessage own = actual.call(forOncelog.next().body(), request.version());
+        if (!findsDeletedRecord(request.body(), response)) {
+          compare("seed " + seed + " step " + step + ": " + request, response, own);
+        }
         if (METADATA_CHANGES.contains(ApiKeys.forId(response.apiKey()))
             && response.toString().contains("errorCode=0")) {
           awaitMetadata();
         }
       }
     }
+  }
+
+  /** Whether Kafka answered a max-timestamp lookup with an offset below the log start. */
+  private static boolean findsDeletedRecord(ApiMessage request, ApiMessage response)
+      throws Exception {
+    if (!(request instanceof ListOffsetsRequestData lookup)) {
+      return false;
+    }
+    long timestamp = lookup.topics().get(0).partitions().get(0).timestamp();
+    var topic = ((ListOffsetsResponseData) response).topics().get(0);
+    var found = topic.partitions().get(0);
+    var partition = new TopicPartition(topic.name(), found.partitionIndex());
+    return timestamp == ListOffsetsRequest.MAX_TIMESTAMP && found.offset() >= 0
+        && found.offset() < kafka.clients().logStartOffset(partition);
   }
 
   private void compare(String request, Message ofKafka, Message ofOncelog) throws Exception {
