@@ -96,6 +96,24 @@ class InterruptedMigrationTest {
     awaitMeasured(startMeasured(List.of("data", "--to", kafka.address()))).ok();
   }
 
+  @Test
+  void resumesByItselfAfterAnOutageLongerThanTheTimeout() throws Exception {
+    String[] values = IntStream.range(0, 300).mapToObj(Integer::toString).toArray(String[]::new);
+    Sources.append(box.path("data/big-0"),
+        MemoryRecords.withRecords(0, Compression.NONE, 0, Sources.records(values)));
+    Kafka kafka = new Kafka(box, box.path("kafka"), "broker.session.timeout.ms=60000").start();
+    Child run = startMeasured(
+        List.of("data", "--to", kafka.address(), "--transaction-bytes", 1, "--timeout", 5));
+    awaitBytes(kafka, run, 500);
+
+    box.run("sh", "-c", "kill -STOP " + kafka.process().pid()).ok();
+    run.awaitOutput("retrying");
+    box.run("sh", "-c", "kill -CONT " + kafka.process().pid()).ok();
+
+    assertTrue(awaitMeasured(run).ok().err().contains("isolation.level=read_committed"));
+    assertEquals(List.of(values), kafka.clients().values("big"));
+  }
+
   private Child startMeasured(List<?> arguments) throws Exception {
     return box.spawn("time", "-q", "-f", "%M", "-o", "peak", Env.program(), "migrate", arguments);
   }
