@@ -8,7 +8,7 @@ import oncelog.support.Child;
 import oncelog.support.Sandbox;
 import org.apache.kafka.common.utils.Utils;
 
-/** One process of {@link OrdersApplication}. Restarts keep its state directory. */
+/** One process of {@link OrdersApplication}. Restarts keep its process id. */
 final class Instance {
   private final Sandbox box;
   private final Path state;
@@ -28,8 +28,19 @@ final class Instance {
     process = box.java(OrdersApplication.class.getName(), settings);
   }
 
-  void kill() {
+  /**
+   * Kills the process and deletes its stores, which exactly-once processing cannot reuse anyway.
+   *
+   * <p>If Streams 4.4 discovers such a store during a rebalance, it can abort the transaction that
+   * all tasks of the thread share without rewinding the healthy ones, which loses their results.
+   */
+  void kill() throws Exception {
     process.kill();
+    try (var tasks = Files.newDirectoryStream(state.resolve(OrdersApplication.GROUP), "*_*")) {
+      for (Path task : tasks) {
+        Utils.delete(task.toFile());
+      }
+    }
   }
 
   void wipeState() throws Exception {

@@ -67,7 +67,7 @@ class StreamsTest {
     workload.drain();
     assertEquals(List.of(), workload.unexpected());
     System.out.println(workload.received() + " exact results over " + faults.size() + " faults");
-    instances.forEach(Instance::kill);
+    killInstances();
     broker.stop();
     box.oncelog("verify", broker.directory()).ok();
   }
@@ -115,7 +115,7 @@ class StreamsTest {
       }
       case KILL_ALL -> {
         broker.kill();
-        instances.forEach(Instance::kill);
+        killInstances();
         broker.start();
         startInstances();
       }
@@ -123,6 +123,12 @@ class StreamsTest {
     }
     awaitRecovery();
     System.out.printf("%s: recovered in %.1f s%n", fault, (System.nanoTime() - start) / 1e9);
+  }
+
+  private void killInstances() throws Exception {
+    for (Instance instance : instances) {
+      instance.kill();
+    }
   }
 
   private void startInstances() throws Exception {

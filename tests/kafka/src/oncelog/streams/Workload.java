@@ -59,10 +59,14 @@ final class Workload {
       sendOrder();
     }
     Set<String> due = new HashSet<>(missing);
-    runUntil("the results of the first " + orders + " orders", () -> {
-      due.retainAll(missing);
-      return due.isEmpty() || !unexpected.isEmpty();
-    });
+    try {
+      runUntil("the results of the first " + orders + " orders", () -> {
+        due.retainAll(missing);
+        return due.isEmpty() || !unexpected.isEmpty();
+      });
+    } catch (AssertionError timeout) {
+      throw new AssertionError("missing results: " + due, timeout);
+    }
   }
 
   /** Waits for all remaining results without sending more orders. */
