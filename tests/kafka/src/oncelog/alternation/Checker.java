@@ -82,7 +82,14 @@ final class Checker {
     committed.values().removeIf(write -> !write.committed());
     long cleanableEnd = partition.equals(History.COMPACTED) ? stable : 0;
     compare(partition + ", read_uncommitted", log.writes.tailMap(log.start), stored, cleanableEnd);
-    compare(partition + ", read_committed", committed, clients.read(partition), cleanableEnd);
+    long limit = stable;
+    if (cleanableEnd > 0 && log.firstUnstableOffset().isPresent()) {
+      // A consumer's position cannot cross a compaction gap that ends at an open transaction.
+      limit = 1 + stored.stream().mapToLong(ConsumerRecord::offset).filter(committed::containsKey)
+          .max().orElse(-1);
+    }
+    var visible = clients.read(partition, limit);
+    compare(partition + ", read_committed", committed, visible, cleanableEnd);
   }
 
   /** Below {@code cleanableEnd}, records may be missing if that changes no key's final value. */

@@ -115,9 +115,15 @@ public final class Clients implements AutoCloseable {
   /** Reads a partition up to its current end, which by default is the last stable offset. */
   public List<ConsumerRecord<String, String>> read(TopicPartition partition, String... settings)
       throws Exception {
+    return read(partition, Long.MAX_VALUE, settings);
+  }
+
+  /** The same, but stops once the consumer has reached {@code limit}. */
+  public List<ConsumerRecord<String, String>> read(TopicPartition partition, long limit,
+      String... settings) throws Exception {
     try (var consumer = consumer(settings)) {
       consumer.assign(List.of(partition));
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
+      long end = Math.min(limit, consumer.endOffsets(List.of(partition)).get(partition));
       List<ConsumerRecord<String, String>> records = new ArrayList<>();
       while (consumer.position(partition) < end) {
         long position = consumer.position(partition);
