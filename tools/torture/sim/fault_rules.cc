@@ -41,7 +41,7 @@ FaultKind add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operatio
       add(rule_on(FaultPoint::kRead, EIO, nth, times));
       break;
     case FaultKind::kSyncError:
-      add(rule_on(one_of(random, kSyncing), EIO, nth, times));
+      add(rule_on(one_of(random, kSyncing), nth % 3 == 0 ? ENOSPC : EIO, nth, times));
       break;
     case FaultKind::kShortWrite: {
       FaultRule rule = rule_on(FaultPoint::kWrite, EIO, nth, 3);

@@ -38,6 +38,15 @@ bool changes_the_disk(SimOperationKind kind) {
          kind != Kind::kFreeBytes && kind != Kind::kClose && kind != Kind::kLock;
 }
 
+/// One seed in 16 has enough logs for them to share the flushes of a checkpoint or a close.
+Swarm draw_sim_swarm(std::uint64_t seed) {
+  constexpr std::size_t kManyLogs = 10;
+  Swarm swarm = draw_swarm(seed);
+  for (std::size_t i = 0; seed % 16 == 0 && swarm.logs.size() < kManyLogs; ++i)
+    swarm.logs.push_back(swarm.logs[i]);
+  return swarm;
+}
+
 class Run : private EventSink {
  public:
   explicit Run(const RunOptions& options);
@@ -115,7 +124,7 @@ Surroundings Run::surroundings() {
 
 Run::Run(const RunOptions& options)
     : options_(options),
-      swarm_(draw_swarm(options.seed)),
+      swarm_(draw_sim_swarm(options.seed)),
       random_(options.seed ^ 0x746F72747572U),
       examiner_(swarm_, tally_, options.wrap_io, options.trace),
       history_(swarm_.logs.size()),
