@@ -110,6 +110,11 @@ bool Workload::is_settled() const {
 }
 
 bool Workload::is_in_doubt() const {
+  // The log can reload between two operations. Their failed appends then had the same offsets.
+  const auto overlap = [](const LogFacts& facts) {
+    return !facts.full.empty() && facts.full_since != facts.full_until;
+  };
+  if (std::any_of(facts_.begin(), facts_.end(), overlap)) return true;
   return std::any_of(in_flight_.begin(), in_flight_.end(),
                      [&](const auto& entry) { return !facts_[entry.second.log].full.empty(); });
 }
@@ -144,6 +149,7 @@ std::optional<LogNumber> Workload::any_log(sim::Random& random) const {
 
 void Workload::perform(const Operation& operation) {
   if (store_ == nullptr || ended()) return;
+  ++operations_;
   retry_full_logs();
   sim::Random random(operation.seed);
   const std::optional<LogNumber> log = any_log(random);

@@ -109,11 +109,14 @@ class Workload {
     Stream* stream = nullptr;  // of a data batch of a producer
     BatchNumber copy_of = 0;   // a retry: of this batch
     std::int32_t records = 0;
+    std::uint64_t operation = 0;  // that sent it
   };
   struct LogFacts {
     bool failed = false;  // an I/O error was answered: nothing is acknowledged any more
     /// Answered with a full disk, in order; they may be there until the log was loaded anew.
     std::vector<std::pair<BatchNumber, std::int32_t>> full;
+    std::uint64_t full_since = 0;       // the operation that sent the first of them
+    std::uint64_t full_until = 0;       // and the last
     std::vector<BatchNumber> rejected;  // by a full directory on arrival, so never written
     Offset acked_end = 0;               // as far as answers tell
     bool stale = false;                 // the clients must look where they stand
@@ -191,6 +194,7 @@ class Workload {
   std::map<BatchNumber, InFlight> in_flight_;
   std::shared_ptr<Inbox> inbox_;  // of this life; null when answers come on this thread
   BatchNumber last_batch_ = 0;
+  std::uint64_t operations_ = 0;
   LeaderEpoch leader_epoch_ = 0;
   bool begun_ = false;
   bool closed_clean_ = false;

@@ -174,6 +174,7 @@ void Workload::send(InFlight what, Buffer bytes, AppendOptions options, bool kee
   event.log = what.log;
   event.batch = ++last_batch_;
   what.records = event.records;
+  what.operation = operations_;
   if (keep) {
     SentCopy copy;
     copy.bytes.assign(bytes.bytes().begin(), bytes.bytes().end());
@@ -254,6 +255,8 @@ void Workload::on_error(const InFlight& what, BatchNumber batch, const Error& er
     } else {
       refuse_rejected(what.log);
     }
+    if (facts.full.empty()) facts.full_since = what.operation;
+    facts.full_until = what.operation;
     facts.full.emplace_back(batch, what.records);
     return;
   }

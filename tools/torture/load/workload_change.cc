@@ -45,7 +45,9 @@ void Workload::compact(LogNumber log) {
   const LogOffsets offsets = logs_[log]->offsets();
   report(Event::Kind::kCompacting, log, offsets.last_stable);
   compacted_[log] = offsets.high_watermark;
-  const Result<CompactionResult> done = logs_[log]->compact();
+  Result<CompactionResult> done = logs_[log]->compact();
+  // A pending reload interrupts the first attempt.
+  if (!done.ok() && done.error().code == ErrorCode::kBusy && !ended()) done = logs_[log]->compact();
   if (!done.ok() && done.error().code == ErrorCode::kDiskFull) return;  // refused, as appends are
   if (!ended() && check(done.status(), log, "compact")) report(Event::Kind::kCompacted, log);
 }
