@@ -3,7 +3,6 @@
 
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "oncelog/result.h"
 
@@ -24,9 +23,9 @@ inline Refusal refusal_of(const Status& status, KafkaError invalid) {
 }
 
 template <class Element>
-void report(Element& element, Refusal refusal) {
+void report(Element& element, const Refusal& refusal) {
   element.error = refusal.error;
-  element.message = std::move(refusal.message);
+  element.message = refusal.message;
 }
 
 }  // namespace oncelog::tools::broker

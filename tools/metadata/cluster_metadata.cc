@@ -1,6 +1,7 @@
 // Reads the snapshot and segments of the metadata log and applies their records in order.
 #include "tools/metadata/cluster_metadata.h"
 
+#include <algorithm>
 #include <charconv>
 #include <span>
 #include <string_view>
@@ -182,9 +183,10 @@ Result<ReplayedFile> replay_file(FileSystem& files, const PartitionFile& file, O
 Result<Offset> replay_snapshot(FileSystem& files, const std::string& directory,
                                MetadataImage& image) {
   constexpr std::ptrdiff_t kOffsetDigits = 20;
-  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
-  for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
-    const std::string& name = entry->name;
+  ONCELOG_TRY_ASSIGN(std::vector<DirEntry> entries, files.list(directory));
+  std::reverse(entries.begin(), entries.end());  // newest first
+  for (const DirEntry& entry : entries) {
+    const std::string& name = entry.name;
     Offset end = 0;
     const auto parsed = std::from_chars(name.data(), name.data() + name.size(), end);
     if (parsed.ptr - name.data() != kOffsetDigits || end <= 0 || !name.ends_with(".checkpoint"))

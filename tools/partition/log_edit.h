@@ -39,7 +39,7 @@ struct EditedLog {
   Log& log;
   Io& io;
   const PartitionPlace& place;
-  OverlayFileSystem* preview;  ///< null in the real run
+  OverlayFileSystem* preview = nullptr;  ///< null in the real run
   LogOffsets before;
 
   /// Call after appending. Advances the high watermark, unless it was below the log end before:

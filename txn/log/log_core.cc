@@ -274,14 +274,14 @@ void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
   tail_.writer().request_sync();
   tail_.writer().request_trim();
   tail_.writer().pump();
-  tasks_.when_idle([this, group] {
+  const auto join_group = [this, group] {
+    group->when_all_ready(
+        [this, self = tasks_.keep_alive()] { tasks_.when_idle([this] { write_final_files(); }); });
+  };
+  tasks_.when_idle([this, join_group] {
     // Segments that were rolled away from come first. One try: what fails is the close's error.
     if (lifecycle_.is(LogPhase::kClosing)) checkpoints_.on_durable(tail_.ends().durable_end());
-    tasks_.when_idle([this, group] {
-      group->when_all_ready([this, self = tasks_.keep_alive()] {
-        tasks_.when_idle([this] { write_final_files(); });
-      });
-    });
+    tasks_.when_idle(join_group);
   });
 }
 

@@ -281,16 +281,18 @@ Status StoreCore::close_logs() {
   if (cores.empty()) return {};
   std::vector<Status> results(cores.size());
   std::size_t closing = cores.size();
-  ONCELOG_TRY(shard_.run_blocking([&](Shard::Waiter& waiter) {
+  const auto close_all = [&](Shard::Waiter& waiter) {
     const auto group = std::make_shared<CloseGroup>();
     for (std::size_t i = 0; i < cores.size(); ++i) {
-      const auto closed = [&result = results[i], &closing, &waiter](const Status& status) {
+      Status& result = results[i];
+      const auto closed = [&result, &closing, &waiter](const Status& status) {
         result = status;
         if (--closing == 0) waiter.finish();
       };
       cores[i]->close(closed, group);
     }
-  }));
+  };
+  ONCELOG_TRY(shard_.run_blocking(close_all));
   ONCELOG_TRY(shard_.drain_callbacks());
   for (const Status& closed : results)
     ONCELOG_TRY(closed);
