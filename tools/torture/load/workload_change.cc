@@ -1,5 +1,6 @@
 // What a workload does to logs besides appending: rolls, cuts, deletions, options, the clock.
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "tools/torture/load/workload.h"
@@ -132,6 +133,8 @@ void Workload::apply_retention(LogNumber log) {
   deleting.log = log;
   deleting.offset = bytes_kept < 0 && !by_time ? logs_[log]->offsets().log_start
                                                : logs_[log]->offsets().high_watermark;
+  // Appends in flight can raise the high watermark first, and may have expired already.
+  if (by_time && !in_flight_.empty()) deleting.offset = std::numeric_limits<Offset>::max();
   deleting.second = bytes_kept;
   events_.record(deleting);
   const Result<std::size_t> done = logs_[log]->apply_retention();
