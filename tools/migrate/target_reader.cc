@@ -62,13 +62,14 @@ Result<TargetReader> TargetReader::open(const Connection& connection,
 
 Result<TargetReader::Range> TargetReader::range_of(const TopicPartition& name) const {
   Range range;
-  ONCELOG_TRY(retry_while_busy(client_.timeout_ms(), [&]() -> Status {
+  const auto query = [&]() -> Status {
     ONCELOG_TRY(client_.topic(name.topic));
     return client_.check(
         text("list the offsets of {}", to_string(name)),
         rd().rd_kafka_query_watermark_offsets(client_.get(), name.topic.c_str(), name.partition,
                                               &range.begin, &range.end, client_.timeout_ms()));
-  }));
+  };
+  ONCELOG_TRY(retry_while_busy(client_.timeout_ms(), query));
   return range;
 }
 

@@ -54,8 +54,7 @@ bool is_abort_marker(const RecordBatchView& batch) {
   const Result<Records> records = read_records(batch);
   if (!records.ok() || records->records.empty()) return false;
   const auto decoded = decode_end_txn_marker(records->records.front());
-  const std::optional<EndTxnMarker> marker = decoded.ok() ? *decoded : std::nullopt;
-  return marker && marker->type == ControlType::kAbort;
+  return decoded.ok() && decoded->has_value() && (*decoded)->type == ControlType::kAbort;
 }
 
 /// The aborts in `segment` that hide a record at or above `log_start`. `open` holds the first such
