@@ -1,14 +1,12 @@
 // Opening and reading the transaction log.
 #include "txn/coordinator/coordinator_state.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
 #include <span>
 #include <utility>
 
 #include "storage/base/xxh3.h"
+#include "storage/io/entropy.h"
 #include "txn/records/name_partition.h"
 #include "txn/store/internal_logs.h"
 
@@ -104,9 +102,7 @@ class StateReader {
 std::uint64_t random_for_producer_ids(Io& io, std::string seed) {
   seed += std::to_string(io.clock().wall_ms());
   seed += std::to_string(io.clock().monotonic_ns());
-  std::array<char, 16> entropy{};
-  if (io.has_threads() && ::getentropy(entropy.data(), entropy.size()) == 0)
-    seed.append(entropy.data(), entropy.size());
+  if (io.has_threads()) seed += system_entropy();
   return xxh3_64(std::as_bytes(std::span(seed)));
 }
 
