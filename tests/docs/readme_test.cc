@@ -86,15 +86,18 @@ TEST_F(Manual, ListsEveryLogAndStoreOption) {
 }
 
 #ifdef ONCELOG_PROGRAM
-/// The `sh` blocks of a page as one script. A line that ends in "# exits 1" must do so.
+/// The `sh` blocks of a page as one script. A line that ends in "# exits N" must do so.
 std::string commands_of(const char* page) {
   std::string script = "oncelog() { '" ONCELOG_PROGRAM
                        "' \"$@\"; }\n"
-                       "exits_1() { local code=0; \"$@\" || code=$?; [[ $code == 1 ]]; }\n";
+                       "exits() { local code=0; \"${@:2}\" || code=$?; [[ $code == $1 ]]; }\n";
   for (const std::string& block : all_between(text_of(page), "```sh\n", "```")) {
     std::istringstream lines(block);
-    for (std::string line; std::getline(lines, line);)
-      script += (line.ends_with("# exits 1") ? "exits_1 " : "") + line + '\n';
+    for (std::string line; std::getline(lines, line);) {
+      const auto comment = line.find("# exits ");
+      if (comment != std::string::npos) script.append(line, comment + 2).push_back(' ');
+      script.append(line).push_back('\n');
+    }
   }
   return script;
 }
