@@ -1,23 +1,38 @@
 // The steps of creating partition directories.
 #include "txn/store/log_creation.h"
 
+#include <bit>
 #include <functional>
 #include <span>
 
 #include "index/derived_file.h"
+#include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/partition_directory.h"
 
 namespace oncelog {
 namespace {
 
+/// Depends only on the log, the clock and the disk, so that a simulated run repeats exactly.
+Result<std::string> unused_staging_path(Io& io, const DataDir& root, const TopicPartition& name) {
+  std::string seed = to_string(name);
+  seed += std::to_string(io.clock().monotonic_ns());
+  for (;; seed += '+') {
+    const Hash128 hash = xxh3_128(std::as_bytes(std::span(seed)));
+    const Uuid id{std::bit_cast<decltype(Uuid::bytes)>(hash)};
+    std::string path =
+        root.path() + '/' + marked_directory_name(name, DirectoryState::kDeleting, hex_of(id));
+    const Result<FileStat> found = io.files().stat(path);
+    if (found.ok()) continue;
+    if (found.error().code != ErrorCode::kNotFound) return found.error();
+    return path;
+  }
+}
+
 Status stage_new_directory(Io& io, const DataDir& root, bool shares_syncs,
                            NewDirectory& directory) {
   FileSystem& files = io.files();
-  const Uuid unique = make_uuid(root.path(), io.clock().wall_ms(), io.clock().monotonic_ns());
-  const std::string path =
-      root.path() + '/' +
-      marked_directory_name(directory.name, DirectoryState::kDeleting, hex_of(unique));
+  ONCELOG_TRY_ASSIGN(const std::string path, unused_staging_path(io, root, directory.name));
   ONCELOG_TRY(files.make_directory(path));
   directory.path = path;
   for (const std::string& empty : {std::string(kLeaderEpochFile), file_name(FileKind::kLog, 0)})
