@@ -1,4 +1,5 @@
 // `oncelog checkpoint`: copies a partition or data directory, which may be in use.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -8,6 +9,7 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
+#include "tools/common/links.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/partition.h"
@@ -45,12 +47,35 @@ Result<JournalView> checkpoint_source(FileSystem& files, const PartitionListing&
   return view;
 }
 
+/// Reports missing or corrupt data in a partition that has checkpoints. The copy's checkpoints stop
+/// at its own log end, so verifying the copy would not reveal the loss. The inspector reads the
+/// checkpoints before the segments, which makes this safe during appends.
+bool report_source_loss(FileSystem& files, const std::string& path) {
+  const auto log = PartitionInspector::open(files, path);
+  if (!log.ok()) {
+    print_error(text("cannot check the source for missing data: {}", to_string(log.error())));
+    return exit_code_of(log.error()) == kExitDamaged;
+  }
+  const PartitionCheckpoints& known = log->directory().checkpoints;
+  if (std::max(known.high_watermark.value_or(0), known.recovery_point.value_or(0)) == 0)
+    return false;
+  const std::vector<std::string> losses = damage_lines(log->recovery_report());
+  for (const std::string& loss : losses)
+    print_error(text("{}: {}", path, loss));
+  return !losses.empty();
+}
+
 Result<std::vector<PartitionCopy>> make_checkpoint(Io& io, const PartitionListing& listing,
-                                                   const CheckpointArguments& arguments) {
+                                                   const CheckpointArguments& arguments,
+                                                   bool& has_loss) {
   ONCELOG_TRY_ASSIGN(const JournalView view, checkpoint_source(io.files(), listing));
   const CopyOptions options{arguments.hard_links, view.files.get()};
   const std::string destination = absolute_path(arguments.destination);
+  ONCELOG_TRY(require_outside_data_dir(destination, listing.data_dir));
   const Progress progress(text("copying {}", arguments.directory));
+  for (const std::string& path : listing.partitions) {
+    if (report_source_loss(view.files ? *view.files : io.files(), path)) has_loss = true;
+  }
   if (listing.is_data_dir) return copy_data_directory(io, listing.data_dir, destination, options);
   ONCELOG_TRY_ASSIGN(const auto copy, copy_partition_directory(io, listing.partitions.front(),
                                                                destination, options));
@@ -66,11 +91,12 @@ int run(const CheckpointArguments& arguments) {
     if (!path.ends_with("/__cluster_metadata-0"))
       print_error(text("{}: not copied: {}", path, reason));
   }
-  const auto copies = make_checkpoint(**io, *listing, arguments);
+  bool has_loss = false;
+  const auto copies = make_checkpoint(**io, *listing, arguments, has_loss);
   if (!copies.ok()) return fail(copies.error());
   Json partitions = Json::array();
   for (const PartitionCopy& copy : *copies) {
-    partitions.push(Json::object({{"ok", true},
+    partitions.push(Json::object({{"ok", !has_loss},
                                   {"directory", copy.path},
                                   {"logStartOffset", copy.log_start},
                                   {"logEndOffset", copy.log_end},
@@ -81,10 +107,12 @@ int run(const CheckpointArguments& arguments) {
   }
   if (arguments.json) {
     print_line("{}", to_text(listing->is_data_dir
-                                 ? Json::object({{"ok", true}, {"partitions", partitions}})
+                                 ? Json::object({{"ok", !has_loss}, {"partitions", partitions}})
                                  : partitions.items().front()));
   }
-  return kExitFine;
+  if (!has_loss) return kExitFine;
+  print_error("the copy is incomplete: records are missing or corrupt in the source");
+  return kExitDamaged;
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ namespace {
 struct DeleteArguments : WriteFlags {
   std::string directory;
   std::int64_t before = 0;
+  bool force = false;
 };
 
 struct Deleted {
@@ -32,9 +33,15 @@ int run(const DeleteArguments& arguments) {
     ONCELOG_TRY_ASSIGN(deleted.segments, edited.log.apply_retention());
     return edited.remove_deleted_files();
   };
-  const Status status =
-      edit_log({.directory = arguments.directory, .dry_run = arguments.dry_run}, delete_records);
-  if (!status.ok()) return fail(status.error());
+  const Status status = edit_log({.directory = arguments.directory,
+                                  .dry_run = arguments.dry_run,
+                                  .refuses_internal_topics = !arguments.force},
+                                 delete_records);
+  if (!status.ok()) {
+    Error error = status.error();
+    if (error.code == ErrorCode::kOffsetOutOfRange) error.offset = kNoOffset;  // in the message
+    return fail(error);
+  }
   const std::string directory = absolute_path(arguments.directory);
   if (arguments.json) {
     arguments.print_json(Json::object({{"ok", true},
@@ -62,7 +69,8 @@ void add_delete_records(Cli& cli) {
               "oncelog delete-records /var/lib/kafka/data/orders-0 120000");
   command.path("DIR", arguments->directory, "partition directory")
       .required_number("OFFSET", arguments->before,
-                       "new log start offset, or -1 for the high watermark", -1);
+                       "new log start offset, or -1 for the high watermark", -1)
+      .flag("--force", arguments->force, "allow an internal topic");
   arguments->declare(command).action([arguments] { return run(*arguments); });
 }
 

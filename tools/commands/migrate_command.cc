@@ -148,6 +148,7 @@ Result<Json> run_migration(const MigrateArguments& arguments, migrate::Findings&
   if (arguments.to_files.empty()) {
     ONCELOG_TRY_ASSIGN(result, migrate::migrate_to_cluster(*io, *source, target, findings));
   } else {
+    ONCELOG_TRY(migrate::check_export_config(*source, io->clock().wall_ms(), findings));
     for (const migrate::SourceTopic& topic : source->topics)
       result.copied_records += topic.committed.records;
     if (!target.dry_run)

@@ -13,6 +13,7 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
+#include "tools/common/links.h"
 #include "tools/common/text.h"
 #include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
@@ -102,6 +103,7 @@ Result<Moved> move(const MoveArguments& arguments, bool is_preview) {
                       "the partition is already in this data directory")
         .at(to);
   }
+  ONCELOG_TRY(require_outside_data_dir(to, place.root));
   const std::string from = text("{}/{}", place.root, to_string(place.name));
   ONCELOG_TRY_ASSIGN(const auto io, writer_io(is_preview));
   ONCELOG_TRY_ASSIGN(const FileAttributes attributes, attributes_in(io->files(), from));

@@ -16,7 +16,9 @@
 #include "tools/common/interrupt.h"
 #include "tools/common/json.h"
 #include "tools/common/line_reader.h"
+#include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/metadata/topic_catalog.h"
 #include "tools/partition/log_edit.h"
 
 namespace oncelog::tools {
@@ -33,6 +35,8 @@ struct ProduceArguments : WriteFlags {
   std::int64_t batch_records = 100;
   bool transaction = false;
   bool abort = false;
+  bool force = false;
+  bool requires_keys = false;  ///< from the topic's configuration
   std::optional<std::int64_t> producer_id;
   std::int64_t producer_epoch = 0;
 };
@@ -71,6 +75,31 @@ Result<ProducerPosition> make_writer(const Log& log, const ProduceArguments& opt
   return writer;
 }
 
+/// Returns whether the topic is known to be compacted, and warns if it lacks this partition.
+bool check_produced_topic(const std::string& directory) {
+  const auto io = system_io();
+  const auto place = partition_place(directory);
+  if (!io.ok() || !place.ok()) return false;  // edit_log reports these errors
+  const auto catalog = read_topic_catalog((*io)->files(), place->root);
+  if (!catalog.ok() || !catalog->topics.contains(place->name.topic)) return false;
+  const TopicEntry& topic = catalog->topics.at(place->name.topic);
+  if (!topic.adopted && place->name.partition >= topic.partitions) {
+    print_error(text("topic {} has {}, so a broker may ignore partition {}", place->name.topic,
+                     count_text(topic.partitions, "partition"), place->name.partition));
+  }
+  if (is_coordinator_topic(place->name.topic)) return false;  // edit_log gives the better reason
+  return topic.config.contains("cleanup.policy") &&
+         topic.config.at("cleanup.policy").find("compact") != std::string::npos;
+}
+
+Error missing_key_error(const std::string& directory, std::int64_t line) {
+  return make_error(ErrorCode::kPolicyViolation,
+                    text("line {} has no key, but the topic is compacted; give each line a key "
+                         "with --key-separator, or use --force",
+                         line))
+      .at(directory);
+}
+
 struct Produced {
   ProducerIdentity producer;
   std::int64_t records = 0;
@@ -92,6 +121,10 @@ class LineAppender {
     while (true) {
       ONCELOG_TRY_ASSIGN(const auto line, lines.next());
       if (!line) return flush();
+      if (options_.requires_keys && line->find(options_.key_separator) == std::string_view::npos) {
+        ONCELOG_TRY(flush());
+        return missing_key_error(log_.directory(), produced_.records + 1);
+      }
       const std::size_t bytes = line->size() + kRecordOverheadBytes;
       if (builder_ && builder_->size_bytes() + bytes > bytes_max) ONCELOG_TRY(flush());
       add(*line);
@@ -202,17 +235,21 @@ void print(const ProduceArguments& options, const Produced& produced, bool ok) {
   }
 }
 
-int run(const ProduceArguments& options) {
+int run(ProduceArguments options) {
   if (options.abort && !options.transaction) {
     print_error("--abort requires --transaction");
     return kExitTrouble;
   }
   options.announce();
+  options.requires_keys = check_produced_topic(options.directory) && !options.force;
+  if (options.requires_keys && options.key_separator.empty())
+    return fail(missing_key_error(options.directory, 1));
   defer_interrupts();
   LogEdit edit{.directory = options.directory,
                .dry_run = options.dry_run,
                .previews_first = false,
-               .creates_log = true};
+               .creates_log = true,
+               .refuses_internal_topics = !options.force};
   if (options.durability == "written") edit.options.durability = Durability::kWritten;
   std::optional<Produced> produced;
   int interrupt = 0;
@@ -255,6 +292,8 @@ void add_produce(Cli& cli) {
               "wait for fsync, or for the write only")
       .flag("--transaction", options->transaction, "write all input in one transaction")
       .flag("--abort", options->abort, "abort the transaction instead of committing it")
+      .flag("--force", options->force,
+            "allow an internal topic, or keyless records in a compacted one")
       .number("--producer-id", options->producer_id,
               "producer id (default: none, or a random one with --transaction)", 0)
       .number("--producer-epoch", options->producer_epoch, "producer epoch", 0, INT16_MAX);

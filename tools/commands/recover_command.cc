@@ -8,6 +8,7 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/text.h"
+#include "tools/partition/each_partition.h"
 #include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/repair_advice.h"
@@ -82,7 +83,7 @@ Result<int> recover_all(const RecoverArguments& options) {
   } else if (!options.json) {
     print_line("{}: no partitions", options.path);
   }
-  int code = kExitFine;
+  int code = report_unreadable(listing);
   Json::Array logs;
   for (const std::string& directory : listing.partitions) {
     auto recovered = recover_one(*store, io->files(), directory, options);

@@ -10,6 +10,7 @@
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
+#include "tools/partition/each_partition.h"
 #include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/repair_advice.h"
@@ -153,8 +154,9 @@ Result<int> repair_path(const RepairArguments& arguments) {
   }
   ONCELOG_TRY(report.status());
   const bool ok = check_skipped_metadata_log(io->files(), listing) && !report->has_errors();
-  print_repairs(io->files(), *report, arguments, ok);
-  return int{ok ? kExitFine : kExitDamaged};
+  const int code = std::max<int>(report_unreadable(listing), ok ? kExitFine : kExitDamaged);
+  print_repairs(io->files(), *report, arguments, code == kExitFine);
+  return code;
 }
 
 int run(const RepairArguments& arguments) {

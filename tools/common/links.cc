@@ -52,4 +52,20 @@ std::string resolve_directory_links(const std::string& path) {
   return resolved == without_trailing_dots(given.lexically_normal()) ? path : resolved.string();
 }
 
+Status require_outside_data_dir(const std::string& destination, const std::string& source) {
+  namespace fs = std::filesystem;
+  if (!holds_checkpoints(source)) return {};
+  std::error_code ignored;
+  for (fs::path path : {fs::path(destination), fs::weakly_canonical(destination, ignored)}) {
+    while (path.has_relative_path()) {
+      path = path.parent_path();
+      if (!fs::equivalent(path, source, ignored)) continue;
+      return make_error(ErrorCode::kInvalidArgument,
+                        "the destination must be outside the source data directory " + source)
+          .at(destination);
+    }
+  }
+  return {};
+}
+
 }  // namespace oncelog::tools

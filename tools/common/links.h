@@ -3,11 +3,17 @@
 
 #include <string>
 
+#include "oncelog/result.h"
+
 namespace oncelog::tools {
 
 /// Follows links, so that a partition's parent is the directory with its checkpoints. Stops at a
 /// link that is a data directory's own entry for a partition. Returns `path` unchanged if it has no
 /// links or is not an existing directory.
 std::string resolve_directory_links(const std::string& path);
+
+/// Fails if the absolute path `destination` is below `source`, by name or through links, and
+/// `source` has the checkpoints or meta.properties of a data directory.
+Status require_outside_data_dir(const std::string& destination, const std::string& source);
 
 }  // namespace oncelog::tools

@@ -2,6 +2,7 @@
 #include "tools/migrate/file_export.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -10,12 +11,14 @@
 #include <vector>
 
 #include "oncelog/control_record.h"
+#include "oncelog/log_options.h"
 #include "oncelog/partition_copy.h"
 #include "oncelog/repair.h"
 
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
 #include "tools/migrate/output_file.h"
+#include "tools/migrate/topic_rules.h"
 
 namespace oncelog::tools::migrate {
 namespace {
@@ -186,7 +189,39 @@ Status export_partitions(FileSystem& files, const Source& source, const std::str
   return files.sync_directory(data_dir);
 }
 
+/// Unknown names and most ranges depend on the target's version, and are left to it.
+bool is_well_formed_setting(const std::string& name, const std::string& value) {
+  if (name == "cleanup.policy" || name == "message.timestamp.type") {
+    LogOptions options;
+    return value.empty() || apply_config(options, Properties{{name, value}}).ok();
+  }
+  if (!name.ends_with(".ms") && !name.ends_with(".bytes") && name != "min.insync.replicas")
+    return true;
+  std::int64_t number = 0;
+  const char* const end = value.data() + value.size();
+  const auto parsed = std::from_chars(value.data(), end, number);
+  return parsed.ec == std::errc() && parsed.ptr == end && (name != "retention.ms" || number >= -1);
+}
+
 }  // namespace
+
+Status check_export_config(const Source& source, TimestampMs now, Findings& findings) {
+  for (const SourceTopic& topic : source.topics) {
+    for (const auto& [name, value] : topic.config) {
+      if (!is_well_formed_setting(name, value))
+        findings.refusals.push_back(text("{}: invalid value in {}={}", topic.name, name, value));
+    }
+    for (const SourceLog& log : topic.logs) {
+      if (log.committed.records == 0) continue;
+      for (const std::string& limit : violated_limits(topic.config, log.committed, now)) {
+        if (!limit.starts_with("retention.")) continue;  // the others apply to produce requests
+        findings.refusals.push_back(
+            text("{}: {}; override it with --topic-config", to_string(log.name), limit));
+      }
+    }
+  }
+  return findings.verdict();
+}
 
 Status export_files(FileSystem& files, const Source& source, const std::string& destination,
                     TimestampMs now) {

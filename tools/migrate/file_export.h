@@ -10,6 +10,9 @@
 
 namespace oncelog::tools::migrate {
 
+/// Refuses malformed topic settings, and retention that would delete the exported records.
+Status check_export_config(const Source& source, TimestampMs now, Findings& findings);
+
 /// `destination` is an absolute path that does not exist. It appears atomically and durably.
 Status export_files(FileSystem& files, const Source& source, const std::string& destination,
                     TimestampMs now);

@@ -24,6 +24,11 @@ int report_skipped(const PartitionListing& listing, Json* json) {
   return code;
 }
 
+int report_unreadable(const PartitionListing& listing) {
+  Json unused = Json::array();
+  return report_skipped(listing, &unused);
+}
+
 int for_each_partition(const PartitionListing& listing, bool json,
                        const std::function<int(const std::string& path)>& run) {
   Json skipped = Json::array();

@@ -14,6 +14,9 @@ namespace oncelog::tools {
 /// exit code, which is an error if a partition's directory is unreadable.
 int report_skipped(const PartitionListing& listing, Json* json);
 
+/// Names the unreadable partition directories on stderr, and returns the exit code.
+int report_unreadable(const PartitionListing& listing);
+
 /// Calls `run` with each path, continues after failures, and returns the highest exit code. For a
 /// data directory it names the skipped directories, with `json` in a last line that is a summary.
 int for_each_partition(const PartitionListing& listing, bool json,

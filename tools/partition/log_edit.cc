@@ -43,12 +43,22 @@ Status EditedLog::publish_appends() const {
   return log.set_high_watermark(log.offsets().log_end).status();
 }
 
+bool is_coordinator_topic(const std::string& topic) {
+  return topic == "__consumer_offsets" || topic == "__transaction_state";
+}
+
 Status edit_log(const LogEdit& edit, const std::function<Status(const EditedLog&)>& work) {
   Result<PartitionPlace> place = existing_place(edit.directory);
   if (edit.creates_log && !place.ok() && place.error().code == ErrorCode::kNotFound) {
     place = partition_place(edit.directory);
   }
   ONCELOG_TRY(place.status());
+  if (edit.refuses_internal_topics && is_coordinator_topic(place->name.topic)) {
+    return make_error(ErrorCode::kPolicyViolation,
+                      "modifying this internal topic can make Kafka lose groups or transactions; "
+                      "use --force to do it anyway")
+        .at(edit.directory);
+  }
   if (edit.dry_run || edit.previews_first) {
     ONCELOG_TRY_ASSIGN(const auto preview, preview_io());
     ONCELOG_TRY(edit_once(edit, *place, preview, &preview->files(), work));

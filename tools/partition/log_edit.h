@@ -33,6 +33,8 @@ struct LogEdit {
   /// Preview before a real run too, so that an edit which is refused changes no byte.
   bool previews_first = true;
   bool creates_log = false;
+  /// Refuse __consumer_offsets and __transaction_state, with a hint at --force.
+  bool refuses_internal_topics = false;
 };
 
 struct EditedLog {
@@ -48,6 +50,8 @@ struct EditedLog {
   /// Frees the space of .deleted files now. Closing a log removes only small ones.
   Status remove_deleted_files() const { return log.apply_retention().status(); }
 };
+
+bool is_coordinator_topic(const std::string& topic);
 
 /// Calls `work` once for a preview and once for a real run. Closes cleanly even if it fails.
 Status edit_log(const LogEdit& edit, const std::function<Status(const EditedLog&)>& work);

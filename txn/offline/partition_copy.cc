@@ -2,6 +2,7 @@
 #include "oncelog/partition_copy.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "oncelog/partition_files.h"
@@ -167,15 +168,30 @@ Result<std::vector<PartitionCopy>> copy_data_directory(Io& io, const std::string
   }
   ONCELOG_TRY(require_empty_destination(io.files(), data_dir));
   std::vector<PartitionCopy> copies;
+  std::optional<Error> incomplete;
   for (const std::string& partition : listing.partitions) {
-    ONCELOG_TRY_ASSIGN(PartitionCopy copy,
-                       copy_partition_directory(io, partition, data_dir, options));
-    copies.push_back(std::move(copy));
+    Result<PartitionCopy> copy = copy_partition_directory(io, partition, data_dir, options);
+    if (copy.ok()) {
+      copies.push_back(std::move(copy).value());
+      continue;
+    }
+    Error error = std::move(copy).error();
+    if (error.code == ErrorCode::kLocked || error.code == ErrorCode::kDiskFull) {
+      error.message += "; the copy is incomplete";
+      return error;
+    }
+    if (!incomplete) incomplete = make_error(error.code, "the copy is incomplete").at(data_dir);
+    incomplete->message.append("; left out ")
+        .append(partition, partition.rfind('/') + 1)
+        .append(" (")
+        .append(to_string(error))
+        .append(")");
   }
   // Last, so that the copy knows every topic and producer id that its partitions contain.
   std::vector<std::string> notes;
   ONCELOG_TRY_ASSIGN(const auto locked, DataDir::open(io.files(), {data_dir}, notes));
   ONCELOG_TRY(copy_directory_metadata(io.files(), listing.data_dir, locked->path()));
+  if (incomplete) return *std::move(incomplete);
   return copies;
 }
 

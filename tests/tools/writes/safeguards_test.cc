@@ -203,5 +203,65 @@ TEST_F(BrokerDirectory, AStoreKeepsTheBrokerEpochUntilRecordsAreLost) {
             no_epoch);
 }
 
+using OperatorMistakes = BrokerDirectory;
+
+TEST_F(OperatorMistakes, CheckpointReportsMissingRecords) {
+  run("produce own/t-0 <lines");
+  std::filesystem::resize_file("own/t-0/00000000000000000000.log", 0);
+  EXPECT_TRUE(mentions(run("checkpoint own copy", 1), "the copy is incomplete"));
+  std::filesystem::resize_file(first_file("orders-0"), 0);
+  EXPECT_TRUE(mentions(run("checkpoint data/orders-0 one --json", 1), "the copy is incomplete"));
+}
+
+TEST_F(OperatorMistakes, CheckpointContinuesAfterACorruptPartition) {
+  run("produce data/a-0 <lines");
+  corrupt("a-0", 2);
+  EXPECT_TRUE(mentions(run("checkpoint data copy", 1), "incomplete; left out a-0"));
+  EXPECT_EQ(contents("copy/meta.properties"), contents("data/meta.properties"));
+  run("compare data/orders-0 copy/orders-0");
+}
+
+TEST_F(OperatorMistakes, DestinationMustBeOutsideTheDataDirectory) {
+  std::filesystem::create_directory_symlink("data/payments-0", "link");
+  for (const char* const to : {"data/payments-0", "data/disk2", "link/new"}) {
+    EXPECT_TRUE(mentions(refused(text("move data/orders-0 {}", to)), "must be outside"));
+    EXPECT_TRUE(mentions(run(text("checkpoint data {}", to), 2), "must be outside"));
+  }
+  run("move data/orders-0 data2");
+}
+
+TEST_F(OperatorMistakes, FileExportChecksRetention) {
+  const std::string command = "migrate data --to-files out --skip-undecided --topic-config ";
+  EXPECT_TRUE(mentions(refused(command + "retention.ms=1"), "would delete"));
+  EXPECT_TRUE(mentions(refused(command + "retention.bytes=1"), "would delete"));
+  EXPECT_TRUE(mentions(refused(command + "retention.ms=abc"), "invalid value"));
+}
+
+TEST_F(OperatorMistakes, InternalTopicsNeedForce) {
+  for (const char* const command : {"produce data/__consumer_offsets-0 <lines",
+                                    "delete-records data/__transaction_state-1 0"}) {
+    EXPECT_TRUE(mentions(refused(command), "internal topic"));
+    run(text("{} --force", command));
+  }
+}
+
+TEST_F(OperatorMistakes, ProduceChecksTheTopic) {
+  EXPECT_TRUE(mentions(refused("produce data/profiles-0 <lines"), "compacted"));
+  put("mixed", "a=1\nb\n");
+  EXPECT_TRUE(mentions(run("produce data/profiles-0 --key-separator = <mixed", 2), "line 2"));
+  run("produce data/profiles-0 --force <lines");
+  EXPECT_TRUE(mentions(run("produce data/orders-9 <lines"), "may ignore partition 9"));
+}
+
+TEST_F(OperatorMistakes, BrokenPartitionLinkIsAnError) {
+  std::filesystem::create_directory_symlink("unmounted", "data/gone-0");
+  EXPECT_TRUE(mentions(run("recover data", 2), "gone-0"));
+  EXPECT_TRUE(mentions(run("repair data", 2), "gone-0"));
+}
+
+TEST_F(OperatorMistakes, DeleteRecordsNamesTheOffsetOnce) {
+  EXPECT_FALSE(mentions(refused("delete-records data/orders-0 70000"), ", offset 70000"));
+}
+
 }  // namespace
 }  // namespace oncelog::tools
