@@ -7,6 +7,7 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
+#include <csignal>
 #include <utility>
 #include <vector>
 
@@ -87,6 +88,7 @@ Server::Server(EventLoop& loop, Broker& broker, Descriptor socket, const Limits&
       memory_(std::make_shared<RequestMemory>(loop, limits.memory_bytes_max)) {}
 
 Status Server::start() {
+  std::signal(SIGPIPE, SIG_IGN);  // sendfile has no MSG_NOSIGNAL
   loop_.after(kCheckMs, [this] { check_times(); });
   return loop_.watch(socket_.get(), EPOLLIN, [this](std::uint32_t) { accept_waiting(); });
 }
