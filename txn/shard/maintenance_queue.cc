@@ -15,7 +15,9 @@ Executor& UpkeepLane::executor() {
 
 Executor& UpkeepLane::flush_executor() {
   constexpr std::size_t kThreadsMax = 64;
-  if (!flush_executor_ && shard_.io().has_threads() && !has_lowered_priority()) {
+  // An embedder's own executor keeps these tasks: it may count them or wait for them.
+  const bool is_builtin = dynamic_cast<ThreadExecutor*>(&shard_.io().executor()) != nullptr;
+  if (!flush_executor_ && is_builtin && shard_.io().has_threads() && !has_lowered_priority()) {
     Result<std::unique_ptr<ThreadExecutor>> started = ThreadExecutor::create_growing(kThreadsMax);
     if (started.ok()) flush_executor_ = std::move(started).value();
   }
