@@ -8,6 +8,7 @@
 #include <mutex>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "oncelog/io.h"
 
@@ -64,7 +65,26 @@ class CountedExecutor final : public Executor {
   std::int64_t pending_ = 0;
 };
 
-/// `inner` with another clock and executor.
+/// Lets `poll(0)` finish a lone write or sync, so that it does not overlap the next operation.
+class BlockingQueue final : public IoQueue {
+ public:
+  explicit BlockingQueue(std::unique_ptr<IoQueue> inner) : inner_(std::move(inner)) {}
+  void submit(IoRequest request) override {
+    request.may_block = true;
+    inner_->submit(std::move(request));
+  }
+  std::size_t poll(std::vector<IoCompletion>& done, std::int64_t timeout_ns) override {
+    return inner_->poll(done, timeout_ns);
+  }
+  void wake() override { inner_->wake(); }
+  std::size_t in_flight() const override { return inner_->in_flight(); }
+  int native_handle() const noexcept override { return inner_->native_handle(); }
+
+ private:
+  std::unique_ptr<IoQueue> inner_;
+};
+
+/// `inner` with another clock, executor and queue.
 class ClockedIo final : public Io {
  public:
   ClockedIo(std::shared_ptr<Io> inner, std::shared_ptr<ScriptClock> clock)
@@ -72,7 +92,10 @@ class ClockedIo final : public Io {
   FileSystem& files() override { return inner_->files(); }
   CountedExecutor& executor() override { return executor_; }
   Clock& clock() override { return *clock_; }
-  Result<std::unique_ptr<IoQueue>> make_queue() override { return inner_->make_queue(); }
+  Result<std::unique_ptr<IoQueue>> make_queue() override {
+    ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, inner_->make_queue());
+    return std::unique_ptr<IoQueue>(std::make_unique<BlockingQueue>(std::move(queue)));
+  }
   std::string description() const override { return inner_->description(); }
   bool has_threads() const noexcept override { return inner_->has_threads(); }
 
