@@ -22,7 +22,8 @@ namespace oncelog {
 
 class StoreCore;
 
-/// The thread that processes I/O completions and runs callbacks. Blocking calls make progress by
+/// The thread that runs callbacks, one at a time. In a store with one shard it also processes I/O
+/// completions; otherwise each shard has a thread for that. Blocking calls make progress by
 /// themselves in either mode.
 enum class Driver : std::uint8_t {
   kOwnThread,  ///< a thread that the store starts
@@ -75,7 +76,7 @@ struct StoreOptions {
   bool background = true;
   /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
   /// `compact` run on every open log; 0 disables one. Kafka's defaults are 300000, 600000 and
-  /// 15000. Logs that are due for compaction are compacted one at a time, the dirtiest first.
+  /// 15000. Each shard compacts its logs one at a time, the dirtiest first.
   std::int64_t retention_interval_ms = 0;
   std::int64_t producer_expiry_interval_ms = 0;
   std::int64_t compaction_interval_ms = 0;
@@ -90,7 +91,7 @@ struct StoreOptions {
   /// Receives events. Like any callback, it must not make blocking calls of this library.
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
-  /// Maximum size of each data directory's journal, >= 64 KiB. It bounds the replay after a crash;
+  /// Maximum size of each shard's journal, >= 64 KiB. It bounds the replay after a crash;
   /// with a smaller journal, segments are synced more often.
   std::int64_t journal_bytes_max = 256 << 20;
   /// The journal is bypassed while fewer logs than this commit concurrently, >= 1.
@@ -103,6 +104,10 @@ struct StoreOptions {
   /// and checkpointed high watermarks, saves an invalid checkpoint file before replacing it, and
   /// leaves no new meta.properties or lock file in a directory that already has partitions.
   bool maintenance = false;
+  /// Shards for each data directory, 1..64. A shard handles the appends of its logs on one core,
+  /// with its own I/O queue, background threads and journal. Logs are assigned to shards in turn
+  /// when they are first opened. The number may differ each time the store is opened.
+  std::size_t shards_per_directory = 1;
 };
 
 struct LogSummary {
