@@ -1,4 +1,4 @@
-// The FUSE front end of the recorder, on libfuse's low-level interface.
+// The FUSE front end of the disks, on libfuse's low-level interface.
 // NOLINTNEXTLINE(readability-identifier-naming): libfuse asks for it.
 #define FUSE_USE_VERSION 312
 #include "tools/torture/disk/fuse_server.h"
@@ -20,6 +20,7 @@
 #include <fuse_lowlevel.h>
 
 #include "storage/io/os_error.h"
+#include "tools/torture/disk/sparse_disk.h"
 
 namespace oncelog::torture::disk {
 namespace {
@@ -31,8 +32,8 @@ constexpr fuse_ino_t kFirstStateInode = 3;
 constexpr unsigned kTransferBytesMax = 1 << 20;
 constexpr unsigned kThreads = 2;
 
-Recorder& recorder_of(fuse_req_t request) {
-  return *static_cast<Recorder*>(fuse_req_userdata(request));
+ServedDisks& disks_of(fuse_req_t request) {
+  return *static_cast<ServedDisks*>(fuse_req_userdata(request));
 }
 
 Which which_of(fuse_ino_t inode) {
@@ -60,7 +61,7 @@ bool fill(fuse_req_t request, fuse_ino_t inode, struct stat& into) {
   }
   if (inode < kLiveInode) return false;
   into.st_mode = S_IFREG | 0600;
-  into.st_size = static_cast<off_t>(recorder_of(request).size_bytes());
+  into.st_size = static_cast<off_t>(disks_of(request).size_bytes());
   into.st_blksize = SparseDisk::kPageBytes;
   return true;
 }
@@ -110,14 +111,14 @@ void do_read(fuse_req_t request, fuse_ino_t inode, std::size_t bytes, off_t offs
              fuse_file_info* /*file*/) {
   std::vector<std::byte> buffer(bytes);
   const std::size_t got =
-      recorder_of(request).read(which_of(inode), static_cast<std::uint64_t>(offset), buffer);
+      disks_of(request).read(which_of(inode), static_cast<std::uint64_t>(offset), buffer);
   const void* const from = buffer.data();
   fuse_reply_buf(request, static_cast<const char*>(from), got);
 }
 
 void do_write(fuse_req_t request, fuse_ino_t inode, const char* data, std::size_t bytes,
               off_t offset, fuse_file_info* /*file*/) {
-  const std::size_t done = recorder_of(request).write(
+  const std::size_t done = disks_of(request).write(
       which_of(inode), static_cast<std::uint64_t>(offset), std::as_bytes(std::span(data, bytes)));
   if (done < bytes) {
     fuse_reply_err(request, ENOSPC);
@@ -127,7 +128,7 @@ void do_write(fuse_req_t request, fuse_ino_t inode, const char* data, std::size_
 }
 
 void do_fsync(fuse_req_t request, fuse_ino_t inode, int /*data_only*/, fuse_file_info* /*file*/) {
-  recorder_of(request).flush(which_of(inode));
+  disks_of(request).flush(which_of(inode));
   fuse_reply_err(request, 0);
 }
 
@@ -169,12 +170,12 @@ Result<UniqueFd> mount_fuse(const std::string& directory) {
   return connection;
 }
 
-Result<std::future<void>> serve_fuse(UniqueFd connection, Recorder& recorder) {
+Result<std::future<void>> serve_fuse(UniqueFd connection, ServedDisks& disks) {
   std::array<char, 8> program{"oncelog"};
   std::array<char*, 1> words{program.data()};
   fuse_args arguments = FUSE_ARGS_INIT(static_cast<int>(words.size()), words.data());
   const fuse_lowlevel_ops ops = operations();
-  fuse_session* const session = fuse_session_new(&arguments, &ops, sizeof ops, &recorder);
+  fuse_session* const session = fuse_session_new(&arguments, &ops, sizeof ops, &disks);
   fuse_opt_free_args(&arguments);
   if (session == nullptr) return make_error(ErrorCode::kIo, "cannot create a FUSE session");
   // This name tells libfuse that the connection is made already.

@@ -1,4 +1,4 @@
-// The recorder's two disks as files of a FUSE file system: `live` and `state-<number>`.
+// Two disks as files of a FUSE file system: `live` and `state-<number>`.
 //
 // Optional when building: without libfuse3 there is fuse_server_missing.cc instead.
 #pragma once
@@ -9,7 +9,7 @@
 #include "oncelog/result.h"
 
 #include "storage/io/unique_fd.h"
-#include "tools/torture/disk/recorder.h"
+#include "tools/torture/disk/served_disks.h"
 
 namespace oncelog::torture::disk {
 
@@ -25,6 +25,6 @@ Result<UniqueFd> mount_fuse(const std::string& directory);
 
 /// Answers the kernel on threads of its own until the file system is unmounted; then the future is
 /// ready.
-Result<std::future<void>> serve_fuse(UniqueFd connection, Recorder& recorder);
+Result<std::future<void>> serve_fuse(UniqueFd connection, ServedDisks& disks);
 
 }  // namespace oncelog::torture::disk

@@ -18,7 +18,7 @@ Result<UniqueFd> mount_fuse(const std::string& /*directory*/) {
   return missing();
 }
 
-Result<std::future<void>> serve_fuse(UniqueFd /*connection*/, Recorder& /*recorder*/) {
+Result<std::future<void>> serve_fuse(UniqueFd /*connection*/, ServedDisks& /*disks*/) {
   return missing();
 }
 

@@ -18,11 +18,10 @@
 
 #include "tools/torture/disk/block_log.h"
 #include "tools/torture/disk/cut.h"
+#include "tools/torture/disk/served_disks.h"
 #include "tools/torture/disk/sparse_disk.h"
 
 namespace oncelog::torture::disk {
-
-enum class Which : std::uint8_t { kLive, kState };
 
 /// A block log without the data of its writes.
 struct LogOutline {
@@ -34,13 +33,8 @@ struct LogOutline {
   std::vector<Entry> entries;
 };
 
-class Recorder {
+class Recorder final : public ServedDisks {
  public:
-  Recorder() = default;
-  Recorder(const Recorder&) = delete;
-  Recorder& operator=(const Recorder&) = delete;
-  ~Recorder() = default;
-
   /// Both disks are empty and of this size, and write sectors of that size wholly or not at all;
   /// nothing is recorded yet.
   void start_anew(std::uint64_t size_bytes, std::size_t sector_bytes);
@@ -49,10 +43,10 @@ class Recorder {
   /// What is written to the live disk from now on is in no crash state.
   void stop();
 
-  std::uint64_t size_bytes() const;
-  std::size_t read(Which which, std::uint64_t offset, std::span<std::byte> into);
-  std::size_t write(Which which, std::uint64_t offset, std::span<const std::byte> from);
-  void flush(Which which);
+  std::uint64_t size_bytes() const override;
+  std::size_t read(Which which, std::uint64_t offset, std::span<std::byte> into) override;
+  std::size_t write(Which which, std::uint64_t offset, std::span<const std::byte> from) override;
+  void flush(Which which) override;
   /// A mark stands behind everything that was completed before, and before all that follows.
   void mark(Which which, std::span<const std::byte> bytes);
 
