@@ -21,8 +21,10 @@ namespace {
 struct SyncGate {
   std::atomic<bool> closed{false};
   std::atomic<int> waiting{0};
+  std::atomic<int> calls{0};
 
   int call(long number, int descriptor) {
+    ++calls;
     ++waiting;
     oncelog::test::eventually([this] { return !closed; });
     --waiting;
@@ -125,6 +127,21 @@ TEST_F(IoPaths, SyncsOverlapUpToTheConfiguredConcurrency) {
     fdatasync_gate.closed = false;
     EXPECT_TRUE(poll_until([&] { return acknowledged_ == 64; }));
   }
+}
+
+TEST_F(IoPaths, AppendsTo64LogsTakeOneSequentialFlushOnPosix) {
+  const ManyLogs logs = open({.backend = IoBackend::kPosix}, Driver::kOwnThread, new_logs(64));
+  const int calls_before = fdatasync_gate.calls;
+  fdatasync_gate.closed = true;
+
+  for (const std::shared_ptr<Log>& log : logs)
+    start_append(*log);
+
+  EXPECT_TRUE(poll_until([] { return fdatasync_gate.waiting == 64; }));
+  EXPECT_EQ(acknowledged_, 0);
+  fdatasync_gate.closed = false;
+  EXPECT_TRUE(poll_until([&] { return acknowledged_ == 64; }));
+  EXPECT_EQ(fdatasync_gate.calls - calls_before, 64);  // none followed the concurrent ones
 }
 
 TEST_F(IoPaths, AStalledSyncNeitherDelaysAnotherDiskNorMakesPollSpin) {
