@@ -93,6 +93,7 @@ bench::Report report_of(const AppendArguments& arguments, const Concurrency& con
                        work.codec == Codec::kNone ? "" : ", " + arguments.codec,
                        work.transactional ? ", in transactions" : "")},
       {"logs", text("{}, {}", work.partitions, arguments.durability)},
+      {"shards", text("{}", work.shards)},
       {"time", times_text(arguments.load.times)},
       {"I/O", run.io}};
   report.measured.push_back({"appends", std::move(run.result)});
@@ -111,6 +112,7 @@ Json json_of(const AppendArguments& arguments, const Concurrency& concurrency,
        {"callers", concurrency.callers},
        {"in_flight", concurrency.in_flight},
        {"partitions", work.partitions},
+       {"shards", work.shards},
        {"record_bytes", work.record_bytes},
        {"records", work.records},
        {"codec", arguments.codec},
@@ -156,6 +158,7 @@ void add_bench_append(Command& bench) {
       .number("--in-flight", arguments->in_flight,
               "concurrent asynchronous appends, submitted by one thread", 1, kInFlightMax)
       .number("--partitions", work.partitions, "partitions, used round-robin", 1, 100'000)
+      .number("--shards", work.shards, "shards that the partitions are spread over", 1, 64)
       .number("--record-bytes", work.record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", work.records, "records per batch", 1, 100'000)
       .choice("--codec", arguments->codec, {"none", "gzip", "snappy", "lz4", "zstd"},

@@ -38,18 +38,30 @@ Buffer build(RecordBatchOptions options, const std::vector<std::string>& values)
 
 }  // namespace
 
+Result<std::vector<std::shared_ptr<Log>>> create_partitions(Store& store, const std::string& topic,
+                                                            std::int64_t count,
+                                                            const LogOptions& options) {
+  std::vector<NewLog> wanted;
+  wanted.reserve(static_cast<std::size_t>(count));
+  for (std::int32_t partition = 0; partition < count; ++partition)
+    wanted.push_back({{topic, partition}, options});
+  std::vector<std::shared_ptr<Log>> logs;
+  for (const OpenOutcome& outcome : store.create_logs(wanted)) {
+    ONCELOG_TRY(outcome.log.status());
+    logs.push_back(*outcome.log);
+  }
+  return logs;
+}
+
 Result<ScratchStore> ScratchStore::open(const std::string& parent, const AppendWork& work) {
   ONCELOG_TRY_ASSIGN(TemporaryDirectory directory,
                      TemporaryDirectory::make_in(parent, "oncelog-bench"));
   ScratchStore scratch(std::move(directory));
-  ONCELOG_TRY_ASSIGN(scratch.store_, Store::open({.data_dirs = {scratch.directory_.path()}}));
-  for (std::int32_t partition = 0; partition < work.partitions; ++partition) {
-    LogOptions options;
-    options.durability = work.durability;
-    ONCELOG_TRY_ASSIGN(std::shared_ptr<Log> log,
-                       scratch.store_->open_log({"bench", partition}, options));
-    scratch.logs_.push_back(std::move(log));
-  }
+  StoreOptions options{.data_dirs = {scratch.directory_.path()}};
+  options.shards_per_directory = static_cast<std::size_t>(work.shards);
+  ONCELOG_TRY_ASSIGN(scratch.store_, Store::open(options));
+  ONCELOG_TRY_ASSIGN(scratch.logs_, create_partitions(*scratch.store_, "bench", work.partitions,
+                                                      {.durability = work.durability}));
   return scratch;
 }
 

@@ -23,9 +23,15 @@ struct AppendWork {
   bool transactional = false;  ///< from idempotent producers, in transactions
   /// A log gets a commit marker after so many batches of a producer; 0: whoever appends does that.
   std::int64_t batches_per_marker = 100;
+  std::int64_t shards = 1;  ///< `StoreOptions::shards_per_directory`
 
   std::int64_t batch_bytes() const { return records * record_bytes; }
 };
+
+/// Creates partitions 0..count-1 with shared flushes.
+Result<std::vector<std::shared_ptr<Log>>> create_partitions(Store& store, const std::string& topic,
+                                                            std::int64_t count,
+                                                            const LogOptions& options);
 
 /// A store with fresh logs in a scratch directory, which goes with it.
 class ScratchStore {
