@@ -19,6 +19,8 @@ add_library(oncelog_bench_commands OBJECT
   load_arguments.cc
   recover_command.cc
   report.cc
+  slow_disk.cc
+  slow_disk_command.cc
   spinners.cc
   target.cc
   targets_append.cc
@@ -29,10 +31,13 @@ add_library(oncelog_bench_commands OBJECT
   targets_open.cc
   targets_upkeep.cc
   txn_command.cc)
-target_include_directories(oncelog_bench_commands PRIVATE ${PROJECT_SOURCE_DIR})
+
+
+target_include_directories(oncelog_bench_commands
+  PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(oncelog_bench_commands
-  PRIVATE oncelog oncelog_broker oncelog_sim oncelog_torture oncelog_build_flags fmt::fmt
-    CLI11::CLI11)
+  PRIVATE oncelog oncelog_broker oncelog_sim oncelog_torture_disk oncelog_build_flags
+    fmt::fmt CLI11::CLI11)
 if(ONCELOG_PRECOMPILE)
   target_precompile_headers(oncelog_bench_commands PRIVATE ${ONCELOG_COMMON_HEADERS} <chrono> <filesystem>)
 endif()

@@ -11,6 +11,7 @@ void add_bench_txn(Command& bench);
 void add_bench_coordinator(Command& bench);
 void add_bench_recover(Command& bench);
 void add_bench_disk(Command& bench);
+void add_bench_slow_disk(Command& bench);
 void add_bench_compare(Command& bench);
 void add_bench_targets(Command& bench);
 void add_bench_broker(Command& bench);

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "tools/bench/default_directory.h"
 #include "tools/bench/load.h"
 #include "tools/bench/report.h"
 #include "tools/common/cli.h"
@@ -13,7 +14,7 @@ namespace oncelog::tools::bench {
 
 struct LoadArguments {
   LoadTimes times{.warm_up_ms = 1000, .run_ms = 5000};
-  std::string directory = ".";
+  std::string directory = default_directory();
   bool json = false;
   ReportFiles files;
 };

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/default_directory.h"
 #include "tools/bench/left_logs.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
@@ -16,7 +17,7 @@ namespace oncelog::tools {
 namespace {
 
 struct RecoverArguments {
-  std::string directory = ".";
+  std::string directory = bench::default_directory();
   std::string existing;
   std::int64_t logs = 1;
   std::int64_t saved_mib = 1024;

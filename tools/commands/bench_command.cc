@@ -13,6 +13,7 @@ void add_bench(Cli& cli) {
   add_bench_coordinator(bench);
   add_bench_recover(bench);
   add_bench_disk(bench);
+  add_bench_slow_disk(bench);
   add_bench_compare(bench);
   add_bench_targets(bench);
   add_bench_broker(bench);
