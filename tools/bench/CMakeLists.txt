@@ -14,6 +14,7 @@ add_library(oncelog_bench_commands OBJECT
   fetch_command.cc
   fetch_load.cc
   histogram.cc
+  journal_load.cc
   left_logs.cc
   load.cc
   load_arguments.cc
@@ -29,6 +30,8 @@ add_library(oncelog_bench_commands OBJECT
   targets_index.cc
   targets_journal.cc
   targets_open.cc
+  targets_shards.cc
+  targets_slow_disk.cc
   targets_upkeep.cc
   txn_command.cc)
 

@@ -30,7 +30,7 @@ struct TargetOptions {
 /// One target's outcome. `value` is what the limit bounds: usually ours / baseline.
 struct Outcome {
   double ours = 0;      ///< median, in `unit`
-  double baseline = 0;  ///< median, in `unit`; 0 when the limit is absolute
+  double baseline = 0;  ///< median, in `unit`; 0 when there is none
   double value = 0;
   std::string unit;   ///< "us", "MB/s", "appends/s", "bytes", ...
   std::string notes;  ///< what else a reader should know; may be empty
@@ -44,6 +44,8 @@ struct Target {
   Bound bound = Bound::kAtMost;
   double limit = 0;
   std::function<Result<Outcome>(const TargetOptions&)> measure;
+  /// Fails if this machine cannot run the target. Null if every machine can.
+  Status (*check_support)() = nullptr;
 
   bool holds(const Outcome& outcome) const {
     return bound == Bound::kAtMost ? outcome.value <= limit : outcome.value >= limit;
@@ -65,5 +67,7 @@ std::vector<Target> fetch_targets();
 std::vector<Target> open_targets();
 std::vector<Target> index_targets();
 std::vector<Target> upkeep_targets();
+std::vector<Target> slow_disk_targets();
+std::vector<Target> shard_targets();
 
 }  // namespace oncelog::tools::bench

@@ -13,6 +13,7 @@
 
 #include "tools/bench/append_loop.h"
 #include "tools/bench/baseline.h"
+#include "tools/bench/peer_engines.h"
 #include "tools/bench/spinners.h"
 #include "tools/bench/target.h"
 
@@ -102,18 +103,17 @@ Result<double> loop_rate(const TargetOptions& options, const OneLog& one, int re
   return per_second;
 }
 
+Status check_rocksdb() {
+  return check_peer(kRocksDb);
+}
+
 Result<double> rocksdb_rate(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(const Json engines, run_program("oncelog-peers", {"engines"}));
-  if (!engines["rocksdb"].as_bool()) {
-    return make_error(
-        ErrorCode::kUnsupported,
-        "oncelog-peers was built without RocksDB; install librocksdb-dev and rebuild");
-  }
+  ONCELOG_TRY(check_rocksdb());
   const std::string directory = options.directory + "/rocksdb";
   std::filesystem::create_directory(directory);
   const Result<Json> answer = run_program(
-      "oncelog-peers", {"rocksdb", "--dir", directory, "--threads", std::to_string(kInFlight),
-                        "--record-bytes", std::to_string(kValueBytes), "--ms", options.run_ms()});
+      kPeersProgram, {kRocksDb.mode, "--dir", directory, "--threads", std::to_string(kInFlight),
+                      "--record-bytes", std::to_string(kValueBytes), "--ms", options.run_ms()});
   std::filesystem::remove_all(directory);
   if (!answer.ok()) return answer.error();
   return number_in(*answer, "per_second");
@@ -207,13 +207,13 @@ std::vector<Target> append_targets() {
            Bound::kAtMost, 1.4, measure_p1},
           {"P2", "append-throughput",
            "durable 1 KiB appends, 64 in flight, vs. O_DIRECT writes of 64 KiB", Bound::kAtLeast,
-           0.6, measure_p2},
+           0.7, measure_p2},
           {"P3", "append-vs-rocksdb",
            "durable 1 KiB appends, 64 in flight, vs. synced RocksDB writes by 64 threads",
-           Bound::kAtLeast, 8, measure_p3},
+           Bound::kAtLeast, 8, measure_p3, check_rocksdb},
           {"P3b", "blocking-append-vs-rocksdb",
            "durable 1 KiB appends by 64 blocking callers, vs. synced RocksDB writes",
-           Bound::kAtLeast, 3.5, measure_p3_blocking},
+           Bound::kAtLeast, 3.5, measure_p3_blocking, check_rocksdb},
           {"P5", "buffered-append-throughput",
            "unsynced appends of 10 x 1 KiB, vs. buffered writes of the same bytes", Bound::kAtLeast,
            0.7, measure_p5},

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/default_directory.h"
 #include "tools/bench/target.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
@@ -19,7 +20,7 @@ using bench::Target;
 
 struct TargetsArguments {
   std::string only;
-  std::string directory = ".";
+  std::string directory = bench::default_directory();
   std::int64_t rounds = 5;
   bool json = false;
   bool list = false;
@@ -29,7 +30,8 @@ struct TargetsArguments {
 std::vector<Target> all_targets() {
   std::vector<Target> all;
   for (auto* area : {bench::append_targets, bench::journal_targets, bench::fetch_targets,
-                     bench::open_targets, bench::index_targets, bench::upkeep_targets}) {
+                     bench::open_targets, bench::index_targets, bench::upkeep_targets,
+                     bench::slow_disk_targets, bench::shard_targets}) {
     for (Target& target : area())
       all.push_back(std::move(target));
   }
@@ -118,7 +120,15 @@ int run(const TargetsArguments& arguments) {
   }
   int code = kExitFine;
   Json::Array rows;
+  Json::Array skipped;
   for (const Target& target : *targets) {
+    const bool optional = arguments.only.empty() && target.check_support != nullptr;
+    if (const Status support = optional ? target.check_support() : Status{}; !support.ok()) {
+      const std::string& reason = support.error().message;
+      if (!arguments.json) print_line("{:<26} skipped: {}", target.name, reason);
+      skipped.push_back(Json::object({{"name", target.name}, {"reason", reason}}));
+      continue;
+    }
     const auto outcome = measure_target(target, scratch->path(), arguments);
     if (!outcome.ok()) {
       code = std::max(code, fail(outcome.error()));
@@ -131,6 +141,7 @@ int run(const TargetsArguments& arguments) {
   if (arguments.json) {
     print_line("{}", to_text(Json::object({{"holds", code == kExitFine},
                                            {"smoke", arguments.smoke},
+                                           {"skipped", std::move(skipped)},
                                            {"targets", std::move(rows)}})));
   }
   return code;
@@ -144,8 +155,9 @@ void add_bench_targets(Command& bench) {
       .add("targets",
            "Check the performance targets.\n"
            "Prints oncelog's figure, the baseline's, their ratio and the limit. Runs are\n"
-           "interleaved, so the ratio is more stable than either figure. Requires\n"
-           "oncelog-baseline, which ./test builds. Exits with 1 if a target is missed.",
+           "interleaved, so the ratio is more stable than either figure. Exits with 1 if a\n"
+           "target is missed. A target that needs an absent RocksDB or slow disk is skipped,\n"
+           "unless --only names it.",
            "oncelog bench targets --only append-latency,fetch-latency --dir /var/tmp")
       .text("--only", arguments->only, "comma-separated target names or ids (default: all)")
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")

@@ -4,12 +4,14 @@
 #include <random>
 #include <span>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include <malloc.h>
 
 #include "index/producer_state.h"
+#include "storage/io/huge_pages.h"
 #include "tools/bench/left_logs.h"
 #include "tools/bench/producer_batches.h"
 #include "tools/bench/target.h"
@@ -21,7 +23,6 @@ namespace {
 using SteadyClock = std::chrono::steady_clock;
 
 constexpr int kChecks = 200'000;
-constexpr double kCheckNsMax = 200;
 constexpr double kBytesMaxWithOne = 120;
 constexpr double kBytesMaxWithFive = 240;
 
@@ -52,7 +53,32 @@ double median_ns(Work work) {
   return median(std::move(times));
 }
 
-Result<Outcome> measure_p11(const TargetOptions& options) {
+/// Cache lines linked in one random cycle, in huge pages like the producer table. Each read depends
+/// on the previous one, so the CPU cannot overlap them.
+class RandomReads {
+ public:
+  explicit RandomReads(std::size_t bytes) : lines_(bytes / sizeof(Line)) {
+    std::mt19937_64 random(1);
+    for (std::size_t i = 1; i < lines_.size(); ++i)
+      lines_[i].next = std::exchange(lines_[random() % i].next, i);
+  }
+
+  double mean_ns() const {
+    const auto begin = SteadyClock::now();
+    std::size_t reads = 1;
+    for (std::size_t at = lines_.front().next; at != 0; at = lines_[at].next)
+      ++reads;
+    return nanoseconds(SteadyClock::now() - begin) / static_cast<double>(reads);
+  }
+
+ private:
+  struct alignas(64) Line {
+    std::size_t next = 0;
+  };
+  std::vector<Line, HugePageAllocator<Line>> lines_;
+};
+
+Result<Outcome> measure_producer_memory(const TargetOptions& options) {
   const std::int64_t producers = options.size(1'000'000, 1000);
   ::malloc_trim(0);  // what earlier measurements left would hide a part of what is taken now
   const auto before = static_cast<double>(resident_bytes());
@@ -64,7 +90,17 @@ Result<Outcome> measure_p11(const TargetOptions& options) {
     ONCELOG_TRY(append_one_each(state, producers, sequence));
   const double with_five =
       (static_cast<double>(resident_bytes()) - before) / static_cast<double>(producers);
+  return Outcome{.ours = with_five,
+                 .value = std::max(with_one / kBytesMaxWithOne, with_five / kBytesMaxWithFive),
+                 .unit = "bytes",
+                 .notes = text("highest ratio to a limit; {:.0f} bytes with one batch", with_one)};
+}
 
+Result<Outcome> measure_p11(const TargetOptions& options) {
+  const std::int64_t producers = options.size(1'000'000, 1000);
+  ProducerState state;
+  for (Sequence sequence = 0; sequence < 5; ++sequence)
+    ONCELOG_TRY(append_one_each(state, producers, sequence));
   std::mt19937_64 random(1);
   std::vector<ProducerInput> inputs;
   inputs.reserve(kChecks);
@@ -73,34 +109,28 @@ Result<Outcome> measure_p11(const TargetOptions& options) {
         producer_batch(static_cast<ProducerId>(random() % static_cast<std::uint64_t>(producers)), 5,
                        state.map_end()));
   }
-  std::vector<double> rounds;
-  std::size_t refused = 0;
-  for (int round = 0; round < options.rounds; ++round) {
-    const double check = median_ns([&](std::size_t i) {
-      if (!state.check(std::span(&inputs[i], 1), {}).ok()) ++refused;
+  const auto check = [&]() -> Result<double> {
+    std::size_t rejected = 0;
+    const double with_clock = median_ns([&](std::size_t i) {
+      if (!state.check(std::span(&inputs[i], 1), {}).ok()) ++rejected;
     });
-    rounds.push_back(check - median_ns([](std::size_t) {}));
-  }
-  if (refused > 0)
-    return make_error(ErrorCode::kInvalidArgument, text("{} valid batches were rejected", refused));
-  Outcome outcome;
-  outcome.unit = "ns";
-  outcome.ours = median(std::move(rounds));
-  outcome.value = std::max(
-      {outcome.ours / kCheckNsMax, with_one / kBytesMaxWithOne, with_five / kBytesMaxWithFive});
-  outcome.notes = text(
-      "highest ratio to a limit; bytes per producer: {:.0f} with one batch, "
-      "{:.0f} with five",
-      with_one, with_five);
-  return outcome;
+    if (rejected == 0) return with_clock - median_ns([](std::size_t) {});
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("{} valid batches were rejected", rejected));
+  };
+  const RandomReads memory(
+      static_cast<std::size_t>(static_cast<double>(producers) * kBytesMaxWithFive));
+  return measure_pairs(options.rounds, "ns", check, [&] { return memory.mean_ns(); });
 }
 
 }  // namespace
 
 std::vector<Target> index_targets() {
   return {{"P11", "producer-state",
-           "1,000,000 producers: 200 ns per check; 120 bytes each, 240 with five batches",
-           Target::Bound::kAtMost, 1, measure_p11}};
+           "sequence check of one of 1,000,000 producers, vs. one random memory read",
+           Target::Bound::kAtMost, 2, measure_p11},
+          {"P11b", "producer-memory", "1,000,000 producers: 120 bytes each, 240 with five batches",
+           Target::Bound::kAtMost, 1, measure_producer_memory}};
 }
 
 }  // namespace oncelog::tools::bench
