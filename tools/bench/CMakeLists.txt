@@ -8,6 +8,7 @@ add_library(oncelog_bench_commands OBJECT
   baseline.cc
   broker_command.cc
   compare_command.cc
+  compare_reads.cc
   coordinator_command.cc
   disk_command.cc
   disk_facts.cc
@@ -15,6 +16,7 @@ add_library(oncelog_bench_commands OBJECT
   fetch_load.cc
   histogram.cc
   journal_load.cc
+  kafka_peer.cc
   left_logs.cc
   load.cc
   load_arguments.cc
@@ -35,6 +37,11 @@ add_library(oncelog_bench_commands OBJECT
   targets_upkeep.cc
   txn_command.cc)
 
+# The program carries the Kafka peer's source, so building and installing it need no Java.
+set(kafka_peer ${PROJECT_SOURCE_DIR}/bench/kafka/LogPeer.java)
+file(READ ${kafka_peer} KAFKA_PEER_SOURCE)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${kafka_peer})
+configure_file(kafka_peer_source.h.in generated/tools/bench/kafka_peer_source.h @ONLY)
 
 target_include_directories(oncelog_bench_commands
   PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated)

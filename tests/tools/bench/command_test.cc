@@ -75,8 +75,9 @@ class BenchCommands : public ::testing::Test {
 };
 
 TEST_F(BenchCommands, AppendMeasuresBlockingCallers) {
-  const Json summary = measure_load("append --callers 2 --partitions 3 --records 2");
+  const Json summary = measure_load("append --callers 2 --partitions 3 --records 2 --shards 2");
 
+  EXPECT_EQ(summary["shards"].as_integer(), 2);
   EXPECT_EQ(summary["command"].as_string(), "append");
   EXPECT_EQ(summary["callers"].as_integer(), 2);
   EXPECT_GT(number_at(summary["appends_per_second"]), 0);
@@ -210,10 +211,22 @@ TEST_F(BenchCommands, CompareNamesWhatItRanAndWhatIsMissing) {
   ASSERT_GE(engines.size(), 2U);
   EXPECT_EQ(engines[0]["name"].as_string(), "raw log");
   EXPECT_EQ(engines[1]["name"].as_string(), "oncelog");
-  EXPECT_EQ(engines.size() + summary["missing"].items().size(), 4U);
+  EXPECT_EQ(engines.size() + summary["missing"].items().size(), 5U);
   for (const Json& engine : engines)
     EXPECT_GT(number_at(engine["per_second"]), 0) << engine["name"].as_string();
   EXPECT_TRUE(left_nothing());
+}
+
+TEST_F(BenchCommands, CompareReadsWithoutKafka) {
+  for (const char* workload : {"fetch", "recovery"}) {
+    const Json summary =
+        measure(text("compare --workload {} --log-mib 2 --rounds 1 --ms 10", workload));
+
+    ASSERT_EQ(summary["engines"].items().size(), 1U);
+    EXPECT_GT(number_at(summary["engines"].items()[0]["mb_per_second"]), 0);
+    EXPECT_TRUE(summary["missing"].items().at(0).as_string().starts_with("Kafka"));
+    EXPECT_TRUE(left_nothing());
+  }
 }
 
 TEST_F(BenchCommands, DiskSaysWhatAWriteCostsAndWhetherFlushesLookReal) {
@@ -230,13 +243,29 @@ TEST_F(BenchCommands, DiskSaysWhatAWriteCostsAndWhetherFlushesLookReal) {
 }
 
 TEST_F(BenchCommands, RefuseWrongUsageWithOneLine) {
-  for (const std::string arguments :
-       {"", "fly", "append --callers 1 --in-flight 1",
-        "append --in-flight 1000 --record-bytes 1000000", "append --seconds 0",
-        "append --codec rar", "append --dir /nowhere", "txn --dir /nowhere", "fetch --dir /nowhere",
-        "fetch --log /tmp", "fetch --verify-crc --no-verify-crc", "compare --dir /nowhere",
-        "recover --dir /nowhere", "targets --dir /nowhere", "targets --only P1,P99", "disk",
-        "disk /nowhere", "append --seconds 0.05 --warm-up 0 --html /nowhere/x.html"}) {
+  for (const std::string arguments : {"",
+                                      "fly",
+                                      "append --callers 1 --in-flight 1",
+                                      "append --in-flight 1000 --record-bytes 1000000",
+                                      "append --seconds 0",
+                                      "append --codec rar",
+                                      "append --dir /nowhere",
+                                      "txn --dir /nowhere",
+                                      "fetch --dir /nowhere",
+                                      "fetch --log /tmp",
+                                      "fetch --verify-crc --no-verify-crc",
+                                      "compare --dir /nowhere",
+                                      "recover --dir /nowhere",
+                                      "targets --dir /nowhere",
+                                      "targets --only P1,P99",
+                                      "disk",
+                                      "disk /nowhere",
+                                      "append --shards 0",
+                                      "slow-disk",
+                                      "slow-disk --size-mib 1000000000 -- true",
+                                      "compare --workload fetch --threads 2",
+                                      "compare --kafka-classpath /nowhere",
+                                      "append --seconds 0.05 --warm-up 0 --html /nowhere/x.html"}) {
     const ProgramRun run = run_program("bench " + arguments);
 
     EXPECT_EQ(run.exit_code, 2) << arguments;

@@ -1,0 +1,209 @@
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.FileRecords;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.server.storage.log.FetchIsolation;
+import org.apache.kafka.server.util.KafkaScheduler;
+import org.apache.kafka.storage.internals.log.LogConfig;
+import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
+import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
+
+/**
+ * Runs the workloads of {@code oncelog bench compare} on Kafka's log. The program embeds this file.
+ *
+ * <p>Prints Kafka's version, and then one JSON object for each input line of the form
+ * {@code WORKLOAD THREADS RECORDS RECORD_BYTES MILLISECONDS LOG_BYTES DIRECTORY}.
+ */
+public final class LogPeer {
+  private static final int FETCH_BYTES = 1 << 20;
+  private static final BrokerTopicStats STATS = new BrokerTopicStats();
+  // Has room for a batch that is larger than the fetch size.
+  private static final ByteBuffer PAGE = ByteBuffer.allocateDirect(2 * FETCH_BYTES);
+
+  private final KafkaScheduler scheduler = new KafkaScheduler(1);
+  private final String workload;
+  private final int threads;
+  private final byte[] batch;
+  private final long runNanos;
+  private final long logBytes;
+  private final Path directory;
+
+  private LogPeer(String request) {
+    String[] words = request.split(" ", 7);
+    workload = words[0];
+    threads = Integer.parseInt(words[1]);
+    batch = encodeBatch(Integer.parseInt(words[2]), Integer.parseInt(words[3]));
+    runNanos = Long.parseLong(words[4]) * 1_000_000;
+    logBytes = Long.parseLong(words[5]);
+    directory = Path.of(words[6], "bench-0");
+  }
+
+  public static void main(String[] arguments) throws Exception {
+    PrintStream responses = System.out;
+    System.setOut(System.err);
+    var build = new Properties();
+    try (var file = Time.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+      build.load(file);
+    }
+    responses.printf("{\"version\": \"%s\"}%n", build.getProperty("version"));
+    var requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line = requests.readLine(); line != null; line = requests.readLine()) {
+      responses.println(new LogPeer(line).run());
+    }
+  }
+
+  private static byte[] encodeBatch(int count, int valueBytes) {
+    byte[] value = new byte[valueBytes];
+    Arrays.fill(value, (byte) 'x');
+    SimpleRecord[] records = new SimpleRecord[count];
+    Arrays.fill(records, new SimpleRecord(System.currentTimeMillis(), value));
+    ByteBuffer encoded = MemoryRecords.withRecords(Compression.NONE, records).buffer();
+    byte[] bytes = new byte[encoded.remaining()];
+    encoded.get(bytes);
+    return bytes;
+  }
+
+  private String run() throws Exception {
+    scheduler.startup();
+    try {
+      return switch (workload) {
+        case "append" -> append(Map.of("flush.messages", "1"));
+        case "buffered-append" -> append(Map.of());
+        case "fetch" -> fetch();
+        case "recovery" -> recover();
+        default -> throw new IllegalArgumentException("unknown workload " + workload);
+      };
+    } finally {
+      scheduler.shutdown();
+    }
+  }
+
+  /** Opens the log as a broker does after an unclean shutdown, with recovery point 0. */
+  private UnifiedLog open(Map<String, String> config) throws IOException {
+    return UnifiedLog.create(directory.toFile(), new LogConfig(config), 0, 0, scheduler, STATS,
+        Time.SYSTEM, Integer.MAX_VALUE, new ProducerStateManagerConfig(Integer.MAX_VALUE, false),
+        Integer.MAX_VALUE, new LogDirFailureChannel(1), false, Optional.empty());
+  }
+
+  private MemoryRecords nextBatch() {
+    return MemoryRecords.readableRecords(ByteBuffer.wrap(batch.clone()));
+  }
+
+  private String append(Map<String, String> config) throws Exception {
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
+    try (UnifiedLog log = open(config)) {
+      log.appendAsLeader(nextBatch(), 0); // creates the indexes and the leader epoch file
+      long begin = System.nanoTime();
+      Callable<LongStream> caller = () -> appendUntil(log, begin + runNanos);
+      List<Future<LongStream>> callers = pool.invokeAll(Collections.nCopies(threads, caller));
+      long elapsed = System.nanoTime() - begin;
+      LongStream.Builder all = LongStream.builder();
+      for (Future<LongStream> finished : callers) {
+        finished.get().forEach(all);
+      }
+      if (workload.equals("append") && log.recoveryPoint() != log.logEndOffset()) {
+        throw new IllegalStateException("flushed only up to offset " + log.recoveryPoint());
+      }
+      long[] nanos = all.build().sorted().toArray();
+      return String.format(Locale.ROOT, "{\"per_second\": %f, \"p50_us\": %f, \"p99_us\": %f}",
+          nanos.length * 1e9 / elapsed, nanos[nanos.length / 2] / 1e3,
+          nanos[(int) (nanos.length * 0.99)] / 1e3);
+    } finally {
+      pool.shutdown();
+    }
+  }
+
+  private LongStream appendUntil(UnifiedLog log, long deadline) throws IOException {
+    LongStream.Builder latencies = LongStream.builder();
+    long after;
+    do {
+      MemoryRecords records = nextBatch();
+      long before = System.nanoTime();
+      log.appendAsLeader(records, 0);
+      after = System.nanoTime();
+      latencies.add(after - before);
+    } while (after - deadline < 0);
+    return latencies.build();
+  }
+
+  private void fill(UnifiedLog log) throws IOException {
+    for (long bytes = 0; bytes < logBytes; bytes += batch.length) {
+      log.appendAsLeader(nextBatch(), 0);
+    }
+    log.flush(false);
+    log.updateHighWatermark(log.logEndOffset());
+  }
+
+  private String fetch() throws IOException {
+    try (UnifiedLog log = open(Map.of())) {
+      fill(log);
+      long offset = 0;
+      long bytes = 0;
+      long begin = System.nanoTime();
+      do {
+        var slice = (FileRecords) log.read(offset, FETCH_BYTES, FetchIsolation.HIGH_WATERMARK, true)
+            .records;
+        slice.readInto(PAGE.clear().limit(slice.sizeInBytes()), 0);
+        for (RecordBatch fetched : MemoryRecords.readableRecords(PAGE).batches()) {
+          fetched.ensureValid();
+          bytes += fetched.sizeInBytes();
+          offset = fetched.nextOffset();
+        }
+        offset %= log.logEndOffset();
+      } while (System.nanoTime() - begin < runNanos);
+      return throughput(bytes, begin);
+    }
+  }
+
+  private String recover() throws IOException {
+    long end;
+    try (UnifiedLog log = open(Map.of())) {
+      fill(log);
+      end = log.logEndOffset();
+    }
+    // A killed broker leaves its index files, but not the snapshot that closing writes.
+    try (DirectoryStream<Path> snapshots = Files.newDirectoryStream(directory, "*.snapshot")) {
+      for (Path snapshot : snapshots) {
+        Files.delete(snapshot);
+      }
+    }
+    long begin = System.nanoTime();
+    try (UnifiedLog log = open(Map.of())) {
+      if (log.logEndOffset() != end) {
+        throw new IllegalStateException("recovered " + log.logEndOffset() + " records of " + end);
+      }
+      return throughput(logBytes, begin);
+    }
+  }
+
+  /** The rate since {@code begin}, in MB per second. */
+  private static String throughput(long bytes, long begin) {
+    return String.format(Locale.ROOT, "{\"per_second\": %f}",
+        bytes * 1e3 / (System.nanoTime() - begin));
+  }
+}

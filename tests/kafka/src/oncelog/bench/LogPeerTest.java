@@ -1,0 +1,34 @@
+package oncelog.bench;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import oncelog.support.Sandbox;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs Kafka's log as a peer of {@code oncelog bench compare}, at a tiny size. */
+class LogPeerTest {
+  @RegisterExtension final Sandbox box = new Sandbox();
+
+  @ParameterizedTest
+  @ValueSource(strings = {"buffered-append", "fetch", "recovery"})
+  void kafkaIsMeasured(String workload) throws Exception {
+    Path directory = Files.createDirectories(box.path("with space"));
+
+    JsonNode summary = box.oncelog("bench", "compare", "--workload", workload, "--dir", directory,
+        "--kafka-classpath", System.getProperty("java.class.path"), "--log-mib", 3, "--ms", 50,
+        "--records", 2, "--rounds", 2, "--warm-up", 0, "--json").ok().json();
+
+    JsonNode kafka = summary.get("engines").get(1);
+    assertEquals("Kafka", kafka.get("name").asText());
+    String rate = workload.endsWith("append") ? "per_second" : "mb_per_second";
+    assertTrue(kafka.get(rate).asDouble() > 0, summary::toString);
+    assertEquals(0, summary.get("missing").size());
+    assertEquals(0, directory.toFile().list().length);
+  }
+}
