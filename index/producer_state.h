@@ -96,6 +96,8 @@ class ProducerState {
                                  const CheckContext& context) const;
   /// Clears a producer's verification state, as any transactional batch that passed `check` does.
   void consume_guards(std::span<const ProducerInput> batches);
+  /// Keeps the unused guards of a log that is reloaded, so that its producers do not notice.
+  void inherit_guards(const ProducerState& before) { verifications_ = before.verifications_; }
   /// Applies an update; returns the aborted-index entries to write, in order (aborted ones only,
   /// with last_stable_offset computed).
   struct Applied {

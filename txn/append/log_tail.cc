@@ -41,6 +41,7 @@ void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producer
   writer_ = std::move(writer);
   if (reloading) {
     keep_cached_batches(producers_, producers);
+    producers.inherit_guards(producers_);
     producers.txns().inherit_finished(producers_.txns(), ends().accepted_end());
   }
   producers_ = std::move(producers);
