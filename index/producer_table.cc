@@ -185,7 +185,6 @@ KnownProducer& ProducerTable::insert(ProducerId id) {
   if ((piece.count + 1) * 5 > piece.places.size() * 4) resize(piece, piece.count + 1);
   KnownProducer& made = piece.places[place_of(piece, id, hash)];
   made.id = id;
-  largest_id_ = std::max(largest_id_, id);
   ++piece.count;
   ++size_;
   return made;

@@ -64,8 +64,6 @@ class ProducerTable {
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
-  /// The highest id that was ever inserted, -1 before the first.
-  ProducerId largest_id() const { return largest_id_; }
   /// Null when it is not known. Valid until the next `insert` or `erase`.
   const KnownProducer* find(ProducerId id) const;
   /// Has the processor fetch what `find` will look at, while the caller does something else.
@@ -106,7 +104,6 @@ class ProducerTable {
 
   std::vector<Piece> pieces_;
   std::size_t size_ = 0;
-  ProducerId largest_id_ = kNoProducerId;
 };
 
 class ProducerTable::Iterator {

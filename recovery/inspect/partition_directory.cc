@@ -3,10 +3,11 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <utility>
 
 #include "index/text_files.h"
-#include "storage/journal/journal_format.h"
+#include "storage/journal/journal_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -91,7 +92,11 @@ bool is_in_use(FileSystem& files, const std::string& data_dir) {
 }
 
 Result<bool> contains_journal(FileSystem& files, const std::string& data_dir) {
-  const auto stat = files.stat(data_dir + '/' + std::string(kJournalFile));
+  const Result<std::vector<JournalNumber>> journals = list_journals(files, data_dir);
+  if (journals.ok()) return !journals->empty();
+  if (journals.error().sys_errno != EACCES) return journals.error();
+  // A copied partition may be in a directory that the user can enter but not list.
+  const auto stat = files.stat(journal_path(data_dir, 0));
   if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.error();
   return stat.ok();
 }

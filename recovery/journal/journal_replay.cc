@@ -68,7 +68,8 @@ class Replaying {
         options_(options),
         files_to_hold_(options.unsynced_files_max) {}
 
-  Result<JournalReplay> run(JournalReader reader);
+  Status replay(JournalNumber number);
+  Result<JournalReplay> finish();
 
  private:
   bool is_wanted(const JournalEntry& entry) const;
@@ -208,22 +209,38 @@ Status Replaying::sync_or_leave() {
   return {};
 }
 
-Result<JournalReplay> Replaying::run(JournalReader reader) {
+Status Replaying::replay(JournalNumber number) {
+  const std::string path = journal_path(root_, number);
+  Result<std::shared_ptr<File>> file = files_.open(path, OpenMode::kReadDirect);
+  if (!file.ok()) return file.error().code == ErrorCode::kNotFound ? Status{} : file.status();
+  // What a killed process has written last may be in the page cache only. A void entry that a power
+  // cut takes away after this would have been believed here and not by the next replay.
+  const bool in_use = options_.sequence_end != std::numeric_limits<std::uint64_t>::max();
+  if (!in_use) ONCELOG_TRY((*file)->sync());
+  ONCELOG_TRY_ASSIGN(
+      JournalReader reader,
+      JournalReader::open(std::move(file).value(), options_.sequence_end, options_.from));
   out_.found = true;
+  out_.journals.push_back(number);
+  at_end_ = false;
   if (!reader.header().is_plain) {
     ONCELOG_TRY(find_voids(reader));
     reader.rewind();
   }
   if (Status applied = apply(reader); !applied.ok()) {
     Error why = std::move(applied).error();
-    if (why.path.empty()) why.path = root_ + '/' + std::string(kJournalFile);
+    if (why.path.empty()) why.path = path;
     return why;
   }
-  out_.bytes_read = reader.bytes_read();
+  out_.bytes_read += reader.bytes_read();
   if (reader.lost_frames() > 0) {
-    out_.notes.push_back("oncelog.journal: " + std::to_string(reader.lost_frames()) +
+    out_.notes.push_back(journal_file_name(number) + ": " + std::to_string(reader.lost_frames()) +
                          " frames are corrupt: logs may have lost acknowledged batches");
   }
+  return {};
+}
+
+Result<JournalReplay> Replaying::finish() {
   for (JournalTarget* target : targets_) {
     ONCELOG_TRY(target->finish());
     out_.bytes_written += target->bytes_written();
@@ -239,19 +256,14 @@ Result<JournalReplay> replay_journal(
     FileSystem& files, const std::string& root,
     const std::function<RootFacts(const TopicPartition&)>& facts_of,
     const JournalReplayOptions& options) {
-  const std::string path = root + '/' + std::string(kJournalFile);
-  Result<std::shared_ptr<File>> file = files.open(path, OpenMode::kReadDirect);
-  if (!file.ok()) {
-    if (file.error().code == ErrorCode::kNotFound) return JournalReplay{};
-    return std::move(file).error();
+  std::vector<JournalNumber> numbers{options.journal.value_or(0)};
+  if (!options.journal) {
+    ONCELOG_TRY_ASSIGN(numbers, list_journals(files, root));
   }
-  // What a killed process has written last may be in the page cache only. A void entry that a power
-  // cut takes away after this would have been believed here and not by the next replay.
-  const bool in_use = options.sequence_end != std::numeric_limits<std::uint64_t>::max();
-  if (!in_use) ONCELOG_TRY((*file)->sync());
-  ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(std::move(file).value(),
-                                                               options.sequence_end, options.from));
-  return Replaying(files, root, facts_of, options).run(std::move(reader));
+  Replaying replaying(files, root, facts_of, options);
+  for (const JournalNumber number : numbers)
+    ONCELOG_TRY(replaying.replay(number));
+  return replaying.finish();
 }
 
 }  // namespace oncelog

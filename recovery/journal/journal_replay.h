@@ -26,6 +26,7 @@
 #include "oncelog/types.h"
 
 #include "recovery/plan/recover.h"
+#include "storage/journal/journal_file.h"
 #include "storage/journal/journal_format.h"
 
 namespace oncelog {
@@ -49,6 +50,7 @@ struct JournalReplay {
   std::vector<std::shared_ptr<File>> unsynced;
   std::int64_t bytes_read = 0;
   std::int64_t bytes_written = 0;
+  std::vector<JournalNumber> journals;  ///< those that were found
 };
 
 /// Runs task(0) to task(count - 1), at the same time where there are threads for it.
@@ -66,11 +68,12 @@ struct JournalReplayOptions {
   /// See JournalReader: for a journal that is in use.
   std::uint64_t sequence_end = std::numeric_limits<std::uint64_t>::max();
   std::optional<JournalHeader> from = {};
-  std::set<TopicPartition> skipped = {};  ///< logs whose entries are not replayed
+  std::set<TopicPartition> skipped = {};      ///< logs whose entries are not replayed
+  std::optional<JournalNumber> journal = {};  ///< one journal; none: all
 };
 
-/// Replays `root`/oncelog.journal. Nothing to do when it is missing. kDamaged when its header is no
-/// header; errors of reading and writing.
+/// Replays the journals in `root`, if any. Their order does not matter, because no log has entries
+/// in two of them (J8). kDamaged for an invalid header; errors of reading and writing.
 Result<JournalReplay> replay_journal(
     FileSystem& files, const std::string& root,
     const std::function<RootFacts(const TopicPartition&)>& facts_of,

@@ -47,6 +47,11 @@ void ThreadExecutor::run(std::function<void()> task) {
   if (started.ok()) threads_.push_back(std::move(started).value());
 }
 
+std::size_t ThreadExecutor::thread_count() {
+  const std::lock_guard lock(mutex_);
+  return threads_.size();
+}
+
 void ThreadExecutor::work() {
   std::unique_lock lock(mutex_);
   for (;;) {

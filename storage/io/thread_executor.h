@@ -29,6 +29,7 @@ class ThreadExecutor final : public Executor {
   ThreadExecutor& operator=(const ThreadExecutor&) = delete;
   ~ThreadExecutor() override;
   void run(std::function<void()> task) override;
+  std::size_t thread_count();
 
  private:
   ThreadExecutor() = default;

@@ -2,6 +2,7 @@
 #include "storage/journal/journal_file.h"
 
 #include <algorithm>
+#include <charconv>
 #include <span>
 #include <vector>
 
@@ -10,11 +11,35 @@ namespace {
 
 constexpr std::int64_t kZerosPieceBytes = std::int64_t{1} << 20;
 
-std::string journal_path(const std::string& directory) {
-  return directory + '/' + std::string(kJournalFile);
+}  // namespace
+
+std::string journal_file_name(JournalNumber number) {
+  std::string name(kJournalFile);
+  if (number > 0) name.append(".shard.").append(std::to_string(number));
+  return name;
 }
 
-}  // namespace
+std::string journal_path(const std::string& directory, JournalNumber number) {
+  return directory + '/' + journal_file_name(number);
+}
+
+std::string journal_temp_path(const std::string& directory, JournalNumber number) {
+  return directory + "/oncelog.tmp." + journal_file_name(number);
+}
+
+Result<std::vector<JournalNumber>> list_journals(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  std::vector<JournalNumber> numbers;
+  for (const DirEntry& entry : entries) {
+    const std::string& name = entry.name;
+    if (!name.starts_with(kJournalFile)) continue;
+    JournalNumber number = 0;
+    std::from_chars(name.data() + name.rfind('.') + 1, name.data() + name.size(), number);
+    if (name == journal_file_name(number)) numbers.push_back(number);
+  }
+  std::ranges::sort(numbers);
+  return numbers;
+}
 
 Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end) {
   const std::vector<std::byte> zeros(
@@ -27,8 +52,9 @@ Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end) {
 }
 
 Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::string& directory,
-                                                  const JournalHeader& header, std::int64_t size) {
-  const std::string temp = directory + '/' + std::string(kJournalTempFile);
+                                                  const JournalHeader& header, std::int64_t size,
+                                                  JournalNumber number) {
+  const std::string temp = journal_temp_path(directory, number);
   const auto make = [&]() -> Status {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(temp, OpenMode::kCreate));
     ONCELOG_TRY(file->truncate(0));  // a crash may have left one
@@ -37,7 +63,7 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
       ONCELOG_TRY(file->write_at(at, encode_journal_header(header)));
     ONCELOG_TRY(write_journal_zeros(*file, kJournalDataBegin, size));
     ONCELOG_TRY(file->close());
-    return files.rename(temp, journal_path(directory));
+    return files.rename(temp, journal_path(directory, number));
   };
   Status made = make();
   if (!made.ok()) {
@@ -46,13 +72,14 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
   }
   made = files.sync_directory(directory);
   Result<std::shared_ptr<File>> opened =
-      made.ok() ? files.open(journal_path(directory), OpenMode::kCreate) : made.error();
-  if (!opened.ok()) static_cast<void>(files.unlink(journal_path(directory)));  // it has no entries
+      made.ok() ? files.open(journal_path(directory, number), OpenMode::kCreate) : made.error();
+  if (!opened.ok())
+    static_cast<void>(files.unlink(journal_path(directory, number)));  // it has no entries
   return opened;
 }
 
-Status remove_journal_file(FileSystem& files, const std::string& directory) {
-  Status removed = files.unlink(journal_path(directory));
+Status remove_journal_file(FileSystem& files, const std::string& directory, JournalNumber number) {
+  Status removed = files.unlink(journal_path(directory, number));
   if (!removed.ok() && removed.error().code != ErrorCode::kNotFound) return removed;
   return files.sync_directory(directory);
 }

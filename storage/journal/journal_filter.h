@@ -8,12 +8,14 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "storage/journal/journal_file.h"
+
 namespace oncelog {
 
-/// Atomically and durably replaces the journal of `directory` by one with the entries of `kept`, in
+/// Atomically and durably replaces a journal of `directory` by one with the entries of `kept`, in
 /// their original order. After an error either version may survive a crash; the call can be
 /// repeated. REQUIRES: the entries of all other logs are durable in their segments.
 Status filter_journal(FileSystem& files, const std::string& directory,
-                      const std::set<TopicPartition>& kept);
+                      const std::set<TopicPartition>& kept, JournalNumber number);
 
 }  // namespace oncelog

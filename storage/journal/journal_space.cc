@@ -212,8 +212,8 @@ void JournalWriter::check_end() {
   ++busy_;
   file_.reset();
   driver_.background(
-      [&files = files_, directory = options_.directory] {
-        return remove_journal_file(files, directory);
+      [&files = files_, options = options_] {
+        return remove_journal_file(files, options.directory, options.number);
       },
       [this](const Status& removed) { finish_removal(removed); });
 }
@@ -229,9 +229,11 @@ void JournalWriter::reduce_to_failed_logs() {
   for (const auto& [first_frame, number] : held_)
     kept.insert(logs_[number].name_.partition);
   ++busy_;
-  driver_.background([&files = files_, directory = options_.directory,
-                      kept] { return filter_journal(files, directory, kept); },
-                     [this, kept](const Status& reduced) { finish_reduction(kept, reduced); });
+  driver_.background(
+      [&files = files_, options = options_, kept] {
+        return filter_journal(files, options.directory, kept, options.number);
+      },
+      [this, kept](const Status& reduced) { finish_reduction(kept, reduced); });
 }
 
 void JournalWriter::finish_reduction(const std::set<TopicPartition>& kept, const Status& reduced) {

@@ -40,8 +40,9 @@ void JournalWriter::start() {
   auto file = std::make_shared<std::shared_ptr<File>>();
   ++busy_;
   driver_.background(
-      [&files = files_, directory = options_.directory, header = header_, size, file]() -> Status {
-        ONCELOG_TRY_ASSIGN(*file, create_journal_file(files, directory, header, size));
+      [&files = files_, options = options_, header = header_, size, file]() -> Status {
+        ONCELOG_TRY_ASSIGN(
+            *file, create_journal_file(files, options.directory, header, size, options.number));
         return {};
       },
       [this, file, size](const Status& made) {
@@ -74,8 +75,17 @@ JournalLog* JournalWriter::find_log(const TopicPartition& partition) {
 void JournalWriter::forget(JournalLog& log) {
   log.client_ = nullptr;
   newest_.erase(log.name_.partition);
+  deleted_.emplace(log.name_.partition, &log);
   release(log, 0);
   make_room();
+}
+
+JournalLog* JournalWriter::find_deleted(const JournalLogName& name) {
+  JournalLog* last = nullptr;
+  for (auto [entry, end] = deleted_.equal_range(name.partition); entry != end; ++entry) {
+    if (entry->second->name_ == name) last = entry->second;
+  }
+  return last;
 }
 
 void JournalWriter::want_turn(JournalLog& log) {

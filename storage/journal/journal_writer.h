@@ -44,6 +44,7 @@ class JournalWriter {
     std::uint64_t generation = 0;  ///< no earlier journal of the directory had it
     std::int64_t bytes_max = 0;    ///< of the file, a multiple of 4 KiB, 64 KiB or more
     std::size_t logs_min = 3;      ///< rounds of fewer logs sync their files instead
+    JournalNumber number = 0;
   };
   /// Runs work that blocks, and then the second function by the driver.
   using Background = std::function<void(std::function<Status()>, std::function<void(Status)>)>;
@@ -79,6 +80,8 @@ class JournalWriter {
   }
   /// Nothing of the log matters any more: it is deleted.
   void forget(JournalLog& log);
+  /// The last deleted log with this name and topic id; null if there is none.
+  JournalLog* find_deleted(const JournalLogName& name);
 
   /// The log has a group to write: `take_turn` at the end of the round.
   void want_turn(JournalLog& log);
@@ -117,6 +120,7 @@ class JournalWriter {
   /// Number of the frame that is written next.
   std::uint64_t next_sequence() const { return next_sequence_; }
   std::int64_t used_bytes() const { return ring_.used_bytes(); }
+  JournalNumber number() const { return options_.number; }
   bool is_open() const { return state_ == State::kOpen; }
 
  private:
@@ -184,6 +188,7 @@ class JournalWriter {
   std::uint64_t next_sequence_ = 1;
   std::deque<JournalLog> logs_;                   // by number; frames point to them
   std::map<TopicPartition, JournalLog*> newest_;  // those that were deleted are not in here
+  std::multimap<TopicPartition, JournalLog*> deleted_;
   std::set<std::pair<std::uint64_t, std::uint32_t>> held_;  // by first frame; numbers of logs
   std::vector<JournalLog*> turns_;
   bool round_wanted_ = false;

@@ -49,3 +49,9 @@ oncelog_add_tests(oncelog_offline_tests unit
   offline/inspect_test.cc
   offline/repair_test.cc)
 target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog_sim)
+
+# Stores with several shards.
+oncelog_add_tests(oncelog_shard_tests unit
+  shard/sharded_store_test.cc
+  shard/sharded_threads_test.cc)
+target_link_libraries(oncelog_shard_tests PRIVATE oncelog_test_support oncelog_sim)

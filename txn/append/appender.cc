@@ -394,7 +394,7 @@ void Appender::on_progress() {
   }
   if (tail_.writer().gathers()) {
     // From a message, so that whoever drives next, after callbacks, has work.
-    env_.shard->post([this, self = tasks_.keep_alive()] {
+    env_.route->post([this, self = tasks_.keep_alive()] {
       env_.shard->at_round_end(self, [this] { tail_.writer().pump(); });
     });
   }

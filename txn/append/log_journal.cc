@@ -8,9 +8,9 @@
 
 namespace oncelog {
 
-JournalPlace journal_place(const DataDir& root, const TopicPartition& name,
+JournalPlace journal_place(const DataDir& root, JournalWriter* journal, const TopicPartition& name,
                            const LoadedLog& loaded) {
-  if (root.journal() == nullptr || !loaded.topic_id || loaded.read_only) return {};
+  if (journal == nullptr || !loaded.topic_id || loaded.read_only) return {};
   const SidecarSegment& active = loaded.segments.back().facts;
   JournalPlace place;
   if (active.last_batch_position >= 0) {
@@ -18,7 +18,7 @@ JournalPlace journal_place(const DataDir& root, const TopicPartition& name,
     if (!last.ok() || last->magic != 2) return {};
     place.last_batch_crc = last->crc;
   }
-  place.writer = root.journal();
+  place.writer = journal;
   place.log = {loaded.topic_id->bytes, name};
   place.segment_base = active.base_offset;
   place.last_batch_position = active.last_batch_position;
@@ -26,9 +26,9 @@ JournalPlace journal_place(const DataDir& root, const TopicPartition& name,
   return place;
 }
 
-void settle_journal(FileSystem& files, const DataDir& root, const TopicPartition& name,
-                    const JournalWriter::Background& background, std::function<void(Status)> done) {
-  JournalWriter* const journal = root.journal();
+void settle_journal(FileSystem& files, const DataDir& root, JournalWriter* journal,
+                    const TopicPartition& name, const JournalWriter::Background& background,
+                    std::function<void(Status)> done) {
   JournalLog* const log = journal == nullptr ? nullptr : journal->find_log(name);
   if (log == nullptr) {
     done({});
@@ -46,6 +46,7 @@ void settle_journal(FileSystem& files, const DataDir& root, const TopicPartition
     return;
   }
   JournalReplayOptions options;
+  options.journal = journal->number();
   options.only = &log->name();
   options.from = journal->begin_of(*log);
   options.sequence_end = JournalWriter::sequence_end_of(*log);

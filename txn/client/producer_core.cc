@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
 #include "storage/format/sequence.h"
@@ -241,8 +242,7 @@ Status ProducerCore::try_to_send(std::vector<Sending>& left) {
                        {.guard = sending.guard},
                        sync_mode() == AppendSync::kDeferred && !reported});
   }
-  const std::vector<Result<AppendResult>> answers =
-      append_together(store().shard(), std::move(appends));
+  const std::vector<Result<AppendResult>> answers = append_together(std::move(appends));
   Status again;
   std::vector<Sending> tried = std::exchange(left, {});
   for (std::size_t i = 0; i < tried.size(); ++i) {
@@ -284,7 +284,7 @@ Status ProducerCore::join_transaction(std::vector<Sending>& sendings) {
 }
 
 Result<VerificationToken> ProducerCore::guard_for(LogCore& log, Sequence sequence) const {
-  return ask<VerificationToken>(store().shard(), [&] {
+  return ask<VerificationToken>(log.route(), [&] {
     return log.start_verification(identity_.id, identity_.epoch, sequence, 2);
   });
 }
@@ -293,7 +293,7 @@ Result<VerificationToken> ProducerCore::guard_for(LogCore& log, Sequence sequenc
 Status ProducerCore::resend_lost(const Partition& partition) {
   const std::shared_ptr<LogCore> log = store().find(partition.name).open;
   if (partition.unsynced.empty() || log == nullptr || log == partition.written_to.lock()) return {};
-  ONCELOG_TRY_ASSIGN(const Sequence expected, ask<Sequence>(store().shard(), [&] {
+  ONCELOG_TRY_ASSIGN(const Sequence expected, ask<Sequence>(log->route(), [&] {
                        return expected_sequence(*log, identity_);
                      }));
   ONCELOG_TRY(wait_for_status(store().shard(), [&](const Done& done) {
@@ -303,7 +303,7 @@ Status ProducerCore::resend_lost(const Partition& partition) {
     ONCELOG_TRY_ASSIGN(const VerificationToken guard, guard_for(*log, batch.base_sequence));
     std::vector<LogAppend> append;
     append.push_back({log, Buffer::copy_of(batch.bytes.bytes()), {.guard = guard}, true});
-    for (const Result<AppendResult>& result : append_together(store().shard(), std::move(append)))
+    for (const Result<AppendResult>& result : append_together(std::move(append)))
       ONCELOG_TRY(result.status());
   }
   return {};
@@ -325,16 +325,18 @@ Status ProducerCore::try_to_sync() {
   return wait_for_status(store().shard(), [this](const Done& done) { start_syncs(done); });
 }
 
-/// Starts all syncs in one round of the shard, so that they run concurrently.
+/// Starts all syncs at once, so that they run concurrently.
 void ProducerCore::start_syncs(const Done& done) {
   struct Progress {
     std::size_t left = 1;  // the coordinator
     Status status;
   };
   const auto progress = std::make_shared<Progress>();
-  const Done finish_one = [progress, done](const Status& status) {
-    if (progress->status.ok()) progress->status = status;
-    if (--progress->left == 0) done(progress->status);
+  const Done finish_one = [&shard = store().shard(), progress, done](const Status& status) {
+    shard.dispatch([progress, done, status] {
+      if (progress->status.ok()) progress->status = status;
+      if (--progress->left == 0) done(progress->status);
+    });
   };
   std::vector<TopicPartition> names;
   for (const TopicPartition& name : unsynced_logs_) {
@@ -347,7 +349,8 @@ void ProducerCore::start_syncs(const Done& done) {
     if (log.open == nullptr) {
       finish_one(make_error(ErrorCode::kNotOpen, "the log is not open").at(to_string(name)));
     } else {
-      sync_batches(log.open, identity_, found->second.next_sequence, finish_one);
+      log.open->route().dispatch(std::bind_front(sync_batches, log.open, identity_,
+                                                 found->second.next_sequence, finish_one));
     }
   }
   coordinator().add_partitions(who(), names, finish_one);

@@ -6,6 +6,7 @@
 
 #include "storage/base/assert.h"
 #include "txn/log/shard_append.h"
+#include "txn/log/visit_logs.h"
 #include "txn/records/name_partition.h"
 
 namespace oncelog {
@@ -120,17 +121,29 @@ void CoordinatorCore::wait(NamedId& id, Change::Waiting waiting) {
   change.waiting.push_back(std::move(waiting));
 }
 
-/// Makes `stop` wait until the returned function has been called.
+/// Returns a function for a log's shard to call once; `stop` waits for that. `then` runs here at
+/// the end of a round, so that the steps that become possible together share their writes.
 CoordinatorCore::Then CoordinatorCore::track(Then then) {
   ++appends_;
-  return [this, then = std::move(then)](const Status& status) {
-    then(status);
-    if (--appends_ == 0 && !stoppers_.empty()) end_stop();
+  const auto held = std::make_shared<Then>(std::move(then));
+  return [this, self = shared_from_this(), held](const Status& status) {
+    const auto finish = [this, held, status] {
+      std::exchange(*held, nullptr)(status);
+      if (--appends_ == 0 && !stoppers_.empty()) end_stop();
+    };
+    Shard& shard = store_.shard();
+    shard.dispatch([&shard, self, finish] { shard.at_round_end(self, finish); });
   };
 }
 
-void CoordinatorCore::append(LogCore& log, Buffer bytes, Then then, AppendSync sync) {
-  ShardAppend::start(log, std::move(bytes), shared_from_this(), track(std::move(then)), sync);
+/// Runs `visit` on the shards of `logs`, and `then` here. Other requests for the id wait, so `then`
+/// finds the record unchanged. It gets an error if the coordinator stops. REQUIRES: no change.
+void CoordinatorCore::consult(NamedId& id, const Logs& logs,
+                              std::function<void(LogCore&, std::size_t)> visit, Then then) {
+  begin_change(id);
+  wait(id, std::move(then));
+  visit_logs(store_.shard(), logs, std::move(visit),
+             [self = shared_from_this(), &id] { self->end_change(id); });
 }
 
 /// Appends to a partition of the transaction log. What may be tried again is told from a log that
@@ -150,7 +163,9 @@ void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, App
     }
     then(why);
   };
-  append(*state.log, std::move(bytes), std::move(translated), sync);
+  state.log->route().dispatch([log = state.log, batch = std::make_shared<Buffer>(std::move(bytes)),
+                               done = track(std::move(translated)),
+                               sync] { ShardAppend::start(*log, std::move(*batch), done, sync); });
 }
 
 /// T1: the record takes effect when its append succeeds.

@@ -9,7 +9,7 @@
 //   T2  no marker before the decision is durable, no complete record before every marker is.
 //   T3  one change of an id at a time. Who comes meanwhile looks again when it has ended, in order.
 //   T4  after `stop` nothing is begun: who opens the state next finds all that this one did.
-// THREADS  the shard's driver. A store has one shard, so the logs with data are on it too.
+// THREADS  the control shard's driver. It reaches the logs by message.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +23,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "txn/coordinator/coordinator_state.h"
+#include "txn/coordinator/partition_rules.h"
 #include "txn/coordinator/producer_ids.h"
 #include "txn/coordinator/transaction_rules.h"
 #include "txn/log/shard_append.h"
@@ -70,13 +71,14 @@ class CoordinatorCore final : public StoreWatcher,
   void abort_timed_out(const Answer<std::size_t>& done);
   void expire_idle(const Answer<std::size_t>& done);
 
-  void on_log_opened(LogCore& log) override;
+  void on_log_opened(WatchedLog opened) override;
   void on_log_deleted(const TopicPartition& name) override;
   void on_tick() override;
   void wait_for_end(Done done) override;
 
  private:
   using Then = std::function<void(const Status&)>;
+  using Logs = std::vector<std::shared_ptr<LogCore>>;
   class Pass;
   struct InitRequest : InitProducer {
     bool defers_sync = false;
@@ -108,7 +110,8 @@ class CoordinatorCore final : public StoreWatcher,
     });
   }
   Then track(Then then);
-  void append(LogCore& log, Buffer bytes, Then then, AppendSync sync = AppendSync::kNow);
+  void consult(NamedId& id, const Logs& logs, std::function<void(LogCore&, std::size_t)> visit,
+               Then then);
   void append_state(StateLog& state, Buffer bytes, Then then, AppendSync sync = AppendSync::kNow);
   void store_record(NamedId& id, const TxnLogValue& value, const Then& then,
                     AppendSync sync = AppendSync::kNow);
@@ -118,8 +121,18 @@ class CoordinatorCore final : public StoreWatcher,
   TimestampMs now_ms() const { return store_.clock().wall_ms(); }
   // coordinator_requests.cc
   Result<std::int32_t> offsets_partition_count();
-  Status check_collision(const NamedId& id, const LogCore& log) const;
-  bool collides(const NamedId& id) const;
+  Status check_collision(const NamedId& id, const LogCore& log,
+                         const PartitionProducer& known) const;
+  void check_collisions(NamedId& id, const Logs& logs, const Then& then);
+  void store_partitions(NamedId& id, int transaction_version,
+                        const std::vector<TopicPartition>& partitions, const Done& done,
+                        AppendSync sync);
+  void confirm_write(NamedId& id, const TransactionalProducer& producer,
+                     const TopicPartition& partition, const Done& done);
+  void init_next_epoch(NamedId& id, const InitRequest& request, ProducerEpoch replaces,
+                       const Answer<ProducerIdentity>& done);
+  void init_new_id(NamedId& id, const InitRequest& request, ProducerEpoch replaces,
+                   const Answer<ProducerIdentity>& done);
   void init(const InitRequest& request, ProducerEpoch replaces,
             const Answer<ProducerIdentity>& done);
   void init_after_abort(NamedId& id, const InitRequest& request, ProducerEpoch replaces,
@@ -132,14 +145,12 @@ class CoordinatorCore final : public StoreWatcher,
   void decide(NamedId& id, const Decision& decision, const Then& decided);
   void complete(NamedId& id);
   void send_marker(NamedId& id, const TopicPartition& partition);
-  void append_marker(const NamedId& id, LogCore& log, const ProducerIdentity& producer, bool commit,
-                     const Then& ended);
   void on_markers_done(NamedId& id);
   void block(NamedId& id);
   void try_blocked(const std::function<bool(const Change&)>& which);
   // coordinator_passes.cc
   void complete_decided(const std::shared_ptr<Pass>& pass);
-  void inspect_logs(const std::vector<std::shared_ptr<LogCore>>& opened);
+  void inspect_logs();
   void resolve_orphans(const std::shared_ptr<Pass>& pass);
   void resolve_orphan(const Orphan& orphan, const Then& resolved);
   void abort_timed_out(StateLog& state, const std::shared_ptr<Pass>& pass);
@@ -154,9 +165,10 @@ class CoordinatorCore final : public StoreWatcher,
   std::vector<StateLog> logs_;           // as many from `start` on
   ProducerIds ids_;
   std::map<TopicPartition, std::weak_ptr<LogCore>> seen_logs_;
-  std::vector<Orphan> orphans_;    // unresolved, and not being resolved
-  std::vector<NamedId*> blocked_;  // those whose change says so
-  std::size_t appends_ = 0;        // in flight
+  std::vector<WatchedLog> uninspected_;  // until `start`
+  std::vector<Orphan> orphans_;          // unresolved, and not being resolved
+  std::vector<NamedId*> blocked_;        // those whose change says so
+  std::size_t appends_ = 0;              // in flight
   std::vector<Done> stoppers_;
   std::size_t next_checked_ = 0;  // log, by the clock
   std::int64_t next_check_ns_ = 0;

@@ -11,28 +11,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "oncelog/control_record.h"
-
 #include "storage/base/assert.h"
 #include "txn/coordinator/coordinator_core.h"
-#include "txn/coordinator/partition_rules.h"
+#include "txn/coordinator/marker_writer.h"
 
 namespace oncelog {
-namespace {
-
-bool is_stale_marker(const Error& error) {
-  return error.code == ErrorCode::kInvalidProducerEpoch ||
-         error.code == ErrorCode::kCoordinatorFenced;
-}
-
-/// Whether a flushed log has a transaction of the producer without a durable marker.
-bool awaits_marker(const LogCore& log, ProducerId producer_id) {
-  const std::vector<OngoingTxn> undecided =
-      log.producers().txns().undecided(log.view().marks().durable_end);
-  return std::ranges::find(undecided, producer_id, &OngoingTxn::producer_id) != undecided.end();
-}
-
-}  // namespace
 
 void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransaction& how,
                           const Answer<TransactionEnd>& done) {
@@ -158,40 +141,15 @@ void CoordinatorCore::send_marker(NamedId& id, const TopicPartition& partition) 
     return;
   }
   const TxnLogValue& record = id.second.record;
-  bool commit = record.state == TransactionState::kPrepareCommit;
-  const KnownProducer* const known = log.open->producers().producers().find(record.producer_id);
-  if (known != nullptr && has_interrupted_txn(record, known)) {
-    // The next transaction is open, so the log has this marker. A copy would end that transaction.
-    if (known->epoch == record.producer_epoch) return;
-    commit = false;  // the open transaction is an aborted one
-  }
+  const bool commit = record.state == TransactionState::kPrepareCommit;
   ++change.markers_in_flight;
-  append_marker(id, *log.open, identity_of(record), commit,
-                [this, &id, partition](const Status& marked) {
-                  Change& ending = *id.second.change;
-                  if (!marked.ok()) ending.unmarked.push_back(partition);
-                  if (--ending.markers_in_flight == 0) on_markers_done(id);
-                });
-}
-
-/// Succeeds if the marker is durable, or is stale and the producer has no transaction to end.
-void CoordinatorCore::append_marker(const NamedId& id, LogCore& log,
-                                    const ProducerIdentity& producer, bool commit,
-                                    const Then& ended) {
-  EndTxnMarker marker{commit ? ControlType::kCommit : ControlType::kAbort, coordinator_epoch(id)};
-  // A store has one coordinator, so a higher coordinator epoch was imported with the partition.
-  if (const KnownProducer* const known = log.producers().producers().find(producer.id))
-    marker.coordinator_epoch = std::max(marker.coordinator_epoch, known->coordinator_epoch);
-  Then appended = [this, target = log.shared_from_this(), producer, ended](const Status& marked) {
-    if (marked.ok() || !is_stale_marker(marked.error())) return ended(marked);
-    // The later marker that makes this one stale may not be durable yet.
-    target->flush([self = shared_from_this(), target, producer, marked,
-                   then = track(ended)](const Status& flushed) {
-      const Status outcome = flushed.ok() && awaits_marker(*target, producer.id) ? marked : flushed;
-      target->shard().at_round_end(self, [then, outcome] { then(outcome); });
-    });
-  };
-  append(log, make_end_txn_marker(producer, marker, now_ms()), std::move(appended));
+  write_marker(log.open,
+               {identity_of(record), commit, coordinator_epoch(id), now_ms(), record.interrupted},
+               track([this, &id, partition](const Status& marked) {
+                 Change& ending = *id.second.change;
+                 if (!marked.ok()) ending.unmarked.push_back(partition);
+                 if (--ending.markers_in_flight == 0) on_markers_done(id);
+               }));
 }
 
 void CoordinatorCore::on_markers_done(NamedId& id) {

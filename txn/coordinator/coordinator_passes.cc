@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "txn/coordinator/coordinator_core.h"
+#include "txn/coordinator/marker_writer.h"
 #include "txn/coordinator/partition_rules.h"
 
 namespace oncelog {
@@ -47,7 +48,7 @@ void CoordinatorCore::start(LoadedState state, const Done& done) {
       known.unsynced = known.record.defers_sync;  // if only the coordinator was reopened
     }
   }
-  inspect_logs(open_logs());
+  inspect_logs();
   running_ = true;
   // Steps that fail here are retried periodically.
   const auto orphans = std::make_shared<Pass>([this, done](const Result<std::size_t>&) {
@@ -59,24 +60,25 @@ void CoordinatorCore::start(LoadedState state, const Done& done) {
   }));
 }
 
-void CoordinatorCore::on_log_opened(LogCore& log) {
-  log.require_verification();
-  seen_logs_[log.name()] = log.weak_from_this();
+void CoordinatorCore::on_log_opened(WatchedLog opened) {
+  const std::shared_ptr<LogCore> log = opened.log;
+  if (!log->is_closed()) seen_logs_[log->name()] = log;  // otherwise it may have a successor
+  uninspected_.push_back(std::move(opened));
   if (!running_) return;
-  inspect_logs({log.shared_from_this()});
+  inspect_logs();
   try_blocked([&](const Change& change) {
-    return std::ranges::find(change.unmarked, log.name()) != change.unmarked.end();
+    return std::ranges::find(change.unmarked, log->name()) != change.unmarked.end();
   });
   resolve_orphans(std::make_shared<Pass>(nullptr));
 }
 
 /// Keeps new producer ids clear of those in the logs, and collects the logs' orphans.
-void CoordinatorCore::inspect_logs(const std::vector<std::shared_ptr<LogCore>>& opened) {
+void CoordinatorCore::inspect_logs() {
   std::unordered_map<ProducerId, std::vector<TopicPartition>> open_txns;
-  for (const std::shared_ptr<LogCore>& log : opened) {
-    ids_.pass_nearby(log->producers().producers());
-    for (const OngoingTxn& txn : log->producers().txns().open())
-      open_txns[txn.producer_id].push_back(log->name());
+  for (const WatchedLog& opened : std::exchange(uninspected_, {})) {
+    ids_.pass_nearby(opened.producers);
+    for (const ProducerId producer_id : opened.open_txns)
+      open_txns[producer_id].push_back(opened.log->name());
   }
   if (open_txns.empty()) return;
   for (const StateLog& state : logs_) {
@@ -114,14 +116,19 @@ void CoordinatorCore::resolve_orphan(const Orphan& orphan, const Then& resolved)
     return retry_later(
         id, [this, orphan, resolved] { resolve_orphan(orphan, resolved); }, resolved);
   }
-  const KnownProducer* const known = log->producers().producers().find(orphan.producer_id);
-  if (known == nullptr || !has_interrupted_txn(id.second.record, known)) return resolved({});
-  const ProducerIdentity writer{known->id, known->epoch};
-  if (writer == identity_of(id.second.record)) {
-    add_partitions({id.first, writer}, {orphan.partition}, resolved, AppendSync::kDeferred);
-  } else {
-    append_marker(id, *log, writer, false, resolved);
-  }
+  const auto known = std::make_shared<PartitionProducer>();
+  const auto read = [known, producer_id = orphan.producer_id](const LogCore& core, std::size_t) {
+    *known = find_producer(core.producers().producers(), producer_id);
+  };
+  consult(id, {log}, read, [this, &id, log, known, resolved](const Status& status) {
+    if (!status.ok() || !has_interrupted_txn(id.second.record.interrupted, *known))
+      return resolved(status);
+    if (known->identity == identity_of(id.second.record)) {
+      add_partitions({id.first, known->identity}, {log->name()}, resolved, AppendSync::kDeferred);
+    } else {
+      write_marker(log, {known->identity, false, coordinator_epoch(id), now_ms()}, track(resolved));
+    }
+  });
 }
 
 void CoordinatorCore::complete_decided(const std::shared_ptr<Pass>& pass) {

@@ -57,22 +57,28 @@ void CoordinatorCore::init_producer(const InitProducer& request,
        request.expected ? request.expected->epoch : kNoProducerEpoch, done);
 }
 
-Status CoordinatorCore::check_collision(const NamedId& id, const LogCore& log) const {
-  const TxnLogValue& record = id.second.record;
-  const KnownProducer* const known = log.producers().producers().find(record.producer_id);
-  if (known == nullptr || !is_foreign_producer(record, coordinator_epoch(id), log.name(), *known))
-    return {};
+Status CoordinatorCore::check_collision(const NamedId& id, const LogCore& log,
+                                        const PartitionProducer& known) const {
+  if (known.identity.id == kNoProducerId) return {};
+  if (!is_foreign_producer(id.second.record, coordinator_epoch(id), log.name(), known)) return {};
   return make_error(ErrorCode::kInvalidProducerIdMapping,
-                    "the partition has state for producer id " + std::to_string(known->id) +
-                        " (epoch " + std::to_string(known->epoch) + ") that the coordinator of \"" +
-                        id.first +
+                    "the partition has state for producer id " + std::to_string(known.identity.id) +
+                        " (epoch " + std::to_string(known.identity.epoch) +
+                        ") that the coordinator of \"" + id.first +
                         "\" did not write; initialize the producer again to get a new id")
       .at(log.directory());
 }
 
-bool CoordinatorCore::collides(const NamedId& id) const {
-  return std::ranges::any_of(open_logs(), [&](const std::shared_ptr<LogCore>& log) {
-    return !check_collision(id, *log).ok();
+void CoordinatorCore::check_collisions(NamedId& id, const Logs& logs, const Then& then) {
+  const auto found = std::make_shared<std::vector<PartitionProducer>>(logs.size());
+  const auto read = [found, producer_id = id.second.record.producer_id](const LogCore& log,
+                                                                        std::size_t i) {
+    found->at(i) = find_producer(log.producers().producers(), producer_id);
+  };
+  consult(id, logs, read, [this, &id, logs, found, then](Status status) {
+    for (std::size_t i = 0; i < logs.size() && status.ok(); ++i)
+      status = check_collision(id, *logs[i], found->at(i));
+    then(status);
   });
 }
 
@@ -103,7 +109,6 @@ void CoordinatorCore::init(const InitRequest& request, ProducerEpoch replaces,
       return;
     }
     step = *decided;
-    if (step == InitStep::kNextEpoch && collides(id)) step = InitStep::kNewProducerId;
   }
   switch (step) {
     case InitStep::kRepeat:
@@ -112,24 +117,38 @@ void CoordinatorCore::init(const InitRequest& request, ProducerEpoch replaces,
     case InitStep::kAbortFirst:
       init_after_abort(id, request, replaces, done);
       break;
-    case InitStep::kNextEpoch: {
-      const auto epoch = static_cast<ProducerEpoch>(known.record.producer_epoch + 1);
-      begin_change(id);
-      take_over(id, {known.record.producer_id, epoch}, request, replaces, done);
+    case InitStep::kNextEpoch:
+      init_next_epoch(id, request, replaces, done);
       break;
-    }
     case InitStep::kNewProducerId:
-      begin_change(id);
-      ids_.next([this, &id, request, replaces, done](const Result<ProducerId>& next) {
-        if (next.ok()) {
-          take_over(id, {*next, 0}, request, replaces, done);
-          return;
-        }
-        done(next.error());
-        end_change(id);
-      });
+      init_new_id(id, request, replaces, done);
       break;
   }
+}
+
+void CoordinatorCore::init_next_epoch(NamedId& id, const InitRequest& request,
+                                      ProducerEpoch replaces,
+                                      const Answer<ProducerIdentity>& done) {
+  check_collisions(id, open_logs(), [this, &id, request, replaces, done](const Status& status) {
+    if (!running_) return done(status.error());
+    if (!status.ok()) return init_new_id(id, request, replaces, done);
+    const auto epoch = static_cast<ProducerEpoch>(id.second.record.producer_epoch + 1);
+    begin_change(id);
+    take_over(id, {id.second.record.producer_id, epoch}, request, replaces, done);
+  });
+}
+
+void CoordinatorCore::init_new_id(NamedId& id, const InitRequest& request, ProducerEpoch replaces,
+                                  const Answer<ProducerIdentity>& done) {
+  begin_change(id);
+  ids_.next([this, &id, request, replaces, done](const Result<ProducerId>& next) {
+    if (next.ok()) {
+      take_over(id, {*next, 0}, request, replaces, done);
+      return;
+    }
+    done(next.error());
+    end_change(id);
+  });
 }
 
 void CoordinatorCore::init_after_abort(NamedId& id, const InitRequest& request,
@@ -184,25 +203,37 @@ void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
         done);
     return;
   }
-  Status status = check_producer(known.record, producer);
+  if (const Status current = check_producer(known.record, producer); !current.ok())
+    return done(current);
+  Logs joining;
   for (const TopicPartition& partition : partitions) {
-    if (!status.ok()) break;
     const StoreCore::Presence log = store_.find(partition);
-    if (log.open != nullptr) status = check_collision(id, *log.open);
-    if (log.exists) continue;
-    status = make_error(ErrorCode::kNotFound, "partition does not exist").at(to_string(partition));
+    if (!log.exists) {
+      return done(
+          make_error(ErrorCode::kNotFound, "partition does not exist").at(to_string(partition)));
+    }
+    if (log.open != nullptr && !has_partition(known.record, partition)) joining.push_back(log.open);
   }
+  const int version = producer.transaction_version;
+  check_collisions(id, joining, [this, &id, version, partitions, done, sync](const Status& status) {
+    if (!status.ok()) return done(status);
+    store_partitions(id, version, partitions, done, sync);
+  });
+}
+
+/// REQUIRES: no change; the producer and the partitions have been checked.
+void CoordinatorCore::store_partitions(NamedId& id, int transaction_version,
+                                       const std::vector<TopicPartition>& partitions,
+                                       const Done& done, AppendSync sync) {
+  const KnownId& known = id.second;
   if (!may_defer_sync(known.record)) sync = AppendSync::kNow;
   const bool added = known.record.state == TransactionState::kOngoing &&
                      has_partitions(known.record, partitions) &&
                      (sync == AppendSync::kDeferred || !known.unsynced);
-  if (!status.ok() || partitions.empty() || added) {
-    done(status);
-    return;
-  }
+  if (partitions.empty() || added) return done({});
   begin_change(id);
   store_record(
-      id, with_partitions(known.record, partitions, producer.transaction_version, now_ms()),
+      id, with_partitions(known.record, partitions, transaction_version, now_ms()),
       [this, &id, done](const Status& stored) {
         done(stored);
         end_change(id);
@@ -280,27 +311,34 @@ void CoordinatorCore::begin_write(const TransactionalProducer& producer,
              .at(to_string(partition)));
     return;
   }
-  if (producer.identity == identity_of((*id)->second.record)) {
-    if (const Status own = check_collision(**id, *log); !own.ok()) return done(own.error());
-  }
-  const Result<VerificationToken> guard = log->start_verification(
-      producer.identity.id, producer.identity.epoch, first_sequence, producer.transaction_version);
-  if (!guard.ok() || *guard == 0) {
-    done(guard);
-    return;
-  }
-  const Done confirmed = [done, guard](const Status& status) {
-    if (status.ok()) {
-      done(guard);
-    } else {
-      done(status.error());
-    }
+  struct Found {
+    PartitionProducer known;
+    Result<VerificationToken> guard = VerificationToken{0};
   };
-  if (producer.transaction_version == 1) {
-    confirmed(verify(producer, {partition}));
-  } else {
-    add_partitions(producer, {partition}, confirmed);
-  }
+  const auto found = std::make_shared<Found>();
+  const auto start = [found, producer, first_sequence](LogCore& core, std::size_t) {
+    found->known = find_producer(core.producers().producers(), producer.identity.id);
+    found->guard = core.start_verification(producer.identity.id, producer.identity.epoch,
+                                           first_sequence, producer.transaction_version);
+  };
+  const Done answer = [found, done](const Status& status) {
+    done(status.ok() ? found->guard : status.error());
+  };
+  consult(**id, {log}, start, [this, &named = **id, producer, log, found, answer](Status status) {
+    if (status.ok() && producer.identity == identity_of(named.second.record))
+      status = check_collision(named, *log, found->known);
+    if (!status.ok() || !found->guard.ok() || *found->guard == 0) return answer(status);
+    confirm_write(named, producer, log->name(), answer);
+  });
+}
+
+/// Version 1 producers add their partitions themselves. For version 2, the first write does.
+void CoordinatorCore::confirm_write(NamedId& id, const TransactionalProducer& producer,
+                                    const TopicPartition& partition, const Done& done) {
+  if (producer.transaction_version == 1) return done(verify(producer, {partition}));
+  const Status current = check_producer(id.second.record, producer);
+  if (!current.ok()) return done(current);
+  store_partitions(id, producer.transaction_version, {partition}, done, AppendSync::kNow);
 }
 
 /// Looks at what is durable, also while a change is on its way: the guard of the log has the last

@@ -23,6 +23,13 @@ bool is_interrupted(const TxnLogValue& record, const ProducerIdentity& identity)
 
 }  // namespace
 
+PartitionProducer find_producer(const ProducerTable& producers, ProducerId id) {
+  const KnownProducer* const known = producers.find(id);
+  if (known == nullptr) return {};
+  return {
+      {id, known->epoch}, known->coordinator_epoch, known->has_open_txn(), known->has_batches()};
+}
+
 bool may_defer_sync(const TxnLogValue& record) {
   return record.defers_sync && writing_identity(record).id >= ProducerIds::kFirstId;
 }
@@ -36,21 +43,21 @@ void note_interruption(TxnLogValue& record) {
   record.interrupted.push_back(writing_identity(record));
 }
 
-bool has_interrupted_txn(const TxnLogValue& record, const KnownProducer* known) {
-  return known != nullptr && known->has_open_txn() &&
-         is_interrupted(record, {known->id, known->epoch});
+bool has_interrupted_txn(std::span<const ProducerIdentity> interrupted,
+                         const PartitionProducer& known) {
+  return known.has_open_txn && std::ranges::find(interrupted, known.identity) != interrupted.end();
 }
 
 bool is_foreign_producer(const TxnLogValue& record, CoordinatorEpoch coordinator_epoch,
-                         const TopicPartition& partition, const KnownProducer& known) {
+                         const TopicPartition& partition, const PartitionProducer& known) {
   if (has_partition(record, partition)) return false;
-  if (known.epoch > record.producer_epoch || known.coordinator_epoch > coordinator_epoch)
+  if (known.identity.epoch > record.producer_epoch || known.coordinator_epoch > coordinator_epoch)
     return true;
-  if (known.has_open_txn()) return !has_interrupted_txn(record, &known);
+  if (known.has_open_txn) return !has_interrupted_txn(record.interrupted, known);
   const bool epoch_is_unused =
       record.state == TransactionState::kEmpty ||
       (is_complete(record.state) && record.client_transaction_version >= 2);
-  return epoch_is_unused && known.epoch == record.producer_epoch && known.has_batches();
+  return epoch_is_unused && known.identity.epoch == record.producer_epoch && known.has_batches;
 }
 
 }  // namespace oncelog

@@ -4,6 +4,8 @@
 // batch but not the record that added its partition. See docs/transactions.md.
 #pragma once
 
+#include <span>
+
 #include "oncelog/record_batch.h"
 #include "oncelog/types.h"
 
@@ -12,6 +14,17 @@
 
 namespace oncelog {
 
+/// A copy of what a partition knows about a producer id.
+struct PartitionProducer {
+  ProducerIdentity identity;
+  CoordinatorEpoch coordinator_epoch = kNoCoordinatorEpoch;
+  bool has_open_txn = false;
+  bool has_batches = false;
+};
+
+/// For an unknown id, returns a value with no identity and no state.
+PartitionProducer find_producer(const ProducerTable& producers, ProducerId id);
+
 /// Whether the id's producer may write to a partition before the record that adds it is durable.
 /// Never with an id in Kafka's range, whose batches could be confused with imported ones.
 bool may_defer_sync(const TxnLogValue& record);
@@ -19,12 +32,13 @@ bool may_defer_sync(const TxnLogValue& record);
 /// For a record loaded at startup: adds the transaction that may have been open to `interrupted`.
 void note_interruption(TxnLogValue& record);
 
-/// Whether `known`, which may be null, has one of the record's interrupted transactions open.
-bool has_interrupted_txn(const TxnLogValue& record, const KnownProducer* known);
+/// Whether `known` has one of a record's `interrupted` transactions open.
+bool has_interrupted_txn(std::span<const ProducerIdentity> interrupted,
+                         const PartitionProducer& known);
 
 /// Whether the partition has state for the record's producer id that this coordinator cannot have
 /// caused. REQUIRES: not prepared.
 bool is_foreign_producer(const TxnLogValue& record, CoordinatorEpoch coordinator_epoch,
-                         const TopicPartition& partition, const KnownProducer& known);
+                         const TopicPartition& partition, const PartitionProducer& known);
 
 }  // namespace oncelog

@@ -25,10 +25,9 @@ void ProducerIds::start(ProducerId last_stored, std::uint64_t random) {
   }
 }
 
-void ProducerIds::pass_nearby(const ProducerTable& producers) {
-  if (producers.largest_id() < next_) return;
+void ProducerIds::pass_nearby(std::span<const ProducerId> producers) {
   ProducerId highest = kNoProducerId;
-  for (const auto& [id, entry] : producers) {
+  for (const ProducerId id : producers) {
     if (id >= next_ && id - next_ < kNearbyIds) highest = std::max(highest, id);
   }
   if (highest != kNoProducerId) pass(std::min(highest, kLastId - skip_) + skip_);

@@ -10,12 +10,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
-
-#include "index/producer_table.h"
 
 namespace oncelog {
 
@@ -37,7 +36,7 @@ class ProducerIds {
   void pass(ProducerId seen);
   /// Passes the ids of a partition that the counter could reach. Distant ids belong to another
   /// directory, and continuing after them would collide with its next ids.
-  void pass_nearby(const ProducerTable& producers);
+  void pass_nearby(std::span<const ProducerId> producers);
 
  private:
   void reserve();

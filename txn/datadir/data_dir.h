@@ -20,7 +20,6 @@
 #include "index/text_files.h"
 #include "recovery/journal/journal_replay.h"
 #include "recovery/plan/recover.h"
-#include "storage/journal/journal_writer.h"
 #include "txn/datadir/replayed_journal.h"
 #include "txn/datadir/reserve.h"
 
@@ -73,11 +72,6 @@ class DataDir {
   /// The log is open: what the replay said of it holds no more.
   void forget_replay(const TopicPartition& name);
 
-  /// What small commits of all logs share; null when every log syncs its own file. Set before any
-  /// log is opened; for the shard's driver.
-  JournalWriter* journal() const { return journal_.get(); }
-  void set_journal(std::unique_ptr<JournalWriter> journal) { journal_ = std::move(journal); }
-
   /// What the recovery-point file holds now for a log.
   std::optional<Offset> saved_recovery_point(const TopicPartition& name) const;
   void set_recovery_point(const TopicPartition& name, Offset offset);
@@ -106,6 +100,9 @@ class DataDir {
   const Reserve& reserve() const { return reserve_; }
   /// Writes a checkpoint file whether it has changed or not, to find out whether that is possible.
   Status probe();
+  /// A log has failed, so the whole disk may have.
+  void request_probe() { wants_probe_ = true; }
+  bool take_probe_request() { return wants_probe_.exchange(false); }
   /// The directory's own files cannot be written any more: nothing is tried from now on.
   void fail(const Error& why);
   bool has_failed() const { return has_failed_; }
@@ -153,11 +150,11 @@ class DataDir {
   bool created_lock_file_ = false;
   bool is_borrowed_ = false;  // in maintenance, and it had partitions at startup
   std::optional<MetaProperties> meta_;
-  std::unique_ptr<JournalWriter> journal_;
   const std::unique_ptr<LeftJournal> left_journal_;
   Reserve reserve_;
   std::atomic<bool> has_failed_{false};
   std::atomic<bool> is_doubtful_{false};
+  std::atomic<bool> wants_probe_{false};
   Status failure_;                                  // guarded by mutex_
   mutable std::mutex mutex_;                        // the maps
   std::map<TopicPartition, ReplayedLog> replayed_;  // by the journal, and not opened since

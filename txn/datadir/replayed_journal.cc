@@ -64,6 +64,7 @@ Result<JournalReplay> LeftJournal::replay(
     const MutexLock io_lock(io_mutex_);
     const MutexLock lock(logs_mutex_);
     unsynced_.swap(replayed->unsynced);
+    journals_ = replayed->journals;
     held_ = std::move(held);
     is_there_ = true;
   }
@@ -110,16 +111,21 @@ Status LeftJournal::settle_healthy_logs() {
     sync_segment(*unsynced_.back());
   if (is_abandoned_) return make_error(ErrorCode::kNotOpen, "the store is closed").at(directory_);
   std::set<TopicPartition> failed;
+  std::size_t deleted = 0;
   {
     const MutexLock lock(logs_mutex_);
     for (const auto& [name, status] : held_) {
       if (!status.ok()) failed.insert(name);
     }
-    if (!failed.empty() && failed.size() == held_.size()) return {};
+    deleted = deleted_logs_;
+    if (!failed.empty() && failed.size() == held_.size() && deleted == 0) return {};
   }
-  ONCELOG_TRY(failed.empty() ? remove_journal_file(files_, directory_)
-                             : filter_journal(files_, directory_, failed));
+  for (const JournalNumber number : journals_) {
+    ONCELOG_TRY(failed.empty() ? remove_journal_file(files_, directory_, number)
+                               : filter_journal(files_, directory_, failed, number));
+  }
   const MutexLock lock(logs_mutex_);
+  deleted_logs_ -= deleted;
   std::erase_if(held_, [](const auto& log) { return log.second.ok(); });
   is_there_ = !failed.empty();
   return {};
@@ -139,7 +145,7 @@ Status LeftJournal::settle_all() {
 
 void LeftJournal::forget(const TopicPartition& name) {
   const MutexLock lock(logs_mutex_);
-  held_.erase(name);
+  deleted_logs_ += held_.erase(name);
 }
 
 void LeftJournal::abandon() {

@@ -1,4 +1,5 @@
-// The journal left by a crash, from its replay until its removal.
+// The journal left by a crash, from its replay until its removal. The files of all shards of the
+// data directory are treated as one journal.
 //
 // After the replay its entries are in the segments, but only in the page cache. The store serves
 // while the segments are synced; after another crash the journal is replayed again.
@@ -69,7 +70,9 @@ class LeftJournal {
   std::atomic<bool> is_abandoned_{false};
   Mutex io_mutex_;  // held across I/O; taken before logs_mutex_
   std::vector<std::shared_ptr<File>> unsynced_ ONCELOG_GUARDED_BY(io_mutex_);
+  std::vector<JournalNumber> journals_ ONCELOG_GUARDED_BY(io_mutex_);
   mutable Mutex logs_mutex_;
+  std::size_t deleted_logs_ ONCELOG_GUARDED_BY(logs_mutex_) = 0;  // that still have entries
   /// The logs with entries in the journal, and whether restoring them has failed.
   std::map<TopicPartition, Status> held_ ONCELOG_GUARDED_BY(logs_mutex_);
 };

@@ -14,7 +14,9 @@ class OneOfSeveral final : public AppendOp {
       : log_(std::move(log)), answered_(answered) {
     may_wait = true;
   }
-  void start() { log_->append(*this); }
+  void start() {
+    log_->route().dispatch([this, log = log_] { log->append(*this); });
+  }
   void answer(Result<AppendResult> outcome) override {
     timer.skip();
     result_ = std::move(outcome);
@@ -30,11 +32,14 @@ class OneOfSeveral final : public AppendOp {
 
 }  // namespace
 
-std::vector<Result<AppendResult>> append_together(Shard& shard, std::vector<LogAppend> appends) {
+std::vector<Result<AppendResult>> append_together(std::vector<LogAppend> appends) {
   std::size_t waiting = 1;  // for the loop that starts them
   Shard::Waiter* waiter = nullptr;
+  Shard* shard = nullptr;  // counts the answers
   const std::function<void()> answered = [&] {
-    if (--waiting == 0) waiter->finish();
+    shard->dispatch([&] {
+      if (--waiting == 0) waiter->finish();
+    });
   };
   std::vector<std::unique_ptr<OneOfSeveral>> started;
   std::vector<Result<AppendResult>> out;
@@ -49,9 +54,11 @@ std::vector<Result<AppendResult>> append_together(Shard& shard, std::vector<LogA
     started.back()->input = std::move(input).value();
     started.back()->options = append.options;
     started.back()->defer_sync = append.defer_sync;
+    shard = &append.log->shard();
     ++waiting;
   }
-  const Status ran = shard.run_blocking([&](Shard::Waiter& own) {
+  if (shard == nullptr) return out;
+  const Status ran = shard->run_blocking([&](Shard::Waiter& own) {
     waiter = &own;
     for (std::size_t i = 0; i < started.size(); ++i) {
       if (out[i].ok()) started[i]->start();

@@ -14,13 +14,14 @@
 namespace oncelog {
 
 struct LogAppend {
-  std::shared_ptr<LogCore> log;  ///< of the shard's store; null: answered kNotOpen
+  std::shared_ptr<LogCore> log;  ///< null: answered kNotOpen
   Buffer bytes;
   AppendOptions options;
   bool defer_sync = false;  ///< see AppendOp
 };
 
 /// The answers, in the order of the appends. Each is as that of a blocking `Log::append`.
-std::vector<Result<AppendResult>> append_together(Shard& shard, std::vector<LogAppend> appends);
+/// REQUIRES: the logs belong to one store.
+std::vector<Result<AppendResult>> append_together(std::vector<LogAppend> appends);
 
 }  // namespace oncelog

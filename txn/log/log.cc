@@ -24,7 +24,7 @@ namespace {
 class BlockingAppend final : public AppendOp {
  public:
   Result<AppendResult> run(LogCore& log) {
-    ONCELOG_TRY(log.shard().run_blocking([&](Shard::Waiter& waiter) {
+    ONCELOG_TRY(log.route().run_blocking([&](Shard::Waiter& waiter) {
       waiter_ = &waiter;
       log.append(*this);
     }));
@@ -50,8 +50,8 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
       : shard_(log->shard()), log_(std::move(log)), done_(std::move(done)) {}
 
   static void post(std::unique_ptr<CallbackAppend> append) {
-    Shard& shard = append->shard_;
-    shard.post([op = append.release()] {
+    ShardRoute& route = append->log_->route();
+    route.post([op = append.release()] {
       const std::shared_ptr<LogCore> log = std::move(op->log_);
       log->append(*op);
     });
@@ -82,14 +82,14 @@ Result<ScrubReport> scrub_here(LogCore& core, const ScrubOptions& options) {
       [&] { return core.view().marks().generation; },
       [&](const SealedSegment& sealed, const std::shared_ptr<SegmentIndexes>& indexes) {
         return wait_for_status(
-            core.shard(), [&](Done done) { core.save_indexes(sealed, indexes, std::move(done)); });
+            core.route(), [&](Done done) { core.save_indexes(sealed, indexes, std::move(done)); });
       }};
   ScrubReport report;
   report.next_offset = options.from;
   for (;;) {
     ONCELOG_TRY_ASSIGN(
         const std::vector<SealedSegment> segments,
-        ask<std::vector<SealedSegment>>(core.shard(), [&] { return core.sealed_segments(); }));
+        ask<std::vector<SealedSegment>>(core.route(), [&] { return core.sealed_segments(); }));
     ONCELOG_TRY_ASSIGN(const bool done, scrub_segments(scrubbed, segments, options, report));
     if (done) return report;
   }
@@ -197,7 +197,8 @@ Result<TimestampOffset> Log::offset_for_timestamp(TimestampMs timestamp,
 void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> ready) {
   Shard& shard = core_->shard();
   const Done answer = answer_once<Status>(shard, std::move(ready));
-  shard.post([core = core_, offset, isolation, answer] { core->when(offset, isolation, answer); });
+  core_->route().post(
+      [core = core_, offset, isolation, answer] { core->when(offset, isolation, answer); });
 }
 
 LogOffsets Log::offsets() const {
@@ -207,18 +208,18 @@ LogOffsets Log::offsets() const {
 }
 
 Result<Offset> Log::set_high_watermark(Offset offset) {
-  return ask<Offset>(core_->shard(), [&] { return core_->set_high_watermark(offset); });
+  return ask<Offset>(core_->route(), [&] { return core_->set_high_watermark(offset); });
 }
 
 void Log::set_high_watermark(Offset offset, std::function<void(Result<Offset>)> done) {
   Shard& shard = core_->shard();
-  shard.post([core = core_, offset, answer = answer_once(shard, std::move(done))] {
+  core_->route().post([core = core_, offset, answer = answer_once(shard, std::move(done))] {
     answer(core->set_high_watermark(offset));
   });
 }
 
 Status Log::assign_leader_epoch(LeaderEpoch epoch) {
-  return wait_for_status(core_->shard(),
+  return wait_for_status(core_->route(),
                          [&](Done done) { core_->assign_leader_epoch(epoch, std::move(done)); });
 }
 
@@ -235,34 +236,34 @@ Result<LeaderEpochEnd> Log::end_offset_for_epoch(LeaderEpoch epoch) const {
 }
 
 Result<Offset> Log::delete_records(Offset offset) {
-  return wait_for<Offset>(core_->shard(), [&](std::function<void(Result<Offset>)> done) {
+  return wait_for<Offset>(core_->route(), [&](std::function<void(Result<Offset>)> done) {
     core_->delete_records(offset, std::move(done));
   });
 }
 
 Status Log::truncate(Offset offset) {
-  return wait_for_status(core_->shard(),
+  return wait_for_status(core_->route(),
                          [&](Done done) { core_->truncate(offset, false, std::move(done)); });
 }
 
 Status Log::truncate_fully(Offset offset) {
-  return wait_for_status(core_->shard(),
+  return wait_for_status(core_->route(),
                          [&](Done done) { core_->truncate(offset, true, std::move(done)); });
 }
 
 Result<Offset> Log::roll() {
-  return wait_for<Offset>(core_->shard(), [&](std::function<void(Result<Offset>)> done) {
+  return wait_for<Offset>(core_->route(), [&](std::function<void(Result<Offset>)> done) {
     core_->roll(std::move(done));
   });
 }
 
 Status Log::flush() {
-  return wait_for_status(core_->shard(), [&](Done done) { core_->flush(std::move(done)); });
+  return wait_for_status(core_->route(), [&](Done done) { core_->flush(std::move(done)); });
 }
 
 Result<VerificationToken> Log::start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                   Sequence sequence, int transaction_version) {
-  return ask<VerificationToken>(core_->shard(), [&] {
+  return ask<VerificationToken>(core_->route(), [&] {
     return core_->start_verification(producer_id, epoch, sequence, transaction_version);
   });
 }
@@ -271,18 +272,18 @@ void Log::start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequen
                              int transaction_version,
                              std::function<void(Result<VerificationToken>)> done) {
   Shard& shard = core_->shard();
-  shard.post([core = core_, producer_id, epoch, sequence, transaction_version,
-              answer = answer_once(shard, std::move(done))] {
+  core_->route().post([core = core_, producer_id, epoch, sequence, transaction_version,
+                       answer = answer_once(shard, std::move(done))] {
     answer(core->start_verification(producer_id, epoch, sequence, transaction_version));
   });
 }
 
 Result<std::size_t> Log::expire_producers() {
-  return ask<std::size_t>(core_->shard(), [&] { return core_->expire_producers(); });
+  return ask<std::size_t>(core_->route(), [&] { return core_->expire_producers(); });
 }
 
 Result<std::size_t> Log::apply_retention() {
-  return wait_for<std::size_t>(core_->shard(), [&](std::function<void(Result<std::size_t>)> done) {
+  return wait_for<std::size_t>(core_->route(), [&](std::function<void(Result<std::size_t>)> done) {
     core_->apply_retention(std::move(done));
   });
 }
@@ -317,7 +318,7 @@ Result<CompactionResult> Log::compact(const CompactionOptions& options) {
     ONCELOG_TRY_ASSIGN(
         CompactionStep step,
         wait_for<CompactionStep>(
-            core_->shard(), [&](const CompactionStepDone& done) { core_->compact(run, done); }));
+            core_->route(), [&](const CompactionStepDone& done) { core_->compact(run, done); }));
     if (step.done) return std::move(step.result);
     if (step.wait_ns > 0)
       ONCELOG_TRY(pause(core_->shard().io(), std::min(step.wait_ns, kWaitMaxNs)));
@@ -325,7 +326,7 @@ Result<CompactionResult> Log::compact(const CompactionOptions& options) {
 }
 
 Result<LogState> Log::state() const {
-  return ask<LogState>(core_->shard(), [&] { return core_->state(); });
+  return ask<LogState>(core_->route(), [&] { return core_->state(); });
 }
 
 const TopicPartition& Log::name() const {
@@ -349,7 +350,7 @@ LogOptions Log::options() const {
 }
 
 Status Log::set_options(const LogOptions& options) {
-  return wait_for_status(core_->shard(),
+  return wait_for_status(core_->route(),
                          [&](Done done) { core_->set_options(options, std::move(done)); });
 }
 

@@ -15,13 +15,14 @@ namespace oncelog {
 LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
                  const LogOptions& options)
     : env_(std::move(env)),
+      route_(*env_.shard),
       metadata_(std::move(name), std::move(directory), options),
       lifecycle_(metadata_, [this] { reloader_.recover(); }),
-      timer_(env_.deadlines, [this] { return tick(); }),
+      timer_(env_, [this] { return tick(); }),
       tasks_(env_, timer_, [this] { return tail_.is_idle(); }),
       reader_(segments_.view(), metadata_,
               [this] {
-                return ask<std::vector<OngoingTxn>>(shard(), [this] { return undecided_txns(); });
+                return ask<std::vector<OngoingTxn>>(route_, [this] { return undecided_txns(); });
               }),
       checkpoints_(context()),
       sidecar_(context(), checkpoints_),
@@ -35,7 +36,9 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
                {checkpoints_, sidecar_, tail_, appender_, checkpointer_, reaper_, retention_}),
       compactor_(context(), checkpoints_, tail_, checkpointer_, swapper_),
       reloader_(context(), checkpoints_, tail_, appender_, checkpointer_,
-                [this](LoadedLog loaded) { return install(std::move(loaded)); }) {}
+                [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
+  env_.route = &route_;
+}
 
 Status LogCore::install(LoadedLog loaded) {
   ONCELOG_ASSERT(!loaded.segments.empty());
@@ -58,7 +61,7 @@ Status LogCore::install(LoadedLog loaded) {
                      env_.files->open(segment->path(".log"), mode));
   segment->pin(file, indexes);
 
-  JournalPlace journal = journal_place(*env_.root, name(), loaded);
+  JournalPlace journal = journal_place(*env_.root, env_.journal, name(), loaded);
   Offset high_watermark = segments_.high_watermark();
   if (segments_.list() == nullptr) {  // the first load
     timer_.set_owner(weak_from_this());
@@ -236,7 +239,7 @@ void LogCore::fail(const Error& why) {
 
 Status LogCore::close_and_wait() {
   Status closed;
-  ONCELOG_TRY(shard().run_blocking([&](Shard::Waiter& waiter) {
+  ONCELOG_TRY(route_.run_blocking([&](Shard::Waiter& waiter) {
     close(
         [&](const Status& status) {
           closed = status;
@@ -346,7 +349,7 @@ void LogCore::finish_close(const Status& status) {
 }
 
 Status LogCore::abandon_and_wait(const std::string& reason) {
-  return shard().run_blocking([&](Shard::Waiter& waiter) {
+  return route_.run_blocking([&](Shard::Waiter& waiter) {
     abandon(make_error(ErrorCode::kNotOpen, reason).at(directory()));
     tasks_.when_idle([&waiter] { waiter.finish(); });
   });

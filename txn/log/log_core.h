@@ -61,7 +61,9 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   // ---- any thread
   const TopicPartition& name() const { return metadata_.name(); }
   const std::string& directory() const { return metadata_.directory(); }
-  Shard& shard() const { return *env_.shard; }
+  /// The way to call the functions that only the driver may.
+  ShardRoute& route() const { return *env_.route; }
+  Shard& shard() const { return route_.shard(); }
   const ReadView& view() const { return segments_.view(); }
   LogOptions options() const { return metadata_.copy_options(); }
   LeaderEpochCache epochs() const { return metadata_.copy_epochs(); }
@@ -117,7 +119,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::vector<OngoingTxn> undecided_txns() const;
   Result<VerificationToken> start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                Sequence sequence, int transaction_version);
-  void require_verification();  ///< the store has a transaction coordinator
+  /// The store has a transaction coordinator. Also for the opening thread.
+  void require_verification();
   Result<std::size_t> expire_producers();
 
   // ---- maintenance
@@ -142,7 +145,6 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogGauges gauges() const;
 
   // ---- the data directory
-  bool is_in(const DataDir& root) const { return env_.root == &root; }
   /// The data directory became full, or has space again.
   void on_space_changed();
   /// The data directory failed: takes the log offline. No effect during a reload, so call again.
@@ -165,7 +167,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void finish_close(const Status& status);
 
   SegmentSet segments_;
-  LogEnvironment env_;  // constant except for `root`, which only the driver uses
+  LogEnvironment env_;  // constant except for the placement, which only the driver uses
+  ShardRoute route_;
   LogMetadata metadata_;
   LogLifecycle lifecycle_;
   LogTimer timer_;

@@ -7,8 +7,8 @@
 #include "oncelog/result.h"
 
 #include "txn/checkpoint/final_files.h"
-#include "txn/datadir/data_dir.h"
 #include "txn/segment/read_view.h"
+#include "txn/state/log_environment.h"
 
 namespace oncelog {
 
@@ -23,7 +23,7 @@ struct LogDestination {
     std::function<Status()> undo = nullptr;
   };
 
-  DataDir* root = nullptr;
+  LogPlacement placement;
   std::string directory;
   /// Completes the copy while the log does not change, and durably gives it its final name. Runs
   /// on the executor.

@@ -252,7 +252,7 @@ void LogReloader::hand_over_idle(const LogDestination& move, FinalFiles final_fi
   there.recovery_point = last->end;
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   const auto next = std::make_shared<NextPlace>();
-  next->root = move.root;
+  next->placement = move.placement;
   next->path = move.directory;
   next_place_ = next;
   checkpoints_.drop_seals();  // `place` saves what they would have saved
@@ -292,8 +292,11 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
                        done](const Status& status) {
     if (!status.ok()) *loaded = status.error();
     // `background` still counts this task; the log is swapped in the next message.
-    env_.shard->post(
-        [this, self, loaded, log_end, done] { finish_reload(std::move(**loaded), log_end, done); });
+    env_.shard->post([this, self, loaded, log_end, done] {
+      arrive([this, self, loaded, log_end, done] {
+        finish_reload(std::move(**loaded), log_end, done);
+      });
+    });
   };
   const auto load_files = [this, background, finish, loaded,
                            load = std::move(load)](const Status& settled) {
@@ -309,7 +312,7 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
   };
   const auto settle = [this, background, load_files](const Status& saved) {
     if (!saved.ok() || lifecycle_.is(LogPhase::kClosed)) return load_files(saved);
-    settle_journal(*env_.files, *env_.root, metadata_.name(), background, load_files);
+    settle_journal(*env_.files, *env_.root, env_.journal, metadata_.name(), background, load_files);
   };
   // Recovery reads the epoch file, and does not scan every batch.
   if (!failed_by_shortage(checkpoints_.epochs_status())) return settle({});
@@ -317,7 +320,6 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
 }
 
 void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done) {
-  arrive();
   if (lifecycle_.is(LogPhase::kClosed)) {
     done(lifecycle_.check_open());
     return;
@@ -355,11 +357,23 @@ bool LogReloader::restore_assigned_epoch(LoadedLog& loaded) const {
   return loaded.epochs.assign(latest->epoch, loaded.log_end);
 }
 
-void LogReloader::arrive() {
-  const std::shared_ptr<NextPlace> next = std::exchange(next_place_, nullptr);
-  if (next == nullptr || !next->is_taken) return;
-  env_.root = next->root;
-  metadata_.set_directory(next->path);
+/// After a move, continues on the new directory's shard. `then` keeps the log alive.
+void LogReloader::arrive(const std::function<void()>& then) {
+  if (next_place_ == nullptr || !next_place_->is_taken) {
+    next_place_ = nullptr;
+    return then();
+  }
+  const auto leave = [this] {
+    if (tasks_.busy()) return env_.shard;  // a task's result would return to this shard
+    const std::shared_ptr<NextPlace> next = std::exchange(next_place_, nullptr);
+    env_.place(next->placement);
+    metadata_.set_directory(next->path);
+    return env_.shard;
+  };
+  env_.route->transfer(leave, [this, then] {
+    if (next_place_ == nullptr) return then();
+    tasks_.when_idle([this, then] { arrive(then); });
+  });
 }
 
 void LogReloader::end_reload(const Status& status, const Done& done) {

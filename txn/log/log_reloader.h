@@ -56,7 +56,7 @@ class LogReloader {
 
  private:
   struct NextPlace {
-    DataDir* root = nullptr;
+    LogPlacement placement;
     std::string path;
     bool is_taken = false;  // set by the executor before the load ends
   };
@@ -66,7 +66,7 @@ class LogReloader {
   void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done);
   void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
   bool restore_assigned_epoch(LoadedLog& loaded) const;
-  void arrive();
+  void arrive(const std::function<void()>& then);
   void end_reload(const Status& status, const Done& done);
   void hide_segments_from(Offset offset);
 

@@ -3,9 +3,8 @@
 
 namespace oncelog {
 
-void ShardAppend::start(LogCore& log, Buffer bytes, std::shared_ptr<void> owner, Then then,
-                        AppendSync sync) {
-  auto append = std::make_unique<ShardAppend>(log.shard(), std::move(owner), std::move(then));
+void ShardAppend::start(LogCore& log, Buffer bytes, Then then, AppendSync sync) {
+  auto append = std::make_unique<ShardAppend>(std::move(then));
   append->options.origin = AppendOrigin::kCoordinator;
   append->options.durability = Durability::kDurable;
   append->may_wait = true;
@@ -21,8 +20,7 @@ void ShardAppend::start(LogCore& log, Buffer bytes, std::shared_ptr<void> owner,
 
 void ShardAppend::answer(Result<AppendResult> outcome) {
   const std::unique_ptr<ShardAppend> self(this);
-  shard_.at_round_end(std::move(owner_),
-                      [then = std::move(then_), status = outcome.status()] { then(status); });
+  then_(outcome.status());
 }
 
 }  // namespace oncelog

@@ -23,19 +23,14 @@ class ShardAppend final : public AppendOp {
  public:
   using Then = std::function<void(const Status&)>;
 
-  /// Appends as a coordinator and waits for room. `then` runs
-  /// at the end of the round in which the append was answered, so that what became possible
-  /// together is written together; `owner` lives until then. The shard's driver only.
-  static void start(LogCore& log, Buffer bytes, std::shared_ptr<void> owner, Then then,
-                    AppendSync sync);
+  /// Appends as a coordinator and waits for room. `then` runs on the log's shard, inside the log's
+  /// acknowledgement. The driver of the log's shard only.
+  static void start(LogCore& log, Buffer bytes, Then then, AppendSync sync);
 
-  ShardAppend(Shard& shard, std::shared_ptr<void> owner, Then then)
-      : shard_(shard), owner_(std::move(owner)), then_(std::move(then)) {}
+  explicit ShardAppend(Then then) : then_(std::move(then)) {}
   void answer(Result<AppendResult> outcome) override;
 
  private:
-  Shard& shard_;
-  std::shared_ptr<void> owner_;
   Then then_;
 };
 

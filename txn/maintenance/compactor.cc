@@ -183,7 +183,7 @@ void Compactor::ask_producers(const std::shared_ptr<CompactionRun>& run, const S
         run->producers.add_last_batch(producer.last_offset());
       }
     });
-    env_.shard->post([this, self = tasks_.keep_alive(), run, done] { ask_producers(run, done); });
+    env_.route->post([this, self = tasks_.keep_alive(), run, done] { ask_producers(run, done); });
     return;
   }
   run->producers.sort();

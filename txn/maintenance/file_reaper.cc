@@ -57,7 +57,10 @@ void FileReaper::begin_removal() {
 void FileReaper::ask_to_remove() {
   env_.lane->ask_for_turn([this, weak = std::weak_ptr<void>(tasks_.keep_alive())] {
     const std::shared_ptr<void> self = weak.lock();
-    return self != nullptr && remove_some();
+    if (self == nullptr) return false;
+    if (env_.route->is_here()) return remove_some();
+    env_.route->post([this, self] { ask_to_remove(); });  // the log has moved
+    return false;
   });
 }
 

@@ -89,27 +89,29 @@ std::optional<std::size_t> SegmentSwapper::place_of_sources() const {
 /// Entries of a shared journal name places in the old segments, which are synced: a replay would
 /// write there after a power cut.
 void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
-  JournalWriter* const journal = env_.root->journal();
+  JournalWriter* const journal = env_.journal;
   JournalLog* const entries = journal == nullptr ? nullptr : journal->find_log(metadata_.name());
   if (entries == nullptr) {
     begin_swap(std::move(pending), done);
     return;
   }
   const Offset end = pending.copies.back().sources.back()->next_offset();
-  journal->void_entries(
-      *entries, end,
-      [this, self = tasks_.keep_alive(), kept = std::make_shared<PendingSwaps>(std::move(pending)),
-       done](const Status& status) {
-        if (lifecycle_.is(LogPhase::kClosed)) {  // its files may be another's by now
-          done(lifecycle_.check_open().error());
-          return;
-        }
-        if (status.ok()) {
-          begin_swap(std::move(*kept), done);
-          return;
-        }
-        discard(*kept, status, done);
-      });
+  const auto voided = [this, self = tasks_.keep_alive(),
+                       kept = std::make_shared<PendingSwaps>(std::move(pending)),
+                       done](const Status& status) {
+    if (lifecycle_.is(LogPhase::kClosed)) {  // its files may be another's by now
+      done(lifecycle_.check_open().error());
+      return;
+    }
+    if (status.ok()) {
+      begin_swap(std::move(*kept), done);
+      return;
+    }
+    discard(*kept, status, done);
+  };
+  journal->void_entries(*entries, end, [this, voided](const Status& status) {
+    env_.route->dispatch([voided, status] { voided(status); });  // the log may have moved
+  });
 }
 
 /// The sidecar first: an opening in the middle of the swap would miss batches else.

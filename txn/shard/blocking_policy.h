@@ -10,35 +10,19 @@
 
 #include "oncelog/io_queue.h"
 
-#include "storage/io/small_writes.h"
-
 namespace oncelog {
 
 enum class DriverKind : std::uint8_t { kBlockingCaller, kOwnThread, kPoller };
 
 class BlockingPolicy {
  public:
-  /// A stall would delay more than one disk's logs: other data directories, or an event loop.
+  /// A stall would delay an event loop, not only this disk's logs.
   void set_shared() { is_shared_ = true; }
   void on_sync(std::int64_t took_ns) { sync_ns_ += (took_ns - sync_ns_) / kSmoothing; }
 
   /// `in_flight` includes the `submitted` operations that start now.
   bool allows(DriverKind driver, IoRequest::Kind kind, std::size_t submitted,
-              std::size_t in_flight) const {
-    const bool is_write = kind == IoRequest::Kind::kWrite;
-    const bool is_safe = !is_shared_ && sync_ns_ < kFastSyncNs;
-    switch (driver) {
-      case DriverKind::kBlockingCaller:
-        // A buffered write does not wait for a flush, and the handoff would be most of its cost.
-        return is_safe || (is_write && in_flight == 1);
-      case DriverKind::kOwnThread:
-        // The ring would wake a kernel thread for each file of such a burst.
-        return is_safe && is_write && submitted >= SmallWrites::kSharedMin;
-      case DriverKind::kPoller:
-        break;
-    }
-    return false;
-  }
+              std::size_t in_flight) const;
 
  private:
   static constexpr std::int64_t kFastSyncNs = 1'000'000;

@@ -17,14 +17,14 @@ void CallbackQueue::push(std::unique_ptr<ShardCallback> callback) {
   size_ = queued_.size();
 }
 
-void CallbackQueue::move_staged() {
+void CallbackQueue::push_all(Callbacks& callbacks) {
   const MutexLock lock(mutex_);
-  std::move(staged_.begin(), staged_.end(), std::back_inserter(queued_));
+  std::move(callbacks.begin(), callbacks.end(), std::back_inserter(queued_));
   size_ = queued_.size();
-  staged_.clear();
+  callbacks.clear();
 }
 
-void CallbackQueue::run_all() {
+std::size_t CallbackQueue::run_all() {
   const MutexLock running(run_mutex_);
   {
     const MutexLock lock(mutex_);
@@ -37,7 +37,9 @@ void CallbackQueue::run_all() {
     callback = nullptr;  // it may hold the last reference to a log
   }
   running_callbacks = false;
+  const std::size_t count = running_.size();
   running_.clear();
+  return count;
 }
 
 void CallbackQueue::drop_all() {

@@ -1,8 +1,8 @@
-// The callers' completion callbacks that a shard has yet to run.
+// The callers' completion callbacks that a store has yet to run.
 //
 // INVARIANTS  Callbacks run one at a time, in the order in which they were queued. None is run or
 // destroyed with the queue's mutex held, so a callback may queue others.
-// THREADS  `stage` and `publish_staged` by the shard's driver; the rest from any thread.
+// THREADS  any thread.
 #pragma once
 
 #include <atomic>
@@ -18,33 +18,27 @@ namespace oncelog {
 
 class CallbackQueue {
  public:
-  void push(std::unique_ptr<ShardCallback> callback) ONCELOG_EXCLUDES(mutex_);
-  /// Holds a callback back until `publish_staged`, so that a round takes the mutex only once.
-  void stage(std::unique_ptr<ShardCallback> callback) { staged_.push_back(std::move(callback)); }
-  void publish_staged() ONCELOG_EXCLUDES(mutex_) {
-    if (!staged_.empty()) move_staged();
-  }
+  using Callbacks = std::vector<std::unique_ptr<ShardCallback>>;
 
-  /// Ignores staged callbacks. Sequentially consistent, as the shard's wake-up protocol requires.
+  void push(std::unique_ptr<ShardCallback> callback) ONCELOG_EXCLUDES(mutex_);
+  /// Leaves `callbacks` empty.
+  void push_all(Callbacks& callbacks) ONCELOG_EXCLUDES(mutex_);
+
+  /// Sequentially consistent, as the shard's wake-up protocol requires.
   bool empty() const { return size_ == 0; }
-  /// Runs and destroys the callbacks queued so far.
-  void run_all() ONCELOG_EXCLUDES(run_mutex_, mutex_);
+  /// Runs and destroys the callbacks queued so far, and returns their number.
+  std::size_t run_all() ONCELOG_EXCLUDES(run_mutex_, mutex_);
   /// Destroys the queued callbacks without running them.
   void drop_all() ONCELOG_EXCLUDES(mutex_);
   /// Whether the calling thread is inside `run_all` of any queue.
   static bool is_running_here();
 
  private:
-  using Callbacks = std::vector<std::unique_ptr<ShardCallback>>;
-
-  void move_staged() ONCELOG_EXCLUDES(mutex_);
-
   Mutex run_mutex_;  // taken before mutex_
   Callbacks running_ ONCELOG_GUARDED_BY(run_mutex_);
   Mutex mutex_;
   Callbacks queued_ ONCELOG_GUARDED_BY(mutex_);
   std::atomic<std::size_t> size_{0};  // of queued_
-  Callbacks staged_;
 };
 
 }  // namespace oncelog

@@ -1,6 +1,6 @@
 // Schedules the writing of derived files for all logs of a shard.
 //
-// In each data directory, a few jobs run concurrently with their own fsyncs. When enough are
+// A few jobs run concurrently with their own fsyncs. When enough are
 // waiting, they run as one batch with shared flushes. A job that fails in a batch is repeated
 // alone, so no log fails because of another one's error.
 //
@@ -36,7 +36,7 @@ class CheckpointQueue {
     std::optional<Status> batch_result;  ///< used by the queue
   };
 
-  /// Borrows all arguments. `shard` may be constructed later.
+  /// Borrows all arguments.
   CheckpointQueue(Shard& shard, UpkeepLane& lane, SharedSync& shared)
       : shard_(shard), lane_(lane), shared_(shared) {}
 

@@ -87,12 +87,10 @@ void LatencyRecorder::record(std::int64_t duration_ns) {
   sum_ns_.fetch_add(duration, std::memory_order_relaxed);
 }
 
-LatencyHistogram LatencyRecorder::snapshot() const {
-  LatencyHistogram out;
+void LatencyRecorder::add_to(LatencyHistogram& out) const {
   for (std::size_t i = 0; i < LatencyHistogram::kBuckets; ++i)
-    out.counts[i] = counts_[i].load(std::memory_order_relaxed);
-  out.sum_ns = sum_ns_.load(std::memory_order_relaxed);
-  return out;
+    out.counts[i] += counts_[i].load(std::memory_order_relaxed);
+  out.sum_ns += sum_ns_.load(std::memory_order_relaxed);
 }
 
 void MetricsRecorder::count_append(std::int64_t bytes) {
@@ -129,25 +127,23 @@ void MetricsRecorder::count_io(const IoCompletion& completion, std::int64_t begu
   }
 }
 
-StoreMetrics MetricsRecorder::snapshot() const {
-  StoreMetrics out;
-  out.appends = appends_.load(std::memory_order_relaxed);
-  out.appended_bytes = appended_bytes_.load(std::memory_order_relaxed);
-  out.validate = validate.snapshot();
-  out.queue = queue.snapshot();
-  out.write = write_.snapshot();
-  out.index = index.snapshot();
-  out.sync = sync_.snapshot();
-  out.writes = write_paths_.snapshot();
-  out.syncs = sync_paths_.snapshot();
-  out.wake_up = wake_up.snapshot();
-  out.segments_deleted = segments_deleted_.load(std::memory_order_relaxed);
-  out.segments_untimed = segments_untimed_.load(std::memory_order_relaxed);
-  out.compactions = compactions_.load(std::memory_order_relaxed);
-  out.compaction_bytes_read = compaction_bytes_read_.load(std::memory_order_relaxed);
-  out.compaction_bytes_written = compaction_bytes_written_.load(std::memory_order_relaxed);
-  out.compaction_skips = compaction_skips_.load(std::memory_order_relaxed);
-  return out;
+void MetricsRecorder::add_to(StoreMetrics& out) const {
+  out.appends += appends_.load(std::memory_order_relaxed);
+  out.appended_bytes += appended_bytes_.load(std::memory_order_relaxed);
+  validate.add_to(out.validate);
+  queue.add_to(out.queue);
+  write_.add_to(out.write);
+  index.add_to(out.index);
+  sync_.add_to(out.sync);
+  write_paths_.add_to(out.writes);
+  sync_paths_.add_to(out.syncs);
+  wake_up.add_to(out.wake_up);
+  out.segments_deleted += segments_deleted_.load(std::memory_order_relaxed);
+  out.segments_untimed += segments_untimed_.load(std::memory_order_relaxed);
+  out.compactions += compactions_.load(std::memory_order_relaxed);
+  out.compaction_bytes_read += compaction_bytes_read_.load(std::memory_order_relaxed);
+  out.compaction_bytes_written += compaction_bytes_written_.load(std::memory_order_relaxed);
+  out.compaction_skips += compaction_skips_.load(std::memory_order_relaxed);
 }
 
 void StepTimer::start(MetricsRecorder& metrics) {

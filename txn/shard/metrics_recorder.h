@@ -19,7 +19,7 @@ inline constexpr std::size_t kStoreEventKinds = 12;
 class LatencyRecorder {
  public:
   void record(std::int64_t duration_ns);
-  LatencyHistogram snapshot() const;
+  void add_to(LatencyHistogram& out) const;
 
  private:
   std::array<std::atomic<std::uint64_t>, LatencyHistogram::kBuckets> counts_{};
@@ -29,7 +29,9 @@ class LatencyRecorder {
 class IoPathRecorder {
  public:
   void count(IoPath path);
-  IoPathCounts snapshot() const { return {ring_, worker_, blocking_}; }
+  void add_to(IoPathCounts& out) const {
+    out = {out.ring + ring_, out.worker + worker_, out.blocking + blocking_};
+  }
 
  private:
   std::atomic<std::uint64_t> ring_{0};
@@ -57,7 +59,7 @@ class MetricsRecorder {
   void count_io(const IoCompletion& completion, std::int64_t begun_ns, std::int64_t ended_ns);
   /// The driver only: when the operation that is dealt with began.
   std::int64_t io_begun_ns() const { return io_begun_ns_; }
-  StoreMetrics snapshot() const;
+  void add_to(StoreMetrics& out) const;
 
   LatencyRecorder validate;
   LatencyRecorder queue;

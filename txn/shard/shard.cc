@@ -6,7 +6,9 @@
 #include <chrono>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/io/background_thread.h"
+#include "txn/shard/shard_interleaver.h"
 
 namespace oncelog {
 namespace {
@@ -14,7 +16,7 @@ namespace {
 constexpr int kRoundsMax = 8;                       // of one `poll`
 constexpr std::int64_t kDriverHasItNs = 1'000'000;  // the thread looks again for what is due
 
-thread_local const Shard* driven = nullptr;  // whose round this thread is inside
+thread_local Shard* driven = nullptr;  // whose round this thread is inside
 
 class MessageCallback final : public Shard::Callback {
  public:
@@ -32,9 +34,12 @@ Error blocking_refused() {
 
 }  // namespace
 
-Shard::Shard(std::shared_ptr<Io> io, std::unique_ptr<IoQueue> queue)
+Shard::Shard(std::shared_ptr<Io> io, std::unique_ptr<IoQueue> queue, Shard* control,
+             std::unique_ptr<Executor> executor)
     : io_(std::move(io)),
       queue_(std::move(queue)),
+      control_(control == nullptr ? *this : *control),
+      executor_(std::move(executor)),
       metrics_(io_->clock()),
       in_flight_(*queue_, metrics_) {}
 
@@ -73,7 +78,7 @@ void Shard::set_alarm(std::int64_t at_ns) {
                          : std::max<std::int64_t>(at_ns - io_->clock().monotonic_ns(), 0));
 }
 
-Shard::~Shard() {
+void Shard::stop_thread() {
   {
     const std::lock_guard lock(token_mutex_);
     stopping_ = true;
@@ -82,9 +87,9 @@ Shard::~Shard() {
   queue_->wake();
   if (thread_.joinable()) thread_.join();
   has_thread_ = false;
-  // Without a thread, or after it: end what is in flight, so that no buffer or task outlives us.
-  while (in_flight_.count() > 0 || background_count_ > 0 || mailbox_size_ > 0)
-    drive_once(-1, DriverKind::kBlockingCaller);
+}
+
+Shard::~Shard() {
   while (posters_ > 0)
     std::this_thread::yield();
 }
@@ -93,8 +98,8 @@ bool Shard::in_callback() {
   return CallbackQueue::is_running_here() || driven != nullptr;
 }
 
-void Shard::set_tick(std::int64_t interval_ms, std::function<void()> tick) {
-  timers_.set_tick(interval_ms * 1'000'000, std::move(tick), io_->clock().monotonic_ns());
+void Shard::add_tick(std::int64_t interval_ms, std::function<void()> tick) {
+  timers_.add_tick(interval_ms * 1'000'000, std::move(tick), io_->clock().monotonic_ns());
 }
 
 /// Whether the mailbox was empty: then the caller has to tell a driver.
@@ -122,10 +127,22 @@ void Shard::post(Message message) {
   }
 }
 
+bool Shard::is_driven_here() const {
+  return driven == this;
+}
+
+void Shard::dispatch(Message message) {
+  if (driven == this) return message();
+  ONCELOG_ASSERT(driven != nullptr);
+  driven->after_round([this, sent = std::move(message)]() mutable { post(std::move(sent)); });
+}
+
 Status Shard::run_blocking(const std::function<void(Waiter&)>& start) {
   if (in_callback()) return blocking_refused();
   Waiter waiter(*this);
   if (put([&] { start(waiter); }) && sleeping_) queue_->wake();
+  while (interleaver_ != nullptr && !waiter.done_)
+    interleaver_->run(-1, [&waiter] { return waiter.done_.load(); });
   while (!waiter.done_) {
     std::unique_lock lock(token_mutex_);
     if (waiter.done_) break;
@@ -210,7 +227,7 @@ Status Shard::drain_callbacks() {
   // Twice: a callback may call again, and that call is answered by the next message and callback.
   for (int i = 0; i < 2; ++i) {
     ONCELOG_TRY(run_blocking([](Waiter& waiter) { waiter.finish(); }));
-    drain_callbacks_once();
+    control_.drain_callbacks_once();
   }
   return {};
 }
@@ -237,6 +254,12 @@ void Shard::wait_for_token(std::unique_lock<std::mutex>& lock, std::int64_t time
 
 std::size_t Shard::poll(std::int64_t timeout_ns) {
   if (in_callback()) return 0;
+  if (interleaver_ != nullptr) {
+    const std::size_t count =
+        interleaver_->poll(timeout_ns, [this] { return !callbacks_.empty(); });
+    callbacks_.run_all();
+    return count;
+  }
   bool mine = false;
   {
     std::unique_lock lock(token_mutex_);
@@ -259,8 +282,9 @@ std::size_t Shard::poll(std::int64_t timeout_ns) {
     lock.unlock();
     call(next);
   }
-  if (!has_thread_) callbacks_.run_all();
-  return handled;
+  // Callbacks stand for the completions that other shards have handled.
+  const std::size_t called = has_thread_ ? 0 : callbacks_.run_all();
+  return handled > 0 ? handled : called;
 }
 
 bool Shard::has_work() const {
@@ -314,13 +338,23 @@ void Shard::end_round(DriverKind driver) {
     last.message();
   }
   at_round_end_.clear();
-  callbacks_.publish_staged();
+  publish_round();
   if (driver == DriverKind::kBlockingCaller && !callbacks_.empty()) {
     const std::lock_guard lock(token_mutex_);
     (has_thread_ ? thread_called_ : poller_called_).notify_one();
     set_alarm(0);
   }
   wake_finished();
+}
+
+void Shard::publish_round() {
+  if (!staged_.empty()) {
+    control_.callbacks_.push_all(staged_);
+    if (!is_control()) control_.announce_callbacks();
+  }
+  for (const Message& message : after_round_)
+    message();
+  after_round_.clear();
 }
 
 std::size_t Shard::run_messages() {
@@ -339,6 +373,7 @@ std::size_t Shard::run_messages() {
 void Shard::background(std::function<void()> work, Message then, Executor* executor) {
   ++background_count_;
   ++posters_;
+  if (executor == nullptr) executor = executor_.get();
   Executor& runs = executor == nullptr ? io_->executor() : *executor;
   runs.run([this, work = std::move(work), then = std::move(then)]() mutable {
     work();
@@ -352,12 +387,12 @@ void Shard::background(std::function<void()> work, Message then, Executor* execu
 }
 
 void Shard::call_back(std::unique_ptr<Callback> callback) {
-  if (driven == this) {
-    callbacks_.stage(std::move(callback));
+  if (driven != nullptr && &driven->control_ == &control_) {
+    driven->staged_.push_back(std::move(callback));
     return;
   }
-  callbacks_.push(std::move(callback));
-  announce_callbacks();
+  control_.callbacks_.push(std::move(callback));
+  control_.announce_callbacks();
 }
 
 void Shard::call_back(Message callback) {

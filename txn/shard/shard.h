@@ -4,6 +4,8 @@
 // Whoever holds the driver token runs the shard: the store's thread, the caller's event loop
 // (`poll`), or a blocking caller that finds the token free and drives until its own work is done.
 //
+// Only the control shard of a store runs callbacks (shard_group.h). The others pass theirs to it.
+//
 // INVARIANTS
 //   One driver at a time. Callbacks of callers run only on the store's thread or in `poll`: a
 //   blocking caller that drives may hold a lock that a callback wants. (`drain_callbacks` runs them
@@ -55,17 +57,27 @@
 
 namespace oncelog {
 
+class ShardInterleaver;
+
 class Shard {
  public:
-  Shard(std::shared_ptr<Io> io, std::unique_ptr<IoQueue> queue);
+  /// `control` is null for the control shard itself. A null `executor` selects that of `io`.
+  Shard(std::shared_ptr<Io> io, std::unique_ptr<IoQueue> queue, Shard* control,
+        std::unique_ptr<Executor> executor);
   Shard(const Shard&) = delete;
   Shard& operator=(const Shard&) = delete;
-  /// Drives until nothing is in flight, then stops the thread.
+  /// REQUIRES: the thread is stopped and the shard is not busy.
   ~Shard();
 
   using Message = std::function<void()>;
   /// Queues a message and wakes a driver. Any thread.
   void post(Message message);
+  /// Runs `message` at once if the calling thread drives this shard. Otherwise posts it when the
+  /// caller's round has ended. REQUIRES: called by a driver.
+  void dispatch(Message message);
+  /// Whether the calling thread is inside a round of this shard.
+  bool is_driven_here() const;
+  bool is_control() const { return &control_ == this; }
   /// Queues a message and waits until `finish` was called by it or by what it started; drives
   /// itself when nobody does. kInvalidArgument inside a callback. Any thread.
   class Waiter;
@@ -81,13 +93,26 @@ class Shard {
   int native_handle();
 
   /// Before the first message: runs `tick` on the driver about every `interval_ms` (0: never).
-  void set_tick(std::int64_t interval_ms, std::function<void()> tick);
-  /// Starts the store's thread, once, after `set_tick`. Without it callers drive.
+  void add_tick(std::int64_t interval_ms, std::function<void()> tick);
+  /// Starts the store's thread, once, after `add_tick`. Without it callers drive.
   Status start_thread();
   /// Instead of `start_thread`: lets timers make `native_handle` readable.
   Status prepare_event_loop();
-  /// The shard serves several data directories, so it must not block in a sync.
-  void set_several_disks() { in_flight_.policy().set_shared(); }
+  /// Waits for the thread, which ends when nothing is queued or in flight.
+  void stop_thread();
+
+  // ---- while one thread runs all shards: in the simulator, and at shutdown
+  /// Blocking calls and `poll` then run `interleaver` instead of this shard alone.
+  void set_interleaver(ShardInterleaver* interleaver) { interleaver_ = interleaver; }
+  /// Returns the number of messages and completions handled.
+  std::size_t run_round(std::int64_t timeout_ns) {
+    return drive_once(timeout_ns, DriverKind::kBlockingCaller);
+  }
+  bool has_messages() const { return mailbox_size_ > 0; }
+  bool has_io() const { return in_flight_.count() > 0; }
+  bool is_busy() const { return has_work() || background_count_ > 0; }
+  /// Shortens a timeout to the next timer.
+  std::int64_t bounded_timeout(std::int64_t timeout_ns) const;
 
   // ---- driver only
   using IoDone = InFlightIo::Done;
@@ -106,6 +131,9 @@ class Shard {
     at_round_end_.push_back({std::move(owner), std::move(message)});
   }
 
+  /// Runs `message` once the round's callbacks are queued, so that nothing that it causes on
+  /// another shard can overtake them. It must not start work on this shard except by `post`.
+  void after_round(Message message) { after_round_.push_back(std::move(message)); }
   using Callback = ShardCallback;
   /// Queues a caller's callback. Any thread.
   void call_back(std::unique_ptr<Callback> callback);
@@ -138,10 +166,13 @@ class Shard {
   void announce_callbacks();
   void wait_for_token(std::unique_lock<std::mutex>& lock, std::int64_t timeout_ns);
   void set_alarm(std::int64_t at_ns);
-  std::int64_t bounded_timeout(std::int64_t timeout_ns) const;
+  void publish_round();
 
   std::shared_ptr<Io> io_;
   std::unique_ptr<IoQueue> queue_;
+  Shard& control_;
+  const std::unique_ptr<Executor> executor_;
+  ShardInterleaver* interleaver_ = nullptr;
   MetricsRecorder metrics_;
 
   Mutex mailbox_mutex_;
@@ -169,12 +200,14 @@ class Shard {
   std::atomic<std::size_t> posters_{0};  // executor tasks that still touch this shard
   std::vector<Message> running_;
   std::vector<AtRoundEnd> at_round_end_;
-  std::vector<Waiter*> finished_;  // blocking calls that ended in this round
-  bool queue_went_first_ = false;  // in the last round
+  std::vector<Message> after_round_;
+  CallbackQueue::Callbacks staged_;  // so that a round locks the callback queue only once
+  std::vector<Waiter*> finished_;    // blocking calls that ended in this round
+  bool queue_went_first_ = false;    // in the last round
 
   ShardTimers timers_;
   std::int64_t thread_waits_until_ns_ = 0;  // guarded by token_mutex_; 0: it does not wait
-  bool has_thread_ = false;                 // constant between `start_thread` and the end
+  std::atomic<bool> has_thread_{false};
   std::thread thread_;
 };
 
@@ -182,8 +215,10 @@ class Shard {
 class Shard::Waiter {
  public:
   explicit Waiter(Shard& shard) : shard_(shard) {}
-  /// Its work has ended. Once, by the driver; the caller goes on when the round ends.
-  void finish() { shard_.finished_.push_back(this); }
+  /// Its work has ended. Once, by any shard's driver; the caller goes on when the round ends.
+  void finish() {
+    shard_.dispatch([this] { shard_.finished_.push_back(this); });
+  }
 
  private:
   friend class Shard;

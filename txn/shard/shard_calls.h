@@ -12,9 +12,10 @@
 
 namespace oncelog {
 
-/// Runs `start(done)` on the shard and waits until `done` was called there.
-template <class T, class Start>
-Result<T> wait_for(Shard& shard, Start start) {
+/// Runs `start(done)` on the shard and waits until `done` was called. `Target` is a Shard or a
+/// ShardRoute.
+template <class T, class Target, class Start>
+Result<T> wait_for(Target& shard, Start start) {
   std::optional<Result<T>> answer;
   ONCELOG_TRY(shard.run_blocking([&](Shard::Waiter& waiter) {
     start([&answer, &waiter](Result<T> result) {
@@ -25,8 +26,8 @@ Result<T> wait_for(Shard& shard, Start start) {
   return std::move(*answer);
 }
 
-template <class Start>
-Status wait_for_status(Shard& shard, Start start) {
+template <class Target, class Start>
+Status wait_for_status(Target& shard, Start start) {
   Status answer;
   ONCELOG_TRY(shard.run_blocking([&](Shard::Waiter& waiter) {
     start([&answer, &waiter](Status status) {
@@ -38,8 +39,8 @@ Status wait_for_status(Shard& shard, Start start) {
 }
 
 /// Runs `read` on the shard and gives what it returned.
-template <class T, class Read>
-Result<T> ask(Shard& shard, Read read) {
+template <class T, class Target, class Read>
+Result<T> ask(Target& shard, Read read) {
   return wait_for<T>(shard, [&](const std::function<void(Result<T>)>& done) { done(read()); });
 }
 

@@ -6,10 +6,10 @@
 
 namespace oncelog {
 
-void ShardTimers::set_tick(std::int64_t interval_ns, Message tick, std::int64_t now_ns) {
+void ShardTimers::add_tick(std::int64_t interval_ns, Message tick, std::int64_t now_ns) {
   tick_interval_ns_ = interval_ns;
   next_tick_ns_ = interval_ns > 0 ? now_ns + interval_ns : kNever;
-  tick_ = std::move(tick);
+  ticks_.push_back(std::move(tick));
   find_next();
 }
 
@@ -32,7 +32,8 @@ void ShardTimers::run(std::int64_t now_ns) {
     message();
   if (now_ns >= next_tick_ns_) {
     next_tick_ns_ = now_ns + tick_interval_ns_;
-    tick_();
+    for (const Message& tick : ticks_)
+      tick();
   }
   find_next();
 }

@@ -9,6 +9,7 @@
 #include <limits>
 #include <map>
 #include <utility>
+#include <vector>
 
 namespace oncelog {
 
@@ -18,7 +19,8 @@ class ShardTimers {
   static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
   /// Runs `tick` every `interval_ns` from `now_ns` on, or as soon after that as `run` is called.
-  void set_tick(std::int64_t interval_ns, Message tick, std::int64_t now_ns);
+  /// REQUIRES: all ticks have the same interval.
+  void add_tick(std::int64_t interval_ns, Message tick, std::int64_t now_ns);
   void add(std::int64_t at_ns, Message message);
   /// Runs what is due, but for what is added meanwhile.
   void run(std::int64_t now_ns);
@@ -31,7 +33,7 @@ class ShardTimers {
 
   std::int64_t tick_interval_ns_ = 0;
   std::int64_t next_tick_ns_ = kNever;
-  Message tick_;
+  std::vector<Message> ticks_;
   std::multimap<std::int64_t, Message> later_;
   std::atomic<std::int64_t> next_ns_{kNever};
 };

@@ -8,23 +8,33 @@
 #include "oncelog/store.h"
 
 #include "storage/io/shared_sync.h"
+#include "storage/journal/journal_writer.h"
 #include "txn/datadir/data_dir.h"
 #include "txn/segment/log_segment.h"
 #include "txn/shard/checkpoint_queue.h"
 #include "txn/shard/maintenance_queue.h"
 #include "txn/shard/shard.h"
+#include "txn/shard/shard_route.h"
 #include "txn/shard/shard_timers.h"
 
 namespace oncelog {
 
-struct LogEnvironment {
-  Shard* shard = nullptr;
-  SegmentCache* cache = nullptr;
-  UpkeepLane* lane = nullptr;
-  SharedSync* shared_sync = nullptr;
-  CheckpointQueue* checkpoints = nullptr;
-  ShardTimers* deadlines = nullptr;  ///< run by the store's tick; null without periodic work
+/// A log's data directory and shard. They change together when the log is moved.
+struct LogPlacement {
   DataDir* root = nullptr;
+  Shard* shard = nullptr;
+  UpkeepLane* lane = nullptr;
+  CheckpointQueue* checkpoints = nullptr;
+  ShardTimers* deadlines = nullptr;  ///< run by the shard's tick; null without periodic work
+  JournalWriter* journal = nullptr;  ///< null if every log syncs its own segment
+};
+
+struct LogEnvironment : LogPlacement {
+  void place(const LogPlacement& placement) { LogPlacement::operator=(placement); }
+
+  ShardRoute* route = nullptr;  ///< set by the log, which owns it
+  SegmentCache* cache = nullptr;
+  SharedSync* shared_sync = nullptr;
   FileSystem* files = nullptr;
   Clock* clock = nullptr;
   std::function<void(StoreEvent::Kind, const TopicPartition&, std::string)> notify;

@@ -94,7 +94,7 @@ void LogTasks::check_idle() {
   if (idle_waiters_.empty() || !idle()) return;
   // From the mailbox: we may be deep inside the writer, which the waiter may replace.
   for (std::function<void()>& waiter : std::exchange(idle_waiters_, {})) {
-    env_.shard->post([this, self = keep_alive(), waiter = std::move(waiter)] {
+    env_.route->post([this, self = keep_alive(), waiter = std::move(waiter)] {
       if (idle()) {
         waiter();
       } else {

@@ -9,7 +9,7 @@
 #include <memory>
 #include <utility>
 
-#include "txn/shard/shard_timers.h"
+#include "txn/state/log_environment.h"
 
 namespace oncelog {
 
@@ -21,9 +21,9 @@ inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::m
 
 class LogTimer {
  public:
-  /// `work` returns its next deadline. It never runs if `deadlines` is null.
-  LogTimer(ShardTimers* deadlines, std::function<std::int64_t()> work)
-      : deadlines_(deadlines), work_(std::move(work)) {}
+  /// `work` returns its next deadline. It never runs if `env.deadlines` is null.
+  LogTimer(const LogEnvironment& env, std::function<std::int64_t()> work)
+      : env_(env), work_(std::move(work)) {}
 
   /// Names the object that contains this one. Call before `wake`.
   void set_owner(std::weak_ptr<void> owner) { owner_ = std::move(owner); }
@@ -35,7 +35,7 @@ class LogTimer {
  private:
   void set(std::int64_t at_ns);
 
-  ShardTimers* const deadlines_;
+  const LogEnvironment& env_;
   const std::function<std::int64_t()> work_;
   std::weak_ptr<void> owner_;
   std::int64_t due_ns_ = kNoDeadline;

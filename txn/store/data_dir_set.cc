@@ -27,15 +27,11 @@ void keep_first_error(Status& first, Status next) {
 
 }  // namespace
 
-DataDirSet::DataDirSet(const StoreOptions& options, StoreIo& io, Shard& shard,
-                       const EventSink& events)
-    : options_(options),
-      io_(io),
-      shard_(shard),
-      events_(events),
-      watch_(shard, io.clock(), events) {}
+DataDirSet::DataDirSet(const StoreOptions& options, StoreIo& io, const EventSink& events)
+    : options_(options), io_(io), events_(events) {}
 
-Result<std::map<TopicPartition, LogLocation>> DataDirSet::open() {
+Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup& group,
+                                                               SharedSync& shared_sync) {
   // All are locked and read before any is modified, so a configuration error leaves them clean.
   StartupScan scan(io_, notes_);
   for (const std::string& path : options_.data_dirs)
@@ -53,9 +49,12 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open() {
   }
   if (started_.empty()) return roots_.front()->failure().error();
   for (DataDir* const root : started_) {
-    if (options_.background) watch_.add(*root);
-    journals_.try_emplace(root, *root, shard_, events_);
-    journal(*root).start(options_);
+    for (JournalNumber number = 0; number < options_.shards_per_directory; ++number) {
+      Shard& shard = group.data_shard(shards_.size());
+      shards_.push_back(
+          std::make_unique<DataShard>(options_, *root, number, shard, shared_sync, events_));
+      assignments_[root].add(*shards_.back());
+    }
   }
   return scan.logs();
 }
@@ -129,12 +128,6 @@ void DataDirSet::report_failure(const std::string& path, const Error& error) con
                path + ": the data directory is offline: " + to_string(error));
 }
 
-bool DataDirSet::tick(const LogRegistry& logs) {
-  for (const DataDir* const root : started_)
-    journal(*root).tick();
-  return watch_.tick(logs);
-}
-
 Result<DataDir*> DataDirSet::find_online(const std::string& path) const {
   for (const std::unique_ptr<DataDir>& root : roots_) {
     if (root->path() != path) continue;
@@ -191,8 +184,8 @@ Status DataDirSet::write_checkpoints() {
 Status DataDirSet::close(const std::set<const DataDir*>& unclean) {
   Status first;
   // Journals go first: a replay treats a journal next to a clean-shutdown marker as outdated.
-  for (const DataDir* const root : started_)
-    keep_first_error(first, journal(*root).close());
+  for (const std::unique_ptr<DataShard>& shard : shards_)
+    keep_first_error(first, shard->journal().close());
   stop_background_work();
   for (DataDir* const root : started_) {
     const bool is_clean = !unclean.contains(root) && !root->left_journal().is_there();
@@ -215,10 +208,8 @@ void DataDirSet::abandon() {
 }
 
 void DataDirSet::stop_background_work() {
-  static_cast<void>(shard_.run_blocking(
-      [this](Shard::Waiter& waiter) { watch_.stop([&waiter] { waiter.finish(); }); }));
-  for (const DataDir* const root : started_)
-    journal(*root).stop();
+  for (const std::unique_ptr<DataShard>& shard : shards_)
+    shard->stop();
 }
 
 Status DataDirSet::unlock() {

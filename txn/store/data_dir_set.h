@@ -1,9 +1,9 @@
-// The data directories of a store, from locking to unlocking, with their journals and health.
+// The data directories of a store, from locking to unlocking, with their shards.
 //
 // INVARIANTS  Nothing modifies a directory after its lock is released: background work is awaited
 // and the file system is fenced first.
-// THREADS  `open` runs before the shard is driven, and the set is constant afterwards. `tick` runs
-// on the shard's driver, everything else on any thread.
+// THREADS  `open` runs before any shard is driven. The set is constant afterwards, and any thread
+// may use it.
 #pragma once
 
 #include <cstddef>
@@ -19,22 +19,22 @@
 #include "txn/datadir/partition_directory.h"
 #include "txn/datadir/startup_scan.h"
 #include "txn/datadir/store_io.h"
-#include "txn/shard/shard.h"
+#include "txn/shard/shard_group.h"
+#include "txn/store/data_shard.h"
 #include "txn/store/directory_journal.h"
-#include "txn/store/directory_watch.h"
 #include "txn/store/event_sink.h"
+#include "txn/store/shard_assignment.h"
 
 namespace oncelog {
 
 class DataDirSet {
  public:
-  /// Borrows all arguments. `shard` may be constructed later.
-  DataDirSet(const StoreOptions& options, StoreIo& io, Shard& shard, const EventSink& events);
+  /// Borrows all arguments.
+  DataDirSet(const StoreOptions& options, StoreIo& io, const EventSink& events);
 
   /// Locks and prepares the directories and returns their logs. Errors: see Store::open.
-  Result<std::map<TopicPartition, LogLocation>> open();
-  /// Returns whether a directory became full since the last tick.
-  bool tick(const LogRegistry& logs);
+  Result<std::map<TopicPartition, LogLocation>> open(const ShardGroup& group,
+                                                     SharedSync& shared_sync);
 
   /// The directories that could be read, whether or not they have failed since.
   const std::vector<std::unique_ptr<DataDir>>& roots() const { return roots_; }
@@ -43,7 +43,10 @@ class DataDirSet {
   /// The usable directory with the fewest logs. kIo if a directory could not be read.
   Result<DataDir*> choose_for_new_log(std::map<const DataDir*, std::size_t> log_counts) const;
   /// REQUIRES: `root` did not fail during `open`.
-  DirectoryJournal& journal(const DataDir& root) { return journals_.at(&root); }
+  DataShard& shard_of(const DataDir& root, const TopicPartition& name) {
+    return assignments_.at(&root).shard_of(name);
+  }
+  const std::vector<std::unique_ptr<DataShard>>& shards() const { return shards_; }
   std::vector<DataDirSummary> summaries() const;
   /// Whether a directory could not be read at startup, so that its logs are unknown.
   bool has_unlisted() const { return !unreadable_.empty(); }
@@ -73,14 +76,13 @@ class DataDirSet {
 
   const StoreOptions& options_;
   StoreIo& io_;
-  Shard& shard_;
   const EventSink& events_;
   std::vector<std::unique_ptr<DataDir>> roots_;
   std::vector<DataDir*> started_;  // the roots that did not fail during `open`
   std::vector<Unreadable> unreadable_;
-  std::map<const DataDir*, DirectoryJournal> journals_;  // one for each of `started_`
+  std::vector<std::unique_ptr<DataShard>> shards_;
+  std::map<const DataDir*, ShardAssignment> assignments_;  // one for each of `started_`
   std::vector<std::string> notes_;
-  DirectoryWatch watch_;
 };
 
 }  // namespace oncelog

@@ -16,9 +16,10 @@ namespace {
 constexpr std::int64_t kSettleRetryNs = 500'000'000;
 
 JournalWriter::Options journal_options(Clock& clock, const std::string& directory,
-                                       const StoreOptions& store) {
+                                       JournalNumber number, const StoreOptions& store) {
   JournalWriter::Options options;
   options.directory = directory;
+  options.number = number;
   const Uuid id = make_uuid(directory, clock.wall_ms(), clock.monotonic_ns());
   for (std::size_t i = 0; i < sizeof(options.generation); ++i)
     options.generation = options.generation << 8 | id.bytes[i];
@@ -36,19 +37,19 @@ Error journal_stopped() {
 void DirectoryJournal::start(const StoreOptions& options) {
   if (options.commit == CommitStrategy::kSharedJournal) {
     Io& io = shard_.io();
-    root_.set_journal(std::make_unique<JournalWriter>(
-        io.files(), make_driver(), journal_options(io.clock(), root_.path(), options)));
+    writer_ = std::make_unique<JournalWriter>(
+        io.files(), make_driver(), journal_options(io.clock(), root_.path(), number_, options));
   }
   if (root_.left_journal().is_there()) {
     settle_left_journal();
-  } else if (root_.journal() != nullptr) {
-    root_.journal()->start();
+  } else if (writer_ != nullptr) {
+    writer_->start();
   }
 }
 
 void DirectoryJournal::tick() {
   if (state_ != State::kRunning) return;
-  if (root_.journal() != nullptr) root_.journal()->tick();
+  if (writer_ != nullptr) writer_->tick();
   if (retry_at_ns_ && shard_.io().clock().monotonic_ns() >= *retry_at_ns_) settle_left_journal();
 }
 
@@ -61,7 +62,7 @@ void DirectoryJournal::settle_left_journal() {
 void DirectoryJournal::on_left_journal_settled(const Status& settled) {
   const bool is_abandoned = !settled.ok() && settled.error().code == ErrorCode::kNotOpen;
   if (state_ != State::kRunning || is_abandoned) return;
-  if (!std::exchange(has_reported_logs_, true)) {
+  if (number_ == 0 && !std::exchange(has_reported_logs_, true)) {
     for (const auto& [name, error] : root_.left_journal().failures())
       events_.emit(StoreEvent::Kind::kFailed, name, "the log is offline: " + to_string(error));
   }
@@ -71,8 +72,8 @@ void DirectoryJournal::on_left_journal_settled(const Status& settled) {
     report_failure(settled.error());
   } else if (root_.left_journal().is_there()) {
     report_failure(make_error(ErrorCode::kIo, "it is kept for logs that could not be restored"));
-  } else if (root_.journal() != nullptr) {
-    root_.journal()->start();
+  } else if (writer_ != nullptr) {
+    writer_->start();
   }
 }
 
@@ -147,15 +148,15 @@ void DirectoryJournal::finish_operation() {
 
 Status DirectoryJournal::settle(const TopicPartition& name) {
   ONCELOG_TRY(root_.left_journal().settle(name));
-  if (root_.journal() == nullptr) return {};
+  if (writer_ == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
-    settle_journal(shard_.io().files(), root_, name, background(), done);
+    settle_journal(shard_.io().files(), root_, writer(), name, background(), done);
   });
 }
 
 Status DirectoryJournal::void_entries(const TopicPartition& name) {
   ONCELOG_TRY(root_.left_journal().settle(name));
-  JournalWriter* const journal = root_.journal();
+  JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
     if (JournalLog* const log = journal->find_log(name)) {
@@ -168,7 +169,7 @@ Status DirectoryJournal::void_entries(const TopicPartition& name) {
 
 Status DirectoryJournal::forget(const TopicPartition& name) {
   root_.left_journal().forget(name);
-  JournalWriter* const journal = root_.journal();
+  JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
     if (JournalLog* const log = journal->find_log(name)) journal->forget(*log);
@@ -176,9 +177,19 @@ Status DirectoryJournal::forget(const TopicPartition& name) {
   });
 }
 
+Status DirectoryJournal::void_deleted(const JournalLogName& name) {
+  ONCELOG_TRY(root_.left_journal().settle_healthy_logs());
+  if (writer_ == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    JournalLog* const log = writer_->find_deleted(name);
+    if (log == nullptr) return done({});
+    writer_->void_entries(*log, kAllEntries, done);
+  });
+}
+
 Status DirectoryJournal::close() {
   ONCELOG_TRY(root_.left_journal().settle_all());
-  JournalWriter* const journal = root_.journal();
+  JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
     state_ = State::kStopping;

@@ -1,4 +1,4 @@
-// Runs the journal of one data directory: settles the one left by a crash, then starts a new one.
+// Runs the journal of one shard: settles the one left by a crash, then starts a new one.
 //
 // INVARIANTS  All journal I/O is counted in `pending_`, and none starts after `stop` has returned.
 // THREADS  `start` runs before the shard is driven and `tick` on its driver, which owns all fields.
@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 
 #include "oncelog/store.h"
@@ -22,14 +23,16 @@ namespace oncelog {
 class DirectoryJournal {
  public:
   /// Borrows all arguments.
-  DirectoryJournal(DataDir& root, Shard& shard, const EventSink& events)
-      : root_(root), shard_(shard), events_(events) {}
+  DirectoryJournal(DataDir& root, JournalNumber number, Shard& shard, const EventSink& events)
+      : root_(root), number_(number), shard_(shard), events_(events) {}
   DirectoryJournal(const DirectoryJournal&) = delete;
   DirectoryJournal& operator=(const DirectoryJournal&) = delete;
   ~DirectoryJournal() = default;
 
   void start(const StoreOptions& options);
   void tick();
+  /// Constant after `start`; null if every log syncs its own segment.
+  JournalWriter* writer() const { return writer_.get(); }
 
   /// Restores a closed log's entries to its segments and voids them, so that it can be recovered.
   Status settle(const TopicPartition& name);
@@ -39,6 +42,9 @@ class DirectoryJournal {
   /// Releases the entries of a log. REQUIRES: the log has been durably deleted.
   Status forget(const TopicPartition& name);
 
+  /// Call before creating a log with a topic id that a deleted log may have had. A replay would
+  /// write the entries of the deleted log to the new one.
+  Status void_deleted(const JournalLogName& name);
   /// Removes the journal unless a failed log needs it. REQUIRES: all logs are closed.
   Status close();
   /// Waits for queued and running journal I/O. REQUIRES: all logs are closed or abandoned.
@@ -56,8 +62,10 @@ class DirectoryJournal {
   void report_failure(const Error& error) const;
 
   DataDir& root_;
+  const JournalNumber number_;
   Shard& shard_;
   const EventSink& events_;
+  std::unique_ptr<JournalWriter> writer_;
   State state_ = State::kRunning;
   std::size_t pending_ = 0;
   std::function<void()> on_stopped_;

@@ -19,124 +19,91 @@ constexpr std::size_t kProbesMax = 3;
 
 }  // namespace
 
-DirectoryWatch::DirectoryWatch(Shard& shard, Clock& clock, const EventSink& events)
-    : shard_(shard), clock_(clock), events_(events) {}
+DirectoryWatch::DirectoryWatch(DataDir& root, Shard& shard, const EventSink& events)
+    : root_(root),
+      shard_(shard),
+      clock_(shard.io().clock()),
+      events_(events),
+      next_ns_(clock_.monotonic_ns() + (root.reserve().was_there() ? 0 : kFirstNs)) {}
 
-void DirectoryWatch::add(DataDir& root) {
-  watched_.push_back(std::make_unique<Watched>(root));
-  const bool had_reserve = root.reserve().was_there();
-  watched_.back()->next_ns = clock_.monotonic_ns() + (had_reserve ? 0 : kFirstNs);
-}
-
-bool DirectoryWatch::tick(const LogRegistry& logs) {
-  if (is_stopped_) return false;
-  bool got_full = false;
-  for (const std::unique_ptr<Watched>& one : watched_) {
-    if (tell_of_space(*one, logs)) got_full = true;
-    look_for_failures(*one, logs);
-    write_checkpoints(*one);
-    if (!one->is_busy && clock_.monotonic_ns() >= one->next_ns) look_after(*one);
+void DirectoryWatch::tick() {
+  if (is_stopped_) return;
+  report_space();
+  if ((root_.take_probe_request() || root_.is_doubtful()) && !is_suspect_) {
+    is_suspect_ = true;
+    next_ns_ = clock_.monotonic_ns();
   }
-  return got_full;
+  write_checkpoints();
+  if (!is_busy_ && clock_.monotonic_ns() >= next_ns_) look_after();
 }
 
 void DirectoryWatch::stop(std::function<void()> then) {
   is_stopped_ = true;
   when_idle_ = std::move(then);
-  if (busy_ == 0) std::exchange(when_idle_, nullptr)();
+  if (!is_busy_) std::exchange(when_idle_, nullptr)();
 }
 
-bool DirectoryWatch::tell_of_space(Watched& one, const LogRegistry& logs) {
-  const bool is_full = one.root.reserve().is_full();
-  if (is_full == one.is_full) return false;
-  one.is_full = is_full;
-  one.next_ns = std::min(one.next_ns, clock_.monotonic_ns() + kFullNs);
+void DirectoryWatch::report_space() {
+  const bool is_full = root_.reserve().is_full();
+  if (is_full == is_full_) return;
+  is_full_ = is_full;
+  next_ns_ = std::min(next_ns_, clock_.monotonic_ns() + kFullNs);
   events_.emit(is_full ? StoreEvent::Kind::kDiskFull : StoreEvent::Kind::kSpaceReturned, {},
-               one.root.path() + (is_full ? ": the disk is full; appends are rejected"
-                                          : ": space is available; appends are accepted"));
-  for (const std::shared_ptr<LogCore>& log : logs.cores()) {
-    if (log->is_in(one.root)) log->on_space_changed();
-  }
-  return is_full;
-}
-
-void DirectoryWatch::look_for_failures(Watched& one, const LogRegistry& logs) {
-  const Status failure = one.root.failure();
-  const std::uint64_t events =
-      shard_.metrics().events(static_cast<std::size_t>(StoreEvent::Kind::kFailed));
-  const bool is_healthy = failure.ok() && one.failed_logs == 0 && !one.root.is_doubtful() &&
-                          !one.root.left_journal().is_there();
-  if (std::exchange(one.failure_events, events) == events && is_healthy) return;
-  std::size_t failed = 0;
-  for (const std::shared_ptr<LogCore>& log : logs.cores()) {
-    if (!log->is_in(one.root)) continue;
-    const Status offline = failure.ok() ? one.root.left_journal().failure(log->name()) : failure;
-    if (!offline.ok()) log->fail(offline.error());
-    if (log->has_failed()) ++failed;
-  }
-  const bool is_new = failed > one.failed_logs || one.root.is_doubtful();
-  one.failed_logs = failed;
-  if (!is_new || one.is_suspect || !failure.ok()) return;
-  one.is_suspect = true;
-  one.next_ns = clock_.monotonic_ns();
+               root_.path() + (is_full ? ": the disk is full; appends are rejected"
+                                       : ": space is available; appends are accepted"));
 }
 
 /// A failure makes the directory doubtful, and the probe that follows repeats the write.
-void DirectoryWatch::write_checkpoints(Watched& one) {
-  if (one.is_busy || one.is_suspect || one.root.has_failed()) return;
-  if (clock_.monotonic_ns() < one.next_checkpoint_ns || !one.root.dirty()) return;
-  run(
-      one, [&root = one.root] { return root.write(); },
-      [this, &one](const Status&) {
-        one.next_checkpoint_ns = clock_.monotonic_ns() + kCheckpointIntervalNs;
+void DirectoryWatch::write_checkpoints() {
+  if (is_busy_ || is_suspect_ || root_.has_failed()) return;
+  if (clock_.monotonic_ns() < next_checkpoint_ns_ || !root_.dirty()) return;
+  run([&root = root_] { return root.write(); },
+      [this](const Status&) {
+        next_checkpoint_ns_ = clock_.monotonic_ns() + kCheckpointIntervalNs;
       });
 }
 
-void DirectoryWatch::look_after(Watched& one) {
-  if (one.root.has_failed()) return;
+void DirectoryWatch::look_after() {
+  if (root_.has_failed()) return;
   const std::int64_t now_ns = clock_.monotonic_ns();
-  if (one.is_suspect) {
-    one.next_ns = now_ns + kProbeNs;
-    run(
-        one, [&root = one.root] { return root.probe(); },
-        [this, &one](const Status& probed) { end_probe(one, probed); });
+  if (is_suspect_) {
+    next_ns_ = now_ns + kProbeNs;
+    run([&root = root_] { return root.probe(); },
+        [this](const Status& probed) { end_probe(probed); });
     return;
   }
-  Reserve& reserve = one.root.reserve();
-  if (reserve.is_whole() && !one.is_full) return;
+  Reserve& reserve = root_.reserve();
+  if (reserve.is_whole() && !is_full_) return;
   const std::int64_t held = reserve.held_bytes();
-  run(
-      one, [&reserve] { return reserve.take(); },
-      [this, &one, &reserve, held](const Status&) {
+  run([&reserve] { return reserve.take(); },
+      [this, &reserve, held](const Status&) {
         const bool has_grown = reserve.held_bytes() > held;
-        const std::int64_t pause_ns = has_grown ? 0 : one.is_full ? kFullNs : kPauseNs;
-        one.next_ns = clock_.monotonic_ns() + pause_ns;
+        const std::int64_t pause_ns = has_grown ? 0 : is_full_ ? kFullNs : kPauseNs;
+        next_ns_ = clock_.monotonic_ns() + pause_ns;
       });
 }
 
-void DirectoryWatch::end_probe(Watched& one, const Status& probed) {
+void DirectoryWatch::end_probe(const Status& probed) {
   if (probed.ok() || probed.error().code == ErrorCode::kDiskFull) {
-    one.is_suspect = false;
-    one.failed_probes = 0;
+    is_suspect_ = false;
+    failed_probes_ = 0;
     return;
   }
   if (is_shortage(probed.error())) return;  // inconclusive: the directory is probed again
-  if (++one.failed_probes < kProbesMax) return;
-  one.root.fail(probed.error());
+  if (++failed_probes_ < kProbesMax) return;
+  root_.fail(probed.error());
   events_.emit(StoreEvent::Kind::kDirectoryFailed, {},
-               one.root.path() + ": the data directory is offline: " + to_string(probed.error()));
+               root_.path() + ": the data directory is offline: " + to_string(probed.error()));
 }
 
-void DirectoryWatch::run(Watched& one, std::function<Status()> work,
-                         std::function<void(Status)> then) {
-  one.is_busy = true;
-  ++busy_;
+void DirectoryWatch::run(std::function<Status()> work, std::function<void(Status)> then) {
+  is_busy_ = true;
   const auto status = std::make_shared<Status>();
   shard_.background([status, work = std::move(work)] { *status = work(); },
-                    [this, &one, status, then = std::move(then)] {
-                      one.is_busy = false;
+                    [this, status, then = std::move(then)] {
+                      is_busy_ = false;
                       then(std::move(*status));
-                      if (--busy_ == 0 && when_idle_) std::exchange(when_idle_, nullptr)();
+                      if (when_idle_) std::exchange(when_idle_, nullptr)();
                     });
 }
 

@@ -15,10 +15,14 @@ namespace oncelog {
 
 class EventSink {
  public:
-  /// Borrows both arguments. `shard` may be constructed later.
+  /// Borrows both arguments. `shard` is the control shard.
   EventSink(const StoreOptions& options, Shard& shard) : options_(options), shard_(shard) {}
 
   bool has_listener() const { return options_.listener != nullptr; }
+  std::uint64_t count(StoreEvent::Kind kind) const {
+    return shard_.metrics().events(static_cast<std::size_t>(kind));
+  }
+
   void emit(StoreEvent::Kind kind, const TopicPartition& name, std::string message) const {
     shard_.metrics().count_event(static_cast<std::size_t>(kind));
     if (!has_listener()) return;

@@ -15,6 +15,7 @@ constexpr std::size_t kCompactionChecksPerTick = 256;  // a check does no I/O
 
 Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& shard)
     : clock_(clock),
+      shard_(shard),
       lane_(shard),
       retention_{options.retention_interval_ms, kLogsPerTick, clock.monotonic_ns()},
       expiry_{options.producer_expiry_interval_ms, kLogsPerTick, clock.monotonic_ns()},
@@ -46,11 +47,12 @@ void Housekeeping::advance(Round& round, const LogRegistry& logs,
     if (!round.is_urgent && (now_ns - round.begun_ns) / kNsPerMs < round.interval_ms) return;
     round.begun_ns = now_ns;
     round.is_urgent = false;
-    const std::vector<std::shared_ptr<LogCore>> cores = logs.cores();
+    const std::vector<std::shared_ptr<LogCore>> cores = logs.cores_here();
     round.remaining.assign(cores.begin(), cores.end());
   }
   for (std::size_t i = 0; i < round.logs_per_tick && !round.remaining.empty(); ++i) {
-    if (const std::shared_ptr<LogCore> log = round.remaining.front().lock()) task(*log);
+    const std::shared_ptr<LogCore> log = round.remaining.front().lock();
+    if (log && log->route().is_here()) task(*log);
     round.remaining.pop_front();
   }
 }
@@ -66,25 +68,29 @@ void Housekeeping::compact_next() {
 }
 
 void Housekeeping::step() {
+  if (!log_->route().is_here()) return compact_next();  // it has moved
   stepping_ = true;
   // The callback may replace both before the call returns.
   const std::shared_ptr<LogCore> log = log_;
   const std::shared_ptr<CompactionRun> run = run_;
   log->compact(run, [this](const Result<CompactionStep>& ended) {
-    stepping_ = false;
-    const std::int64_t wait_ns = ended.ok() ? ended->wait_ns : 0;
-    next_step_ns_ = clock_.monotonic_ns() + wait_ns;
-    // A pass may not have covered the whole log, and other logs may have become due meanwhile.
-    if (ended.ok() && ended->result.cleaned_to > ended->result.cleaned_from)
-      compaction_.is_urgent = true;
-    if (!ended.ok() || ended->done) compact_next();
-    if (!run_ || wait_ns > 0) return;
-    // Behind whoever waits for the log to be idle: a pass must not keep it busy for ever.
-    Shard& shard = log_->shard();
-    shard.post([this, &shard] {
-      shard.post([this] {
-        if (run_ && !stepping_) step();
-      });
+    shard_.dispatch([this, ended] { end_step(ended); });
+  });
+}
+
+void Housekeeping::end_step(const Result<CompactionStep>& ended) {
+  stepping_ = false;
+  const std::int64_t wait_ns = ended.ok() ? ended->wait_ns : 0;
+  next_step_ns_ = clock_.monotonic_ns() + wait_ns;
+  // A pass may not have covered the whole log, and other logs may have become due meanwhile.
+  if (ended.ok() && ended->result.cleaned_to > ended->result.cleaned_from)
+    compaction_.is_urgent = true;
+  if (!ended.ok() || ended->done) compact_next();
+  if (!run_ || wait_ns > 0) return;
+  // Behind whoever waits for the log to be idle: a pass must not keep it busy for ever.
+  shard_.post([this] {
+    shard_.post([this] {
+      if (run_ && !stepping_) step();
     });
   });
 }

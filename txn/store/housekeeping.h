@@ -1,4 +1,4 @@
-// What a store does on timers when it is asked to: retention, expiry of producers, compaction.
+// What a shard does on timers when it is asked to: retention, expiry of producers, compaction.
 //
 // A round over all logs is spread over many ticks, a few logs at a time. One round queues all
 // logs that are due for compaction. They are compacted one at a time, the dirtiest first.
@@ -43,8 +43,10 @@ class Housekeeping {
                const std::function<void(LogCore&)>& task) const;
   void compact_next();
   void step();
+  void end_step(const Result<CompactionStep>& ended);
 
   Clock& clock_;
+  Shard& shard_;
   UpkeepLane lane_;
   Round retention_;
   Round expiry_;

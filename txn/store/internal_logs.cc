@@ -17,7 +17,7 @@ Status set_internal_options(LogCore& log) {
   LogOptions options = internal_log_options();
   options.segment_index_bytes = log.options().segment_index_bytes;
   const Status set =
-      wait_for_status(log.shard(), [&](Done done) { log.set_options(options, std::move(done)); });
+      wait_for_status(log.route(), [&](Done done) { log.set_options(options, std::move(done)); });
   if (!set.ok()) static_cast<void>(log.close_and_wait());  // why it failed was told when it did
   return {};
 }

@@ -1,6 +1,7 @@
 // The steps of deleting logs.
 #include "txn/store/log_deletion.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,11 +36,11 @@ Status rename_for_deletion(Io& io, LogRegistry& registry, LogDeletion& deletion)
   return {};
 }
 
-Status commit_deleted_names(FileSystem& files, DataDir& root, DirectoryJournal& journal,
+Status commit_deleted_names(FileSystem& files, DataDir& root, DataDirSet& directories,
                             const std::vector<TopicPartition>& names) {
   ONCELOG_TRY(files.sync_directory(root.path()));
   for (const TopicPartition& name : names) {
-    ONCELOG_TRY(journal.forget(name));
+    ONCELOG_TRY(directories.shard_of(root, name).journal().forget(name));
     root.erase(name);  // a new log of this name starts at offset 0
   }
   return root.dirty() ? root.write() : Status{};
@@ -52,15 +53,14 @@ void commit_deletions(FileSystem& files, DataDirSet& directories, DataDir& root,
     if (deletion.renamed.root == &root) names.push_back(deletion.name);
   }
   if (names.empty()) return;
-  DirectoryJournal& journal = directories.journal(root);
-  const Status committed = commit_deleted_names(files, root, journal, names);
+  const Status committed = commit_deleted_names(files, root, directories, names);
   if (committed.ok()) return;
   for (LogDeletion& deletion : deletions) {
     if (deletion.renamed.root != &root) continue;
     deletion.status = committed;
-    deletion.claimed->cleanup = [&files, &root, &journal, name = deletion.name,
+    deletion.claimed->cleanup = [&files, &root, &directories, name = deletion.name,
                                  path = deletion.renamed.directory]() -> Status {
-      ONCELOG_TRY(commit_deleted_names(files, root, journal, {name}));
+      ONCELOG_TRY(commit_deleted_names(files, root, directories, {name}));
       static_cast<void>(remove_partition_directory(files, path));  // or at the next startup
       return {};
     };
@@ -69,14 +69,14 @@ void commit_deletions(FileSystem& files, DataDirSet& directories, DataDir& root,
 
 }  // namespace
 
-std::vector<Status> delete_together(Shard& shard, DataDirSet& directories, LogRegistry& registry,
+std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry& registry,
                                     const std::vector<TopicPartition>& names) {
-  FileSystem& files = shard.io().files();
+  FileSystem& files = io.files();
   std::vector<LogDeletion> deletions;
   deletions.reserve(names.size());
   for (const TopicPartition& name : names) {
     LogDeletion& deletion = deletions.emplace_back(LogDeletion{name});
-    deletion.status = rename_for_deletion(shard.io(), registry, deletion);
+    deletion.status = rename_for_deletion(io, registry, deletion);
   }
   for (const std::unique_ptr<DataDir>& root : directories.roots())
     commit_deletions(files, directories, *root, deletions);
@@ -87,14 +87,17 @@ std::vector<Status> delete_together(Shard& shard, DataDirSet& directories, LogRe
   // The names are free again: a new log gets a directory of its own.
   std::vector<Status> results;
   results.reserve(names.size());
-  bool any_deleted = false;
+  std::vector<Shard*> shards;
   for (const LogDeletion& deletion : deletions) {
     results.push_back(deletion.status.ok()
                           ? remove_partition_directory(files, deletion.renamed.directory)
                           : deletion.status);
-    any_deleted = any_deleted || deletion.status.ok();
+    if (!deletion.status.ok()) continue;
+    Shard* const shard = &directories.shard_of(*deletion.renamed.root, deletion.name).shard();
+    if (std::ranges::find(shards, shard) == shards.end()) shards.push_back(shard);
   }
-  if (any_deleted) static_cast<void>(shard.drain_callbacks());  // fails only inside a callback
+  for (Shard* const shard : shards)
+    static_cast<void>(shard->drain_callbacks());  // fails only inside a callback
   return results;
 }
 

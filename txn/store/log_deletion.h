@@ -6,17 +6,17 @@
 
 #include <vector>
 
+#include "oncelog/io.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "txn/shard/shard.h"
 #include "txn/store/data_dir_set.h"
 #include "txn/store/log_registry.h"
 
 namespace oncelog {
 
 /// Returns one status per name, in order. Errors: see Store::delete_log.
-std::vector<Status> delete_together(Shard& shard, DataDirSet& directories, LogRegistry& registry,
+std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry& registry,
                                     const std::vector<TopicPartition>& names);
 
 }  // namespace oncelog

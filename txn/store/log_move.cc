@@ -39,26 +39,27 @@ Status skip_if_gone(Status status) {
 
 }  // namespace
 
-LogMove::LogMove(Io& io, LogCore& log, DataDir& from, DataDir& to)
+LogMove::LogMove(Io& io, LogCore& log, DataDir& from, const LogPlacement& to)
     : files_(io.files()),
       log_(log),
       from_(from),
-      to_(to),
-      id_(hex_of(make_uuid(to.path(), io.clock().wall_ms(), io.clock().monotonic_ns()))),
+      placement_(to),
+      to_(*to.root),
+      id_(hex_of(make_uuid(to_.path(), io.clock().wall_ms(), io.clock().monotonic_ns()))),
       source_(log.directory()),
-      target_(to.path() + '/' + to_string(log.name())) {}
+      target_(to_.path() + '/' + to_string(log.name())) {}
 
 Status LogMove::run(const IsWanted& is_wanted) {
   Status moved = begin();
   if (moved.ok()) moved = copy_ahead(is_wanted);
   if (moved.ok()) {
     LogDestination how;
-    how.root = &to_;
+    how.placement = placement_;
     how.directory = target_;
     how.place = [this](const FinalFiles& last, const SegmentList& list) {
       return place(last, list);
     };
-    moved = wait_for_status(log_.shard(), [&](const Done& done) { log_.hand_over(how, done); });
+    moved = wait_for_status(log_.route(), [&](const Done& done) { log_.hand_over(how, done); });
   }
   if (!is_placed_ && !is_in_doubt_) give_up();
   return moved;
@@ -142,7 +143,7 @@ Status LogMove::copy_segment(Copied& copy, const IsWanted& is_wanted) {
 Status LogMove::copy_saved_indexes(const IsWanted& is_wanted) {
   ONCELOG_TRY_ASSIGN(
       const std::vector<SealedSegment> sealed,
-      ask<std::vector<SealedSegment>>(log_.shard(), [this] { return log_.sealed_segments(); }));
+      ask<std::vector<SealedSegment>>(log_.route(), [this] { return log_.sealed_segments(); }));
   for (const SealedSegment& segment : sealed) {
     const auto copy = copied_.find(segment.facts.base_offset);
     if (copy == copied_.end() || copy->second.source != segment.segment) continue;

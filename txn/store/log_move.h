@@ -35,7 +35,7 @@ class LogMove {
  public:
   using IsWanted = std::function<Status()>;
 
-  LogMove(Io& io, LogCore& log, DataDir& from, DataDir& to);
+  LogMove(Io& io, LogCore& log, DataDir& from, const LogPlacement& to);
 
   /// Copies and places. `is_wanted` is asked again and again; its error ends the move. With an
   /// error the log is where it was, unless `is_placed` says otherwise.
@@ -70,6 +70,7 @@ class LogMove {
   FileSystem& files_;
   LogCore& log_;
   DataDir& from_;
+  const LogPlacement placement_;
   DataDir& to_;
   const std::string id_;
   const std::string source_;

@@ -83,9 +83,10 @@ struct LogOpener::Opening {
   Status status = {};
 };
 
-LogOpener::LogOpener(LogEnvironment environment, DataDirSet& directories, LogRegistry& registry,
-                     const EventSink& events, std::uint32_t threads)
-    : environment_(std::move(environment)),
+LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories,
+                     LogRegistry& registry, const EventSink& events, std::uint32_t threads)
+    : io_(io),
+      environment_(std::move(environment)),
       directories_(directories),
       registry_(registry),
       events_(events),
@@ -119,7 +120,7 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<NewLog>& wa
                                 ? environment_.shared_sync->is_worthwhile(openings.size())
                                 : environment_.files->sync_file_system_reports_errors();
   const SharedSync::Batch batch = environment_.shared_sync->begin();
-  parallel_for(environment_.shard->io(), threads_, openings.size(), [&](std::size_t i) {
+  parallel_for(io_, threads_, openings.size(), [&](std::size_t i) {
     openings[i].defers_syncs = defers_syncs;
     if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
   });
@@ -172,6 +173,8 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
   const Result<FileStat> found = environment_.files->stat(path);
   if (found.ok()) return appeared_after_startup(path);
   if (found.error().code != ErrorCode::kNotFound) return found.error();
+  DirectoryJournal& journal = directories_.shard_of(*root, opening.name).journal();
+  if (opening.topic_id) ONCELOG_TRY(journal.void_deleted({opening.topic_id->bytes, opening.name}));
   ++log_counts[root];
   opening.create_in = root;
   return {};
@@ -186,7 +189,7 @@ void LogOpener::create_all_in(DataDir& root, std::vector<Opening>& openings) con
     created.push_back({opening.name, opening.topic_id.value_or(generated)});
   }
   if (created.empty()) return;
-  create_partition_directories(environment_.shard->io(), *environment_.shared_sync, root, created);
+  create_partition_directories(io_, *environment_.shared_sync, root, created);
   std::size_t next = 0;
   for (Opening& opening : openings) {
     if (opening.create_in != &root) continue;
@@ -225,9 +228,8 @@ Status LogOpener::create(Opening& opening) const {
     ONCELOG_TRY_ASSIGN(is_adopted, has_partition_files(*environment_.files, location.directory));
   }
   if (is_adopted) opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
-  Status initialised = is_adopted
-                           ? environment_.files->sync_directory(root->path())
-                           : initialise_partition_directory(environment_.shard->io(), location);
+  Status initialised = is_adopted ? environment_.files->sync_directory(root->path())
+                                  : initialise_partition_directory(io_, location);
   if (initialised.ok()) {
     opening.log.location = location;
   } else if (made.ok()) {
@@ -249,7 +251,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   RootFacts facts = root.facts_of(name);
   facts.clean = facts.clean && !log.is_modified;
   opening.was_clean = facts.clean;
-  if (log.is_modified) ONCELOG_TRY(directories_.journal(root).settle(name));
+  if (log.is_modified) ONCELOG_TRY(directories_.shard_of(root, name).journal().settle(name));
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, log.location.directory, facts, options));
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
   if (plan->refusal) return *plan->refusal;
@@ -295,7 +297,7 @@ Status LogOpener::load(Opening& opening) const {
   const bool is_read_only = loaded.read_only;
 
   LogEnvironment environment = environment_;
-  environment.root = opening.log.location.root;
+  environment.place(directories_.shard_of(*opening.log.location.root, opening.name).placement());
   const std::string& directory = opening.log.location.directory;
   opening.log.core =
       std::make_shared<LogCore>(environment, opening.name, directory, opening.options);
@@ -339,8 +341,9 @@ LogOpener::Opened LogOpener::finish(Opening& opening) const {
   }
   registry_.end_open(opening.name, opening.log);
   ONCELOG_TRY(opening.status);
-  if (environment_.deadlines != nullptr) {
-    environment_.shard->post([core = opening.log.core] { core->start_timer(); });
+  if (directories_.shard_of(*opening.log.location.root, opening.name).placement().deadlines !=
+      nullptr) {
+    opening.log.core->route().post([core = opening.log.core] { core->start_timer(); });
   }
   return opening.log.core;
 }

@@ -33,8 +33,8 @@ class LogOpener {
   using OptionsOf = std::function<LogOptions(const TopicPartition&)>;
   enum class Mode : std::uint8_t { kOpen, kOpenOrCreate, kCreate };
 
-  /// Borrows the references. Each log gets a copy of `environment` with its own `root`.
-  LogOpener(LogEnvironment environment, DataDirSet& directories, LogRegistry& registry,
+  /// Borrows the references. Each log gets a copy of `environment` with its own placement.
+  LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories, LogRegistry& registry,
             const EventSink& events, std::uint32_t threads);
 
   /// Creates the log if it is missing. Errors: see Store::open_log.
@@ -56,6 +56,7 @@ class LogOpener {
                          SharedSync::Batch batch) const;
   Opened finish(Opening& opening) const;
 
+  Io& io_;
   const LogEnvironment environment_;
   DataDirSet& directories_;
   LogRegistry& registry_;

@@ -4,7 +4,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "txn/log/visit_logs.h"
+
 namespace oncelog {
+namespace {
+
+/// REQUIRES: the caller drives the log's shard, or no other thread can reach the log.
+WatchedLog begin_watching(LogCore& log) {
+  log.require_verification();
+  WatchedLog watched{log.shared_from_this()};
+  for (const auto& [id, entry] : log.producers().producers())
+    watched.producers.push_back(id);
+  for (const OngoingTxn& txn : log.producers().txns().open())
+    watched.open_txns.push_back(txn.producer_id);
+  return watched;
+}
+
+}  // namespace
 
 Status RegisteredLog::run_cleanup() {
   if (cleanup) ONCELOG_TRY(cleanup());
@@ -63,10 +79,11 @@ void LogRegistry::end_open(const TopicPartition& name, const RegisteredLog& log)
   if (!log.core) return release(name, log);
   const MutexLock lock(mutex_);
   entries_.at(name) = {log, Claim::kNone};
-  // Posted under the lock, so that it precedes the appends of any thread that finds the log.
+  // Under the lock, so that it precedes the calls of any thread that finds the log.
   if (std::shared_ptr<StoreWatcher> current = watcher_.lock()) {
-    shard_.post(
-        [observer = std::move(current), core = log.core] { observer->on_log_opened(*core); });
+    shard_.post([observer = std::move(current), watched = begin_watching(*log.core)]() mutable {
+      observer->on_log_opened(std::move(watched));
+    });
   }
 }
 
@@ -114,6 +131,12 @@ std::vector<std::shared_ptr<LogCore>> LogRegistry::cores() const {
     if (entry.log.core) opened.push_back(entry.log.core);
   }
   return opened;
+}
+
+std::vector<std::shared_ptr<LogCore>> LogRegistry::cores_here() const {
+  std::vector<std::shared_ptr<LogCore>> owned = cores();
+  std::erase_if(owned, [](const std::shared_ptr<LogCore>& log) { return !log->route().is_here(); });
+  return owned;
 }
 
 std::vector<LogSummary> LogRegistry::summaries() const {
@@ -165,11 +188,18 @@ Status LogRegistry::watch(const std::shared_ptr<StoreWatcher>& observer) {
     }
     watcher_ = observer;
   }
-  shard_.post([observer, opened = cores()] {
-    for (const std::shared_ptr<LogCore>& core : opened)
-      observer->on_log_opened(*core);
+  const std::vector<std::shared_ptr<LogCore>> opened = cores();
+  std::vector<WatchedLog> watched(opened.size());
+  return shard_.run_blocking([&](Shard::Waiter& waiter) {
+    const auto notify = [&] {
+      for (WatchedLog& log : watched)
+        observer->on_log_opened(std::move(log));
+      waiter.finish();
+    };
+    visit_logs(
+        shard_, opened, [&](LogCore& log, std::size_t i) { watched[i] = begin_watching(log); },
+        notify);
   });
-  return {};
 }
 
 void LogRegistry::unwatch(const StoreWatcher& observer) {

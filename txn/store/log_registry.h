@@ -42,7 +42,7 @@ struct RegisteredLog {
 
 class LogRegistry {
  public:
-  /// `shard` delivers notifications to the watcher. It may be constructed later.
+  /// `shard` delivers notifications to the watcher.
   explicit LogRegistry(Shard& shard) : shard_(shard) {}
 
   void add(const std::map<TopicPartition, LogLocation>& found);
@@ -66,13 +66,16 @@ class LogRegistry {
   Presence find(const TopicPartition& name) const;
   /// The logs that have been opened, sorted by name. Some may have been closed since.
   std::vector<std::shared_ptr<LogCore>> cores() const;
+  /// Those of `cores` that the shard of the calling driver owns.
+  std::vector<std::shared_ptr<LogCore>> cores_here() const;
   std::vector<LogSummary> summaries() const;
   std::map<const DataDir*, std::size_t> count_by_directory() const;
   std::int64_t damaged_count() const;
   /// The directories that must not get a clean-shutdown marker. REQUIRES: all logs are closed.
   std::set<const DataDir*> unclean_directories() const;
 
-  /// Also notifies `observer` of the logs that are already open. kAlreadyExists for a second one.
+  /// Makes all logs verify transactions, and also notifies `observer` of those that are already
+  /// open. Blocks. kAlreadyExists for a second observer.
   Status watch(const std::shared_ptr<StoreWatcher>& observer);
   void unwatch(const StoreWatcher& observer);
   std::shared_ptr<StoreWatcher> watcher() const;  ///< null if there is none

@@ -11,6 +11,7 @@
 #include "storage/io/background_thread.h"
 #include "storage/io/shortage.h"
 #include "txn/datadir/partition_directory.h"
+#include "txn/log/visit_logs.h"
 #include "txn/store/log_deletion.h"
 #include "txn/store/log_move.h"
 #include "txn/store/metrics_text.h"
@@ -50,6 +51,7 @@ Status check_store_options(const StoreOptions& options) {
       check_store_option("producer_expiry_interval_ms", options.producer_expiry_interval_ms, 0));
   ONCELOG_TRY(check_store_option("compaction_interval_ms", options.compaction_interval_ms, 0));
   ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
+  ONCELOG_TRY(check_store_option("shards_per_directory", options.shards_per_directory, 1, 64));
   return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
 }
 
@@ -57,6 +59,22 @@ Status check_not_in_callback() {
   if (!Shard::in_callback()) return {};
   return make_error(ErrorCode::kInvalidArgument,
                     "blocking calls are not allowed inside a completion callback");
+}
+
+Status read_gauges(Shard& control, const std::vector<std::shared_ptr<LogCore>>& logs,
+                   std::vector<LogGauges>& out) {
+  std::vector<std::optional<LogGauges>> gauges(logs.size());
+  const auto read = [&gauges](const LogCore& log, std::size_t i) {
+    if (!log.is_closed()) gauges[i] = log.gauges();
+  };
+  const auto start = [&](Shard::Waiter& waiter) {
+    visit_logs(control, logs, read, [&waiter] { waiter.finish(); });
+  };
+  ONCELOG_TRY(control.run_blocking(start));
+  for (std::optional<LogGauges>& one : gauges) {
+    if (one) out.push_back(*std::move(one));
+  }
+  return {};
 }
 
 /// A callback may drop the last reference, on the thread that the destructor would join.
@@ -71,18 +89,17 @@ void destroy_store_core(StoreCore* core) {
 }  // namespace
 
 StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
-                     std::unique_ptr<IoQueue> queue)
+                     std::unique_ptr<ShardGroup> shards)
     : options_(std::move(options)),
       io_(std::move(io)),
-      events_(options_, shard_),
-      directories_(options_, *io_, shard_, events_),
+      control_(shards->control()),
+      events_(options_, control_),
+      directories_(options_, *io_, events_),
       cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max)),
       shared_sync_(io_->files()),
-      housekeeping_(options_, io_->clock(), shard_),
-      checkpoints_(shard_, housekeeping_.lane(), shared_sync_),
-      registry_(shard_),
-      opener_(log_environment(), directories_, registry_, events_, options_.recovery_threads),
-      shard_(io_, std::move(queue)) {
+      registry_(control_),
+      opener_(*io_, log_environment(), directories_, registry_, events_, options_.recovery_threads),
+      shards_(std::move(shards)) {
   io_->on_descriptor_shortage([weak = std::weak_ptr<SegmentCache>(cache_)] {
     const std::shared_ptr<SegmentCache> cache = weak.lock();
     return cache != nullptr && cache->shrink();
@@ -94,17 +111,15 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) 
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> inner, options.io ? options.io : make_system_io());
   ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreIo> io,
                      StoreIo::create(std::move(inner), options.data_dirs));
-  ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, io->make_queue());
-  const std::shared_ptr<StoreCore> core(new StoreCore(options, std::move(io), std::move(queue)),
+  const std::size_t data_shards = options.data_dirs.size() * options.shards_per_directory;
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<ShardGroup> shards,
+                     ShardGroup::create(io, data_shards, options.driver));
+  const std::shared_ptr<StoreCore> core(new StoreCore(options, std::move(io), std::move(shards)),
                                         destroy_store_core);
-  if (options.data_dirs.size() > 1) core->shard_.set_several_disks();
-  if (options.driver == Driver::kCaller) ONCELOG_TRY(core->shard_.prepare_event_loop());
-  ONCELOG_TRY_ASSIGN(const auto found, core->directories_.open());
+  ONCELOG_TRY_ASSIGN(const auto found, core->directories_.open(*core->shards_, core->shared_sync_));
   core->registry_.add(found);
-  if (options.background) core->shard_.set_tick(kTickMs, [raw = core.get()] { raw->tick(); });
-  if (options.driver == Driver::kOwnThread && core->io_->has_threads()) {
-    ONCELOG_TRY(core->shard_.start_thread());
-  }
+  if (options.background) core->set_ticks();
+  ONCELOG_TRY(core->shards_->start());
   return core;
 }
 
@@ -120,23 +135,20 @@ void StoreCore::run_detached(const std::function<void()>& task) const {
 
 LogEnvironment StoreCore::log_environment() {
   LogEnvironment environment;
-  environment.shard = &shard_;
   environment.cache = cache_.get();
-  environment.lane = &housekeeping_.lane();
   environment.shared_sync = &shared_sync_;
-  environment.checkpoints = &checkpoints_;
-  if (options_.background) environment.deadlines = &log_deadlines_;
   environment.files = &io_->files();
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
   return environment;
 }
 
-void StoreCore::tick() {
-  log_deadlines_.run(clock().monotonic_ns());
-  if (const std::shared_ptr<StoreWatcher> observer = watcher()) observer->on_tick();
-  if (directories_.tick(registry_)) housekeeping_.hurry();
-  housekeeping_.tick(registry_);
+void StoreCore::set_ticks() {
+  for (const std::unique_ptr<DataShard>& data : directories_.shards())
+    data->shard().add_tick(kTickMs, [this, &owned = *data] { owned.tick(registry_); });
+  control_.add_tick(kTickMs, [this] {
+    if (const std::shared_ptr<StoreWatcher> observer = watcher()) observer->on_tick();
+  });
 }
 
 Result<std::shared_ptr<Log>> StoreCore::make_handle(const LogOpener::Opened& opened) {
@@ -202,9 +214,12 @@ Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, D
   ONCELOG_TRY(log.run_cleanup());
   // The copy is made from the segments, so no record may depend on the journal left by a crash.
   ONCELOG_TRY(from.left_journal().settle(name));
+  DataShard& destination = directories_.shard_of(to, name);
   // An earlier move away from `to` may have failed before it voided its entries.
-  ONCELOG_TRY(directories_.journal(to).void_entries(name));
-  LogMove move(*io_, *log.core, from, to);
+  ONCELOG_TRY(destination.journal().void_entries(name));
+  if (const Result<Uuid> id = parse_uuid(log.core->topic_id()); id.ok())
+    ONCELOG_TRY(destination.journal().void_deleted({id->bytes, name}));
+  LogMove move(*io_, *log.core, from, destination.placement());
   Status moved = move.run([this]() -> Status { return CallGate::Call(calls_).status(); });
   log.cleanup = move.pending_rollback();
   if (!move.is_placed()) return moved;
@@ -216,7 +231,7 @@ Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, D
     log.cleanup = [this, &from] { return io_->files().sync_directory(from.path()); };
   }
   Status removed = retired.status();
-  if (removed.ok()) removed = directories_.journal(from).void_entries(name);
+  if (removed.ok()) removed = directories_.shard_of(from, name).journal().void_entries(name);
   if (removed.ok()) removed = remove_partition_directory(io_->files(), *retired);
   if (!removed.ok()) {
     events_.emit(StoreEvent::Kind::kFailed, name,
@@ -231,7 +246,7 @@ std::vector<Status> StoreCore::delete_logs(const std::vector<TopicPartition>& na
   Status allowed = check_not_in_callback();
   if (allowed.ok()) allowed = call.status();
   if (!allowed.ok()) return std::vector<Status>(names.size(), allowed);
-  return delete_together(shard_, directories_, registry_, names);
+  return delete_together(*io_, directories_, registry_, names);
 }
 
 Result<std::shared_ptr<Log>> StoreCore::find_log(const TopicPartition& name) {
@@ -251,26 +266,21 @@ Status StoreCore::checkpoint() {
 }
 
 Result<std::string> StoreCore::metrics_text() {
-  constexpr std::size_t kLogsAtOnce = 64;  // appends wait while the shard reads the gauges
+  constexpr std::ptrdiff_t kLogsAtOnce = 64;  // appends wait while the shard reads the gauges
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
   MetricsPage page;
   page.counters = metrics();
   for (std::size_t kind = 0; kind < kStoreEventKinds; ++kind)
-    page.events.at(kind) = shard_.metrics().events(kind);
+    page.events.at(kind) = control_.metrics().events(kind);
   page.directories = data_dirs();
   page.damaged_logs = registry_.damaged_count();
   const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
-  std::size_t next = 0;
-  const auto read_gauges = [&](Shard::Waiter& waiter) {
-    const std::size_t end = std::min(next + kLogsAtOnce, cores.size());
-    for (; next < end; ++next) {
-      if (!cores[next]->is_closed()) page.logs.push_back(cores[next]->gauges());
-    }
-    waiter.finish();
-  };
-  while (next < cores.size())
-    ONCELOG_TRY(shard_.run_blocking(read_gauges));
+  for (auto next = cores.begin(); next != cores.end();) {
+    const auto end = next + std::min(kLogsAtOnce, cores.end() - next);
+    ONCELOG_TRY(read_gauges(control_, {next, end}, page.logs));
+    next = end;
+  }
   page.now_ms = io_->clock().wall_ms();
   return encode_metrics(page);
 }
@@ -280,20 +290,30 @@ Status StoreCore::close_logs() {
   const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
   if (cores.empty()) return {};
   std::vector<Status> results(cores.size());
-  std::size_t closing = cores.size();
-  const auto close_all = [&](Shard::Waiter& waiter) {
+  std::size_t closing = cores.size() + directories_.shards().size();
+  Shard::Waiter* caller = nullptr;
+  const auto finish_one = [&] {
+    if (--closing == 0) caller->finish();
+  };
+  // No move is in progress, so each log is on exactly one shard.
+  const auto close_own_logs = [&] {
     const auto group = std::make_shared<CloseGroup>();
     for (std::size_t i = 0; i < cores.size(); ++i) {
-      Status& result = results[i];
-      const auto closed = [&result, &closing, &waiter](const Status& status) {
-        result = status;
-        if (--closing == 0) waiter.finish();
+      const auto closed = [&, i](const Status& status) {
+        results[i] = status;
+        control_.dispatch(finish_one);
       };
-      cores[i]->close(closed, group);
+      if (cores[i]->route().is_here()) cores[i]->close(closed, group);
     }
+    control_.dispatch(finish_one);
   };
-  ONCELOG_TRY(shard_.run_blocking(close_all));
-  ONCELOG_TRY(shard_.drain_callbacks());
+  const auto close_all = [&](Shard::Waiter& waiter) {
+    caller = &waiter;
+    for (const std::unique_ptr<DataShard>& data : directories_.shards())
+      data->shard().dispatch(close_own_logs);
+  };
+  ONCELOG_TRY(control_.run_blocking(close_all));
+  ONCELOG_TRY(shards_->drain_callbacks());
   for (const Status& closed : results)
     ONCELOG_TRY(closed);
   return {};
@@ -315,8 +335,8 @@ void StoreCore::shut_down() {
   for (const std::shared_ptr<LogCore>& core : registry_.cores())
     static_cast<void>(core->abandon_and_wait("the store is closed"));
   if (was_open) directories_.abandon();
-  if (options_.driver == Driver::kOwnThread) static_cast<void>(shard_.drain_callbacks());
-  shard_.drop_callbacks();
+  if (options_.driver == Driver::kOwnThread) static_cast<void>(shards_->drain_callbacks());
+  control_.drop_callbacks();
   registry_.clear();
 }
 

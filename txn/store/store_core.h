@@ -1,4 +1,4 @@
-// The implementation of `Store`. It owns the shard and coordinates the data directories and logs.
+// The implementation of `Store`. It owns the shards and coordinates the data directories and logs.
 //
 // Log handles keep it alive after the Store is destroyed, so that their calls can return kNotOpen.
 //
@@ -20,10 +20,10 @@
 #include "txn/log/log_core.h"
 #include "txn/segment/log_segment.h"
 #include "txn/shard/shard.h"
+#include "txn/shard/shard_group.h"
 #include "txn/state/log_environment.h"
 #include "txn/store/data_dir_set.h"
 #include "txn/store/event_sink.h"
-#include "txn/store/housekeeping.h"
 #include "txn/store/log_opener.h"
 #include "txn/store/log_registry.h"
 #include "txn/store/store_watcher.h"
@@ -38,7 +38,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   /// The task may destroy this object.
   void run_detached(const std::function<void()>& task) const;
 
-  StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io, std::unique_ptr<IoQueue> queue);
+  StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io, std::unique_ptr<ShardGroup> shards);
   StoreCore(const StoreCore&) = delete;
   StoreCore& operator=(const StoreCore&) = delete;
   ~StoreCore() = default;
@@ -52,10 +52,10 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
-  std::size_t poll(std::int64_t timeout_ns) { return shard_.poll(timeout_ns); }
-  int native_handle() { return shard_.native_handle(); }
+  std::size_t poll(std::int64_t timeout_ns) { return shard().poll(timeout_ns); }
+  int native_handle() { return shard().native_handle(); }
   Status checkpoint();
-  StoreMetrics metrics() { return shard_.metrics().snapshot(); }
+  StoreMetrics metrics() { return shards_->metrics(); }
   Result<std::string> metrics_text();
   const std::vector<std::string>& notes() const { return directories_.notes(); }
   std::string io_description() const { return io_->description(); }
@@ -74,7 +74,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Status watch(const std::shared_ptr<StoreWatcher>& observer) { return registry_.watch(observer); }
   void unwatch(const StoreWatcher& observer) { registry_.unwatch(observer); }
   std::shared_ptr<StoreWatcher> watcher() const { return registry_.watcher(); }
-  Shard& shard() { return shard_; }
+  /// The control shard.
+  Shard& shard() { return control_; }
   Clock& clock() const { return io_->clock(); }
 
  private:
@@ -83,22 +84,21 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Status move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to);
 
   Status close_logs();
-  void tick();
+  void set_ticks();
 
   const StoreOptions options_;
   const std::shared_ptr<StoreIo> io_;
+  Shard& control_;
   const EventSink events_;
   DataDirSet directories_;
   const std::shared_ptr<SegmentCache> cache_;  // io_ outlives it and holds a weak reference
   SharedSync shared_sync_;
-  Housekeeping housekeeping_;
-  CheckpointQueue checkpoints_;
-  ShardTimers log_deadlines_;  // used by the driver only
   LogRegistry registry_;
   const LogOpener opener_;
   CallGate calls_;     // the calls that use the directories
   Mutex close_mutex_;  // held for a whole shutdown, so that a second one waits
-  Shard shard_;        // destroyed first, because its tasks use the other members
+  const std::unique_ptr<ShardGroup>
+      shards_;  // destroyed first, because its tasks use the other members
 };
 
 }  // namespace oncelog

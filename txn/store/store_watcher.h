@@ -1,7 +1,10 @@
 // Who is told of a store's logs: the transaction coordinator.
 //
-// THREADS  the shard's driver.
+// THREADS  the control shard's driver.
 #pragma once
+
+#include <memory>
+#include <vector>
 
 #include "oncelog/types.h"
 
@@ -11,14 +14,21 @@ namespace oncelog {
 
 class LogCore;
 
+/// A log, and its producers at the time when it began to verify transactions.
+struct WatchedLog {
+  std::shared_ptr<LogCore> log;
+  std::vector<ProducerId> producers = {};
+  std::vector<ProducerId> open_txns = {};
+};
+
 class StoreWatcher {
  public:
   StoreWatcher() = default;
   StoreWatcher(const StoreWatcher&) = delete;
   StoreWatcher& operator=(const StoreWatcher&) = delete;
   virtual ~StoreWatcher() = default;
-  /// Before anyone can append to it.
-  virtual void on_log_opened(LogCore& log) = 0;
+  /// Runs before any request of a thread that has found the log.
+  virtual void on_log_opened(WatchedLog opened) = 0;
   virtual void on_log_deleted(const TopicPartition& name) = 0;
   virtual void on_tick() = 0;
   /// Calls `done` when it has ended, if it is ending, else at once.

@@ -85,7 +85,7 @@ class IoPaths : public ::testing::Test {
   std::shared_ptr<Store> store_;
 };
 
-TEST_F(IoPaths, AnAsynchronousAppendNeverBlocksTheDriver) {
+TEST_F(IoPaths, AnAsynchronousAppendBlocksOnlyTheOwnThreadAndOnlyForItsWrite) {
   for (const IoBackend backend : {IoBackend::kAutomatic, IoBackend::kPosix}) {
     for (const Driver driver : {Driver::kOwnThread, Driver::kCaller}) {
       const ManyLogs logs = open({.backend = backend}, driver, new_logs(1));
@@ -93,10 +93,13 @@ TEST_F(IoPaths, AnAsynchronousAppendNeverBlocksTheDriver) {
       start_append(*logs.at(0));
       ASSERT_TRUE(poll_until([&] { return acknowledged_ == 1; }));
 
-      for (const IoPathCounts& counts : {store_->metrics().writes, store_->metrics().syncs}) {
-        EXPECT_EQ(store_->io_description() == "io_uring" ? counts.ring : counts.worker, 1U);
-        EXPECT_EQ(counts.blocking, 0U);
-      }
+      const StoreMetrics metrics = store_->metrics();
+      const auto queued =
+          store_->io_description() == "io_uring" ? &IoPathCounts::ring : &IoPathCounts::worker;
+      EXPECT_EQ(metrics.syncs.*queued, 1U);
+      EXPECT_EQ(metrics.syncs.blocking, 0U);
+      EXPECT_EQ(metrics.writes.*queued, driver == Driver::kCaller ? 1U : 0U);
+      EXPECT_EQ(metrics.writes.blocking, driver == Driver::kCaller ? 0U : 1U);
     }
   }
 }
@@ -207,6 +210,7 @@ TEST(BlockingPolicy, AllowsSyncsOnlyWhileTheyAreFast) {
   };
 
   policy.on_sync(10'000'000);
+  EXPECT_FALSE(policy.allows(DriverKind::kOwnThread, IoRequest::Kind::kWrite, 1, 1));
   EXPECT_FALSE(allowed());
   for (int i = 0; i < 10; ++i)
     policy.on_sync(100'000);

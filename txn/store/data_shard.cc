@@ -1,0 +1,66 @@
+// The periodic work of a data shard.
+#include "txn/store/data_shard.h"
+
+#include <memory>
+#include <utility>
+
+namespace oncelog {
+
+DataShard::DataShard(const StoreOptions& options, DataDir& root, JournalNumber number, Shard& shard,
+                     SharedSync& shared_sync, const EventSink& events)
+    : root_(root),
+      events_(events),
+      journal_(root, number, shard, events),
+      housekeeping_(options, shard.io().clock(), shard),
+      checkpoints_(shard, housekeeping_.lane(), shared_sync) {
+  if (number == 0) watch_.emplace(root, shard, events);
+  journal_.start(options);
+  placement_ = {.root = &root,
+                .shard = &shard,
+                .lane = &housekeeping_.lane(),
+                .checkpoints = &checkpoints_,
+                .deadlines = options.background ? &deadlines_ : nullptr,
+                .journal = journal_.writer()};
+}
+
+void DataShard::tick(const LogRegistry& logs) {
+  deadlines_.run(shard().io().clock().monotonic_ns());
+  journal_.tick();
+  notify_of_space(logs);
+  check_failures(logs);
+  if (watch_) watch_->tick();
+  housekeeping_.tick(logs);
+}
+
+void DataShard::notify_of_space(const LogRegistry& logs) {
+  const bool is_full = root_.reserve().is_full();
+  if (std::exchange(is_full_, is_full) == is_full) return;
+  for (const std::shared_ptr<LogCore>& log : logs.cores_here())
+    log->on_space_changed();
+  if (is_full) housekeeping_.hurry();
+}
+
+/// Takes logs offline with their directory, and has the directory probed when a log fails.
+void DataShard::check_failures(const LogRegistry& logs) {
+  const Status failure = root_.failure();
+  const std::uint64_t events = events_.count(StoreEvent::Kind::kFailed);
+  const bool is_healthy = failure.ok() && failed_logs_ == 0 && !root_.left_journal().is_there();
+  if (std::exchange(failure_events_, events) == events && is_healthy) return;
+  std::size_t failed = 0;
+  for (const std::shared_ptr<LogCore>& log : logs.cores_here()) {
+    const Status offline = failure.ok() ? root_.left_journal().failure(log->name()) : failure;
+    if (!offline.ok()) log->fail(offline.error());
+    if (log->has_failed()) ++failed;
+  }
+  if (std::exchange(failed_logs_, failed) < failed) root_.request_probe();
+}
+
+void DataShard::stop() {
+  if (watch_) {
+    static_cast<void>(shard().run_blocking(
+        [this](Shard::Waiter& waiter) { watch_->stop([&waiter] { waiter.finish(); }); }));
+  }
+  journal_.stop();
+}
+
+}  // namespace oncelog
