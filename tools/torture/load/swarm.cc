@@ -116,6 +116,7 @@ Swarm draw_swarm(std::uint64_t seed) {
   if (random.percent(45)) swarm.commit = CommitStrategy::kSharedJournal;
   add_upkeep(swarm, random);
   swarm.outages = random.percent(35);
+  if (random.percent(45)) swarm.shards_max = kSwarmShardsMax;
   return swarm;
 }
 
@@ -123,7 +124,7 @@ TopicPartition log_name(LogNumber number) {
   return {"t", number};
 }
 
-StoreOptions store_options_of(const Swarm& swarm, std::shared_ptr<Io> io) {
+StoreOptions store_options_of(const Swarm& swarm, std::shared_ptr<Io> io, std::uint64_t start) {
   StoreOptions options;
   options.data_dirs = swarm.data_dirs;
   options.io = std::move(io);
@@ -134,6 +135,7 @@ StoreOptions store_options_of(const Swarm& swarm, std::shared_ptr<Io> io) {
   options.commit = swarm.commit;
   options.journal_bytes_max = 64 << 10;  // it begins anew all the time
   options.journal_logs_min = 1;
+  options.shards_per_directory = 1 + (swarm.seed + start) % swarm.shards_max;
   options.reserve_bytes = 64 << 10;
   return options;
 }

@@ -20,6 +20,8 @@
 
 namespace oncelog::torture {
 
+inline constexpr std::size_t kSwarmShardsMax = 3;
+
 struct Swarm {
   std::uint64_t seed = 0;
   std::vector<LogOptions> logs;        ///< options of each, at least three
@@ -39,6 +41,7 @@ struct Swarm {
   std::int32_t records_max = 3;  ///< of one batch
   std::size_t value_bytes_max = 40;
   std::size_t batches_kept = 40;  ///< of a log, about: the rest is deleted from its start
+  std::size_t shards_max = 1;     ///< per data directory
 };
 
 /// Equal for equal seeds, on every platform.
@@ -46,7 +49,8 @@ Swarm draw_swarm(std::uint64_t seed);
 
 /// "t-0" is log 0.
 TopicPartition log_name(LogNumber number);
-/// A store over the directories of `swarm`.
-StoreOptions store_options_of(const Swarm& swarm, std::shared_ptr<Io> io);
+/// A store over the directories of `swarm`. Consecutive values of `start` give different numbers of
+/// shards, up to `shards_max`.
+StoreOptions store_options_of(const Swarm& swarm, std::shared_ptr<Io> io, std::uint64_t start);
 
 }  // namespace oncelog::torture

@@ -54,7 +54,8 @@ Status Workload::open(std::shared_ptr<Io> io) {
   facts_.assign(swarm_.logs.size(), {});
   in_flight_.clear();
   closed_clean_ = false;
-  ONCELOG_TRY_ASSIGN(store_, Store::open(store_options_of(swarm_, io_)));
+  const auto start = static_cast<std::uint64_t>(leader_epoch_);  // each start raises it
+  ONCELOG_TRY_ASSIGN(store_, Store::open(store_options_of(swarm_, io_, start)));
   for (std::size_t log = 0; log < logs_.size(); ++log) {
     Result<std::shared_ptr<Log>> opened =
         store_->open_log(log_name(static_cast<LogNumber>(log)), options_[log]);

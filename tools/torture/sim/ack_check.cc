@@ -10,6 +10,8 @@
 #include <string_view>
 
 #include "storage/base/endian.h"
+#include "storage/journal/journal_file.h"
+#include "tools/torture/load/swarm.h"
 
 namespace oncelog::torture {
 namespace {
@@ -55,10 +57,8 @@ std::optional<Place> place_of(std::span<const std::byte> file, Offset offset) {
   return std::nullopt;
 }
 
-/// Whether the shared journal of `data_dir` holds these bytes durably.
-bool is_in_journal(const SimDisk& disk, const std::string& data_dir,
-                   std::span<const std::byte> batch) {
-  const std::string path = data_dir + "/oncelog.journal";
+/// Whether the journal at `path` holds these bytes durably.
+bool is_in_journal(const SimDisk& disk, const std::string& path, std::span<const std::byte> batch) {
   const auto file = disk.read_file(path);
   if (!file.ok()) return false;
   const std::boyer_moore_horspool_searcher searcher(batch.begin(), batch.end());
@@ -90,7 +90,9 @@ std::optional<Violation> check_synced(const SimDisk& disk,
     const auto batch =
         std::span(*bytes).subspan(static_cast<std::size_t>(place->begin),
                                   static_cast<std::size_t>(place->end - place->begin));
-    if (is_in_journal(disk, data_dir, batch)) return std::nullopt;
+    for (JournalNumber number = 0; number < kSwarmShardsMax; ++number) {
+      if (is_in_journal(disk, journal_path(data_dir, number), batch)) return std::nullopt;
+    }
     return Violation{Invariant::kAckBeforeSync, answer.log,
                      "offset " + offset + " is answered as synced, and " + path +
                          " is not, bytes " + std::to_string(place->begin) + " to " +

@@ -131,6 +131,7 @@ std::string describe(const Swarm& swarm) {
   std::string line = "seed " + std::to_string(swarm.seed) + ": ";
   line += swarm.journalled ? "journalled disk, " : "strict disk, ";
   if (swarm.commit == CommitStrategy::kSharedJournal) line += "shared journal, ";
+  if (swarm.shards_max > 1) line += "varying shard count, ";
   line += std::to_string(swarm.data_dirs.size()) + " directories, ";
   line += std::to_string(swarm.idempotent) + " idempotent and " +
           std::to_string(swarm.transactional) + " transactional producers";

@@ -88,7 +88,8 @@ std::string difference(const SimDisk& before, const SimDisk& after) {
   for (const std::string& path : paths) {
     // What a dead process left of a replacement is nobody's file.
     if (path.find("/oncelog.tmp.") != std::string_view::npos) continue;
-    if (path.ends_with(kJournalFile)) continue;  // every process begins one of its own
+    if (path.find(kJournalFile) != std::string::npos)
+      continue;  // every process begins one of its own
     // The reserve holds no data, and startup takes its size from whatever a crash left.
     if (path.ends_with(kReserveFile)) continue;
     const auto old = before.read_file(path);
@@ -104,7 +105,8 @@ std::string difference(const SimDisk& before, const SimDisk& after) {
 Result<World> open_world(const Swarm& swarm, const std::vector<LogOptions>& options,
                          std::shared_ptr<Io> io) {
   World world;
-  ONCELOG_TRY_ASSIGN(world.store, Store::open(store_options_of(swarm, std::move(io))));
+  ONCELOG_TRY_ASSIGN(world.store,
+                     Store::open(store_options_of(swarm, std::move(io), swarm.seed / 3)));
   world.logs.resize(options.size());
   world.errors.resize(options.size());
   for (std::size_t n = 0; n < options.size(); ++n) {

@@ -40,7 +40,9 @@ LocalTxnWorld::LocalTxnWorld(const LocalTxnOptions& options)
 LocalTxnWorld::~LocalTxnWorld() = default;
 
 Status LocalTxnWorld::open() {
-  return server_.open(io_, data_dir_, driver_);
+  // Real threads make the run unrepeatable anyway.
+  const auto shards = static_cast<std::size_t>(1 + io_->clock().wall_ms() % 3);
+  return server_.open(io_, data_dir_, driver_, shards);
 }
 
 }  // namespace oncelog::torture

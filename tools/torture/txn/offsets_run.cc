@@ -103,10 +103,12 @@ class OffsetsRun {
     simulation.seed = random_.next();
     simulation.clock = clock_;
     io_ = std::make_shared<SimIo>(disk_, simulation);
-    ONCELOG_TRY_ASSIGN(
-        backend_.store,
-        Store::open(
-            {.data_dirs = {"data"}, .io = io_, .driver = Driver::kCaller, .background = false}));
+    ONCELOG_TRY_ASSIGN(backend_.store,
+                       Store::open({.data_dirs = {"data"},
+                                    .io = io_,
+                                    .driver = Driver::kCaller,
+                                    .background = false,
+                                    .shards_per_directory = 1 + simulation.seed % 3}));
     LogOptions compacted;
     compacted.cleanup_delete = false;
     compacted.cleanup_compact = true;

@@ -82,6 +82,7 @@ class ProducerRun {
     io_ = std::make_shared<SimIo>(disk_, simulation);
     StoreOptions store{
         .data_dirs = {"data"}, .io = io_, .driver = Driver::kCaller, .background = false};
+    store.shards_per_directory = 1 + simulation.seed % 3;
     if (options_.seed % 3 == 0) {
       store.commit = CommitStrategy::kSharedJournal;
       store.journal_bytes_max = 64 << 10;

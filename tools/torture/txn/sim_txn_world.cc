@@ -13,7 +13,7 @@ Status SimTxnWorld::open() {
   sim.clock = clock_;
   sim_ = std::make_shared<SimIo>(disk_, sim);
   if (random_.percent(20)) crash_soon();  // while it recovers
-  return server_.open(sim_, "data", Driver::kCaller);
+  return server_.open(sim_, "data", Driver::kCaller, 1 + sim.seed % 3);
 }
 
 void SimTxnWorld::bury() {

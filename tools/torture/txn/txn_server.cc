@@ -34,7 +34,8 @@ Result<std::vector<std::string>> committed_values(const Log& log) {
   }
 }
 
-Status TxnServer::open(std::shared_ptr<Io> io, const std::string& data_dir, Driver driver) {
+Status TxnServer::open(std::shared_ptr<Io> io, const std::string& data_dir, Driver driver,
+                       std::size_t shards) {
   abandon();
   io_ = std::move(io);
   driver_ = driver;
@@ -43,6 +44,7 @@ Status TxnServer::open(std::shared_ptr<Io> io, const std::string& data_dir, Driv
   options.io = io_;
   options.driver = driver;
   options.background = false;
+  options.shards_per_directory = shards;
   ONCELOG_TRY_ASSIGN(store_, Store::open(options));
   for (std::size_t log = 0; log < kTxnLogs; ++log) {
     LogOptions small;
