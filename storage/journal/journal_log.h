@@ -50,6 +50,7 @@ class JournalLog {
   std::uint64_t first_since_sync_ = 0;  // of those added since the sync in flight began
   std::uint64_t last_frame_ = 0;        // the newest entry at all
   bool turn_wanted_ = false;
+  bool is_committing_ = false;  // from its turn until its frame or its own file is synced
   bool sync_asked_ = false;
 };
 

@@ -102,16 +102,28 @@ void JournalWriter::want_round() {
   });
 }
 
+void JournalWriter::set_committing(JournalLog& log, bool is_committing) {
+  if (std::exchange(log.is_committing_, is_committing)) --committing_logs_;
+  if (is_committing) ++committing_logs_;
+}
+
 /// What has come together: turns, then the frame that they filled.
 void JournalWriter::end_round() {
   ending_round_ = true;
   if (!turns_.empty()) {
-    const bool few = turns_.size() < options_.logs_min;
+    // On a slow disk, commits overlap although each starts in a round of its own.
+    for (JournalLog* const log : turns_)
+      set_committing(*log, true);
+    const bool few = committing_logs_ < options_.logs_min;
     rounds_apart_ = few ? std::min(rounds_apart_ + 1, kRoundsApartMax) : 0;
     const bool shared = state_ == State::kOpen && rounds_apart_ < kRoundsApartMax;
     for (JournalLog* log : std::exchange(turns_, {})) {
       log->turn_wanted_ = false;
-      if (log->client_ != nullptr) log->client_->take_turn(shared);
+      if (log->client_ != nullptr) {
+        log->client_->take_turn(shared);
+      } else {
+        set_committing(*log, false);
+      }
     }
   }
   ending_round_ = false;
@@ -166,6 +178,7 @@ void JournalWriter::release(JournalLog& log, std::uint64_t first_frame) {
 }
 
 void JournalWriter::on_synced(JournalLog& log) {
+  set_committing(log, false);
   release(log, log.first_since_sync_);
   make_room();
   check_end();
@@ -193,6 +206,7 @@ void JournalWriter::finish_frame(const Status& status) {
   // Another sync of the file that failed meanwhile may have taken this frame's pages with it.
   const bool durable = state_ == State::kOpen;
   for (const End& end : std::exchange(flying_.ends, {})) {
+    set_committing(*end.log, false);
     if (end.log->client_ != nullptr) end.log->client_->on_frame_done(end.offset, end.mark, durable);
   }
   for (Void& one : std::exchange(flying_.voids, {})) {

@@ -43,7 +43,7 @@ class JournalWriter {
     std::string directory;         ///< the data root
     std::uint64_t generation = 0;  ///< no earlier journal of the directory had it
     std::int64_t bytes_max = 0;    ///< of the file, a multiple of 4 KiB, 64 KiB or more
-    std::size_t logs_min = 3;      ///< rounds of fewer logs sync their files instead
+    std::size_t logs_min = 3;      ///< while fewer logs commit at once, they sync their files
     JournalNumber number = 0;
   };
   /// Runs work that blocks, and then the second function by the driver.
@@ -72,6 +72,7 @@ class JournalWriter {
   void leave(JournalLog& log, Offset acknowledged_end) {
     log.client_ = nullptr;
     log.acknowledged_end_ = acknowledged_end;
+    set_committing(log, false);
     on_log_failed();
   }
   /// Who waits for a sync of that log may wait in vain now.
@@ -153,6 +154,7 @@ class JournalWriter {
   // journal_writer.cc
   void want_round();
   void end_round();
+  void set_committing(JournalLog& log, bool is_committing);
   void submit_frame();
   void finish_frame(const Status& status);
   void write_durably(Buffer bytes, std::int64_t position, std::function<void(Status)> done);
@@ -191,6 +193,7 @@ class JournalWriter {
   std::multimap<TopicPartition, JournalLog*> deleted_;
   std::set<std::pair<std::uint64_t, std::uint32_t>> held_;  // by first frame; numbers of logs
   std::vector<JournalLog*> turns_;
+  std::size_t committing_logs_ = 0;
   bool round_wanted_ = false;
   bool ending_round_ = false;
   Filling building_;

@@ -14,6 +14,7 @@
 #include "tests/support/waiting.h"
 #include "tests/txn/store/many_logs.h"
 #include "txn/shard/blocking_policy.h"
+#include "txn/store/store_core.h"
 
 namespace {
 
@@ -184,6 +185,23 @@ TEST_F(IoPaths, ARollDoesNotWaitForTheCheckpointsOfOtherLogs) {
   syncfs_gate.closed = false;
   EXPECT_TRUE(store_->close().ok());
   EXPECT_TRUE(options_.io->files().stat(index).ok());
+}
+
+TEST_F(IoPaths, CommitsThatStartDuringASlowSyncShareTheJournal) {
+  options_.commit = CommitStrategy::kSharedJournal;
+  const ManyLogs logs = open({.backend = IoBackend::kPosix}, Driver::kCaller, new_logs(20));
+  const Shard& shard = StoreCore::of(*store_)->shard();
+  ASSERT_TRUE(poll_until([&] { return !shard.is_busy(); }));  // the journal has been created
+  fdatasync_gate.closed = true;
+
+  for (const std::shared_ptr<Log>& log : logs) {
+    start_append(*log);
+    EXPECT_TRUE(poll_until([&] { return log->offsets().log_end == 1; }));
+  }
+  fdatasync_gate.closed = false;
+
+  EXPECT_TRUE(poll_until([&] { return acknowledged_ == 20; }));
+  EXPECT_EQ(store_->metrics().syncs.worker, 4U) << "the first two logs, then two frames";
 }
 
 TEST_F(IoPaths, TimersWakeAnEventLoop) {
