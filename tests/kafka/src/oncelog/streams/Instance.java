@@ -31,12 +31,15 @@ final class Instance {
   /**
    * Kills the process and deletes its stores, which exactly-once processing cannot reuse anyway.
    *
-   * <p>If Streams 4.4 discovers such a store during a rebalance, it can abort the transaction that
-   * all tasks of the thread share without rewinding the healthy ones, which loses their results.
+   * <p>Streams 4.4 can lose results when it finds such a store; see {@link StaleStoreTest}.
    */
   void kill() throws Exception {
     process.kill();
-    try (var tasks = Files.newDirectoryStream(state.resolve(OrdersApplication.GROUP), "*_*")) {
+    deleteStores(state.resolve(OrdersApplication.GROUP));
+  }
+
+  static void deleteStores(Path applicationDirectory) throws Exception {
+    try (var tasks = Files.newDirectoryStream(applicationDirectory, "*_*")) {
       for (Path task : tasks) {
         Utils.delete(task.toFile());
       }
