@@ -93,8 +93,8 @@ void add_partitions_to_txn(Broker& broker, const RequestContext& context,
   AddPartitionsToTxnResponse response;
   response.topics =
       answer_each(request.topics, [&](const std::string& topic, std::int32_t partition) {
-        const bool exists =
-            !is_internal(topic) && broker.topics().find(topic, partition) != nullptr;
+        const bool allowed = request.verify_only || !is_internal(topic);
+        const bool exists = allowed && broker.topics().find(topic, partition) != nullptr;
         all_exist = all_exist && exists;
         return AddPartitionsToTxnResponse::Partition{
             partition,

@@ -71,6 +71,22 @@ TEST_F(BrokerTransactions, ShowCommittedRecordsToWhoAsksForThem) {
   EXPECT_TRUE(committed.aborted->empty());
 }
 
+TEST_F(BrokerTransactions, VerifyAnOffsetsPartitionWithoutAddingIt) {
+  constexpr std::int16_t kAddOffsetsKey = 25;
+  const ProducerIdentity producer = init().producer;
+  const auto verify = [&] {
+    const AddPartitionsBatchRequest request{
+        {{"billing", producer, {{"__consumer_offsets", {0}}}, true}}};
+    const auto response = client_.call<AddPartitionsBatchResponse>(kAddPartitionsToTxn, 5, request);
+    return response.transactions.at(0).topics.at(0).partitions.at(0).error;
+  };
+  EXPECT_EQ(verify(), KafkaError::kTransactionAbortable);
+  EXPECT_EQ(verify(), KafkaError::kTransactionAbortable);
+  client_.call<AddOffsetsToTxnResponse>(kAddOffsetsKey, 3,
+                                        AddOffsetsToTxnRequest{"billing", producer, "group"});
+  EXPECT_EQ(verify(), KafkaError::kNone);
+}
+
 // librdkafka complains when a reader of all records is told of aborted ones.
 TEST_F(BrokerTransactions, NameAbortedOnesToReadersOfCommittedRecordsOnly) {
   const ProducerIdentity producer = init().producer;
