@@ -23,11 +23,15 @@ inline std::vector<std::filesystem::path> captured_files() {
   return files;
 }
 
+inline std::string read_captured(const std::filesystem::path& path) {
+  std::ifstream in(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(in), {}};
+}
+
 inline std::vector<std::string> captured_requests() {
   std::vector<std::string> requests;
   for (const std::filesystem::path& path : captured_files()) {
-    std::ifstream in(path, std::ios::binary);
-    const std::string frames(std::istreambuf_iterator<char>(in), {});
+    const std::string frames = read_captured(path);
     for (std::size_t at = 0; at < frames.size(); at += requests.back().size()) {
       std::size_t length = 0;
       for (const char byte : frames.substr(at, 4))

@@ -1,5 +1,6 @@
 // Requests as real clients sent them: read, and written again to the same bytes.
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 #include <random>
 #include <set>
@@ -91,6 +92,45 @@ TEST(CapturedRequests, AreReadAndWrittenToTheSameBytes) {
     EXPECT_EQ(std::ssize(versions[api.key]), api.highest - api.lowest + 1)
         << api.name << " lacks seeds; run ONCELOG_WRITE_CORPUS=1 ./test kafka ProtocolVersionsTest";
   }
+}
+
+void feed_seeds(FuzzedBroker& broker, const std::string& prefix) {
+  for (const std::filesystem::path& path : captured_files()) {
+    if (!path.filename().string().starts_with(prefix)) continue;
+    const std::string bytes = read_captured(path);
+    EXPECT_EQ(broker.feed(std::as_bytes(std::span(bytes))), "") << path;
+  }
+}
+
+TEST(FuzzerSeeds, ReachEveryOfferedVersion) {
+  FuzzedBroker broker;
+  feed_seeds(broker, "java_");
+  for (const Api& api : apis()) {
+    for (std::int16_t version = api.lowest; version <= api.highest; ++version)
+      EXPECT_TRUE(broker.has_reached(api.key, version)) << api.name << " version " << version;
+  }
+}
+
+TEST(FuzzerSeeds, WriteAndCommitATransaction) {
+  FuzzedBroker broker;
+  feed_seeds(broker, "java_produce");
+  broker.sim().run_for(100);
+  const auto log = broker.sim().broker().topics().find("orders", 0)->log;
+  EXPECT_LT(log->offsets().last_stable, log->offsets().high_watermark);
+  feed_seeds(broker, "java_end_txn");
+  broker.sim().run_for(100);
+  EXPECT_EQ(log->offsets().last_stable, log->offsets().high_watermark);
+}
+
+TEST(FuzzerSeeds, CompleteARebalanceWhateverCameBefore) {
+  constexpr std::int16_t kDescribeGroupsKey = 15;
+  FuzzedBroker broker;
+  feed_seeds(broker, "java_join_group");
+  feed_seeds(broker, "java_sync_group");
+  SimClient client(broker.sim());
+  const auto response =
+      client.call<DescribeGroupsResponse>(kDescribeGroupsKey, 4, DescribeGroupsRequest{{"orders"}});
+  EXPECT_EQ(response.groups.at(0).state, "Stable");
 }
 
 // The same as the fuzz target, for a moment and without its guidance.

@@ -8,12 +8,15 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
-#include <string_view>
+#include <utility>
 #include <vector>
 
+#include "tests/tools/broker/fuzz_placeholders.h"
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/broker/sim_broker.h"
 #include "tools/broker/frame_reader.h"
@@ -22,31 +25,40 @@ namespace oncelog::tools::broker {
 
 class FuzzedBroker {
  public:
-  /// One connection that sends `bytes`; then the broker goes on for a moment. Returns what was
-  /// wrong with the answers.
+  /// Sends the requests in `bytes` and lets the broker run briefly. Returns the faults found.
   std::string feed(std::span<const std::byte> bytes) {
     std::string faults;
     if (!sim_ || ++inputs_ > kInputsMax || sim_->io().operation_count() > kOperationsMax) {
       if (sim_) faults = check_honest_client();
       begin_anew();
     }
-    SimClient client(*sim_);
+    std::list<SimClient> clients;
+    clients.emplace_back(*sim_);
     // An earlier input may have deleted the topic that the seeds use.
-    if (sim_->broker().topics().find("orders") == nullptr) create_topic(client, "orders", 2);
-    send(client, with_topic_id(bytes));
-    constexpr std::int64_t kRunMs = 5;
+    if (sim_->broker().topics().find("orders") == nullptr)
+      create_topic(clients.back(), "orders", 2);
+    send(clients, bytes);
     sim_->run_for(kRunMs);
-    return faults + client.faults();
+    for (const SimClient& client : clients)
+      faults += client.faults();
+    return faults;
   }
 
+  /// Whether a session has accepted a request of this version.
+  bool has_reached(std::int16_t api, std::int16_t version) const {
+    return reached_.contains({api, version});
+  }
+  SimBroker& sim() { return *sim_; }
+
  private:
+  static constexpr std::int64_t kRunMs = 5;
   static constexpr std::size_t kRequestBytesMax = std::size_t{1} << 20;
   static constexpr int kInputsMax = 1000;
   static constexpr std::uint64_t kOperationsMax = 20'000;  // topics have come and gone
 
   static void adjust(BrokerOptions& options) { options.partitions_max = 8; }
 
-  /// From a copy of a disk on which there is a topic with records.
+  /// From a copy of a disk on which there is a topic with records, and a transactional id.
   void begin_anew() {
     if (!disk_) {
       SimBroker first(&adjust);
@@ -54,6 +66,8 @@ class FuzzedBroker {
       create_topic(client, "orders", 2);
       Buffer batch = batch_of({"a", "b"});
       client.call<ProduceResponse>(kProduce, 7, produce_to("orders", 0, batch));
+      client.call<InitProducerIdResponse>(kInitProducerId, 4,
+                                          InitProducerIdRequest{"orders", 60'000, {}});
       disk_ = first.io().disk().clone();
     }
     sim_.reset();
@@ -61,33 +75,35 @@ class FuzzedBroker {
     inputs_ = 0;
   }
 
-  /// A fuzzer cannot guess a topic id, so the seeds have a placeholder for that of "orders".
-  std::vector<std::byte> with_topic_id(std::span<const std::byte> input) const {
-    constexpr std::string_view kPlaceholder = "orders-topic-id!";
-    const auto placeholder = std::as_bytes(std::span(kPlaceholder));
-    std::vector<std::byte> bytes(input.begin(), input.end());
-    const Topic* const topic = sim_->broker().topics().find("orders");
-    if (topic == nullptr) return bytes;
-    const auto id = std::as_bytes(std::span(topic->id));
-    for (auto at = bytes.begin(); at != bytes.end();) {
-      at = std::search(at, bytes.end(), placeholder.begin(), placeholder.end());
-      if (at != bytes.end()) at = std::copy(id.begin(), id.end(), at);
-    }
-    return bytes;
+  /// While a request such as JoinGroup blocks its connection, the next ones use a new connection.
+  void send_request(std::list<SimClient>& clients, std::span<std::byte> request) {
+    if (!clients.back().is_ready()) clients.emplace_back(*sim_);
+    SimClient& client = clients.back();
+    client.send_bytes({request.begin(), request.end()});
+    const std::int64_t until_ms = sim_->now_ms() + kRunMs;
+    sim_->run_until(
+        [&] { return client.is_ready() || client.is_closed() || sim_->now_ms() >= until_ms; });
+    Wire in(request, {});
+    RequestHeader header;
+    describe(in, header);
+    if (!client.is_closed()) reached_.emplace(header.api, header.version);
   }
 
-  void send(SimClient& client, std::span<const std::byte> bytes) const {
+  void send(std::list<SimClient>& clients, std::span<const std::byte> bytes) {
+    FuzzPlaceholders placeholders(*sim_);
     const auto memory = std::make_shared<RequestMemory>(sim_->broker().loop(), kRequestBytesMax);
     FrameReader reader(*memory, kRequestBytesMax);
-    while (!bytes.empty() && !client.is_closed()) {
+    while (!bytes.empty() && !clients.back().is_closed()) {
       const std::span<std::byte> room = reader.room();
       const std::size_t count = std::min(room.size(), bytes.size());
       std::copy_n(bytes.begin(), count, room.begin());
       reader.received(count);
       bytes = bytes.subspan(count);
       Frame frame;
-      while (reader.next(frame) == FrameReader::Next::kFrame)
-        client.send_bytes({frame.bytes().begin(), frame.bytes().end()});
+      while (!clients.back().is_closed() && reader.next(frame) == FrameReader::Next::kFrame) {
+        placeholders.fill(frame.bytes());
+        send_request(clients, frame.bytes());
+      }
     }
   }
 
@@ -111,6 +127,7 @@ class FuzzedBroker {
 
   std::shared_ptr<SimDisk> disk_;
   std::unique_ptr<SimBroker> sim_;
+  std::set<std::pair<std::int16_t, std::int16_t>> reached_;
   int inputs_ = 0;
   int checks_ = 0;
 };

@@ -131,6 +131,7 @@ class SimClient final : public Transport {
   }
   std::size_t answer_count() const { return answers_.size(); }
   std::int32_t last_correlation() const { return last_correlation_; }
+  bool is_ready() const { return session_->is_ready(); }
   bool is_closed() const { return closed_; }
   const std::string& closed_why() const { return why_; }
   const std::string& faults() const { return faults_; }

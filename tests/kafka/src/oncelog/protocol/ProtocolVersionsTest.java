@@ -42,9 +42,11 @@ import org.yaml.snakeyaml.Yaml;
 class ProtocolVersionsTest {
   private record Versions(short lowest, short highest) {}
 
-  // The fuzzed broker has this topic, and replaces the id "orders-topic-id!" with the real one.
+  // tests/tools/broker/fuzz_placeholders.h replaces these ids with the fuzzed broker's own.
+  private static final long CORPUS_PRODUCER = 0x70726f6475636572L; // "producer"
   private static final Map<String, Object> CORPUS_VALUES = Map.of("name", "orders",
-      "topicId", "b3JkZXJzLXRvcGljLWlkIQ", "member", "", "producer", 0);
+      "topicId", "b3JkZXJzLXRvcGljLWlkIQ", "producer", CORPUS_PRODUCER);
+  private static final String CORPUS_MEMBER = "one-00000000-00000000-00000000-00000000";
 
   @RegisterExtension final Sandbox box = new Sandbox();
   private final Map<String, Versions> offered = new TreeMap<>();
@@ -82,6 +84,9 @@ class ProtocolVersionsTest {
       unchecked.removeAll(fieldsReceived);
       assertEquals(Set.of(), unchecked, "expected fields that no version of " + api + " returned");
       if (Env.number("ONCELOG_WRITE_CORPUS", 0) == 1) {
+        if (api.equals("PRODUCE")) {
+          addTransactionalSeeds();
+        }
         String file = "fuzz/corpus/fuzz_broker/java_" + api.toLowerCase(Locale.ROOT);
         Files.write(Env.source().resolve(file), requests.toByteArray());
       }
@@ -97,6 +102,19 @@ class ProtocolVersionsTest {
     broker.clients().transactionalProducer("first");
     broker.clients().groupOffsets("first");
     assertAll(offered.keySet().stream().map(api -> () -> runInEveryVersion(api)));
+  }
+
+  /** The latest version comes first, because it adds the partition to the transaction. */
+  private void addTransactionalSeeds() throws Exception {
+    int sequence = 0;
+    for (short version = offered.get("PRODUCE").highest(); version >= 10; version--) {
+      var batch = MemoryRecords.withTransactionalRecords(Compression.NONE, CORPUS_PRODUCER,
+          (short) 0, sequence++, new SimpleRecord(0, new byte[] {'k'}, new byte[] {'v'}));
+      var partition = Map.of("index", 0, "records", ISO_8859_1.decode(batch.buffer()).toString());
+      requests.write(connection.encode("PRODUCE", version,
+          Map.of("transactional_id", "orders", "acks", -1, "timeout_ms", 60_000, "topic_data",
+              List.of(Map.of("name", "orders", "partition_data", List.of(partition))))));
+    }
   }
 
   private void connect(Broker target) throws Exception {
@@ -133,8 +151,9 @@ class ProtocolVersionsTest {
     String api = (String) step.getOrDefault("api", testedApi);
     short version = api.equals(testedApi) ? testedVersion : offered.get(api).highest();
     if (api.equals(testedApi)) {
-      Object seed = variables.with(CORPUS_VALUES).substitute(step.get("send"));
-      requests.write(connection.encode(api, version, seed));
+      String member = variables.substitute("$member").equals("") ? "" : CORPUS_MEMBER;
+      Variables placeholders = variables.with(CORPUS_VALUES).with(Map.of("member", member));
+      requests.write(connection.encode(api, version, placeholders.substitute(step.get("send"))));
     }
     Object request = variables.substitute(step.get("send"));
     AtomicReference<Object> response = new AtomicReference<>();
