@@ -27,15 +27,17 @@ configure_package_config_file(
   NO_SET_AND_CHECK_MACRO)
 write_basic_package_version_file(
   ${PROJECT_BINARY_DIR}/oncelog-config-version.cmake COMPATIBILITY SameMinorVersion)
-install(FILES
+install(FILES cmake/oncelog-dependencies.cmake
   ${PROJECT_BINARY_DIR}/oncelog-config.cmake ${PROJECT_BINARY_DIR}/oncelog-config-version.cmake
   DESTINATION ${package_dir} COMPONENT dev)
 
 # The .pc file finds its prefix from its own place, so that a moved tree keeps working.
 file(RELATIVE_PATH pc_to_prefix /prefix/${pkgconfig_dir} /prefix)
 string(REGEX REPLACE "/$" "" pc_to_prefix "${pc_to_prefix}")
-string(REPLACE ";" ", " pc_requires "${ONCELOG_PRIVATE_MODULES}")
+string(REPLACE ";" ", " pc_requires "${ONCELOG_PC_REQUIRES}")
 string(REPLACE ">=" " >= " pc_requires "${pc_requires}")
-configure_file(cmake/oncelog.pc.in ${PROJECT_BINARY_DIR}/oncelog.pc @ONLY)
+list(JOIN ONCELOG_PC_LIBS " " pc_libs)
+configure_file(cmake/oncelog.pc.in ${PROJECT_BINARY_DIR}/oncelog.pc.in @ONLY)
+file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/oncelog.pc INPUT ${PROJECT_BINARY_DIR}/oncelog.pc.in)
 install(FILES ${PROJECT_BINARY_DIR}/oncelog.pc DESTINATION ${pkgconfig_dir} COMPONENT dev)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT dev)
