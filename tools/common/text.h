@@ -8,6 +8,9 @@
 #include <utility>
 
 #include <fmt/core.h>
+#if FMT_VERSION >= 110000
+#include <fmt/format.h>  // has fmt::format from this version on
+#endif
 
 #include "storage/base/message_text.h"
 #include "tools/common/terminal.h"
