@@ -1,0 +1,16 @@
+# The C API, called through the shared library.
+oncelog_add_tests(oncelog_c_tests unit
+  abi_test.cc
+  arguments_test.cc
+  callbacks_test.cc
+  log_test.cc
+  transactions_test.cc)
+# The tests initialise structs as C programs do.
+add_library(oncelog_c_test_flags INTERFACE)
+target_compile_options(oncelog_c_test_flags INTERFACE -Wno-missing-field-initializers)
+target_link_libraries(oncelog_c_tests PRIVATE oncelog_c oncelog_c_test_flags)
+
+add_test(NAME CAbi.ExportsExactlyTheFunctionsOfTheHeader
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/exports.sh $<TARGET_FILE:oncelog_c>
+    ${PROJECT_SOURCE_DIR}/txn/include/oncelog/c.h)
+set_tests_properties(CAbi.ExportsExactlyTheFunctionsOfTheHeader PROPERTIES LABELS "unit;c")

@@ -1,0 +1,365 @@
+// Null and invalid arguments of the C API.
+#include <cstddef>
+#include <new>
+#include <set>
+#include <stdexcept>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+
+#include "tests/docs/pages.h"
+#include "tests/txn/c/fixture.h"
+
+namespace oncelog::test::c {
+namespace {
+
+void expect_invalid(oncelog_error* error, const std::string& reason) {
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, reason, oncelog_error_message(error));
+  ONCELOG_EXPECT_INVALID(error);
+}
+
+template <class Argument>
+concept SizedStruct = requires(Argument argument) {
+  argument->struct_size;
+};
+
+/// Calls `function` with argument number `kIndex` broken in each way that its type allows.
+/// Then continues with the next argument.
+template <std::size_t kIndex, class... Parameter, class Make>
+void break_argument(oncelog_error* (*function)(Parameter...), const Make& make) {
+  using Arguments = std::tuple<Parameter...>;
+  using Argument = std::tuple_element_t<kIndex, Arguments>;
+  using Given = std::tuple_element_t<kIndex, decltype(make())>;
+  [[maybe_unused]] const auto expect_rejected = [&](Argument broken, const char* reason) {
+    Arguments arguments = make();
+    if constexpr (std::is_same_v<Argument, oncelog_buffer*>)
+      oncelog_buffer_free(std::get<kIndex>(arguments));
+    std::get<kIndex>(arguments) = broken;
+    expect_invalid(std::apply(function, arguments), reason);
+  };
+  if constexpr (std::is_pointer_v<Argument> && !std::is_null_pointer_v<Given>) {
+    expect_rejected(nullptr, "is null");
+  }
+  if constexpr (SizedStruct<Argument>) {
+    std::remove_cvref_t<decltype(*Argument())> value{};
+    for (const std::size_t size : {std::size_t{0}, sizeof(value) - 8, SIZE_MAX - 7}) {
+      value.struct_size = size;
+      expect_rejected(&value, "struct_size");
+    }
+  }
+  if constexpr (kIndex + 1 < sizeof...(Parameter)) break_argument<kIndex + 1>(function, make);
+}
+
+#define ONCELOG_BREAK_EACH(name, ...)                                                \
+  do {                                                                               \
+    SCOPED_TRACE(#name);                                                             \
+    covered.insert(#name);                                                           \
+    break_argument<0>(oncelog_##name, [&] { return std::make_tuple(__VA_ARGS__); }); \
+  } while (false)
+
+TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
+  open_producer();
+  std::set<std::string> covered;
+  std::string memory(100, 'x');
+  std::int32_t int32 = 0;
+  std::int64_t int64 = 0;
+  oncelog_bytes bytes{};
+  auto record = sized<oncelog_record>();
+  auto batch = sized<oncelog_batch>();
+  auto watermarks = sized<oncelog_watermarks>();
+  auto request = sized<oncelog_fetch_request>();
+  auto identity = sized<oncelog_identity>();
+  auto verified = sized<oncelog_verify_result>();
+  struct {
+    oncelog_config* config;
+    oncelog_buffer* buffer;
+    oncelog_builder* builder;
+    oncelog_reader* reader;
+    oncelog_store* store;
+    oncelog_log* log;
+    oncelog_page* page;
+    oncelog_coordinator* coordinator;
+    oncelog_offsets* offsets;
+    oncelog_producer* producer;
+  } out{};
+  oncelog_buffer* const buffer = batch_of({"a"});
+  oncelog_builder* builder = nullptr;
+  oncelog_reader* reader = nullptr;
+  ONCELOG_EXPECT_OK(oncelog_buffer_bytes(buffer, &bytes));
+  ONCELOG_EXPECT_OK(oncelog_builder_new(nullptr, &builder));
+  ONCELOG_EXPECT_OK(oncelog_reader_new(bytes.data, bytes.size, &reader));
+  const auto release = +[](void*) { ADD_FAILURE() << "released after an error"; };
+  const auto visit = +[](void*, const char*, std::int32_t) {};
+
+  // Optional arguments are nullptr. A callback that ran would crash on its null context.
+  ONCELOG_BREAK_EACH(config_new, &out.config);
+  ONCELOG_BREAK_EACH(config_set, config(), "t", "t");
+  ONCELOG_BREAK_EACH(buffer_copy, memory.data(), memory.size(), &out.buffer);
+  ONCELOG_BREAK_EACH(buffer_adopt, memory.data(), memory.size(), release, nullptr, &out.buffer);
+  ONCELOG_BREAK_EACH(buffer_bytes, buffer, &bytes);
+  ONCELOG_BREAK_EACH(builder_new, nullptr, &out.builder);
+  ONCELOG_BREAK_EACH(builder_add, builder, &record);
+  ONCELOG_BREAK_EACH(builder_finish, builder, &out.buffer);
+  ONCELOG_BREAK_EACH(batch_parse, memory.data(), memory.size(), &batch);
+  ONCELOG_BREAK_EACH(reader_new, memory.data(), memory.size(), &out.reader);
+  ONCELOG_BREAK_EACH(reader_next, reader, &record, &int32);
+  ONCELOG_BREAK_EACH(store_open, config(), nullptr, nullptr, &out.store);
+  ONCELOG_BREAK_EACH(store_open_log, store_, "t", 0, nullptr, &out.log);
+  ONCELOG_BREAK_EACH(store_find_log, store_, "t", 0, &out.log);
+  ONCELOG_BREAK_EACH(store_list_logs, store_, visit, nullptr);
+  ONCELOG_BREAK_EACH(store_delete_log, store_, "t", 0);
+  ONCELOG_BREAK_EACH(store_fd, store_, &int32);
+  ONCELOG_BREAK_EACH(store_poll, store_, 0);
+  ONCELOG_BREAK_EACH(store_metrics, store_, &out.buffer);
+  ONCELOG_BREAK_EACH(store_close, store_);
+  ONCELOG_BREAK_EACH(log_append, log_, batch_of({"a"}), nullptr, nullptr);
+  ONCELOG_BREAK_EACH(log_append_async, log_, batch_of({"a"}), nullptr, Completions::on_append,
+                     nullptr);
+  ONCELOG_BREAK_EACH(log_flush, log_);
+  ONCELOG_BREAK_EACH(log_watermarks, log_, &watermarks);
+  ONCELOG_BREAK_EACH(log_configure, log_, config());
+  ONCELOG_BREAK_EACH(log_delete_records, log_, 0, nullptr);
+  ONCELOG_BREAK_EACH(log_close, log_);
+  ONCELOG_BREAK_EACH(page_new, &out.page);
+  ONCELOG_BREAK_EACH(log_fetch, log_, &request, page_, nullptr);
+  ONCELOG_BREAK_EACH(page_next_record, page_, &record, &int32);
+  ONCELOG_BREAK_EACH(page_batch, page_, 0U, &batch);
+  ONCELOG_BREAK_EACH(page_aborted, page_, 0U, &int64, &int64);
+  ONCELOG_BREAK_EACH(log_wait_async, log_, 0, 0, Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_offset_for_timestamp, log_, 0, 0, &int64, nullptr);
+  ONCELOG_BREAK_EACH(log_assign_leader_epoch, log_, 0);
+  ONCELOG_BREAK_EACH(log_leader_epoch, log_, &int32);
+  ONCELOG_BREAK_EACH(log_end_offset_for_epoch, log_, 0, &int32, &int64);
+  ONCELOG_BREAK_EACH(log_set_high_watermark, log_, 0, nullptr);
+  ONCELOG_BREAK_EACH(log_set_high_watermark_async, log_, 0, Completions::on_value, nullptr);
+  ONCELOG_BREAK_EACH(log_truncate, log_, 0);
+  ONCELOG_BREAK_EACH(log_truncate_fully, log_, 0);
+  ONCELOG_BREAK_EACH(coordinator_open, store_, nullptr, &out.coordinator);
+  ONCELOG_BREAK_EACH(coordinator_init_producer, coordinator_, nullptr, 0, nullptr, &identity);
+  ONCELOG_BREAK_EACH(coordinator_init_producer_async, coordinator_, nullptr, 0, nullptr,
+                     Completions::on_identity, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_add_partition, coordinator_, "t", &identity, log_);
+  ONCELOG_BREAK_EACH(coordinator_add_partition_async, coordinator_, "t", &identity, log_,
+                     Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_begin_write, coordinator_, "t", &identity, log_, 0, &int64);
+  ONCELOG_BREAK_EACH(coordinator_begin_write_async, coordinator_, "t", &identity, log_, 0,
+                     Completions::on_value, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_end, coordinator_, "t", &identity, ONCELOG_COMMIT, &identity);
+  ONCELOG_BREAK_EACH(coordinator_end_async, coordinator_, "t", &identity, ONCELOG_COMMIT,
+                     Completions::on_identity, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_close, coordinator_);
+  ONCELOG_BREAK_EACH(log_start_verification, log_, &identity, 0, &int64);
+  ONCELOG_BREAK_EACH(buffer_marker, &identity, ONCELOG_COMMIT, 0, &out.buffer);
+  ONCELOG_BREAK_EACH(offsets_open, store_, nullptr, &out.offsets);
+  ONCELOG_BREAK_EACH(offsets_commit, offsets_, "t", "t", 0, 0);
+  ONCELOG_BREAK_EACH(offsets_get, offsets_, "t", "t", 0, &int64);
+  ONCELOG_BREAK_EACH(producer_open, coordinator_, nullptr, nullptr, &out.producer);
+  ONCELOG_BREAK_EACH(producer_begin, producer_);
+  ONCELOG_BREAK_EACH(producer_send, producer_, log_, &record);
+  ONCELOG_BREAK_EACH(producer_send_offset, producer_, "t", "t", 0, 0);
+  ONCELOG_BREAK_EACH(producer_flush, producer_);
+  ONCELOG_BREAK_EACH(producer_commit, producer_);
+  ONCELOG_BREAK_EACH(producer_abort, producer_);
+  ONCELOG_BREAK_EACH(verify, "t", nullptr, nullptr, nullptr, &verified);
+
+  const auto declared =
+      docs::all_between(docs::text_of("txn/include/oncelog/c.h"), "\noncelog_error* oncelog_", "(");
+  EXPECT_EQ(covered, std::set(declared.begin(), declared.end()));
+  EXPECT_EQ(read(ONCELOG_READ_LOG_END), Values{});
+  oncelog_buffer_free(buffer);
+  oncelog_builder_free(builder);
+  oncelog_reader_free(reader);
+}
+
+TEST(CErrors, NullIsSuccessAndCanBeFreed) {
+  EXPECT_EQ(oncelog_error_code(nullptr), ONCELOG_OK);
+  EXPECT_EQ(oncelog_error_kafka_code(nullptr), 0);
+  EXPECT_EQ(oncelog_error_errno(nullptr), 0);
+  EXPECT_EQ(oncelog_error_offset(nullptr), -1);
+  EXPECT_STREQ(oncelog_error_message(nullptr), "");
+  oncelog_error_free(nullptr);
+  oncelog_config_free(nullptr);
+  oncelog_buffer_free(nullptr);
+  oncelog_builder_free(nullptr);
+  oncelog_reader_free(nullptr);
+  oncelog_store_free(nullptr);
+  oncelog_log_free(nullptr);
+  oncelog_page_free(nullptr);
+  oncelog_coordinator_free(nullptr);
+  oncelog_offsets_free(nullptr);
+  oncelog_producer_free(nullptr);
+}
+
+TEST_F(CApi, ErrorsCarryKafkasCodeAndClearHandleOutputs) {
+  const auto request = sized<oncelog_fetch_request>({.offset = 7});
+  oncelog_error* const error = oncelog_log_fetch(log_, &request, page_, nullptr);
+  EXPECT_EQ(oncelog_error_kafka_code(error), 1);
+  EXPECT_EQ(code_of(error), ONCELOG_ERR_OFFSET_OUT_OF_RANGE);
+
+  oncelog_store* second = store_;
+  EXPECT_EQ(code_of(oncelog_store_open(config({{"log.dirs", temp_.path("data")}}), nullptr, nullptr,
+                                       &second)),
+            ONCELOG_ERR_LOCKED);
+  EXPECT_EQ(second, nullptr);
+}
+
+TEST_F(CApi, ExceptionsBecomeErrors) {
+  const auto no_memory = [](void*, const char*, std::int32_t) { throw std::bad_alloc(); };
+  const auto other = [](void*, const char*, std::int32_t) { throw std::runtime_error("why"); };
+
+  EXPECT_EQ(code_of(oncelog_store_list_logs(store_, no_memory, nullptr)), ONCELOG_ERR_NO_MEMORY);
+  EXPECT_EQ(message_of(oncelog_store_list_logs(store_, no_memory, nullptr)), "out of memory");
+  EXPECT_EQ(message_of(oncelog_store_list_logs(store_, other, nullptr)),
+            "unexpected exception: why");
+}
+
+TEST_F(CApi, SettingsAreRejectedByName) {
+  oncelog_store* store = nullptr;
+  for (const auto& [name, value] : Settings{{"log.dirs", "a,,b"},
+                                            {"node.id", "4294967296"},
+                                            {"driver", "Caller"},
+                                            {"background", "1"},
+                                            {"reserve.bytes", "1 MB"},
+                                            {"broker.epoch", ""},
+                                            {"shards.per.directory", "0"},
+                                            {"segment.bytes", "100"}}) {
+    const Settings settings{{name, value}, {"log.dirs", temp_.path("other")}};
+    expect_invalid(oncelog_store_open(config(settings), nullptr, nullptr, &store), name);
+  }
+  expect_invalid(oncelog_store_open(config(), nullptr, nullptr, &store), "log.dirs is not set");
+  for (const auto& [name, value] :
+       Settings{{"durability", "x"}, {"segment.bytes", "1"}, {"typo", "1"}})
+    expect_invalid(oncelog_log_configure(log_, config({{name, value}})), name);
+  open_producer();
+  const oncelog_config* const typo = config({{"typo", "1"}});
+  oncelog_offsets* offsets = nullptr;
+  oncelog_coordinator* coordinator = nullptr;
+  oncelog_producer* producer = nullptr;
+  auto verified = sized<oncelog_verify_result>();
+  expect_invalid(oncelog_offsets_open(store_, typo, &offsets), "typo");
+  expect_invalid(oncelog_coordinator_open(store_, typo, &coordinator), "typo");
+  expect_invalid(oncelog_producer_open(coordinator_, nullptr, typo, &producer), "typo");
+  expect_invalid(oncelog_verify("t-0", typo, nullptr, nullptr, &verified), "typo");
+}
+
+TEST(CSettings, AreAllDocumented) {
+  const std::string page = docs::text_of("docs/c-api.md");
+  const auto calls = docs::all_between(docs::text_of("txn/c/config.cc"), "\n  settings.", ",");
+  ASSERT_FALSE(calls.empty());
+  for (const std::string& call : calls) {
+    EXPECT_NE(page.find('`' + docs::between(call, "\"", "\"") + '`'), std::string::npos) << call;
+  }
+}
+
+TEST(CBuilder, RejectsInvalidOptionsAndRecords) {
+  oncelog_builder* builder = nullptr;
+  for (auto options : std::vector<oncelog_batch_options>{{.flags = ONCELOG_BATCH_CONTROL},
+                                                         {.codec = 5},
+                                                         {.codec = 256},
+                                                         {.producer_id = 7},
+                                                         {.flags = 1, .producer_id = -1},
+                                                         {.flags = 1, .producer_epoch = 32768},
+                                                         {.flags = 1, .base_sequence = -1},
+                                                         {.compression_level = INT64_MAX}}) {
+    options = sized(options);
+    ONCELOG_EXPECT_INVALID(oncelog_builder_new(&options, &builder));
+  }
+  ONCELOG_EXPECT_OK(oncelog_builder_new(nullptr, &builder));
+  const oncelog_header without_key{};
+  for (auto record :
+       std::vector<oncelog_record>{{.timestamp_ms = -2},
+                                   {.key = {nullptr, 1}},
+                                   {.value = {"", SIZE_MAX}},
+                                   {.header_count = 1},
+                                   {.headers = &without_key, .header_count = 1},
+                                   {.headers = &without_key, .header_count = SIZE_MAX}}) {
+    record = sized(record);
+    ONCELOG_EXPECT_INVALID(oncelog_builder_add(builder, &record));
+  }
+  const auto huge = sized<oncelog_record>({.key = {"", INT32_MAX}, .value = {"", INT32_MAX}});
+  EXPECT_EQ(code_of(oncelog_builder_add(builder, &huge)), ONCELOG_ERR_MESSAGE_TOO_LARGE);
+  oncelog_buffer* buffer = nullptr;
+  expect_invalid(oncelog_builder_finish(builder, &buffer), "no records");
+  ONCELOG_EXPECT_INVALID(oncelog_buffer_copy("", SIZE_MAX, &buffer));
+  oncelog_builder_free(builder);
+}
+
+TEST_F(CApi, LogFunctionsRejectValuesOutOfRange) {
+  for (const auto& options : std::vector<oncelog_append_options>{{.flags = 4},
+                                                                 {.origin = 3},
+                                                                 {.leader_epoch = 1},
+                                                                 {.transaction_version = 3},
+                                                                 {.guard = -1}}) {
+    EXPECT_EQ(append(batch_of({"a"}), options), ONCELOG_ERR_INVALID_ARGUMENT);
+  }
+  for (const auto& request :
+       std::vector<oncelog_fetch_request>{{.bytes_max = -1}, {.isolation = 257}, {.flags = 4}}) {
+    EXPECT_EQ(fetch(request), ONCELOG_ERR_INVALID_ARGUMENT);
+  }
+  oncelog_log* log = nullptr;
+  oncelog_buffer* empty = nullptr;
+  auto batch = sized<oncelog_batch>();
+  std::int64_t value = 0;
+  ONCELOG_EXPECT_OK(oncelog_buffer_copy(nullptr, 0, &empty));
+  EXPECT_NE(append(empty), ONCELOG_OK);
+  ONCELOG_EXPECT_INVALID(oncelog_store_open_log(store_, "../t", 0, nullptr, &log));
+  ONCELOG_EXPECT_INVALID(oncelog_store_find_log(store_, "t", -1, &log));
+  ONCELOG_EXPECT_INVALID(oncelog_store_delete_log(store_, "t", -1));
+  ONCELOG_EXPECT_INVALID(oncelog_store_poll(store_, -2));
+  ONCELOG_EXPECT_INVALID(oncelog_page_batch(page_, 0, &batch));
+  ONCELOG_EXPECT_INVALID(oncelog_page_aborted(page_, SIZE_MAX, &value, &value));
+  ONCELOG_EXPECT_INVALID(oncelog_log_wait_async(log_, 0, 3, Completions::on_status, nullptr));
+  ONCELOG_EXPECT_INVALID(oncelog_log_offset_for_timestamp(log_, -9, 0, &value, nullptr));
+  ONCELOG_EXPECT_INVALID(oncelog_log_assign_leader_epoch(log_, -1));
+  ONCELOG_EXPECT_INVALID(oncelog_log_set_high_watermark(log_, -1, nullptr));
+  ONCELOG_EXPECT_INVALID(
+      oncelog_log_set_high_watermark_async(log_, -1, Completions::on_value, nullptr));
+  EXPECT_EQ(code_of(oncelog_log_truncate(log_, INT64_MIN)), ONCELOG_ERR_OFFSET_OUT_OF_RANGE);
+  EXPECT_EQ(code_of(oncelog_log_truncate_fully(log_, -1)), ONCELOG_ERR_OFFSET_OUT_OF_RANGE);
+  EXPECT_EQ(code_of(oncelog_log_delete_records(log_, INT64_MAX, nullptr)),
+            ONCELOG_ERR_OFFSET_OUT_OF_RANGE);
+}
+
+TEST_F(CApi, TransactionFunctionsRejectValuesOutOfRange) {
+  open_producer();
+  auto valid = sized<oncelog_identity>();
+  oncelog_buffer* marker = nullptr;
+  std::int64_t value = 0;
+  for (auto identity : std::vector<oncelog_identity>{
+           {.producer_id = -1}, {.producer_epoch = 65536}, {.transaction_version = 3}}) {
+    identity = sized(identity);
+    ONCELOG_EXPECT_INVALID(oncelog_coordinator_add_partition(coordinator_, "p", &identity, log_));
+    ONCELOG_EXPECT_INVALID(oncelog_buffer_marker(&identity, ONCELOG_ABORT, 0, &marker));
+  }
+  ONCELOG_EXPECT_INVALID(
+      oncelog_coordinator_init_producer(coordinator_, "", 1000, nullptr, &valid));
+  EXPECT_EQ(code_of(oncelog_coordinator_init_producer(coordinator_, "q", -1, nullptr, &valid)),
+            ONCELOG_ERR_INVALID_TRANSACTION_TIMEOUT);
+  ONCELOG_EXPECT_INVALID(
+      oncelog_coordinator_begin_write(coordinator_, "p", &valid, log_, -1, &value));
+  ONCELOG_EXPECT_INVALID(oncelog_coordinator_end(coordinator_, "p", &valid, 0, &valid));
+  ONCELOG_EXPECT_INVALID(oncelog_log_start_verification(log_, &valid, -1, &value));
+  ONCELOG_EXPECT_INVALID(oncelog_buffer_marker(&valid, ONCELOG_ABORT, -1, &marker));
+  ONCELOG_EXPECT_INVALID(oncelog_offsets_commit(offsets_, "g", "t", 0, -1));
+  ONCELOG_EXPECT_INVALID(oncelog_offsets_get(offsets_, "\xff", "t", 0, &value));
+  ONCELOG_EXPECT_INVALID(oncelog_producer_send_offset(producer_, "g", "t", 0, -1));
+  EXPECT_EQ(code_of(oncelog_producer_commit(producer_)), ONCELOG_ERR_INVALID_TXN_STATE);
+}
+
+TEST_F(CApi, HandlesOfAnotherStoreAreRejected) {
+  open_producer();
+  oncelog_log* const log = std::exchange(log_, nullptr);
+  oncelog_offsets* const offsets = std::exchange(offsets_, nullptr);
+  reopen({{"log.dirs", temp_.path("other")}});
+  open_producer();
+  const auto record = sized<oncelog_record>();
+  oncelog_producer* producer = nullptr;
+
+  expect_invalid(oncelog_producer_send(producer_, log, &record), "another store");
+  expect_invalid(oncelog_producer_open(coordinator_, offsets, nullptr, &producer), "another store");
+  oncelog_log_free(log);
+  oncelog_offsets_free(offsets);
+}
+
+}  // namespace
+}  // namespace oncelog::test::c

@@ -1,0 +1,181 @@
+// Callbacks, threads and ownership in the C API.
+#include <algorithm>
+#include <atomic>
+#include <functional>
+#include <thread>
+
+#include <poll.h>
+
+#include "tests/support/waiting.h"
+#include "tests/txn/c/fixture.h"
+
+namespace oncelog::test::c {
+namespace {
+
+using Action = std::function<void()>;
+
+void run_action(void* action, const oncelog_error*) {
+  (*static_cast<Action*>(action))();
+}
+
+TEST_F(CApi, AnEventLoopCompletesAppendsInOrder) {
+  pollfd watched{.events = POLLIN};
+  ONCELOG_EXPECT_OK(oncelog_store_fd(store_, &watched.fd));
+  for (const char* value : {"a", "b", "c"}) {
+    ONCELOG_EXPECT_OK(
+        oncelog_log_append_async(log_, batch_of({value}), nullptr, Completions::on_append, &done_));
+  }
+  EXPECT_TRUE(done_.codes.empty());
+
+  while (done_.codes.size() < 3) {
+    ASSERT_NE(::poll(&watched, 1, kHangMs), 0);
+    ONCELOG_EXPECT_OK(oncelog_store_poll(store_, 0));
+  }
+
+  EXPECT_EQ(done_.values, (std::vector<std::int64_t>{0, 1, 2}));
+}
+
+TEST_F(CApi, ARejectedBatchIsReportedToTheCallback) {
+  oncelog_buffer* buffer = nullptr;
+  ONCELOG_EXPECT_OK(oncelog_buffer_copy("junk", 4, &buffer));
+  ONCELOG_EXPECT_OK(
+      oncelog_log_append_async(log_, buffer, nullptr, Completions::on_append, &done_));
+
+  poll_for_completions(1);
+
+  EXPECT_EQ(done_.codes.at(0), ONCELOG_ERR_INVALID_RECORD);
+  EXPECT_EQ(done_.values.at(0), -1);
+}
+
+TEST_F(CApi, EveryCallbackRunsOnceHoweverTheStoreEnds) {
+  const auto start_calls = [&] {
+    ONCELOG_EXPECT_OK(
+        oncelog_log_append_async(log_, batch_of({"a"}), nullptr, Completions::on_append, &done_));
+    ONCELOG_EXPECT_OK(
+        oncelog_log_wait_async(log_, 1000, ONCELOG_READ_COMMITTED, Completions::on_status, &done_));
+    ONCELOG_EXPECT_OK(oncelog_log_set_high_watermark_async(log_, 0, Completions::on_value, &done_));
+    ONCELOG_EXPECT_OK(oncelog_coordinator_init_producer_async(coordinator_, "q", 1000, nullptr,
+                                                              Completions::on_identity, &done_));
+  };
+  const std::map<std::string, std::function<oncelog_error*()>> endings{
+      {"free only", [] { return nullptr; }},
+      {"close store", [&] { return oncelog_store_close(store_); }},
+      {"close log", [&] { return oncelog_log_close(log_); }},
+      {"delete log", [&] { return oncelog_store_delete_log(store_, "t", 0); }}};
+  for (const auto& [driver, shards] :
+       {std::pair{"caller", "1"}, {"caller", "2"}, {"thread", "1"}, {"thread", "2"}}) {
+    for (const auto& [name, ending] : endings) {
+      reopen({{"driver", driver}, {"shards.per.directory", shards}});
+      open_producer();
+      done_ = {};
+
+      start_calls();
+      ONCELOG_EXPECT_OK(ending());
+      start_calls();
+      free_handles();
+
+      EXPECT_EQ(done_.codes.size(), 8U) << driver << ", " << shards << ", " << name;
+    }
+  }
+}
+
+TEST_F(CApi, ACallbackCanStartCallsButCannotBlockOrPoll) {
+  Action action = [&] {
+    ONCELOG_EXPECT_INVALID(oncelog_log_append(log_, batch_of({"blocked"}), nullptr, nullptr));
+    ONCELOG_EXPECT_INVALID(oncelog_log_configure(log_, config()));
+    ONCELOG_EXPECT_INVALID(oncelog_store_close(store_));
+    EXPECT_EQ(code_of(oncelog_store_poll(store_, 0)), ONCELOG_ERR_BUSY);
+    EXPECT_EQ(read(), Values{"a"});
+    ONCELOG_EXPECT_OK(
+        oncelog_log_append_async(log_, batch_of({"b"}), nullptr, Completions::on_append, &done_));
+  };
+  ONCELOG_EXPECT_OK(oncelog_log_wait_async(log_, 0, ONCELOG_READ_COMMITTED, run_action, &action));
+  EXPECT_EQ(append(batch_of({"a"})), ONCELOG_OK);
+
+  poll_for_completions(1);
+
+  EXPECT_EQ(read(), (Values{"a", "b"}));
+}
+
+TEST_F(CApi, ACallbackInAPollCanFreeEveryHandle) {
+  Action action = [&] { free_handles(); };
+  ONCELOG_EXPECT_OK(oncelog_log_wait_async(log_, 0, ONCELOG_READ_COMMITTED, run_action, &action));
+  ONCELOG_EXPECT_OK(
+      oncelog_log_wait_async(log_, 9, ONCELOG_READ_COMMITTED, Completions::on_status, &done_));
+  EXPECT_EQ(append(batch_of({"a"})), ONCELOG_OK);
+
+  poll_for_completions(1);
+
+  EXPECT_EQ(done_.codes.at(0), ONCELOG_ERR_NOT_OPEN);
+  reopen();
+  EXPECT_EQ(read(), Values{"a"});
+}
+
+TEST_F(CApi, ThreadsShareALogWhoseStoreHandleWasFreed) {
+  reopen({{"driver", "thread"}, {"shards.per.directory", "2"}});
+  ONCELOG_EXPECT_INVALID(oncelog_store_poll(store_, 0));
+  oncelog_store_free(std::exchange(store_, nullptr));
+  std::atomic<int> acknowledged = 0;
+  const auto count = [](void* counter, const oncelog_error* error, const oncelog_append_result*) {
+    if (error == nullptr) ++*static_cast<std::atomic<int>*>(counter);
+  };
+  const auto write = [&] {
+    for (int i = 0; i < 25; ++i) {
+      ONCELOG_EXPECT_OK(
+          oncelog_log_append_async(log_, batch_of({"a"}), nullptr, count, &acknowledged));
+      ONCELOG_EXPECT_OK(oncelog_log_append(log_, batch_of({"b"}), nullptr, nullptr));
+    }
+  };
+
+  std::thread other(write);
+  write();
+  other.join();
+
+  EXPECT_EQ(read().size(), 100U);
+  ONCELOG_EXPECT_OK(oncelog_log_close(log_));
+  EXPECT_EQ(acknowledged, 50);
+}
+
+TEST_F(CApi, AdoptedMemoryIsReleasedOnceOnEveryPath) {
+  oncelog_buffer* buffer = batch_of({"a"});
+  oncelog_bytes bytes{};
+  ONCELOG_EXPECT_OK(oncelog_buffer_bytes(buffer, &bytes));
+  std::string memory = string_of(bytes);
+  oncelog_buffer_free(buffer);
+  std::atomic<int> released = 0;
+  const auto adopt = [&](std::size_t size) {
+    const auto release = [](void* counter) { ++*static_cast<std::atomic<int>*>(counter); };
+    ONCELOG_EXPECT_OK(oncelog_buffer_adopt(memory.data(), size, release, &released, &buffer));
+    return buffer;
+  };
+
+  oncelog_buffer_free(adopt(memory.size()));
+  ONCELOG_EXPECT_INVALID(oncelog_log_append(nullptr, adopt(memory.size()), nullptr, nullptr));
+  ONCELOG_EXPECT_INVALID(
+      oncelog_log_append_async(log_, adopt(memory.size()), nullptr, nullptr, nullptr));
+  EXPECT_EQ(append(adopt(5)), ONCELOG_ERR_INVALID_RECORD);
+  EXPECT_EQ(append(adopt(memory.size())), ONCELOG_OK);
+  free_handles();
+
+  EXPECT_EQ(released, 5);
+}
+
+TEST_F(CApi, TheListenerReceivesEvents) {
+  Values recovered;
+  const auto listener = [](void* lines, std::int32_t kind, const char* topic, std::int32_t,
+                           const char* line) {
+    if (kind != ONCELOG_EVENT_RECOVERED) return;
+    EXPECT_STREQ(topic, "t");
+    static_cast<Values*>(lines)->emplace_back(line);
+  };
+
+  reopen({}, listener, &recovered);
+  ONCELOG_EXPECT_OK(oncelog_store_close(store_));
+  free_handles();
+
+  ASSERT_EQ(recovered.size(), 1U);
+  EXPECT_NE(recovered[0].find("event=recovered log=t-0"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace oncelog::test::c

@@ -1,0 +1,94 @@
+// Checks the arguments of C functions, and copies structs whose size depends on the caller's
+// header.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <span>
+#include <string>
+#include <string_view>
+#include <type_traits>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+/// Returns an error that names the parameter if it is null.
+#define ONCELOG_REQUIRE(pointer)                                                 \
+  do {                                                                           \
+    if ((pointer) == nullptr) return ::oncelog::c::invalid(#pointer, "is null"); \
+  } while (false)
+
+/// The same for a handle output, which it clears. It comes first, so that every error clears it.
+#define ONCELOG_REQUIRE_OUTPUT(pointer) \
+  do {                                  \
+    ONCELOG_REQUIRE(pointer);           \
+    *(pointer) = nullptr;               \
+  } while (false)
+
+namespace oncelog::c {
+
+/// kInvalidArgument with the message "<name> <problem>".
+Error invalid(std::string_view name, std::string_view problem);
+Status check_range(std::string_view name, std::int64_t value, std::int64_t min,
+                   std::int64_t max = INT64_MAX);
+Status check_flags(std::uint32_t flags, std::uint32_t known);
+Result<std::span<const std::byte>> import_bytes(std::string_view name, const void* data,
+                                                std::size_t size);
+Result<TopicPartition> import_name(const char* topic, std::int32_t partition);
+
+/// For enums whose C constants have the same values, from 0 to `last`.
+template <class Enum>
+Result<Enum> import_enum(std::string_view name, std::int32_t value, Enum last) {
+  ONCELOG_TRY(check_range(name, value, 0, static_cast<std::int64_t>(last)));
+  return static_cast<Enum>(value);
+}
+
+/// The size that a struct had when it was introduced. Specialise this when a struct gains a field.
+template <class Struct>
+inline constexpr std::size_t kFirstSize = sizeof(Struct);
+
+Status check_struct_size(std::string_view name, std::size_t size, std::size_t first_size);
+/// Rejects a struct from a newer header that sets a field after the first `known` bytes.
+Status check_unknown_fields(std::string_view name, const void* data, std::size_t size,
+                            std::size_t known);
+
+/// Checks `struct_size`. Accepts null.
+template <class Struct>
+Status check_struct(std::string_view name, const Struct* given) {
+  static_assert(std::has_unique_object_representations_v<Struct>,
+                "a later field could reuse padding that old callers left uninitialised");
+  if (given == nullptr || given->struct_size == sizeof(Struct)) return {};
+  return check_struct_size(name, given->struct_size, kFirstSize<Struct>);
+}
+
+/// Copies an input. Fields that the caller's header lacks are zero, as are all if `given` is null.
+template <class Struct>
+Result<Struct> import_struct(std::string_view name, const Struct* given) {
+  Struct copy{};
+  if (given == nullptr) return copy;
+  ONCELOG_TRY(check_struct(name, given));
+  ONCELOG_TRY(check_unknown_fields(name, given, given->struct_size, sizeof(Struct)));
+  std::memcpy(&copy, given, std::min(given->struct_size, sizeof(Struct)));
+  return copy;
+}
+
+/// Fills an optional output and zeroes unknown fields. REQUIRES: it passed `check_struct`.
+template <class Struct>
+void export_struct(const Struct& value, Struct* output) {
+  if (output == nullptr) return;
+  const std::size_t size = output->struct_size;
+  if (size == sizeof(Struct)) {
+    *output = value;
+  } else {
+    std::memset(output, 0, size);
+    std::memcpy(output, &value, std::min(size, sizeof(Struct)));
+  }
+  output->struct_size = size;
+}
+
+/// Fills an optional output on success.
+Status export_value(const Result<std::int64_t>& result, std::int64_t* output);
+
+}  // namespace oncelog::c

@@ -1,0 +1,88 @@
+// Runs the callback of an asynchronous C function exactly once.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <type_traits>
+#include <utility>
+
+#include "oncelog/c.h"
+#include "oncelog/result.h"
+
+#include "txn/c/arguments.h"
+#include "txn/c/error.h"
+
+namespace oncelog::c {
+
+/// A pending callback. An unclean shutdown destroys C++ callbacks without running them. C callers
+/// free their context in the callback, so the destructor reports that case as an error.
+///
+/// THREADS  completed by one thread.
+template <class... Value>
+class Completion {
+ public:
+  using Callback = void (*)(void*, const oncelog_error*, Value...);
+
+  Completion(Callback callback, void* context) : callback_(callback), context_(context) {}
+  Completion(const Completion&) = delete;
+  Completion& operator=(const Completion&) = delete;
+  ~Completion() {
+    if (callback_ == nullptr) return;
+    report(guarded([] {
+      return make_error(ErrorCode::kNotOpen, "the store was freed; the outcome is unknown");
+    }));
+  }
+
+  void succeed(Value... value) noexcept { run(nullptr, value...); }
+  void fail(const Error& error) noexcept { report(export_error(error)); }
+  void cancel() noexcept { callback_ = nullptr; }
+
+ private:
+  template <class T>
+  static T absent() {
+    if constexpr (std::is_pointer_v<T>) {
+      return nullptr;
+    } else {
+      return -1;
+    }
+  }
+  void report(oncelog_error* error) noexcept {
+    run(error, absent<Value>()...);
+    oncelog_error_free(error);
+  }
+  void run(const oncelog_error* error, Value... value) noexcept {
+    if (callback_ != nullptr) std::exchange(callback_, nullptr)(context_, error, value...);
+  }
+
+  Callback callback_;
+  void* context_;
+};
+
+/// Calls `start` with a C++ callback that completes `done`. For a callback that takes a struct,
+/// `convert` makes it from the result's value. If `start` throws, `done` never runs.
+template <class... Value, class Start, class Convert = std::nullptr_t>
+Status start_async(void (*done)(void*, const oncelog_error*, Value...), void* context,
+                   const Start& start, [[maybe_unused]] Convert convert = nullptr) {
+  ONCELOG_REQUIRE(done);
+  const auto completion = std::make_shared<Completion<Value...>>(done, context);
+  try {
+    start([=](const auto& result) {
+      if (!result.ok()) {
+        completion->fail(result.error());
+      } else if constexpr (sizeof...(Value) == 0) {
+        completion->succeed();
+      } else if constexpr (std::is_null_pointer_v<Convert>) {
+        completion->succeed(*result);
+      } else {
+        const auto value = convert(*result);
+        completion->succeed(&value);
+      }
+    });
+  } catch (...) {
+    completion->cancel();
+    throw;
+  }
+  return {};
+}
+
+}  // namespace oncelog::c

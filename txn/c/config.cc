@@ -1,0 +1,240 @@
+// The names of the C API's settings.
+#include "txn/c/config.h"
+
+#include <algorithm>
+#include <charconv>
+#include <initializer_list>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "txn/c/arguments.h"
+#include "txn/c/error.h"
+
+struct oncelog_config {
+  std::map<std::string, std::string> values;
+};
+
+namespace oncelog::c {
+namespace {
+
+/// Moves settings into fields one by one, and keeps an error for the end.
+class Settings {
+ public:
+  explicit Settings(const oncelog_config* config) {
+    if (config != nullptr) unused_ = config->values;
+  }
+
+  void text(const char* name, std::string& field) {
+    if (auto value = take(name)) field = std::move(*value);
+  }
+
+  template <class Integer>
+  void number(const char* name, Integer& field, std::int64_t min,
+              std::int64_t max = sizeof(Integer) < sizeof(std::int64_t) ? INT32_MAX : INT64_MAX) {
+    const std::optional<std::string> value = take(name);
+    if (!value) return;
+    std::int64_t parsed = 0;
+    const char* const end = value->data() + value->size();
+    const auto result = std::from_chars(value->data(), end, parsed);
+    if (result.ec == std::errc{} && result.ptr == end && parsed >= min && parsed <= max) {
+      field = static_cast<Integer>(parsed);
+    } else {
+      reject(name, *value, "an integer in " + std::to_string(min) + ".." + std::to_string(max));
+    }
+  }
+
+  template <class Field>
+  void choice(const char* name, Field& field,
+              std::initializer_list<std::pair<const char*, Field>> choices) {
+    const std::optional<std::string> value = take(name);
+    if (!value) return;
+    std::string words;
+    for (const auto& [word, meaning] : choices) {
+      if (*value == word) {
+        field = meaning;
+        return;
+      }
+      words.append(words.empty() ? "one of " : ", ").append(word);
+    }
+    reject(name, *value, words);
+  }
+
+  void flag(const char* name, bool& field) {
+    choice(name, field, {{"true", true}, {"false", false}});
+  }
+
+  Status status() const { return status_; }
+  const std::map<std::string, std::string>& unused() const { return unused_; }
+
+  /// Also fails if a setting was not used.
+  Status finish(const char* subject) const {
+    if (unused_.empty()) return status_;
+    return invalid(unused_.begin()->first, std::string("is not a setting of ").append(subject));
+  }
+
+ private:
+  std::optional<std::string> take(const char* name) {
+    const auto found = unused_.find(name);
+    if (found == unused_.end()) return std::nullopt;
+    std::string value = std::move(found->second);
+    unused_.erase(found);
+    return value;
+  }
+  void reject(const char* name, const std::string& value, const std::string& expected) {
+    status_ = invalid(name, "is \"" + value + "\", not " + expected);
+  }
+
+  std::map<std::string, std::string> unused_;
+  Status status_;
+};
+
+/// Splits at commas and trims white space, as Kafka does.
+Result<std::vector<std::string>> split_log_dirs(std::string_view list) {
+  constexpr std::string_view kSpace = " \t\r\n";
+  if (list.empty()) return invalid("log.dirs", "is not set");
+  std::vector<std::string> paths;
+  for (std::size_t begin = 0; begin <= list.size();) {
+    const std::size_t end = std::min(list.find(',', begin), list.size());
+    const std::string_view item = list.substr(begin, end - begin);
+    const std::size_t first = item.find_first_not_of(kSpace);
+    if (first == std::string_view::npos)
+      return invalid("log.dirs", std::string("has an empty path: ").append(list));
+    paths.emplace_back(item.substr(first, item.find_last_not_of(kSpace) + 1 - first));
+    begin = end + 1;
+  }
+  return paths;
+}
+
+}  // namespace
+
+Result<StoreOptions> store_options(const oncelog_config* config) {
+  StoreOptions options;
+  std::string directories;
+  Settings settings(config);
+  settings.text("log.dirs", directories);
+  settings.text("cluster.id", options.cluster_id);
+  settings.number("node.id", options.node_id, 0);
+  settings.number("log.retention.check.interval.ms", options.retention_interval_ms, 0);
+  settings.number("producer.id.expiration.check.interval.ms", options.producer_expiry_interval_ms,
+                  0);
+  settings.number("log.cleaner.backoff.ms", options.compaction_interval_ms, 0);
+  settings.choice("driver", options.driver,
+                  {{"thread", Driver::kOwnThread}, {"caller", Driver::kCaller}});
+  settings.choice(
+      "commit", options.commit,
+      {{"per-log", CommitStrategy::kPerLog}, {"shared-journal", CommitStrategy::kSharedJournal}});
+  settings.flag("background", options.background);
+  settings.flag("maintenance", options.maintenance);
+  settings.number("shards.per.directory", options.shards_per_directory, 1);
+  settings.number("open.files.max", options.open_files_max, 0);
+  settings.number("recovery.threads", options.recovery_threads, 1);
+  settings.number("broker.epoch", options.broker_epoch, -1);
+  settings.number("journal.bytes.max", options.journal_bytes_max, 0);
+  settings.number("journal.logs.min", options.journal_logs_min, 1);
+  settings.number("reserve.bytes", options.reserve_bytes, 0);
+  ONCELOG_TRY(settings.finish("a store"));
+  ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
+  return options;
+}
+
+Result<LogOptions> log_options(const oncelog_config* config, LogOptions options) {
+  Settings settings(config);
+  settings.choice("durability", options.durability,
+                  {{"durable", Durability::kDurable}, {"written", Durability::kWritten}});
+  settings.choice("visibility", options.visibility,
+                  {{"durable", Visibility::kDurable},
+                   {"written", Visibility::kWritten},
+                   {"embedder", Visibility::kEmbedder}});
+  settings.choice(
+      "on.damage", options.on_damage,
+      {{"fail", OnDamage::kFail}, {"read-only", OnDamage::kReadOnly}, {"cut", OnDamage::kCut}});
+  settings.choice("on.holed.tail", options.on_holed_tail,
+                  {{"cut", OnHoledTail::kCut}, {"fail", OnHoledTail::kFail}});
+  settings.number("compression.level", options.compression_level, INT32_MIN);
+  settings.number("producers.max", options.producers_max, 1);
+  ONCELOG_TRY(settings.status());
+  ONCELOG_TRY(apply_config(options, settings.unused()));
+  return options;
+}
+
+Result<CoordinatorOptions> coordinator_options(const oncelog_config* config) {
+  CoordinatorOptions options;
+  Settings settings(config);
+  settings.number("transaction.state.log.num.partitions", options.partitions, 1);
+  settings.number("offsets.topic.num.partitions", options.offsets_partitions, 1);
+  settings.number("transaction.max.timeout.ms", options.timeout_max_ms, 1);
+  settings.number("transactional.id.expiration.ms", options.id_expiration_ms, 1);
+  settings.flag("resume.after.timeout", options.resume_after_timeout);
+  ONCELOG_TRY(settings.finish("a coordinator"));
+  return options;
+}
+
+Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config) {
+  OffsetStoreOptions options;
+  Settings settings(config);
+  settings.number("offsets.topic.num.partitions", options.partitions, 1);
+  ONCELOG_TRY(settings.finish("an offset store"));
+  return options;
+}
+
+Result<ProducerOptions> producer_options(const oncelog_config* config) {
+  ProducerOptions options;
+  Settings settings(config);
+  settings.text("transactional.id", options.transactional_id);
+  settings.number("transaction.timeout.ms", options.transaction_timeout_ms, 1);
+  settings.number("batch.size", options.batch_bytes, 0, 1 << 28);
+  settings.number("linger.ms", options.linger_ms, 0, INT32_MAX);
+  settings.number("retry.backoff.ms", options.retry_ms, 1, INT32_MAX);
+  settings.number("delivery.timeout.ms", options.delivery_timeout_ms, 0, INT32_MAX);
+  settings.choice("compression.type", options.codec,
+                  {{"none", Codec::kNone},
+                   {"gzip", Codec::kGzip},
+                   {"snappy", Codec::kSnappy},
+                   {"lz4", Codec::kLz4},
+                   {"zstd", Codec::kZstd}});
+  settings.flag("defer.sync", options.defer_sync);
+  ONCELOG_TRY(settings.finish("a producer"));
+  return options;
+}
+
+Result<VerifyOptions> verify_options(const oncelog_config* config) {
+  VerifyOptions options;
+  Settings settings(config);
+  settings.flag("deep", options.deep);
+  settings.number("index.interval.bytes", options.index_interval_bytes, 0, INT32_MAX);
+  settings.number("segment.index.bytes", options.segment_index_bytes, 4, INT32_MAX);
+  settings.number("findings.max", options.findings_max, 0);
+  ONCELOG_TRY(settings.finish("verification"));
+  return options;
+}
+
+extern "C" {
+
+oncelog_error* oncelog_config_new(oncelog_config** config) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(config);
+    *config = new oncelog_config;
+    return {};
+  });
+}
+
+oncelog_error* oncelog_config_set(oncelog_config* config, const char* name, const char* value) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(config);
+    ONCELOG_REQUIRE(name);
+    ONCELOG_REQUIRE(value);
+    config->values.insert_or_assign(name, value);
+    return {};
+  });
+}
+
+void oncelog_config_free(oncelog_config* config) {
+  delete config;
+}
+
+}  // extern "C"
+}  // namespace oncelog::c

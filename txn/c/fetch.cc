@@ -1,0 +1,169 @@
+// C functions that read a log.
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "txn/c/arguments.h"
+#include "txn/c/completion.h"
+#include "txn/c/error.h"
+#include "txn/c/handles.h"
+#include "txn/c/records.h"
+
+struct oncelog_page {
+  /// The state that a fetch replaces.
+  struct Content {
+    oncelog::FetchPage page;
+    oncelog::Offset from = 0;
+    std::vector<oncelog::Records> storage;
+    std::optional<std::vector<oncelog::VisibleRecord>> records;  ///< decoded on first use
+    std::size_t next = 0;
+  };
+  oncelog::FetchBuffer buffer;
+  Content content;
+  std::vector<oncelog_header> headers;
+};
+
+namespace oncelog::c {
+namespace {
+
+Result<Isolation> import_isolation(std::int32_t isolation) {
+  return import_enum("isolation", isolation, Isolation::kLogEnd);
+}
+
+Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) {
+  ONCELOG_REQUIRE(request);
+  ONCELOG_TRY_ASSIGN(const auto given, import_struct("request", request));
+  ONCELOG_TRY(check_flags(given.flags, ONCELOG_FETCH_STRICT_SIZE | ONCELOG_FETCH_SKIP_CRC));
+  ONCELOG_TRY(check_range("bytes_max", given.bytes_max, 0));
+  FetchRequest result{.offset = given.offset,
+                      .at_least_one = (given.flags & ONCELOG_FETCH_STRICT_SIZE) == 0,
+                      .verify_crc = (given.flags & ONCELOG_FETCH_SKIP_CRC) == 0};
+  ONCELOG_TRY_ASSIGN(result.isolation, import_isolation(given.isolation));
+  if (given.bytes_max != 0) result.bytes_max = given.bytes_max;
+  return result;
+}
+
+oncelog_fetch_result export_fetch(const FetchPage& page) {
+  return {.struct_size = sizeof(oncelog_fetch_result),
+          .batch_count = page.batches().size(),
+          .aborted_count = page.aborted().size(),
+          .next_offset = page.next_offset,
+          .log_start = page.log_start,
+          .last_stable = page.last_stable_offset,
+          .high_watermark = page.high_watermark,
+          .log_end = page.log_end,
+          .bytes_needed = page.bytes_needed};
+}
+
+Status check_index(std::size_t index, std::size_t count) {
+  if (index < count) return {};
+  return invalid("index", std::to_string(index) + " is not below " + std::to_string(count));
+}
+
+}  // namespace
+
+extern "C" {
+
+oncelog_error* oncelog_page_new(oncelog_page** page) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(page);
+    *page = new oncelog_page;
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_fetch(oncelog_log* log, const oncelog_fetch_request* request,
+                                 oncelog_page* page, oncelog_fetch_result* result) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(page);
+    page->content = oncelog_page::Content();
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY(check_struct("result", result));
+    ONCELOG_TRY_ASSIGN(const FetchRequest checked, import_fetch_request(request));
+    ONCELOG_TRY_ASSIGN(page->content.page, log->log->fetch(checked, page->buffer));
+    page->content.from = checked.offset;
+    export_struct(export_fetch(page->content.page), result);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_page_next_record(oncelog_page* page, oncelog_record* record,
+                                        int32_t* found) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(page);
+    ONCELOG_REQUIRE(record);
+    ONCELOG_REQUIRE(found);
+    ONCELOG_TRY(check_struct("record", record));
+    oncelog_page::Content& content = page->content;
+    if (!content.records) {
+      ONCELOG_TRY_ASSIGN(
+          content.records,
+          visible_records(content.page, content.from, content.page.isolation(), content.storage));
+    }
+    const bool has_next = content.next < content.records->size();
+    if (has_next) {
+      export_struct(export_record((*content.records)[content.next].record, page->headers), record);
+      ++content.next;
+    }
+    *found = has_next ? 1 : 0;
+    return {};
+  });
+}
+
+oncelog_error* oncelog_page_batch(const oncelog_page* page, size_t index, oncelog_batch* batch) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(page);
+    ONCELOG_REQUIRE(batch);
+    ONCELOG_TRY(check_struct("batch", batch));
+    const auto batches = page->content.page.batches();
+    ONCELOG_TRY(check_index(index, batches.size()));
+    export_struct(export_batch(batches[index]), batch);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_page_aborted(const oncelog_page* page, size_t index, int64_t* producer_id,
+                                    int64_t* first_offset) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(page);
+    ONCELOG_REQUIRE(producer_id);
+    ONCELOG_REQUIRE(first_offset);
+    const auto aborted = page->content.page.aborted();
+    ONCELOG_TRY(check_index(index, aborted.size()));
+    *producer_id = aborted[index].producer_id;
+    *first_offset = aborted[index].first_offset;
+    return {};
+  });
+}
+
+void oncelog_page_free(oncelog_page* page) {
+  delete page;
+}
+
+oncelog_error* oncelog_log_wait_async(oncelog_log* log, int64_t offset, int32_t isolation,
+                                      oncelog_status_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY(check_range("offset", offset, 0));
+    ONCELOG_TRY_ASSIGN(const Isolation level, import_isolation(isolation));
+    return start_async(done, context,
+                       [&](auto callback) { log->log->when(offset, level, std::move(callback)); });
+  });
+}
+
+oncelog_error* oncelog_log_offset_for_timestamp(oncelog_log* log, int64_t timestamp_ms,
+                                                int32_t isolation, int64_t* offset,
+                                                int64_t* found_ms) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(offset);
+    ONCELOG_TRY_ASSIGN(const Isolation level, import_isolation(isolation));
+    ONCELOG_TRY_ASSIGN(const auto found, log->log->offset_for_timestamp(timestamp_ms, level));
+    *offset = found.offset;
+    return export_value(found.timestamp, found_ms);
+  });
+}
+
+}  // extern "C"
+}  // namespace oncelog::c

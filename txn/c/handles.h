@@ -1,0 +1,51 @@
+// The C handles that several files use.
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "oncelog/buffer.h"
+#include "oncelog/c.h"
+#include "oncelog/store.h"
+#include "oncelog/transaction_coordinator.h"
+
+#include "storage/base/thread_annotations.h"
+
+namespace oncelog::c {
+
+/// The store behind a family of handles. Each handle holds it as its first member, so it is
+/// destroyed last, whatever the order in which the handles are freed.
+struct SharedStore {
+  SharedStore() = default;
+  SharedStore(const SharedStore&) = delete;
+  SharedStore& operator=(const SharedStore&) = delete;
+  ~SharedStore();
+
+  std::shared_ptr<Store> store;
+  bool caller_driven = false;
+  std::atomic<bool> polling = false;
+  Mutex configure_mutex;  ///< makes reading, changing and setting a log's options atomic
+};
+
+/// Checks that `log` is a log of `owner`.
+Status check_log_of(const SharedStore& owner, const oncelog_log* log);
+
+}  // namespace oncelog::c
+
+struct oncelog_buffer {
+  oncelog::Buffer bytes;
+};
+
+struct oncelog_store {
+  std::shared_ptr<oncelog::c::SharedStore> owner;
+};
+
+struct oncelog_log {
+  std::shared_ptr<oncelog::c::SharedStore> owner;
+  std::shared_ptr<oncelog::Log> log;
+};
+
+struct oncelog_coordinator {
+  std::shared_ptr<oncelog::c::SharedStore> owner;
+  std::shared_ptr<oncelog::TransactionCoordinator> coordinator;
+};

@@ -1,0 +1,197 @@
+// C functions that append to, configure and replicate a log.
+#include <memory>
+#include <utility>
+
+#include "txn/c/arguments.h"
+#include "txn/c/completion.h"
+#include "txn/c/config.h"
+#include "txn/c/error.h"
+#include "txn/c/handles.h"
+#include "txn/shard/shard.h"
+
+namespace oncelog::c {
+namespace {
+
+Result<AppendOptions> import_append_options(const oncelog_append_options* options) {
+  AppendOptions result;
+  if (options == nullptr) return result;
+  ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
+  ONCELOG_TRY(check_flags(given.flags, ONCELOG_APPEND_DURABLE | ONCELOG_APPEND_CHECK_LEADER_EPOCH));
+  ONCELOG_TRY(check_range("leader_epoch", given.leader_epoch, 0));
+  ONCELOG_TRY(check_range("transaction_version", given.transaction_version, 0, 2));
+  ONCELOG_TRY(check_range("guard", given.guard, 0));
+  ONCELOG_TRY_ASSIGN(result.origin, import_enum("origin", given.origin, AppendOrigin::kReplica));
+  if ((given.flags & ONCELOG_APPEND_DURABLE) != 0) result.durability = Durability::kDurable;
+  if ((given.flags & ONCELOG_APPEND_CHECK_LEADER_EPOCH) != 0) {
+    result.leader_epoch = given.leader_epoch;
+  } else if (given.leader_epoch != 0) {
+    return invalid("leader_epoch", "is set without ONCELOG_APPEND_CHECK_LEADER_EPOCH");
+  }
+  if (given.transaction_version != 0) result.transaction_version = given.transaction_version;
+  result.guard = given.guard;
+  return result;
+}
+
+oncelog_append_result export_append(const AppendResult& result) {
+  return {.struct_size = sizeof(oncelog_append_result),
+          .first_offset = result.first_offset,
+          .last_offset = result.last_offset,
+          .log_append_time_ms = result.log_append_time,
+          .log_start = result.log_start,
+          .duplicate = result.duplicate ? 1 : 0,
+          .durable = result.durable ? 1 : 0};
+}
+
+}  // namespace
+
+extern "C" {
+
+oncelog_error* oncelog_log_append(oncelog_log* log, oncelog_buffer* buffer,
+                                  const oncelog_append_options* options,
+                                  oncelog_append_result* result) {
+  return guarded([&]() -> Status {
+    const std::unique_ptr<oncelog_buffer> consumed(buffer);
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(buffer);
+    ONCELOG_TRY(check_struct("result", result));
+    ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options));
+    ONCELOG_TRY_ASSIGN(const auto appended, log->log->append(std::move(buffer->bytes), checked));
+    export_struct(export_append(appended), result);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_append_async(oncelog_log* log, oncelog_buffer* buffer,
+                                        const oncelog_append_options* options,
+                                        oncelog_append_callback done, void* context) {
+  return guarded([&]() -> Status {
+    const std::unique_ptr<oncelog_buffer> consumed(buffer);
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(buffer);
+    ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options));
+    const auto start = [&](auto callback) {
+      log->log->append(std::move(buffer->bytes), checked, std::move(callback));
+    };
+    return start_async(done, context, start, export_append);
+  });
+}
+
+oncelog_error* oncelog_log_flush(oncelog_log* log) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    return log->log->flush();
+  });
+}
+
+oncelog_error* oncelog_log_watermarks(oncelog_log* log, oncelog_watermarks* watermarks) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(watermarks);
+    ONCELOG_TRY(check_struct("watermarks", watermarks));
+    const LogOffsets offsets = log->log->offsets();
+    export_struct({.struct_size = sizeof(oncelog_watermarks),
+                   .log_start = offsets.log_start,
+                   .last_stable = offsets.last_stable,
+                   .high_watermark = offsets.high_watermark,
+                   .durable_end = offsets.durable_end,
+                   .log_end = offsets.log_end},
+                  watermarks);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_configure(oncelog_log* log, const oncelog_config* config) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(config);
+    // A callback must not wait for the mutex, whose holder may be waiting for this thread.
+    if (Shard::in_callback()) return invalid("oncelog_log_configure", "was called in a callback");
+    const MutexLock lock(log->owner->configure_mutex);
+    ONCELOG_TRY_ASSIGN(const LogOptions options, log_options(config, log->log->options()));
+    return log->log->set_options(options);
+  });
+}
+
+oncelog_error* oncelog_log_delete_records(oncelog_log* log, int64_t offset, int64_t* log_start) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    return export_value(log->log->delete_records(offset), log_start);
+  });
+}
+
+oncelog_error* oncelog_log_close(oncelog_log* log) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    const oncelog_log held = *log;  // a callback may free the handle
+    return held.log->close();
+  });
+}
+
+void oncelog_log_free(oncelog_log* log) {
+  delete log;
+}
+
+oncelog_error* oncelog_log_assign_leader_epoch(oncelog_log* log, int32_t epoch) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    return log->log->assign_leader_epoch(epoch);
+  });
+}
+
+oncelog_error* oncelog_log_leader_epoch(oncelog_log* log, int32_t* epoch) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(epoch);
+    *epoch = log->log->leader_epoch();
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_end_offset_for_epoch(oncelog_log* log, int32_t epoch,
+                                                int32_t* found_epoch, int64_t* end_offset) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(found_epoch);
+    ONCELOG_REQUIRE(end_offset);
+    ONCELOG_TRY_ASSIGN(const LeaderEpochEnd end, log->log->end_offset_for_epoch(epoch));
+    *found_epoch = end.epoch;
+    *end_offset = end.end_offset;
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_set_high_watermark(oncelog_log* log, int64_t offset, int64_t* result) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY(check_range("offset", offset, 0));
+    return export_value(log->log->set_high_watermark(offset), result);
+  });
+}
+
+oncelog_error* oncelog_log_set_high_watermark_async(oncelog_log* log, int64_t offset,
+                                                    oncelog_value_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY(check_range("offset", offset, 0));
+    return start_async(done, context, [&](auto callback) {
+      log->log->set_high_watermark(offset, std::move(callback));
+    });
+  });
+}
+
+oncelog_error* oncelog_log_truncate(oncelog_log* log, int64_t offset) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    return log->log->truncate(offset);
+  });
+}
+
+oncelog_error* oncelog_log_truncate_fully(oncelog_log* log, int64_t offset) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    return log->log->truncate_fully(offset);
+  });
+}
+
+}  // extern "C"
+}  // namespace oncelog::c

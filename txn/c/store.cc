@@ -1,0 +1,197 @@
+// C functions for stores.
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "txn/c/arguments.h"
+#include "txn/c/config.h"
+#include "txn/c/error.h"
+#include "txn/c/handles.h"
+
+namespace oncelog::c {
+namespace {
+
+std::int32_t c_kind_of(StoreEvent::Kind kind) {
+  switch (kind) {
+    case StoreEvent::Kind::kRecovered:
+      return ONCELOG_EVENT_RECOVERED;
+    case StoreEvent::Kind::kRolled:
+      return ONCELOG_EVENT_ROLLED;
+    case StoreEvent::Kind::kCut:
+      return ONCELOG_EVENT_CUT;
+    case StoreEvent::Kind::kDamaged:
+      return ONCELOG_EVENT_DAMAGED;
+    case StoreEvent::Kind::kDiskFull:
+      return ONCELOG_EVENT_DISK_FULL;
+    case StoreEvent::Kind::kFailed:
+      return ONCELOG_EVENT_FAILED;
+    case StoreEvent::Kind::kSpaceReturned:
+      return ONCELOG_EVENT_SPACE_RETURNED;
+    case StoreEvent::Kind::kDirectoryFailed:
+      return ONCELOG_EVENT_DIRECTORY_FAILED;
+    case StoreEvent::Kind::kMoved:
+      return ONCELOG_EVENT_MOVED;
+    case StoreEvent::Kind::kSegmentsDeleted:
+      return ONCELOG_EVENT_SEGMENTS_DELETED;
+    case StoreEvent::Kind::kJournalFailed:
+      return ONCELOG_EVENT_JOURNAL_FAILED;
+    case StoreEvent::Kind::kCompacted:
+      return ONCELOG_EVENT_COMPACTED;
+  }
+  return -1;
+}
+
+void deliver_event(const StoreEvent& event, oncelog_listener listener, void* context) noexcept {
+  std::string line;
+  try {
+    line = to_string(event);
+  } catch (const std::bad_alloc&) {
+    line.clear();  // the kind and the log are still worth reporting
+  }
+  listener(context, c_kind_of(event.kind), event.log.topic.c_str(), event.log.partition,
+           line.c_str());
+}
+
+Status check_caller_driven(const SharedStore& owner) {
+  if (owner.caller_driven) return {};
+  return invalid("store", "was not opened with driver=caller");
+}
+
+}  // namespace
+
+SharedStore::~SharedStore() {
+  if (!caller_driven) return;
+  // Calls that were made since the last poll have not started, and each must run its callback.
+  oncelog_error_free(guarded([this] {
+    while (store->poll() > 0) {
+    }
+    return Status();
+  }));
+}
+
+Status check_log_of(const SharedStore& owner, const oncelog_log* log) {
+  ONCELOG_REQUIRE(log);
+  if (log->owner.get() == &owner) return {};
+  return invalid("log", "belongs to another store");
+}
+
+extern "C" {
+
+const char* oncelog_version() {
+  return ONCELOG_VERSION;
+}
+
+oncelog_error* oncelog_store_open(const oncelog_config* config, oncelog_listener listener,
+                                  void* context, oncelog_store** store) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(store);
+    ONCELOG_REQUIRE(config);
+    ONCELOG_TRY_ASSIGN(StoreOptions options, store_options(config));
+    const auto owner = std::make_shared<SharedStore>();
+    if (listener != nullptr) {
+      options.listener = [listener, context, weak = std::weak_ptr(owner)](const StoreEvent& event) {
+        if (!weak.expired()) deliver_event(event, listener, context);
+      };
+    }
+    ONCELOG_TRY_ASSIGN(owner->store, Store::open(options));
+    owner->caller_driven = options.driver == Driver::kCaller;
+    *store = new oncelog_store{owner};
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_open_log(oncelog_store* store, const char* topic, int32_t partition,
+                                      const oncelog_config* config, oncelog_log** log) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(log);
+    ONCELOG_REQUIRE(store);
+    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
+    ONCELOG_TRY_ASSIGN(const LogOptions options, log_options(config, {}));
+    ONCELOG_TRY_ASSIGN(auto opened, store->owner->store->open_log(name, options));
+    *log = new oncelog_log{store->owner, std::move(opened)};
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_find_log(oncelog_store* store, const char* topic, int32_t partition,
+                                      oncelog_log** log) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(log);
+    ONCELOG_REQUIRE(store);
+    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
+    ONCELOG_TRY_ASSIGN(auto found, store->owner->store->find_log(name));
+    *log = new oncelog_log{store->owner, std::move(found)};
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_list_logs(oncelog_store* store, oncelog_log_visitor visit,
+                                       void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    ONCELOG_REQUIRE(visit);
+    for (const LogSummary& log : store->owner->store->logs())
+      visit(context, log.name.topic.c_str(), log.name.partition);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_delete_log(oncelog_store* store, const char* topic,
+                                        int32_t partition) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
+    return store->owner->store->delete_log(name);
+  });
+}
+
+oncelog_error* oncelog_store_fd(oncelog_store* store, int* fd) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    ONCELOG_REQUIRE(fd);
+    ONCELOG_TRY(check_caller_driven(*store->owner));
+    *fd = store->owner->store->native_handle();
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_poll(oncelog_store* store, int64_t timeout_ns) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    ONCELOG_TRY(check_caller_driven(*store->owner));
+    ONCELOG_TRY(check_range("timeout_ns", timeout_ns, -1));
+    const std::shared_ptr<SharedStore> owner = store->owner;  // a callback may free the handle
+    if (owner->polling.exchange(true))
+      return make_error(ErrorCode::kBusy, "another poll of this store is running");
+    const auto end_poll = [](SharedStore* polled) { polled->polling = false; };
+    const std::unique_ptr<SharedStore, decltype(end_poll)> poll_scope(owner.get(), end_poll);
+    owner->store->poll(timeout_ns);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_metrics(oncelog_store* store, oncelog_buffer** text) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(text);
+    ONCELOG_REQUIRE(store);
+    ONCELOG_TRY_ASSIGN(const std::string metrics, store->owner->store->metrics_text());
+    *text = new oncelog_buffer{Buffer::copy_of(std::as_bytes(std::span(metrics)))};
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_close(oncelog_store* store) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    const oncelog_store held = *store;  // a callback may free the handle
+    return held.owner->store->close();
+  });
+}
+
+void oncelog_store_free(oncelog_store* store) {
+  delete store;
+}
+
+}  // extern "C"
+}  // namespace oncelog::c
