@@ -1,0 +1,3 @@
+module recovery
+
+go 1.19
