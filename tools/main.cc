@@ -50,5 +50,6 @@ int main(int argc, char** argv) {
   add_bench(cli);
   add_serve(cli);
   add_scratch_cleanup(cli);
+  add_write_manual(cli);
   return cli.run(argc, argv);
 }

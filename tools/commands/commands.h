@@ -28,5 +28,6 @@ void add_demo_pipeline(Command& demo);
 void add_torture(Cli& cli);
 void add_bench(Cli& cli);
 void add_serve(Cli& cli);
+void add_write_manual(Cli& cli);
 
 }  // namespace oncelog::tools

@@ -10,6 +10,7 @@
 #include <CLI/CLI.hpp>
 
 #include "storage/base/message_text.h"
+#include "tools/common/command_description.h"
 #include "tools/common/links.h"
 #include "tools/common/terminal.h"
 #include "tools/version.h"
@@ -62,6 +63,45 @@ class SummaryFormatter final : public CLI::Formatter {
     return line + first_line(command->get_description()) + '\n';
   }
 };
+
+OptionDescription describe_option(const CLI::Option& option) {
+  OptionDescription result;
+  result.help = option.get_description();
+  if (option.get_positional()) result.positional = option.get_name(true);
+  for (const std::string& name : option.get_snames())
+    result.names.push_back(std::string(1, '-').append(name));
+  for (const std::string& name : option.get_lnames())
+    result.names.push_back(std::string(2, '-').append(name));
+  if (option.get_expected_min() == 0) return result;
+  result.default_value = option.get_default_str();
+  result.repeatable = option.get_expected_max() > 1;
+  const std::string type = option.get_type_name();  // "TEXT", "INT:1..64" or "TEXT:{a,b}"
+  const std::size_t colon = type.find(':');
+  result.type = type.substr(0, colon);
+  if (colon == std::string::npos) return result;
+  const std::string values = type.substr(colon + 1);
+  if (values.starts_with('{')) {
+    result.choices = CLI::detail::split(values.substr(1, values.size() - 2), ',');
+  } else {
+    result.range = values;
+  }
+  return result;
+}
+
+CommandDescription describe_command(const CLI::App& app, const std::string& path) {
+  constexpr std::string_view kExample = "Example: ";
+  const std::string footer = app.get_footer();
+  CommandDescription result;
+  result.path = path;
+  result.help = app.get_description();
+  result.example = footer.substr(footer.find(kExample) + kExample.size());
+  for (const CLI::Option* option : app.get_options())
+    result.options.push_back(describe_option(*option));
+  const auto is_listed = [](const CLI::App* child) { return !child->get_group().empty(); };
+  for (const CLI::App* child : app.get_subcommands(is_listed))
+    result.commands.push_back(describe_command(*child, path + ' ' + child->get_name()));
+  return result;
+}
 
 }  // namespace
 
@@ -237,6 +277,10 @@ Command Cli::add_hidden(std::string_view name) {
   command->app = impl_->app.add_subcommand(std::string(name), "")->group("");
   impl_->commands.push_back(command);
   return Command(command);
+}
+
+CommandDescription Cli::describe() const {
+  return describe_command(impl_->app, "oncelog");
 }
 
 int Cli::run(int argc, const char* const* argv) {

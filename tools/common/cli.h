@@ -13,6 +13,8 @@
 
 namespace oncelog::tools {
 
+struct CommandDescription;
+
 /// Exit codes of the program.
 enum ExitCode : int {
   kExitFine = 0,     ///< fine; notes allowed
@@ -75,6 +77,8 @@ class Cli {
   Command add(std::string_view name, std::string_view help, std::string_view example);
   /// A command that is not listed: one process of this program talking to another.
   Command add_hidden(std::string_view name);
+  /// The program and its listed commands.
+  CommandDescription describe() const;
   /// Parses and runs; returns the exit code. Wrong usage is one line on stderr.
   int run(int argc, const char* const* argv);
 
