@@ -61,12 +61,12 @@ void list_engines(const Arguments&);
 std::vector<baseline::Mode> engines() {
   std::vector<baseline::Mode> modes;
 #ifdef ONCELOG_PEER_ROCKSDB
-  modes.push_back({"rocksdb", kHelp, run<open_rocksdb>});
+  if (load_rocksdb()) modes.push_back({"rocksdb", kHelp, run<open_rocksdb>});
 #endif
 #ifdef ONCELOG_PEER_SQLITE
-  modes.push_back({"sqlite", kHelp, run<open_sqlite>});
+  if (load_sqlite()) modes.push_back({"sqlite", kHelp, run<open_sqlite>});
 #endif
-  modes.push_back({"engines", ": which of them were built, as {name: true}", list_engines});
+  modes.push_back({"engines", ": which of them are available, as {name: true}", list_engines});
   return modes;
 }
 

@@ -21,7 +21,11 @@ class Engine {
   virtual void commit(std::uint64_t first_key, int count, const std::string& value) = 0;
 };
 
-// Each makes its files in a directory that exists. Built where the engine's library is there.
+// Defined if the engine's headers were found at build time. False if its library is not installed.
+bool load_rocksdb();
+bool load_sqlite();
+
+// Each makes its files in a directory that exists. REQUIRES: the library is loaded.
 std::unique_ptr<Engine> open_rocksdb(const std::string& directory);
 std::unique_ptr<Engine> open_sqlite(const std::string& directory);
 

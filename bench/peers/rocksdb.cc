@@ -4,8 +4,10 @@
 #include <cstddef>
 
 #include <rocksdb/c.h>
+#include <rocksdb/version.h>
 
 #include "bench/baseline/baseline.h"
+#include "bench/peers/library.h"
 #include "bench/peers/peers.h"
 
 namespace oncelog::peers {
@@ -29,40 +31,46 @@ std::array<char, 8> key_bytes(std::uint64_t key) {
 class RocksDb final : public Engine {
  public:
   explicit RocksDb(const std::string& directory) {
-    rocksdb_options_t* const options = rocksdb_options_create();
-    rocksdb_options_set_create_if_missing(options, 1);
-    rocksdb_options_set_compression(options, rocksdb_no_compression);
+    rocksdb_options_t* const options = ONCELOG_LOADED(rocksdb_options_create)();
+    ONCELOG_LOADED(rocksdb_options_set_create_if_missing)(options, 1);
+    ONCELOG_LOADED(rocksdb_options_set_compression)(options, rocksdb_no_compression);
     char* trouble = nullptr;
-    db_ = rocksdb_open(options, directory.c_str(), &trouble);
+    db_ = ONCELOG_LOADED(rocksdb_open)(options, directory.c_str(), &trouble);
     check(trouble);
-    rocksdb_options_destroy(options);
-    rocksdb_writeoptions_set_sync(synced_, 1);
+    ONCELOG_LOADED(rocksdb_options_destroy)(options);
+    ONCELOG_LOADED(rocksdb_writeoptions_set_sync)(synced_, 1);
   }
   RocksDb(const RocksDb&) = delete;
   RocksDb& operator=(const RocksDb&) = delete;
   ~RocksDb() override {
-    rocksdb_writeoptions_destroy(synced_);
-    rocksdb_close(db_);
+    ONCELOG_LOADED(rocksdb_writeoptions_destroy)(synced_);
+    ONCELOG_LOADED(rocksdb_close)(db_);
   }
 
   void commit(std::uint64_t first_key, int count, const std::string& value) override {
-    rocksdb_writebatch_t* const batch = rocksdb_writebatch_create();
+    rocksdb_writebatch_t* const batch = ONCELOG_LOADED(rocksdb_writebatch_create)();
     for (int i = 0; i < count; ++i) {
       const auto key = key_bytes(first_key + static_cast<std::uint64_t>(i));
-      rocksdb_writebatch_put(batch, key.data(), key.size(), value.data(), value.size());
+      ONCELOG_LOADED(rocksdb_writebatch_put)
+      (batch, key.data(), key.size(), value.data(), value.size());
     }
     char* trouble = nullptr;
-    rocksdb_write(db_, synced_, batch, &trouble);
+    ONCELOG_LOADED(rocksdb_write)(db_, synced_, batch, &trouble);
     check(trouble);
-    rocksdb_writebatch_destroy(batch);
+    ONCELOG_LOADED(rocksdb_writebatch_destroy)(batch);
   }
 
  private:
   rocksdb_t* db_ = nullptr;
-  rocksdb_writeoptions_t* synced_ = rocksdb_writeoptions_create();
+  rocksdb_writeoptions_t* synced_ = ONCELOG_LOADED(rocksdb_writeoptions_create)();
 };
 
 }  // namespace
+
+bool load_rocksdb() {
+  const std::string major = std::string("librocksdb.so.").append(std::to_string(ROCKSDB_MAJOR));
+  return load_library(major + '.' + std::to_string(ROCKSDB_MINOR)) || load_library("librocksdb.so");
+}
 
 std::unique_ptr<Engine> open_rocksdb(const std::string& directory) {
   return std::make_unique<RocksDb>(directory);
