@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034  # the package lists are for the scripts that source this
-# Shared by ./run, ./test and .ci/run: Debian packages and the release build. Sourced, not run.
+# Shared by ./run, ./test, ./package and .ci/run: Debian packages and the release build. Sourced.
 
 # ccache is used where it is there: a first build only takes longer with it.
 BUILD_PACKAGES=(cmake ninja-build g++ pkg-config
@@ -7,6 +7,8 @@ BUILD_PACKAGES=(cmake ninja-build g++ pkg-config
   libfmt-dev libcli11-dev nlohmann-json3-dev libfuse3-dev librdkafka-dev)
 # The mkfs tools are for torture on real file systems; what lacks them skips it.
 TEST_PACKAGES=(libgtest-dev libgmock-dev e2fsprogs xfsprogs btrfs-progs)
+# For ./package: CPack's tools, and the headers of the peers in `bench compare`.
+PACKAGING_PACKAGES=(dpkg-dev file librocksdb-dev libsqlite3-dev)
 
 # Real clients for the broker's tests, and a browser for its pages; what lacks them skips these.
 CLIENT_PACKAGES=(kcat python3-kafka chromium)
@@ -112,6 +114,15 @@ configure() {
     return 1
   fi
   printf '%s\n' "$wanted" >"$stamp"
+}
+
+# The program needs none of the test packages. A working configuration left by ./test is kept only
+# so that the tests are not rebuilt afterwards.
+configure_for_program() {
+  if ! cache_holds build/release -DONCELOG_BUILD_TESTS=ON ||
+    ! configure release -DONCELOG_BUILD_TESTS=ON 2>/dev/null; then
+    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF
+  fi
 }
 
 # build PRESET [TARGET...]: builds; on a terminal with ninja's progress, else printing only errors.

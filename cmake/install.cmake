@@ -1,11 +1,12 @@
-# Install rules: the library (component dev), the simulated disk (component sim), the program
-# (component tools), the CMake package and the pkg-config file.
+# Install rules: the C++ and C libraries with their CMake package and pkg-config files (component
+# dev), and the simulated disk (component sim).
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/oncelog)
 set(pkgconfig_dir ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 
-install(TARGETS oncelog EXPORT oncelog-targets
+install(TARGETS oncelog oncelog_c EXPORT oncelog-targets
+  LIBRARY COMPONENT dev
   ARCHIVE COMPONENT dev
   FILE_SET HEADERS COMPONENT dev)
 install(EXPORT oncelog-targets NAMESPACE oncelog:: DESTINATION ${package_dir} COMPONENT dev)
@@ -16,9 +17,6 @@ if(TARGET oncelog_sim)
     ARCHIVE COMPONENT sim
     FILE_SET HEADERS COMPONENT sim)
   install(EXPORT oncelog-sim-targets NAMESPACE oncelog:: DESTINATION ${package_dir} COMPONENT sim)
-endif()
-if(TARGET oncelog_program)
-  install(TARGETS oncelog_program RUNTIME COMPONENT tools)
 endif()
 
 configure_package_config_file(
@@ -39,5 +37,10 @@ string(REPLACE ">=" " >= " pc_requires "${pc_requires}")
 list(JOIN ONCELOG_PC_LIBS " " pc_libs)
 configure_file(cmake/oncelog.pc.in ${PROJECT_BINARY_DIR}/oncelog.pc.in @ONLY)
 file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/oncelog.pc INPUT ${PROJECT_BINARY_DIR}/oncelog.pc.in)
-install(FILES ${PROJECT_BINARY_DIR}/oncelog.pc DESTINATION ${pkgconfig_dir} COMPONENT dev)
-install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT dev)
+configure_file(cmake/oncelog-c.pc.in ${PROJECT_BINARY_DIR}/oncelog-c.pc @ONLY)
+install(FILES ${PROJECT_BINARY_DIR}/oncelog.pc ${PROJECT_BINARY_DIR}/oncelog-c.pc
+  DESTINATION ${pkgconfig_dir} COMPONENT dev)
+
+set(doc_dir ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-dev)
+install(FILES LICENSE RENAME copyright DESTINATION ${doc_dir} COMPONENT dev)
+install(DIRECTORY docs/ DESTINATION ${doc_dir} COMPONENT dev PATTERN target EXCLUDE)

@@ -55,7 +55,9 @@ std::string last_line(std::string text) {
 Result<Json> run_program(std::string_view program, const std::vector<std::string>& arguments) {
   const std::string path = program_beside(program);
   if (::access(path.c_str(), X_OK) != 0) {
-    return make_error(ErrorCode::kNotFound, "not built; ./test builds it").at(path);
+    return make_error(ErrorCode::kNotFound,
+                      "a helper program is missing; install the whole package or tarball")
+        .at(path);
   }
   std::vector<std::string> words{path};
   words.insert(words.end(), arguments.begin(), arguments.end());

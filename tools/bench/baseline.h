@@ -1,4 +1,4 @@
-// Runs the bare-I/O programs of bench/baseline, which are built beside this program.
+// Runs the bare-I/O programs of bench/baseline, which are installed with this program.
 #pragma once
 
 #include <string>
@@ -13,8 +13,8 @@ namespace oncelog::tools::bench {
 
 inline constexpr std::string_view kBaselineProgram = "oncelog-baseline";
 
-/// Runs `program` (a name beside this program) with `arguments`, waits for it, and returns the JSON
-/// object that is the last line it printed. kNotFound when it is not built, kIo when it fails.
+/// Runs `program` (see `program_beside`) with `arguments`, waits for it, and returns the JSON
+/// object that is the last line it printed. kNotFound when it is missing, kIo when it fails.
 Result<Json> run_program(std::string_view program, const std::vector<std::string>& arguments);
 
 /// A number among the members of an answer; 0 when there is none of that name.

@@ -84,7 +84,9 @@ std::string program_beside(std::string_view name) {
   const ::ssize_t count = ::readlink("/proc/self/exe", path.data(), path.size());
   if (count <= 0) return std::string(name);
   const std::string self(path.data(), static_cast<std::size_t>(count));
-  return self.substr(0, self.rfind('/') + 1).append(name);
+  const std::filesystem::path directory = std::filesystem::path(self).parent_path();
+  if (::access((directory / name).c_str(), X_OK) == 0) return directory / name;
+  return directory.parent_path() / "libexec/oncelog" / name;
 }
 
 }  // namespace oncelog::tools

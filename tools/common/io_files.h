@@ -13,7 +13,8 @@ namespace oncelog::tools {
 /// The whole file, up to 256 MiB; "-" is standard input.
 Result<std::string> read_text_file(const std::string& path);
 
-/// Path of a program beside this one; it need not be there.
+/// The path of a helper program: in the directory of this program, as in a build tree, or else in
+/// ../libexec/oncelog, where it is installed. It need not exist.
 std::string program_beside(std::string_view name);
 
 /// A directory that is removed with this object, or on Ctrl-C if its prefix starts with "oncelog-".

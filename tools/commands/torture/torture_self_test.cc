@@ -52,7 +52,10 @@ int run_beside(const TortureSelfTestArguments& options) {
     arguments.push_back(word.data());
   arguments.push_back(nullptr);
   ::execv(program.c_str(), arguments.data());
-  print_error(text("{}: the program with planted faults is missing; ./test builds it", program));
+  print_error(
+      text("{}: the program with planted faults is missing; install the whole package or tarball, "
+           "or build the target oncelog_mutants",
+           program));
   return kExitTrouble;
 }
 
@@ -128,10 +131,8 @@ void add_torture_self_test(Command& torture) {
   torture
       .add("self-test",
            "Check that the torture tests detect planted faults.\n"
-           "Runs seeds against each fault until it is detected. Needs oncelog-mutants, which "
-           "./test\n"
-           "builds, next to this program. Exits with 1 if a fault is missed or the control run\n"
-           "reports a violation.",
+           "Runs seeds against each fault until it is detected. Exits with 1 if a fault is\n"
+           "missed or the control run reports a violation.",
            "oncelog torture self-test")
       .text("--seeds", options->range, kSeedsHelp)
       .number("--seeds-max", options->seeds, "maximum number of seeds per fault", 1, 1'000'000)

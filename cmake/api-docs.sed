@@ -1,0 +1,12 @@
+# Adapts the headers' plain comments for Doxygen.
+
+# The comment at the top describes the file.
+1,/^#pragma once/ s,^//( |$),///\1,
+1 s,^/// ,/// @file\n/// ,
+# An indented example is code. Continuation lines of list items are unaffected.
+s|^( *///)   |\1     |
+s,^( *///) ([A-Z]{5\,})  ,\1 **\2** ,
+# Placeholders such as <topic> are not HTML.
+/\/\/\// s,<(topic|partition)>,\\<\1\\>,g
+# Sections of the manual are not links to symbols.
+s,\.md#,.md\\#,g

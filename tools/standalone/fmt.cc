@@ -1,0 +1,8 @@
+// Compiles fmt into the tarball's programs, because Debian has no libfmt.a.
+#include <locale>
+
+#include <fmt/format-inl.h>
+
+// The headers declare these templates `extern`.
+template auto fmt::detail::thousands_sep_impl<char>(locale_ref) -> thousands_sep_result<char>;
+template auto fmt::detail::decimal_point_impl<char>(locale_ref) -> char;
