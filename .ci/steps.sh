@@ -16,7 +16,11 @@ project_git() {
 # run_tests PRESET [CTEST-ARGUMENT...]: prints the failures and the totals.
 run_tests() {
   ctest --preset "$1" --no-label-summary -j $(($(nproc) + 1)) "${@:2}" |
-    tee "build/$1/ctest.txt" | grep -vE '^ +Start +[0-9]+: | Passed +[0-9.]+ sec$'
+    tee "build/$1/ctest.txt" | without_passed_tests
+}
+
+without_passed_tests() {
+  grep -vE '^ +Start +[0-9]+: | Passed +[0-9.]+ sec$'
 }
 
 # build_release [TARGET...]: in the configuration of ./test, so that nothing is compiled twice.
@@ -31,7 +35,7 @@ step_packages() {
 }
 
 step_format() {
-  project_git ls-files -z -- '*.h' '*.cc' |
+  project_git ls-files -z -- '*.h' '*.cc' '*.c' |
     xargs -0 -P "$(nproc)" -n 100 clang-format --dry-run --Werror
 }
 
@@ -43,6 +47,23 @@ step_shell() {
 # ruff, gofmt and go vet.
 step_client_lint() {
   tests/kafka/clients/run lint
+}
+
+# The C, Rust and Go examples. Toolchains from another source are accepted.
+step_example_lint() {
+  clang-tidy --quiet --checks=-concurrency-mt-unsafe,-readability-identifier-naming \
+    docs/examples/c/*.c -- -std=c99 -Itxn/include
+  cargo clippy --version &>/dev/null || install_packages cargo rust-clippy
+  cargo fmt --version &>/dev/null || install_packages rustfmt
+  command -v go >/dev/null || install_packages golang-go ca-certificates
+  local root=$PWD
+  cd "$root/docs/examples/rust" || return
+  cargo fmt --check
+  cargo clippy --quiet --locked --offline --target-dir "$root/build/cargo" -- -D warnings
+  cd "$root/docs/examples/go" || return
+  diff /dev/null <(gofmt -l . 2>&1)
+  # go vet needs only the header, not an installed library.
+  PKG_CONFIG=true CGO_CFLAGS="-I$root/txn/include" go vet .
 }
 
 step_checkstyle() {
@@ -66,6 +87,18 @@ step_bench() {
   configure release -DONCELOG_BUILD_TESTS=ON -DONCELOG_BUILD_BENCH=ON
   build release oncelog_program bench/all
   bench/smoke.sh build/release/bin
+}
+
+step_dist() {
+  install_packages mandoc
+  ./package
+  tests/install/packages.sh build/release/packages
+}
+
+# Doxygen's warnings are errors.
+step_api_docs() {
+  install_packages doxygen
+  build_release api_docs
 }
 
 # Fixed seeds make the step repeatable. The self-test shows that the checks can find a fault.
@@ -179,4 +212,73 @@ step_torture_long() {
   "$program" torture kill --seconds "$sixth" --html build/torture-kill.html
   "$program" torture disk --seconds "$sixth" --html build/torture-disk.html
   "$program" torture full --rounds "$sixth"
+}
+
+# The library and the program with conda-forge's newest GCC and libraries. Its snappy has a CMake
+# package and no pkg-config file.
+step_current_gcc() {
+  if [[ ! -x build/conda/bin/g++ ]]; then
+    command -v micromamba >/dev/null || { echo "this step needs micromamba on PATH" >&2; return 1; }
+    micromamba create --quiet --yes --prefix "$PWD/build/conda" --override-channels -c conda-forge \
+      gxx 'sysroot_linux-64>=2.34' liburing xxhash lz4-c zstd zlib isa-l snappy fmt cli11 \
+      nlohmann_json librdkafka
+  fi
+  build/conda/bin/g++ --version | sed -n 1p
+  # Always through the preset, whose environment hides the system's pkg-config files.
+  cmake --preset current-gcc --log-level=WARNING
+  build current-gcc oncelog_program
+  build/current-gcc/bin/oncelog demo
+  build/current-gcc/bin/oncelog torture sim --seeds 1..2
+}
+
+ARM64_PACKAGES=(liburing{2,-dev} libxxhash{0,-dev} liblz4-{1,dev} libzstd{1,-dev} zlib1g{,-dev}
+  libsnappy{1v5,-dev} libisal{2,-dev} libgtest-dev libgmock-dev nlohmann-json3-dev)
+
+# Unpacks Debian's arm64 libraries into build/arm64/root. apt gets its own package lists, so the
+# system does not gain an architecture.
+unpack_arm64_libraries() {
+  local work=$PWD/build/arm64 package
+  local -a apt=(apt-get -qq -o APT::Architecture=arm64 -o APT::Architectures=arm64
+    -o "Dir::State::lists=$work/lists" -o "Dir::Cache=$work" -o Dir::State::status=/dev/null)
+  rm -rf "$work"
+  mkdir -p "$work/lists/partial"
+  "${apt[@]}" update || echo "apt-get update failed; trying with the lists that it fetched" >&2
+  (cd "$work" && "${apt[@]}" download "${ARM64_PACKAGES[@]}")
+  for package in "$work"/*.deb; do dpkg-deb --extract "$package" "$work/unpacked"; done
+  # Snappy's CMake package and zlib's link use absolute paths.
+  rm -r "$work/unpacked/usr/lib/aarch64-linux-gnu/cmake/Snappy"
+  ln -sfr "$work/unpacked"/{lib/aarch64-linux-gnu/libz.so.1,usr/lib/aarch64-linux-gnu/libz.so}
+  mv "$work/unpacked" "$work/root"
+}
+
+step_aarch64() {
+  install_packages g++-aarch64-linux-gnu qemu-user
+  [[ -d build/arm64/root ]] || unpack_arm64_libraries
+  configure aarch64
+  build aarch64 oncelog_format_tests oncelog_sim_tests
+  ctest --test-dir build/aarch64 -L '^(format|sim)$' -j "$(nproc)" --no-tests=error \
+    --output-on-failure | without_passed_tests
+}
+
+step_fetch_content() {
+  tests/install/fetch_content/check.sh
+}
+
+step_debian() {
+  local -a as_root=()
+  [[ $EUID -eq 0 ]] || as_root=(sudo)
+  install_packages debootstrap
+  ./package
+  # Not under build/, where root's files would stop an ordinary user from reading or removing it.
+  local work status=0
+  work=$(mktemp -d -p /var/tmp oncelog-debian.XXXXXX)
+  "${as_root[@]}" tests/install/debian.sh build/release/packages "$work" || status=$?
+  "${as_root[@]}" rm -rf --one-file-system "$work"
+  return "$status"
+}
+
+step_c_latency() {
+  configure release -DONCELOG_BUILD_TESTS=ON -DONCELOG_BUILD_BENCH=ON
+  build release oncelog_bench_c_api
+  build/release/bin/oncelog-bench-c-api build
 }

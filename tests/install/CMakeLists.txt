@@ -1,7 +1,18 @@
-# The installed package, used by a program outside the project.
-if(ONCELOG_INSTALL AND NOT ONCELOG_SANITIZE)
-  add_test(NAME Install.AnOutsiderBuildsAgainstThePackage
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/consumer/check.sh ${PROJECT_BINARY_DIR})
-  set_tests_properties(Install.AnOutsiderBuildsAgainstThePackage PROPERTIES
-    LABELS install TIMEOUT ${ONCELOG_TEST_TIMEOUT_S})
+# The installed library and program, used from outside the project. packages.sh, debian.sh and
+# fetch_content/check.sh are steps of .ci/run.
+if(NOT ONCELOG_INSTALL OR ONCELOG_SANITIZE OR CMAKE_CROSSCOMPILING)
+  return()
+endif()
+
+function(oncelog_add_install_test name script)
+  add_test(NAME Install.${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${PROJECT_BINARY_DIR} ${ARGN})
+  set_tests_properties(Install.${name} PROPERTIES LABELS install TIMEOUT ${ONCELOG_TEST_TIMEOUT_S})
+endfunction()
+
+oncelog_add_install_test(AnOutsiderBuildsAgainstThePackage consumer/check.sh)
+oncelog_add_install_test(TheExamplesBuildAndRun with_prefix.sh dev ./examples.sh c epoll)
+if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_install_test(TheCommandsFindTheirHelpers with_prefix.sh tools ./program.sh)
+  oncelog_add_install_test(ManPagesAndCompletionMatchTheHelp with_prefix.sh tools ./manual.sh)
 endif()

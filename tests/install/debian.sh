@@ -1,0 +1,63 @@
+#!/usr/bin/env bash
+# Installs the output of ./package in minimal Debian 12 roots and uses it as an ordinary user.
+# Needs root and debootstrap: debian.sh PACKAGE_FOLDER WORK_FOLDER
+#
+# WORK_FOLDER/base is bootstrapped once and never modified. WORK_FOLDER/root is this run's copy.
+set -euo pipefail
+here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+packages=$(readlink -e "$1")
+work=$(readlink -m "$2")
+root=$work/root
+
+# The namespaces remove the /proc mount and any remaining process when the command ends.
+as_root() {
+  unshare --pid --kill-child --mount-proc="$root/proc" chroot "$root" \
+    env --unset=TMPDIR PATH=/usr/sbin:/usr/bin LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive "$@"
+}
+
+as_user() {
+  as_root setpriv --reuid=tester --regid=tester --clear-groups --reset-env "$@"
+}
+
+apt_get() {
+  as_root apt-get --yes --no-install-recommends -o Dpkg::Options::=--force-unsafe-io "$@" \
+    >"$work/apt.log" 2>&1 || { tail -n 30 "$work/apt.log"; return 1; }
+}
+
+install_package() {
+  apt_get install "/opt/packages/$(basename "$packages/$1"_*.deb)" "${@:2}"
+}
+
+mkdir -p "$work"
+rm -rf --one-file-system "$root"
+if [[ ! -d $work/base ]]; then
+  unshare --mount debootstrap --variant=minbase bookworm "$root" | tail -n 3
+  mv "$root" "$work/base"
+fi
+cp -a "$work/base" "$root"
+cp --dereference /etc/hosts /etc/resolv.conf "$root/etc"
+cp -r "$packages" "$root/opt/packages"
+cp -r "$here" "$root/opt/tests"
+chmod -R a+rX "$root/opt"
+as_root useradd --create-home tester
+
+echo "== the tarball, before any package is added"
+as_user sh -c 'tar -xzf /opt/packages/*.tar.gz -C /home/tester --strip-components=1'
+as_user /opt/tests/program.sh /home/tester --minimal
+
+echo "== the package oncelog"
+apt_get update
+install_package oncelog systemd
+as_user /opt/tests/program.sh /usr --minimal
+as_user /opt/tests/manual.sh /usr
+as_root systemd-analyze verify --man=no oncelog.service
+diff <(as_root systemctl is-enabled oncelog) <(echo disabled)
+as_root systemctl preset oncelog
+diff <(as_root systemctl is-enabled oncelog) <(echo disabled)
+apt_get purge oncelog
+
+echo "== the package liboncelog-dev"
+install_package liboncelog-dev g++ pkg-config cmake ninja-build cargo golang-go
+as_user /opt/tests/examples.sh /usr c epoll rust go
+as_user sh -ec 'cd; cmake -S /opt/tests/consumer -B build -G Ninja >/dev/null
+  cmake --build build -- --quiet; build/consumer data; build/simulated'

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# Builds a program against the repository's HEAD through FetchContent and a file:// URL.
+set -euo pipefail
+here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+repository=$(readlink -f "$here/../../..")
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+cd "$scratch"
+
+# The dependencies of the program and of the tests must not be needed.
+cmake -S "$here" -B build -G Ninja --no-warn-unused-cli --log-level=WARNING \
+  -DURL="file://$repository" -DCOMMIT="$(git -C "$repository" rev-parse HEAD)" \
+  -DCMAKE_UNITY_BUILD=ON -DONCELOG_PRECOMPILE=ON \
+  -DCMAKE_DISABLE_FIND_PACKAGE_{CLI11,fmt,nlohmann_json,GTest}=ON
+cmake --build build -j "$(nproc)" -- --quiet
+build/consumer data
+
+# Only the library was compiled, and the parent project installs nothing of it.
+find build/_deps -name '*.o' | grep -oE '[a-z_]+\.dir' | sort -u | diff - <(echo oncelog.dir)
+cmake --install build --prefix "$scratch/prefix" >/dev/null
+test ! -e prefix
+
+cmake --build build --target c_consumer -- --quiet
+build/c_consumer c-data

@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Checks the output of ./package without installing it: packages.sh PACKAGE_FOLDER
+set -euo pipefail
+here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+cd "$1"
+
+# expect_none DESCRIPTION GREP-ARGUMENT...: fails if a line of standard input matches.
+expect_none() {
+  if grep "${@:2}"; then
+    echo "FAILED  $1"
+    exit 1
+  fi
+}
+
+sha256sum --check --quiet ./*.sha256
+dpkg-deb --field oncelog_*.deb Recommends | grep librdkafka1
+dpkg-deb --field oncelog_*.deb Depends |
+  expect_none "an optional library is required" -E 'rdkafka|rocksdb|sqlite|-dev'
+for package in ./*.deb; do dpkg-deb --fsys-tarfile "$package" | tar -t; done | sort | uniq -d |
+  expect_none "a file is in both packages" -v '/$'
+
+tar -xzf oncelog-*.tar.gz -C "$scratch" --strip-components=1
+readelf --dynamic "$scratch"/bin/* "$scratch"/libexec/oncelog/* | grep -E 'NEEDED|PATH' |
+  expect_none "the tarball needs more than glibc" -vE '\[(lib[cm]\.so|ld-linux)'
+# The pages have no date, so that builds are reproducible.
+{ mandoc -T lint -W warning "$scratch"/share/man/man1/* 2>&1 || true; } |
+  expect_none "a man page is malformed" -v 'missing date'
+"$here/manual.sh" "$scratch"
+"$here/program.sh" "$scratch"
+# The tarball has its own CRC-32C code, and Apache Kafka wrote these files.
+"$scratch/bin/oncelog" verify --deep "$here/../golden/data/broker/data" >/dev/null
