@@ -36,8 +36,13 @@ auto printable_argument(const Argument& argument) {
 /// Prints one line to stdout. Control characters in the arguments are escaped.
 template <class... Arguments>
 void print_line(fmt::format_string<Arguments...> format, Arguments&&... arguments) {
+#if FMT_VERSION >= 110000
+  const fmt::string_view pattern = format.get();
+#else
+  const fmt::string_view pattern = format;
+#endif
   const auto print = [&](const auto&... escaped) {
-    write_line(stdout, fmt::vformat(format, fmt::make_format_args(escaped...)));
+    write_line(stdout, fmt::vformat(pattern, fmt::make_format_args(escaped...)));
   };
   print(printable_argument(arguments)...);
 }
