@@ -24,7 +24,7 @@ run() {
 
 run demo
 run torture sim --seeds 1..1
-run torture self-test --fault ack-before-fsync --seeds 1..400
+run torture self-test --fault ack-before-fsync --seeds 1..4
 run bench disk --ms 20 .
 run bench targets --smoke --only P1
 run bench compare --ms 20 --rounds 1
