@@ -24,6 +24,7 @@ for package in ./*.deb; do dpkg-deb --fsys-tarfile "$package" | tar -t; done | s
 tar -xzf oncelog-*.tar.gz -C "$scratch" --strip-components=1
 readelf --dynamic "$scratch"/bin/* "$scratch"/libexec/oncelog/* | grep -E 'NEEDED|PATH' |
   expect_none "the tarball needs more than glibc" -vE '\[(lib[cm]\.so|ld-linux)'
+gunzip "$scratch"/share/man/man1/*
 # The pages have no date, so that builds are reproducible.
 { mandoc -T lint -W warning "$scratch"/share/man/man1/* 2>&1 || true; } |
   expect_none "a man page is malformed" -v 'missing date'
