@@ -69,6 +69,7 @@ Status start_async(void (*done)(void*, const oncelog_error*, Value...), void* co
     start([=](const auto& result) {
       if (!result.ok()) {
         completion->fail(result.error());
+        // NOLINTNEXTLINE(bugprone-branch-clone): clang-tidy 14 compares the discarded branches.
       } else if constexpr (sizeof...(Value) == 0) {
         completion->succeed();
       } else if constexpr (std::is_null_pointer_v<Convert>) {

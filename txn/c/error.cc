@@ -24,6 +24,7 @@ oncelog_error* internal_error(const char* what) noexcept {
 }
 
 /// A switch, so that a new ErrorCode does not compile until it has a C constant.
+// NOLINTNEXTLINE(readability-function-size): one case per code.
 std::int32_t c_code_of(ErrorCode code) {
   switch (code) {
     case ErrorCode::kIo:
