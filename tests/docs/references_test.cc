@@ -55,6 +55,7 @@ bool resolves(const fs::path& folder, const std::string& reference) {
 }
 
 bool names_a_file(const std::string& word) {
+  if (word == "stddef.h" || word == "stdint.h") return false;  // included by the C API
   if (word.find('*') != std::string::npos || word.starts_with("//")) return false;  // glob, URL
   const fs::path extension = fs::path(word.substr(0, word.find('#'))).extension();
   return extension == ".md" || extension == ".h" || extension == ".cc" ||
