@@ -22,16 +22,16 @@
 namespace oncelog {
 namespace {
 
-struct LogKey {
-  std::array<std::uint8_t, 16> topic_id{};
-  std::int32_t partition = 0;
-  friend bool operator==(const LogKey&, const LogKey&) = default;
-};
-struct LogKeyHash {
-  std::size_t operator()(const LogKey& key) const noexcept {
+/// The topic is part of a log's identity, because callers choose topic ids and copies keep them.
+JournalLogName log_name_of(const JournalEntry& entry) {
+  return {entry.topic_id, {std::string(entry.topic), entry.partition}};
+}
+
+struct LogNameHash {
+  std::size_t operator()(const JournalLogName& name) const noexcept {
     std::uint64_t part = 0;  // an id is random
-    std::memcpy(&part, key.topic_id.data(), sizeof(part));
-    return part ^ (static_cast<std::uint64_t>(key.partition) * 0x9e3779b97f4a7c15U);
+    std::memcpy(&part, name.topic_id.data(), sizeof(part));
+    return part ^ (static_cast<std::uint64_t>(name.partition.partition) * 0x9e3779b97f4a7c15U);
   }
 };
 
@@ -85,7 +85,7 @@ class Replaying {
   const JournalReplayOptions& options_;
   std::size_t files_to_hold_;
   bool closed_by_other_ = false;
-  std::unordered_map<LogKey, Counting, LogKeyHash> logs_;
+  std::unordered_map<JournalLogName, Counting, LogNameHash> logs_;
   std::vector<JournalTarget*> targets_;  // in the order of their first entries
   bool at_end_ = false;
   bool part_is_over_ = true;
@@ -99,9 +99,7 @@ bool Replaying::is_wanted(const JournalEntry& entry) const {
       options_.skipped.contains({std::string(entry.topic), entry.partition})) {
     return false;
   }
-  if (options_.only == nullptr) return true;
-  return options_.only->topic_id == entry.topic_id &&
-         options_.only->partition.partition == entry.partition;
+  return options_.only == nullptr || *options_.only == log_name_of(entry);
 }
 
 Status Replaying::find_voids(JournalReader& reader) {
@@ -109,7 +107,7 @@ Status Replaying::find_voids(JournalReader& reader) {
     ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());
     if (!entry) return {};
     if (!is_wanted(*entry)) continue;
-    Counting& log = logs_[{entry->topic_id, entry->partition}];
+    Counting& log = logs_[log_name_of(*entry)];
     if (entry->kind == JournalEntry::Kind::kVoid) {
       log.on_void(entry->end_offset);
     } else {
@@ -126,7 +124,7 @@ Result<JournalTarget*> Replaying::target_of(const JournalEntry& entry, bool is_p
     return make_error(ErrorCode::kDamaged,
                       "the journal contains a void entry that its header does not declare");
   }
-  Counting& log = logs_[{entry.topic_id, entry.partition}];
+  Counting& log = logs_[log_name_of(entry)];
   if (!log.counts(++log.seen, entry.end_offset)) return nullptr;
   if (entry.end_offset > options_.end_offset_max) return nullptr;
   if (!log.target) {

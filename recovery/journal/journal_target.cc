@@ -25,6 +25,19 @@ std::string aside_temp(Offset base) {
 
 }  // namespace
 
+Result<std::optional<Uuid>> read_topic_id(FileSystem& files, const std::string& directory) {
+  const auto bytes = read_whole_file(files, directory + '/' + std::string(kPartitionMetadataFile),
+                                     kIdFileBytesMax);
+  if (!bytes.ok()) {
+    const ErrorCode code = bytes.error().code;
+    if (code == ErrorCode::kNotFound || code == ErrorCode::kDamaged) return std::optional<Uuid>();
+    return bytes.error();
+  }
+  const std::string text(reinterpret_cast<const char*>(bytes->data()), bytes->size());
+  const Result<Uuid> id = decode_partition_metadata(text);
+  return id.ok() ? std::optional(*id) : std::nullopt;
+}
+
 JournalTarget::JournalTarget(FileSystem& files, const std::string& root, TopicPartition name,
                              RootFacts facts, bool closed_by_other, std::size_t& files_to_hold)
     : files_(files),
@@ -42,16 +55,8 @@ std::string JournalTarget::path_of(Offset base) const {
 /// Whose the directory is now: told once, by its first entry.
 Status JournalTarget::look(const JournalEntry& entry) {
   place_ = Place::kGone;
-  const auto bytes = read_whole_file(files_, directory_ + '/' + std::string(kPartitionMetadataFile),
-                                     kIdFileBytesMax);
-  if (!bytes.ok()) {
-    const ErrorCode code = bytes.error().code;
-    if (code == ErrorCode::kNotFound || code == ErrorCode::kDamaged) return {};
-    return bytes.error();
-  }
-  const std::string text(reinterpret_cast<const char*>(bytes->data()), bytes->size());
-  const Result<Uuid> id = decode_partition_metadata(text);
-  if (!id.ok() || id->bytes != entry.topic_id) return {};
+  ONCELOG_TRY_ASSIGN(const std::optional<Uuid> id, read_topic_id(files_, directory_));
+  if (!id || id->bytes != entry.topic_id) return {};
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
   std::optional<Offset> first;
   for (const DirEntry& one : entries) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -12,11 +13,16 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "index/text_files.h"
 #include "recovery/journal/journal_replay.h"
 #include "recovery/plan/recover.h"
 #include "storage/journal/journal_format.h"
 
 namespace oncelog {
+
+/// The id that journal entries must have to apply to a partition directory. Nothing if its
+/// `partition.metadata` is missing or invalid.
+Result<std::optional<Uuid>> read_topic_id(FileSystem& files, const std::string& directory);
 
 class JournalTarget {
  public:

@@ -73,4 +73,22 @@ Status filter_journal(FileSystem& files, const std::string& directory,
   return files.sync_directory(directory);
 }
 
+Result<std::optional<JournalNumber>> find_journal_with(FileSystem& files,
+                                                       const std::string& directory,
+                                                       const TopicPartition& name) {
+  ONCELOG_TRY_ASSIGN(const std::vector<JournalNumber> numbers, list_journals(files, directory));
+  for (const JournalNumber number : numbers) {
+    ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
+                       files.open(journal_path(directory, number), OpenMode::kReadDirect));
+    ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(std::move(file)));
+    for (;;) {
+      ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());
+      if (!entry) break;
+      if (entry->partition == name.partition && entry->topic == name.topic)
+        return std::optional(number);
+    }
+  }
+  return std::optional<JournalNumber>();
+}
+
 }  // namespace oncelog

@@ -1,6 +1,7 @@
-// Rewrites a journal that is no longer written so that it contains only some logs.
+// Selects the entries of some logs from journals that are no longer written.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 
@@ -17,5 +18,10 @@ namespace oncelog {
 /// repeated. REQUIRES: the entries of all other logs are durable in their segments.
 Status filter_journal(FileSystem& files, const std::string& directory,
                       const std::set<TopicPartition>& kept, JournalNumber number);
+
+/// The first journal of `directory` that has an entry for `name`, under any topic id.
+Result<std::optional<JournalNumber>> find_journal_with(FileSystem& files,
+                                                       const std::string& directory,
+                                                       const TopicPartition& name);
 
 }  // namespace oncelog

@@ -9,6 +9,7 @@
 #include "index/derived_file.h"
 #include "recovery/inspect/repair.h"
 #include "storage/io/clone_file.h"
+#include "storage/journal/journal_filter.h"
 #include "storage/segment/copy_bytes.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/data_dir.h"
@@ -18,6 +19,17 @@ namespace {
 
 Error changed_during_copy(const std::string& path) {
   return make_error(ErrorCode::kBusy, "the file changed during the copy; retry").at(path);
+}
+
+/// A copy keeps its topic id, so a replay would write a deleted original's records into it.
+Status check_not_in_journal(FileSystem& files, const std::string& data_dir,
+                            const TopicPartition& name) {
+  ONCELOG_TRY_ASSIGN(const auto journal, find_journal_with(files, data_dir, name));
+  if (!journal) return {};
+  return make_error(ErrorCode::kAlreadyExists,
+                    "a journal left by a crash has records of an earlier " + to_string(name) +
+                        "; run `oncelog recover` on the data directory, then retry")
+      .at(journal_path(data_dir, *journal));
 }
 
 class Copier {
@@ -224,6 +236,7 @@ Status copy_partition(Io& io, const CopySource& source, const std::string& data_
         .at(directory);
   }
   if (there.error().code != ErrorCode::kNotFound) return there.error();
+  ONCELOG_TRY(check_not_in_journal(io.files(), data_dir, source.name));
   Copier copier(io, source, data_dir);
   Status status = copier.make();
   if (status.ok()) {

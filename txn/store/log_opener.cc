@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "recovery/journal/journal_target.h"
 #include "recovery/plan/plan.h"
 #include "storage/segment/file_names.h"
 #include "txn/store/log_creation.h"
@@ -227,7 +228,13 @@ Status LogOpener::create(Opening& opening) const {
   if (!made.ok()) {
     ONCELOG_TRY_ASSIGN(is_adopted, has_partition_files(*environment_.files, location.directory));
   }
-  if (is_adopted) opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
+  if (is_adopted) {
+    opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
+    // It may be the backup of a log that was deleted here, whose entries are still in the journal.
+    ONCELOG_TRY_ASSIGN(const auto id, read_topic_id(*environment_.files, location.directory));
+    DirectoryJournal& journal = directories_.shard_of(*root, opening.name).journal();
+    if (id) ONCELOG_TRY(journal.void_deleted({id->bytes, opening.name}));
+  }
   Status initialised = is_adopted ? environment_.files->sync_directory(root->path())
                                   : initialise_partition_directory(io_, location);
   if (initialised.ok()) {

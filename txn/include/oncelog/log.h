@@ -168,7 +168,7 @@ class Log {
   /// where possible.
   ///
   /// Errors:
-  /// - kAlreadyExists: `data_dir` already has the partition.
+  /// - kAlreadyExists: `data_dir` already has the partition, or a journal with its records.
   /// - kLocked: `data_dir` is in use.
   /// - kBusy: concurrent truncations or deletions interrupted every attempt.
   Result<Offset> checkpoint_to(const std::string& data_dir);

@@ -36,7 +36,7 @@ struct CopyOptions {
 /// - kInvalidArgument: the source is not named <topic>-<partition>.
 /// - kNotFound: it has no segment.
 /// - kDamaged: the active segment is corrupt below the recovery point, or has an invalid offset.
-/// - kAlreadyExists: `data_dir` already contains the partition.
+/// - kAlreadyExists: `data_dir` already contains the partition, or a journal with its records.
 /// - kLocked: `data_dir` is in use.
 /// - kBusy: the writer deleted or replaced segments during every attempt.
 /// - kIo, kDiskFull: a read or write failed.
