@@ -56,8 +56,10 @@ class Reserve {
   bool is_full() const { return is_full_.load(std::memory_order_relaxed); }
   /// Something found no space.
   void set_full() {
-    if (is_watched_) is_full_ = true;
+    if (is_watched_ && !is_full_.exchange(true)) ++times_full_;
   }
+  /// Reveals a full period that began and ended between two calls of `is_full`.
+  std::uint64_t times_full() const { return times_full_; }
   bool is_whole() const { return held_ >= wanted_; }
   /// The directory had one, whole or not, when it was opened.
   bool was_there() const { return was_there_; }
@@ -76,6 +78,7 @@ class Reserve {
   std::atomic<std::int64_t> wanted_{0};
   std::atomic<bool> is_watched_{false};
   std::atomic<bool> is_full_{false};
+  std::atomic<std::uint64_t> times_full_{0};
 };
 
 }  // namespace oncelog

@@ -48,11 +48,15 @@ Status ShardGroup::start() {
 }
 
 ShardGroup::~ShardGroup() {
+  // A coordinator that outlived its store may have calls under way between the shards.
+  const bool owes_callbacks = driver_ == Driver::kOwnThread && shards_.size() > 1;
+  if (owes_callbacks) static_cast<void>(drain_callbacks());
   // The control shard stops last, because it runs the callbacks of the others.
   for (std::size_t i = shards_.size(); i > 0; --i)
     shards_[i - 1]->stop_thread();
   // Shards post to each other, so none is destroyed until all are idle.
   for (;;) {
+    if (owes_callbacks) static_cast<void>(control().drain_callbacks());
     const auto busy = std::ranges::find_if(shards_, &Shard::is_busy);
     if (busy == shards_.end()) return;
     (*busy)->run_round(-1);

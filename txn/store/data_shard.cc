@@ -33,8 +33,11 @@ void DataShard::tick(const LogRegistry& logs) {
 }
 
 void DataShard::notify_of_space(const LogRegistry& logs) {
+  // Another shard ends a full period, possibly before this one has seen it.
+  const std::uint64_t times_full = root_.reserve().times_full();
   const bool is_full = root_.reserve().is_full();
-  if (std::exchange(is_full_, is_full) == is_full) return;
+  const bool was_full_again = std::exchange(times_full_, times_full) != times_full;
+  if (std::exchange(is_full_, is_full) == is_full && !was_full_again) return;
   for (const std::shared_ptr<LogCore>& log : logs.cores_here())
     log->on_space_changed();
   if (is_full) housekeeping_.hurry();

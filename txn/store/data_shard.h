@@ -53,6 +53,7 @@ class DataShard {
   LogPlacement placement_;
   // As of the last scan of the logs:
   bool is_full_ = false;
+  std::uint64_t times_full_ = 0;
   std::size_t failed_logs_ = 0;
   std::uint64_t failure_events_ = 0;  // of the whole store
 };

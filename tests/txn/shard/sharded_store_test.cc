@@ -1,5 +1,6 @@
 // Stores with several shards, in the simulator.
 #include <algorithm>
+#include <cerrno>
 #include <set>
 
 #include <gtest/gtest.h>
@@ -7,67 +8,10 @@
 #include "oncelog/partition_directory.h"
 #include "oncelog/transaction_coordinator.h"
 
-#include "tests/txn/store/many_logs.h"
-#include "txn/store/store_core.h"
+#include "tests/txn/shard/sharded_machine.h"
 
 namespace oncelog::testing {
 namespace {
-
-struct ShardedMachine {
-  explicit ShardedMachine(std::uint64_t first_seed = 1) : seed(first_seed) {}
-
-  void boot(std::size_t shards) {
-    io = std::make_shared<SimIo>(disk, SimOptions{.seed = seed++});
-    options.io = std::make_shared<FaultIo>(io, faults);
-    options.shards_per_directory = shards;
-  }
-  void open(std::size_t shards) {
-    boot(shards);
-    store = Store::open(options).value();
-    logs = must_open(store->open_logs(nullptr));
-  }
-  void settle() const {
-    for (int i = 0; i < 100; ++i)
-      store->poll();
-  }
-  void create(int count) {
-    logs = must_open(store->create_logs(new_logs(count)));
-    settle();
-  }
-  void cut_power(PowerCut mode = PowerCut::kNoneKept) {
-    disk->power_cut(mode, seed);
-    logs.clear();
-    store.reset();
-  }
-  std::vector<std::string> journals() const {
-    std::vector<std::string> paths = disk->paths();
-    std::erase_if(paths, [](const std::string& path) {
-      return path.find("/oncelog.journal") == std::string::npos;
-    });
-    return paths;
-  }
-  const Shard* shard_of(int partition) const {
-    return &StoreCore::of(*store)->find({"t", partition}).open->shard();
-  }
-  void expect_records(std::size_t log_count, std::size_t records) const {
-    ASSERT_EQ(logs.size(), log_count);
-    for (const std::shared_ptr<Log>& log : logs)
-      EXPECT_EQ(read_offsets(*log, Isolation::kReadUncommitted).size(), records);
-  }
-
-  std::uint64_t seed;
-  std::shared_ptr<SimDisk> disk = std::make_shared<SimDisk>();
-  std::shared_ptr<FaultPlan> faults = std::make_shared<FaultPlan>();
-  StoreOptions options{.data_dirs = {"a"},
-                       .driver = Driver::kCaller,
-                       .background = false,
-                       .commit = CommitStrategy::kSharedJournal,
-                       .journal_bytes_max = 256 << 10,
-                       .journal_logs_min = 1};
-  std::shared_ptr<SimIo> io;
-  std::shared_ptr<Store> store;
-  ManyLogs logs;
-};
 
 TEST(ShardedStore, RejectsAShardCountOutOfRange) {
   for (const std::size_t shards : {0U, 65U}) {
@@ -193,24 +137,28 @@ TEST(ShardedStore, AReopenedLogIsRestoredFromItsOwnJournal) {
   machine.expect_records(2, 2);
 }
 
-TEST(ShardedStore, ALogRecreatedWithItsTopicIdDoesNotGetTheDeletedRecords) {
-  for (const bool restarts : {false, true}) {
-    ShardedMachine machine;
-    machine.open(2);
-    machine.create(2);
-    append_to_all(*machine.store, machine.logs);
-    machine.store->delete_logs(names_in(*machine.store));
-    if (restarts) {
-      machine.cut_power();
-      machine.open(1);
-    }
+TEST(ShardedStore, AShardThatMissedAFullDiskResumesItsLogs) {
+  ShardedMachine machine;
+  machine.options.commit = CommitStrategy::kPerLog;
+  machine.options.background = true;
+  machine.options.reserve_bytes = 64 << 10;
+  machine.open(2);
+  machine.create(2);
+  machine.pass_ms(5'000);
+  const FaultRule full{.on = FaultPoint::kChange, .times = -1, .sys_errno = ENOSPC};
+  ASSERT_TRUE(machine.faults->add(full).ok());
+  ASSERT_FALSE(machine.logs.at(1)->append(make_batch({})).ok());
+  machine.settle();
+  machine.faults->clear();
 
-    must_open(machine.store->create_logs(new_logs(2)));
-    machine.cut_power();
-    machine.open(1);
-
-    machine.expect_records(2, 0);
+  for (int tick = 0; tick < 100; ++tick) {  // only the shard that watches the directory runs
+    machine.io->clock().advance_ms(50);
+    machine.shard_of(0)->run_round(0);
   }
+  ASSERT_EQ(machine.store->data_dirs().front().state, DataDirSummary::State::kUsable);
+  machine.pass_ms(100);
+
+  EXPECT_TRUE(machine.store->close().ok());
 }
 
 TEST(ShardedStore, AppendsKeepTheirOrderWhileALogChangesShards) {

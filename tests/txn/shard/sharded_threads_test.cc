@@ -1,4 +1,5 @@
 // Stores with several shards, on real threads.
+#include <array>
 #include <atomic>
 #include <future>
 #include <set>
@@ -140,6 +141,23 @@ TEST_P(ShardedThreads, ADroppedStoreAnswersEveryAppend) {
 
   EXPECT_EQ(answered_, 4);
   EXPECT_EQ(refusal(*logs_.at(3), make_batch({})), ErrorCode::kNotOpen);
+}
+
+TEST_P(ShardedThreads, ACallThatIsStillBetweenShardsAtShutdownGetsItsCallback) {
+  auto group =
+      ShardGroup::create(make_system_io({.backend = GetParam()}).value(), 2, Driver::kOwnThread)
+          .value();
+  ASSERT_TRUE(group->start().ok());
+  const std::array shards{&group->control(), &group->data_shard(1)};
+  const std::function<void(std::size_t)> visit = [&](std::size_t left) {
+    if (left == 0) return shards.front()->call_back([this] { ++answered_; });
+    shards.at(left % 2)->post([&visit, left] { visit(left - 1); });
+  };
+  visit(10'000);
+
+  group.reset();
+
+  EXPECT_EQ(answered_, 1);
 }
 
 INSTANTIATE_TEST_SUITE_P(Backends, ShardedThreads,
