@@ -59,11 +59,13 @@ class Completion {
 };
 
 /// Calls `start` with a C++ callback that completes `done`. For a callback that takes a struct,
-/// `convert` makes it from the result's value. If `start` throws, `done` never runs.
-template <class... Value, class Start, class Convert = std::nullptr_t>
-Status start_async(void (*done)(void*, const oncelog_error*, Value...), void* context,
-                   const Start& start, [[maybe_unused]] Convert convert = nullptr) {
+/// `convert` makes it from the result's value. If `start` throws, `done` never runs. `handle` is
+/// copied for the duration of `start`, because `done` may free it on another thread meanwhile.
+template <class Handle, class... Value, class Start, class Convert = std::nullptr_t>
+Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error*, Value...),
+                   void* context, const Start& start, [[maybe_unused]] Convert convert = nullptr) {
   ONCELOG_REQUIRE(done);
+  [[maybe_unused]] const Handle held = handle;
   const auto completion = std::make_shared<Completion<Value...>>(done, context);
   try {
     start([=](const auto& result) {

@@ -157,6 +157,12 @@ Result<LogOptions> log_options(const oncelog_config* config, LogOptions options)
   settings.number("compression.level", options.compression_level, INT32_MIN);
   settings.number("producers.max", options.producers_max, 1);
   ONCELOG_TRY(settings.status());
+  // `apply_config` would ignore these, although they do take effect in the right place.
+  for (const char* const name :
+       {"log.retention.check.interval.ms", "producer.id.expiration.check.interval.ms",
+        "transaction.max.timeout.ms"}) {
+    if (settings.unused().contains(name)) return invalid(name, "is not a setting of a log");
+  }
   ONCELOG_TRY(apply_config(options, settings.unused()));
   return options;
 }

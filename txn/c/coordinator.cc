@@ -98,7 +98,7 @@ oncelog_error* oncelog_coordinator_init_producer_async(
     const auto convert = [version = request.transaction_version](const ProducerIdentity& assigned) {
       return export_identity(assigned, version);
     };
-    return start_async(done, context, start, convert);
+    return start_async(*coordinator, done, context, start, convert);
   });
 }
 
@@ -124,7 +124,7 @@ oncelog_error* oncelog_coordinator_add_partition_async(oncelog_coordinator* coor
     ONCELOG_REQUIRE(coordinator);
     ONCELOG_TRY(check_log_of(*coordinator->owner, log));
     ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
-    return start_async(done, context, [&](auto callback) {
+    return start_async(*coordinator, done, context, [&](auto callback) {
       coordinator->coordinator->add_partitions(producer, {log->log->name()}, std::move(callback));
     });
   });
@@ -156,7 +156,7 @@ oncelog_error* oncelog_coordinator_begin_write_async(oncelog_coordinator* coordi
     ONCELOG_TRY(check_log_of(*coordinator->owner, log));
     ONCELOG_TRY(check_range("sequence", sequence, 0));
     ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
-    return start_async(done, context, [&](auto callback) {
+    return start_async(*coordinator, done, context, [&](auto callback) {
       coordinator->coordinator->begin_write(producer, log->log->name(), sequence,
                                             std::move(callback));
     });
@@ -193,7 +193,7 @@ oncelog_error* oncelog_coordinator_end_async(oncelog_coordinator* coordinator,
     const auto convert = [version = producer.transaction_version](const TransactionEnd& end) {
       return export_identity(end.next, version);
     };
-    return start_async(done, context, start, convert);
+    return start_async(*coordinator, done, context, start, convert);
   });
 }
 
@@ -221,6 +221,21 @@ oncelog_error* oncelog_log_start_verification(oncelog_log* log, const oncelog_id
   });
 }
 
+oncelog_error* oncelog_log_start_verification_async(oncelog_log* log,
+                                                    const oncelog_identity* identity,
+                                                    int32_t sequence, oncelog_value_callback done,
+                                                    void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY(check_range("sequence", sequence, 0));
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity));
+    return start_async(*log, done, context, [&](auto callback) {
+      log->log->start_verification(producer.identity.id, producer.identity.epoch, sequence,
+                                   producer.transaction_version, std::move(callback));
+    });
+  });
+}
+
 oncelog_error* oncelog_buffer_marker(const oncelog_identity* identity, int32_t outcome,
                                      int32_t coordinator_epoch, oncelog_buffer** buffer) {
   return guarded([&]() -> Status {
@@ -231,7 +246,8 @@ oncelog_error* oncelog_buffer_marker(const oncelog_identity* identity, int32_t o
     const EndTxnMarker marker{how.commit ? ControlType::kCommit : ControlType::kAbort,
                               coordinator_epoch};
     *buffer =
-        new oncelog_buffer{make_end_txn_marker(producer.identity, marker, SystemClock().wall_ms())};
+        new oncelog_buffer{make_end_txn_marker(producer.identity, marker, SystemClock().wall_ms()),
+                           producer.transaction_version};
     return {};
   });
 }

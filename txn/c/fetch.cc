@@ -9,12 +9,14 @@
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
 #include "txn/c/records.h"
+#include "txn/log/decode_limits.h"
 
 struct oncelog_page {
   /// The state that a fetch replaces.
   struct Content {
     oncelog::FetchPage page;
     oncelog::Offset from = 0;
+    oncelog::DecompressLimits limits;
     std::vector<oncelog::Records> storage;
     std::optional<std::vector<oncelog::VisibleRecord>> records;  ///< decoded on first use
     std::size_t next = 0;
@@ -83,6 +85,7 @@ oncelog_error* oncelog_log_fetch(oncelog_log* log, const oncelog_fetch_request* 
     ONCELOG_TRY_ASSIGN(const FetchRequest checked, import_fetch_request(request));
     ONCELOG_TRY_ASSIGN(page->content.page, log->log->fetch(checked, page->buffer));
     page->content.from = checked.offset;
+    page->content.limits = decode_limits_for(*log->log, page->content.page);
     export_struct(export_fetch(page->content.page), result);
     return {};
   });
@@ -97,9 +100,9 @@ oncelog_error* oncelog_page_next_record(oncelog_page* page, oncelog_record* reco
     ONCELOG_TRY(check_struct("record", record));
     oncelog_page::Content& content = page->content;
     if (!content.records) {
-      ONCELOG_TRY_ASSIGN(
-          content.records,
-          visible_records(content.page, content.from, content.page.isolation(), content.storage));
+      ONCELOG_TRY_ASSIGN(content.records,
+                         visible_records(content.page, content.from, content.page.isolation(),
+                                         content.storage, content.limits));
     }
     const bool has_next = content.next < content.records->size();
     if (has_next) {
@@ -147,7 +150,7 @@ oncelog_error* oncelog_log_wait_async(oncelog_log* log, int64_t offset, int32_t 
     ONCELOG_REQUIRE(log);
     ONCELOG_TRY(check_range("offset", offset, 0));
     ONCELOG_TRY_ASSIGN(const Isolation level, import_isolation(isolation));
-    return start_async(done, context,
+    return start_async(*log, done, context,
                        [&](auto callback) { log->log->when(offset, level, std::move(callback)); });
   });
 }

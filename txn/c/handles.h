@@ -34,6 +34,7 @@ Status check_log_of(const SharedStore& owner, const oncelog_log* log);
 
 struct oncelog_buffer {
   oncelog::Buffer bytes;
+  int transaction_version = 1;  ///< of a marker, unless the append's options give one
 };
 
 struct oncelog_store {

@@ -12,8 +12,10 @@
 namespace oncelog::c {
 namespace {
 
-Result<AppendOptions> import_append_options(const oncelog_append_options* options) {
+Result<AppendOptions> import_append_options(const oncelog_append_options* options,
+                                            const oncelog_buffer& buffer) {
   AppendOptions result;
+  result.transaction_version = buffer.transaction_version;
   if (options == nullptr) return result;
   ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
   ONCELOG_TRY(check_flags(given.flags, ONCELOG_APPEND_DURABLE | ONCELOG_APPEND_CHECK_LEADER_EPOCH));
@@ -54,7 +56,7 @@ oncelog_error* oncelog_log_append(oncelog_log* log, oncelog_buffer* buffer,
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(buffer);
     ONCELOG_TRY(check_struct("result", result));
-    ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options));
+    ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options, *buffer));
     ONCELOG_TRY_ASSIGN(const auto appended, log->log->append(std::move(buffer->bytes), checked));
     export_struct(export_append(appended), result);
     return {};
@@ -68,11 +70,11 @@ oncelog_error* oncelog_log_append_async(oncelog_log* log, oncelog_buffer* buffer
     const std::unique_ptr<oncelog_buffer> consumed(buffer);
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(buffer);
-    ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options));
+    ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options, *buffer));
     const auto start = [&](auto callback) {
       log->log->append(std::move(buffer->bytes), checked, std::move(callback));
     };
-    return start_async(done, context, start, export_append);
+    return start_async(*log, done, context, start, export_append);
   });
 }
 
@@ -173,7 +175,7 @@ oncelog_error* oncelog_log_set_high_watermark_async(oncelog_log* log, int64_t of
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);
     ONCELOG_TRY(check_range("offset", offset, 0));
-    return start_async(done, context, [&](auto callback) {
+    return start_async(*log, done, context, [&](auto callback) {
       log->log->set_high_watermark(offset, std::move(callback));
     });
   });

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "txn/log/decode_limits.h"
 #include "txn/store/store_core.h"
 
 namespace oncelog {
@@ -126,7 +127,8 @@ Status ConsumerCore::fetch(Partition& partition, std::int64_t bytes_max) {
     return error;
   }
   const Result<std::vector<VisibleRecord>> records =
-      visible_records(*page, partition.position, options_.isolation, partition.storage);
+      visible_records(*page, partition.position, options_.isolation, partition.storage,
+                      decode_limits_for(*partition.log, *page));
   if (!records.ok()) {
     const bool divisible =
         records.error().code == ErrorCode::kMessageTooLarge && page->batches().size() > 1;

@@ -206,6 +206,8 @@ void LogCore::set_options(const LogOptions& options, Done done) {
 
 void LogCore::apply_options(const LogOptions& options) {
   timer_.wake();
+  if (metadata_.options().effective_visibility() == Visibility::kEmbedder)
+    segments_.stop_embedder_moving();  // unless the new options ask for it too
   metadata_.set_options(options);
   // Compaction leaves gaps. A log that is being loaded anew will know it by itself.
   if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&

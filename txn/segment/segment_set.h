@@ -43,6 +43,7 @@ class SegmentSet {
   /// Whether the embedder sets the high watermark.
   bool embedder_moves() const { return embedder_moves_; }
   void let_embedder_move() { embedder_moves_ = true; }
+  void stop_embedder_moving() { embedder_moves_ = false; }
   /// Hides offsets from `end` on until the next `load`.
   void limit_reads(Offset end);
   /// New readers find the log closed.

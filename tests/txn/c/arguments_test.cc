@@ -149,6 +149,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
                      Completions::on_identity, nullptr);
   ONCELOG_BREAK_EACH(coordinator_close, coordinator_);
   ONCELOG_BREAK_EACH(log_start_verification, log_, &identity, 0, &int64);
+  ONCELOG_BREAK_EACH(log_start_verification_async, log_, &identity, 0, Completions::on_value,
+                     nullptr);
   ONCELOG_BREAK_EACH(buffer_marker, &identity, ONCELOG_COMMIT, 0, &out.buffer);
   ONCELOG_BREAK_EACH(offsets_open, store_, nullptr, &out.offsets);
   ONCELOG_BREAK_EACH(offsets_commit, offsets_, "t", "t", 0, 0);

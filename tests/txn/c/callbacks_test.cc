@@ -177,5 +177,33 @@ TEST_F(CApi, TheListenerReceivesEvents) {
   EXPECT_NE(recovered[0].find("event=recovered log=t-0"), std::string::npos);
 }
 
+TEST_F(CApi, AProducerThatIsCalledInACallbackKeepsItsRecords) {
+  open_producer();
+  const auto send = [this](const std::string& value) {
+    const auto record = sized<oncelog_record>({.value = bytes_of(value)});
+    return code_of(oncelog_producer_send(producer_, log_, &record));
+  };
+  ONCELOG_EXPECT_OK(oncelog_producer_begin(producer_));
+  ASSERT_EQ(send("a"), ONCELOG_OK);
+  Action misuse = [&] {
+    EXPECT_EQ(send("b"), ONCELOG_OK);
+    EXPECT_EQ(send(std::string(std::size_t{2} << 20, 'x')), ONCELOG_ERR_INVALID_ARGUMENT);
+    ONCELOG_EXPECT_INVALID(oncelog_producer_send_offset(producer_, "g", "t", 0, 1));
+    ONCELOG_EXPECT_INVALID(oncelog_producer_flush(producer_));
+    ONCELOG_EXPECT_INVALID(oncelog_producer_commit(producer_));
+    done_.codes.push_back(ONCELOG_OK);
+  };
+  oncelog_log* other = nullptr;
+  ONCELOG_EXPECT_OK(oncelog_store_open_log(store_, "other", 0, nullptr, &other));
+  ONCELOG_EXPECT_OK(oncelog_log_wait_async(other, 0, ONCELOG_READ_COMMITTED, run_action, &misuse));
+  ONCELOG_EXPECT_OK(oncelog_log_append(other, batch_of({"wake"}), nullptr, nullptr));
+  poll_for_completions(1);
+  oncelog_log_free(other);
+
+  ONCELOG_EXPECT_OK(oncelog_producer_commit(producer_));
+
+  EXPECT_EQ(read(), (Values{"a", "b"}));
+}
+
 }  // namespace
 }  // namespace oncelog::test::c

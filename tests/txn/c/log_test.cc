@@ -227,5 +227,33 @@ TEST_F(CApi, VerifyNamesTheFileAndPositionOfCorruption) {
       ONCELOG_ERR_NOT_FOUND);
 }
 
+TEST_F(CApi, ALogRejectsTheSettingsOfItsStoreAndCoordinator) {
+  for (const char* const name :
+       {"log.retention.check.interval.ms", "producer.id.expiration.check.interval.ms",
+        "transaction.max.timeout.ms"}) {
+    ONCELOG_EXPECT_INVALID(oncelog_log_configure(log_, config({{name, "1000"}})));
+  }
+}
+
+TEST_F(CApi, TheHighWatermarkAdvancesAgainOnceTheEmbedderGivesItUp) {
+  ONCELOG_EXPECT_OK(oncelog_log_configure(log_, config({{"visibility", "embedder"}})));
+  ASSERT_EQ(append(batch_of({"a"})), ONCELOG_OK);
+  ONCELOG_EXPECT_OK(oncelog_log_configure(log_, config({{"segment.ms", "60000"}})));
+  EXPECT_EQ(read(), Values{});
+
+  ONCELOG_EXPECT_OK(oncelog_log_configure(log_, config({{"visibility", "durable"}})));
+  ASSERT_EQ(append(batch_of({"b"})), ONCELOG_OK);
+
+  EXPECT_EQ(read(), (Values{"a", "b"}));
+}
+
+TEST_F(CApi, APageDecodesEveryBatchThatItsLogAccepted) {
+  const Values large{std::string(std::size_t{129} << 20, 'x')};
+  ONCELOG_EXPECT_OK(oncelog_log_configure(log_, config({{"decompressed.bytes.max", "200000000"}})));
+  ASSERT_EQ(append(batch_of(large, {.codec = ONCELOG_CODEC_ZSTD})), ONCELOG_OK);
+
+  EXPECT_TRUE(read() == large);
+}
+
 }  // namespace
 }  // namespace oncelog::test::c

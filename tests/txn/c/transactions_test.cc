@@ -130,5 +130,23 @@ TEST_F(CApi, AnExternalCoordinatorVerifiesAndWritesMarkers) {
   EXPECT_NE(batch.flags & ONCELOG_BATCH_CONTROL, 0U);
 }
 
+TEST_F(CApi, AMarkerIsCheckedUnderTheVersionOfItsIdentity) {
+  auto identity = sized<oncelog_identity>({.producer_id = 7});
+  ONCELOG_EXPECT_OK(
+      oncelog_log_start_verification_async(log_, &identity, 0, Completions::on_value, &done_));
+  poll_for_completions(1);
+  ASSERT_EQ(append(transactional_batch(identity), {.guard = done_.values.at(0)}), ONCELOG_OK);
+  const auto commit = [&] {
+    oncelog_buffer* marker = nullptr;
+    ONCELOG_EXPECT_OK(oncelog_buffer_marker(&identity, ONCELOG_COMMIT, 0, &marker));
+    return append(marker, {.origin = ONCELOG_ORIGIN_COORDINATOR});
+  };
+
+  EXPECT_EQ(commit(), ONCELOG_ERR_INVALID_PRODUCER_EPOCH)
+      << "a late marker of the last transaction";
+  ++identity.producer_epoch;
+  EXPECT_EQ(commit(), ONCELOG_OK);
+}
+
 }  // namespace
 }  // namespace oncelog::test::c
