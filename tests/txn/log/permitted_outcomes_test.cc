@@ -122,5 +122,30 @@ TEST(PermittedOutcome, ATruncationKeepsCachedBatchesThatNoFileShows) {
   EXPECT_EQ(must_append(*log, batch(0)), 0);
 }
 
+TEST(PermittedOutcome, OnlyTheSidecarRevealsThatAnUnsyncedSegmentWasLostBeforeItsSuccessor) {
+  for (const bool keeps_sidecar : {true, false}) {
+    LogOptions options;
+    options.durability = Durability::kWritten;
+    options.segment_bytes = batch_bytes() + 1;
+    SimStore store;
+    auto log = store.open_log(options);
+    const std::string second = store.file(1, ".log");
+    const std::shared_ptr<SimDisk> crashed = store.disk().clone();
+    must_append(*log, make_batch({}));
+    must_append(*log, make_batch({}));
+    ASSERT_TRUE(crashed->write_file(second, store.disk().read_file(second).value()).ok());
+    if (!keeps_sidecar) {
+      ASSERT_TRUE(crashed->remove_file("data/t-0/oncelog.sidecar").ok());
+    }
+
+    SimStore recovered(crashed);
+    log = recovered.open_log(options);
+
+    EXPECT_EQ(log->offsets().log_end, keeps_sidecar ? 0 : 2);
+    EXPECT_EQ(log->recovery_report().gaps.size(), keeps_sidecar ? 0U : 1U);
+    log.reset();
+  }
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -56,6 +56,19 @@ std::vector<std::string> files_of(const SimDisk& disk, Predicate predicate) {
   return files;
 }
 
+/// The logs, as bits, that have started a segment while an earlier one has unsynced bytes.
+std::uint32_t logs_rolled_without_sync(const SimDisk& disk) {
+  const std::vector<std::string> segments = files_of(disk, is_log);
+  std::uint32_t logs = 0;
+  for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
+    if (log_of(segments[i]) != log_of(segments[i + 1])) continue;
+    const Result<Bytes> bytes = disk.read_file(segments[i]);
+    if (bytes.ok() && !disk.is_durable(segments[i], 0, std::ssize(*bytes)))
+      logs |= log_of(segments[i]);
+  }
+  return logs;
+}
+
 std::string& any_of(std::vector<std::string>& files, sim::Random& random) {
   return files[random.below(files.size())];
 }
@@ -211,7 +224,8 @@ std::optional<DiskDamage> corrupt(SimDisk& disk, const SimDisk* earlier, sim::Ra
   return damage;
 }
 
-std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk* earlier, sim::Random& random) {
+std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk& before_crash,
+                                       const SimDisk* earlier, sim::Random& random) {
   std::vector<std::string> files = files_of(disk, is_derived);
   if (files.empty()) return std::nullopt;
   DiskDamage damage{FaultKind::kDerivedLost, "lost:"};
@@ -225,6 +239,7 @@ std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk* earlier, si
                         : old_sidecars ? is_sidecar
                                        : random.below(files.size()) < count;
     if (!chosen) continue;
+    if (is_sidecar && (logs_rolled_without_sync(before_crash) & log_of(path)) != 0) continue;
     Result<Bytes> bytes = disk.read_file(path);
     const std::uint64_t dice = old_sidecars ? 1 : random.below(4);
     const Result<Bytes> old = earlier == nullptr ? bytes : earlier->read_file(path);

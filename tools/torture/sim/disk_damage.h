@@ -26,6 +26,11 @@ std::optional<DiskDamage> corrupt(SimDisk& disk, const SimDisk* earlier, sim::Ra
 
 /// Takes away, damages or replaces by older ones some of the files that the engine can derive
 /// again: snapshots, the sidecar, indexes.
-std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk* earlier, sim::Random& random);
+///
+/// Spares the sidecar of a log that had rolled past unsynced data on `before_crash`. A power loss
+/// can leave a gap there, and only the sidecar distinguishes it from a gap that compaction left.
+/// Without it recovery must keep both sides. No batch in or after such a gap was durable.
+std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk& before_crash,
+                                       const SimDisk* earlier, sim::Random& random);
 
 }  // namespace oncelog::torture

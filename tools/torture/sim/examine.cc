@@ -135,7 +135,7 @@ void Examiner::examine(const Moment& moment) {
       state.how += ", " + damage->what;
     }
   } else if (random.percent(kLosePercent)) {
-    if (const auto damage = lose_derived(*state.disk, moment.earlier.get(), random)) {
+    if (const auto damage = lose_derived(*state.disk, *moment.disk, moment.earlier.get(), random)) {
       state.faults.add(damage->kind);
       state.how += ", " + damage->what;
     }
