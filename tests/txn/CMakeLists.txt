@@ -54,5 +54,6 @@ target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog
 oncelog_add_tests(oncelog_shard_tests unit
   shard/journal_identity_test.cc
   shard/sharded_store_test.cc
-  shard/sharded_threads_test.cc)
+  shard/sharded_threads_test.cc
+  shard/transaction_outage_test.cc)
 target_link_libraries(oncelog_shard_tests PRIVATE oncelog_test_support oncelog_sim)

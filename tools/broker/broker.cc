@@ -93,6 +93,11 @@ Status Broker::start() {
   coordinator.partitions = partitions_of(kTransactionsTopic);
   coordinator.offsets_partitions = offsets.partitions;
   coordinator.resume_after_timeout = true;
+  for (const auto& [name, topic] : topics_->all()) {
+    for (const std::shared_ptr<Partition>& partition : topic.partitions) {
+      if (!partition->log) coordinator.absent_partitions.push_back(partition->name);
+    }
+  }
   ONCELOG_TRY_ASSIGN(coordinator_, TransactionCoordinator::open(store_, coordinator));
   return {};
 }

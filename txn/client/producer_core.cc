@@ -353,7 +353,7 @@ void ProducerCore::start_syncs(const Done& done) {
   std::vector<TopicPartition> names;
   for (const TopicPartition& name : unsynced_logs_) {
     const StoreCore::Presence log = store().find(name);
-    if (!log.exists) continue;  // a deleted partition gets no marker either
+    if (coordinator().is_deleted(name)) continue;  // it gets no marker either
     names.push_back(name);
     const auto found = partitions_.find(name);
     if (found == partitions_.end() || found->second.unsynced.empty()) continue;
@@ -442,6 +442,8 @@ Status ProducerCore::abort() {
   if (coordinator_knows_) ONCELOG_TRY(check_may_block());
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
   for (auto& [name, partition] : partitions_) {
+    // With nothing discarded, a commit whose outcome is unknown can still be repeated.
+    if (!partition.filling) continue;
     partition.filling.reset();
     give_up(partition, aborted);
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/io/shortage.h"
 #include "txn/log/shard_append.h"
 #include "txn/log/visit_logs.h"
 #include "txn/records/name_partition.h"
@@ -155,7 +156,7 @@ void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, App
       return;
     }
     Error why = appended.error();
-    if (why.code == ErrorCode::kDiskFull || why.code == ErrorCode::kBusy) {
+    if (why.code == ErrorCode::kDiskFull || why.code == ErrorCode::kBusy || is_shortage(why)) {
       why.code = ErrorCode::kCoordinatorNotAvailable;
     } else if (why.code != ErrorCode::kMessageTooLarge) {
       why.code = ErrorCode::kNotCoordinator;
@@ -218,7 +219,14 @@ void CoordinatorCore::save_producer_ids(ProducerId end, const Then& then) {
       then);
 }
 
+bool CoordinatorCore::is_deleted(const TopicPartition& name) const {
+  if (store_.find(name).exists) return false;
+  if (store_.has_unlisted_directory()) return deleted_logs_.contains(name);
+  return std::ranges::find(options_.absent_partitions, name) == options_.absent_partitions.end();
+}
+
 void CoordinatorCore::on_log_deleted(const TopicPartition& name) {
+  if (store_.has_unlisted_directory()) deleted_logs_.insert(name);
   if (!store_.find(name).exists) seen_logs_.erase(name);
   try_blocked([&](const Change& change) {
     return std::find(change.unmarked.begin(), change.unmarked.end(), name) != change.unmarked.end();

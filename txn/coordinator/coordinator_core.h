@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -70,6 +71,8 @@ class CoordinatorCore final : public StoreWatcher,
   Result<std::vector<TransactionInfo>> list() const;
   void abort_timed_out(const Answer<std::size_t>& done);
   void expire_idle(const Answer<std::size_t>& done);
+  /// Whether the partition is known to be gone, as opposed to stored somewhere out of reach.
+  bool is_deleted(const TopicPartition& name) const;
 
   void on_log_opened(WatchedLog opened) override;
   void on_log_deleted(const TopicPartition& name) override;
@@ -140,8 +143,10 @@ class CoordinatorCore final : public StoreWatcher,
   void take_over(NamedId& id, const ProducerIdentity& next, const InitRequest& request,
                  ProducerEpoch replaces, const Answer<ProducerIdentity>& done);
   // coordinator_end.cc
+  void sync_written_logs(const NamedId& id, const Then& then);
   void fence_and_abort(NamedId& id, const Then& decided);
   void begin_decision(NamedId& id, const Decision& decision, const Then& decided);
+  void make_decision(NamedId& id, const Decision& decision, const Then& decided);
   void decide(NamedId& id, const Decision& decision, const Then& decided);
   void complete(NamedId& id);
   void send_marker(NamedId& id, const TopicPartition& partition);
@@ -165,10 +170,11 @@ class CoordinatorCore final : public StoreWatcher,
   std::vector<StateLog> logs_;           // as many from `start` on
   ProducerIds ids_;
   std::map<TopicPartition, std::weak_ptr<LogCore>> seen_logs_;
-  std::vector<WatchedLog> uninspected_;  // until `start`
-  std::vector<Orphan> orphans_;          // unresolved, and not being resolved
-  std::vector<NamedId*> blocked_;        // those whose change says so
-  std::size_t appends_ = 0;              // in flight
+  std::set<TopicPartition> deleted_logs_;  // kept only while a data directory cannot be read
+  std::vector<WatchedLog> uninspected_;    // until `start`
+  std::vector<Orphan> orphans_;            // unresolved, and not being resolved
+  std::vector<NamedId*> blocked_;          // those whose change says so
+  std::size_t appends_ = 0;                // in flight
   std::vector<Done> stoppers_;
   std::size_t next_checked_ = 0;  // log, by the clock
   std::int64_t next_check_ns_ = 0;

@@ -59,11 +59,44 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
   Decision decision;
   decision.commit = how.commit;
   decision.transaction_version = producer.transaction_version;
-  begin_decision(id, decision, decided);
+  begin_change(id);
+  if (!how.commit) return make_decision(id, decision, decided);
+  sync_written_logs(id, [this, &id, decision, decided](const Status& synced) {
+    const Status ready = synced.ok() ? check_running() : synced;
+    if (ready.ok()) return make_decision(id, decision, decided);
+    decided(ready);
+    end_change(id);
+  });
+}
+
+/// A kWritten log acknowledges batches that a power loss could still take from a committed
+/// transaction.
+void CoordinatorCore::sync_written_logs(const NamedId& id, const Then& then) {
+  Logs logs;
+  for (const TopicPartition& partition : partitions_of(id.second.record)) {
+    std::shared_ptr<LogCore> log = store_.find(partition).open;
+    if (log != nullptr && log->options().durability == Durability::kWritten)
+      logs.push_back(std::move(log));
+  }
+  if (logs.empty()) return then({});
+  const auto left = std::make_shared<std::size_t>(logs.size());
+  const auto first_error = std::make_shared<Status>();
+  for (const std::shared_ptr<LogCore>& log : logs) {
+    const Then flushed = track([left, first_error, then](const Status& status) {
+      if (first_error->ok()) *first_error = status;
+      if (--*left == 0) then(*first_error);
+    });
+    log->route().dispatch([log, flushed] { log->flush(flushed); });
+  }
 }
 
 void CoordinatorCore::begin_decision(NamedId& id, const Decision& decision, const Then& decided) {
   begin_change(id);
+  make_decision(id, decision, decided);
+}
+
+/// REQUIRES: a change.
+void CoordinatorCore::make_decision(NamedId& id, const Decision& decision, const Then& decided) {
   if (!needs_producer_id(id.second.record, decision)) {
     decide(id, decision, decided);
     return;
@@ -134,7 +167,7 @@ void CoordinatorCore::complete(NamedId& id) {
 
 void CoordinatorCore::send_marker(NamedId& id, const TopicPartition& partition) {
   const StoreCore::Presence log = store_.find(partition);
-  if (!log.exists) return;  // deleted: nothing is left to be ended there
+  if (!log.exists && is_deleted(partition)) return;  // nothing is left to be ended there
   Change& change = *id.second.change;
   if (log.open == nullptr) {
     change.unmarked.push_back(partition);

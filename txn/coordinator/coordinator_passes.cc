@@ -117,10 +117,15 @@ void CoordinatorCore::resolve_orphan(const Orphan& orphan, const Then& resolved)
         id, [this, orphan, resolved] { resolve_orphan(orphan, resolved); }, resolved);
   }
   const auto known = std::make_shared<PartitionProducer>();
-  const auto read = [known, producer_id = orphan.producer_id](const LogCore& core, std::size_t) {
+  const auto is_stale = std::make_shared<bool>();
+  const auto read = [known, is_stale, producer_id = orphan.producer_id](const LogCore& core,
+                                                                        std::size_t) {
+    *is_stale = !core.has_current_producers();
     *known = find_producer(core.producers().producers(), producer_id);
   };
-  consult(id, {log}, read, [this, &id, log, known, resolved](const Status& status) {
+  consult(id, {log}, read, [this, &id, log, known, is_stale, resolved](const Status& status) {
+    if (status.ok() && *is_stale)
+      return resolved(make_error(ErrorCode::kBusy, "the log is not loaded").at(log->directory()));
     if (!status.ok() || !has_interrupted_txn(id.second.record.interrupted, *known))
       return resolved(status);
     if (known->identity == identity_of(id.second.record)) {

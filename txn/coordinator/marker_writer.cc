@@ -33,6 +33,13 @@ void confirm_stale_marker(const std::shared_ptr<LogCore>& log, ProducerId produc
 
 void append_marker(const std::shared_ptr<LogCore>& log, const MarkerRequest& request,
                    const ShardAppend::Then& done) {
+  if (!log->has_current_producers()) {
+    // A flush waits for the reload, and starts one if the log is suspended.
+    return log->flush([log, request, done](const Status& loaded) {
+      if (!loaded.ok()) return done(loaded);
+      log->route().post([log, request, done] { append_marker(log, request, done); });
+    });
+  }
   const PartitionProducer known = find_producer(log->producers().producers(), request.producer.id);
   bool commit = request.commit;
   if (has_interrupted_txn(request.interrupted, known)) {

@@ -115,6 +115,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
 
   // ---- producers
   const ProducerState& producers() const { return tail_.producers(); }
+  /// False until a reload has ended. Meanwhile `producers` may include appends that failed.
+  bool has_current_producers() const { return lifecycle_.is_open(); }
   /// The transactions whose markers readers cannot see yet.
   std::vector<OngoingTxn> undecided_txns() const;
   Result<VerificationToken> start_verification(ProducerId producer_id, ProducerEpoch epoch,

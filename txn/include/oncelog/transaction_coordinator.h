@@ -35,6 +35,10 @@ struct CoordinatorOptions {
   /// Lets a version 2 producer whose transaction timed out abort it and continue, as Kafka does.
   /// Until it aborts, its writes and commits fail. If false, the producer is fenced permanently.
   bool resume_after_timeout = false;
+  /// Partitions that exist but are not in the store. A transaction that wrote to one stays decided
+  /// until its log is opened. Other absent partitions count as deleted and get no marker, unless a
+  /// data directory could not be read.
+  std::vector<TopicPartition> absent_partitions = {};
 };
 
 struct InitProducer {
