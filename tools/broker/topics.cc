@@ -51,6 +51,12 @@ Status Topics::load() {
     if (!entry.deleting) publish(name);
   }
   serve(logs);
+  if (std::ssize(logs) > options_.logs_max) {
+    log_event(Level::kWarn, "descriptor_limit_low", options_.data_dir,
+              text("{} partitions need an open file limit (ulimit -n) of at least {}; below that, "
+                   "partitions and connections can fail",
+                   logs.size(), 2 * logs.size()));
+  }
   return {};
 }
 

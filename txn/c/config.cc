@@ -129,7 +129,7 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
       {{"per-log", CommitStrategy::kPerLog}, {"shared-journal", CommitStrategy::kSharedJournal}});
   settings.flag("background", options.background);
   settings.flag("maintenance", options.maintenance);
-  settings.number("shards.per.directory", options.shards_per_directory, 1);
+  settings.number("shards.per.directory", options.shards_per_directory, 1, 64);
   settings.number("open.files.max", options.open_files_max, 0);
   settings.number("recovery.threads", options.recovery_threads, 1);
   settings.number("broker.epoch", options.broker_epoch, -1);

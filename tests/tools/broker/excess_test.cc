@@ -129,6 +129,23 @@ TEST(Excess, ThereAreNoMorePartitionsThanTheBrokerMayOpen) {
   EXPECT_EQ(extended.topics.at(0).error, KafkaError::kPolicyViolation);
 }
 
+TEST(Excess, StartupNamesTheOpenFileLimitThatThePartitionsNeed) {
+  const auto disk = std::make_shared<SimDisk>();
+  {
+    SimBroker sim({}, disk);
+    SimClient client(sim);
+    create_topic(client, "orders", 4);
+  }
+
+  ::testing::internal::CaptureStderr();
+  const SimBroker sim([](BrokerOptions& options) { options.logs_max = 5; }, disk);
+  const std::string log = ::testing::internal::GetCapturedStderr();
+
+  EXPECT_NE(log.find("6 partitions need an open file limit (ulimit -n) of at least 12"),
+            std::string::npos)
+      << log;
+}
+
 // Readers that wait for records would keep writers from sending any.
 TEST(Excess, AFetchThatWaitsHoldsNoMemoryOfItsRequest) {
   SimBroker sim;
