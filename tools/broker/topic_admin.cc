@@ -234,7 +234,9 @@ void delete_topics(Broker& broker, const RequestContext& context, DeleteTopicsRe
     if (result.error == KafkaError::kNone && broker.topics().name_of(result.id) == nullptr)
       report(result, {KafkaError::kUnknownTopicOrPartition, "the topic was deleted concurrently"});
     if (result.error != KafkaError::kNone) return next();
-    broker.topics().remove(result.name, [&result, next](const Status& status) {
+    broker.topics().remove(result.name, [&broker, &result, next](const Status& status) {
+      if (broker.topics().find(result.name) == nullptr)
+        broker.coordinator().forget_absent(result.name);
       report(result, refusal_of(status, KafkaError::kInvalidTopic));
       next();
     });

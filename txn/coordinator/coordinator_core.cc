@@ -222,10 +222,16 @@ void CoordinatorCore::save_producer_ids(ProducerId end, const Then& then) {
 bool CoordinatorCore::is_deleted(const TopicPartition& name) const {
   if (store_.find(name).exists) return false;
   if (store_.has_unlisted_directory()) return deleted_logs_.contains(name);
-  return std::ranges::find(options_.absent_partitions, name) == options_.absent_partitions.end();
+  return !absent_logs_.contains(name);
+}
+
+void CoordinatorCore::forget_absent(const std::string& topic) {
+  const auto is_of_topic = [&topic](const TopicPartition& name) { return name.topic == topic; };
+  if (std::erase_if(absent_logs_, is_of_topic) > 0) try_blocked([](const Change&) { return true; });
 }
 
 void CoordinatorCore::on_log_deleted(const TopicPartition& name) {
+  absent_logs_.erase(name);
   if (store_.has_unlisted_directory()) deleted_logs_.insert(name);
   if (!store_.find(name).exists) seen_logs_.erase(name);
   try_blocked([&](const Change& change) {

@@ -73,6 +73,7 @@ class CoordinatorCore final : public StoreWatcher,
   void expire_idle(const Answer<std::size_t>& done);
   /// Whether the partition is known to be gone, as opposed to stored somewhere out of reach.
   bool is_deleted(const TopicPartition& name) const;
+  void forget_absent(const std::string& topic);
 
   void on_log_opened(WatchedLog opened) override;
   void on_log_deleted(const TopicPartition& name) override;
@@ -170,6 +171,8 @@ class CoordinatorCore final : public StoreWatcher,
   std::vector<StateLog> logs_;           // as many from `start` on
   ProducerIds ids_;
   std::map<TopicPartition, std::weak_ptr<LogCore>> seen_logs_;
+  std::set<TopicPartition> absent_logs_{options_.absent_partitions.begin(),
+                                        options_.absent_partitions.end()};
   std::set<TopicPartition> deleted_logs_;  // kept only while a data directory cannot be read
   std::vector<WatchedLog> uninspected_;    // until `start`
   std::vector<Orphan> orphans_;            // unresolved, and not being resolved

@@ -62,7 +62,11 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
   begin_change(id);
   if (!how.commit) return make_decision(id, decision, decided);
   sync_written_logs(id, [this, &id, decision, decided](const Status& synced) {
-    const Status ready = synced.ok() ? check_running() : synced;
+    Status ready = check_running();
+    if (ready.ok() && !synced.ok()) {
+      ready = make_error(ErrorCode::kCoordinatorNotAvailable,
+                         "cannot sync the transaction's batches: " + to_string(synced.error()));
+    }
     if (ready.ok()) return make_decision(id, decision, decided);
     decided(ready);
     end_change(id);

@@ -160,6 +160,10 @@ Status TransactionCoordinator::force_abort(const std::string& transactional_id) 
                          [&](const Done& done) { core_->force_abort(transactional_id, done); });
 }
 
+void TransactionCoordinator::forget_absent(const std::string& topic) {
+  store_->shard().post([core = core_, topic] { core->forget_absent(topic); });
+}
+
 void TransactionCoordinator::describe(const std::string& transactional_id,
                                       std::function<void(Result<TransactionInfo>)> done) {
   const auto answer = answer_once<Result<TransactionInfo>>(store_->shard(), std::move(done));

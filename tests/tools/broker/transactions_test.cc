@@ -184,6 +184,25 @@ TEST_F(BrokerTransactions, GoOnAfterTheProcessDied) {
   EXPECT_EQ(values_of(fetched.topics[0].partitions[0]), std::vector<std::string>{"a"});
 }
 
+TEST_F(BrokerTransactions, WaitForAMissingPartitionUntilItsTopicIsDeleted) {
+  const ProducerIdentity producer = init().producer;
+  ASSERT_EQ(add(producer), KafkaError::kNone);
+  ASSERT_EQ(produce(producer, 0, "a"), KafkaError::kNone);
+  ASSERT_TRUE(sim_.io().files().rename("/data/orders-0", "/away").ok());
+  sim_.kill();
+  SimClient client(sim_);
+  const auto state = [this] {
+    sim_.run_for(100);
+    return sim_.broker().coordinator().describe("billing").value().state;
+  };
+
+  client.call<EndTxnResponse>(kEndTxn, 3, EndTxnRequest{"billing", producer, true});
+  EXPECT_EQ(state(), TransactionState::kPrepareCommit);
+
+  client.call<DeleteTopicsResponse>(kDeleteTopics, 3, DeleteTopicsRequest{{"orders"}, 9});
+  EXPECT_EQ(state(), TransactionState::kCompleteCommit);
+}
+
 TEST_F(BrokerTransactions, CanBeDescribedAndEndedByHand) {
   const ProducerIdentity producer = init().producer;
   ASSERT_EQ(add(producer), KafkaError::kNone);

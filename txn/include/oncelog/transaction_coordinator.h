@@ -178,6 +178,10 @@ class TransactionCoordinator {
   void force_abort(const std::string& transactional_id, std::function<void(Status)> done);
   Status force_abort(const std::string& transactional_id);
 
+  /// Reports that a topic was deleted, so that no transaction waits for its partitions in
+  /// CoordinatorOptions::absent_partitions. Does not block.
+  void forget_absent(const std::string& topic);
+
   /// Returns the state of one transactional id.
   /// Errors:
   /// - kTransactionalIdNotFound: the id is unknown.
