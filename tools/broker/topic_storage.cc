@@ -185,11 +185,13 @@ Status TopicStorage::configure(const std::string& name, const TopicConfig& confi
   TopicFile next = file_;
   next.topics.at(name).config = config;
   ONCELOG_TRY(commit(std::move(next)));
-  const LogOptions options = options_of(name, config);
+  LogOptions options = options_of(name, config);
   Status first_failure;
   for (std::int32_t i = 0; i < file_.topics.at(name).partitions; ++i) {
     const Result<std::shared_ptr<Log>> log = store_->find_log({name, i});
     if (!log.ok()) continue;  // offline until the next start
+    // An open log would refuse all the options if this one differed. It applies at the next start.
+    options.segment_index_bytes = (*log)->options().segment_index_bytes;
     Status applied = (*log)->set_options(options);
     if (first_failure.ok()) first_failure = std::move(applied);
   }
@@ -275,14 +277,16 @@ Status TopicStorage::finish_deletion(const std::string& name) {
     log_event(Level::kInfo, "offsets_deleted", name,
               text("group offsets deleted with the topic: {}", removed));
   ONCELOG_TRY(deleted);
-  const std::string marker = marker_path(name);
+  // A restored backup of the topic would have the id in the marker's name, so the marker must not
+  // outlive the entry that makes a later start remove it.
+  ONCELOG_TRY(save());
+  Status unmarked = options_.io->files().unlink(marker_path(name));
+  if (unmarked.ok() || failed_with(unmarked, ErrorCode::kNotFound))
+    unmarked = options_.io->files().sync_directory(options_.data_dir);
+  ONCELOG_TRY(unmarked);
   TopicFile next = file_;
   next.topics.erase(name);
-  ONCELOG_TRY(commit(std::move(next)));
-  // A restored backup of the topic would have the id in the marker's name.
-  Status unmarked = options_.io->files().unlink(marker);
-  if (unmarked.ok()) return options_.io->files().sync_directory(options_.data_dir);
-  return failed_with(unmarked, ErrorCode::kNotFound) ? Status() : unmarked;
+  return commit(std::move(next));
 }
 
 }  // namespace oncelog::tools::broker

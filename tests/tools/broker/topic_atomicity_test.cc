@@ -36,6 +36,9 @@ std::string state_after_start(SimBroker& sim) {
   for (const LogSummary& log : sim.broker().store().logs())
     EXPECT_NE(topics.find(log.name.topic, log.name.partition), nullptr) << log.directory;
   EXPECT_EQ(sim.broker().offsets()->offsets("g")->size(), topics.all().count("old"));
+  for (const std::string& path : sim.io().disk().paths())
+    EXPECT_EQ(path.find("oncelog.deleted."), std::string::npos)
+        << "it would delete a restored backup";
   return served_state(sim);
 }
 
@@ -137,6 +140,22 @@ TEST_P(TopicAtomicity, HoldsAcrossAnErrorAtEveryOperation) {
 INSTANTIATE_TEST_SUITE_P(Changes, TopicAtomicity,
                          ::testing::Values(TopicChange::kCreate, TopicChange::kExtend,
                                            TopicChange::kDelete, TopicChange::kDeleteOnFullDisk));
+
+TEST(TopicConfiguration, AppliesAlthoughOneSettingHasToWaitForARestart) {
+  SimBroker sim;
+  SimClient client(sim);
+  create_topic(client, "t");
+  const auto options = [&] { return sim.broker().topics().find("t", 0)->log->options(); };
+  AlterConfigsRequest request;
+  request.resources = {{2, "t", {{"segment.index.bytes", "4096"}, {"retention.ms", "-1"}}}};
+
+  const auto response = client.call<AlterConfigsResponse>(kAlterConfigs, 1, request);
+
+  EXPECT_EQ(response.results.at(0).error, KafkaError::kNone);
+  EXPECT_EQ(options().retention_ms, -1);
+  sim.restart();
+  EXPECT_EQ(options().segment_index_bytes, 4096);
+}
 
 TEST(TopicDeletion, ThatCannotRemoveADirectoryDoesNotBlockTheStart) {
   SimBroker sim;
