@@ -44,6 +44,38 @@ TEST(Excess, WhatIsAskedAThousandTimesIsAnsweredOnce) {
   EXPECT_EQ(logs.at(1).partitions.size(), 1U);
 }
 
+TEST(Excess, ALongNameCannotBeRepeatedForManyElements) {
+  SimBroker sim;
+  const auto fault_of = [&](std::size_t name_bytes) {
+    SimClient client(sim);
+    const DescribeProducersRequest request{
+        {{std::string(name_bytes, 'x'), std::vector<std::int32_t>(kTimes)}}};
+    client.try_call<DescribeProducersResponse>(kDescribeProducers, 0, request);
+    return client.closed_why();
+  };
+
+  EXPECT_EQ(fault_of(249), "");
+  EXPECT_NE(fault_of(32'767).find("too many elements for the length of their name"),
+            std::string::npos);
+}
+
+TEST(Excess, TheMetadataOfAnOffsetIsSentOnce) {
+  constexpr std::int16_t kOffsetFetch = 9;
+  SimBroker sim;
+  SimClient client(sim);
+  ASSERT_TRUE(sim.broker()
+                  .offsets()
+                  ->commit("g", {{.partition = {"orders", 0}, .offset = 1, .metadata = "m"}})
+                  .ok());
+  OffsetFetchRequest request;
+  request.group = "g";
+  request.topics = {{{"orders", std::vector<std::int32_t>(kTimes)}}};
+
+  const auto response = client.call<OffsetFetchResponse>(kOffsetFetch, 5, request);
+
+  EXPECT_EQ(response.topics.at(0).partitions.size(), 1U);
+}
+
 // Each refusal began the next change inside itself, and a hundred thousand of them went beyond the
 // end of the stack.
 TEST(Excess, ManyRefusedChangesWaitBehindOneThatTakesTime) {

@@ -109,6 +109,7 @@ std::vector<OffsetFetchResponse::Topic> those_asked_for(
     bool stable, KafkaError error) {
   std::vector<OffsetFetchResponse::Topic> topics;
   topics.reserve(wanted.size());
+  std::vector<bool> has_sent_metadata(found.size());
   for (const OffsetFetchRequest::Topic& topic : wanted) {
     OffsetFetchResponse::Topic out{topic.name, {}};
     out.partitions.reserve(topic.partitions.size());
@@ -118,6 +119,12 @@ std::vector<OffsetFetchResponse::Topic> those_asked_for(
           found.begin(), found.end(), name,
           [](const GroupOffset& one, const TopicPartition& key) { return one.partition < key; });
       const bool known = at != found.end() && at->partition == name;
+      if (known && !at->metadata.empty()) {
+        // Four bytes of the request could otherwise become 4 KiB of the response, many times.
+        const auto index = static_cast<std::size_t>(at - found.begin());
+        if (has_sent_metadata[index]) continue;
+        has_sent_metadata[index] = true;
+      }
       OffsetFetchResponse::Partition one;
       if (known) one = fetched(*at, stable);
       one.partition = partition;

@@ -107,6 +107,8 @@ std::optional<std::size_t> Wire::count(std::optional<std::size_t> value) {
   elements_ += std::min(*present, kElementsMax + 1);
   if (*present > rest_.size()) fail("array length exceeds the remaining bytes");
   if (elements_ > kElementsMax) fail("too many elements");
+  if (ok()) repeated_bytes_ += *present * longest_string_;
+  if (repeated_bytes_ > kRepeatedBytesMax) fail("too many elements for the length of their name");
   return ok() ? *present : 0;
 }
 
@@ -143,6 +145,7 @@ std::optional<std::size_t> Wire::string_length(const std::string* value) {
   if (value != nullptr) size = std::min(value->size(), kWireStringBytesMax);
   size = length(size, sizeof(std::int16_t));
   if (size.value_or(0) > kWireStringBytesMax) fail("string exceeds 32767 bytes");
+  longest_string_ = std::max(longest_string_, size.value_or(0));
   return size;
 }
 

@@ -68,6 +68,9 @@ class Wire {
  public:
   /// Most elements of all arrays of one message together: a few bytes must not become gigabytes.
   static constexpr std::size_t kElementsMax = std::size_t{1} << 18;
+  /// Handlers copy a topic name or group id for each element that follows it. This bounds the sum,
+  /// over all elements, of the longest string that was read in their enclosing structs.
+  static constexpr std::size_t kRepeatedBytesMax = std::size_t{32} << 20;
 
   /// Reads. LIFETIME  borrows `bytes`; so do the record sets that it reads.
   Wire(std::span<std::byte> bytes, WireFormat format)
@@ -76,7 +79,10 @@ class Wire {
   explicit Wire(WireFormat format) : format_(format) {}
 
   /// What follows is encoded in another way: the body behind a header.
-  void become(WireFormat format) { format_ = format; }
+  void become(WireFormat format) {
+    format_ = format;
+    longest_string_ = 0;
+  }
   bool is_reading() const { return reading_; }
   std::int16_t version() const { return format_.version; }
   bool is_flexible() const { return format_.flexible; }
@@ -148,9 +154,11 @@ class Wire {
       return;
     }
     items.clear();
+    const std::size_t enclosing = longest_string_;
     for (std::size_t i = 0; i < present && ok(); ++i) {
       // NOLINTNEXTLINE(performance-inefficient-vector-operation): not by what the client claims.
       describe_item(*this, items.emplace_back());
+      longest_string_ = enclosing;
     }
   }
 
@@ -171,8 +179,10 @@ class Wire {
 
   WireFormat format_;
   bool reading_ = false;
-  std::span<std::byte> rest_;  // reading: what is left
-  std::size_t elements_ = 0;   // reading: of all arrays so far
+  std::span<std::byte> rest_;       // reading: what is left
+  std::size_t elements_ = 0;        // reading: of all arrays so far
+  std::size_t longest_string_ = 0;  // reading: in this struct and those that enclose it
+  std::size_t repeated_bytes_ = 0;  // reading: see kRepeatedBytesMax
   const char* fault_ = nullptr;
   Encoded out_;
 };
