@@ -128,6 +128,10 @@ UringIoQueue::~UringIoQueue() {
     dropped.clear();
   }
   hand_over(&ring_memory);
+#ifdef ONCELOG_TSAN
+  // liburing closes by a raw system call, so the next use of the number would look like a race.
+  const UniqueFd descriptor(std::exchange(ring_.ring_fd, -1));
+#endif
   io_uring_queue_exit(&ring_);
 }
 
