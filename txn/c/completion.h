@@ -65,6 +65,7 @@ template <class Handle, class... Value, class Start, class Convert = std::nullpt
 Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error*, Value...),
                    void* context, const Start& start, [[maybe_unused]] Convert convert = nullptr) {
   ONCELOG_REQUIRE(done);
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the copy keeps the store alive.
   [[maybe_unused]] const Handle held = handle;
   const auto completion = std::make_shared<Completion<Value...>>(done, context);
   try {
