@@ -137,6 +137,11 @@ void LogCheckpoints::finish_seal(const Status& status) {
   if (seals_.empty()) tell_sealed();
 }
 
+Offset LogCheckpoints::sealed_end() const {
+  if (seals_.empty()) return recovery_point_;
+  return std::min(recovery_point_, seals_.front().segment->base_offset());
+}
+
 bool LogCheckpoints::advance_recovery_point(Offset durable_end) {
   const bool saved = seals_.empty() || ONCELOG_MUTANT(kRecoveryPointEarly);
   const Offset bound = saved ? durable_end : seals_.front().segment->base_offset();

@@ -61,6 +61,9 @@ class LogCheckpoints {
 
   /// Everything below is durable with its derived files.
   Offset recovery_point() const { return recovery_point_; }
+  /// No segment below this still has derived files to write, so it may be replaced. The recovery
+  /// point does not show that: after a clean shutdown it covers the active segment.
+  Offset sealed_end() const;
   /// Where a segment may begin that holds `next` first: behind the last batch, which a cut inside a
   /// batch leaves below the log end. Otherwise offsets would be missing between two segments.
   Offset base_for(Offset next) const { return next == loaded_end_ ? loaded_data_end_ : next; }

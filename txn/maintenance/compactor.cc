@@ -49,7 +49,7 @@ Cleanable Compactor::cleanable() const {
   limits.log_start = segments_.log_start();
   limits.log_end = marks.written_end;
   limits.cleaned_to = env_.root->cleaned_to(metadata_.name());
-  limits.safe_end = std::min(marks.last_stable, checkpoints_.recovery_point());
+  limits.safe_end = std::min(marks.last_stable, checkpoints_.sealed_end());
   limits.now_ms = env_.clock->wall_ms();
   limits.lag_min_ms = metadata_.options().min_compaction_lag_ms;
   limits.lag_max_ms = metadata_.options().max_compaction_lag_ms;
@@ -129,7 +129,7 @@ void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDon
 /// have them too.
 void Compactor::seal_first(std::function<void(Status)> then) {
   const Offset active_base = segments_.active()->base_offset();
-  if (checkpoints_.recovery_point() >= active_base) {
+  if (checkpoints_.sealed_end() >= active_base) {
     then({});
     return;
   }

@@ -1,4 +1,5 @@
 // What happens to a log while a compaction pass is under way.
+#include <cerrno>
 #include <functional>
 #include <memory>
 #include <string>
@@ -79,6 +80,32 @@ TEST(CompactionMeanwhile, ADeletionOfItsSegmentsIsNoErrorOfTheDisk) {
 
   ASSERT_FALSE(ended.ok());
   EXPECT_EQ(ended.error().code, ErrorCode::kBusy) << to_string(ended.error());
+}
+
+// After a clean shutdown the recovery point covers the active segment, so it says nothing about
+// the indexes that a roll still has to write.
+TEST(CompactionMeanwhile, ADelayedIndexWriteDoesNotOverwriteTheCompactedSegmentsIndex) {
+  SimStore store;
+  std::shared_ptr<Log> log = store.open_log(compacted_options());
+  for (int i = 0; i < 20; ++i)
+    put(*log, "k", "v");
+  log = store.reopen(log, compacted_options());
+  const FaultRule shortage{.on = FaultPoint::kCreate,
+                           .file = "*00000000000000000000.index.part",
+                           .times = -1,
+                           .sys_errno = EMFILE};
+  ASSERT_TRUE(store.faults().add(shortage).ok());
+  ASSERT_TRUE(log->roll().ok());
+
+  must_compact(*log);
+  store.faults().clear();
+  put(*log, "other", "v");
+  must_compact(*log);
+
+  EXPECT_EQ(offsets_of(contents_of(*log)), (Offsets{19, 20}));
+  ASSERT_TRUE(log->close().ok());
+  EXPECT_EQ(store.disk().read_file(store.file(0, ".index")).value().size(), 0U)
+      << "a segment of one batch has no index entry";
 }
 
 }  // namespace
