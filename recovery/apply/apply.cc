@@ -243,6 +243,9 @@ Status Effects::remove_snapshots() {
 /// A log has at least one segment.
 Status Effects::start_empty_segment() {
   if (plan_.segments_kept > 0) return {};
+  // A killed process may have removed an earlier segment without syncing. If a power loss brought
+  // it back and kept the new one, the two could overlap.
+  if (plan_.log_end > 0) ONCELOG_TRY(files_.sync_directory(plan_.directory));
   const std::string name = file_name(FileKind::kLog, plan_.log_end);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                      files_.open(path_of(name), OpenMode::kCreate));

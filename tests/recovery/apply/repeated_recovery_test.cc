@@ -62,6 +62,28 @@ TEST(RepeatedRecovery, MakesAnInterruptedTruncationDurableBeforeServingIt) {
   }
 }
 
+TEST(RepeatedRecovery, StartsNoSegmentThatARevivedOneCouldOverlap) {
+  SimStore store(std::make_shared<SimDisk>(MetadataMode::kStrict));
+  const auto log = store.open_log();
+  for (int i = 0; i < 3; ++i)
+    must_append(*log, make_batch({}));
+
+  const Disks killed = kills_during(store, [&] { ASSERT_TRUE(log->truncate_fully(1).ok()); });
+
+  for (const auto& disk : killed) {
+    SimStore next(disk);
+    for (const auto& recovering : kills_during(next, [&] { next.open_log(); })) {
+      for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+        const std::shared_ptr<SimDisk> crashed = recovering->clone();
+        crashed->power_cut(PowerCut::kSubset, seed);
+        SimStore last(crashed);
+        const auto opened = last.store().open_log({"t", 0}, {});
+        ASSERT_TRUE(opened.ok()) << to_string(opened.error());
+      }
+    }
+  }
+}
+
 TEST(RepeatedRecovery, RepeatsATruncationWhoseSyncFailed) {
   SimStore store;
   store.open();
