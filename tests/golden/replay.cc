@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "storage/base/base64.h"
+#include "tests/support/waiting.h"
 
 namespace oncelog::test {
 namespace {
@@ -71,6 +72,11 @@ Status replay_operation(const json& op, Log& log) {
   if (kind == "truncateFullyAndStartAt") return log.truncate_fully(op.at("offset").get<Offset>());
   if (kind == "deleteRecords") {
     ONCELOG_TRY(log.delete_records(op.at("offset").get<Offset>()).status());
+    // The indexes of rolled segments are written in the background, and retention does not wait.
+    EXPECT_TRUE(eventually([&log] {
+      const Result<LogState> state = log.state();
+      return state.ok() && state->recovery_point >= state->segments.back().base_offset;
+    }));
     return log.apply_retention().status();
   }
   EXPECT_EQ(kind, "roll");
