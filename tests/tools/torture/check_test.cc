@@ -173,5 +173,41 @@ TEST(TortureCheck, FindsNothingOverManyLivesOfEveryKindOfLog) {
   }
 }
 
+TEST(TortureReload, OnlyAReloadMayMoveTheLastStableOffsetToATransactionsFirstRemainingBatch) {
+  const auto violations = [](bool reloads, Offset last_stable) {
+    History history(1);
+    const auto record = [&](Kind kind, BatchNumber batch, Offset offset) {
+      Event event;
+      event.kind = kind;
+      event.batch = batch;
+      event.content = batch;
+      event.records = 1;
+      event.offset = offset;
+      event.second = kind == Kind::kShown ? 3 : -1;
+      event.third = last_stable;
+      event.transactional = batch % 2 == 1;  // offsets 0 and 2
+      event.producer_id = event.transactional ? 7 : kNoProducerId;
+      event.epoch = 0;
+      event.base_sequence = static_cast<Sequence>(batch / 2);
+      history.record(event);
+    };
+    for (BatchNumber batch = 1; batch <= 3; ++batch) {
+      record(Kind::kSubmitted, batch, 0);
+      record(Kind::kAcknowledged, batch, static_cast<Offset>(batch) - 1);
+    }
+    if (reloads) {
+      record(Kind::kSubmitted, 4, 0);
+      record(Kind::kRefused, 4, 0);
+    }
+    record(Kind::kShown, 0, 1);  // the log starts at 1
+    return history.broken().size();
+  };
+
+  EXPECT_EQ(violations(false, 1), 0U);
+  EXPECT_EQ(violations(false, 2), 1U);
+  EXPECT_EQ(violations(true, 2), 0U);
+  EXPECT_EQ(violations(true, 3), 1U);
+}
+
 }  // namespace
 }  // namespace oncelog::torture

@@ -260,6 +260,9 @@ void History::refused(Log& log, const Event& event) {
   const std::size_t at = place_of(log.batches, event.batch);
   if (at == log.batches.size()) return;
   log.refused.push_back(log.batches[at].sent.content);
+  // A valid batch is refused when a shortage reloads the log. Like any load, that may forget what
+  // is below the log start, which no reader can see.
+  log.reloaded = true;
   remove(log, at);
 }
 

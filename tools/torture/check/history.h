@@ -83,7 +83,7 @@ class History final : public EventSink {
     Visibility visibility = Visibility::kDurable;
     bool truncated = false;  ///< ever
     Offset compacted = 0;    ///< below it data that nobody needs may be gone
-    bool reloaded = false;   ///< cut, and so loaded anew, in this life
+    bool reloaded = false;   ///< by a truncation or a failed append, in this life
     bool failed = false;     ///< an error that promises nothing was answered in this life
     /// What readers were shown was only written: the log became one that shows durable offsets
     /// while it was open, and nothing has synced it since.
