@@ -49,13 +49,6 @@ Error no_transaction() {
   return make_error(ErrorCode::kInvalidTxnState, "no transaction is open");
 }
 
-/// A store callback cannot wait. Checked before a failed wait could make the producer give up.
-Status check_may_block() {
-  if (!Shard::in_callback()) return {};
-  return make_error(ErrorCode::kInvalidArgument,
-                    "blocking calls are not allowed inside a completion callback");
-}
-
 /// The sequence that the log expects next. The shard's driver only.
 Result<Sequence> expected_sequence(const LogCore& log, const ProducerIdentity& producer) {
   const KnownProducer* const known = log.producers().producers().find(producer.id);
@@ -182,7 +175,7 @@ Result<ProducerCore::Partition*> ProducerCore::room_for(const TopicPartition& na
       partition->filling->size_bytes() + bytes_of(record) <= options_.batch_bytes) {
     return partition;
   }
-  ONCELOG_TRY(check_may_block());
+  ONCELOG_TRY(check_not_in_callback());
   deliver({partition});
   ONCELOG_TRY(failure_);
   return partition_of(name);  // it may need another identity now
@@ -219,7 +212,7 @@ Status ProducerCore::send_due(bool all) {
     if (all || full || partition.filling_since_ns <= lingered_ns) due.push_back(&partition);
   }
   if (!due.empty()) {
-    ONCELOG_TRY(check_may_block());
+    ONCELOG_TRY(check_not_in_callback());
     deliver(due);
   }
   return std::exchange(lost_, {});
@@ -413,7 +406,7 @@ Status ProducerCore::send_offsets(const std::string& group,
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(failure_);
   if (backend_.offsets == nullptr) return no_offset_store();
-  ONCELOG_TRY(check_may_block());
+  ONCELOG_TRY(check_not_in_callback());
   // Committing the same offsets again is harmless.
   Status sent = persist([&]() -> Status {
     if (backend_.offsets == nullptr) return no_offset_store();  // `reopen` replaced the backend
@@ -439,7 +432,7 @@ Status ProducerCore::commit() {
 
 Status ProducerCore::abort() {
   if (!in_transaction_) return no_transaction();
-  if (coordinator_knows_) ONCELOG_TRY(check_may_block());
+  if (coordinator_knows_) ONCELOG_TRY(check_not_in_callback());
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
   for (auto& [name, partition] : partitions_) {
     // With nothing discarded, a commit whose outcome is unknown can still be repeated.

@@ -12,6 +12,13 @@
 
 namespace oncelog {
 
+/// For a call that will wait, and must change nothing if it may not.
+inline Status check_not_in_callback() {
+  if (!Shard::in_callback()) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    "blocking calls are not allowed inside a completion callback");
+}
+
 /// Runs `start(done)` on the shard and waits until `done` was called. `Target` is a Shard or a
 /// ShardRoute.
 template <class T, class Target, class Start>

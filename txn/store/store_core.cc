@@ -12,6 +12,7 @@
 #include "storage/io/shortage.h"
 #include "txn/datadir/partition_directory.h"
 #include "txn/log/visit_logs.h"
+#include "txn/shard/shard_calls.h"
 #include "txn/store/log_deletion.h"
 #include "txn/store/log_move.h"
 #include "txn/store/metrics_text.h"
@@ -53,12 +54,6 @@ Status check_store_options(const StoreOptions& options) {
   ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
   ONCELOG_TRY(check_store_option("shards_per_directory", options.shards_per_directory, 1, 64));
   return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
-}
-
-Status check_not_in_callback() {
-  if (!Shard::in_callback()) return {};
-  return make_error(ErrorCode::kInvalidArgument,
-                    "blocking calls are not allowed inside a completion callback");
 }
 
 Status read_gauges(Shard& control, const std::vector<std::shared_ptr<LogCore>>& logs,

@@ -37,6 +37,22 @@ TEST(Consumer, ReturnsWhatItHasWhenAnotherPartitionCannotBeRead) {
   EXPECT_EQ((*consumer)->poll()->size(), 1U);
 }
 
+TEST(Consumer, DecodesEveryBatchThatItsLogAccepted) {
+  ClientMachine clients;
+  Log& log = clients.machine().log("a");
+  LogOptions options = log.options();
+  options.decompressed_bytes_max = 200'000'000;
+  ASSERT_TRUE(log.set_options(options).ok());
+  const std::string large(std::size_t{129} << 20, 'x');
+  must_append(log, make_batch({.value = large, .codec = Codec::kZstd}));
+
+  const auto consumer = Consumer::open(clients.backend(), {kA}).value();
+  const auto records = consumer->poll();
+
+  ASSERT_TRUE(records.ok()) << to_string(records.error());
+  EXPECT_EQ(records->size(), 1U);
+}
+
 TEST(Consumer, WaitsForEverWhenItIsToldTo) {
   const test::TempDirectory directory;
   const auto store = Store::open({.data_dirs = {directory.string()}});
