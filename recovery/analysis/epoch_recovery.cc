@@ -46,8 +46,10 @@ bool EpochRecovery::confirm_up_to(const Sidecar& sidecar) {
   LeaderEpoch last = last_epoch_of(sidecar.active.segment);
   for (std::size_t i = sidecar.sealed.size(); i-- > 0 && last < 0;)
     last = last_epoch_of(sidecar.sealed[i]);
-  const std::optional<EpochEntry> latest = on_disk_.latest();
-  if (last > (latest ? latest->epoch : kNoLeaderEpoch)) trusted_ = false;
+  // Later entries say nothing about the covered batches, and `finish` may drop them.
+  const Offset covered = std::max({sidecar.active.offset - 1, plan_.root.log_start.value_or(0),
+                                   plan_.segments.front().open.base_offset});
+  if (last > on_disk_.epoch_at(covered).value_or(kNoLeaderEpoch)) trusted_ = false;
   return trusted_;
 }
 

@@ -304,6 +304,22 @@ TEST(RecoveryTrap, H072ARecoveryPointAheadOfTheDataIsRefusedOrLowered) {
   EXPECT_EQ(lowered->report.damage[0].kind, DamageFinding::Kind::kShort);
 }
 
+// Kafka leaves such a file when it is deleted and the broker then becomes the leader again.
+TEST(RecoveryTrap, AnEpochEntryAtTheLogEndDoesNotStandForTheBatchesBelowIt) {
+  LogImage image;
+  image.add({.leader_epoch = 1});
+  image.add({.leader_epoch = 2});
+  image.checkpoint(kWindow);
+  const std::string text = "0\n1\n2 2\n";
+  const auto bytes = std::as_bytes(std::span(text));
+  image.file("leader-epoch-checkpoint").assign(bytes.begin(), bytes.end());
+
+  const auto log = recover_on(image, root_at(2));
+
+  ASSERT_TRUE(log.ok());
+  EXPECT_EQ(log->epochs.encode(), "0\n2\n1 0\n2 1\n");
+}
+
 TEST(RecoveryTrap, H073TornCheckpointFilesAreTakenAsMissing) {
   const std::vector<std::string> torn{"",      "0\n1\n",      "0\n2\n0 0\n",
                                       "hello", "1\n1\n0 0\n", "0\n1\n0 0"};
