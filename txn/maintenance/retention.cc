@@ -79,7 +79,7 @@ std::size_t Retention::deletable_segments() const {
     sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
   RetentionLimits limits;
   limits.log_start = segments_.log_start();
-  limits.safe_end = std::min(segments_.high_watermark(), checkpoints_.recovery_point());
+  limits.safe_end = std::min(segments_.high_watermark(), checkpoints_.sealed_end());
   if (metadata_.options().cleanup_delete) limits.bytes_max = metadata_.options().retention_bytes;
   return count_deletable(sealed, segments.back()->size(), limits,
                          [&](std::size_t index) { return is_expired(*segments[index], now_ms); });
@@ -151,7 +151,7 @@ void Retention::drop_segments(std::size_t count, SegmentsDone done) {
       });
 }
 
-/// Goes on until nothing is left below `start`. REQUIRES: the log start, `start` or above, is
+/// Deletes the sealed segments below `start`. REQUIRES: the log start, `start` or above, is
 /// durable.
 void Retention::drop_segments_below(Offset start, std::size_t dropped, const SegmentsDone& done) {
   if (paused_) {
@@ -162,9 +162,11 @@ void Retention::drop_segments_below(Offset start, std::size_t dropped, const Seg
   }
   const bool open = lifecycle_.is_open();  // not closed or being cut meanwhile
   auto list = std::make_shared<SegmentList>(*segments_.list());
+  // A pending write would recreate the indexes, and its snapshot is not on disk yet.
+  const Offset end = std::min(start, checkpoints_.sealed_end());
   std::size_t count = 0;
   while (open && count < kSegmentsPerTask && count + 1 < list->segments.size() &&
-         list->segments[count + 1]->base_offset() <= start) {
+         list->segments[count + 1]->base_offset() <= end) {
     ++count;
   }
   if (count == 0) {  // or another pass was faster

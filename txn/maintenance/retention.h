@@ -1,7 +1,8 @@
 // Advances the log start offset and deletes segments by age, size or log start, oldest first.
 //
 // INVARIANTS
-//   Nothing at or above the high watermark or the recovery point is deleted.
+//   Nothing at or above the high watermark or the recovery point is deleted, and no segment whose
+//   indexes and snapshot are still to be written.
 //   The log start is durable before the first file is renamed, so it never moves back.
 // THREADS  the shard's driver.
 #pragma once

@@ -1,5 +1,6 @@
 // Retention: which segments go, when their files go, and what stays.
 #include <algorithm>
+#include <cerrno>
 
 #include <gtest/gtest.h>
 
@@ -63,6 +64,38 @@ TEST(LogRetention, ASegmentThatComesBackWithoutTheNextBringsNoTransactionBack) {
   must_append(*log,
               make_batch({.producer_id = 7, .epoch = 0, .sequence = 1, .transactional = true}));
 }
+
+// The parameter is whether the recovery point covers the segment before its roll, as it does after
+// a clean shutdown.
+class RetentionAfterRoll : public ::testing::TestWithParam<bool> {};
+
+TEST_P(RetentionAfterRoll, KeepsASegmentUntilItsIndexesAndSnapshotAreWritten) {
+  const LogOptions options = one_per_segment();
+  SimStore store;
+  std::shared_ptr<Log> log = store.open_log(options);
+  must_append(*log, make_batch({}));
+  must_append(*log, make_batch({.producer_id = 7, .epoch = 0, .sequence = 0}));
+  settle(store);
+  if (GetParam()) log = store.reopen(log, options);
+  const FaultRule shortage{.on = FaultPoint::kCreate,
+                           .file = "*00000000000000000001.index.part",
+                           .times = -1,
+                           .sys_errno = EMFILE};
+  ASSERT_TRUE(store.faults().add(shortage).ok());
+  ASSERT_TRUE(log->roll().ok());
+  ASSERT_EQ(log->delete_records(2).value(), 2);
+
+  EXPECT_EQ(log->apply_retention().value(), 1U);
+  store.faults().clear();
+  store.io().clock().advance_ms(1000);  // the write is retried
+  settle(store);
+  EXPECT_EQ(log->apply_retention().value(), 1U);
+
+  ASSERT_TRUE(log->close().ok());
+  EXPECT_EQ(files_of(store, ".timeindex"), std::vector{store.file(2, ".timeindex")});
+}
+
+INSTANTIATE_TEST_SUITE_P(CleanShutdown, RetentionAfterRoll, ::testing::Bool());
 
 TEST(LogRetention, BySizeNeverGoesBelowTheLimit) {
   LogOptions options = one_per_segment();
