@@ -1,4 +1,5 @@
 // Creating, extending and deleting a topic, with a power loss or an error at every operation.
+#include <algorithm>
 #include <cerrno>
 #include <memory>
 #include <optional>
@@ -30,15 +31,19 @@ std::string served_state(SimBroker& sim) {
   return state;
 }
 
+bool has_deletion_marker(const SimDisk& disk) {
+  return std::ranges::any_of(disk.paths(), [](const std::string& path) {
+    return path.find("oncelog.deleted.") != std::string::npos;
+  });
+}
+
 /// Also checks that nothing is stored apart from the served topics.
 std::string state_after_start(SimBroker& sim) {
   const Topics& topics = sim.broker().topics();
   for (const LogSummary& log : sim.broker().store().logs())
     EXPECT_NE(topics.find(log.name.topic, log.name.partition), nullptr) << log.directory;
   EXPECT_EQ(sim.broker().offsets()->offsets("g")->size(), topics.all().count("old"));
-  for (const std::string& path : sim.io().disk().paths())
-    EXPECT_EQ(path.find("oncelog.deleted."), std::string::npos)
-        << "it would delete a restored backup";
+  EXPECT_FALSE(has_deletion_marker(sim.io().disk())) << "it would delete a restored backup";
   return served_state(sim);
 }
 
@@ -155,6 +160,31 @@ TEST(TopicConfiguration, AppliesAlthoughOneSettingHasToWaitForARestart) {
   EXPECT_EQ(options().retention_ms, -1);
   sim.restart();
   EXPECT_EQ(options().segment_index_bytes, 4096);
+}
+
+TEST(TopicDeletion, LeavesNoMarkerIfPowerIsLostAfterSpaceHasReturned) {
+  SimBroker sim;
+  SimClient client(sim);
+  create_topic(client, "old");
+  ASSERT_TRUE(sim.broker().offsets()->commit("g", {{{"old", 0}, 0}}).ok());
+  SimDisk& disk = sim.io().disk();
+  disk.set_capacity(disk.used_bytes());
+  std::vector<std::shared_ptr<SimDisk>> moments;
+  sim.io().on_operation([&](const SimOperation&) {
+    if (!has_deletion_marker(disk)) return;
+    disk.set_capacity(-1);
+    moments.push_back(disk.clone());
+  });
+  client.call<DeleteTopicsResponse>(kDeleteTopics, 3, DeleteTopicsRequest{{"old"}, 9});
+  sim.io().on_operation({});
+  ASSERT_FALSE(moments.empty());
+  ASSERT_FALSE(has_deletion_marker(disk));
+
+  for (const std::shared_ptr<SimDisk>& moment : moments) {
+    moment->power_cut(PowerCut::kAllKept, 0);
+    SimBroker restarted({}, moment);
+    EXPECT_EQ(state_after_start(restarted), "");
+  }
 }
 
 TEST(TopicDeletion, ThatCannotRemoveADirectoryDoesNotBlockTheStart) {
