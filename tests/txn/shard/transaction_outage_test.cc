@@ -52,6 +52,41 @@ class TransactionOutage : public ::testing::Test {
     ASSERT_TRUE(machine_.logs.at(1)->close().ok());
     ASSERT_EQ(error_code(producer_->commit()), ErrorCode::kConcurrentTransactions);
   }
+  TransactionalProducer write_to_both_unsynced() {
+    const TransactionalProducer who{
+        "tx", coordinator_->init_producer({.transactional_id = "tx"}).value()};
+    for (const std::shared_ptr<Log>& one : machine_.logs) {
+      EXPECT_TRUE(one->set_options({.durability = Durability::kWritten}).ok());
+      must_append(*one,
+                  make_batch({.producer_id = who.identity.id,
+                              .epoch = who.identity.epoch,
+                              .sequence = 0,
+                              .transactional = true}),
+                  {.guard = coordinator_->begin_write(who, one->name(), 0).value()});
+    }
+    return who;
+  }
+  /// Leaves kFar closed.
+  void interrupt_transaction_and_fill_far_disk() {
+    send_to_both();
+    ASSERT_TRUE(
+        machine_.logs.at(1)->flush().ok());  // the batch survives, the partition list does not
+    lose_power();
+    log(kNear);
+    open_coordinator();
+    successor_ = {"tx", coordinator_->init_producer({.transactional_id = "tx"}).value()};
+    for (const FaultPoint point : {FaultPoint::kWrite, FaultPoint::kTruncate}) {
+      // Recovery truncates the segment once.
+      const std::int64_t nth = point == FaultPoint::kTruncate ? 2 : 1;
+      ASSERT_TRUE(machine_.faults
+                      ->add({.on = point,
+                             .file = "b/t-1/*.log",
+                             .nth = nth,
+                             .times = -1,
+                             .sys_errno = ENOSPC})
+                      .ok());
+    }
+  }
   static ErrorCode error_code(const Status& status) {
     return status.ok() ? ErrorCode::kUnsupported : status.error().code;
   }
@@ -71,6 +106,7 @@ class TransactionOutage : public ::testing::Test {
   ShardedMachine machine_;
   std::shared_ptr<TransactionCoordinator> coordinator_;
   std::unique_ptr<Producer> producer_;
+  TransactionalProducer successor_;
 };
 
 TEST_F(TransactionOutage, ACommitWaitsForALogInAnUnreadableDirectory) {
@@ -126,17 +162,7 @@ TEST_F(TransactionOutage, ACommitCanBeRepeatedAfterAnAbortThatCameTooLate) {
 }
 
 TEST_F(TransactionOutage, ACommitSyncsTheBatchesOfAWrittenLogBeforeItsDecision) {
-  const TransactionalProducer who{"tx",
-                                  coordinator_->init_producer({.transactional_id = "tx"}).value()};
-  for (const std::shared_ptr<Log>& one : machine_.logs) {
-    ASSERT_TRUE(one->set_options({.durability = Durability::kWritten}).ok());
-    must_append(*one,
-                make_batch({.producer_id = who.identity.id,
-                            .epoch = who.identity.epoch,
-                            .sequence = 0,
-                            .transactional = true}),
-                {.guard = coordinator_->begin_write(who, one->name(), 0).value()});
-  }
+  const TransactionalProducer who = write_to_both_unsynced();
   const FaultRule no_marker{.on = FaultPoint::kWrite, .file = "b/t-1/*.log", .times = -1};
   ASSERT_TRUE(machine_.faults->add(no_marker).ok());
 
@@ -145,6 +171,17 @@ TEST_F(TransactionOutage, ACommitSyncsTheBatchesOfAWrittenLogBeforeItsDecision) 
   ASSERT_GT(machine_.faults->hits(), 0);
   machine_.faults->clear();
   expect_committed_after_restart();
+}
+
+TEST_F(TransactionOutage, ACommitIsNotDecidedIfAWrittenLogCannotBeSynced) {
+  const TransactionalProducer who = write_to_both_unsynced();
+  ASSERT_TRUE(machine_.faults->add({.on = FaultPoint::kFsync, .file = "b/t-1/*.log"}).ok());
+
+  const Status ended = coordinator_->end(who, {.commit = true}).status();
+
+  EXPECT_EQ(error_code(ended), ErrorCode::kCoordinatorNotAvailable);
+  EXPECT_EQ(state(), TransactionState::kOngoing);
+  EXPECT_EQ(read_offsets(*log(kNear), Isolation::kReadCommitted), Offsets{});
 }
 
 TEST_F(TransactionOutage, TheCoordinatorResumesAfterAShortageInItsOwnLog) {
@@ -165,22 +202,7 @@ TEST_F(TransactionOutage, TheCoordinatorResumesAfterAShortageInItsOwnLog) {
 }
 
 TEST_F(TransactionOutage, AnInterruptedTransactionIsAbortedAlthoughItsFirstMarkerFoundNoSpace) {
-  send_to_both();
-  ASSERT_TRUE(
-      machine_.logs.at(1)->flush().ok());  // the batch survives, the partition list does not
-  lose_power();
-  log(kNear);
-  open_coordinator();
-  ASSERT_TRUE(coordinator_->init_producer({.transactional_id = "tx"}).ok());
-  for (const FaultPoint point : {FaultPoint::kWrite, FaultPoint::kTruncate}) {
-    // Recovery truncates the segment once.
-    const std::int64_t nth = point == FaultPoint::kTruncate ? 2 : 1;
-    ASSERT_TRUE(
-        machine_.faults
-            ->add(
-                {.on = point, .file = "b/t-1/*.log", .nth = nth, .times = -1, .sys_errno = ENOSPC})
-            .ok());
-  }
+  interrupt_transaction_and_fill_far_disk();
   const std::shared_ptr<Log> far = log(kFar);
   machine_.settle();
   static_cast<void>(coordinator_->abort_timed_out());
@@ -192,6 +214,21 @@ TEST_F(TransactionOutage, AnInterruptedTransactionIsAbortedAlthoughItsFirstMarke
   ASSERT_TRUE(coordinator_->abort_timed_out().ok());
 
   EXPECT_EQ(far->offsets().last_stable, 2);
+  EXPECT_EQ(read_offsets(*far, Isolation::kReadCommitted), Offsets{});
+}
+
+// While the log is suspended, its producer state shows the abort marker that was never written.
+TEST_F(TransactionOutage, ALaterCommitDoesNotCommitAnInterruptedTransactionOnAFullDisk) {
+  interrupt_transaction_and_fill_far_disk();
+  const std::shared_ptr<Log> far = log(kFar);
+  machine_.settle();
+  ASSERT_FALSE(far->flush().ok());
+  ASSERT_TRUE(coordinator_->add_partitions(successor_, std::vector{kFar}).ok());
+
+  machine_.faults->clear();
+  ASSERT_TRUE(coordinator_->end(successor_, {.commit = true, .until_complete = true}).ok());
+
+  EXPECT_EQ(far->offsets().last_stable, far->offsets().log_end);
   EXPECT_EQ(read_offsets(*far, Isolation::kReadCommitted), Offsets{});
 }
 
