@@ -78,11 +78,11 @@ Result<int> recover_all(const RecoverArguments& options) {
     ONCELOG_TRY(check_may_modify(directory));
   }
   std::shared_ptr<Store> store;
-  if (!listing.partitions.empty()) {
+  // A journal of deleted logs would prevent their restoration from a backup.
+  if (!listing.partitions.empty() || listing.has_journal) {
     ONCELOG_TRY_ASSIGN(store, open_store({listing.data_dir}, io));
-  } else if (!options.json) {
-    print_line("{}: no partitions", options.path);
   }
+  if (listing.partitions.empty() && !options.json) print_line("{}: no partitions", options.path);
   int code = report_unreadable(listing);
   Json::Array logs;
   for (const std::string& directory : listing.partitions) {

@@ -1,4 +1,5 @@
 // A journal that a crash has left: who reads beside it is told, and so is who applies it.
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string>
@@ -68,6 +69,19 @@ TEST_F(LeftJournal, WhatDoesNotBelongToItsLogIsToldOfByWhoAppliesIt) {
 
   EXPECT_EQ(run.exit_code, 0) << run.errors;
   EXPECT_NE(run.errors.find("oncelog.journal: t-0: 100 bytes"), std::string::npos) << run.errors;
+}
+
+TEST_F(LeftJournal, RecoverUnblocksARestoreIntoADirectoryWithoutPartitions) {
+  ASSERT_EQ(run_program("checkpoint " + at("data/t-0") + " " + at("backup")).exit_code, 0);
+  std::filesystem::remove_all(at("data/t-0"));
+  std::filesystem::remove_all(at("data/other-0"));
+  const std::string restore = "checkpoint " + at("backup/t-0") + " " + at("data");
+  ASSERT_NE(run_program(restore).errors.find("run `oncelog recover`"), std::string::npos);
+
+  EXPECT_EQ(run_program("recover " + at("data")).exit_code, 0);
+
+  const ProgramRun restored = run_program(restore);
+  EXPECT_EQ(restored.exit_code, 0) << restored.errors;
 }
 
 }  // namespace
