@@ -183,12 +183,17 @@ Status Effects::drop_segment(std::size_t i) {
 }
 
 Status Effects::cut_logs(bool sync) {
+  // A killed recovery may have removed later segments without syncing. If a power loss brought one
+  // back after the truncation, only a sidecar would distinguish the gap from compaction.
+  bool removals_in_doubt = !plan_.sidecar.sidecar || plan_.sidecar.foreign_writer;
   for (std::size_t i = 0; i < plan_.segments_kept; ++i) {
     SegmentPlan& segment = plan_.segments[i];
     const bool at_cut = plan_.cut && plan_.cut->segment == i;
     if (!at_cut && segment.zero_tail_bytes == 0) continue;
     const std::int64_t size = at_cut ? plan_.cut->position : segment.facts.size;
     if (size >= segment.open.size) continue;
+    if (std::exchange(removals_in_doubt, false))
+      ONCELOG_TRY(files_.sync_directory(plan_.directory));
     if (!ONCELOG_MUTANT(kStaleTailKept)) {
       ONCELOG_TRY(cut_log(files_, plan_.directory, segment.files.log, size, sync));
     }

@@ -21,12 +21,14 @@ Disks kills_during(SimStore& store, const std::function<void()>& action) {
   store.io().on_operation([&](const SimOperation& operation) {
     using Kind = SimOperationKind;
     if (operation.kind == Kind::kRename || operation.kind == Kind::kUnlink ||
-        operation.kind == Kind::kSync || operation.kind == Kind::kSyncDirectory) {
+        operation.kind == Kind::kSync || operation.kind == Kind::kSyncDirectory ||
+        operation.kind == Kind::kSyncFileSystem) {
       disks.push_back(store.disk().clone());
     }
   });
   action();
   store.io().on_operation(nullptr);
+  EXPECT_FALSE(disks.empty());
   return disks;
 }
 
@@ -79,6 +81,43 @@ TEST(RepeatedRecovery, StartsNoSegmentThatARevivedOneCouldOverlap) {
         SimStore last(crashed);
         const auto opened = last.store().open_log({"t", 0}, {});
         ASSERT_TRUE(opened.ok()) << to_string(opened.error());
+      }
+    }
+  }
+}
+
+// Without a sidecar, as in Kafka's directories, the gap would pass for compaction.
+TEST(RepeatedRecovery, RevivesNoSegmentAfterTheTornWriteThatItFollowed) {
+  SimStore writer;
+  const auto log = writer.open_log();
+  must_append(*log, make_batch({}));
+  append_and_roll(*log, {});
+  must_append(*log, make_batch({}));
+  const auto torn = std::make_shared<SimDisk>(MetadataMode::kStrict);
+  for (const Offset base : {0, 2}) {
+    std::vector<std::byte> bytes = writer.disk().read_file(writer.file(base, ".log")).value();
+    if (base == 0) bytes.resize(bytes.size() / 2 + 5);
+    ASSERT_TRUE(torn->write_file(writer.file(base, ".log"), bytes).ok());
+  }
+
+  for (const bool batched : {false, true}) {
+    const auto recover = [batched](SimStore& store) {
+      if (batched) {
+        store.store().open_logs([](const TopicPartition&) { return LogOptions{}; });
+      } else {
+        store.open_log();
+      }
+    };
+    SimStore first(torn->clone());
+    for (const auto& killed : kills_during(first, [&] { recover(first); })) {
+      SimStore second(killed);
+      for (const auto& recovering : kills_during(second, [&] { recover(second); })) {
+        for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+          const std::shared_ptr<SimDisk> crashed = recovering->clone();
+          crashed->power_cut(PowerCut::kSubset, seed);
+          SimStore last(crashed);
+          ASSERT_EQ(read_offsets(*last.open_log(), Isolation::kReadUncommitted), Offsets{0});
+        }
       }
     }
   }
