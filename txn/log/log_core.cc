@@ -155,17 +155,22 @@ void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentI
   const auto end = segments_.all().end() - 1;  // the active one
   const bool is_there = std::find(segments_.all().begin(), end, sealed.segment) != end;
   const bool is_open = lifecycle_.is_open() && !lifecycle_.read_only();
-  if (!is_there || !is_open || compactor_.is_compacting()) {
+  if (!is_there || !is_open || compactor_.is_compacting() || compactor_.is_repairing()) {
     done(make_error(ErrorCode::kBusy,
-                    "cannot rewrite indexes during a truncation, deletion or compaction; retry")
+                    "cannot rewrite indexes during a truncation, deletion, compaction or other "
+                    "repair; retry")
              .at(directory()));
     return;
   }
+  compactor_.set_repairing(true);
+  retention_.pause();
   tasks_.run([&files = *env_.files, directory = directory(), base = sealed.facts.base_offset,
               indexes = std::move(
                   indexes)] { return write_index_files(files, directory, base, *indexes); },
              [this, segment = sealed.segment, done = std::move(done)](const Status& status) {
                env_.cache->forget(*segment);  // readers may have met the old ones
+               compactor_.set_repairing(false);
+               retention_.resume();
                done(status);
              });
 }

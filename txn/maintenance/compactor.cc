@@ -83,6 +83,10 @@ Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) co
   if (!lifecycle_.is_open() || run->outdated) {
     return changed_meanwhile(metadata_.directory());
   }
+  if (is_repairing_) {
+    return make_error(ErrorCode::kBusy, "a scrub is rewriting the log's indexes; retry")
+        .at(metadata_.directory());
+  }
   const std::shared_ptr<CompactionRun> running = running_.lock();
   if (running && running != run) {
     return make_error(ErrorCode::kBusy, "another compaction of the log is in progress")

@@ -75,6 +75,9 @@ class Compactor {
   /// kPolicyViolation without "compact" in cleanup.policy.
   void compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
   bool is_compacting() const { return !running_.expired(); }
+  /// While a scrub rewrites a segment's indexes, no pass starts: it could replace that segment.
+  void set_repairing(bool is_repairing) { is_repairing_ = is_repairing; }
+  bool is_repairing() const { return is_repairing_; }
   Cleanable cleanable() const;
   /// The priority of a pass, for comparison with other logs; 0 if none is due.
   double compaction_wanted() const;
@@ -109,6 +112,7 @@ class Compactor {
   SegmentSwapper& swapper_;
 
   std::weak_ptr<CompactionRun> running_;
+  bool is_repairing_ = false;
   Offset unfinished_base_ = kNoOffset;  // of the group whose files are being written
   std::set<Offset> left_bases_;         // of earlier passes' files, until a pass has removed them
 };

@@ -42,7 +42,7 @@ class Retention {
   /// Whether a failed deletion may have left segments below the log start on disk.
   bool left_deleted() const { return left_deleted_; }
 
-  /// Holds back segment deletion while a compaction swap renames files.
+  /// Holds back segment deletion while a compaction swap or a scrub replaces files.
   void pause() { paused_ = true; }
   void resume();
 

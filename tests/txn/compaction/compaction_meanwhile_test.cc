@@ -2,6 +2,7 @@
 #include <cerrno>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -106,6 +107,30 @@ TEST(CompactionMeanwhile, ADelayedIndexWriteDoesNotOverwriteTheCompactedSegments
   ASSERT_TRUE(log->close().ok());
   EXPECT_EQ(store.disk().read_file(store.file(0, ".index")).value().size(), 0U)
       << "a segment of one batch has no index entry";
+}
+
+TEST(CompactionMeanwhile, NoPassStartsWhileAScrubRewritesIndexes) {
+  SimStore store;
+  const std::shared_ptr<Log> log = store.open_log(compacted_options());
+  put(*log, "k", "v");
+  ASSERT_TRUE(log->roll().ok());
+  must_compact(*log);
+  const std::shared_ptr<LogCore> core = StoreCore::of(store.store())->find({"t", 0}).open;
+  const auto indexes = std::make_shared<SegmentIndexes>(
+      SegmentIndexes{std::make_unique<OffsetIndex>(0, 4096), std::make_unique<TimeIndex>(0, 4096),
+                     std::make_unique<TxnIndex>(0)});
+  std::optional<Result<CompactionStep>> during;
+
+  const Status repaired = wait_for_status(core->route(), [&](const Done& done) {
+    core->save_indexes(core->sealed_segments().front(), indexes, done);
+    core->compact(std::make_shared<CompactionRun>(CompactionOptions{}),
+                  [&](const Result<CompactionStep>& step) { during = step; });
+  });
+
+  ASSERT_TRUE(repaired.ok());
+  ASSERT_TRUE(during && !during->ok());
+  EXPECT_EQ(during->error().code, ErrorCode::kBusy);
+  must_compact(*log);
 }
 
 }  // namespace

@@ -180,7 +180,8 @@ class Log {
   ///
   /// Errors:
   /// - kPolicyViolation: cleanup.policy does not include "compact".
-  /// - kBusy: another pass is running, or a truncation or segment deletion aborted this one.
+  /// - kBusy: another pass or a scrub's repair is running, or a truncation or segment deletion
+  ///   aborted this pass.
   /// - kDiskFull: the disk or the shared journal is full.
   /// - kUnsupported: the recompressed records exceed the maximum segment size.
   Result<CompactionResult> compact(const CompactionOptions& options = {});
