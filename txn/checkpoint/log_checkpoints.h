@@ -82,6 +82,10 @@ class LogCheckpoints {
   void ensure_epochs_saved(Done done);
   /// The result of the last write of the epoch file.
   const Status& epochs_status() const { return epochs_.last; }
+  /// Writes a rolled segment's derived files again if that failed, whatever the cause.
+  void retry_seal() {
+    if (last_error_) start_seal();
+  }
   /// Repeats the writes that failed for lack of descriptors or memory, except the sidecar's.
   void retry_after_shortage();
   /// Replaces the sidecar soon, with the latest value given. `indexes` are those of the segment in

@@ -98,6 +98,8 @@ void Retention::apply_retention(SegmentsDone done) {
     done(std::size_t{0});
     return;
   }
+  // A full disk refuses the appends that would retry it, and the segment could never be deleted.
+  checkpoints_.retry_seal();
   const TimestampMs now_ms = env_.clock->wall_ms();
   reaper_.begin_removal();
   if (reaper_.is_removing()) {

@@ -95,6 +95,29 @@ TEST_P(RetentionAfterRoll, KeepsASegmentUntilItsIndexesAndSnapshotAreWritten) {
   EXPECT_EQ(files_of(store, ".timeindex"), std::vector{store.file(2, ".timeindex")});
 }
 
+TEST_P(RetentionAfterRoll, RepeatsAnIndexWriteThatFoundTheDiskFull) {
+  const LogOptions options = one_per_segment();
+  SimStore store;
+  std::shared_ptr<Log> log = store.open_log(options);
+  must_append(*log, make_batch({}));
+  if (GetParam()) log = store.reopen(log, options);
+  const FaultRule full{
+      .on = FaultPoint::kCreate, .file = "*.index.part", .times = -1, .sys_errno = ENOSPC};
+  ASSERT_TRUE(store.faults().add(full).ok());
+  ASSERT_TRUE(log->roll().ok());
+  ASSERT_EQ(log->delete_records(1).value(), 1);
+  settle(store);
+  ASSERT_EQ(log->apply_retention().value(), 0U);
+  settle(store);
+  store.faults().clear();
+
+  std::size_t deleted = log->apply_retention().value();
+  settle(store);
+  deleted += log->apply_retention().value();
+
+  EXPECT_EQ(deleted, 1U);
+}
+
 INSTANTIATE_TEST_SUITE_P(CleanShutdown, RetentionAfterRoll, ::testing::Bool());
 
 TEST(LogRetention, BySizeNeverGoesBelowTheLimit) {
