@@ -52,6 +52,7 @@ target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog
 
 # Stores with several shards.
 oncelog_add_tests(oncelog_shard_tests unit
+  shard/interrupted_deletion_test.cc
   shard/journal_identity_test.cc
   shard/sharded_store_test.cc
   shard/sharded_threads_test.cc

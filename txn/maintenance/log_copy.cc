@@ -64,6 +64,9 @@ class Copier {
   /// The data directory learns of the log before it is there: records that were deleted must not
   /// come back with it.
   Status place(DataDir& root) {
+    // A killed deletion may have freed the name without syncing. That log must not come back under
+    // the copy's checkpoints.
+    ONCELOG_TRY(files_.sync_directory(data_dir_));
     ONCELOG_TRY_ASSIGN(const bool is_clean, uphold_clean_marker());
     ONCELOG_TRY(root.forget(source_.name));
     const bool starts_inside =

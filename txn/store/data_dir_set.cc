@@ -100,6 +100,9 @@ Status DataDirSet::prepare(DataDir& root, const std::string& cluster_id) {
   replay.in_parallel = [this](std::size_t count, const std::function<void(std::size_t)>& task) {
     parallel_for(io_, options_.recovery_threads + 1, count, task);  // read-ahead needs little CPU
   };
+  // An earlier process may have created, renamed or deleted a log and died before syncing that. The
+  // replay discards the entries of a deleted log, so a power loss must not bring the log back.
+  ONCELOG_TRY(io_.files().sync_directory(root.path()));
   // The replay consults the clean-shutdown marker, which `begin` removes.
   ONCELOG_TRY(root.replay_journal(replay, notes_));
   MetaProperties identity{1, cluster_id, options_.node_id, std::nullopt};
@@ -109,9 +112,7 @@ Status DataDirSet::prepare(DataDir& root, const std::string& cluster_id) {
     identity = *other->meta();
     identity.directory_id.reset();
   }
-  ONCELOG_TRY(root.begin(identity));
-  // An earlier process may have created, renamed or deleted a log and died before syncing that.
-  return io_.files().sync_directory(root.path());
+  return root.begin(identity);
 }
 
 /// Takes the directory offline if a startup step failed. A shortage fails the startup instead.
