@@ -93,6 +93,7 @@ void JournalWriter::move_start(bool soon) {
   if (header_in_flight_ || frame_in_flight_) return;
   JournalHeader next = header_;
   next.start_sequence = held_.empty() ? next_sequence_ : held_.begin()->first;
+  ONCELOG_ASSERT(next.start_sequence >= header_.start_sequence);
   next.is_plain = voids_waiting_.empty() && last_void_ < next.start_sequence;
   const bool tells_of_voids = header_.is_plain && !next.is_plain;
   if (next.start_sequence == header_.start_sequence && !tells_of_voids) return;

@@ -171,6 +171,8 @@ void JournalWriter::hold(JournalLog& log, std::uint64_t sequence) {
 /// From now on the oldest entry that is held is in `first_frame` (0: none is).
 void JournalWriter::release(JournalLog& log, std::uint64_t first_frame) {
   log.sync_asked_ = false;
+  // A log that rejoins during a sync would otherwise hold a frame that was freed long ago.
+  if (first_frame == 0) log.first_since_sync_ = 0;
   if (log.first_frame_ == first_frame) return;
   if (log.first_frame_ != 0) held_.erase({log.first_frame_, log.number_});
   log.first_frame_ = first_frame;

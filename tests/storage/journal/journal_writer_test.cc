@@ -77,6 +77,30 @@ TEST(JournalWriter, IsLeftByLogsWhenItIsFullOfWhatAClosedLogNeeds) {
   EXPECT_TRUE(logs.log(0).journal_log().holds_entries());
 }
 
+// A reopened log joins at its first durable append, which can come during a sync. The journal then
+// sees only the end of that sync.
+TEST(JournalWriter, ALogThatRejoinsDuringASyncHoldsNoFrameFromBeforeItsFailure) {
+  JournalledLogs logs(std::make_shared<SimDisk>(), 1, 2);
+  JournalLog& failed = logs.log(0).journal_log();
+  logs.log(0).append(100, 1);
+  logs.settle();
+  logs.journal().leave(failed, 1);
+  logs.journal().void_entries(failed, kAllEntries, [](const Status&) {});
+  for (std::uint64_t i = 0; i < 50; ++i) {
+    logs.log(1).append(300, i);
+    logs.settle();
+  }
+
+  logs.journal().on_synced(logs.journal().join(JournalledLog::name_of(0), logs.log(0)));
+  logs.settle();
+
+  EXPECT_FALSE(failed.holds_entries());
+  const std::shared_ptr<SimDisk> crashed = logs.disk().clone();
+  crashed->power_cut(PowerCut::kNoneKept, 1);
+  ASSERT_TRUE(replay_on(crashed).ok());
+  EXPECT_EQ(log_bytes(*crashed, 1).size(), logs.log(1).acknowledged());
+}
+
 TEST(JournalWriter, AVoidEntryFindsRoomInAFullRing) {
   JournalledLogs logs(std::make_shared<SimDisk>(), 1, 2);
   logs.log(0).append(100, 1);
