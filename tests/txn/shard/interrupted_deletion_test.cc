@@ -1,5 +1,6 @@
-// A deletion is killed before its rename is synced, and a later power loss undoes the rename.
+// A deletion ends before its rename is synced, and a later power loss undoes the rename.
 #include <algorithm>
+#include <cerrno>
 #include <functional>
 #include <set>
 
@@ -82,6 +83,25 @@ TEST(InterruptedDeletion, ALogThatAPowerLossBringsBackDoesNotGetTheCheckpointsOf
   };
 
   EXPECT_EQ(records_after_power_loss(machine, restore), (std::set<std::size_t>{0, 1}));
+}
+
+TEST(InterruptedDeletion, ThatFailedToSyncIsDurableBeforeTheCleanShutdownMarker) {
+  ShardedMachine machine;
+  machine.disk = std::make_shared<SimDisk>(MetadataMode::kStrict);
+  machine.open(1);
+  machine.create(1);
+  append_to_all(*machine.store, machine.logs);
+  append_to_all(*machine.store, machine.logs);
+  ASSERT_TRUE(
+      machine.faults
+          ->add({.on = FaultPoint::kFsyncDir, .file = "a", .times = -1, .sys_errno = EMFILE})
+          .ok());
+  ASSERT_FALSE(machine.store->delete_log({"t", 0}).ok());
+  machine.faults->clear();
+
+  const auto close = [&] { ASSERT_TRUE(machine.store->close().ok()); };
+
+  EXPECT_EQ(records_after_power_loss(machine, close), std::set<std::size_t>{2});
 }
 
 }  // namespace
