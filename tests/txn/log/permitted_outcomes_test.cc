@@ -50,6 +50,19 @@ TEST(PermittedOutcome, AMarkerTakesTheOffsetOfAnAppendThatAFullDiskRejected) {
   EXPECT_TRUE(rejected);
 }
 
+TEST(PermittedOutcome, ASyncThatFindsNoSpaceMakesTheDirectoryRejectAppendsButNotMarkers) {
+  TimedStore store;
+  const auto log = store.open_log();
+  store.pass_ms(5'000);
+  const FaultRule full{.on = FaultPoint::kFsync, .file = "*leader-epoch*", .sys_errno = ENOSPC};
+  ASSERT_TRUE(store.faults().add(full).ok());
+
+  ASSERT_TRUE(log->assign_leader_epoch(1).ok());
+
+  EXPECT_EQ(refusal(*log, make_batch({})), ErrorCode::kDiskFull);
+  EXPECT_EQ(must_append(*log, make_marker(7, 0, ControlType::kAbort), as_coordinator()), 0);
+}
+
 TEST(PermittedOutcome, AnOffsetIsReusedBeforeTheCallbackOfItsFailedAppendHasRun) {
   bool answered = false;
   SimStore store;

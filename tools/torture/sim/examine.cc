@@ -254,7 +254,7 @@ void Examiner::recover_and_check(State& state, sim::Random& random) {
   if (state.corrupted == 0 && random.percent(kFaultyRecoveryPercent)) {
     // It may fail loudly; then it is tried again on a disk that works.
     const auto plan = std::make_shared<FaultPlan>();
-    const FaultKind kind = add_fault(*plan, random, kOperationsToRecoveryFault);
+    const FaultKind kind = add_fault(*plan, random, kOperationsToRecoveryFault).kind;
     state.how += ", recovery with " + std::string(to_string(kind));
     {
       const auto io = process_on(state, random);

@@ -28,14 +28,18 @@ constexpr std::array kSyncing{FaultPoint::kFsync, FaultPoint::kFsync, FaultPoint
 
 }  // namespace
 
-FaultKind add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operations) {
+AddedFault add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operations) {
   constexpr std::array kKinds{FaultKind::kWriteError, FaultKind::kReadError, FaultKind::kSyncError,
                               FaultKind::kShortWrite, FaultKind::kDiskFull,  FaultKind::kReadOnly,
                               FaultKind::kRetried,    FaultKind::kCancelled};
   const FaultKind kind = kKinds[random.below(kKinds.size())];
   const auto nth = static_cast<std::int64_t>(1 + random.below(operations / 4 + 1));
   const std::int64_t times = random.percent(25) ? -1 : 1;
-  const auto add = [&](FaultRule rule) { static_cast<void>(plan.add(std::move(rule))); };
+  bool is_enospc = false;
+  const auto add = [&](FaultRule rule) {
+    is_enospc = rule.sys_errno == ENOSPC;
+    static_cast<void>(plan.add(std::move(rule)));
+  };
   switch (kind) {
     case FaultKind::kReadError:
       add(rule_on(FaultPoint::kRead, EIO, nth, times));
@@ -79,9 +83,9 @@ FaultKind add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operatio
     case FaultKind::kDirectoryFailed:
     case FaultKind::kStoreDropped:
       add(rule_on(one_of(random, kWriting), EIO, nth, times));
-      return FaultKind::kWriteError;
+      return {FaultKind::kWriteError, is_enospc};
   }
-  return kind;
+  return {kind, is_enospc};
 }
 
 }  // namespace oncelog::torture

@@ -10,8 +10,12 @@
 
 namespace oncelog::torture {
 
+struct AddedFault {
+  FaultKind kind = FaultKind::kWriteError;
+  bool is_enospc = false;  ///< the engine takes the disk for full; a sync error can do that too
+};
+
 /// Adds one fault to `plan`, within about the next `operations` of its kind, once or for good.
-/// Returns what it is.
-FaultKind add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operations);
+AddedFault add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operations);
 
 }  // namespace oncelog::torture

@@ -95,8 +95,8 @@ class Run : private EventSink {
   std::shared_ptr<FaultPlan> plan_ = std::make_shared<FaultPlan>();
   Outage outage_;
   Workload workload_;
-  Crash crashed_ = Crash::kNone;  // and not yet served again
-  std::vector<FaultKind> armed_;  // of each rule of the plan; met once that has hits
+  Crash crashed_ = Crash::kNone;   // and not yet served again
+  std::vector<AddedFault> armed_;  // of each rule of the plan; met once that has hits
   FaultSet met_;
   bool served_ = false;  // ever
   bool is_full_ = false;
@@ -366,9 +366,9 @@ void Run::add_disk_fault(const Operation& operation) {
   } else if (dice == 1) {
     slow_syncs_ = 1 + random.below(4);
   } else {
-    const FaultKind kind = add_fault(*plan_, random, kOperationsToFault);
-    trace("  " + std::string(to_string(kind)));
-    armed_.resize(plan_->hits_by_rule().size(), kind);
+    const AddedFault fault = add_fault(*plan_, random, kOperationsToFault);
+    trace("  " + std::string(to_string(fault.kind)));
+    armed_.resize(plan_->hits_by_rule().size(), fault);
   }
 }
 
@@ -404,7 +404,7 @@ FaultSet Run::faults() const {
   FaultSet all = met_;
   const std::vector<std::int64_t> hits = plan_->hits_by_rule();
   for (std::size_t rule = 0; rule < hits.size(); ++rule) {
-    if (hits[rule] > 0) all.add(armed_[rule]);
+    if (hits[rule] > 0) all.add(armed_[rule].kind);
   }
   if (outage_.has_struck()) all.add(outage_.kind());
   if (disk_->times_full() > full_before_) all.add(FaultKind::kDiskFull);
@@ -415,8 +415,8 @@ bool Run::met_disk_fault() const {
   const std::vector<std::int64_t> hits = plan_->hits_by_rule();
   for (std::size_t rule = 0; rule < hits.size(); ++rule) {
     // What the kernel does half, or asks for again, nobody sees.
-    const bool is_seen =
-        armed_[rule] != FaultKind::kRetried && armed_[rule] != FaultKind::kShortWrite;
+    const FaultKind kind = armed_[rule].kind;
+    const bool is_seen = kind != FaultKind::kRetried && kind != FaultKind::kShortWrite;
     if (hits[rule] > 0 && is_seen) return true;
   }
   return is_full_;
@@ -428,6 +428,10 @@ bool Run::met_disk_fault() const {
 bool Run::is_in_doubt() const {
   if (workload_.is_in_doubt()) return true;
   if (!workload_.has_pipelined_appends()) return false;
+  const std::vector<std::int64_t> hits = plan_->hits_by_rule();
+  for (std::size_t rule = 0; rule < hits.size(); ++rule) {
+    if (hits[rule] > 0 && armed_[rule].is_enospc) return true;
+  }
   return is_full_ || faults().has(FaultKind::kDiskFull);
 }
 
