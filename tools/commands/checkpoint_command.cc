@@ -123,7 +123,8 @@ void add_checkpoint(Cli& cli) {
           "Make a durable copy of a partition or data directory.\n"
           "A broker may be writing to the source, which is not modified. The copy is\n"
           "independent, and uses reflinks where possible. DEST is created if missing and\n"
-          "must not be in use. To copy a whole data directory, DEST must be empty.",
+          "must not be in use. To copy a whole data directory, DEST must be empty.\n"
+          "Sealed segments are copied unchecked, so run `verify` on the copy.",
           "oncelog checkpoint /var/lib/kafka/data/orders-0 /var/lib/kafka/backup")
       .path("DIR", arguments->directory, "partition directory or data directory")
       .path("DEST", arguments->destination, "destination data directory")

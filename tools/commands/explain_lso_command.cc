@@ -139,6 +139,7 @@ void print_release(const PartitionDirectory& partition, const LsoExplanation& ls
         "--topic {} --partition {} --start-offset {}",
         partition.name->topic, partition.name->partition, txn.first_offset);
   }
+  print_line("if a repair truncated its COMMIT marker, run abort-txn with --commit instead");
 }
 
 void print_text(const PartitionInspector& loaded, const LsoExplanation& lso,

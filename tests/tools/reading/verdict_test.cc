@@ -188,6 +188,7 @@ TEST_F(NoFalseAlarm, OnlyTheCoordinatorsRecordMakesATransactionHanging) {
 
   std::filesystem::remove_all(at("kafka/__transaction_state-1"));
   EXPECT_EQ(open_in("kafka/expired-0")["status"].as_string(), "unknown");
+  EXPECT_TRUE(has(output("explain-lso", "kafka/expired-0"), "with --commit instead"));
 }
 
 }  // namespace
