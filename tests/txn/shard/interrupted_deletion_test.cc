@@ -13,6 +13,14 @@
 namespace oncelog::testing {
 namespace {
 
+void journal_two_records(ShardedMachine& machine) {
+  machine.disk = std::make_shared<SimDisk>(MetadataMode::kStrict);
+  machine.open(1);
+  machine.create(1);
+  append_to_all(*machine.store, machine.logs);
+  append_to_all(*machine.store, machine.logs);
+}
+
 /// Replaces the machine's disk by what a kill leaves between the rename of t-0 and its sync.
 void kill_during_deletion(ShardedMachine& machine) {
   std::shared_ptr<SimDisk> killed;
@@ -52,11 +60,7 @@ std::set<std::size_t> records_after_power_loss(ShardedMachine& machine,
 
 TEST(InterruptedDeletion, ALogThatAPowerLossBringsBackHasItsJournaledRecords) {
   ShardedMachine machine;
-  machine.disk = std::make_shared<SimDisk>(MetadataMode::kStrict);
-  machine.open(1);
-  machine.create(1);
-  append_to_all(*machine.store, machine.logs);
-  append_to_all(*machine.store, machine.logs);
+  journal_two_records(machine);
   ASSERT_NO_FATAL_FAILURE(kill_during_deletion(machine));
 
   const auto start = [&] { machine.store = Store::open(machine.options).value(); };
@@ -87,11 +91,7 @@ TEST(InterruptedDeletion, ALogThatAPowerLossBringsBackDoesNotGetTheCheckpointsOf
 
 TEST(InterruptedDeletion, ThatFailedToSyncIsDurableBeforeTheCleanShutdownMarker) {
   ShardedMachine machine;
-  machine.disk = std::make_shared<SimDisk>(MetadataMode::kStrict);
-  machine.open(1);
-  machine.create(1);
-  append_to_all(*machine.store, machine.logs);
-  append_to_all(*machine.store, machine.logs);
+  journal_two_records(machine);
   ASSERT_TRUE(
       machine.faults
           ->add({.on = FaultPoint::kFsyncDir, .file = "a", .times = -1, .sys_errno = EMFILE})
