@@ -13,12 +13,8 @@
 // with two. THREADS  the caller's, but for `place`.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <functional>
-#include <map>
-#include <memory>
-#include <set>
+#include <optional>
 #include <string>
 
 #include "oncelog/io.h"
@@ -28,6 +24,7 @@
 #include "txn/datadir/data_dir.h"
 #include "txn/datadir/partition_directory.h"
 #include "txn/log/log_core.h"
+#include "txn/store/move_copy.h"
 
 namespace oncelog {
 
@@ -49,20 +46,7 @@ class LogMove {
   Result<std::string> retire();
 
  private:
-  struct Copied {
-    std::shared_ptr<LogSegment> source;  // the object, which nothing else replaces while it is here
-    std::int64_t bytes = -1;             // -1: no file yet
-    bool has_indexes = false;
-  };
   Status begin();
-  Status copy_ahead(const IsWanted& is_wanted);
-  Status copy_segments(const SegmentList& list, const IsWanted& is_wanted);
-  Status copy_segment(Copied& copy, const IsWanted& is_wanted);
-  Status drop_others(const SegmentList& list);
-  Status copy_saved_indexes(const IsWanted& is_wanted);
-  Status copy_indexes(Offset base);
-  Status copy_small_files();
-  Status copy_file(const std::string& name);
   LogDestination::Placed place(const FinalFiles& last, const SegmentList& list);
   Status complete(const FinalFiles& last, const SegmentList& list);
   void give_up();
@@ -76,10 +60,7 @@ class LogMove {
   const std::string source_;
   const std::string target_;
   std::string future_;  // where the copy is made
-  std::map<Offset, Copied> copied_;
-  std::set<std::string> small_files_;   // copied
-  std::uint64_t small_generation_ = 0;  // of the log, when they were
-  std::int64_t bytes_copied_ = 0;       // of segments
+  std::optional<MoveCopy> copy_;
   bool is_placed_ = false;
   bool is_in_doubt_ = false;  // which of the two directories a crash would leave as the log
 };
