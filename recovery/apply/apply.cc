@@ -13,6 +13,7 @@
 #include "recovery/analysis/analysis.h"
 #include "recovery/apply/split.h"
 #include "recovery/apply/truncate.h"
+#include "recovery/apply/writable_segment.h"
 #include "recovery/plan/plan.h"
 #include "recovery/plan/plan_invariants.h"
 #include "recovery/plan/recover.h"
@@ -61,7 +62,8 @@ class Effects {
   Status remove_snapshots();
   Status start_empty_segment();
   Status sync_logs();
-  Status write_unproved(const SegmentPlan& segment, File& file) const;
+  Result<std::shared_ptr<File>> repeat_unsynced_changes(const SegmentPlan& segment,
+                                                        bool is_unclean_end) const;
   std::int64_t unproved_from(const SegmentPlan& segment) const;
   Status rewrite(File& file, std::int64_t begin, std::int64_t end) const;
   Status sync_indexes();
@@ -195,7 +197,8 @@ Status Effects::cut_logs(bool sync) {
     if (std::exchange(removals_in_doubt, false))
       ONCELOG_TRY(files_.sync_directory(plan_.directory));
     if (!ONCELOG_MUTANT(kStaleTailKept)) {
-      ONCELOG_TRY(cut_log(files_, plan_.directory, segment.files.log, size, sync));
+      ONCELOG_TRY(
+          truncate_segment(files_, path_of(segment.files.log), {.size = size, .sync = sync}));
     }
     segment.open.size = size;
     segment.open.log.reset();
@@ -252,10 +255,9 @@ Status Effects::start_empty_segment() {
   // it back and kept the new one, the two could overlap.
   if (plan_.log_end > 0) ONCELOG_TRY(files_.sync_directory(plan_.directory));
   const std::string name = file_name(FileKind::kLog, plan_.log_end);
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                     files_.open(path_of(name), OpenMode::kCreate));
-  ONCELOG_TRY(file->truncate(0));
-  if (plan_.root.clean) ONCELOG_TRY(file->sync());  // otherwise `sync_logs` syncs it
+  ONCELOG_TRY(files_.open(path_of(name), OpenMode::kCreate).status());
+  // After an unclean shutdown `sync_logs` syncs it.
+  ONCELOG_TRY(truncate_segment(files_, path_of(name), {.size = 0, .sync = plan_.root.clean}));
   SegmentPlan segment;
   segment.files.base_offset = plan_.log_end;
   segment.files.log = name;
@@ -301,10 +303,18 @@ Status Effects::rewrite(File& file, std::int64_t begin, std::int64_t end) const 
   return {};
 }
 
-Status Effects::write_unproved(const SegmentPlan& segment, File& file) const {
+/// Repeats the writes and the truncation that a failed sync may have dropped. Returns the file for
+/// the caller to sync, or null if there was nothing to repeat.
+Result<std::shared_ptr<File>> Effects::repeat_unsynced_changes(const SegmentPlan& segment,
+                                                               bool is_unclean_end) const {
   const std::int64_t end = std::min(segment.facts.size, segment.on_disk_from);
-  const std::int64_t from = unproved_from(segment);
-  return from < end ? rewrite(file, from, end) : Status{};
+  const std::int64_t from = segment.needs_sync ? unproved_from(segment) : end;
+  if (from >= end && !is_unclean_end) return std::shared_ptr<File>();
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
+                     open_writable_segment(files_, path_of(segment.files.log)));
+  if (from < end) ONCELOG_TRY(rewrite(*file, from, end));
+  if (is_unclean_end) ONCELOG_TRY(repeat_truncation(*file));
+  return file;
 }
 
 /// All that will be shown must survive the next power cut (a reader may act on it at once).
@@ -314,10 +324,10 @@ Status Effects::sync_logs() {
     // A truncation of the last segment may be visible without being durable.
     const bool unclean_end = !plan_.root.clean && i + 1 == plan_.segments_kept;
     if (!(segment.needs_sync || unclean_end) || ONCELOG_MUTANT(kTailServedUnsynced)) continue;
-    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                       files_.open(path_of(segment.files.log), OpenMode::kReadWrite));
-    if (segment.needs_sync) ONCELOG_TRY(write_unproved(segment, *file));
-    if (unclean_end) ONCELOG_TRY(repeat_truncation(*file));
+    ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, repeat_unsynced_changes(segment, unclean_end));
+    if (!file) {  // only synced, so a hard link is kept
+      ONCELOG_TRY_ASSIGN(file, files_.open(path_of(segment.files.log), OpenMode::kReadWrite));
+    }
     ONCELOG_TRY(file->sync());
   }
   return {};
@@ -363,13 +373,8 @@ Status Effects::run_unsynced() {
   ONCELOG_TRY(remove_snapshots());
   ONCELOG_TRY(cut_logs(false));
   for (const SegmentPlan& segment : plan_.segments) {
-    const bool unproved = segment.needs_sync && unproved_from(segment) < segment.facts.size;
     const bool unclean_end = !plan_.root.clean && &segment == &plan_.segments.back();
-    if (!unproved && !unclean_end) continue;
-    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                       files_.open(path_of(segment.files.log), OpenMode::kReadWrite));
-    if (unproved) ONCELOG_TRY(write_unproved(segment, *file));
-    if (unclean_end) ONCELOG_TRY(repeat_truncation(*file));
+    ONCELOG_TRY(repeat_unsynced_changes(segment, unclean_end).status());
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// Cuts log files and keeps what goes.
+// Saves the bytes that recovery removes from a log.
 #include "recovery/apply/truncate.h"
 
 #include <algorithm>
@@ -121,24 +121,6 @@ Result<std::string> keep_file(FileSystem& files, const std::string& directory,
     return name;
   }
   return no_name(directory);
-}
-
-Status cut_log(FileSystem& files, const std::string& directory, const std::string& log,
-               std::int64_t size, bool sync) {
-  const std::string path = path_in(directory, log);
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
-  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  if (stat.link_count <= 1) {
-    ONCELOG_TRY(file->truncate(size));
-    return sync ? file->sync() : Status{};
-  }
-  const std::string temp = path_in(directory, temp_file_name(log));
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> target, files.open(temp, OpenMode::kCreate));
-  ONCELOG_TRY(target->truncate(0));
-  ONCELOG_TRY(copy_bytes(*file, 0, size, *target));
-  ONCELOG_TRY(target->sync());
-  ONCELOG_TRY(files.rename(temp, path));
-  return files.sync_directory(directory);
 }
 
 Status repeat_truncation(File& file) {

@@ -1,7 +1,6 @@
-// Cutting a log file, and keeping what a cut removes.
+// Saves the bytes that recovery removes from a log.
 //
-// INVARIANTS  what goes is durable under its new name before it leaves its old one; a file that has
-// other names (a backup by hard links) is never changed in place.
+// INVARIANTS  They are durable under their new name before they leave the old one.
 #pragma once
 
 #include <cstdint>
@@ -27,12 +26,9 @@ Result<std::string> keep_whole(FileSystem& files, const std::string& directory,
 Result<std::string> keep_file(FileSystem& files, const std::string& directory,
                               const std::string& temp, Offset base_offset, std::int64_t position);
 
-/// Cuts `log` to `size` bytes, durably unless the caller will `sync` what is cut in place.
-Status cut_log(FileSystem& files, const std::string& directory, const std::string& log,
-               std::int64_t size, bool sync = true);
-
 /// Truncates a file to its present size, so that the next sync writes that size. After a failed
 /// sync an earlier truncation may be visible although no later sync would make it durable.
+/// REQUIRES: `file` is from `open_writable_segment`.
 Status repeat_truncation(File& file);
 
 }  // namespace oncelog

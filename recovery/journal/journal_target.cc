@@ -10,6 +10,7 @@
 #include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/apply/truncate.h"
+#include "recovery/apply/writable_segment.h"
 #include "recovery/plan/sidecar_places.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/file_names.h"
@@ -188,7 +189,7 @@ Result<bool> JournalTarget::is_there(const JournalEntry& entry) const {
 
 Result<std::shared_ptr<File>> JournalTarget::open(const Segment& segment) const {
   if (segment.file) return segment.file;
-  return files_.open(path_of(segment.base), OpenMode::kReadWrite);
+  return open_writable_segment(files_, path_of(segment.base));
 }
 
 /// Among those written to, from now on.
@@ -197,8 +198,10 @@ Result<JournalTarget::Segment> JournalTarget::segment_of(Offset base) {
     if (segment.base == base) return segment;
   }
   Segment segment{base, nullptr};
+  // Opened even if it is not held: a hard link must be broken before two threads write to it.
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, open(segment));
   if (files_to_hold_ > 0) {
-    ONCELOG_TRY_ASSIGN(segment.file, open(segment));
+    segment.file = std::move(file);
     --files_to_hold_;
   }
   return segments_.emplace_back(std::move(segment));

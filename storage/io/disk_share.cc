@@ -1,8 +1,10 @@
-// Leases, pieces and writeback.
+// Gradual removal, page eviction and writeback.
 #include "storage/io/disk_share.h"
 
 #include <fcntl.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <memory>
@@ -10,35 +12,70 @@
 #include "storage/io/os_error.h"
 
 namespace oncelog {
+namespace {
 
-/// A write lease is given only to the one descriptor that there is.
-std::optional<bool> is_open_elsewhere(const File& file) {
+/// A write lease is granted only to a file's sole descriptor. A refusal proves nothing: NFS refuses
+/// every lease unless it holds a delegation.
+bool is_sole_descriptor(const File& file) {
   const int descriptor = file.native_handle();
-  if (descriptor < 0) return std::nullopt;
-  // Who opens the file in the moment that we hold the lease has us told by a signal, and SIGIO
-  // would end the process. This one is ignored unless somebody asks for it.
-  if (::fcntl(descriptor, F_SETSIG, SIGURG) != 0) return std::nullopt;
-  if (::fcntl(descriptor, F_SETLEASE, F_WRLCK) == 0) {
-    static_cast<void>(::fcntl(descriptor, F_SETLEASE, F_UNLCK));
-    return false;
+  if (descriptor < 0) return false;
+  // An open during the lease sends a signal. SIGIO would end the process; SIGURG is ignored.
+  if (::fcntl(descriptor, F_SETSIG, SIGURG) != 0) return false;
+  if (::fcntl(descriptor, F_SETLEASE, F_WRLCK) != 0) return false;
+  static_cast<void>(::fcntl(descriptor, F_SETLEASE, F_UNLCK));
+  return true;
+}
+
+/// Returns the freed bytes, or 0 if the file must not be shrunk.
+Result<std::int64_t> shrink_by_piece(FileSystem& files, const std::string& path) {
+  const Result<std::shared_ptr<File>> file = files.open(path, OpenMode::kReadWrite);
+  if (!file.ok() || !is_sole_descriptor(**file)) return std::int64_t{0};
+  // After the lease, because a backup that had the file open may have linked it meanwhile.
+  const Result<FileStat> stat = (*file)->stat();
+  const std::int64_t piece = removal_piece_bytes();
+  if (!stat.ok() || stat->link_count != 1 || stat->size <= piece) return std::int64_t{0};
+  const std::int64_t size = (stat->size - 1) / piece * piece;
+  ONCELOG_TRY((*file)->truncate(size));
+  return stat->size - size;
+}
+
+}  // namespace
+
+std::int64_t removal_piece_bytes() {
+  constexpr std::int64_t kPageTableEntryBytes = 8;
+  // A folio is at most a huge page, which is the memory that one page of table entries maps.
+  const std::int64_t page_bytes = std::max<std::int64_t>(::sysconf(_SC_PAGESIZE), 4096);
+  return page_bytes / kPageTableEntryBytes * page_bytes;
+}
+
+Result<RemovedPiece> remove_piece(FileSystem& files, const std::string& path) {
+  const Result<FileStat> found = files.stat(path);
+  const std::int64_t bytes = found.ok() && found->link_count == 1 ? found->size : 0;
+  if (bytes > removal_piece_bytes()) {
+    ONCELOG_TRY_ASSIGN(const std::int64_t freed, shrink_by_piece(files, path));
+    if (freed > 0) return RemovedPiece{freed, false};
   }
-  if (errno == EAGAIN) return true;
-  return std::nullopt;
+  const Status unlinked = files.unlink(path);
+  if (!unlinked.ok() && unlinked.error().code != ErrorCode::kNotFound) return unlinked.error();
+  return RemovedPiece{bytes, true};
 }
 
 Status remove_gently(FileSystem& files, const std::string& path) {
-  const Result<FileStat> found = files.stat(path);
-  if (found.ok() && found->size > kRemovalPieceBytes && found->link_count == 1) {
-    const Result<std::shared_ptr<File>> file = files.open(path, OpenMode::kReadWrite);
-    const bool is_ours = file.ok() && !is_open_elsewhere(**file).value_or(true);
-    for (std::int64_t size = found->size; is_ours && size > kRemovalPieceBytes;) {
-      size -= kRemovalPieceBytes;
-      ONCELOG_TRY((*file)->truncate(size));
-    }
+  while (true) {
+    ONCELOG_TRY_ASSIGN(const RemovedPiece piece, remove_piece(files, path));
+    if (piece.is_unlinked) return {};
   }
-  Status removed = files.unlink(path);
-  const bool is_gone = !removed.ok() && removed.error().code == ErrorCode::kNotFound;
-  return is_gone ? Status{} : removed;
+}
+
+Result<bool> evict_page(File& file, std::int64_t position) {
+  const int descriptor = file.native_handle();
+  if (descriptor < 0) return true;  // `sendfile` needs a descriptor
+  ONCELOG_TRY(file.sync());         // dirty pages are not evicted
+  const std::int64_t piece = removal_piece_bytes();
+  static_cast<void>(
+      ::posix_fadvise(descriptor, position / piece * piece, piece, POSIX_FADV_DONTNEED));
+  ONCELOG_TRY_ASSIGN(const bool is_cached, file.is_cached(position, 1));
+  return !is_cached;
 }
 
 Status wait_for_writeback(const File& file, std::int64_t position, std::int64_t bytes) {

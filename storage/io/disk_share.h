@@ -1,13 +1,15 @@
-// Using the disk so that whoever commits feels little of it.
+// Removes and writes files without stalling the commits of other logs.
 //
-// A file system that tells its disk of freed blocks lets no flush end meanwhile: about 0.7 ms for
-// each MiB, measured on ext4 with `discard`. So large files go a piece at a time. And what is
-// written without waiting stands before the writes of others.
+// With `discard`, no flush completes while the file system reports freed blocks to the disk: about
+// 0.7 ms per MiB, measured on ext4. So a large file is shrunk in pieces before it is unlinked.
+//
+// INVARIANTS  Shrinking changes no byte that anyone can still read. It needs proof that the file
+// has no other name or descriptor, and it never splits a page-cache folio, which `sendfile` may
+// have lent to a socket. A file without that proof is unlinked at once.
 // THREADS  any; calls block.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "oncelog/file_system.h"
@@ -15,20 +17,28 @@
 
 namespace oncelog {
 
-/// How much of a file goes at once.
-inline constexpr std::int64_t kRemovalPieceBytes = 512 << 10;
+/// The size of the largest page-cache folio: 2 MiB with 4 KiB pages. Folios are aligned to their
+/// size, so a truncation to a multiple of this drops whole folios, as `unlink` does. Any other
+/// truncation may zero the rest of a folio in place.
+std::int64_t removal_piece_bytes();
 
-/// Whether there is any other descriptor of the file, here or in another process, however it was
-/// opened. Nothing where nobody can tell: in the simulator, on some network file systems, for
-/// somebody else's file. REQUIRES: the file is open for writing.
-std::optional<bool> is_open_elsewhere(const File& file);
+struct RemovedPiece {
+  std::int64_t bytes = 0;  ///< freed now, or when the file's last descriptor is closed
+  bool is_unlinked = false;
+};
 
-/// Removes a file, if it is there, piece by piece: all at once when it has another name or somebody
-/// has it open, since it keeps its blocks then.
+/// Frees the last piece of a deleted file, or else unlinks it. A missing file counts as unlinked.
+Result<RemovedPiece> remove_piece(FileSystem& files, const std::string& path);
+
+/// Calls `remove_piece` until the file is unlinked.
 Status remove_gently(FileSystem& files, const std::string& path);
 
-/// Returns when the disk has what `File::start_writeback` began for the range; durable it is after
-/// `sync` only. An error is told once, here or there: the file is as good as after a failed sync.
+/// Syncs the file and tries to evict the page at `position` from the page cache. True proves that a
+/// truncation there cannot change a page that was lent to a socket or pipe.
+Result<bool> evict_page(File& file, std::int64_t position);
+
+/// Waits for the writes that `File::start_writeback` began for the range; they are durable only
+/// after `sync`. Only one of the two reports an error, so treat it as a failed sync.
 Status wait_for_writeback(const File& file, std::int64_t position, std::int64_t bytes);
 
 }  // namespace oncelog

@@ -1,9 +1,8 @@
-// Removes files without keeping the disk from others for long.
+// Removes deleted files a piece at a time (storage/io/disk_share.h); the caller pauses in between.
 //
-// Files go a little at a time (storage/io/disk_share.h), and a large one is shortened from its end,
-// with pauses between the pieces that are for the caller to make. Before that it gets a name by
-// which no reader asks for it, and which the next opening removes, a broker's too. A file that
-// somebody has open waits until he has closed it; of one with a second name only this one goes.
+// A large file is first given a temporary name, which no reader asks for and which the next open
+// removes, also by Kafka.
+//
 // THREADS  one at a time; `step` blocks.
 #pragma once
 
@@ -22,27 +21,23 @@ class FileRemoval {
   explicit FileRemoval(FileSystem& files) : files_(files) {}
 
   void add(std::vector<std::string> paths);
-  /// Frees about one piece, and says how many bytes. After an error the file that it was about is
-  /// given up, and the next step goes on with the others. After a shortage it waits for
-  /// `try_again`.
+  /// Frees about one piece and returns the number of bytes. A file whose removal fails is dropped
+  /// from the list, or postponed until `try_again` if descriptors or memory were short.
   Result<std::int64_t> step();
-  /// Whether there is nothing to do now; somebody may still have a file open.
+  /// Whether there is nothing to do, apart from postponed files.
   bool empty() const { return waiting_.empty(); }
-  /// Files that somebody had open are looked at again.
+  /// Queues the postponed files again.
   void try_again();
-  /// Gives up: the paths of all that is left.
+  /// Stops, and returns the paths of the remaining files.
   std::vector<std::string> take_all();
 
  private:
-  enum class State : std::uint8_t { kGone, kShortened, kOpen };
-  Result<State> remove_some(std::string& path, std::int64_t& freed);
-
   FileSystem& files_;
   std::deque<std::string> waiting_;
-  std::vector<std::string> open_;  // elsewhere
+  std::vector<std::string> postponed_;
 };
 
-/// Removes files as long as that frees `bytes_max` bytes at most. What is larger stays.
+/// Unlinks files that free at most `bytes_max` bytes together, and keeps the others.
 Status remove_small_files(FileSystem& files, const std::vector<std::string>& paths,
                           std::int64_t bytes_max);
 

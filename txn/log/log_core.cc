@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "recovery/apply/writable_segment.h"
 #include "storage/base/assert.h"
 #include "txn/append/log_journal.h"
 #include "txn/log/log_description.h"
@@ -56,9 +57,10 @@ Status LogCore::install(LoadedLog loaded) {
   indexes->time = std::move(active.time_index);
   indexes->txn = std::move(active.txn_index);
   const std::shared_ptr<LogSegment>& segment = list->segments.back();
-  const OpenMode mode = loaded.read_only ? OpenMode::kRead : OpenMode::kReadWrite;
+  const std::string path = segment->path(".log");
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                     env_.files->open(segment->path(".log"), mode));
+                     loaded.read_only ? env_.files->open(path, OpenMode::kRead)
+                                      : open_writable_segment(*env_.files, path));
   segment->pin(file, indexes);
 
   JournalPlace journal = journal_place(*env_.root, env_.journal, name(), loaded);

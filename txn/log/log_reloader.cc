@@ -155,7 +155,7 @@ void LogReloader::cut_and_reload(Offset offset, bool fully, const Done& done) {
   env_.root->lower_cleaned_to(metadata_.name(), offset);
   CutOptions cut;
   cut.offset = offset;
-  cut.copy_always = segments_.is_pinned_by_page(cut.offset);
+  cut.readers = segments_.readers_from(cut.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
       [&files = *env_.files, root_dir = env_.root, name = metadata_.name(),
@@ -202,7 +202,7 @@ void LogReloader::recover() {
   root.log_start = segments_.log_start();
   CutOptions cut;
   cut.offset = end;
-  cut.copy_always = segments_.is_pinned_by_page(cut.offset);
+  cut.readers = segments_.readers_from(cut.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
       [&files = *env_.files, directory = metadata_.directory(), cut, root, options,

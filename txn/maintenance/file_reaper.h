@@ -29,7 +29,7 @@ class FileReaper {
   void add_deleted(std::vector<std::string>& paths);
   /// Starts to remove the files that are due. On a full disk all are due.
   void begin_removal();
-  /// As `begin_removal`, including files that were skipped because a reader had them open.
+  /// As `begin_removal`, including files that were postponed for lack of descriptors or memory.
   /// Returns the next deadline.
   std::int64_t tick();
   bool is_removing() const { return removing_; }

@@ -33,6 +33,7 @@ struct Patches {
 
   Result<FileStat> extend(const std::string& path, Result<FileStat> stat) const {
     if (!stat.ok()) return stat;
+    if (!sealed) stat->link_count = 1;  // the replay's writes reach no other link
     for (const Extent& extent : of(path))
       stat->size = std::max(stat->size, extent.end);
     return stat;

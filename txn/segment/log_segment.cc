@@ -216,6 +216,11 @@ Result<std::shared_ptr<File>> LogSegment::file_for_page(Offset end) const {
   return std::shared_ptr<File>(pin, pin->file.get());
 }
 
+void LogSegment::inherit_pages(const LogSegment& previous) {
+  page_end_ = std::min(previous.page_end_.load(), next_offset());
+  page_token_ = previous.page_token_;
+}
+
 void LogSegment::pin(std::shared_ptr<File> file, std::shared_ptr<SegmentIndexes> indexes) {
   ReadableSegmentPtr before;
   const std::lock_guard lock(mutex_);

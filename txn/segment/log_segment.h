@@ -113,10 +113,14 @@ class LogSegment {
   Result<std::shared_ptr<const SegmentIndexes>> indexes() const;
   /// The file for a page that may live long and holds batches below `end` only.
   Result<std::shared_ptr<File>> file_for_page(Offset end) const;
-  /// Whether there may be such a page with a batch that reaches `offset` or what lies behind it.
+  /// Whether any such page, even a destroyed one, may have had a batch at or after `offset`.
+  bool was_in_page(Offset offset) const { return page_end_ > offset; }
+  /// Whether such a page may still exist.
   bool pinned_by_page(Offset offset = 0) const {
-    return page_token_.use_count() > 1 && page_end_ > offset;
+    return page_token_.use_count() > 1 && was_in_page(offset);
   }
+  /// Takes over the pages of the same segment before a reload. REQUIRES: no reader has this one.
+  void inherit_pages(const LogSegment& previous);
 
   /// Keeps indexes, and unless it is null the file, here (active, or sealed and not yet saved).
   void pin(std::shared_ptr<File> file, std::shared_ptr<SegmentIndexes> indexes);
@@ -143,7 +147,7 @@ class LogSegment {
   std::atomic<std::uint32_t> aborted_count_;
   mutable std::atomic<bool> read_{false};    // since the cache last looked
   mutable std::atomic<Offset> page_end_{0};  // of all pages so far
-  const std::shared_ptr<const char> page_token_ = std::make_shared<const char>('p');
+  std::shared_ptr<const char> page_token_ = std::make_shared<const char>('p');
   mutable std::mutex mutex_;
   std::string suffix_;                              // guarded by mutex_
   std::shared_ptr<File> pinned_file_;               // guarded by mutex_

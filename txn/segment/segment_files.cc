@@ -7,7 +7,6 @@
 
 #include "index/derived_file.h"
 #include "storage/io/background_thread.h"
-#include "storage/segment/copy_bytes.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 
@@ -54,32 +53,18 @@ Result<std::int64_t> cut_position(File& file, Offset base_offset, Offset offset)
   }
 }
 
-/// Writes the first `bytes` of a file under a new inode and puts it in its place.
-Status copy_prefix(FileSystem& files, const std::string& directory, const std::string& name,
-                   File& from, std::int64_t bytes) {
-  const std::string temp = directory + '/' + temp_file_name(name);
-  ONCELOG_TRY(remove_if_exists(files, temp));
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> to, files.open(temp, OpenMode::kCreateExclusive));
-  ONCELOG_TRY(copy_bytes(from, 0, bytes, *to));
-  ONCELOG_TRY(to->sync());
-  ONCELOG_TRY(to->close());
-  return files.rename(temp, directory + '/' + name);
-}
-
 Status cut_file(FileSystem& files, const std::string& directory, Offset base_offset,
                 const CutOptions& options) {
-  const std::string name = file_name(FileKind::kLog, base_offset);
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                     files.open(directory + '/' + name, OpenMode::kReadWrite));
+  const std::string path = directory + '/' + file_name(FileKind::kLog, base_offset);
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const std::int64_t position, cut_position(*file, base_offset, options.offset));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+  file.reset();
   if (stat.size > position) {
-    if (options.copy_always || stat.link_count > 1) {
-      ONCELOG_TRY(copy_prefix(files, directory, name, *file, position));
-    } else {
-      ONCELOG_TRY(file->truncate(position));
-      ONCELOG_TRY(file->sync());
-    }
+    ONCELOG_TRY(truncate_segment(files, path, {position, options.readers}));
+  } else {
+    // It becomes the active segment. Copying it only when that is opened would block the shard.
+    ONCELOG_TRY(open_writable_segment(files, path).status());
   }
   // Its indexes may point past the cut; they are made again from the log.
   for (const FileKind kind : {FileKind::kOffsetIndex, FileKind::kTimeIndex, FileKind::kTxnIndex}) {
@@ -105,7 +90,7 @@ Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::
   Result<std::shared_ptr<File>> file = files.open(path, OpenMode::kCreateExclusive);
   if (!file.ok()) {
     if (file.error().code != ErrorCode::kAlreadyExists) return file;
-    file = files.open(path, OpenMode::kReadWrite);
+    file = open_writable_segment(files, path);
     if (!file.ok()) return file;
     ONCELOG_TRY_ASSIGN(const FileStat stat, (*file)->stat());
     if (stat.size > 0) {

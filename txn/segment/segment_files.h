@@ -1,7 +1,6 @@
 // Creating and cutting segment files: the blocking steps of roll and truncate.
 //
-// INVARIANTS  A file with a pinned reader or with a second link is never cut in place: the cut
-// writes a new file. Every step is durable before it returns.
+// INVARIANTS  Every step is durable before it returns.
 // THREADS  any; one call per directory at a time.
 #pragma once
 
@@ -15,6 +14,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "recovery/apply/writable_segment.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -33,11 +33,12 @@ Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::
                                                   Offset base_offset);
 
 struct CutOptions {
-  Offset offset = 0;         ///< first offset to go; a batch that reaches it goes whole
-  bool copy_always = false;  ///< a reader pins the file: write a new one
+  Offset offset = 0;  ///< first offset to go; a batch that reaches it goes whole
+  TailReaders readers = TailReaders::kNone;
 };
 /// Removes everything at or above `offset` from the segment files of a directory, snapshots above
-/// it included, from the end backwards. The segment that holds `offset` stays, perhaps empty.
+/// it included, from the end backwards. The segment that holds `offset` stays, perhaps empty, and
+/// has no other hard link afterwards.
 Status cut_segment_files(FileSystem& files, const std::string& directory,
                          const CutOptions& options);
 

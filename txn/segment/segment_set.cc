@@ -5,13 +5,20 @@
 
 namespace oncelog {
 
-bool SegmentSet::is_pinned_by_page(Offset offset) const {
-  return std::any_of(all().begin(), all().end(),
-                     [offset](const auto& segment) { return segment->pinned_by_page(offset); });
+TailReaders SegmentSet::readers_from(Offset offset) const {
+  const std::size_t index = list_->floor(offset);
+  if (index == all().size() || !all()[index]->was_in_page(offset)) return TailReaders::kNone;
+  return all()[index]->pinned_by_page(offset) ? TailReaders::kFileRanges : TailReaders::kSockets;
 }
 
 void SegmentSet::load(const std::shared_ptr<SegmentList>& list, Offset log_start,
                       Offset high_watermark) {
+  for (const std::shared_ptr<LogSegment>& segment : list->segments) {
+    if (list_ == nullptr) break;
+    const std::size_t index = list_->floor(segment->base_offset());
+    if (index < all().size() && all()[index]->base_offset() == segment->base_offset())
+      segment->inherit_pages(*all()[index]);
+  }
   log_start_ = log_start;
   high_watermark_ = high_watermark;
   readable_end_ = kUnlimited;

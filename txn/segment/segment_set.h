@@ -11,6 +11,7 @@
 #include "oncelog/types.h"
 
 #include "index/ongoing_txns.h"
+#include "recovery/apply/writable_segment.h"
 #include "storage/segment/watermarks.h"
 #include "txn/segment/read_view.h"
 
@@ -25,8 +26,8 @@ class SegmentSet {
   const std::shared_ptr<LogSegment>& active() const { return list_->segments.back(); }
   /// The offset after the last stored batch. Below the log end after a truncation inside a batch.
   Offset data_end() const { return active()->next_offset(); }
-  /// Whether a fetched page may refer to a batch at or after `offset`.
-  bool is_pinned_by_page(Offset offset) const;
+  /// Who may still read the batches at or after `offset`, in the segment that contains it.
+  TailReaders readers_from(Offset offset) const;
 
   /// Starts from a recovered log.
   void load(const std::shared_ptr<SegmentList>& list, Offset log_start, Offset high_watermark);

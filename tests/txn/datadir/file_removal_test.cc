@@ -26,7 +26,8 @@ namespace oncelog::testing {
 namespace {
 
 constexpr std::int64_t kPieces = 4;
-constexpr std::int64_t kFileBytes = kPieces * kRemovalPieceBytes;
+const std::int64_t kRemovalPieceBytes = removal_piece_bytes();
+const std::int64_t kFileBytes = kPieces * kRemovalPieceBytes;
 
 class FileRemovalTest : public ::testing::Test {
  protected:
@@ -34,7 +35,7 @@ class FileRemovalTest : public ::testing::Test {
     io_ = make_system_io().value();
     path_ = directory_.string() + "/00000000000000000000.log.deleted";
     const std::shared_ptr<File> file = files().open(path_, OpenMode::kCreate).value();
-    const std::vector<std::byte> bytes(kFileBytes, std::byte{'x'});
+    const std::vector<std::byte> bytes(static_cast<std::size_t>(kFileBytes), std::byte{'x'});
     ASSERT_TRUE(file->write_at(0, bytes).ok());
   }
   FileSystem& files() { return io_->files(); }
@@ -62,21 +63,24 @@ TEST_F(FileRemovalTest, ALargeFileIsShortenedUnderANameThatAnyOpeningRemoves) {
   EXPECT_TRUE(entries().empty());
 }
 
-TEST_F(FileRemovalTest, AReaderKeepsAllBytesUntilHeClosesTheFile) {
-  std::shared_ptr<File> reader = files().open(path_, OpenMode::kRead).value();
+// The lease is refused here, as it is for every file on NFS.
+TEST_F(FileRemovalTest, AFileThatMayBeOpenIsUnlinkedAtOnceAndStaysReadable) {
+  const std::shared_ptr<File> reader = files().open(path_, OpenMode::kRead).value();
   FileRemoval removal(files());
   removal.add({path_});
 
-  EXPECT_EQ(removal.step().value(), 0);
+  ASSERT_TRUE(removal.step().ok());
 
-  EXPECT_TRUE(removal.empty()) << "there is nothing to do now";
-  std::vector<std::byte> last(1);
-  EXPECT_EQ(reader->read_at(kFileBytes - 1, last).value(), 1U);
-  reader.reset();
-  removal.try_again();
-  while (!removal.empty())
-    ASSERT_TRUE(removal.step().ok());
   EXPECT_TRUE(entries().empty());
+  EXPECT_EQ(reader->stat()->size, kFileBytes);
+}
+
+TEST_F(FileRemovalTest, AFileIsShrunkOnlyToMultiplesOfTheLargestFolio) {
+  ASSERT_TRUE(files().open(path_, OpenMode::kReadWrite).value()->truncate(kFileBytes - 7).ok());
+
+  EXPECT_EQ(remove_piece(files(), path_)->bytes, kRemovalPieceBytes - 7);
+
+  EXPECT_EQ(files().stat(path_)->size, kFileBytes - kRemovalPieceBytes);
 }
 
 TEST_F(FileRemovalTest, OfAFileWithASecondNameOnlyTheFirstGoes) {
