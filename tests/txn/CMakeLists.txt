@@ -42,6 +42,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   shard/metrics_test.cc
   segment/hard_link_test.cc
   segment/lent_pages_test.cc
+  segment/segment_claims_test.cc
   store/housekeeping_test.cc
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)

@@ -45,7 +45,7 @@ void add_indexes_below(FileUpdate& update, Offset base, Offset end, const Segmen
 }  // namespace
 
 LogCheckpoints::LogCheckpoints(const LogContext& log)
-    : env_(log.env), metadata_(log.metadata), tasks_(log.tasks) {}
+    : env_(log.env), metadata_(log.metadata), tasks_(log.tasks), claims_(log.claims) {}
 
 void LogCheckpoints::load(const LoadedLog& loaded) {
   ONCELOG_ASSERT(!tasks_.busy());
@@ -64,6 +64,7 @@ void LogCheckpoints::load(const LoadedLog& loaded) {
 
 void LogCheckpoints::add_seal(Seal seal) {
   sealed_base_ = seal.segment->base_offset();
+  seal.claim = claims_.acquire(SegmentUse::kIndexWrite, {sealed_base_, sealed_base_});
   seals_.push_back(std::move(seal));
 }
 
@@ -128,18 +129,14 @@ void LogCheckpoints::finish_seal(const Status& status) {
     return;  // tried again when the log next gets durable, and on close
   }
   last_error_.reset();
-  const Seal seal = std::move(seals_.front());
-  seals_.pop_front();
-  if (seal.snapshot) snapshots_.push_back(seal.end);
+  const Seal& seal = seals_.front();
+  const Offset end = seal.end;
+  if (seal.snapshot) snapshots_.push_back(end);
   seal.segment->unpin();
-  if (advance_recovery_point(seal.end)) write_root();
+  seals_.pop_front();
+  if (advance_recovery_point(end)) write_root();
   start_seal();
   if (seals_.empty()) tell_sealed();
-}
-
-Offset LogCheckpoints::sealed_end() const {
-  if (seals_.empty()) return recovery_point_;
-  return std::min(recovery_point_, seals_.front().segment->base_offset());
 }
 
 bool LogCheckpoints::advance_recovery_point(Offset durable_end) {

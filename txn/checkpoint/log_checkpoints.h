@@ -21,6 +21,7 @@
 #include "index/sidecar.h"
 #include "recovery/plan/recover.h"
 #include "txn/segment/log_segment.h"
+#include "txn/segment/segment_claims.h"
 #include "txn/shard/file_update.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
@@ -41,6 +42,7 @@ class LogCheckpoints {
     std::shared_ptr<SegmentIndexes> indexes;
     Offset end = 0;                                  ///< base of the next segment
     std::optional<std::vector<std::byte>> snapshot;  ///< at `end`, when state had changed
+    SegmentClaim claim;                              ///< set by `add_seal`
   };
   void add_seal(Seal seal);
   /// Starts what has become possible; `active_base` bounds nothing but names the active segment.
@@ -59,11 +61,9 @@ class LogCheckpoints {
   void forget_snapshot_file(Offset offset) { std::erase(snapshots_, offset); }
   bool has_seals() const { return !seals_.empty(); }
 
-  /// Everything below is durable with its derived files.
+  /// Everything below is durable. After a clean shutdown it covers the active segment, so only the
+  /// claims show whether a rolled segment still has derived files to write.
   Offset recovery_point() const { return recovery_point_; }
-  /// No segment below this still has derived files to write, so it may be replaced. The recovery
-  /// point does not show that: after a clean shutdown it covers the active segment.
-  Offset sealed_end() const;
   /// Where a segment may begin that holds `next` first: behind the last batch, which a cut inside a
   /// batch leaves below the log end. Otherwise offsets would be missing between two segments.
   Offset base_for(Offset next) const { return next == loaded_end_ ? loaded_data_end_ : next; }
@@ -109,6 +109,7 @@ class LogCheckpoints {
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   LogTasks& tasks_;
+  SegmentClaims& claims_;
   std::deque<Seal> seals_;
   bool sealing_ = false;
   std::vector<std::function<void()>> seal_waiters_;

@@ -33,8 +33,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       checkpointer_(context(), checkpoints_, sidecar_, tail_),
       reaper_(context()),
       retention_(context(), checkpoints_, sidecar_, tail_, roller_, reaper_),
-      swapper_(context(),
-               {checkpoints_, sidecar_, tail_, appender_, checkpointer_, reaper_, retention_}),
+      swapper_(context(), {checkpoints_, sidecar_, tail_, appender_, checkpointer_, reaper_}),
       compactor_(context(), checkpoints_, tail_, checkpointer_, swapper_),
       reloader_(context(), checkpoints_, tail_, appender_, checkpointer_,
                 [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
@@ -157,24 +156,25 @@ void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentI
   const auto end = segments_.all().end() - 1;  // the active one
   const bool is_there = std::find(segments_.all().begin(), end, sealed.segment) != end;
   const bool is_open = lifecycle_.is_open() && !lifecycle_.read_only();
-  if (!is_there || !is_open || compactor_.is_compacting() || compactor_.is_repairing()) {
+  const Offset base = sealed.facts.base_offset;
+  if (!is_there || !is_open || claims_.blocker(SegmentUse::kIndexRepair, {base, base})) {
     done(make_error(ErrorCode::kBusy,
                     "cannot rewrite indexes during a truncation, deletion, compaction or other "
                     "repair; retry")
              .at(directory()));
     return;
   }
-  compactor_.set_repairing(true);
-  retention_.pause();
-  tasks_.run([&files = *env_.files, directory = directory(), base = sealed.facts.base_offset,
-              indexes = std::move(
-                  indexes)] { return write_index_files(files, directory, base, *indexes); },
-             [this, segment = sealed.segment, done = std::move(done)](const Status& status) {
-               env_.cache->forget(*segment);  // readers may have met the old ones
-               compactor_.set_repairing(false);
-               retention_.resume();
-               done(status);
-             });
+  const auto claim =
+      std::make_shared<SegmentClaim>(claims_.acquire(SegmentUse::kIndexRepair, {base, base}));
+  tasks_.run(
+      [&files = *env_.files, directory = directory(), base, indexes = std::move(indexes)] {
+        return write_index_files(files, directory, base, *indexes);
+      },
+      [this, claim, segment = sealed.segment, done = std::move(done)](const Status& status) {
+        const SegmentClaim held = std::move(*claim);
+        env_.cache->forget(*segment);  // readers may have loaded the old indexes
+        done(status);
+      });
 }
 
 void LogCore::set_options(const LogOptions& options, Done done) {

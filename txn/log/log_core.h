@@ -42,6 +42,7 @@
 #include "txn/maintenance/segment_swapper.h"
 #include "txn/read/log_reader.h"
 #include "txn/segment/read_view.h"
+#include "txn/segment/segment_claims.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
@@ -160,7 +161,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void abandon(const Error& why);
 
  private:
-  LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_}; }
+  LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_, claims_}; }
   FinalFiles final_files() { return checkpointer_.final_files(retention_.left_deleted()); }
   /// Returns the next deadline.
   std::int64_t tick();
@@ -169,6 +170,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void finish_close(const Status& status);
 
   SegmentSet segments_;
+  SegmentClaims claims_;
   LogEnvironment env_;  // constant except for the placement, which only the driver uses
   ShardRoute route_;
   LogMetadata metadata_;

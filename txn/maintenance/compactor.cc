@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "txn/compaction/group_writer.h"
 #include "txn/segment/segment_files.h"
@@ -32,10 +33,16 @@ Compactor::Compactor(const LogContext& log, LogCheckpoints& checkpoints, LogTail
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
+      claims_(log.claims),
       checkpoints_(checkpoints),
       tail_(tail),
       checkpointer_(checkpointer),
       swapper_(swapper) {}
+
+/// Only segments that end at or below this offset may be replaced.
+Offset Compactor::compactable_end() const {
+  return std::min(checkpoints_.recovery_point(), claims_.available_end(SegmentUse::kCompaction, 0));
+}
 
 Cleanable Compactor::cleanable() const {
   std::vector<CleanableSegment> segments;
@@ -49,7 +56,7 @@ Cleanable Compactor::cleanable() const {
   limits.log_start = segments_.log_start();
   limits.log_end = marks.written_end;
   limits.cleaned_to = env_.root->cleaned_to(metadata_.name());
-  limits.safe_end = std::min(marks.last_stable, checkpoints_.sealed_end());
+  limits.safe_end = std::min(marks.last_stable, compactable_end());
   limits.now_ms = env_.clock->wall_ms();
   limits.lag_min_ms = metadata_.options().min_compaction_lag_ms;
   limits.lag_max_ms = metadata_.options().max_compaction_lag_ms;
@@ -80,27 +87,22 @@ Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) co
                       "the disk is full, and compaction needs space for the new segments")
         .at(metadata_.directory());
   }
-  if (!lifecycle_.is_open() || run->outdated) {
+  if (!lifecycle_.is_open() || run->is_outdated()) {
     return changed_meanwhile(metadata_.directory());
   }
-  if (is_repairing_) {
-    return make_error(ErrorCode::kBusy, "a scrub is rewriting the log's indexes; retry")
-        .at(metadata_.directory());
-  }
-  const std::shared_ptr<CompactionRun> running = running_.lock();
-  if (running && running != run) {
-    return make_error(ErrorCode::kBusy, "another compaction of the log is in progress")
-        .at(metadata_.directory());
-  }
-  return {};
+  if (run->claim.is_acquired()) return {};
+  const std::optional<SegmentUse> blocker = claims_.blocker(SegmentUse::kCompaction);
+  if (!blocker) return {};
+  return make_error(ErrorCode::kBusy, blocker == SegmentUse::kIndexRepair
+                                          ? "a scrub is rewriting the log's indexes; retry"
+                                          : "another compaction of the log is in progress")
+      .at(metadata_.directory());
 }
 
-/// Whoever went on would read files that were cut, and say of offsets that are given again that
-/// they are clean (H-107).
+/// A pass that continued would read truncated files, and record reassigned offsets as clean.
 void Compactor::on_reload() {
   swapper_.on_reload();
-  if (const std::shared_ptr<CompactionRun> running = running_.lock()) running->outdated = true;
-  running_.reset();
+  claims_.revoke(SegmentUse::kCompaction);
 }
 
 void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
@@ -113,7 +115,7 @@ void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDon
     fail_pass(run, allowed.error(), done);
     return;
   }
-  running_ = run;
+  if (!run->claim.is_acquired()) run->claim = claims_.acquire(SegmentUse::kCompaction);
   if (run->cleaner) {
     step(run, done);
   } else if (run->options.only_if_due) {
@@ -133,7 +135,7 @@ void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDon
 /// have them too.
 void Compactor::seal_first(std::function<void(Status)> then) {
   const Offset active_base = segments_.active()->base_offset();
-  if (checkpoints_.sealed_end() >= active_base) {
+  if (compactable_end() >= active_base) {
     then({});
     return;
   }
@@ -219,6 +221,7 @@ std::int64_t Compactor::due_in_ns(const CompactionRun& run) const {
 }
 
 void Compactor::step(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
+  ONCELOG_ASSERT(run->cleaner != nullptr && run->claim.is_acquired());
   if (run->ahead) {
     const Result<Cleaner::Next> next = *std::exchange(run->ahead, {});
     end_step(run, next, done);
@@ -279,11 +282,11 @@ void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
 /// If the log is not open, the reload, close or next pass removes the pending copies.
 void Compactor::fail_pass(const std::shared_ptr<CompactionRun>& run, const Error& error,
                           const StepDone& done) {
-  if (run->pending->copies.empty() || run->outdated || !lifecycle_.is_open()) {
+  if (run->pending->copies.empty() || run->is_outdated() || !lifecycle_.is_open()) {
     done(error);
     return;
   }
-  run->outdated = true;  // later copies must not be swapped without these
+  run->has_discarded = true;
   swapper_.discard(std::exchange(*run->pending, {}), error,
                    [run, done](const Status& why) { done(why.error()); });
 }
@@ -313,7 +316,8 @@ void Compactor::swap_and_step(const std::shared_ptr<CompactionRun>& run, const S
         },
         &env_.lane->executor());
   }
-  swapper_.add(run->pending, std::move(cleaned), [both, end_one](const Status& swapped) {
+  // The callback keeps `run`, so that the pass holds its claim until the swap has ended.
+  swapper_.add(run->pending, std::move(cleaned), [run, both, end_one](const Status& swapped) {
     if (!swapped.ok()) both->swapped = swapped.error();
     end_one();
   });

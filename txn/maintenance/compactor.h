@@ -30,6 +30,7 @@
 #include "txn/compaction/cleaner.h"
 #include "txn/maintenance/checkpointer.h"
 #include "txn/maintenance/segment_swapper.h"
+#include "txn/segment/segment_claims.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
@@ -39,8 +40,8 @@
 
 namespace oncelog {
 
-/// A compaction pass on its way. Whoever made it keeps it until the last step; without it the pass
-/// is given up.
+/// A compaction pass in progress. The caller keeps it until the last step, or destroys it to cancel
+/// the pass.
 struct CompactionRun {
   explicit CompactionRun(const CompactionOptions& asked) : options(asked) {}
 
@@ -53,7 +54,10 @@ struct CompactionRun {
   std::optional<Result<Cleaner::Next>> ahead;
   std::shared_ptr<PendingSwaps> pending = std::make_shared<PendingSwaps>();
   std::int64_t begun_ns = 0;
-  bool outdated = false;  ///< the log was reloaded, or the pending copies were discarded
+  bool has_discarded = false;  ///< its pending copies, so later ones must not be swapped
+  SegmentClaim claim;          ///< from the first step on; a reload revokes it
+
+  bool is_outdated() const { return has_discarded || claim.is_revoked(); }
 };
 
 struct CompactionStep {
@@ -74,10 +78,6 @@ class Compactor {
   /// Runs the next step of a pass. kBusy during another pass, or after a truncation or deletion;
   /// kPolicyViolation without "compact" in cleanup.policy.
   void compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
-  bool is_compacting() const { return !running_.expired(); }
-  /// While a scrub rewrites a segment's indexes, no pass starts: it could replace that segment.
-  void set_repairing(bool is_repairing) { is_repairing_ = is_repairing; }
-  bool is_repairing() const { return is_repairing_; }
   Cleanable cleanable() const;
   /// The priority of a pass, for comparison with other logs; 0 if none is due.
   double compaction_wanted() const;
@@ -87,6 +87,7 @@ class Compactor {
   void on_reload();
 
  private:
+  Offset compactable_end() const;
   bool is_due(const Cleanable& range) const;
   Status check_compaction(const std::shared_ptr<CompactionRun>& run) const;
   void seal_first(std::function<void(Status)> then);
@@ -106,13 +107,12 @@ class Compactor {
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   const SegmentSet& segments_;
+  SegmentClaims& claims_;
   LogCheckpoints& checkpoints_;
   LogTail& tail_;
   Checkpointer& checkpointer_;
   SegmentSwapper& swapper_;
 
-  std::weak_ptr<CompactionRun> running_;
-  bool is_repairing_ = false;
   Offset unfinished_base_ = kNoOffset;  // of the group whose files are being written
   std::set<Offset> left_bases_;         // of earlier passes' files, until a pass has removed them
 };

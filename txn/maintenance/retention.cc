@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/segment/file_names.h"
 #include "txn/maintenance/retention_rules.h"
@@ -52,6 +53,7 @@ Retention::Retention(const LogContext& log, LogCheckpoints& checkpoints, Sidecar
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
+      claims_(log.claims),
       checkpoints_(checkpoints),
       sidecar_(sidecar),
       tail_(tail),
@@ -71,6 +73,13 @@ bool Retention::is_expired(const LogSegment& segment, TimestampMs now_ms) const 
   return now_ms - newest > metadata_.options().retention_ms;
 }
 
+/// Only segments that end at or below this offset may be deleted.
+Offset Retention::deletable_end() const {
+  return std::min(
+      checkpoints_.recovery_point(),
+      claims_.available_end(SegmentUse::kDeletion, segments_.all().front()->base_offset()));
+}
+
 std::size_t Retention::deletable_segments() const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
   const TimestampMs now_ms = env_.clock->wall_ms();
@@ -79,7 +88,7 @@ std::size_t Retention::deletable_segments() const {
     sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
   RetentionLimits limits;
   limits.log_start = segments_.log_start();
-  limits.safe_end = std::min(segments_.high_watermark(), checkpoints_.sealed_end());
+  limits.safe_end = std::min(segments_.high_watermark(), deletable_end());
   if (metadata_.options().cleanup_delete) limits.bytes_max = metadata_.options().retention_bytes;
   return count_deletable(sealed, segments.back()->size(), limits,
                          [&](std::size_t index) { return is_expired(*segments[index], now_ms); });
@@ -140,6 +149,7 @@ void Retention::drop_segments(std::size_t count, SegmentsDone done) {
     done(std::size_t{0});
     return;
   }
+  ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
   const Offset start = std::max(segments_.log_start(), segments_.all()[count]->base_offset());
   checkpoints_.save_log_start(
       segments_.log_start(), start,
@@ -156,16 +166,16 @@ void Retention::drop_segments(std::size_t count, SegmentsDone done) {
 /// Deletes the sealed segments below `start`. REQUIRES: the log start, `start` or above, is
 /// durable.
 void Retention::drop_segments_below(Offset start, std::size_t dropped, const SegmentsDone& done) {
-  if (paused_) {
-    after_pause_.emplace_back([this, self = tasks_.keep_alive(), start, dropped, done] {
-      drop_segments_below(start, dropped, done);
-    });
+  if (claims_.blocker(SegmentUse::kDeletion)) {
+    claims_.when_unblocked(SegmentUse::kDeletion,
+                           [this, self = tasks_.keep_alive(), start, dropped, done] {
+                             drop_segments_below(start, dropped, done);
+                           });
     return;
   }
   const bool open = lifecycle_.is_open();  // not closed or being cut meanwhile
   auto list = std::make_shared<SegmentList>(*segments_.list());
-  // A pending write would recreate the indexes, and its snapshot is not on disk yet.
-  const Offset end = std::min(start, checkpoints_.sealed_end());
+  const Offset end = std::min(start, deletable_end());
   std::size_t count = 0;
   while (open && count < kSegmentsPerTask && count + 1 < list->segments.size() &&
          list->segments[count + 1]->base_offset() <= end) {
@@ -178,6 +188,8 @@ void Retention::drop_segments_below(Offset start, std::size_t dropped, const Seg
   }
   const auto first = list->segments.begin();
   std::vector<std::shared_ptr<LogSegment>> gone(first, first + static_cast<std::ptrdiff_t>(count));
+  const auto claim = std::make_shared<SegmentClaim>(claims_.acquire(
+      SegmentUse::kDeletion, {gone.front()->base_offset(), gone.back()->base_offset()}));
   list->segments.erase(first, first + static_cast<std::ptrdiff_t>(count));
   tail_.publish_list(list);
   env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
@@ -188,7 +200,8 @@ void Retention::drop_segments_below(Offset start, std::size_t dropped, const Seg
       [&files = *env_.files, directory = metadata_.directory(), gone, renamed] {
         return mark_segments_deleted(files, directory, gone, *renamed);
       },
-      [this, gone, renamed, start, total = dropped + count, done](const Status& status) {
+      [this, claim, gone, renamed, start, total = dropped + count, done](const Status& status) {
+        const SegmentClaim held = std::move(*claim);
         reaper_.add_deleted(*renamed);
         for (const std::shared_ptr<LogSegment>& segment : gone)
           checkpoints_.forget_snapshot_file(segment->base_offset());
@@ -252,12 +265,6 @@ void Retention::raise_log_start(Offset start) {
   }
   sidecar_.mark_stale();
   tail_.publish();
-}
-
-void Retention::resume() {
-  paused_ = false;
-  for (const std::function<void()>& waiting : std::exchange(after_pause_, {}))
-    waiting();
 }
 
 }  // namespace oncelog

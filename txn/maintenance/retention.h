@@ -9,7 +9,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <vector>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -19,6 +18,7 @@
 #include "txn/checkpoint/log_checkpoints.h"
 #include "txn/checkpoint/sidecar_builder.h"
 #include "txn/maintenance/file_reaper.h"
+#include "txn/segment/segment_claims.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
@@ -42,12 +42,9 @@ class Retention {
   /// Whether a failed deletion may have left segments below the log start on disk.
   bool left_deleted() const { return left_deleted_; }
 
-  /// Holds back segment deletion while a compaction swap or a scrub replaces files.
-  void pause() { paused_ = true; }
-  void resume();
-
  private:
   bool is_expired(const LogSegment& segment, TimestampMs now_ms) const;
+  Offset deletable_end() const;
   std::size_t deletable_segments() const;
   void drop_segments(std::size_t count, SegmentsDone done);
   void drop_segments_below(Offset start, std::size_t dropped, const SegmentsDone& done);
@@ -58,6 +55,7 @@ class Retention {
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   SegmentSet& segments_;
+  SegmentClaims& claims_;
   LogCheckpoints& checkpoints_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;
@@ -65,8 +63,6 @@ class Retention {
   FileReaper& reaper_;
 
   bool left_deleted_ = false;
-  bool paused_ = false;
-  std::vector<std::function<void()>> after_pause_;
 };
 
 }  // namespace oncelog

@@ -29,13 +29,13 @@ SegmentSwapper::SegmentSwapper(const LogContext& log, const Parts& parts)
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
+      claims_(log.claims),
       checkpoints_(parts.checkpoints),
       sidecar_(parts.sidecar),
       tail_(parts.tail),
       appender_(parts.appender),
       checkpointer_(parts.checkpointer),
-      reaper_(parts.reaper),
-      retention_(parts.retention) {}
+      reaper_(parts.reaper) {}
 
 Error changed_meanwhile(const std::string& directory) {
   return make_error(ErrorCode::kBusy,
@@ -86,9 +86,20 @@ std::optional<std::size_t> SegmentSwapper::place_of_sources() const {
   return place;
 }
 
+SegmentRange SegmentSwapper::range_of_sources() const {
+  const std::vector<std::shared_ptr<LogSegment>>& sources = swap_->pending.copies.front().sources;
+  return {sources.front()->base_offset(), sources.back()->base_offset()};
+}
+
+bool SegmentSwapper::can_commit() const {
+  return lifecycle_.is_open() && place_of_sources().has_value() &&
+         !claims_.blocker(SegmentUse::kSwap, range_of_sources());
+}
+
 /// Entries of a shared journal name places in the old segments, which are synced: a replay would
 /// write there after a power cut.
 void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
+  ONCELOG_ASSERT(!pending.copies.empty());
   JournalWriter* const journal = env_.journal;
   JournalLog* const entries = journal == nullptr ? nullptr : journal->find_log(metadata_.name());
   if (entries == nullptr) {
@@ -145,7 +156,9 @@ void SegmentSwapper::begin_swap(PendingSwaps pending, const Done& done) {
 /// From here to the end the tasks follow each other without a gap, so whoever waits for the log to
 /// be idle, to cut or to close it, finds the swap done.
 void SegmentSwapper::commit(const Done& done) {
-  retention_.pause();
+  ONCELOG_ASSERT(swap_.has_value() && swap_->segment == nullptr);
+  const auto claim =
+      std::make_shared<SegmentClaim>(claims_.acquire(SegmentUse::kSwap, range_of_sources()));
   auto progress = std::make_shared<SwapProgress>();
   auto file = std::make_shared<std::shared_ptr<File>>(std::move(swap_->cleaned().file));
   const Offset base = swap_->cleaned().facts.base_offset;
@@ -157,20 +170,19 @@ void SegmentSwapper::commit(const Done& done) {
         }
         return commit_swap(files, directory, base, *progress);
       },
-      [this, base, file, progress, done](const Status& status) {
+      [this, claim, base, file, progress, done](const Status& status) {
+        SegmentClaim held = std::move(*claim);
         swap_->cleaned().file = std::move(*file);
         // Recovery recognizes a partial commit by its remaining .cleaned files, so they are kept.
         if (progress->committed > 0) unswapped_bases_.erase(base);
         if (status.ok() && !lifecycle_.is(LogPhase::kClosed)) {
           show_cleaned();
-          finish(done);
+          finish(std::move(held), done);
         } else if (status.ok()) {
-          retention_.resume();  // abandoned: the next opening goes on
-          done(lifecycle_.check_open().error());
+          done(lifecycle_.check_open().error());  // abandoned: the next open completes the swap
         } else if (progress->committed > 0) {
           stop_log(status.error(), done);
         } else {
-          retention_.resume();
           give_up(status, done);
         }
       });
@@ -196,39 +208,45 @@ void SegmentSwapper::show_cleaned() {
   tail_.publish_list(list);
 }
 
-void SegmentSwapper::finish(const Done& done) {
+void SegmentSwapper::finish(SegmentClaim claim, const Done& done) {
   auto progress = std::make_shared<SwapProgress>();
   tasks_.run_retrying(
       [&files = *env_.files, directory = metadata_.directory(), sources = swap_->cleaned().sources,
        next_offset = swap_->segment->next_offset(),
        progress] { return finish_swap(files, directory, sources, next_offset, *progress); },
-      [this, progress, done](const Status& finished) {
+      [this, kept = std::make_shared<SegmentClaim>(std::move(claim)), progress,
+       done](const Status& finished) {
+        SegmentClaim held = std::move(*kept);
         reaper_.add_deleted(progress->deleted);
         if (!finished.ok()) {
           stop_log(finished.error(), done);
           return;
         }
-        swap_->segment->set_suffix("");
-        swap_->segment->unpin();
-        for (const std::shared_ptr<LogSegment>& source : swap_->cleaned().sources) {
-          const Offset base = source->base_offset();
-          if (base != swap_->segment->base_offset()) checkpoints_.forget_snapshot_file(base);
-          env_.cache->forget(*source);  // a file that is open keeps its space
-        }
+        end_swap(std::move(held));
         swap_next(done);
       });
 }
 
-/// Between two swaps, retention may run, and a truncation or close ends the pass.
-void SegmentSwapper::swap_next(const Done& done) {
+/// Releases the claim on return, so that waiting retention runs before the next swap.
+void SegmentSwapper::end_swap(SegmentClaim claim) {
+  const SegmentClaim held = std::move(claim);
+  swap_->segment->set_suffix("");
+  swap_->segment->unpin();
+  for (const std::shared_ptr<LogSegment>& source : swap_->cleaned().sources) {
+    const Offset base = source->base_offset();
+    if (base != swap_->segment->base_offset()) checkpoints_.forget_snapshot_file(base);
+    env_.cache->forget(*source);  // an open file keeps its space
+  }
   swap_->segment.reset();
   swap_->pending.copies.pop_front();
   sidecar_.end_first_swap();
   sidecar_.mark_stale();
-  const bool was_last = swap_->pending.copies.empty();
-  if (was_last) forget_swap();
-  retention_.resume();
-  if (was_last) {
+  if (swap_->pending.copies.empty()) forget_swap();
+}
+
+/// Between two swaps, a truncation or close ends the pass.
+void SegmentSwapper::swap_next(const Done& done) {
+  if (!swap_) {
     done({});
   } else if (lifecycle_.is(LogPhase::kClosed)) {  // abandoned: the next open removes the rest
     forget_swap();
@@ -270,7 +288,6 @@ void SegmentSwapper::discard(const PendingSwaps& pending, const Status& why, con
 /// Which segments hold is for a recovery to find out, as after any write that was not finished.
 void SegmentSwapper::stop_log(const Error& error, const Done& done) {
   appender_.stop(error);
-  retention_.resume();
   done(error);
 }
 

@@ -4,7 +4,7 @@
 //
 // The sidecar lists every segment, so in a log of many small segments several copies share one.
 //
-// INVARIANTS  Retention is paused while a swap renames files. Copies are swapped one at a time in
+// INVARIANTS  A swap holds a claim while it renames files. Copies are swapped one at a time in
 // offset order, because recovery drops every .swap file at or above a .cleaned one.
 // THREADS  the shard's driver.
 #pragma once
@@ -28,7 +28,7 @@
 #include "txn/compaction/group_writer.h"
 #include "txn/maintenance/checkpointer.h"
 #include "txn/maintenance/file_reaper.h"
-#include "txn/maintenance/retention.h"
+#include "txn/segment/segment_claims.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
@@ -57,7 +57,6 @@ class SegmentSwapper {
     Appender& appender;
     Checkpointer& checkpointer;
     FileReaper& reaper;
-    Retention& retention;
   };
   SegmentSwapper(const LogContext& log, const Parts& parts);
 
@@ -88,11 +87,13 @@ class SegmentSwapper {
 
   bool is_enough(const PendingSwaps& pending) const;
   std::optional<std::size_t> place_of_sources() const;
-  bool can_commit() const { return lifecycle_.is_open() && place_of_sources().has_value(); }
+  SegmentRange range_of_sources() const;
+  bool can_commit() const;
   void begin_swap(PendingSwaps pending, const Done& done);
   void commit(const Done& done);
   void show_cleaned();
-  void finish(const Done& done);
+  void finish(SegmentClaim claim, const Done& done);
+  void end_swap(SegmentClaim claim);
   void swap_next(const Done& done);
   void give_up(const Status& why, const Done& done);
   void stop_log(const Error& error, const Done& done);
@@ -103,13 +104,13 @@ class SegmentSwapper {
   const LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   const SegmentSet& segments_;
+  SegmentClaims& claims_;
   LogCheckpoints& checkpoints_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;
   Appender& appender_;
   Checkpointer& checkpointer_;
   FileReaper& reaper_;
-  Retention& retention_;
 
   std::optional<Swap> swap_;
   std::set<Offset> unswapped_bases_;

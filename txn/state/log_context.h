@@ -1,6 +1,7 @@
 // The basic parts of a log, passed together to the constructors of the others.
 #pragma once
 
+#include "txn/segment/segment_claims.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_environment.h"
 #include "txn/state/log_lifecycle.h"
@@ -16,6 +17,7 @@ struct LogContext {
   LogLifecycle& lifecycle;
   LogTasks& tasks;
   SegmentSet& segments;
+  SegmentClaims& claims;
 };
 
 }  // namespace oncelog
