@@ -27,6 +27,13 @@ void assign_nodes(std::vector<std::int32_t>& nodes, const Json& list) {
     nodes.push_back(static_cast<std::int32_t>(node.as_integer()));
 }
 
+void assign_directories(std::vector<TopicId>& directories, const Json& list) {
+  if (!list.is_array()) return;
+  directories.clear();
+  for (const Json& id : list.items())
+    directories.push_back(parse_topic_id(id.as_string()).value_or(kNoTopicId));
+}
+
 /// The state that a sequence of records produces.
 class MetadataImage {
  public:
@@ -97,6 +104,7 @@ class MetadataImage {
     ClusterPartition& partition = found->second;
     assign_nodes(partition.replicas, fields["replicas"]);
     assign_nodes(partition.isr, fields["isr"]);
+    assign_directories(partition.directories, fields["directories"]);
     const std::int64_t leader = fields["leader"].as_integer(kSameLeader);
     if (leader == kSameLeader) return {};
     partition.leader = static_cast<std::int32_t>(leader);

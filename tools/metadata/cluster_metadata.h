@@ -25,6 +25,7 @@ struct ClusterPartition {
   std::vector<std::int32_t> isr;
   std::int32_t leader = -1;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
+  std::vector<TopicId> directories = {};  ///< the log directory id of each replica, if recorded
 };
 
 struct ClusterTopic {
