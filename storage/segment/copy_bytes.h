@@ -13,4 +13,8 @@ namespace oncelog {
 Status copy_bytes(File& source, std::int64_t begin, std::int64_t end, File& target,
                   std::int64_t at = 0);
 
+/// Like `copy_bytes`, but stops at the end of the source. Returns the position that it reached.
+Result<std::int64_t> copy_available_bytes(File& source, std::int64_t begin, std::int64_t end,
+                                          File& target, std::int64_t at);
+
 }  // namespace oncelog

@@ -53,6 +53,11 @@ oncelog_add_tests(oncelog_offline_tests unit
   offline/repair_test.cc)
 target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog_sim)
 
+# The copier behind backups, restores and moves.
+oncelog_add_tests(oncelog_copy_tests unit
+  copy/log_copy_test.cc)
+target_link_libraries(oncelog_copy_tests PRIVATE oncelog_test_support oncelog_sim)
+
 # Stores with several shards.
 oncelog_add_tests(oncelog_shard_tests unit
   shard/interrupted_deletion_test.cc

@@ -11,8 +11,9 @@
 
 #include "storage/io/background_thread.h"
 #include "storage/io/pause.h"
+#include "txn/copy/log_backup.h"
 #include "txn/log/log_core.h"
-#include "txn/maintenance/log_copy.h"
+#include "txn/log/open_log_source.h"
 #include "txn/maintenance/log_scrub.h"
 #include "txn/shard/maintenance_throttle.h"
 #include "txn/shard/shard_calls.h"
@@ -289,21 +290,10 @@ Result<std::size_t> Log::apply_retention() {
 }
 
 Result<Offset> Log::checkpoint_to(const std::string& data_dir) {
-  constexpr int kTriesMax = 5;
-  for (int tries = 1;; ++tries) {
-    ONCELOG_TRY_ASSIGN(const Offset end, roll());
-    const std::uint64_t generation = core_->view().marks().generation;
-    ONCELOG_TRY_ASSIGN(const LogState now, state());
-    const bool moved = options().effective_visibility() == Visibility::kEmbedder;
-    const CopySource source = copy_source_of(name(), directory(), now, end, moved);
-    const Status copied = copy_partition(core_->shard().io(), source, data_dir, [&] {
-      return Result<bool>(core_->view().marks().generation == generation);
-    });
-    if (copied.ok()) return end;
-    const ErrorCode code = copied.error().code;
-    const bool changed = code == ErrorCode::kBusy || code == ErrorCode::kNotFound;
-    if (!changed || tries == kTriesMax) return copied.error();
-  }
+  Io& io = core_->shard().io();
+  OpenLogSource source(io.files(), *core_);
+  ONCELOG_TRY_ASSIGN(const PartitionCopy copy, back_up_log(io, source, name(), data_dir));
+  return copy.log_end;
 }
 
 Result<ScrubReport> Log::scrub(const ScrubOptions& options) {

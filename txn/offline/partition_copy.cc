@@ -1,105 +1,33 @@
-// Copies a partition that another process may be writing to, retrying if its segments change.
+// Copies partitions and whole data directories, and accounts for every partition left out.
 #include "oncelog/partition_copy.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <string_view>
 #include <utility>
-
-#include "oncelog/partition_files.h"
 
 #include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
+#include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/file_names.h"
-#include "storage/segment/segment_scanner.h"
+#include "txn/copy/log_backup.h"
+#include "txn/copy/log_copier.h"
 #include "txn/datadir/data_dir.h"
-#include "txn/maintenance/log_copy.h"
+#include "txn/offline/directory_source.h"
 
 namespace oncelog {
 namespace {
 
-constexpr int kCopyTriesMax = 20;
-constexpr std::int64_t kEpochBytesMax = 1 << 24;
-
-/// While a .log.swap file exists, the .log files alone may lack records.
-Status require_no_swap(FileSystem& files, const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(const auto entries, files.list(directory));
-  for (const DirEntry& entry : entries) {
-    const auto name = parse_file_name(entry.name);
-    if (!name || name->kind != FileKind::kLog || name->stage != FileStage::kSwap) continue;
-    return make_error(ErrorCode::kBusy,
-                      "a compaction is unfinished; retry, or recover the log if its broker crashed")
-        .at(directory + '/' + entry.name);
-  }
-  return {};
-}
-
-/// Sealed segments as they are; of the last one, the batches that are there by now.
-Result<CopySource> source_of(FileSystem& files, const PartitionDirectory& partition) {
-  CopySource source;
-  source.name = *partition.name;
-  source.directory = partition.path;
-  ONCELOG_TRY_ASSIGN(const auto logs,
-                     list_partition_files(files, partition.path, PartitionFileKind::kLog));
-  ONCELOG_TRY(require_no_swap(files, partition.path));
-  if (logs.empty())
-    return make_error(ErrorCode::kNotFound, "there is no .log file").at(partition.path);
-  for (const PartitionFile& log : logs)
-    source.segments.push_back({log.base_offset, log.size});
-  source.last_is_active = true;
-  ONCELOG_TRY_ASSIGN(const auto active, files.open(logs.back().path, OpenMode::kRead));
-  ScanOptions scan;
-  scan.segment_base = logs.back().base_offset;
-  SegmentScanner scanner(*active, scan);
-  for (bool more = true; more;) {
-    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-    more = batch.has_value();
-  }
-  source.segments.back().bytes = scanner.position();
-  source.log_end = scanner.next_offset();
-  const PartitionCheckpoints& facts = partition.checkpoints;
-  // Only an unfinished write may be left out of the copy.
-  if (const auto& bad = scanner.bad_spot();
-      bad &&
-      (bad->kind == BadKind::kOffsetOrder || source.log_end < facts.recovery_point.value_or(0))) {
-    return make_error(ErrorCode::kDamaged, "cannot copy the whole active segment: " + bad->what)
-        .at(logs.back().path, bad->position)
-        .with_offset(source.log_end);
-  }
-  source.log_start = std::min(facts.log_start.value_or(0), source.log_end);
-  source.recovery_point = std::min(facts.recovery_point.value_or(0), logs.back().base_offset);
-  source.high_watermark = facts.high_watermark;
-  const auto epochs =
-      read_whole_file(files, partition.path + '/' + std::string(kLeaderEpochFile), kEpochBytesMax);
-  if (!epochs.ok()) return source;  // made again from the batches when the copy is opened
-  std::string text;
-  for (const std::byte byte : *epochs)
-    text += static_cast<char>(byte);
-  if (auto decoded = LeaderEpochCache::decode(text); decoded.ok())
-    source.epochs = std::move(decoded).value();
-  return source;
-}
-
-/// Whether no segment went or was replaced since `source` was looked at.
-Result<bool> is_unchanged(FileSystem& files, const CopySource& source) {
-  ONCELOG_TRY_ASSIGN(const auto logs,
-                     list_partition_files(files, source.directory, PartitionFileKind::kLog));
-  if (logs.size() < source.segments.size()) return false;
-  for (std::size_t i = 0; i < source.segments.size(); ++i) {
-    const CopySource::Segment& segment = source.segments[i];
-    const bool last = i + 1 == source.segments.size();
-    const bool same = logs[i].base_offset == segment.base_offset &&
-                      (last ? logs[i].size >= segment.bytes : logs[i].size == segment.bytes);
-    if (!same) return false;
-  }
-  return true;
-}
+/// For each partition, a file that lists it.
+using ListedPartitions = std::map<TopicPartition, std::string>;
 
 Status copy_whole_file(FileSystem& files, const std::string& from, const std::string& to) {
   ONCELOG_TRY_ASSIGN(const auto file, files.open(from, OpenMode::kRead));
-  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  return copy_to_new_file(*file, stat.size, files, to);
+  ONCELOG_TRY_ASSIGN(const bool is_whole, copy_file_contents(*file, files, to));
+  return is_whole ? Status{} : source_changed(from);
 }
 
 Status copy_flat_directory(FileSystem& files, const std::string& from, const std::string& to) {
@@ -112,7 +40,8 @@ Status copy_flat_directory(FileSystem& files, const std::string& from, const std
   return files.sync_directory(to);
 }
 
-/// Offset checkpoints are not copied here: each partition's copy writes its own entries.
+/// Each partition's copy writes its own checkpoint entries. oncelog.catalog is not copied, because
+/// it describes the source's other data directories.
 Status copy_directory_metadata(FileSystem& files, const std::string& from, const std::string& to) {
   ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
   for (const DirEntry& entry : entries) {
@@ -140,6 +69,111 @@ Status require_empty_destination(FileSystem& files, const std::string& path) {
   return {};
 }
 
+/// The partitions in the offset checkpoints. An invalid file lists none, as at startup.
+Result<ListedPartitions> read_checkpointed_partitions(FileSystem& files,
+                                                      const std::string& data_dir) {
+  constexpr std::int64_t kBytesMax = 64 << 20;
+  ListedPartitions listed;
+  for (const std::string_view file : {kRecoveryPointFile, kHighWatermarkFile, kLogStartFile}) {
+    const auto bytes = read_whole_file(files, data_dir + '/' + std::string(file), kBytesMax);
+    if (!bytes.ok() && bytes.error().code == ErrorCode::kIo) return bytes.error();
+    if (!bytes.ok()) continue;
+    const Result<OffsetCheckpoint> offsets =
+        decode_offset_checkpoint({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
+    if (!offsets.ok()) continue;
+    for (const auto& entry : *offsets)
+      listed.emplace(entry.first, file);
+  }
+  return listed;
+}
+
+std::optional<PartitionDirectoryName> parse_directory_path(const std::string& path) {
+  return parse_directory_name(std::string_view(path).substr(path.rfind('/') + 1));
+}
+
+TopicPartition partition_of_path(const std::string& path) {
+  const auto name = parse_directory_path(path);
+  ONCELOG_ASSERT(name.has_value());
+  return name->partition;
+}
+
+/// The partitions that are listed but have no directory. `checkpointed` was read before `listing`.
+Result<std::vector<MissingPartition>> find_lost_partitions(
+    FileSystem& files, const PartitionListing& listing, ListedPartitions checkpointed,
+    const std::vector<ExpectedPartition>& expected) {
+  // A running store may have deleted a log between the two.
+  ONCELOG_TRY_ASSIGN(const ListedPartitions still,
+                     read_checkpointed_partitions(files, listing.data_dir));
+  std::erase_if(checkpointed, [&](const auto& entry) { return !still.contains(entry.first); });
+  for (const PartitionListing::Skipped& skipped : listing.skipped) {
+    // A deletion renames the directory before it updates the checkpoints.
+    const auto name = parse_directory_path(skipped.path);
+    if (name && name->state == DirectoryState::kDeleting) checkpointed.erase(name->partition);
+  }
+  ListedPartitions lost = std::move(checkpointed);
+  for (const ExpectedPartition& partition : expected)
+    lost[partition.name] = partition.listed_in;
+  for (const auto* paths : {&listing.partitions, &listing.unreadable}) {
+    for (const std::string& path : *paths)
+      lost.erase(partition_of_path(path));
+  }
+  std::vector<MissingPartition> missing;
+  for (const auto& [name, listed_in] : lost) {
+    if (is_broker_directory(to_string(name))) continue;
+    missing.push_back(
+        {name, make_error(ErrorCode::kDamaged, "it has no directory, but is listed in " + listed_in)
+                   .at(listing.data_dir + '/' + to_string(name))});
+  }
+  return missing;
+}
+
+Error naming_missing(Error error, const std::vector<MissingPartition>& missing) {
+  for (const MissingPartition& partition : missing) {
+    error.message +=
+        "; left out " + to_string(partition.name) + " (" + to_string(partition.reason) + ")";
+  }
+  return error;
+}
+
+/// Fails only if the destination cannot take any more partitions.
+Status copy_listed_partitions(Io& io, const PartitionListing& listing, const std::string& data_dir,
+                              const CopyOptions& options, DataDirectoryCopy& result) {
+  for (const std::string& path : listing.unreadable) {
+    result.missing.push_back(
+        {partition_of_path(path),
+         make_error(ErrorCode::kIo, "the partition is not a readable directory").at(path)});
+  }
+  Status destination;
+  for (const std::string& path : listing.partitions) {
+    const TopicPartition name = partition_of_path(path);
+    if (!destination.ok()) {
+      result.missing.push_back({name, make_error(destination.error().code, "not attempted")});
+      continue;
+    }
+    Result<PartitionCopy> copy = copy_partition_directory(io, path, data_dir, options);
+    if (copy.ok()) {
+      result.partitions.push_back(std::move(copy).value());
+      continue;
+    }
+    result.missing.push_back({name, copy.error()});
+    if (copy.error().code == ErrorCode::kLocked || copy.error().code == ErrorCode::kDiskFull)
+      destination = copy.error();
+  }
+  return destination;
+}
+
+/// Runs last, so that the copy knows every topic and producer id that its partitions contain.
+Status finish_data_directory(FileSystem& files, const std::string& from, const std::string& to,
+                             const std::vector<MissingPartition>& missing) {
+  std::vector<std::string> notes;
+  ONCELOG_TRY_ASSIGN(const auto destination, DataDir::open(files, {to}, notes));
+  // With these entries, restoring the backup reports the same partitions as missing.
+  for (const MissingPartition& partition : missing)
+    destination->set_recovery_point(partition.name, 0);
+  ONCELOG_TRY(destination->write());
+  return copy_directory_metadata(files, from, destination->path());
+}
+
 }  // namespace
 
 Status relabel_batch(std::span<std::byte> batch, ProducerId producer_id, LeaderEpoch leader_epoch) {
@@ -155,44 +189,38 @@ Status relabel_batch(std::span<std::byte> batch, ProducerId producer_id, LeaderE
   return {};
 }
 
+Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path,
+                                                 const std::string& data_dir,
+                                                 const CopyOptions& options,
+                                                 const std::vector<ExpectedPartition>& expected) {
+  FileSystem& files = io.files();
+  if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
+  Result<ListedPartitions> checkpointed = read_checkpointed_partitions(files, path);
+  ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(files, path));
+  if (!listing.is_data_dir)
+    return make_error(ErrorCode::kInvalidArgument, "not a data directory").at(path);
+  ONCELOG_TRY(checkpointed.status());
+  ONCELOG_TRY(require_empty_destination(files, data_dir));
+  DataDirectoryCopy result;
+  ONCELOG_TRY_ASSIGN(
+      result.missing,
+      find_lost_partitions(files, listing, std::move(checkpointed).value(), expected));
+  Status copied = copy_listed_partitions(io, listing, data_dir, options, result);
+  if (copied.ok())
+    copied = finish_data_directory(files, listing.data_dir, data_dir, result.missing);
+  if (copied.ok()) return result;
+  Error error = copied.error();
+  error.message += "; the copy is incomplete";
+  return naming_missing(std::move(error), result.missing);
+}
+
 Result<std::vector<PartitionCopy>> copy_data_directory(Io& io, const std::string& path,
                                                        const std::string& data_dir,
                                                        const CopyOptions& options) {
-  if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
-  ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io.files(), path));
-  if (!listing.is_data_dir)
-    return make_error(ErrorCode::kInvalidArgument, "not a data directory").at(path);
-  if (!listing.unreadable.empty()) {
-    return make_error(ErrorCode::kIo, "the partition is not a readable directory")
-        .at(listing.unreadable.front());
-  }
-  ONCELOG_TRY(require_empty_destination(io.files(), data_dir));
-  std::vector<PartitionCopy> copies;
-  std::optional<Error> incomplete;
-  for (const std::string& partition : listing.partitions) {
-    Result<PartitionCopy> copy = copy_partition_directory(io, partition, data_dir, options);
-    if (copy.ok()) {
-      copies.push_back(std::move(copy).value());
-      continue;
-    }
-    Error error = std::move(copy).error();
-    if (error.code == ErrorCode::kLocked || error.code == ErrorCode::kDiskFull) {
-      error.message += "; the copy is incomplete";
-      return error;
-    }
-    if (!incomplete) incomplete = make_error(error.code, "the copy is incomplete").at(data_dir);
-    incomplete->message.append("; left out ")
-        .append(partition, partition.rfind('/') + 1)
-        .append(" (")
-        .append(to_string(error))
-        .append(")");
-  }
-  // Last, so that the copy knows every topic and producer id that its partitions contain.
-  std::vector<std::string> notes;
-  ONCELOG_TRY_ASSIGN(const auto locked, DataDir::open(io.files(), {data_dir}, notes));
-  ONCELOG_TRY(copy_directory_metadata(io.files(), listing.data_dir, locked->path()));
-  if (incomplete) return *std::move(incomplete);
-  return copies;
+  ONCELOG_TRY_ASSIGN(DataDirectoryCopy copy, back_up_data_directory(io, path, data_dir, options));
+  if (copy.missing.empty()) return std::move(copy.partitions);
+  const ErrorCode code = copy.missing.front().reason.code;
+  return naming_missing(make_error(code, "the copy is incomplete").at(data_dir), copy.missing);
 }
 
 Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
@@ -206,26 +234,10 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
   FileSystem& files = options.source_files != nullptr ? *options.source_files : io.files();
   if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
-  for (int tries = 1;; ++tries) {
-    ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
-    ONCELOG_TRY(require_partition_name(partition));
-    ONCELOG_TRY(require_checkpoints(partition));
-    Result<CopySource> source = source_of(files, partition);
-    Status copied = source.status();
-    if (copied.ok()) {
-      source->hard_links = options.hard_links;
-      source->files = &files;
-      copied =
-          copy_partition(io, *source, destination, [&] { return is_unchanged(files, *source); });
-    }
-    if (copied.ok()) {
-      return PartitionCopy{destination + '/' + to_string(source->name), source->log_start,
-                           source->log_end, std::ssize(source->segments)};
-    }
-    const ErrorCode code = copied.error().code;
-    const bool changed = code == ErrorCode::kBusy || code == ErrorCode::kNotFound;
-    if (!changed || tries == kCopyTriesMax) return std::move(copied).error();
-  }
+  ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
+  ONCELOG_TRY(require_partition_name(partition));
+  DirectorySource source(files, partition.path, options.hard_links);
+  return back_up_log(io, source, *partition.name, destination);
 }
 
 }  // namespace oncelog

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,6 +19,24 @@ struct PartitionCopy {
   Offset log_start = 0;  ///< the checkpointed log start offset, or 0
   Offset log_end = 0;
   std::int64_t segments = 0;
+  /// Set if the source is corrupt. It was copied as it is, so the copy needs a repair too.
+  std::optional<Error> corruption = {};
+};
+
+/// A partition that a data directory should contain.
+struct ExpectedPartition {
+  TopicPartition name;
+  std::string listed_in;  ///< for messages, such as "oncelog.topics"
+};
+
+struct MissingPartition {
+  TopicPartition name;
+  Error reason;  ///< why the copy failed; kDamaged if the source has no such directory
+};
+
+struct DataDirectoryCopy {
+  std::vector<PartitionCopy> partitions;
+  std::vector<MissingPartition> missing;  ///< the copy is complete only if this is empty
 };
 
 struct CopyOptions {
@@ -29,16 +48,18 @@ struct CopyOptions {
 };
 
 /// Copies the partition at `path` into `data_dir`, which is created if missing. The copy is
-/// independent of the source, and uses reflinks where possible. It appears atomically and is
-/// durable on return. `data_dir` keeps its clean-shutdown marker unless the copy is corrupt.
-/// Blocks. Errors:
+/// independent of the source, and uses reflinks where possible. Every batch is checked and the
+/// derived files are written; then the copy appears atomically, and is durable on return. It may
+/// lack segments that retention deletes meanwhile. `data_dir` keeps its clean-shutdown marker
+/// unless the copy is corrupt. Blocks. Errors:
 /// - those of `find_partition` (oncelog/partition_directory.h).
 /// - kInvalidArgument: the source is not named <topic>-<partition>.
 /// - kNotFound: it has no segment.
 /// - kDamaged: the active segment is corrupt below the recovery point, or has an invalid offset.
-/// - kAlreadyExists: `data_dir` already contains the partition, or a journal with its records.
+/// - kAlreadyExists: `data_dir` already contains the partition, a future replica of it, or a
+///   journal with its records.
 /// - kLocked: `data_dir` is in use.
-/// - kBusy: the writer deleted or replaced segments during every attempt.
+/// - kBusy: a truncation or compaction interrupted every attempt.
 /// - kIo, kDiskFull: a read or write failed.
 Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
                                                const std::string& data_dir);
@@ -48,9 +69,19 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
 
 /// Copies every partition of the data directory `path`, and its identity, topic configuration,
 /// producer ids and Kafka metadata log. Partitions are consistent with each other only if the
-/// source is not in use. After an error `data_dir` is incomplete. Blocks. Errors:
-/// - those of `list_partitions` and `copy_partition_directory`.
+/// source is not in use. The result names each partition that could not be copied, and each that
+/// has no directory although the source's checkpoints or `expected` list it. The library does not
+/// interpret oncelog.topics or the metadata log; `oncelog checkpoint` passes their partitions as
+/// `expected`. After an error `data_dir` is incomplete. Blocks. Errors:
+/// - those of `list_partitions`.
 /// - kAlreadyExists: `data_dir` is not empty.
+/// - kLocked: `data_dir` is in use.
+/// - kIo, kDiskFull: a read or write failed.
+Result<DataDirectoryCopy> back_up_data_directory(
+    Io& io, const std::string& path, const std::string& data_dir, const CopyOptions& options = {},
+    const std::vector<ExpectedPartition>& expected = {});
+/// Like `back_up_data_directory`, but missing partitions give an error that names them all and has
+/// the code of the first.
 Result<std::vector<PartitionCopy>> copy_data_directory(Io& io, const std::string& path,
                                                        const std::string& data_dir,
                                                        const CopyOptions& options = {});

@@ -1,0 +1,373 @@
+// Backups, restores and moves: complete copies, and races with changes to the source.
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/partition_copy.h"
+#include "oncelog/verify.h"
+
+#include "tests/txn/log_support.h"
+
+namespace oncelog::testing {
+namespace {
+
+enum class CopyKind : std::uint8_t { kOpenLog, kDirectory, kHardLinks, kMove };
+constexpr std::array kBackupKinds{CopyKind::kOpenLog, CopyKind::kDirectory, CopyKind::kHardLinks};
+
+LogOptions pairs_of_batches(bool compact = false) {
+  LogOptions options;
+  options.segment_bytes = 2 * batch_bytes() + 20;
+  options.file_delete_delay_ms = 0;
+  options.cleanup_compact = compact;
+  return options;
+}
+
+Buffer keyed_batch(const std::string& key, const RecordBatchOptions& options = {}) {
+  RecordBatchBuilder builder(options);
+  builder.add({.timestamp_ms = kNow, .key = key, .value = "v"});
+  return std::move(builder).finish();
+}
+
+/// A process with the log t-0 in "data", and a second data directory "other".
+struct CopyMachine {
+  explicit CopyMachine(const LogOptions& log_options = pairs_of_batches()) : options(log_options) {
+    start({"data", "other"});
+  }
+
+  void start(std::vector<std::string> data_dirs) {
+    if (io != nullptr) disk->kill(1);
+    log = nullptr;
+    store = nullptr;
+    io = std::make_shared<SimIo>(disk);
+    store = Store::open({.data_dirs = std::move(data_dirs),
+                         .io = io,
+                         .driver = Driver::kCaller,
+                         .background = false})
+                .value();
+    log = store->open_log({"t", 0}, options).value();
+  }
+
+  void append(int count, const std::string& value = "v") const {
+    for (int i = 0; i < count; ++i)
+      must_append(*log, make_batch({.value = value}));
+    io->executor().run_pending();
+  }
+
+  Status copy(CopyKind kind) const {
+    if (kind == CopyKind::kMove) return store->move_log({"t", 0}, "other");
+    if (kind == CopyKind::kOpenLog) return log->checkpoint_to("backup").status();
+    const CopyOptions how{.hard_links = kind == CopyKind::kHardLinks};
+    return copy_partition_directory(*io, "data/t-0", "backup", how).status();
+  }
+
+  /// Calls `change` before each operation on a segment file of the copy.
+  void while_copying(const std::function<void()>& change) {
+    io->on_operation([this, change](const SimOperation& operation) {
+      const bool is_copy =
+          operation.path.starts_with("backup/") || operation.path.starts_with("other/t-0.");
+      if (!is_copy || !operation.path.ends_with(".log") || std::exchange(is_changing, true)) return;
+      change();
+      is_changing = false;
+    });
+  }
+
+  /// Loses power, then opens the backup.
+  void open_backup() {
+    io->on_operation(nullptr);
+    disk->power_cut(PowerCut::kNoneKept, 1);
+    SimIo reader(disk);
+    const VerifyReport report = verify_partition(reader.files(), "backup/t-0").value();
+    for (const VerifyFinding& finding : report.findings)
+      EXPECT_NE(finding.severity, Severity::kError) << to_string(finding);
+    start({"backup"});
+    EXPECT_TRUE(log->recovery_report().sidecar_used) << to_string(log->recovery_report());
+    EXPECT_TRUE(log->recovery_report().rebuilt.empty()) << to_string(log->recovery_report());
+  }
+
+  Offsets offsets() const { return read_offsets(*log, Isolation::kLogEnd); }
+
+  LogOptions options;
+  std::shared_ptr<SimDisk> disk = std::make_shared<SimDisk>();
+  std::shared_ptr<SimIo> io;
+  std::shared_ptr<Store> store;
+  std::shared_ptr<Log> log;
+  bool is_changing = false;
+};
+
+std::string error_text(const Status& status) {
+  return status.ok() ? "" : to_string(status.error());
+}
+
+TEST(LogCopy, ABackupOpensWithoutAScanAndKnowsItsProducers) {
+  for (const CopyKind kind : kBackupKinds) {
+    CopyMachine machine;
+    must_append(*machine.log,
+                make_batch({.producer_id = 9, .epoch = 0, .sequence = 0, .transactional = true}));
+    machine.append(3);
+    must_append(*machine.log, make_marker(9, 0, ControlType::kAbort), as_coordinator());
+    must_append(*machine.log, make_batch({.producer_id = 7, .epoch = 0, .sequence = 0}));
+
+    ASSERT_EQ(error_text(machine.copy(kind)), "");
+
+    machine.open_backup();
+    EXPECT_EQ(machine.log->recovery_report().batches_scanned, 0);
+    EXPECT_EQ(read_offsets(*machine.log, Isolation::kReadCommitted), (Offsets{1, 2, 3, 5}));
+    EXPECT_TRUE(
+        machine.log->append(make_batch({.producer_id = 7, .epoch = 0, .sequence = 0}))->duplicate);
+  }
+}
+
+TEST(LogCopy, ABackupOfAnEmptyLogOpens) {
+  for (const CopyKind kind : kBackupKinds) {
+    for (const int deleted : {0, 3}) {
+      CopyMachine machine;
+      machine.append(deleted);
+      ASSERT_TRUE(machine.log->delete_records(deleted).ok());
+
+      ASSERT_EQ(error_text(machine.copy(kind)), "");
+
+      machine.open_backup();
+      EXPECT_EQ(machine.log->offsets().log_start, deleted);
+      EXPECT_EQ(must_append(*machine.log, make_batch({})), deleted);
+    }
+  }
+}
+
+TEST(LogCopy, ABackupKeepsAnEmptySegmentAfterAnOffsetGap) {
+  for (const CopyKind kind : kBackupKinds) {
+    CopyMachine machine(pairs_of_batches(true));
+    must_append(*machine.log, keyed_batch("a"));
+    must_append(*machine.log, keyed_batch("b"));
+    // The power fails after the roll to offset 9, before that segment is written.
+    machine.io->on_operation([&](const SimOperation& operation) {
+      if (operation.kind == SimOperationKind::kWrite && operation.path.ends_with("09.log"))
+        machine.disk->power_cut(PowerCut::kNoneKept, 1);
+    });
+    ASSERT_FALSE(machine.log->append(numbered(keyed_batch("c"), 9), as_replica()).ok());
+    machine.start({"data", "other"});
+    const Offset end = machine.log->offsets().log_end;
+    ASSERT_EQ(machine.log->state()->segments.back().base_offset, 9);
+
+    ASSERT_EQ(error_text(machine.copy(kind)), "");
+
+    machine.open_backup();
+    EXPECT_EQ(machine.log->offsets().log_end, end);
+    EXPECT_EQ(machine.offsets(), (Offsets{0, 1}));
+  }
+}
+
+TEST(LogCopy, ABackupFinishesAlthoughRetentionRunsAtEveryStep) {
+  for (const CopyKind kind : kBackupKinds) {
+    CopyMachine machine;
+    machine.append(60);
+    int deletions = 0;
+    machine.while_copying([&] {
+      machine.append(2);
+      EXPECT_TRUE(machine.log->delete_records(Offset{2} * ++deletions).ok());
+      EXPECT_TRUE(machine.log->apply_retention().ok());
+    });
+
+    ASSERT_EQ(error_text(machine.copy(kind)), "");
+
+    machine.open_backup();
+    const Offsets copied = machine.offsets();
+    ASSERT_FALSE(copied.empty());
+    EXPECT_GT(copied.front(), 0);
+    EXPECT_EQ(copied.back(), 59);
+    EXPECT_EQ(std::ssize(copied), 60 - copied.front());
+  }
+}
+
+/// Runs `change` once, at each step of each kind of copy in turn, and then `check` on the copy.
+void race_at_every_step(const std::function<void(CopyMachine&)>& change,
+                        const std::function<void(CopyMachine&)>& check) {
+  for (const CopyKind kind :
+       {CopyKind::kOpenLog, CopyKind::kDirectory, CopyKind::kHardLinks, CopyKind::kMove}) {
+    for (int step = 0;; ++step) {
+      SCOPED_TRACE(std::to_string(static_cast<int>(kind)) + ", step " + std::to_string(step));
+      CopyMachine machine(pairs_of_batches(true));
+      for (const char* key : {"a", "a", "b", "a", "b", "c", "d"})
+        must_append(*machine.log, keyed_batch(key));
+      int steps = 0;
+      machine.while_copying([&] {
+        // The last pass of a move runs inside the shard, which then takes no blocking call.
+        if (machine.log->state().ok() && steps++ == step) change(machine);
+      });
+
+      ASSERT_EQ(error_text(machine.copy(kind)), "");
+
+      if (steps <= step) {
+        ASSERT_GT(step, 3);
+        break;
+      }
+      machine.io->on_operation(nullptr);
+      if (kind != CopyKind::kMove) machine.open_backup();
+      check(machine);
+    }
+  }
+}
+
+/// The keys in offset order.
+std::string keys_of(const Log& log) {
+  std::string keys;
+  FetchBuffer buffer;
+  for (const Offset offset : read_offsets(log, Isolation::kLogEnd)) {
+    const FetchPage page = log.fetch({.offset = offset}, buffer).value();
+    // The key precedes the value's length, the value and the header count.
+    const auto batch = page.batches().front().bytes();
+    keys += static_cast<char>(batch[batch.size() - 4]);
+  }
+  return keys;
+}
+
+TEST(LogCopy, ACopyThatRacesWithATruncationHasOneHistory) {
+  race_at_every_step(
+      [](CopyMachine& machine) {
+        ASSERT_TRUE(machine.log->truncate(1).ok());
+        for (int i = 0; i < 6; ++i)
+          must_append(*machine.log, keyed_batch("x"));
+      },
+      [](CopyMachine& machine) {
+        const std::string keys = keys_of(*machine.log);
+        EXPECT_TRUE(keys == "aababcd" || keys == "axxxxxx") << keys;
+      });
+}
+
+TEST(LogCopy, ACopyThatRacesWithATruncationIsNotAnIoError) {
+  race_at_every_step([](CopyMachine& machine) { ASSERT_TRUE(machine.log->truncate(3).ok()); },
+                     [](CopyMachine& machine) {
+                       const std::string keys = keys_of(*machine.log);
+                       EXPECT_TRUE(keys == "aababcd" || keys == "aab") << keys;
+                     });
+}
+
+TEST(LogCopy, ACopyThatRacesWithCompactionKeepsEveryKey) {
+  race_at_every_step([](CopyMachine& machine) { ASSERT_TRUE(machine.log->compact().ok()); },
+                     [](CopyMachine& machine) {
+                       const std::string keys = keys_of(*machine.log);
+                       EXPECT_TRUE(keys == "aababcd" || keys == "abcd") << keys;
+                     });
+}
+
+TEST(LogCopy, ABackupGivesUpWithBusyIfEveryAttemptIsTruncated) {
+  CopyMachine machine;
+  machine.append(4);
+  int truncations = 0;
+  machine.while_copying([&] {
+    EXPECT_TRUE(machine.log->truncate(0).ok());
+    machine.append(4, std::to_string(++truncations));
+  });
+
+  const Status copied = machine.copy(CopyKind::kOpenLog);
+
+  machine.io->on_operation(nullptr);
+  ASSERT_FALSE(copied.ok());
+  EXPECT_EQ(copied.error().code, ErrorCode::kBusy);
+  for (const std::string& path : machine.disk->paths())
+    EXPECT_FALSE(path.starts_with("backup/t-0")) << path;
+}
+
+TEST(LogCopy, ACorruptSourceIsCopiedUnchangedAndReported) {
+  CopyMachine machine;
+  machine.append(5);
+  const std::string segment = "/t-0/00000000000000000000.log";
+  std::vector<std::byte> bytes = machine.disk->read_file("data" + segment).value();
+  bytes.at(30) ^= std::byte{1};
+  ASSERT_TRUE(machine.disk->write_file("data" + segment, bytes).ok());
+
+  const PartitionCopy copy = copy_partition_directory(*machine.io, "data/t-0", "backup").value();
+
+  EXPECT_EQ(copy.corruption.value_or(Error{}).path, "backup" + segment);
+  EXPECT_EQ(machine.disk->read_file("backup" + segment).value(), bytes);
+  EXPECT_FALSE(machine.io->files().stat("backup/t-0/oncelog.sidecar").ok());
+}
+
+TEST(LogCopy, ARestoreReportsASegmentThatTheBackupHasLost) {
+  CopyMachine machine;
+  machine.append(7);
+  ASSERT_EQ(error_text(machine.copy(CopyKind::kOpenLog)), "");
+  ASSERT_TRUE(machine.io->files().unlink("backup/t-0/00000000000000000002.log").ok());
+
+  const PartitionCopy copy = copy_partition_directory(*machine.io, "backup/t-0", "new").value();
+
+  EXPECT_EQ(copy.corruption.value_or(Error{}).offset, 2);
+}
+
+TEST(LogCopy, AShortenedSegmentOfAnOpenLogIsCorruptionAndNotARace) {
+  CopyMachine machine;
+  machine.append(5);
+  ASSERT_TRUE(machine.disk->write_file("data/t-0/00000000000000000002.log", {}).ok());
+
+  const Status copied = machine.copy(CopyKind::kOpenLog);
+
+  ASSERT_FALSE(copied.ok());
+  EXPECT_EQ(copied.error().code, ErrorCode::kDamaged);
+}
+
+TEST(LogCopy, ARestoreLeavesTheMarkersOfAMoveBehind) {
+  CopyMachine machine;
+  machine.append(1);
+  for (const char* marker : {"data/t-0/oncelog.moved", "data/t-0/oncelog.moving"})
+    ASSERT_TRUE(machine.disk->write_file(marker, {}).ok());
+
+  ASSERT_EQ(error_text(machine.copy(CopyKind::kDirectory)), "");
+
+  for (const std::string& path : machine.disk->paths())
+    EXPECT_FALSE(path.starts_with("backup/t-0/oncelog.mov")) << path;
+}
+
+TEST(LogCopy, ARestoreRefusesAFutureReplicaOfTheSameName) {
+  CopyMachine machine;
+  ASSERT_TRUE(machine.io->files().make_directory("backup").ok());
+  const std::string future = "backup/t-0." + std::string(32, 'a') + "-future";
+  ASSERT_TRUE(machine.io->files().make_directory(future).ok());
+
+  const Status copied = machine.copy(CopyKind::kDirectory);
+
+  ASSERT_FALSE(copied.ok());
+  EXPECT_EQ(copied.error().code, ErrorCode::kAlreadyExists);
+  EXPECT_EQ(copied.error().path, future);
+}
+
+std::string missing_names(const DataDirectoryCopy& copy) {
+  std::string names;
+  for (const MissingPartition& missing : copy.missing)
+    names += to_string(missing.name) + ' ';
+  return names;
+}
+
+TEST(DataDirectoryBackup, NamesLostPartitionsAndSoDoesItsRestore) {
+  CopyMachine machine;
+  machine.append(1);
+  ASSERT_TRUE(machine.store->close().ok());
+  ASSERT_TRUE(machine.io->files().rename("data/t-0", "elsewhere").ok());
+
+  const auto backup =
+      back_up_data_directory(*machine.io, "data", "backup", {}, {{{"u", 1}, "a list"}}).value();
+
+  EXPECT_EQ(missing_names(backup), "t-0 u-1 ");
+  EXPECT_FALSE(machine.io->files().stat("backup/oncelog.catalog").ok());
+  const std::string restored = error_text(copy_data_directory(*machine.io, "backup", "r").status());
+  EXPECT_NE(restored.find("left out t-0"), std::string::npos) << restored;
+  EXPECT_NE(restored.find("left out u-1"), std::string::npos) << restored;
+}
+
+TEST(DataDirectoryBackup, DoesNotMissADeletedOrMovedLog) {
+  for (const bool moves : {false, true}) {
+    CopyMachine machine;
+    machine.append(3);
+    ASSERT_TRUE(machine.store->checkpoint().ok());
+    ASSERT_TRUE((moves ? machine.copy(CopyKind::kMove) : machine.store->delete_log({"t", 0})).ok());
+
+    EXPECT_EQ(missing_names(back_up_data_directory(*machine.io, "data", "backup").value()), "");
+  }
+}
+
+}  // namespace
+}  // namespace oncelog::testing

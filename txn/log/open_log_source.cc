@@ -1,0 +1,91 @@
+// Describes an open log from its segment list, on its shard.
+#include "txn/log/open_log_source.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "txn/shard/shard_calls.h"
+#include "txn/state/recovery_options.h"
+
+namespace oncelog {
+
+SourceFiles describe_segments(FileSystem& files, const LogCore& log, const SegmentList& segments) {
+  SourceFiles source;
+  source.file_system = &files;
+  source.directory = log.directory();
+  for (const std::shared_ptr<LogSegment>& segment : segments.segments) {
+    SourceSegment& described = source.segments.emplace_back();
+    described.base_offset = segment->base_offset();
+    described.bytes = segment->facts().size;
+    described.fingerprint = segment->facts().headers_hash;
+    described.object = segment;
+    // A file of its own: a reload closes the log's, and a copy should not evict readers' files.
+    described.open = [&files, segment] {
+      return files.open(segment->path(".log"), OpenMode::kRead);
+    };
+    if (segment == segments.segments.back()) continue;
+    described.indexes = segment->pinned_indexes();
+    described.has_index_files = described.indexes == nullptr;
+  }
+  return source;
+}
+
+Result<SourceLog> OpenLogSource::describe() {
+  // A roll also waits for a truncation or a move that is in progress.
+  ONCELOG_TRY_ASSIGN(const Offset end,
+                     wait_for<Offset>(log_.route(), [this](const auto& done) { log_.roll(done); }));
+  ONCELOG_TRY_ASSIGN(SourceLog log,
+                     ask<SourceLog>(log_.route(), [&] { return describe_below(end); }));
+  ONCELOG_TRY_ASSIGN(log.files.other_files, list_backup_files(files_, log.files.directory, end));
+  log.files.other_files_version = ++descriptions_;
+  return log;
+}
+
+Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
+  const Marks marks = log_.view().marks();
+  const std::shared_ptr<const SegmentList> list = log_.view().segments();
+  if (!marks.open || marks.reloading || list->segments.back()->base_offset() < end)
+    return source_changed(log_.directory());
+  SourceLog log;
+  log.files = describe_segments(files_, log_, *list);
+  std::vector<SourceSegment>& segments = log.files.segments;
+  std::erase_if(segments, [end](const SourceSegment& one) { return one.base_offset >= end; });
+  for (const SourceSegment& segment : segments) {
+    if (segment.bytes > 0) log.durable_end = segment.object->next_offset();
+  }
+  if (log.durable_end > end) return source_changed(log_.directory());  // compaction merged past it
+  segments.emplace_back().base_offset = end;
+  log.log_start = std::min(marks.log_start, end);
+  log.log_end = end;
+  log.is_end_certain = true;
+  // Kafka trusts the indexes below the recovery point, and the copy has those of all its batches.
+  log.recovery_point = log.durable_end;
+  const LogOptions options = log_.options();
+  if (options.effective_visibility() == Visibility::kEmbedder)
+    log.high_watermark = marks.high_watermark;
+  log.epochs = log_.epochs();
+  log.options = recover_options_of(options);
+  return log;
+}
+
+Result<Offset> OpenLogSource::confirm(const SourceFiles& described) {
+  return ask<Offset>(log_.route(), [&]() -> Result<Offset> {
+    const Marks marks = log_.view().marks();
+    if (!marks.open || marks.reloading) return source_changed(described.directory);
+    const std::shared_ptr<const SegmentList> list = log_.view().segments();
+    const Offset first_base = list->segments.front()->base_offset();
+    for (const SourceSegment& segment : described.segments) {
+      if (segment.object == nullptr || segment.base_offset < first_base) continue;
+      const SidecarSegment& now = list->segments.at(list->floor(segment.base_offset))->facts();
+      if (now.base_offset != segment.base_offset || now.size != segment.bytes ||
+          now.headers_hash != segment.fingerprint) {
+        return source_changed(segment.object->path(".log"));
+      }
+    }
+    return first_base;
+  });
+}
+
+}  // namespace oncelog

@@ -1,0 +1,232 @@
+// Describes a log from its files, and detects what its writer changed since.
+#include "txn/offline/directory_source.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+
+#include "index/derived_file.h"
+#include "index/text_files.h"
+#include "recovery/inspect/partition_directory.h"
+#include "recovery/plan/sidecar_places.h"
+#include "storage/base/assert.h"
+#include "storage/segment/file_names.h"
+#include "storage/segment/segment_scanner.h"
+
+namespace oncelog {
+namespace {
+
+/// A missing or invalid file gives no epochs; they are rebuilt from the batches.
+LeaderEpochCache read_source_epochs(FileSystem& files, const std::string& directory) {
+  constexpr std::int64_t kBytesMax = 1 << 24;
+  const auto bytes =
+      read_whole_file(files, directory + '/' + std::string(kLeaderEpochFile), kBytesMax);
+  if (!bytes.ok()) return LeaderEpochCache();
+  auto epochs =
+      LeaderEpochCache::decode({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
+  return epochs.ok() ? std::move(epochs).value() : LeaderEpochCache();
+}
+
+/// Only the source's sidecar can show that whole batches or segments are missing. A running writer
+/// changes it independently of the segments, so it is no evidence then.
+Status check_against_sidecar(FileSystem& files, const PartitionDirectory& partition) {
+  if (partition.in_use || !files.stat(partition.path + '/' + std::string(kSidecarFile)).ok())
+    return {};
+  // Copying the segments runs into any error that this does.
+  const Result<LoadedLog> log = load_read_only(files, partition.path, root_facts_of(partition), {});
+  if (!log.ok() || log->report.damage.empty()) return {};
+  const DamageFinding& first = log->report.damage.front();
+  return make_error(ErrorCode::kDamaged, first.what)
+      .at(partition.path + '/' + first.file, first.position)
+      .with_offset(first.first_offset);
+}
+
+}  // namespace
+
+Result<SourceLog> DirectorySource::describe() {
+  // The checkpoints are read first, so that they cannot be ahead of the segments.
+  ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files_, directory_));
+  ONCELOG_TRY(require_checkpoints(partition));
+  const Offset recovery_point = partition.checkpoints.recovery_point.value_or(0);
+  ONCELOG_TRY_ASSIGN(const std::vector<Offset> bases, list_base_offsets());
+  ONCELOG_TRY_ASSIGN(active_, files_.open(segment_path(bases.back()), OpenMode::kRead));
+  SourceLog log;
+  log.files.file_system = &files_;
+  log.files.directory = directory_;
+  ONCELOG_TRY(add_sealed_segments(bases, recovery_point, log));
+  if (const Status added = add_active_segment(bases.back(), recovery_point, log); !added.ok()) {
+    // A concurrent truncation looks like corruption or a short read, but not twice in the same way.
+    const std::string error = to_string(added.error());
+    if (added.error().sys_errno != 0 || std::exchange(last_scan_error_, error) == error)
+      return added.error();
+    return source_changed(active_->path());
+  }
+  ONCELOG_TRY_ASSIGN(log.files.other_files, list_backup_files(files_, directory_, log.log_end));
+  log.files.other_files_version = ++descriptions_;
+  log.log_start = std::min(partition.checkpoints.log_start.value_or(0), log.log_end);
+  log.recovery_point = std::min(recovery_point, bases.back());
+  log.durable_end = log.recovery_point;
+  log.high_watermark = partition.checkpoints.high_watermark;
+  log.epochs = read_source_epochs(files_, directory_);
+  ONCELOG_TRY(read_known_end(log));
+  log.known_corruption = check_against_sidecar(files_, partition);
+  return log;
+}
+
+Result<Offset> DirectorySource::confirm(const SourceFiles& described) {
+  ONCELOG_ASSERT(active_ != nullptr && !described.segments.empty());
+  ONCELOG_TRY_ASSIGN(std::vector<Offset> bases, list_base_offsets());
+  const Offset first_base = bases.front();
+  const Offset active_base = described.segments.back().base_offset;
+  ONCELOG_TRY_ASSIGN(const bool is_unchanged, is_active_unchanged(active_base, first_base));
+  if (!is_unchanged) {
+    ++truncations_;
+    return source_changed(segment_path(active_base));
+  }
+  std::erase_if(bases, [active_base](Offset base) { return base > active_base; });
+  std::vector<Offset> expected;
+  for (const SourceSegment& segment : described.segments) {
+    if (segment.base_offset < first_base) continue;
+    expected.push_back(segment.base_offset);
+    if (segment.base_offset == active_base) continue;
+    const Result<FileStat> stat = files_.stat(segment_path(segment.base_offset));
+    if (!stat.ok() && stat.error().code == ErrorCode::kNotFound) continue;  // since the listing
+    ONCELOG_TRY(stat.status());
+    if (stat->size != segment.bytes || fingerprint_of(*stat) != segment.fingerprint)
+      return source_changed(segment_path(segment.base_offset));
+  }
+  if (bases != expected) return source_changed(directory_);
+  return first_base;
+}
+
+/// Lists twice, because one listing can miss a file that is created or renamed meanwhile.
+Result<std::vector<Offset>> DirectorySource::list_base_offsets() const {
+  std::set<Offset> bases;
+  for (const bool is_first : {true, false}) {
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
+    for (const DirEntry& entry : entries) {
+      const auto name = parse_file_name(entry.name);
+      if (!name || name->kind != FileKind::kLog) continue;
+      // While a .log.swap file exists, the .log files alone may lack records.
+      if (name->stage == FileStage::kSwap) {
+        return make_error(
+                   ErrorCode::kBusy,
+                   "a compaction is unfinished; retry, or recover the log if its broker crashed")
+            .at(directory_ + '/' + entry.name);
+      }
+      if (name->stage != FileStage::kLive || entry.type == FileType::kDirectory) continue;
+      if (entry.type != FileType::kRegular) {
+        return make_error(ErrorCode::kIo, "the segment is a broken link or a special file")
+            .at(directory_ + '/' + entry.name);
+      }
+      if (is_first || name->base_offset < *bases.rbegin()) bases.insert(name->base_offset);
+    }
+    if (bases.empty())
+      return make_error(ErrorCode::kNotFound, "there is no .log file").at(directory_);
+  }
+  return std::vector(bases.begin(), bases.end());
+}
+
+Status DirectorySource::add_sealed_segments(const std::vector<Offset>& bases, Offset recovery_point,
+                                            SourceLog& log) const {
+  for (std::size_t i = 0; i + 1 < bases.size(); ++i) {
+    const std::string path = segment_path(bases[i]);
+    const Result<FileStat> listed = files_.stat(path);
+    if (!listed.ok() && listed.error().code == ErrorCode::kNotFound) {
+      log.files.segments.clear();  // `confirm` fails unless retention has deleted these too
+      continue;
+    }
+    ONCELOG_TRY(listed.status());
+    SourceSegment& segment = log.files.segments.emplace_back();
+    segment.base_offset = bases[i];
+    segment.bytes = listed->size;
+    segment.fingerprint = fingerprint_of(*listed);
+    segment.may_hard_link = hard_links_;
+    segment.has_index_files = bases[i + 1] <= recovery_point;
+    segment.open = [&files = files_, path, before = *listed]() -> Result<std::shared_ptr<File>> {
+      ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
+      ONCELOG_TRY_ASSIGN(const FileStat now, file->stat());
+      if (now.size == before.size && now.modified_ms == before.modified_ms) return file;
+      return make_error(ErrorCode::kNotFound, "the segment was replaced").at(path);
+    };
+  }
+  return {};
+}
+
+Status DirectorySource::add_active_segment(Offset base_offset, Offset recovery_point,
+                                           SourceLog& log) {
+  ScanOptions options;
+  options.segment_base = base_offset;
+  SegmentScanner scanner(*active_, options);
+  last_batch_ = {};
+  while (true) {
+    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+    if (!batch) break;
+    const auto header = batch->bytes.first(std::min(batch->bytes.size(), kBatchHeaderBytes));
+    last_batch_.position = batch->position;
+    last_batch_.header.assign(header.begin(), header.end());
+  }
+  log.log_end = scanner.next_offset();
+  // Only an unfinished write may be left out of the copy.
+  if (const auto& invalid = scanner.bad_spot();
+      invalid && (invalid->kind == BadKind::kOffsetOrder || log.log_end < recovery_point)) {
+    return make_error(ErrorCode::kDamaged, "cannot copy the whole active segment: " + invalid->what)
+        .at(active_->path(), invalid->position)
+        .with_offset(log.log_end);
+  }
+  SourceSegment& segment = log.files.segments.emplace_back();
+  segment.base_offset = base_offset;
+  segment.bytes = scanner.position();
+  segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};
+  segment.open = [file = active_]() -> Result<std::shared_ptr<File>> { return file; };
+  return {};
+}
+
+/// An empty last segment marks the log's end if all records are deleted or the sidecar lists it.
+Status DirectorySource::read_known_end(SourceLog& log) const {
+  if (log.files.segments.back().bytes > 0) return {};
+  if (log.log_start == log.log_end) {
+    log.is_end_certain = true;
+    log.durable_end = 0;
+    return {};
+  }
+  ONCELOG_TRY_ASSIGN(const SidecarFindings found, read_sidecar(files_, directory_));
+  if (!found.sidecar) return {};
+  const Sidecar& sidecar = *found.sidecar;
+  // The writer may have appended and rolled since the directory was listed.
+  if (sidecar.active.segment.base_offset != log.log_end &&
+      !std::ranges::binary_search(sidecar.sealed, log.log_end, {}, &SidecarSegment::base_offset)) {
+    return {};
+  }
+  log.is_end_certain = true;
+  log.durable_end = 0;
+  for (const SidecarSegment& sealed : sidecar.sealed) {
+    if (sealed.base_offset < log.log_end && sealed.last_offset >= log.log_start)
+      log.durable_end = sealed.last_offset + 1;
+  }
+  return {};
+}
+
+/// Any truncation below the described end removes or rewrites the last batch.
+Result<bool> DirectorySource::is_active_unchanged(Offset base_offset, Offset first_base) const {
+  auto file = files_.open(segment_path(base_offset), OpenMode::kRead);
+  if (!file.ok() && file.error().code == ErrorCode::kNotFound) {
+    if (base_offset >= first_base) return false;
+    file = active_;
+  }
+  ONCELOG_TRY(file.status());
+  std::vector<std::byte> header(last_batch_.header.size());
+  if (header.empty()) return true;
+  ONCELOG_TRY_ASSIGN(const std::size_t read, (*file)->read_at(last_batch_.position, header));
+  return read == header.size() && header == last_batch_.header;
+}
+
+Hash128 DirectorySource::fingerprint_of(const FileStat& stat) const {
+  return {truncations_, static_cast<std::uint64_t>(stat.modified_ms)};
+}
+
+std::string DirectorySource::segment_path(Offset base_offset) const {
+  return directory_ + '/' + file_name(FileKind::kLog, base_offset);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,56 @@
+// A partition directory as the source of a copy. Another process may be writing to it.
+//
+// THREADS  one thread; calls block.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/partition_directory.h"
+#include "oncelog/result.h"
+
+#include "txn/copy/copy_source.h"
+
+namespace oncelog {
+
+class DirectorySource final : public CopySource {
+ public:
+  DirectorySource(FileSystem& files, std::string directory, bool hard_links)
+      : files_(files), directory_(std::move(directory)), hard_links_(hard_links) {}
+
+  /// Sealed segments whole, and the valid batches that the active one has by now.
+  Result<SourceLog> describe() override;
+  Result<Offset> confirm(const SourceFiles& described) override;
+
+ private:
+  /// Identifies the contents of the active segment, which a truncation changes in place.
+  struct LastBatch {
+    std::int64_t position = 0;
+    std::vector<std::byte> header;  // empty if there is no batch
+  };
+
+  Result<std::vector<Offset>> list_base_offsets() const;
+  Status add_sealed_segments(const std::vector<Offset>& bases, Offset recovery_point,
+                             SourceLog& log) const;
+  Status add_active_segment(Offset base_offset, Offset recovery_point, SourceLog& log);
+  Status read_known_end(SourceLog& log) const;
+  Result<bool> is_active_unchanged(Offset base_offset, Offset first_base) const;
+  Hash128 fingerprint_of(const FileStat& stat) const;
+  std::string segment_path(Offset base_offset) const;
+
+  FileSystem& files_;
+  const std::string directory_;
+  const bool hard_links_;
+  std::shared_ptr<File> active_;  // held open, so that retention cannot take it
+  LastBatch last_batch_;
+  std::uint64_t descriptions_ = 0;
+  std::uint64_t truncations_ = 0;  // suspected; each one invalidates all fingerprints
+  std::string last_scan_error_;
+};
+
+}  // namespace oncelog
