@@ -7,6 +7,7 @@ add_library(oncelog_broker STATIC
   ../common/json.cc
   ../common/terminal.cc
   ../metadata/cluster_metadata.cc
+  ../metadata/expected_partitions.cc
   ../metadata/metadata_record.cc
   ../metadata/topic_catalog.cc
   ../metadata/topic_file.cc

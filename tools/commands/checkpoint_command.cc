@@ -12,6 +12,8 @@
 #include "tools/common/links.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/metadata/expected_partitions.h"
+#include "tools/metadata/topic_catalog.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/replayed_view.h"
 
@@ -65,9 +67,24 @@ bool report_source_loss(FileSystem& files, const std::string& path) {
   return !losses.empty();
 }
 
-Result<std::vector<PartitionCopy>> make_checkpoint(Io& io, const PartitionListing& listing,
-                                                   const CheckpointArguments& arguments,
-                                                   bool& has_loss) {
+/// `serve` finishes an interrupted topic deletion at startup, which would delete the restored copy.
+Status require_no_pending_deletion(FileSystem& files, const std::string& partition,
+                                   const std::string& destination) {
+  const auto name = parse_partition_name(partition.substr(partition.rfind('/') + 1));
+  // If the catalog is unreadable, `serve` does not start.
+  const Result<TopicCatalog> catalog = read_topic_catalog(files, destination);
+  if (!name || !catalog.ok()) return {};
+  const auto topic = catalog->topics.find(name->topic);
+  if (topic == catalog->topics.end() || !topic->second.deleting) return {};
+  return make_error(ErrorCode::kAlreadyExists,
+                    text("the deletion of an earlier topic {} is unfinished and would remove the "
+                         "copy; start and stop `oncelog serve` on this directory, then retry",
+                         name->topic))
+      .at(destination);
+}
+
+Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listing,
+                                          const CheckpointArguments& arguments, bool& has_loss) {
   ONCELOG_TRY_ASSIGN(const JournalView view, checkpoint_source(io.files(), listing));
   const CopyOptions options{arguments.hard_links, view.files.get()};
   const std::string destination = absolute_path(arguments.destination);
@@ -76,10 +93,57 @@ Result<std::vector<PartitionCopy>> make_checkpoint(Io& io, const PartitionListin
   for (const std::string& path : listing.partitions) {
     if (report_source_loss(view.files ? *view.files : io.files(), path)) has_loss = true;
   }
-  if (listing.is_data_dir) return copy_data_directory(io, listing.data_dir, destination, options);
-  ONCELOG_TRY_ASSIGN(const auto copy, copy_partition_directory(io, listing.partitions.front(),
-                                                               destination, options));
-  return std::vector{copy};
+  if (!listing.is_data_dir) {
+    const std::string& path = listing.partitions.front();
+    ONCELOG_TRY(require_no_pending_deletion(io.files(), path, destination));
+    ONCELOG_TRY_ASSIGN(const auto copy, copy_partition_directory(io, path, destination, options));
+    return DataDirectoryCopy{{copy}, {}};
+  }
+  const ExpectedPartitions expected = read_expected_partitions(io.files(), listing.data_dir);
+  if (!expected.status.ok()) {
+    const Error& error = expected.status.error();
+    print_error(text("cannot check the source for missing partitions: {}", to_string(error)));
+    if (exit_code_of(error) == kExitDamaged) has_loss = true;
+  }
+  return back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions);
+}
+
+/// Prints what the copy lacks, and returns the exit code.
+int report_faults(const DataDirectoryCopy& result, bool has_loss) {
+  for (const PartitionCopy& copy : result.partitions) {
+    if (!copy.corruption) continue;
+    print_error(text("copied with the source's corruption: {}", to_string(*copy.corruption)));
+    has_loss = true;
+  }
+  if (has_loss) print_error("the copy is incomplete: records are missing or corrupt in the source");
+  int code = has_loss ? kExitDamaged : kExitFine;
+  for (const MissingPartition& missing : result.missing) {
+    print_error(text("the copy is incomplete; left out {} ({})", to_string(missing.name),
+                     to_string(missing.reason)));
+    code = std::max(code, exit_code_of(missing.reason));
+  }
+  return code;
+}
+
+Json checkpoint_json(const DataDirectoryCopy& result, bool is_data_dir, bool has_loss, bool ok) {
+  Json partitions = Json::array();
+  for (const PartitionCopy& copy : result.partitions) {
+    partitions.push(Json::object(
+        {{"ok", !has_loss && !copy.corruption},
+         {"directory", copy.path},
+         {"logStartOffset", copy.log_start},
+         {"logEndOffset", copy.log_end},
+         {"segments", copy.segments},
+         {"corruption", copy.corruption ? Json(to_string(*copy.corruption)) : Json()}}));
+  }
+  if (!is_data_dir) return partitions.items().front();
+  Json missing = Json::array();
+  for (const MissingPartition& partition : result.missing) {
+    missing.push(Json::object({{"topic", partition.name.topic},
+                               {"partition", partition.name.partition},
+                               {"reason", to_string(partition.reason)}}));
+  }
+  return Json::object({{"ok", ok}, {"partitions", partitions}, {"missing", missing}});
 }
 
 int run(const CheckpointArguments& arguments) {
@@ -92,27 +156,19 @@ int run(const CheckpointArguments& arguments) {
       print_error(text("{}: not copied: {}", path, reason));
   }
   bool has_loss = false;
-  const auto copies = make_checkpoint(**io, *listing, arguments, has_loss);
-  if (!copies.ok()) return fail(copies.error());
-  Json partitions = Json::array();
-  for (const PartitionCopy& copy : *copies) {
-    partitions.push(Json::object({{"ok", !has_loss},
-                                  {"directory", copy.path},
-                                  {"logStartOffset", copy.log_start},
-                                  {"logEndOffset", copy.log_end},
-                                  {"segments", copy.segments}}));
+  const auto result = make_checkpoint(**io, *listing, arguments, has_loss);
+  if (!result.ok()) return fail(result.error());
+  for (const PartitionCopy& copy : result->partitions) {
     if (arguments.json) continue;
     print_line("{}: copied {}, log end offset {}", copy.path, count_text(copy.segments, "segment"),
                copy.log_end);
   }
+  const int code = report_faults(*result, has_loss);
   if (arguments.json) {
-    print_line("{}", to_text(listing->is_data_dir
-                                 ? Json::object({{"ok", !has_loss}, {"partitions", partitions}})
-                                 : partitions.items().front()));
+    print_line(
+        "{}", to_text(checkpoint_json(*result, listing->is_data_dir, has_loss, code == kExitFine)));
   }
-  if (!has_loss) return kExitFine;
-  print_error("the copy is incomplete: records are missing or corrupt in the source");
-  return kExitDamaged;
+  return code;
 }
 
 }  // namespace
@@ -124,7 +180,8 @@ void add_checkpoint(Cli& cli) {
           "A broker may be writing to the source, which is not modified. The copy is\n"
           "independent, and uses reflinks where possible. DEST is created if missing and\n"
           "must not be in use. To copy a whole data directory, DEST must be empty.\n"
-          "Sealed segments are copied unchecked, so run `verify` on the copy.",
+          "Every batch is checked. Corruption, and any partition that the copy lacks, is\n"
+          "reported and makes the command fail after it has copied the rest.",
           "oncelog checkpoint /var/lib/kafka/data/orders-0 /var/lib/kafka/backup")
       .path("DIR", arguments->directory, "partition directory or data directory")
       .path("DEST", arguments->destination, "destination data directory")

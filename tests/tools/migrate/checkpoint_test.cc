@@ -55,7 +55,7 @@ TEST_F(CheckpointCommand, RemovesTheCleanMarkerForACorruptCopy) {
   append(1, testing::make_batch({}), 1);
   std::filesystem::resize_file(segment("data/t-0"), 65);
 
-  run("checkpoint @data/t-0 @broker");
+  expect_failure("checkpoint @data/t-0 @broker", 1, "copied with the source's corruption");
 
   EXPECT_FALSE(std::filesystem::exists(at("broker/.kafka_cleanshutdown")));
 }
@@ -76,6 +76,50 @@ TEST_F(CheckpointCommand, RefusesAnUnfinishedSegmentSwap) {
   std::filesystem::rename(segment("data/t-0"), segment("data/t-0") + ".swap");
 
   expect_failure("checkpoint @data/t-0 @copy", 2, "compaction is unfinished");
+}
+
+TEST_F(CheckpointCommand, NamesAPartitionThatOnlyTheTopicsFileLists) {
+  append(0, testing::make_batch({}));
+  std::ofstream(at("data/oncelog.topics"))
+      << R"({"version":1,"topics":[{"name":"t","partitions":2},)"
+      << R"({"name":"old","partitions":1,"deleting":true}]})";
+
+  const ProgramRun done = run("checkpoint @data @copy --json", 1);
+
+  const nlohmann::json result = nlohmann::json::parse(done.out);
+  EXPECT_EQ(result["ok"], false);
+  EXPECT_EQ(result["partitions"].size(), 1U);
+  ASSERT_EQ(result["missing"].size(), 1U);
+  EXPECT_EQ(result["missing"][0]["topic"], "t");
+  EXPECT_EQ(result["missing"][0]["partition"], 1);
+  EXPECT_NE(done.errors.find("left out t-1"), std::string::npos) << done.errors;
+}
+
+TEST_F(CheckpointCommand, ExpectsOnlyTheReplicasThatKafkaAssignedToTheDirectory) {
+  test::copy_broker_directory(at("data"));
+  std::filesystem::remove_all(at("data/payments-0"));
+  for (const char* file : {"recovery-point", "replication", "log-start"})
+    std::ofstream(at(text("data/{}-offset-checkpoint", file))) << "0\n0\n";
+  const auto set_identity = [&](int node, const char* directory) {
+    std::ofstream(at("data/meta.properties"))
+        << text("version=1\ncluster.id=b25jZWxvZy10ZXN0LWlkMQ\nnode.id={}\ndirectory.id={}\n", node,
+                directory);
+  };
+
+  expect_failure("checkpoint @data @here", 1, "listed in Kafka's metadata log");
+  set_identity(2, "4in4f_q9hQFyHZAgjzAZSg");
+  run("checkpoint @data @other-broker");
+  set_identity(1, "5in4f_q9hQFyHZAgjzAZSg");
+  run("checkpoint @data @other-disk");
+}
+
+TEST_F(CheckpointCommand, RefusesARestoreThatAnUnfinishedTopicDeletionWouldRemove) {
+  append(0, testing::make_batch({}));
+  std::filesystem::create_directory(at("broker"));
+  std::ofstream(at("broker/oncelog.topics"))
+      << R"({"version":1,"topics":[{"name":"t","partitions":1,"deleting":true}]})";
+
+  expect_failure("checkpoint @data/t-0 @broker", 2, "deletion of an earlier topic t");
 }
 
 }  // namespace
