@@ -2,14 +2,26 @@
 #include <chrono>
 #include <limits>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/io.h"
 
-#include "storage/io/kernel_version.h"
-
 namespace oncelog {
+namespace {
+
+class SyncByPath final : public FileSystemSync {
+ public:
+  SyncByPath(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
+  Status sync() override { return files_.sync_file_system(path_); }
+
+ private:
+  FileSystem& files_;
+  const std::string path_;
+};
+
+}  // namespace
 
 Status File::write_parts_at(std::int64_t position,
                             std::span<const std::span<const std::byte>> parts) {
@@ -20,7 +32,13 @@ Status File::write_parts_at(std::int64_t position,
 }
 
 bool FileSystem::sync_file_system_reports_errors() {
-  return syncfs_reports_errors();
+  return false;
+}
+
+Result<std::unique_ptr<FileSystemSync>> FileSystem::prepare_file_system_sync(
+    const std::string& path) {
+  if (!sync_file_system_reports_errors()) return std::unique_ptr<FileSystemSync>();
+  return std::unique_ptr<FileSystemSync>(std::make_unique<SyncByPath>(*this, path));
 }
 
 std::size_t FileSystem::descriptor_limit() {

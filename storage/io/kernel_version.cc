@@ -14,7 +14,7 @@ bool syncfs_reports_errors(std::string_view release) noexcept {
   const char* const dot = std::from_chars(release.data(), end, version.first).ptr;
   if (dot == end || *dot != '.') return false;
   std::from_chars(dot + 1, end, version.second);
-  return version >= std::pair{5, 8};
+  return version >= std::pair{5, 17};
 }
 
 bool syncfs_reports_errors() noexcept {

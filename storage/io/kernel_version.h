@@ -5,8 +5,9 @@
 
 namespace oncelog {
 
-/// Whether syncfs reports write-back errors, as it does since Linux 5.8. `release` is the output of
-/// `uname -r`. Returns false if it cannot be parsed.
+/// Whether syncfs reports all errors: those of write-back since Linux 5.8, and those of the journal
+/// commit and the device flush since 5.17. `release` is the output of `uname -r`. Returns false if
+/// it cannot be parsed.
 bool syncfs_reports_errors(std::string_view release) noexcept;
 /// The same for the running kernel.
 bool syncfs_reports_errors() noexcept;

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -15,6 +16,9 @@
 #include <cstdio>
 #include <string_view>
 
+#include <linux/magic.h>
+
+#include "storage/io/kernel_version.h"
 #include "storage/io/os_error.h"
 #include "storage/io/posix_file.h"
 #include "storage/io/posix_file_owner.h"
@@ -102,6 +106,33 @@ Status synced_or(int result, const char* what, const std::string& path) {
   if (result != 0) return as_sync_failure(os_error(errno, what, path));
   return {};
 }
+
+Status run_syncfs(const UniqueFd& fd, const std::string& path) {
+  int result = 0;
+  do {
+    result = ::syncfs(fd.get());
+  } while (result != 0 && errno == EINTR);
+  return synced_or(result, "cannot sync file system", path);
+}
+
+/// Elsewhere syncfs can succeed without proving anything: overlayfs hides write-back errors, and
+/// FUSE does not pass the call to its server.
+bool has_reliable_syncfs(const struct statfs& file_system) {
+  const auto type = static_cast<std::uint32_t>(file_system.f_type);
+  return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC;
+}
+
+/// syncfs reports every error since its descriptor was opened, even one that another program's
+/// syncfs has already reported. A descriptor opened after the writes would miss that one.
+class SyncByDescriptor final : public FileSystemSync {
+ public:
+  SyncByDescriptor(UniqueFd fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
+  Status sync() override { return run_syncfs(fd_, path_); }
+
+ private:
+  const UniqueFd fd_;
+  const std::string path_;
+};
 
 }  // namespace
 
@@ -204,11 +235,18 @@ Status PosixFileSystem::sync_directory(const std::string& path) {
 
 Status PosixFileSystem::sync_file_system(const std::string& path) {
   ONCELOG_TRY_ASSIGN(const UniqueFd fd, open_descriptor(path, O_RDONLY | O_NONBLOCK));
-  int result = 0;
-  do {
-    result = ::syncfs(fd.get());
-  } while (result != 0 && errno == EINTR);
-  return synced_or(result, "cannot sync file system", path);
+  return run_syncfs(fd, path);
+}
+
+Result<std::unique_ptr<FileSystemSync>> PosixFileSystem::prepare_file_system_sync(
+    const std::string& path) {
+  ONCELOG_TRY_ASSIGN(UniqueFd fd, open_descriptor(path, O_RDONLY | O_NONBLOCK));
+  struct statfs found {};
+  ONCELOG_TRY(done_or(::fstatfs(fd.get(), &found), "cannot query the file system type", path));
+  if (!has_reliable_syncfs(found) || !syncfs_reports_errors()) {
+    return std::unique_ptr<FileSystemSync>();
+  }
+  return std::unique_ptr<FileSystemSync>(std::make_unique<SyncByDescriptor>(std::move(fd), path));
 }
 
 std::size_t PosixFileSystem::descriptor_limit() {

@@ -30,6 +30,8 @@ class PosixFileSystem final : public FileSystem {
   Status remove_directory(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
   Status sync_file_system(const std::string& path) override;
+  Result<std::unique_ptr<FileSystemSync>> prepare_file_system_sync(
+      const std::string& path) override;
   std::size_t descriptor_limit() override;
   Result<std::string> absolute_path(const std::string& path) override;
 

@@ -1,7 +1,7 @@
 // Makes the files of many logs durable with one syncfs.
 //
-// The kernel reports a writeback error to the first syncfs after it, which may belong to another
-// batch than the lost data. So a failure here also fails every batch that had already begun.
+// A failure also fails every batch that had already begun on the device, because a FileSystem that
+// only implements `sync_file_system` reports an error once, possibly to the wrong batch.
 //
 // THREADS  any thread.
 #pragma once
@@ -10,6 +10,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 
 #include "oncelog/file_system.h"
@@ -21,21 +23,27 @@ namespace oncelog {
 
 class SharedSync {
  public:
-  enum class Batch : std::uint64_t {};
+  /// The writes that one or more shared syncs cover.
+  struct Batch {
+    std::unique_ptr<FileSystemSync> file_system;
+    std::uint64_t device = 0;
+    std::uint64_t earlier_failures = 0;
+  };
 
   explicit SharedSync(FileSystem& files) : files_(files) {}
 
-  /// False where syncfs hides errors, and for a few logs: syncfs also waits for unrelated writes.
-  bool is_worthwhile(std::size_t logs) const;
-  /// Call before the batch's first write.
-  Batch begin() const { return Batch{failures_.load()}; }
-  /// Syncs the file system of `path`, whose FileStat::device is `device`. Blocks.
-  Status sync(Batch batch, const std::string& path, std::uint64_t device);
+  /// False for a few logs, because syncfs also waits for unrelated writes.
+  static bool is_worthwhile(std::size_t logs);
+  /// Call before the first write to the directory `path`, whose FileStat::device is `device`.
+  /// Without a result, files must be synced individually. Blocks.
+  std::optional<Batch> begin(const std::string& path, std::uint64_t device);
+  /// Makes the batch's writes so far durable. Blocks.
+  Status sync(const Batch& batch);
 
  private:
   struct Device {
     Mutex mutex;  // held from a syncfs until its result is recorded
-    Batch failed_before ONCELOG_GUARDED_BY(mutex) = {};
+    std::uint64_t last_failure ONCELOG_GUARDED_BY(mutex) = 0;  // counted from 1
     Status failure ONCELOG_GUARDED_BY(mutex);
   };
 

@@ -10,6 +10,24 @@
 namespace oncelog {
 namespace {
 
+class FaultFileSystemSync final : public FileSystemSync {
+ public:
+  FaultFileSystemSync(std::unique_ptr<FileSystemSync> inner,
+                      std::shared_ptr<sim::FaultContext> context, std::string path)
+      : inner_(std::move(inner)), context_(std::move(context)), path_(std::move(path)) {}
+
+  Status sync() override {
+    sim::FaultOutcome outcome = sim::fault_on(*context_, FaultPoint::kFsync, path_);
+    if (!outcome.status.ok() || outcome.skipped) return std::move(outcome.status);
+    return inner_->sync();
+  }
+
+ private:
+  const std::unique_ptr<FileSystemSync> inner_;
+  const std::shared_ptr<sim::FaultContext> context_;
+  const std::string path_;
+};
+
 class FaultFileSystem final : public FileSystem {
  public:
   FaultFileSystem(std::shared_ptr<Io> inner, std::shared_ptr<sim::FaultContext> context)
@@ -64,6 +82,13 @@ class FaultFileSystem final : public FileSystem {
   }
   bool sync_file_system_reports_errors() override {
     return files().sync_file_system_reports_errors();
+  }
+  Result<std::unique_ptr<FileSystemSync>> prepare_file_system_sync(
+      const std::string& path) override {
+    ONCELOG_TRY_ASSIGN(std::unique_ptr<FileSystemSync> sync,
+                       files().prepare_file_system_sync(path));
+    if (sync) sync = std::make_unique<FaultFileSystemSync>(std::move(sync), context_, path);
+    return sync;
   }
   std::size_t descriptor_limit() override { return files().descriptor_limit(); }
   Result<std::string> absolute_path(const std::string& path) override {

@@ -66,6 +66,12 @@ class StoreFileSystem final : public FileSystem {
   bool sync_file_system_reports_errors() override {
     return inner_.sync_file_system_reports_errors();
   }
+  Result<std::unique_ptr<FileSystemSync>> prepare_file_system_sync(
+      const std::string& path) override {
+    return modify([&] {
+      return with_descriptor([&] { return inner_.prepare_file_system_sync(resolve(path)); });
+    });
+  }
   std::size_t descriptor_limit() override { return inner_.descriptor_limit(); }
   Result<std::string> absolute_path(const std::string& path) override {
     return inner_.absolute_path(resolve(path));

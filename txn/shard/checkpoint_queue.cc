@@ -41,7 +41,7 @@ void CheckpointQueue::schedule(Directory& directory) {
 void CheckpointQueue::dispatch(Directory& directory) {
   constexpr std::size_t kAloneMax = 4;
   directory.is_scheduled = false;
-  if (directory.batch.empty() && shared_.is_worthwhile(directory.waiting.size())) {
+  if (directory.batch.empty() && SharedSync::is_worthwhile(directory.waiting.size())) {
     directory.batch.swap(directory.waiting);
     shard_.background([this, &directory] { write_batch(directory); },
                       [this, &directory] { end_batch(directory); }, &lane_.flush_executor());

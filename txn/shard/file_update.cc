@@ -2,11 +2,10 @@
 #include "txn/shard/file_update.h"
 
 #include <algorithm>
-#include <memory>
+#include <optional>
 #include <utility>
 
 #include "index/derived_file.h"
-#include "storage/io/disk_share.h"
 
 namespace oncelog {
 namespace {
@@ -14,7 +13,7 @@ namespace {
 struct StagedFile {
   std::string name;
   std::size_t stage = 0;
-  std::optional<std::int64_t> size = {};  // none: a removal
+  bool is_removal = false;
 };
 
 /// An update whose contents are in temporary files, so that a large batch needs little memory.
@@ -39,9 +38,8 @@ StagedUpdate stage_update(FileSystem& files, std::uint64_t device, const FileUpd
   for (std::size_t stage = 0; stage < update.stages.size(); ++stage) {
     for (const FileChange& change : update.stages[stage]) {
       if (!out.ok) return out;
-      StagedFile& file = out.staged.emplace_back(StagedFile{change.name, stage});
+      out.staged.push_back({change.name, stage, !change.bytes});
       if (!change.bytes) continue;
-      file.size = std::ssize(*change.bytes);
       out.ok = prepare_file(files, update.directory, change.name, *change.bytes).ok();
     }
   }
@@ -51,14 +49,10 @@ StagedUpdate stage_update(FileSystem& files, std::uint64_t device, const FileUpd
 Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t stage) {
   for (const StagedFile& file : update.staged) {
     if (file.stage != stage) continue;
-    if (!file.size) {
+    if (file.is_removal) {
       ONCELOG_TRY(remove_if_exists(files, update.directory + '/' + file.name));
       continue;
     }
-    // Another program's syncfs may have consumed a writeback error. The file still reports it.
-    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> written,
-                       files.open(update.temporary(file), OpenMode::kRead));
-    ONCELOG_TRY(wait_for_writeback(*written, 0, *file.size));
     ONCELOG_TRY(place_file(files, update.directory, file.name));
   }
   return {};
@@ -81,7 +75,8 @@ Status apply_update(FileSystem& files, const FileUpdate& update) {
 std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
                                          const std::string& root, std::uint64_t device,
                                          const std::vector<PlanUpdate>& plans) {
-  const SharedSync::Batch batch = shared.begin();
+  const std::optional<SharedSync::Batch> batch = shared.begin(root, device);
+  if (!batch) return std::vector<bool>(plans.size(), false);
   std::vector<StagedUpdate> updates;
   updates.reserve(plans.size());
   for (const PlanUpdate& plan : plans)
@@ -92,7 +87,7 @@ std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
                                [stage](const StagedUpdate& one) { return one.reaches(stage); });
   };
   const auto sync_stage = [&](std::size_t stage) {
-    if (!any_reaches(stage) || shared.sync(batch, root, device).ok()) return;
+    if (!any_reaches(stage) || shared.sync(*batch).ok()) return;
     for (StagedUpdate& update : updates) {
       if (update.reaches(stage)) update.ok = false;
     }

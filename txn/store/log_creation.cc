@@ -72,15 +72,17 @@ void create_partition_directories(Io& io, SharedSync& shared, DataDir& root,
     root.erase(directory.name);
   if (root.dirty()) for_all(root.write());
 
-  const bool shares_syncs = shared.is_worthwhile(directories.size());
-  const SharedSync::Batch batch = shared.begin();
+  std::optional<SharedSync::Batch> batch;
+  if (SharedSync::is_worthwhile(directories.size()))
+    batch = shared.begin(root.path(), root.device());
+  const bool shares_syncs = batch.has_value();
   for_each([&](NewDirectory& one) { return stage_new_directory(io, root, shares_syncs, one); });
   if (shares_syncs) {
-    for_all(shared.sync(batch, root.path(), root.device()));
+    for_all(shared.sync(*batch));
     for_each([&](const NewDirectory& one) {
       return place_file(files, one.path, std::string(kPartitionMetadataFile));
     });
-    for_all(shared.sync(batch, root.path(), root.device()));
+    for_all(shared.sync(*batch));
   }
   for_each([&](NewDirectory& one) { return place_new_directory(files, root, one); });
   for_all(files.sync_directory(root.path()));

@@ -117,21 +117,19 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<NewLog>& wa
     create_all_in(*root, openings);
 
   // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
-  const bool defers_syncs = mode == Mode::kCreate
-                                ? environment_.shared_sync->is_worthwhile(openings.size())
-                                : environment_.files->sync_file_system_reports_errors();
-  const SharedSync::Batch batch = environment_.shared_sync->begin();
+  const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
+  const SyncBatches batches = shares_syncs ? begin_sync_batches(openings) : SyncBatches();
   parallel_for(io_, threads_, openings.size(), [&](std::size_t i) {
-    openings[i].defers_syncs = defers_syncs;
+    openings[i].defers_syncs = batches.contains(openings[i].log.location.root);
     if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
   });
-  sync_file_systems(openings, &Opening::is_unsynced, batch);
+  sync_file_systems(openings, &Opening::is_unsynced, batches);
   for (Opening& opening : openings) {
     if (!opening.has_temporary_sidecar || !opening.status.ok()) continue;
     opening.status =
         place_file(*environment_.files, opening.log.location.directory, std::string(kSidecarFile));
   }
-  sync_file_systems(openings, &Opening::has_temporary_sidecar, batch);
+  sync_file_systems(openings, &Opening::has_temporary_sidecar, batches);
   std::vector<Opened> results;
   results.reserve(claims.size());
   std::size_t next = 0;
@@ -323,15 +321,26 @@ Status LogOpener::load(Opening& opening) const {
                              : replace_file(*environment_.files, directory, file, sidecar);
 }
 
+LogOpener::SyncBatches LogOpener::begin_sync_batches(const std::vector<Opening>& openings) const {
+  SyncBatches batches;
+  for (const std::unique_ptr<DataDir>& root : directories_.roots()) {
+    const auto is_here = [&](const Opening& one) { return one.log.location.root == root.get(); };
+    if (std::ranges::none_of(openings, is_here)) continue;
+    auto batch = environment_.shared_sync->begin(root->path(), root->device());
+    if (batch) batches.emplace(root.get(), std::move(*batch));
+  }
+  return batches;
+}
+
 /// Syncs each data directory in which a log has the flag `needs_sync`.
 void LogOpener::sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
-                                  SharedSync::Batch batch) const {
+                                  const SyncBatches& batches) const {
   for (const std::unique_ptr<DataDir>& root : directories_.roots()) {
     const auto is_waiting = [&](const Opening& opening) {
       return opening.log.location.root == root.get() && opening.status.ok() && opening.*needs_sync;
     };
     if (std::none_of(openings.begin(), openings.end(), is_waiting)) continue;
-    const Status synced = environment_.shared_sync->sync(batch, root->path(), root->device());
+    const Status synced = environment_.shared_sync->sync(batches.at(root.get()));
     for (Opening& opening : openings) {
       if (is_waiting(opening)) opening.status = synced;
     }

@@ -52,8 +52,11 @@ class LogOpener {
   Status create(Opening& opening) const;
   Result<LoadedLog> recover(Opening& opening) const;
   Status load(Opening& opening) const;
+  /// Has no entry for a data directory whose files must be synced individually.
+  using SyncBatches = std::map<const DataDir*, SharedSync::Batch>;
+  SyncBatches begin_sync_batches(const std::vector<Opening>& openings) const;
   void sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
-                         SharedSync::Batch batch) const;
+                         const SyncBatches& batches) const;
   Opened finish(Opening& opening) const;
 
   Io& io_;

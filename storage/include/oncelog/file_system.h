@@ -83,7 +83,8 @@ class File {
   /// Whether the page cache may hold part of the range. After a failed sync, cached bytes may
   /// differ from the disk; uncached ones cannot.
   virtual Result<bool> is_cached(std::int64_t position, std::int64_t bytes) = 0;
-  /// Takes an exclusive OFD lock on the whole file, held until it is closed.
+  /// Takes an exclusive OFD lock on the whole file, held until it is closed. A child created by
+  /// `fork` does not share the lock, and cannot use its copy of a locked file.
   ///
   /// Errors:
   /// - kLocked: another open file holds the lock, in this or another process.
@@ -95,6 +96,21 @@ class File {
   /// Descriptor for sendfile, -1 in the simulator. Valid while the File lives.
   virtual int native_handle() const noexcept = 0;
   virtual const std::string& path() const noexcept = 0;
+};
+
+/// Syncs a whole file system; see `FileSystem::prepare_file_system_sync`.
+///
+/// THREADS  one thread at a time; calls block.
+class FileSystemSync {
+ public:
+  FileSystemSync() = default;
+  FileSystemSync(const FileSystemSync&) = delete;
+  FileSystemSync& operator=(const FileSystemSync&) = delete;
+  virtual ~FileSystemSync() = default;
+
+  /// On success, everything written to the file system since this object was created is durable.
+  /// Never retry a failure; see `File::sync`.
+  virtual Status sync() = 0;
 };
 
 /// Paths are used as given; directories are separated by '/'. Renames replace the target.
@@ -134,14 +150,19 @@ class FileSystem {
 
   // A FileSystem that wraps another one should forward the following calls too.
 
-  /// Whether `sync_file_system` reports write-back errors. If not, the library syncs files
-  /// individually. The default checks that the running kernel is Linux 5.8 or later.
+  /// Whether `sync_file_system` reports every write-back error, for any path. The default is false,
+  /// as on Linux, where another program's syncfs can consume the error.
   virtual bool sync_file_system_reports_errors();
   /// The current limit on open files (the soft RLIMIT_NOFILE). The default is SIZE_MAX, no limit.
   virtual std::size_t descriptor_limit();
   /// A path to the same file that does not depend on the working directory. The file need not
   /// exist, and symbolic links are not resolved. The default returns `path` unchanged.
   virtual Result<std::string> absolute_path(const std::string& path);
+  /// Starts tracking write-back errors on the file system that contains `path`, so call it before
+  /// the writes. Returns null if one sync cannot prove them durable there; the library then syncs
+  /// files individually. The default uses `sync_file_system` if that reports errors. The result
+  /// must not outlive this object.
+  virtual Result<std::unique_ptr<FileSystemSync>> prepare_file_system_sync(const std::string& path);
 };
 
 }  // namespace oncelog

@@ -129,10 +129,11 @@ TEST_F(IoShortage, InjectedEnomemIsRetriedForWritesButNotForSyncs) {
   EXPECT_EQ(plan->hits(), 7);
 }
 
-TEST(KernelVersion, SyncfsIsTrustedFromLinux58) {
-  for (const char* release : {"5.8", "5.8.0-rc1", "5.10.0-28-amd64", "6.1.0", "10.0"})
+TEST(KernelVersion, SyncfsIsTrustedFromLinux517) {
+  for (const char* release : {"5.17", "5.17.0-rc3", "5.19.0-28-amd64", "6.1.0", "10.0"})
     EXPECT_TRUE(syncfs_reports_errors(release)) << release;
-  for (const char* release : {"5.7.19", "4.18.0-553.el8", "3.10.0", "5.", "6", ".9", "x", ""})
+  for (const char* release :
+       {"5.16.20", "5.8", "4.18.0-553.el8", "3.10.0", "5.", "6", ".9", "x", ""})
     EXPECT_FALSE(syncfs_reports_errors(release)) << release;
 }
 

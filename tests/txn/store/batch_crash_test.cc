@@ -209,14 +209,15 @@ TEST_F(BatchCrash, OneUnwritableLogDoesNotFailTheOthers) {
 TEST_F(BatchCrash, AFailedSyncfsFailsEveryBatchThatHadBegunOnItsDevice) {
   open();
   SharedSync shared(options_.io->files());
-  const SharedSync::Batch overlapping = shared.begin();
+  const SharedSync::Batch overlapping = shared.begin("one", 1).value();
+  const SharedSync::Batch on_other_device = shared.begin("one", 2).value();
   ASSERT_TRUE(faults_->add({.on = FaultPoint::kFsync}).ok());
 
-  EXPECT_FALSE(shared.sync(shared.begin(), "one", 1).ok());
+  EXPECT_FALSE(shared.sync(shared.begin("one", 1).value()).ok());
 
-  EXPECT_FALSE(shared.sync(overlapping, "one", 1).ok());
-  EXPECT_TRUE(shared.sync(overlapping, "one", 2).ok());
-  EXPECT_TRUE(shared.sync(shared.begin(), "one", 1).ok());
+  EXPECT_FALSE(shared.sync(overlapping).ok());
+  EXPECT_TRUE(shared.sync(on_other_device).ok());
+  EXPECT_TRUE(shared.sync(shared.begin("one", 1).value()).ok());
 }
 
 }  // namespace

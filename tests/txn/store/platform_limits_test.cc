@@ -1,5 +1,6 @@
 // Stores on a machine with few descriptors, or with a kernel whose syncfs hides errors.
 #include <cerrno>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -18,6 +19,7 @@ class LimitedMachine final : public Io, public FileSystem {
   std::size_t used_by_application = 0;
   bool trusts_syncfs = true;
   int syncfs_calls = 0;
+  std::string directory_without_syncfs;
 
   FileSystem& files() override { return *this; }
   Executor& executor() override { return sim.executor(); }
@@ -28,6 +30,11 @@ class LimitedMachine final : public Io, public FileSystem {
 
   std::size_t descriptor_limit() override { return limit; }
   bool sync_file_system_reports_errors() override { return trusts_syncfs; }
+  Result<std::unique_ptr<FileSystemSync>> prepare_file_system_sync(
+      const std::string& path) override {
+    if (path == directory_without_syncfs) return std::unique_ptr<FileSystemSync>();
+    return FileSystem::prepare_file_system_sync(path);
+  }
   Status sync_file_system(const std::string& path) override {
     ++syncfs_calls;
     return sim.files().sync_file_system(path);
@@ -137,6 +144,30 @@ TEST_F(PlatformLimits, WritersTakeDescriptorsFromTheSegmentCache) {
   EXPECT_TRUE(log->roll().ok());
   leave_descriptors(0);
   EXPECT_TRUE(store_->open_log({"other", 0}, {}).ok());
+}
+
+TEST(SharedFlushes, AreChosenForEachDataDirectory) {
+  const auto machine = std::make_shared<LimitedMachine>();
+  machine->directory_without_syncfs = "fuse";
+  std::set<std::string> synced;
+  machine->sim.on_operation([&](const SimOperation& operation) {
+    if (operation.kind == SimOperationKind::kSyncFileSystem) synced.insert(operation.path);
+  });
+  StoreOptions options;
+  options.data_dirs = {"ext4", "fuse"};
+  options.io = machine;
+  options.driver = Driver::kCaller;
+  const std::shared_ptr<Store> store = Store::open(options).value();
+  std::vector<NewLog> logs(20);
+  for (std::size_t i = 0; i < logs.size(); ++i)
+    logs[i].name = {"t", static_cast<std::int32_t>(i)};
+
+  for (const auto& created : store->create_logs(logs))
+    must_append(*created.log.value(), make_batch({}));
+  ASSERT_TRUE(store->close().ok());
+
+  machine->sim.on_operation(nullptr);
+  EXPECT_EQ(synced, std::set<std::string>{"ext4"});
 }
 
 TEST_F(PlatformLimits, LogsAreSyncedIndividuallyWhereSyncfsHidesErrors) {

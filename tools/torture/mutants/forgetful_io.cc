@@ -55,6 +55,10 @@ class ForgetfulFileSystem final : public FileSystem {
   Status remove_directory(const std::string& path) override {
     return inner_.remove_directory(path);
   }
+  Result<std::unique_ptr<FileSystemSync>> prepare_file_system_sync(
+      const std::string& path) override {
+    return inner_.prepare_file_system_sync(path);
+  }
   Status sync_file_system(const std::string& path) override {
     return inner_.sync_file_system(path);
   }
