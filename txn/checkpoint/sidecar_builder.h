@@ -28,6 +28,11 @@ class SidecarBuilder {
 
   /// The bound on unsynced bytes that later sidecars record.
   void set_unsynced_bytes_max(std::int64_t bytes) { unsynced_bytes_max_ = bytes; }
+  /// Never lowers the bound, because a concurrent change of options may rely on the higher one.
+  void raise_unsynced_bytes_max(std::int64_t bytes) {
+    if (unsynced_bytes_max_ == kUnsyncedUnlimited) return;
+    if (bytes == kUnsyncedUnlimited || bytes > unsynced_bytes_max_) unsynced_bytes_max_ = bytes;
+  }
   /// Where the newest sidecar ends.
   Offset end_offset() const { return end_offset_; }
   void set_end_offset(Offset offset) { end_offset_ = offset; }

@@ -203,7 +203,7 @@ void LogCore::set_options(const LogOptions& options, Done done) {
   }
   // What a crash may leave behind is recorded before it can happen.
   const bool unlimited = options.durability == Durability::kWritten;
-  sidecar_.set_unsynced_bytes_max(unlimited ? kUnsyncedUnlimited : options.unsynced_bytes_max);
+  sidecar_.raise_unsynced_bytes_max(unlimited ? kUnsyncedUnlimited : options.unsynced_bytes_max);
   checkpointer_.save_sidecar(
       [this, self = tasks_.keep_alive(), options, done = std::move(done)](const Status& saved) {
         if (saved.ok()) apply_options(options);

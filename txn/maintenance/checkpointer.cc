@@ -82,6 +82,7 @@ std::int64_t Checkpointer::checkpoint_high_watermark(std::int64_t now_ns) {
 }
 
 void Checkpointer::save_sidecar(Done done) {
+  if (done) tail_.writer().request_sync();
   done = [this, then = std::move(done)](const Status& saved) {
     if (failed_by_shortage(saved)) sidecar_.mark_stale();
     if (then) then(saved);

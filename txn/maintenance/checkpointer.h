@@ -28,7 +28,8 @@ class Checkpointer {
   /// Starts the periodic work that is due, and returns the next deadline.
   /// REQUIRES: the log is open and writable.
   std::int64_t tick(std::int64_t last_append_ns);
-  /// Saves a sidecar of everything accepted so far, once that is durable.
+  /// Saves a sidecar of everything accepted so far, once that is durable. Starts the sync if
+  /// `done` is set; a periodic save waits for the next one.
   void save_sidecar(Done done);
   /// REQUIRES: nothing is queued or in flight.
   Sidecar make_sidecar() const;
