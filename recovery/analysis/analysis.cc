@@ -56,10 +56,11 @@ Result<RecoveryPlanPtr> Analysis::run() {
   ONCELOG_TRY_ASSIGN(plan_->sidecar, read_sidecar(files_, plan_->directory));
   ONCELOG_TRY(notice_what_is_cached());  // before anything of the logs is read
   const std::vector<OpenSegment> opened = opened_segments(*plan_);
-  ONCELOG_TRY_ASSIGN(plan_->sidecar, weigh_sidecar(files_, plan_->directory,
-                                                   {&plan_->names, opened, plan_->root.clean,
-                                                    plan_->root.recovery_point},
-                                                   std::move(plan_->sidecar)));
+  ONCELOG_TRY_ASSIGN(plan_->sidecar,
+                     weigh_sidecar(files_, plan_->directory,
+                                   {&plan_->names, opened, plan_->root.clean,
+                                    plan_->root.recovery_point, plan_->root.log_start.value_or(0)},
+                                   std::move(plan_->sidecar)));
   ONCELOG_TRY(tail_.set_floor());
   end_phase("list", static_cast<std::int64_t>(plan_->names.segments.size()), 0);
   ONCELOG_TRY(scan());

@@ -272,12 +272,10 @@ Status Effects::start_empty_segment() {
 
 /// Where the bytes of a log begin that read well and may all the same not be on the disk: after a
 /// failed sync the kernel shows pages that it will never write again, so syncing is not enough.
-/// Only a run of ours goes on after such a failure (a broker ends), and it names the most it had
-/// unsynced; without what names it, all that it may have written is in doubt.
+/// Only a sidecar narrows the range. Signs of another writer do not, because they can be wrong.
 std::int64_t Effects::unproved_from(const SegmentPlan& segment) const {
   const std::int64_t size = segment.facts.size;
   const SidecarFindings& findings = plan_.sidecar;
-  if (findings.foreign_writer || !findings.preallocated.empty()) return size;
   if (!findings.sidecar) return 0;
   const SidecarSegment& checkpoint = findings.sidecar->active.segment;
   if (segment.open.base_offset < checkpoint.base_offset) return size;

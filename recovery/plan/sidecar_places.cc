@@ -62,7 +62,13 @@ bool Weighing::was_foreign_writer_here() {
     out_.notes.emplace_back("another writer closed the log since the sidecar was written");
     return true;
   }
-  for (const OpenSegment& segment : query_.segments) {
+  // Retention stops listing a segment before it renames the file, so a failure or a crash leaves
+  // unlisted segments below the log start offset.
+  const Offset log_start = std::max(sidecar.log_start, query_.log_start);
+  std::span<const OpenSegment> live = query_.segments;
+  while (live.size() > 1 && live[1].base_offset <= log_start)
+    live = live.subspan(1);
+  for (const OpenSegment& segment : live) {
     if (segment.base_offset > sidecar.active.offset) break;
     // Made by us just before the sidecar was to list it.
     const bool just_made = segment.base_offset == sidecar.active.offset && segment.size == 0 &&

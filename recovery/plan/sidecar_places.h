@@ -53,6 +53,7 @@ struct SidecarQuery {
   std::span<const OpenSegment> segments;
   bool clean = false;
   std::optional<Offset> recovery_point;  ///< of the root
+  Offset log_start = 0;                  ///< in the data directory's checkpoint file
 };
 
 /// Whether an index file ends in zeros, as only that of a segment does which a broker writes to.

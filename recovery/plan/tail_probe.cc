@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
 #include "storage/base/endian.h"
 #include "storage/segment/batch_probe.h"
@@ -24,6 +25,22 @@ Result<std::int64_t> claimed_end(File& file, const BadSpot& spot) {
   return spot.position + std::max<std::int64_t>(length, 0) + std::int64_t{kBatchLogOverheadBytes};
 }
 
+/// The position after the last byte that is not zero. Zero-fill does not count against the window.
+Result<std::int64_t> end_without_zero_fill(const OpenSegment& segment) {
+  constexpr std::int64_t kChunkBytes = 64 << 10;
+  std::vector<std::byte> chunk;
+  for (std::int64_t end = segment.size; end > 0;) {
+    const std::int64_t begin = std::max<std::int64_t>(end - kChunkBytes, 0);
+    chunk.resize(static_cast<std::size_t>(end - begin));
+    ONCELOG_TRY_ASSIGN(std::size_t size, segment.log->read_at(begin, chunk));
+    while (size > 0 && chunk[size - 1] == std::byte{0})
+      --size;
+    if (size > 0) return begin + static_cast<std::int64_t>(size);
+    end = begin;
+  }
+  return std::int64_t{0};
+}
+
 struct Found {
   bool valid = false;
   bool limit_reached = false;
@@ -37,6 +54,10 @@ Result<Found> look_in_file(const OpenSegment& segment, const BehindQuery& query,
   limits.segment_base = segment.base_offset;
   limits.leader_epoch_min = query.leader_epoch_min;
   limits.end = segment.size;
+  // A crash can leave the invalid batch and a whole window without any valid batch.
+  ONCELOG_TRY_ASSIGN(const std::int64_t claimed, claimed_end(*segment.log, query.spot));
+  limits.search_bytes_max +=
+      claimed - query.spot.position + std::clamp<std::int64_t>(query.window_bytes, 0, segment.size);
   ONCELOG_TRY_ASSIGN(const ProbeResult probe,
                      find_valid_batch_after(*segment.log, query.spot.position, limits));
   if (probe.outcome == ProbeOutcome::kFound) {
@@ -48,10 +69,10 @@ Result<Found> look_in_file(const OpenSegment& segment, const BehindQuery& query,
   if (probe.unchained_batches == 0) return Found{};
   // Good batches before another bad spot. Those inside the extent of the bad batch itself may be
   // the value of one of its records; others are the log's.
-  ONCELOG_TRY_ASSIGN(const std::int64_t claimed, claimed_end(*segment.log, query.spot));
   if (probe.unchained_position < claimed) return Found{};
   out.resume_position = probe.unchained_position;
-  return Found{true, false, segment.size};
+  ONCELOG_TRY_ASSIGN(const std::int64_t end, end_without_zero_fill(segment));
+  return Found{true, false, end};
 }
 
 /// The same for a later segment, from its beginning.

@@ -209,5 +209,54 @@ TEST(CrashState, ABrokerThatClosedTheLogAfterUsIsSeenByItsRecoveryPoint) {
   EXPECT_EQ(log->recovery_point, 3);
 }
 
+TEST(CrashState, ASegmentThatRetentionLeftBehindIsNoSignOfAnotherWriter) {
+  LogImage image;
+  image.add();
+  const std::vector<std::byte> leftover = image.log(0);
+  image.roll();
+  image.add();
+  image.remove(0);
+  image.checkpoint(kWindow);
+  image.file(log_name(0)) = leftover;
+  RootFacts root = root_at(1);
+  root.log_start = 1;
+
+  const auto log = recover_on(image, root);
+
+  ASSERT_TRUE(log.ok()) << to_string(log.error());
+  EXPECT_EQ(log->unsynced_bytes_max, kWindow);
+}
+
+TEST(CrashState, ZeroFillAfterTwoHolesDoesNotCountAgainstTheWindow) {
+  LogImage image;
+  image.add();
+  image.checkpoint(kWindow);
+  const Placed first = image.add();
+  image.add();
+  const Placed second = image.add();
+  flip(image.log(0), first.end - 2);
+  flip(image.log(0), second.end - 2);
+  image.log(0).resize(200'000);
+
+  const auto log = recover_on(image, root_at(0));
+
+  ASSERT_TRUE(log.ok()) << to_string(log.error());
+  EXPECT_EQ(log->report.verdict, Verdict::kHoledTail);
+  EXPECT_EQ(log->log_end, first.first_offset);
+}
+
+TEST(CrashState, ATornBatchAboveTheSearchLimitIsATornTail) {
+  LogImage image;
+  image.add();
+  image.checkpoint(kWindow);
+  const Placed torn = image.add({.value_bytes = 65 << 20});
+  image.log(0).resize(static_cast<std::size_t>(torn.end - 100));
+
+  const auto log = recover_on(image, root_at(0));
+
+  ASSERT_TRUE(log.ok()) << to_string(log.error());
+  EXPECT_EQ(log->report.verdict, Verdict::kTornTail);
+}
+
 }  // namespace
 }  // namespace oncelog::test
