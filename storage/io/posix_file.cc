@@ -12,6 +12,7 @@
 #include <limits>
 #include <utility>
 
+#include "storage/io/file_lock.h"
 #include "storage/io/os_error.h"
 #include "storage/io/transfer.h"
 
@@ -19,13 +20,6 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kPartsPerCall = 1024;  // Linux takes no more (IOV_MAX)
-
-struct flock whole_file(int type) {
-  struct flock lock {};
-  lock.l_type = static_cast<decltype(lock.l_type)>(type);
-  lock.l_whence = SEEK_SET;
-  return lock;  // start 0, length 0: all bytes, and pid 0 as open-file locks demand
-}
 
 /// Repeats `call` (which returns like a system call) until it does something else than EINTR.
 template <class Call>
@@ -64,6 +58,10 @@ PosixFile::PosixFile(UniqueFd fd, std::shared_ptr<const UniqueFd> placeholder, s
       placeholder_(std::move(placeholder)),
       path_(std::move(path)),
       writable_(writable) {}
+
+PosixFile::~PosixFile() {
+  if (may_hold_lock_) unlock_descriptor(fd_.get());
+}
 
 Error PosixFile::not_open() const {
   return make_error(ErrorCode::kNotOpen, "file was closed").at(path_);
@@ -236,12 +234,8 @@ Status PosixFile::lock() {
     return make_error(ErrorCode::kInvalidArgument, "a lock needs a file open for writing")
         .at(path_);
   }
-  struct flock lock = whole_file(F_WRLCK);
-  const int number = retry_interrupted([&] {
-    const int result = ::fcntl(fd_.get(), F_OFD_SETLK, &lock);
-    if (result != 0 && errno == EAGAIN) errno = EACCES;  // both say "held"; EAGAIN would retry
-    return result;
-  });
+  may_hold_lock_ = true;
+  const int number = lock_descriptor(fd_.get(), placeholder_->get());
   if (number == 0) return {};
   // No errno: "permission denied" would send people to look at the file's mode.
   if (number == EACCES)
@@ -251,7 +245,8 @@ Status PosixFile::lock() {
 
 Result<bool> PosixFile::is_locked() {
   ONCELOG_TRY(check_call(0, 0));
-  struct flock lock = whole_file(F_WRLCK);
+  struct flock lock {};  // the whole file
+  lock.l_type = F_WRLCK;
   if (::fcntl(fd_.get(), F_OFD_GETLK, &lock) != 0)
     return failed(errno, "cannot query the file lock");
   return lock.l_type != F_UNLCK;
@@ -259,9 +254,7 @@ Result<bool> PosixFile::is_locked() {
 
 Status PosixFile::close() {
   if (closed_.exchange(true)) return not_open();
-  // The lock goes even if a forked child still has the descriptor.
-  struct flock lock = whole_file(F_UNLCK);
-  if (writable_) static_cast<void>(::fcntl(fd_.get(), F_OFD_SETLK, &lock));
+  if (may_hold_lock_) unlock_descriptor(fd_.get());
   // File systems that fail in close(2) do so when any descriptor of the file is closed, and tell
   // the first one only; so close a duplicate and read its answer, then give up the file itself.
   const int duplicate = ::fcntl(fd_.get(), F_DUPFD_CLOEXEC, kDescriptorMin);

@@ -28,6 +28,9 @@ class PosixFile final : public File {
   /// `placeholder` is an O_PATH descriptor, shared by all files of a file system.
   PosixFile(UniqueFd fd, std::shared_ptr<const UniqueFd> placeholder, std::string path,
             bool writable);
+  PosixFile(const PosixFile&) = delete;
+  PosixFile& operator=(const PosixFile&) = delete;
+  ~PosixFile() override;
 
   Result<std::size_t> read_at(std::int64_t position, std::span<std::byte> into) override;
   Status write_at(std::int64_t position, std::span<const std::byte> bytes) override;
@@ -61,6 +64,7 @@ class PosixFile final : public File {
   std::string path_;
   bool writable_;
   std::atomic<bool> closed_{false};
+  std::atomic<bool> may_hold_lock_{false};
 };
 
 /// The Unix data of a file as the seam shows it.

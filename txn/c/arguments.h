@@ -14,10 +14,12 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-/// Returns an error that names the parameter if it is null.
-#define ONCELOG_REQUIRE(pointer)                                                 \
-  do {                                                                           \
-    if ((pointer) == nullptr) return ::oncelog::c::invalid(#pointer, "is null"); \
+/// Returns an error that names the parameter if it is null or a handle inherited through `fork`.
+#define ONCELOG_REQUIRE(pointer)                                                               \
+  do {                                                                                         \
+    if ((pointer) == nullptr) return ::oncelog::c::invalid(#pointer, "is null");               \
+    if (::oncelog::c::is_inherited_handle(pointer))                                            \
+      return ::oncelog::c::invalid(#pointer, "was inherited through fork and cannot be used"); \
   } while (false)
 
 /// The same for a handle output, which it clears. It comes first, so that every error clears it.
@@ -28,6 +30,15 @@
   } while (false)
 
 namespace oncelog::c {
+
+template <class Pointer>
+bool is_inherited_handle([[maybe_unused]] Pointer pointer) {
+  if constexpr (requires { pointer->owner->is_inherited(); }) {
+    return pointer->owner->is_inherited();
+  } else {
+    return false;
+  }
+}
 
 /// kInvalidArgument with the message "<name> <problem>".
 Error invalid(std::string_view name, std::string_view problem);

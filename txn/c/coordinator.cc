@@ -206,7 +206,7 @@ oncelog_error* oncelog_coordinator_close(oncelog_coordinator* coordinator) {
 }
 
 void oncelog_coordinator_free(oncelog_coordinator* coordinator) {
-  delete coordinator;
+  free_handle(coordinator);
 }
 
 oncelog_error* oncelog_log_start_verification(oncelog_log* log, const oncelog_identity* identity,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 
 #include "oncelog/buffer.h"
@@ -13,6 +14,9 @@
 
 namespace oncelog::c {
 
+/// Differs between a process and the children that it forks after the first call.
+std::uint64_t fork_generation();
+
 /// The store behind a family of handles. Each handle holds it as its first member, so it is
 /// destroyed last, whatever the order in which the handles are freed.
 struct SharedStore {
@@ -21,11 +25,22 @@ struct SharedStore {
   SharedStore& operator=(const SharedStore&) = delete;
   ~SharedStore();
 
+  /// Whether this process is a forked child of the one that opened the store.
+  bool is_inherited() const { return generation != fork_generation(); }
+
+  const std::uint64_t generation = fork_generation();
   std::shared_ptr<Store> store;
   bool caller_driven = false;
   std::atomic<bool> polling = false;
   Mutex configure_mutex;  ///< makes reading, changing and setting a log's options atomic
 };
+
+/// An inherited handle is leaked: its destructor would wait for threads that the child does not
+/// have, and use files and I/O rings that the parent still uses.
+template <class Handle>
+void free_handle(Handle* handle) {
+  if (handle != nullptr && !handle->owner->is_inherited()) delete handle;
+}
 
 /// Checks that `log` is a log of `owner`.
 Status check_log_of(const SharedStore& owner, const oncelog_log* log);

@@ -130,7 +130,7 @@ oncelog_error* oncelog_log_close(oncelog_log* log) {
 }
 
 void oncelog_log_free(oncelog_log* log) {
-  delete log;
+  free_handle(log);
 }
 
 oncelog_error* oncelog_log_assign_leader_epoch(oncelog_log* log, int32_t epoch) {

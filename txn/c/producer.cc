@@ -64,7 +64,7 @@ oncelog_error* oncelog_offsets_get(oncelog_offsets* offsets, const char* group, 
 }
 
 void oncelog_offsets_free(oncelog_offsets* offsets) {
-  delete offsets;
+  free_handle(offsets);
 }
 
 oncelog_error* oncelog_producer_open(oncelog_coordinator* coordinator, oncelog_offsets* offsets,
@@ -137,7 +137,7 @@ oncelog_error* oncelog_producer_abort(oncelog_producer* producer) {
 }
 
 void oncelog_producer_free(oncelog_producer* producer) {
-  delete producer;
+  free_handle(producer);
 }
 
 }  // extern "C"

@@ -1,8 +1,12 @@
 // C functions for stores.
+#include <atomic>
 #include <memory>
+#include <new>
 #include <span>
 #include <string>
 #include <utility>
+
+#include <pthread.h>
 
 #include "txn/c/arguments.h"
 #include "txn/c/config.h"
@@ -59,6 +63,15 @@ Status check_caller_driven(const SharedStore& owner) {
 }
 
 }  // namespace
+
+std::uint64_t fork_generation() {
+  static std::atomic<std::uint64_t> generation{0};
+  [[maybe_unused]] static const bool is_registered = [] {
+    if (::pthread_atfork(nullptr, nullptr, [] { ++generation; }) != 0) throw std::bad_alloc();
+    return true;
+  }();
+  return generation.load(std::memory_order_relaxed);
+}
 
 SharedStore::~SharedStore() {
   if (!caller_driven) return;
@@ -190,7 +203,7 @@ oncelog_error* oncelog_store_close(oncelog_store* store) {
 }
 
 void oncelog_store_free(oncelog_store* store) {
-  delete store;
+  free_handle(store);
 }
 
 }  // extern "C"

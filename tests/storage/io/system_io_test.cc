@@ -407,6 +407,67 @@ TEST_F(SystemIoTest, ClosingReleasesTheLockThatAForkedChildInherited) {
   ::close(pipe_ends[1]);
 }
 
+TEST_F(SystemIoTest, AForkedChildCannotReleaseTheLock) {
+  const auto io = make_on_this_machine(IoBackend::kPosix);
+  const auto owner = (*io)->files().open(path("lock"), OpenMode::kCreate);
+  ASSERT_TRUE((*owner)->lock().ok());
+
+  expect_in_child([&] { return check((*owner)->close().ok(), "close"); });
+
+  EXPECT_TRUE((*io)->files().open(path("lock"), OpenMode::kRead).value()->is_locked().value());
+}
+
+/// Takes a lock and exits without closing it. Its two children live until `pipe_ends` is closed.
+[[noreturn]] void lock_fork_and_exit(FileSystem& files, const std::string& path,
+                                     const std::array<int, 2>& pipe_ends) {
+  const auto start_child = [&] {
+    std::array<int, 2> started{};
+    char byte = 0;
+    if (::pipe(started.data()) != 0) return false;
+    const pid_t child = ::fork();
+    ::close(started[1]);
+    if (child != 0) return child > 0 && ::read(started[0], &byte, 1) == 0;
+    ::close(pipe_ends[1]);
+    ::_exit(static_cast<int>(::read(pipe_ends[0], &byte, 1)));
+  };
+  const std::shared_ptr<File> file = files.open(path, OpenMode::kCreate).value();
+  ::_exit(start_child() && file->lock().ok() && start_child() ? 0 : 1);
+}
+
+TEST_F(SystemIoTest, ChildrenForkedBeforeAndAfterLockingDoNotKeepTheLockOfADeadOwner) {
+  const auto io = make_on_this_machine(IoBackend::kPosix);
+  std::array<int, 2> pipe_ends{};
+  ASSERT_EQ(::pipe2(pipe_ends.data(), O_CLOEXEC), 0);
+
+  expect_in_child([&]() -> int { lock_fork_and_exit((*io)->files(), path("lock"), pipe_ends); });
+
+  EXPECT_TRUE((*io)->files().open(path("lock"), OpenMode::kReadWrite).value()->lock().ok());
+  ::close(pipe_ends[0]);
+  ::close(pipe_ends[1]);
+}
+
+TEST_F(SystemIoTest, SyncfsIsNotUsedOnAnUnknownFileSystem) {
+  const auto io = make_on_this_machine(IoBackend::kPosix);
+
+  EXPECT_EQ((*io)->files().prepare_file_system_sync("/proc").value(), nullptr);
+  EXPECT_EQ((*io)->files().prepare_file_system_sync(path("none")).error().code,
+            ErrorCode::kNotFound);
+}
+
+// Only a descriptor that is older than an error is certain to report it.
+TEST_F(SystemIoTest, SyncfsUsesTheDescriptorThatWasOpenedBeforeTheWrites) {
+  const auto io = make_on_this_machine(IoBackend::kPosix);
+  const auto prepared = (*io)->files().prepare_file_system_sync(root_).value();
+  if (!prepared) GTEST_SKIP() << "syncfs is not used on this machine";
+
+  expect_in_child([&] {
+    refuse_call(SYS_openat, EMFILE);
+    refuse_call(SYS_syncfs, EIO);
+    const Status synced = prepared->sync();
+    return check(!synced.ok() && synced.error().sys_errno == EIO, "the error of syncfs");
+  });
+}
+
 TEST_F(SystemIoTest, ADataFileNeverBecomesStandardOutput) {
   expect_in_child([&] {
     const auto io = make_on_this_machine(IoBackend::kPosix);

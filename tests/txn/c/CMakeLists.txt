@@ -3,6 +3,7 @@ oncelog_add_tests(oncelog_c_tests unit
   abi_test.cc
   arguments_test.cc
   callbacks_test.cc
+  fork_test.cc
   log_test.cc
   transactions_test.cc)
 # The tests initialise structs as C programs do.
