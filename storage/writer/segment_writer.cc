@@ -104,7 +104,7 @@ bool SegmentWriter::start_front() {
       start_roll();
       break;
     case Item::Kind::kWrite:
-      if (!must_gather()) start_group();
+      start_write();
       break;
   }
   return sync_wanted();  // what could not start may have asked for one
@@ -123,7 +123,47 @@ bool SegmentWriter::group_fits(std::int64_t group_bytes, std::int64_t next_bytes
   return unsynced_bytes() + group_bytes + next_bytes <= options_.unsynced_bytes_max;
 }
 
+void SegmentWriter::start_write() {
+  if (has_unsynced_piece() || must_gather()) return;
+  if (split_ || must_split(queue_.front())) {
+    start_piece();
+  } else {
+    start_group();
+  }
+}
+
+bool SegmentWriter::must_split(const Item& item) const {
+  return options_.sync_before_roll && std::ssize(item.bytes) > options_.unsynced_bytes_max;
+}
+
+/// The unsynced bytes are at their limit until a sync or a journal frame completes.
+void SegmentWriter::request_room() {
+  if (!lane_.waits()) sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+}
+
+/// Pieces bypass the journal, whose entries hold whole appends.
+void SegmentWriter::start_piece() {
+  ONCELOG_ASSERT(!write_in_flight_ && queue_.front().kind == Item::Kind::kWrite);
+  if (unsynced_bytes() > 0) return request_room();
+  if (!split_) split_.emplace(std::move(queue_.front().bytes));
+  IoRequest request;
+  request.buffers.push_back(split_->next_piece(options_.unsynced_bytes_max));
+  const std::int64_t bytes = size_of(request.buffers);
+  piece_end_bytes_ = submitted_bytes_ + bytes;
+  group_ends_.clear();
+  if (split_->is_done()) {
+    std::vector<Buffer> batches;
+    batches.push_back(split_->whole());
+    lane_.pass(position_ + bytes - size_of(batches), batches);
+    group_ends_.push_back(queue_.front().end_offset);
+    queue_.pop_front();
+    split_.reset();
+  }
+  submit_batches(std::move(request), false);
+}
+
 void SegmentWriter::start_group() {
+  ONCELOG_ASSERT(!write_in_flight_ && !split_);
   const bool durable = options_.sync_before_roll;  // even if the sync is deferred
   const JournalLane::Way way = lane_.way_of(queued_bytes_, durable);
   if (way == JournalLane::Way::kNotYet) return;
@@ -139,8 +179,7 @@ void SegmentWriter::start_group() {
   while (!queue_.empty() && queue_.front().kind == Item::Kind::kWrite) {
     Item& item = queue_.front();
     const auto item_bytes = static_cast<std::int64_t>(item.bytes.size());
-    const bool alone = bytes == 0 && unsynced_bytes() == 0;  // larger than W: by itself
-    if (!group_fits(bytes, item_bytes) && !alone) break;
+    if (!group_fits(bytes, item_bytes)) break;
     bytes += item_bytes;
     group_ends_.push_back(item.end_offset);
     if (item.durable && !shared) sync_wanted_end_ = std::max(sync_wanted_end_, item.end_offset);
@@ -149,23 +188,28 @@ void SegmentWriter::start_group() {
   }
   if (group_ends_.empty()) {
     group_buffers_ = std::move(request.buffers);
-    // W is used up: only a sync makes room, or a frame on its way.
-    if (!lane_.waits()) sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
-    return;
+    return request_room();
   }
+  if (shared) {
+    lane_.add(position_, request.buffers, group_ends_.back(), submitted_bytes_ + bytes);
+  } else {
+    lane_.pass(position_, request.buffers);
+  }
+  submit_batches(std::move(request), durable && !shared);
+}
+
+/// Writes the request's buffers at the end of the segment.
+void SegmentWriter::submit_batches(IoRequest request, bool is_commit) {
+  const std::int64_t bytes = size_of(request.buffers);
   request.kind = IoRequest::Kind::kWrite;
   request.file = file_;
   request.position = position_;
   submitted_bytes_ += bytes;
-  if (shared) {
-    lane_.add(position_, request.buffers, group_ends_.back(), submitted_bytes_);
-  } else {
-    lane_.pass(position_, request.buffers);
-  }
+  ONCELOG_ASSERT(!options_.sync_before_roll || unsynced_bytes() <= options_.unsynced_bytes_max);
   position_ += bytes;
   current_dirty_ = true;
   queued_bytes_ -= bytes;
-  add_zeros_behind(request, durable && !shared);
+  add_zeros_behind(request, is_commit);
   submit_group(std::move(request));
 }
 
@@ -219,8 +263,10 @@ void SegmentWriter::finish_group(IoCompletion&& completion) {
   }
   group_buffers_ = std::move(completion.buffers);
   group_buffers_.clear();  // the appends' bytes go here
-  owner_.on_writes_done(group_ends_.size());
-  marks_.on_written(group_ends_.back());
+  if (!group_ends_.empty()) {
+    owner_.on_writes_done(group_ends_.size());
+    marks_.on_written(group_ends_.back());
+  }
   advance_by_journal();
   go_on();
 }
@@ -299,8 +345,9 @@ void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file) {
 
 bool SegmentWriter::sync_wanted() const {
   // A sync waits for the write that it should cover, so that one flush serves the whole group.
-  return sync_wanted_end_ > synced_end_ && marks_.written_end() > synced_end_ &&
-         !write_in_flight_ && syncs_in_flight_ == 0;
+  if (write_in_flight_ || syncs_in_flight_ > 0) return false;
+  return has_unsynced_piece() ||
+         (sync_wanted_end_ > synced_end_ && marks_.written_end() > synced_end_);
 }
 
 void SegmentWriter::start_sync() {
@@ -396,6 +443,7 @@ void SegmentWriter::abandon(const Error& why) {
   failed_ = true;
   lane_.on_failed();
   RingQueue<Item> dropped = std::exchange(queue_, {});
+  split_.reset();
   queued_bytes_ = 0;
   for (; !dropped.empty(); dropped.pop_front()) {
     if (dropped.front().kind == Item::Kind::kMark) dropped.front().reached(why);

@@ -10,8 +10,9 @@
 //   I2  see Watermarks.
 //   I7  once failed, nothing more is submitted; the owner answers every pending append with it. A
 //       failed sync is never retried.
-//   W   bytes written and not yet synced never exceed `unsynced_bytes_max`, except a single larger
-//       write, which goes alone with nothing unsynced before it.
+//   W   bytes of batches that are written and not yet durable never exceed `unsynced_bytes_max`.
+//       A larger append is written in pieces (split_append.h), and counts as written after the
+//       last.
 //   In a log that waits for syncs a new segment gets its first byte only after the old one is
 //   synced and the new name is durable (H-076, H-078); in any log after a roll asked for as synced.
 //   A new segment is created only after the old one has durably lost its zeros (zero_ahead.h).
@@ -34,6 +35,7 @@
 #include "storage/journal/journal_lane.h"
 #include "storage/segment/submit_io.h"
 #include "storage/segment/watermarks.h"
+#include "storage/writer/split_append.h"
 #include "storage/writer/zero_ahead.h"
 
 namespace oncelog {
@@ -63,7 +65,7 @@ class SegmentWriter final : public JournalClient {
 
   struct Options {
     std::int64_t unsynced_bytes_max = 8 << 20;  ///< W; ignored when not sync_before_roll
-    std::int64_t group_bytes_max = 1 << 20;     ///< one write's size, a single larger op aside
+    std::int64_t group_bytes_max = 1 << 20;     ///< of one write, unless one append is larger
     /// False: a log that acknowledges when written. Old segments are synced after the roll, and so
     /// many rolls may be ahead of that that few descriptors are held. No zeros are written ahead.
     bool sync_before_roll = true;
@@ -136,12 +138,18 @@ class SegmentWriter final : public JournalClient {
   };
 
   std::int64_t unsynced_bytes() const { return submitted_bytes_ - durable_bytes_; }
+  bool has_unsynced_piece() const { return durable_bytes_ < piece_end_bytes_; }
   bool writing_blocked() const { return write_in_flight_ || rolling_ || trimming_; }
   void go_on();
   void submit_queued();
   bool start_front();
   bool must_gather() const;
+  void start_write();
+  bool must_split(const Item& item) const;
+  void start_piece();
   void start_group();
+  void request_room();
+  void submit_batches(IoRequest request, bool is_commit);
   void add_zeros_behind(IoRequest& request, bool is_commit);
   void submit_group(IoRequest request);
   void finish_group(IoCompletion&& completion);
@@ -172,10 +180,12 @@ class SegmentWriter final : public JournalClient {
   bool current_dirty_ = false;        // file_ has bytes that no finished sync covers
   std::int64_t submitted_bytes_ = 0;  // since the beginning
   std::int64_t durable_bytes_ = 0;    // the first so many of them are durable
+  std::int64_t piece_end_bytes_ = 0;  // submitted_bytes_ after the latest piece
+  std::optional<SplitAppend> split_;  // the bytes of the first item, while pieces remain
   std::int64_t sync_covers_bytes_ = 0;
   std::vector<std::shared_ptr<File>> sync_files_;
   Offset sync_covers_end_ = 0;
-  std::vector<Offset> group_ends_;     // of the write in flight
+  std::vector<Offset> group_ends_;     // of the appends that the write in flight completes
   std::vector<Buffer> group_buffers_;  // empty: kept for the memory of the next write's list
   std::size_t group_zeros_at_ = 0;     // so many buffers of that write are batches
   ZeroAhead zeros_;

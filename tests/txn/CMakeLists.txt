@@ -1,5 +1,6 @@
 # Logs and stores, on the simulated machine and on the real one.
 oncelog_add_tests(oncelog_txn_tests unit
+  append/deferred_sync_test.cc
   append/log_append_test.cc
   append/log_durability_test.cc
   append/log_fsync_test.cc
@@ -7,6 +8,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   append/log_journal_test.cc
   append/log_roll_test.cc
   append/log_zero_ahead_test.cc
+  append/unsynced_tail_test.cc
   compaction/compaction_meanwhile_test.cc
   compaction/compaction_parts_test.cc
   compaction/compaction_support.cc

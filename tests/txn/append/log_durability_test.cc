@@ -341,7 +341,7 @@ TEST(LogDurability, UnsyncedBytesStayBelowTheLimit) {
     log->append(make_batch({.value = std::string(i == 9 ? 9000 : 900, 'x')}), {}, answers.one());
   drain(store, answers, 30);
   ASSERT_EQ(answers.list.size(), 30U);
-  EXPECT_LE(most, 9500) << "the large one goes alone";
+  EXPECT_LE(most, options.unsynced_bytes_max);
   EXPECT_EQ(read_offsets(*log, Isolation::kReadCommitted).size(), 30U);
 }
 

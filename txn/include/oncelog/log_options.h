@@ -52,8 +52,9 @@ struct LogOptions {
   std::optional<Visibility> visibility = {};  ///< nullopt: follows `durability`
   OnDamage on_damage = OnDamage::kFail;
   OnHoledTail on_holed_tail = OnHoledTail::kCut;
-  /// Maximum bytes written but not synced, >= 4096; a larger batch is written alone. Bounds the
-  /// tail that a crash can leave incomplete. Ignored with Durability::kWritten.
+  /// Maximum bytes of batches written but not synced, >= 4096; a larger append is written and
+  /// synced in pieces. Bounds the tail that a crash can leave incomplete. Ignored with
+  /// Durability::kWritten.
   std::int64_t unsynced_bytes_max = 8 << 20;
   /// Number of durable commits, >= 0, after which a segment is zero-filled ahead to make small
   /// commits cheaper. Use kUnlimited (never) on copy-on-write file systems.
