@@ -15,7 +15,7 @@
 namespace oncelog {
 namespace {
 
-Status skip_if_gone(Status status) {
+Status ignore_not_found(Status status) {
   if (!status.ok() && status.error().code == ErrorCode::kNotFound) return {};
   return status;
 }
@@ -86,7 +86,7 @@ std::function<Status()> LogMove::pending_rollback() const {
   if (!is_in_doubt_) return nullptr;
   return [&files = files_, &to = to_, name = log_.name(), target = target_,
           future = future_]() -> Status {
-    ONCELOG_TRY(skip_if_gone(files.rename(target, future)));
+    ONCELOG_TRY(ignore_not_found(files.rename(target, future)));
     ONCELOG_TRY(files.sync_directory(to.path()));
     return to.forget(name);
   };
