@@ -162,6 +162,24 @@ TEST(LogCopy, ABackupKeepsAnEmptySegmentAfterAnOffsetGap) {
   }
 }
 
+TEST(LogCopy, APowerLossLeavesAWholeBackupOrNone) {
+  for (std::uint64_t step = 1;; ++step) {
+    SCOPED_TRACE(step);
+    CopyMachine machine;
+    machine.append(3);
+    ASSERT_TRUE(machine.log->delete_records(1).ok());
+    machine.io->crash_at(machine.io->operation_count() + step);
+
+    const bool is_done = machine.copy(CopyKind::kOpenLog).ok();
+
+    machine.disk->power_cut(PowerCut::kSubset, step);
+    if (!is_done && !SimIo(machine.disk).files().stat("backup/t-0").ok()) continue;
+    machine.open_backup();
+    ASSERT_EQ(machine.offsets(), (Offsets{1, 2}));
+    if (is_done) break;
+  }
+}
+
 TEST(LogCopy, ABackupFinishesAlthoughRetentionRunsAtEveryStep) {
   for (const CopyKind kind : kBackupKinds) {
     CopyMachine machine;
