@@ -160,6 +160,10 @@ void LogReloader::cut_and_reload(Offset offset, bool fully, const Done& done) {
   reload(
       [&files = *env_.files, root_dir = env_.root, name = metadata_.name(),
        directory = metadata_.directory(), cut, restart, root, options]() -> Result<LoadedLog> {
+        // The log may end below the requested offset, which must not look like a loss.
+        const Offset high_watermark = root_dir->facts_of(name).high_watermark.value_or(0);
+        const bool may_exceed_end = !restart && high_watermark > *root.recovery_point;
+        if (may_exceed_end) root_dir->set_high_watermark(name, *root.recovery_point);
         ONCELOG_TRY(root_dir->write());
         ONCELOG_TRY(forget_sidecar(files, directory));
         if (restart) {
@@ -172,7 +176,12 @@ void LogReloader::cut_and_reload(Offset offset, bool fully, const Done& done) {
         }
         root_dir->set_log_start(name, *root.log_start);
         ONCELOG_TRY(root_dir->write());
-        return load_again(files, directory, root, options);
+        ONCELOG_TRY_ASSIGN(LoadedLog loaded, load_again(files, directory, root, options));
+        if (may_exceed_end) {
+          root_dir->set_high_watermark(name, std::min(high_watermark, loaded.log_end));
+          ONCELOG_TRY(root_dir->write());
+        }
+        return loaded;
       },
       offset, done);
 }

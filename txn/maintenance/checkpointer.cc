@@ -77,7 +77,11 @@ std::int64_t Checkpointer::checkpoint_high_watermark(std::int64_t now_ns) {
   const std::int64_t due_ns = last_high_watermark_save_ns_ + kHighWatermarkNs;
   if (now_ns < due_ns) return due_ns;
   last_high_watermark_save_ns_ = now_ns;
-  env_.root->set_high_watermark(metadata_.name(), segments_.high_watermark());
+  // A durable log that ends below this checkpoint is reported as having lost records.
+  Offset checkpointed = segments_.high_watermark();
+  if (metadata_.options().durability == Durability::kDurable)
+    checkpointed = std::min(checkpointed, tail_.ends().durable_end());
+  env_.root->set_high_watermark(metadata_.name(), checkpointed);
   return kNoDeadline;
 }
 
