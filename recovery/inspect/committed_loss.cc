@@ -8,6 +8,7 @@
 
 #include "index/derived_file.h"
 #include "index/text_files.h"
+#include "recovery/plan/plan.h"
 #include "storage/base/message_text.h"
 
 namespace oncelog {
@@ -29,6 +30,19 @@ Offset cleaner_checkpoint_of(FileSystem& files, const std::string& directory) {
 }
 
 }  // namespace
+
+ReadableLog readable_log_of(const RecoveryPlan& plan) {
+  ReadableLog log{plan.directory, plan.log_start, plan.log_end,
+                  plan.sidecar.covers && !plan.sidecar.foreign_writer};
+  if (plan.cut) {
+    log.last_file = plan.segments[plan.cut->segment].files.log;
+    log.end_position = plan.cut->position;
+  } else if (plan.segments_kept > 0) {
+    log.last_file = plan.segments[plan.segments_kept - 1].files.log;
+    log.end_position = plan.segments[plan.segments_kept - 1].facts.size;
+  }
+  return log;
+}
 
 std::string affected_records_text(Offset first, Offset last) {
   return "up to " + count_text(last - first + 1, "record") + " affected (" +

@@ -13,6 +13,8 @@
 
 namespace oncelog {
 
+struct RecoveryPlan;
+
 /// The part of a log that recovery would keep.
 struct ReadableLog {
   std::string directory;
@@ -22,6 +24,7 @@ struct ReadableLog {
   std::string last_file = {};      ///< empty without segments
   std::int64_t end_position = -1;  ///< of the last valid batch in that file
 };
+ReadableLog readable_log_of(const RecoveryPlan& plan);
 
 /// Losses below the high watermark that `report.damage` does not list.
 std::vector<DamageFinding> find_committed_losses(FileSystem& files, const ReadableLog& log,

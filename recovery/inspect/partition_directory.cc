@@ -52,14 +52,16 @@ struct ListedDirectory {
              name->stage == FileStage::kLive;
     });
   }
-  /// A data directory may be named like a partition, as "kafka-logs-1" is.
-  bool is_partition() const {
-    const auto belongs_to_data_dir = [](const DirEntry& entry) {
+  bool has_data_dir_entries() const {
+    return std::ranges::any_of(entries, [](const DirEntry& entry) {
       return entry.name == kMetaPropertiesFile || entry.name == kRecoveryPointFile ||
              (entry.type == FileType::kDirectory && parse_partition_name(entry.name));
-    };
-    return has_segments() || (parse_partition_name(last_component(path)) &&
-                              std::ranges::none_of(entries, belongs_to_data_dir));
+    });
+  }
+  /// A data directory may be named like a partition, as "kafka-logs-1" is.
+  bool is_partition() const {
+    return has_segments() ||
+           (parse_partition_name(last_component(path)) && !has_data_dir_entries());
   }
 };
 
@@ -168,6 +170,20 @@ Result<PartitionListing> list_partitions(FileSystem& files, const std::string& p
   return make_error(ErrorCode::kInvalidArgument,
                     "neither a partition directory nor a data directory with partitions")
       .at(listed.path);
+}
+
+Status refuse_partition_as_data_dir(FileSystem& files, const std::string& path) {
+  ListedDirectory listed{path, {}};
+  ONCELOG_TRY_ASSIGN(listed.entries, files.list(path));
+  const auto is_partition_file = [](const DirEntry& entry) {
+    return entry.name == kPartitionMetadataFile || entry.name == kLeaderEpochFile;
+  };
+  const bool has_partition_files =
+      listed.has_segments() || std::ranges::any_of(listed.entries, is_partition_file);
+  if (!has_partition_files || listed.has_data_dir_entries()) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    "this is a partition directory; a data directory is the parent of partitions")
+      .at(path);
 }
 
 RootFacts root_facts_of(const PartitionDirectory& directory) {

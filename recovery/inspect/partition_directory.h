@@ -9,6 +9,9 @@
 
 namespace oncelog {
 
+/// kInvalidArgument if the directory has the files of a partition and none of a data directory.
+Status refuse_partition_as_data_dir(FileSystem& files, const std::string& path);
+
 RootFacts root_facts_of(const PartitionDirectory& directory);
 
 /// Fails with the first I/O error on a checkpoint file. Without the recovery point, corrupt durable

@@ -9,6 +9,7 @@
 
 #include "index/derived_file.h"
 #include "recovery/analysis/analysis.h"
+#include "recovery/inspect/recorded_loss.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -89,6 +90,7 @@ bool is_taken_out(const VerifyFinding& finding, const RecoveryPlan& plan) {
 
 /// The log ends where the root's files will say that it does.
 bool is_about_the_end(const VerifyFinding& finding, const RecoveryPlan& plan) {
+  if (parse_loss_file_name(finding.file)) return false;
   if (plan.lowers_floor && finding.offset >= plan.log_end) return true;
   return finding.position >= 0 && finding.offset == plan.log_end && plan.root.clean;
 }

@@ -2,6 +2,7 @@
 #include "recovery/inspect/verify.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <utility>
 
@@ -10,6 +11,8 @@
 #include "recovery/analysis/analysis.h"
 #include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/name_fixes.h"
+#include "recovery/inspect/recorded_loss.h"
+#include "recovery/inspect/segment_survey.h"
 #include "recovery/inspect/snapshot_check.h"
 #include "recovery/inspect/verify_batch.h"
 #include "recovery/inspect/verify_file.h"
@@ -53,6 +56,8 @@ class Verifier {
   void finish_names(const RecoveryPlan& plan);
   bool is_in_the_way(const RecoveryPlan& plan, const std::string& entry) const;
   void report_losses(const RecoveryPlan& plan);
+  void report_recorded(const RecordedLoss& loss);
+  void count_affected(Offset first, Offset last);
   bool is_metadata_log() const {
     return is_broker_directory(directory_.substr(directory_.rfind('/') + 1));
   }
@@ -81,6 +86,8 @@ class Verifier {
 Status Verifier::read_what_is_compared() {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
   for (const DirEntry& entry : entries) {
+    const std::optional<RecordedLoss> loss = parse_loss_file_name(entry.name);
+    if (loss && entry.type == FileType::kRegular) report_recorded(*loss);
     const auto name = parse_file_name(entry.name);
     if (entry.type != FileType::kRegular || !name) continue;
     if (name->kind == FileKind::kSnapshot && name->stage == FileStage::kLive) {
@@ -273,16 +280,19 @@ void Verifier::finish_names(const RecoveryPlan& plan) {
   }
 }
 
+void Verifier::count_affected(Offset first, Offset last) {
+  const std::int64_t room = std::numeric_limits<std::int64_t>::max() - out_.affected_records;
+  out_.affected_records += std::min(last - first + 1, room);
+}
+
+void Verifier::report_recorded(const RecordedLoss& loss) {
+  count_affected(loss.first_offset, loss.last_offset);
+  add({loss.file, -1, loss.first_offset, Severity::kError,
+       to_string(loss) + "; `oncelog repair --dry-run` shows the next step"});
+}
+
 void Verifier::report_losses(const RecoveryPlan& plan) {
-  ReadableLog log{directory_, plan.log_start, plan.log_end,
-                  plan.sidecar.covers && !plan.sidecar.foreign_writer};
-  if (plan.cut) {
-    log.last_file = plan.segments[plan.cut->segment].files.log;
-    log.end_position = plan.cut->position;
-  } else if (plan.segments_kept > 0) {
-    log.last_file = plan.segments[plan.segments_kept - 1].files.log;
-    log.end_position = plan.segments[plan.segments_kept - 1].facts.size;
-  }
+  const ReadableLog log = readable_log_of(plan);
   std::vector<DamageFinding> losses = plan.report.damage;
   for (DamageFinding& loss :
        find_committed_losses(files_, log, plan.report, root_.high_watermark)) {
@@ -293,7 +303,7 @@ void Verifier::report_losses(const RecoveryPlan& plan) {
   for (DamageFinding& loss : losses) {
     if (loss.last_offset >= loss.first_offset && loss.first_offset != counted_from) {
       counted_from = loss.first_offset;
-      out_.affected_records += loss.last_offset - loss.first_offset + 1;
+      count_affected(loss.first_offset, loss.last_offset);
       loss.what += "; " + affected_records_text(loss.first_offset, loss.last_offset);
     }
     add({loss.file, loss.position, loss.first_offset, Severity::kError, loss.what});
@@ -368,13 +378,11 @@ Result<VerifyReport> Verifier::run() {
   plan_ = &analysis.plan();
   Result<RecoveryPlanPtr> plan = analysis.run();
   if (!plan.ok()) {
-    // Overlapping segments: told as a finding, the rest cannot be looked at.
     if (plan.error().code != ErrorCode::kDamaged) return std::move(plan).error();
-    const std::string& path = plan.error().path;
-    add({path.substr(path.rfind('/') + 1), plan.error().position, plan.error().offset,
-         Severity::kError, plan.error().message});
-    out_.recovery.verdict = Verdict::kDamage;
-    return std::move(out_);
+    ONCELOG_TRY_ASSIGN(VerifyReport survey,
+                       survey_segments(files_, directory_, plan.error(), options_));
+    survey.log_start = std::clamp(root_.log_start.value_or(0), survey.log_start, survey.log_end);
+    return survey;
   }
   plan_ = plan->get();
   ONCELOG_TRY(check_snapshots_up_to((*plan)->log_end));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "recovery/inspect/partition_directory.h"
 #include "storage/base/endian.h"
 #include "storage/base/xxh3.h"
 #include "storage/journal/journal_file.h"
@@ -86,6 +87,7 @@ Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options&
   if (!lock.ok()) {
     // The lock file is made last: where it is, the directory has a durable name.
     ONCELOG_TRY(make_directories(files, options.path));
+    ONCELOG_TRY(refuse_partition_as_data_dir(files, options.path));
     lock = files.open(lock_path, OpenMode::kCreate);
   }
   ONCELOG_TRY(lock.status());

@@ -298,7 +298,16 @@ Result<Offset> Log::checkpoint_to(const std::string& data_dir) {
 
 Result<ScrubReport> Log::scrub(const ScrubOptions& options) {
   const bool may_wait = core_->shard().io().has_threads() && !Shard::in_callback();
-  return may_wait ? scrub_aside(*core_, options) : scrub_here(*core_, options);
+  ONCELOG_TRY_ASSIGN(ScrubReport report,
+                     may_wait ? scrub_aside(*core_, options) : scrub_here(*core_, options));
+  for (const ScrubFinding& finding : report.findings) {
+    if (finding.repaired) continue;
+    const Error corruption = make_error(ErrorCode::kDamaged, finding.what)
+                                 .at(core_->directory() + '/' + finding.file, finding.position)
+                                 .with_offset(finding.offset);
+    core_->damage().on_read_error("scrub", corruption);
+  }
+  return report;
 }
 
 Result<CompactionResult> Log::compact(const CompactionOptions& options) {
@@ -316,7 +325,9 @@ Result<CompactionResult> Log::compact(const CompactionOptions& options) {
 }
 
 Result<LogState> Log::state() const {
-  return ask<LogState>(core_->route(), [&] { return core_->state(); });
+  Result<LogState> state = ask<LogState>(core_->route(), [&] { return core_->state(); });
+  if (!state.ok()) core_->damage().on_read_error("state query", state.error());
+  return state;
 }
 
 const TopicPartition& Log::name() const {

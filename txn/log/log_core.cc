@@ -21,7 +21,10 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       lifecycle_(metadata_, [this] { reloader_.recover(); }),
       timer_(env_, [this] { return tick(); }),
       tasks_(env_, timer_, [this] { return tail_.is_idle(); }),
-      reader_(segments_.view(), metadata_,
+      damage_([this](std::string message) {
+        env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(), std::move(message));
+      }),
+      reader_(segments_.view(), metadata_, damage_,
               [this] {
                 return ask<std::vector<OngoingTxn>>(route_, [this] { return undecided_txns(); });
               }),
@@ -109,7 +112,10 @@ Result<LogState> LogCore::state() const {
 }
 
 LogGauges LogCore::gauges() const {
-  return measure_log(metadata_, lifecycle_, segments_, tail_, compactor_);
+  LogGauges gauges = measure_log(metadata_, lifecycle_, segments_, tail_, compactor_);
+  gauges.corrupt_reads = damage_.corrupt_reads();
+  gauges.lost_offsets = damage_.lost_offsets();
+  return gauges;
 }
 
 void LogCore::hand_over(const LogDestination& move, const Done& done) {

@@ -70,6 +70,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LeaderEpochCache epochs() const { return metadata_.copy_epochs(); }
   const RecoveryReport& report() const { return metadata_.report(); }
   std::string topic_id() const { return metadata_.topic_id(); }
+  DamageMonitor& damage() { return damage_; }
   Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const {
     return appender_.validate(std::move(bytes), append);
   }
@@ -177,6 +178,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogLifecycle lifecycle_;
   LogTimer timer_;
   LogTasks tasks_;
+  DamageMonitor damage_;
   LogReader reader_;
   LogCheckpoints checkpoints_;
   SidecarBuilder sidecar_;

@@ -25,6 +25,8 @@ struct LogGauges {
   std::int64_t compaction_debt_bytes = 0;  ///< in segments that the next pass would clean
   bool is_damaged = false;                 ///< open read-only, since durable bytes are bad
   bool is_failed = false;                  ///< takes nothing until it is opened again
+  std::int64_t corrupt_reads = 0;          ///< since it was opened
+  std::int64_t lost_offsets = 0;           ///< in recorded losses
 };
 
 }  // namespace oncelog

@@ -153,6 +153,12 @@ void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder&
 
 }  // namespace
 
+Error LogReader::report_failure(const char* operation, const Marks& marks, Error error) const {
+  Error failure = told_apart_from_cut(marks, std::move(error));
+  damage_.on_read_error(operation, failure);
+  return failure;
+}
+
 Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
   for (int i = 0;; ++i) {
     const Marks marks = view_.marks();
@@ -163,7 +169,7 @@ Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buf
     Result<FetchPage> page = fetch_once(request, buffer, marks, *list);
     if (view_.generation() != marks.generation && i < kTriesMax) continue;
     if (page.ok()) return page;
-    return told_apart_from_cut(marks, std::move(page).error());
+    return report_failure("fetch", marks, std::move(page).error());
   }
 }
 
@@ -249,7 +255,7 @@ Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
     // A segment may have gone while it was read; the remaining ones are asked again.
     if (view_.marks().generation != marks.generation)
       return offset_for_timestamp(timestamp, isolation);
-    return told_apart_from_cut(marks, std::move(found).error());
+    return report_failure("timestamp lookup", marks, std::move(found).error());
   }
   if (found->offset >= limit) return TimestampOffset{};  // not visible yet (H-015)
   return found;

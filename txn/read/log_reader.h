@@ -13,6 +13,7 @@
 #include "oncelog/result.h"
 
 #include "index/ongoing_txns.h"
+#include "txn/read/damage_monitor.h"
 #include "txn/segment/read_view.h"
 #include "txn/state/log_metadata.h"
 
@@ -25,9 +26,13 @@ class LogReader {
   /// Returns the transactions whose markers readers cannot see yet. May wait for the shard.
   using UndecidedTxns = std::function<Result<std::vector<OngoingTxn>>()>;
 
-  /// `view` and `metadata` outlive the reader.
-  LogReader(const ReadView& view, const LogMetadata& metadata, UndecidedTxns undecided_txns)
-      : view_(view), metadata_(metadata), undecided_txns_(std::move(undecided_txns)) {}
+  /// `view`, `metadata` and `damage` outlive the reader.
+  LogReader(const ReadView& view, const LogMetadata& metadata, DamageMonitor& damage,
+            UndecidedTxns undecided_txns)
+      : view_(view),
+        metadata_(metadata),
+        damage_(damage),
+        undecided_txns_(std::move(undecided_txns)) {}
 
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const;
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const;
@@ -36,10 +41,12 @@ class LogReader {
   const std::string& directory() const { return metadata_.directory(); }
   Result<FetchPage> fetch_once(const FetchRequest& request, FetchBuffer& buffer, const Marks& marks,
                                const SegmentList& list) const;
+  Error report_failure(const char* operation, const Marks& marks, Error error) const;
   Status add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const;
 
   const ReadView& view_;
   const LogMetadata& metadata_;
+  DamageMonitor& damage_;
   const UndecidedTxns undecided_txns_;
 };
 

@@ -13,6 +13,7 @@
 #include "recovery/plan/plan.h"
 #include "storage/segment/file_names.h"
 #include "txn/store/log_creation.h"
+#include "txn/store/loss_report.h"
 #include "txn/store/parallel_for.h"
 
 namespace oncelog {
@@ -81,6 +82,7 @@ struct LogOpener::Opening {
   bool was_clean = false;              // the clean-shutdown marker covers it
   bool is_unsynced = false;            // the result of recovery is not durable yet
   bool has_temporary_sidecar = false;  // it still has to be renamed
+  std::int64_t lost_offsets = 0;
   Status status = {};
 };
 
@@ -260,6 +262,8 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, log.location.directory, facts, options));
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
   if (plan->refusal) return *plan->refusal;
+  ONCELOG_TRY_ASSIGN(opening.lost_offsets,
+                     report_committed_losses(files, *plan, name, opening.options, events_));
   const bool was_modified = std::exchange(log.is_modified, true);
   const bool was_unclean = std::exchange(log.is_unclean, true);
   RecoveryEffects effects;
@@ -308,6 +312,7 @@ Status LogOpener::load(Opening& opening) const {
       std::make_shared<LogCore>(environment, opening.name, directory, opening.options);
   LogCore& core = *opening.log.core;
   ONCELOG_TRY(core.install(std::move(loaded)));
+  core.damage().set_lost_offsets(opening.lost_offsets);
   if (is_read_only) return {};
   core.set_recorded_unsynced_bytes(keeps_sidecar ? recorded : wanted);
   if (keeps_sidecar && opening.was_clean && core.report().verdict == Verdict::kNone)
@@ -354,6 +359,8 @@ LogOpener::Opened LogOpener::finish(Opening& opening) const {
                  events_.has_listener() ? to_string(opening.log.core->report()) : std::string());
   } else {
     opening.log.core = nullptr;
+    if (opening.status.error().code == ErrorCode::kDamaged)
+      events_.emit(StoreEvent::Kind::kDamaged, opening.name, to_string(opening.status.error()));
   }
   registry_.end_open(opening.name, opening.log);
   ONCELOG_TRY(opening.status);

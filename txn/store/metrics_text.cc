@@ -1,6 +1,7 @@
 // One group of lines per metric, as the format demands: name, help, type, samples.
 #include "txn/store/metrics_text.h"
 
+#include <algorithm>
 #include <charconv>
 #include <concepts>
 #include <cstddef>
@@ -115,13 +116,17 @@ void add_counters(Page& page, const MetricsPage& metrics) {
   add_histogram(page, "wake_up", counters.wake_up);
 }
 
+bool has_damage(const LogGauges& log) {
+  return log.is_damaged || log.corrupt_reads > 0 || log.lost_offsets > 0;
+}
+
 struct LogGauge {
   std::string_view name;
   std::string_view help;
   std::int64_t (*value)(const LogGauges& log);
 };
 
-constexpr std::array<LogGauge, 13> kLogGauges{{
+constexpr std::array<LogGauge, 14> kLogGauges{{
     {"log_start_offset", "First offset that is served.",
      [](const LogGauges& log) { return log.log_start; }},
     {"log_end_offset", "Offset that the next record gets.",
@@ -142,8 +147,10 @@ constexpr std::array<LogGauge, 13> kLogGauges{{
      [](const LogGauges& log) { return log.open_txns; }},
     {"log_compaction_debt_bytes", "Bytes of segments that the next compaction pass would clean.",
      [](const LogGauges& log) { return log.compaction_debt_bytes; }},
-    {"log_damaged", "1 for a log that is read-only because of corruption.",
-     [](const LogGauges& log) { return std::int64_t{log.is_damaged}; }},
+    {"log_damaged", "1 for a log with known corruption or an unacknowledged loss.",
+     [](const LogGauges& log) { return std::int64_t{has_damage(log)}; }},
+    {"log_lost_offsets", "Offsets of committed records that were lost; 0 once acknowledged.",
+     [](const LogGauges& log) { return log.lost_offsets; }},
     {"log_failed", "1 for a log that rejects writes until it is reopened.",
      [](const LogGauges& log) { return std::int64_t{log.is_failed}; }},
 }};
@@ -160,6 +167,9 @@ void add_logs(Page& page, const MetricsPage& metrics) {
     for (std::size_t i = 0; i < labels.size(); ++i)
       page.sample(labels[i], gauge.value(metrics.logs[i]));
   }
+  page.metric("log_corrupt_reads_total", "counter", "Reads that found corruption.");
+  for (std::size_t i = 0; i < labels.size(); ++i)
+    page.sample(labels[i], metrics.logs[i].corrupt_reads);
   page.metric("log_oldest_open_transaction_seconds", "gauge",
               "Age of the last write in the transaction that holds the last stable offset.");
   for (std::size_t i = 0; i < labels.size(); ++i) {
@@ -197,8 +207,13 @@ void add_directories(Page& page, const MetricsPage& metrics) {
       page.sample(label("directory", directory.path), gauge.value(directory));
   }
   page.metric("damaged_logs", "gauge",
-              "Logs that are read-only or failed to open because of corruption.");
-  page.sample({}, metrics.damaged_logs);
+              "Logs with known corruption or an unacknowledged loss, open or not.");
+  // `damaged_logs` already includes the logs that are read-only.
+  const auto is_writable_with_damage = [](const LogGauges& log) {
+    return has_damage(log) && !log.is_damaged;
+  };
+  page.sample({},
+              metrics.damaged_logs + std::ranges::count_if(metrics.logs, is_writable_with_damage));
 }
 
 }  // namespace

@@ -1,0 +1,46 @@
+// The corruption and losses known in one open log, for events and metrics.
+//
+// Consumers retry a failed fetch indefinitely, so each place is reported once, and only the first
+// `kPlacesMax` places are. All failed reads are counted.
+//
+// THREADS  any thread.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "oncelog/result.h"
+
+#include "storage/base/thread_annotations.h"
+
+namespace oncelog {
+
+class DamageMonitor {
+ public:
+  static constexpr std::size_t kPlacesMax = 16;
+  using Notify = std::function<void(std::string message)>;
+
+  explicit DamageMonitor(Notify notify) : notify_(std::move(notify)) {}
+
+  /// Ignores errors that are not evidence of corruption. `operation` is a noun, such as "fetch".
+  void on_read_error(const char* operation, const Error& error) ONCELOG_EXCLUDES(mutex_);
+  std::int64_t corrupt_reads() const { return corrupt_reads_; }
+
+  /// The size of the recorded losses that were found when the log was opened.
+  void set_lost_offsets(std::int64_t count) { lost_offsets_ = count; }
+  std::int64_t lost_offsets() const { return lost_offsets_; }
+
+ private:
+  const Notify notify_;
+  std::atomic<std::int64_t> corrupt_reads_{0};
+  std::atomic<std::int64_t> lost_offsets_{0};
+  Mutex mutex_;
+  std::set<std::pair<std::string, std::int64_t>> places_ ONCELOG_GUARDED_BY(mutex_);
+};
+
+}  // namespace oncelog
