@@ -41,6 +41,7 @@ add_library(oncelog_broker STATIC
   request_memory.cc
   server.cc
   session.cc
+  stray_partitions.cc
   topic_admin.cc
   topic_config.cc
   topic_startup.cc

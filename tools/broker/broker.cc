@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "tools/broker/event_log.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/stray_partitions.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -24,6 +26,7 @@ StoreOptions store_options(const BrokerOptions& options) {
   // Active segments may take half of the descriptors, and connections a third.
   store.open_files_max =
       std::clamp<std::size_t>(options.io->files().descriptor_limit() / 16, 8, store.open_files_max);
+  if (options.is_trial) store.reserve_bytes = 0;
   store.listener = [](const StoreEvent& event) {
     const bool routine =
         event.kind == StoreEvent::Kind::kRecovered || event.kind == StoreEvent::Kind::kRolled;
@@ -41,6 +44,7 @@ TopicOptions topic_options(const BrokerOptions& options) {
   topics.log = options.log;
   topics.partitions_max = options.partitions_max;
   topics.logs_max = options.logs_max;
+  topics.opens_only_internal = options.is_trial;
   topics.log.txn_verification = true;  // the coordinator asks for it anyway
   const TopicConfig config{{"cleanup.policy", "compact"}, {"segment.bytes", "104857600"}};
   topics.internal.emplace(kOffsetsTopic, TopicEntry{options.offsets_partitions, config});
@@ -75,7 +79,13 @@ Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) 
 }
 
 Status Broker::start() {
+  ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> strays,
+                     set_strays_aside(topic_options(options_)));
   ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_)));
+  // The store may remember their names. It finds no directory to delete.
+  for (const Status& forgotten : store_->delete_logs(strays)) {
+    if (!forgotten.ok() && forgotten.error().code != ErrorCode::kNotFound) return forgotten;
+  }
   cluster_id_ = read_meta_property(options_.io->files(), options_.data_dir, "cluster.id");
   topics_ = std::make_unique<Topics>(loop_, store_, topic_options(options_));
   ONCELOG_TRY(topics_->load());

@@ -57,6 +57,9 @@ struct BrokerOptions {
   std::int64_t offset_expiry_interval_ms = 600'000;
   GroupOptions group = {};
   CoordinatorOptions coordinator = {};  ///< the partition counts are taken from the topics
+  /// Only find out whether the broker can start: leave out the partitions of ordinary topics, whose
+  /// failure does not prevent that, and the disk space reserve.
+  bool is_trial = false;
 };
 
 /// Everything that handlers work on. THREADS  the loop's, but for `open` and `close`, which block.

@@ -14,6 +14,11 @@
 namespace oncelog::tools::broker {
 namespace {
 
+int& mute_depth() {
+  thread_local int depth = 0;
+  return depth;
+}
+
 std::string time_now() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
@@ -36,7 +41,16 @@ void log_event(Level level, std::string_view event, std::string_view about,
   log_line(std::move(line));
 }
 
+MutedEventLog::MutedEventLog() {
+  ++mute_depth();
+}
+
+MutedEventLog::~MutedEventLog() {
+  --mute_depth();
+}
+
 void log_line(std::string line) {
+  if (mute_depth() > 0) return;
   line += '\n';
   std::fputs(line.c_str(), stderr);
 }

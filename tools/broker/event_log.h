@@ -17,4 +17,13 @@ void log_event(Level level, std::string_view event, std::string_view about,
 /// A line that has this form already.
 void log_line(std::string line);
 
+/// While it exists, the lines of the thread that created it are dropped.
+class MutedEventLog {
+ public:
+  MutedEventLog();
+  MutedEventLog(const MutedEventLog&) = delete;
+  MutedEventLog& operator=(const MutedEventLog&) = delete;
+  ~MutedEventLog();
+};
+
 }  // namespace oncelog::tools::broker

@@ -24,6 +24,7 @@ struct TopicOptions {
   TopicEntries internal = {};              ///< created if they do not exist
   std::int32_t partitions_max = 10'000;    ///< of one topic
   std::int32_t logs_max = kUnlimitedLogs;  ///< of all topics; checked only for new partitions
+  bool opens_only_internal = false;        ///< the other partitions stay offline
 };
 
 }  // namespace oncelog::tools::broker

@@ -121,9 +121,15 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const std::vector<
   ONCELOG_TRY_ASSIGN(plan.stored, load_topics(files, options.data_dir));
   ONCELOG_TRY_ASSIGN(TopicCatalog catalog,
                      read_topic_catalog(files, options.data_dir, options.metadata_dir));
+  if (!catalog.strays.empty()) {
+    return make_error(ErrorCode::kBusy,
+                      "a deleted topic's directory appeared during startup; retry")
+        .at(text("{}/{}", options.data_dir, to_string(catalog.strays.front().name)));
+  }
   for (const CatalogNote& note : catalog.notes)
     log_event(Level::kWarn, note.event, note.about, note.message);
-  plan.current = {std::move(catalog.topics), std::move(catalog.creating), catalog.metadata_end};
+  plan.current = {std::move(catalog.topics), std::move(catalog.creating), catalog.metadata_end,
+                  std::move(catalog.deleted)};
   Result<std::string> cleaned = read_text(files, options.data_dir + "/cleaner-offset-checkpoint");
   if (!cleaned.ok() && cleaned.error().code == ErrorCode::kNotFound) cleaned = std::string();
   ONCELOG_TRY(cleaned.status());

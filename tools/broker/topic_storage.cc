@@ -78,6 +78,7 @@ std::vector<OpenOutcome> TopicStorage::open_logs() {
     if (!entry.deleting) options[name] = options_of(name, entry.config);
   }
   const auto is_partition = [&](const TopicPartition& name) {
+    if (options_.opens_only_internal && !options_.internal.contains(name.topic)) return false;
     return options.contains(name.topic) && name.partition < file_.topics.at(name.topic).partitions;
   };
   std::vector<OpenOutcome> logs = store_->open_logs([&](const TopicPartition& name) {
@@ -267,9 +268,22 @@ Status TopicStorage::undo_creation(const std::string& name) {
   return {};
 }
 
+/// The topic's id, and the readable ids of its partitions.
+std::set<TopicId> TopicStorage::ids_of(const std::string& name) const {
+  const TopicEntry& entry = file_.topics.at(name);
+  std::set<TopicId> ids{entry.id};
+  for (const TopicPartition& partition : logs_between(name, 0, entry.partitions)) {
+    const Result<TopicId> id = read_partition_topic_id(
+        options_.io->files(), text("{}/{}", options_.data_dir, to_string(partition)));
+    if (id.ok()) ids.insert(*id);
+  }
+  return ids;
+}
+
 Status TopicStorage::finish_deletion(const std::string& name) {
   if (!offsets_ || !file_.topics.contains(name) || !file_.topics.at(name).deleting) return {};
   ONCELOG_TRY(save_deletion(name));
+  const std::set<TopicId> ids = ids_of(name);
   const Status deleted =
       delete_logs(name, 0, file_.topics.at(name).partitions, "the topic was deleted");
   ONCELOG_TRY_ASSIGN(const std::size_t removed, offsets_->remove_topic(name));
@@ -286,6 +300,8 @@ Status TopicStorage::finish_deletion(const std::string& name) {
   ONCELOG_TRY(unmarked);
   TopicFile next = file_;
   next.topics.erase(name);
+  for (const TopicId& id : ids)
+    remember_deleted(next, {name, id});
   return commit(std::move(next));
 }
 

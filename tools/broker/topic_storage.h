@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,7 @@ class TopicStorage {
   Status delete_logs(const std::string& name, std::int32_t begin, std::int32_t end,
                      std::string_view reason);
   Status undo_creation(const std::string& name);
+  std::set<TopicId> ids_of(const std::string& name) const;
   Status finish_deletion(const std::string& name);
 
   const std::shared_ptr<Store> store_;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/recorded_loss.h"
 #include "oncelog/recovery_report.h"
 
 #include "tools/commands/commands.h"
@@ -21,6 +22,7 @@ struct RecoverArguments : WriteFlags {
   std::string path;
   std::string on_damage;
   std::string on_holed_tail;
+  bool accept_loss = false;
 };
 
 LogOptions log_options(const RecoverArguments& options) {
@@ -45,18 +47,33 @@ Result<std::vector<std::string>> steps_after_recovery(const Log& log, FileSystem
   return steps_for_open_transactions(files, data_dir, log.directory(), open);
 }
 
+Json losses_json(const std::vector<RecordedLoss>& losses, bool accepted) {
+  Json list = Json::array();
+  for (const RecordedLoss& loss : losses) {
+    list.push(Json::object({{"firstOffset", loss.first_offset},
+                            {"lastOffset", loss.last_offset},
+                            {"accepted", accepted}}));
+  }
+  return list;
+}
+
 /// Opens one log and describes it.
 Result<Json> recover_one(Store& store, FileSystem& files, const std::string& directory,
                          const RecoverArguments& options) {
   ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
   ONCELOG_TRY_ASSIGN(const auto log,
                      open_for_maintenance(store, files, place, log_options(options)));
-  ONCELOG_TRY_ASSIGN(const auto steps, steps_after_recovery(*log, files, place.root));
+  ONCELOG_TRY_ASSIGN(auto steps, steps_after_recovery(*log, files, place.root));
+  ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
+                     options.accept_loss ? accept_recorded_losses(files, log->directory())
+                                         : list_recorded_losses(files, log->directory()));
+  if (!losses.empty() && !options.accept_loss) steps.push_back(step_for_recorded_loss(directory));
   const RecoveryReport& report = log->recovery_report();
   const LogOffsets offsets = log->offsets();
   if (!options.json) {
     print_line("{}: {}", directory, log_range_text(offsets.log_start, offsets.log_end));
     print_lines(to_string(report));
+    if (!losses.empty() && options.accept_loss) print_line("the loss is acknowledged");
     for (const std::string& step : steps)
       print_line("next: {}", step);
   }
@@ -67,7 +84,8 @@ Result<Json> recover_one(Store& store, FileSystem& files, const std::string& dir
                        {"highWatermark", offsets.high_watermark},
                        {"lastStableOffset", offsets.last_stable},
                        {"nextSteps", Json::Array(steps.begin(), steps.end())},
-                       {"report", report_json(report)}});
+                       {"report", report_json(report)},
+                       {"losses", losses_json(losses, options.accept_loss)}});
 }
 
 Result<int> recover_all(const RecoverArguments& options) {
@@ -126,7 +144,9 @@ void add_recover(Cli& cli) {
       .choice("--on-damage", options->on_damage, {"fail", "read_only", "cut"},
               "on corrupt durable data: fail, leave it in place, or truncate and keep a copy")
       .choice("--on-holed-tail", options->on_holed_tail, {"cut", "fail"},
-              "on a hole in unacknowledged data: truncate and keep a copy, or fail");
+              "on a hole in unacknowledged data: truncate and keep a copy, or fail")
+      .flag("--accept-loss", options->accept_loss,
+            "acknowledge lost records, so that they are no longer reported");
   options->declare(command).action([options] { return run(*options); });
 }
 

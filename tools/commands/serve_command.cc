@@ -24,6 +24,8 @@
 #include "tools/commands/commands.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/partition/partition.h"
+#include "tools/partition/partition_writer.h"
 
 namespace oncelog::tools {
 namespace {
@@ -175,11 +177,31 @@ Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments) {
   return options;
 }
 
-/// On this machine only: the page asks nobody who he is.
+/// Starts a broker on a copy-on-write view of the disk, so that a start which is refused, for
+/// whatever reason, has changed nothing.
+Status try_start(broker::BrokerOptions options) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<PreviewIo> view, preview_io());
+  options.data_dir = absolute_path(options.data_dir);
+  if (!options.metadata_dir.empty()) options.metadata_dir = absolute_path(options.metadata_dir);
+  const std::string data_dir = options.data_dir;
+  const std::string metadata_dir = options.metadata_dir;
+  options.io = view;
+  options.driver = Driver::kCaller;
+  options.is_trial = true;
+  const broker::MutedEventLog muted;
+  ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::EventLoop> loop, broker::EventLoop::make());
+  Status started = broker::Broker::open(*loop, std::move(options)).status();
+  if (started.ok()) return started;
+  // The view keeps large writes in $TMPDIR, which the real start does not need.
+  const Error& error = started.error();
+  const bool is_unrelated = error.sys_errno != 0 && !error.path.starts_with(data_dir) &&
+                            (metadata_dir.empty() || !error.path.starts_with(metadata_dir));
+  return is_unrelated ? Status() : started;
+}
+
 Result<std::unique_ptr<broker::HttpServer>> serve_status(broker::EventLoop& loop,
-                                                         broker::Broker& node, std::int64_t port) {
-  ONCELOG_TRY_ASSIGN(broker::Descriptor socket,
-                     broker::listen_on("127.0.0.1", static_cast<std::int32_t>(port)));
+                                                         broker::Broker& node,
+                                                         broker::Descriptor socket) {
   const std::string address = text("127.0.0.1:{}", broker::port_of(socket));
   auto server =
       std::make_unique<broker::HttpServer>(loop, std::move(socket), broker::status_pages(node));
@@ -197,11 +219,19 @@ Status serve(const ServeArguments& arguments) {
       broker::Descriptor socket,
       broker::listen_on(listener.bound.host, listener.bound.port.value_or(options.port)));
   const std::int32_t port = broker::port_of(socket);
+  broker::Descriptor status_socket;
+  if (arguments.status_port) {
+    // The page has no authentication, so it is served only to this machine.
+    ONCELOG_TRY_ASSIGN(
+        status_socket,
+        broker::listen_on("127.0.0.1", static_cast<std::int32_t>(*arguments.status_port)));
+  }
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::EventLoop> loop, broker::EventLoop::make());
   options.host = listener.advertised.host;
   options.port = listener.advertised.port.value_or(port);
   // Clients that connect while logs are opened wait in the socket's queue.
   options.logs_max = files_max / 2;
+  ONCELOG_TRY(try_start(options));
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::Broker> node,
                      broker::Broker::open(*loop, std::move(options)));
 
@@ -213,7 +243,7 @@ Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY(server.start());
   std::unique_ptr<broker::HttpServer> status;
   if (arguments.status_port) {
-    ONCELOG_TRY_ASSIGN(status, serve_status(*loop, *node, *arguments.status_port));
+    ONCELOG_TRY_ASSIGN(status, serve_status(*loop, *node, std::move(status_socket)));
   }
   ONCELOG_TRY(loop->watch(signals.get(), EPOLLIN, [&](std::uint32_t) {
     log_event(Level::kInfo, "stopping", "broker", "");

@@ -87,6 +87,7 @@ class MetadataImage {
           text("{} for unknown topic id {}", record.name, format_topic_id(*id)));
     }
     if (record.type != MetadataType::kRemoveTopic) return change_partition(name->second, record);
+    cluster_.deleted.push_back({name->second, *id});
     cluster_.topics.erase(name->second);
     topic_configs_.erase(name->second);
     names_.erase(name);

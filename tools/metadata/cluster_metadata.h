@@ -39,8 +39,9 @@ struct ClusterMetadata {
   /// Dynamic broker configuration by node id; "" is the cluster-wide default. Static settings from
   /// server.properties are not in the log.
   std::map<std::string, TopicConfig> broker_configs;
-  ProducerId next_producer_id = 0;  ///< the controller has allocated all lower ids
-  Offset log_end = 0;               ///< grows whenever Kafka runs
+  ProducerId next_producer_id = 0;         ///< the controller has allocated all lower ids
+  Offset log_end = 0;                      ///< grows whenever Kafka runs
+  std::vector<DeletedTopic> deleted = {};  ///< since the newest snapshot
 };
 
 /// Reads the newest snapshot in `data_dir`/__cluster_metadata-0 and the records after it. Aborted

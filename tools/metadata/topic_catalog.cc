@@ -54,9 +54,11 @@ class CatalogBuilder {
       if (name && entry.type != FileType::kRegular && name->topic != kMetadataTopic)
         present_[name->topic].insert(name->partition);
     }
+    ONCELOG_TRY(exclude_strays(cluster));
     if (cluster && cluster->log_end != catalog_.metadata_end) ONCELOG_TRY(merge(*cluster));
     for (const auto& [name, partitions] : present_) {
       ONCELOG_TRY(keep_if_used(name, partitions));
+      ONCELOG_TRY(forget_deletion_if_restored(name, partitions));
       adopt(name, partitions);
     }
     // A copy of a topic has its id until a broker has stored a new one.
@@ -76,16 +78,72 @@ class CatalogBuilder {
     return text("{}/{}-{}", data_dir_, topic, partition);
   }
 
-  /// The id in partition.metadata; kNoTopicId if the file is missing or invalid.
   Result<TopicId> stored_id(const std::string& topic, std::int32_t partition) const {
-    constexpr std::string_view kKey = "topic_id: ";
-    constexpr std::size_t kIdCharacters = 22;
-    const Result<std::string> lines =
-        read_text(files_, path_of(topic, partition) + "/partition.metadata");
-    if (!lines.ok() && lines.error().code != ErrorCode::kNotFound) return lines.error();
-    const std::size_t at = lines.ok() ? lines->find(kKey) : std::string::npos;
-    if (at == std::string::npos) return kNoTopicId;
-    return parse_topic_id(lines->substr(at + kKey.size(), kIdCharacters)).value_or(kNoTopicId);
+    return read_partition_topic_id(files_, path_of(topic, partition));
+  }
+
+  /// The id of the topic that has the name now; kNoTopicId if there is none or it is unknown.
+  TopicId current_id(const std::string& name, const std::optional<ClusterMetadata>& cluster) const {
+    if (cluster && cluster->log_end != catalog_.metadata_end && cluster->topics.contains(name))
+      return cluster->topics.at(name).id;
+    const auto stored = catalog_.topics.find(name);
+    return stored == catalog_.topics.end() || stored->second.deleting ? kNoTopicId
+                                                                      : stored->second.id;
+  }
+
+  /// The ids of deleted topics that had the name before the topic with the id `current`.
+  std::set<TopicId> former_ids(const std::string& name, const TopicId& current,
+                               const std::optional<ClusterMetadata>& cluster) const {
+    std::set<TopicId> ids;
+    const auto add_from = [&](const std::vector<DeletedTopic>& deleted) {
+      for (const DeletedTopic& topic : deleted) {
+        if (topic.name == name && topic.id != current) ids.insert(topic.id);
+      }
+    };
+    add_from(catalog_.deleted);
+    if (cluster && cluster->topics.contains(name) && cluster->topics.at(name).id == current)
+      add_from(cluster->deleted);
+    return ids;
+  }
+
+  Status exclude_strays(const std::optional<ClusterMetadata>& cluster) {
+    for (auto& [name, partitions] : present_) {
+      const TopicId current = current_id(name, cluster);
+      const std::set<TopicId> former = former_ids(name, current, cluster);
+      if (current == kNoTopicId || former.empty()) continue;
+      for (const std::int32_t partition : std::set(partitions)) {
+        ONCELOG_TRY_ASSIGN(const TopicId id, stored_id(name, partition));
+        if (!former.contains(id)) continue;
+        catalog_.strays.push_back({{name, partition}, id, current});
+        partitions.erase(partition);
+      }
+    }
+    return {};
+  }
+
+  /// A deleted topic without a successor can be restored from a backup.
+  Status forget_deletion_if_restored(const std::string& name,
+                                     const std::set<std::int32_t>& partitions) {
+    const auto has_name = [&name](const DeletedTopic& topic) { return topic.name == name; };
+    if (catalog_.topics.contains(name) || std::ranges::none_of(catalog_.deleted, has_name))
+      return {};
+    for (const std::int32_t partition : partitions) {
+      ONCELOG_TRY_ASSIGN(const TopicId id, stored_id(name, partition));
+      std::erase(catalog_.deleted, DeletedTopic{name, id});
+    }
+    return {};
+  }
+
+  /// Warns if a directory that extends a known topic may come from elsewhere.
+  void check_added_partition(const std::string& name, std::int32_t partition,
+                             const TopicEntry& entry) {
+    if (entry.adopted || entry.id == kNoTopicId) return;
+    const Result<TopicId> id = stored_id(name, partition);
+    if (!id.ok() || *id == kNoTopicId || *id == entry.id) return;
+    catalog_.notes.push_back(
+        {"topic_id_mismatch", text("{}-{}", name, partition),
+         text("the directory has the id {} instead of {}, and raises the partition count to {}",
+              format_topic_id(*id), format_topic_id(entry.id), partition + 1)});
   }
 
   /// Whether the directories belong to a different topic of the same name.
@@ -107,6 +165,7 @@ class CatalogBuilder {
       if (cluster.topics.contains(name) || !present_[name].empty()) return false;
       catalog_.notes.push_back(
           {"topic_dropped", name, "Kafka deleted the topic or set its directories aside as stray"});
+      remember_deleted(catalog_, {name, stored.second.id});
       return true;
     });
     const TopicConfig defaults =
@@ -122,6 +181,7 @@ class CatalogBuilder {
         continue;
       }
       TopicEntry& entry = catalog_.topics[name];
+      if (entry.id != topic.id) remember_deleted(catalog_, {name, entry.id});
       // Kafka knew nothing of an unfinished deletion and may have appended records since.
       if (entry.deleting || (entry.id != kNoTopicId && entry.id != topic.id)) entry = {};
       // Partitions that oncelog added count only if Kafka has left them in place.
@@ -210,6 +270,7 @@ class CatalogBuilder {
                                     text("not served as a partition: {}", why)});
           continue;
         }
+        check_added_partition(name, partition, entry);
         entry.partitions = partition + 1;
       }
       if (entry.id != kNoTopicId) continue;

@@ -20,10 +20,18 @@ struct CatalogNote {
   std::string message;
 };
 
+/// A directory of a deleted topic whose name belongs to another topic now.
+struct StrayPartition {
+  TopicPartition name;
+  TopicId id = {};
+  TopicId current_id = {};
+};
+
 /// The contents that oncelog.topics should have now. Topics with `deleting` no longer exist, and
 /// not every partition of a topic need have a directory.
 struct TopicCatalog : TopicFile {
   std::vector<CatalogNote> notes;
+  std::vector<StrayPartition> strays = {};  ///< not counted as partitions
 };
 
 /// `metadata_dir` is Kafka's metadata.log.dir; empty means `data_dir`.

@@ -60,6 +60,13 @@ Result<TopicEntry> decode_entry(std::string_view topic, const Json& item) {
 
 }  // namespace
 
+void remember_deleted(TopicFile& contents, const DeletedTopic& topic) {
+  if (topic.id == kNoTopicId) return;
+  std::erase(contents.deleted, topic);
+  contents.deleted.push_back(topic);
+  if (contents.deleted.size() > kDeletedTopicsMax) contents.deleted.erase(contents.deleted.begin());
+}
+
 std::string deletion_marker(const TopicFile& contents, const TopicEntry& entry) {
   return text("oncelog.deleted.{}.{}", format_topic_id(entry.id), contents.metadata_end);
 }
@@ -80,6 +87,10 @@ std::string encode_topics(const TopicFile& contents) {
   document.set("topics", std::move(list));
   if (!contents.creating.empty()) document.set("creating", object_of(contents.creating));
   if (contents.metadata_end != kNoOffset) document.set("metadata_end", contents.metadata_end);
+  Json deleted = Json::array();
+  for (const DeletedTopic& topic : contents.deleted)
+    deleted.push(Json::object({{"name", topic.name}, {"id", format_topic_id(topic.id)}}));
+  if (!contents.deleted.empty()) document.set("deleted", std::move(deleted));
   return to_text(document) + '\n';
 }
 
@@ -99,6 +110,11 @@ Result<TopicFile> decode_topics(std::string_view json) {
   }
   for (const auto& [name, count] : document["creating"].members()) {
     ONCELOG_TRY_ASSIGN(contents.creating[name], decode_count(name, count));
+  }
+  for (const Json& item : document["deleted"].items()) {
+    const std::optional<TopicId> id = parse_topic_id(item["id"].as_string());
+    if (!id) return invalid_file(text("invalid deleted topic {}", to_text(item)));
+    contents.deleted.push_back({std::string(item["name"].as_string()), *id});
   }
   contents.metadata_end = document["metadata_end"].as_integer(kNoOffset);
   return contents;
@@ -126,6 +142,16 @@ std::string read_meta_property(FileSystem& files, const std::string& data_dir,
   if (at == std::string::npos) return "";
   const std::size_t begin = at + prefix.size();
   return lines.substr(begin, lines.find_first_of("\r\n", begin) - begin);
+}
+
+Result<TopicId> read_partition_topic_id(FileSystem& files, const std::string& partition_dir) {
+  constexpr std::string_view kKey = "topic_id: ";
+  constexpr std::size_t kIdCharacters = 22;
+  const Result<std::string> lines = read_text(files, partition_dir + "/partition.metadata");
+  if (!lines.ok() && lines.error().code != ErrorCode::kNotFound) return lines.error();
+  const std::size_t at = lines.ok() ? lines->find(kKey) : std::string::npos;
+  if (at == std::string::npos) return kNoTopicId;
+  return parse_topic_id(lines->substr(at + kKey.size(), kIdCharacters)).value_or(kNoTopicId);
 }
 
 Result<TopicFile> load_topics(FileSystem& files, const std::string& data_dir) {

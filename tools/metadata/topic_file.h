@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
@@ -45,8 +46,16 @@ struct TopicFile {
   /// `topics` were never served.
   std::map<std::string, std::int32_t> creating = {};
   Offset metadata_end = kNoOffset;  ///< the end of Kafka's metadata log when it was last read
+  /// The ids of the most recently deleted topics, oldest first. They identify a directory that
+  /// returns later. A different id alone does not: `oncelog produce` and version 0.1.0 give each
+  /// partition an id of its own.
+  std::vector<DeletedTopic> deleted = {};
   friend bool operator==(const TopicFile&, const TopicFile&) = default;
 };
+
+inline constexpr std::size_t kDeletedTopicsMax = 1000;
+/// Adds to `contents.deleted`, which keeps `kDeletedTopicsMax` entries. Ignores kNoTopicId.
+void remember_deleted(TopicFile& contents, const DeletedTopic& topic);
 
 /// The name of an empty file that stands for `deleting` when a full disk prevents saving. It stops
 /// applying once Kafka has run, because Kafka keeps the topic.
@@ -61,6 +70,9 @@ Result<std::string> read_text(FileSystem& files, const std::string& path);
 /// The value of a key in the data directory's meta.properties; empty if it cannot be read.
 std::string read_meta_property(FileSystem& files, const std::string& data_dir,
                                std::string_view key);
+/// The id in partition.metadata; kNoTopicId if the file is missing or invalid.
+/// Errors: those of `read_text`.
+Result<TopicId> read_partition_topic_id(FileSystem& files, const std::string& partition_dir);
 /// A missing file has no topics. Errors: those of `read_text` and `decode_topics`.
 Result<TopicFile> load_topics(FileSystem& files, const std::string& data_dir);
 /// Replaces the file atomically and durably. After an error it has the old or the new contents.

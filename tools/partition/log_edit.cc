@@ -15,7 +15,10 @@ Status edit_once(const LogEdit& edit, const PartitionPlace& place, const std::sh
   const bool is_final = edit.dry_run || preview == nullptr;
   ONCELOG_TRY_ASSIGN(const auto store, open_store({place.root}, io, is_final));
   const auto log = open_for_maintenance(*store, io->files(), place, edit.options);
-  if (is_final && log.ok()) warn_of_truncation(**log);
+  if (is_final && log.ok()) {
+    warn_of_truncation(**log);
+    warn_of_losses(io->files(), **log);
+  }
   Status edited = log.ok() ? work({**log, *io, place, preview, (*log)->offsets()}) : log.status();
   Status closed = store->close();
   return edited.ok() ? std::move(closed) : std::move(edited);

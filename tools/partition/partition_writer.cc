@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "oncelog/recorded_loss.h"
+
 #include "tools/common/cli.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
@@ -112,6 +114,13 @@ Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& file
   Error error = std::move(log).error();
   error.message += "; `oncelog repair --dry-run` shows the next step";
   return error;
+}
+
+void warn_of_losses(FileSystem& files, const Log& log) {
+  const Result<std::vector<RecordedLoss>> losses = list_recorded_losses(files, log.directory());
+  if (!losses.ok()) return print_error(to_string(losses.error()));
+  for (const RecordedLoss& loss : *losses)
+    print_error(text("{}: {}", log.directory(), to_string(loss)));
 }
 
 void warn_of_truncation(const Log& log) {

@@ -51,6 +51,8 @@ Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& file
                                                   const PartitionPlace& place, LogOptions options);
 /// Warns on stderr if opening the log truncated an incomplete write.
 void warn_of_truncation(const Log& log);
+/// Warns on stderr of each loss that has not been acknowledged.
+void warn_of_losses(FileSystem& files, const Log& log);
 
 /// Runs `work(store, name)` with the store of a partition that exists, and closes the store cleanly
 /// whatever comes of it. An error of `work` counts before one of the close.

@@ -9,6 +9,10 @@
 
 namespace oncelog::tools {
 
+/// Quotes a path if a shell would otherwise interpret it.
+std::string as_shell_argument(const std::string& path);
+
+std::string step_for_recorded_loss(const std::string& directory);
 /// For each transaction, one line with its producer and the command that ends it.
 std::vector<std::string> steps_for_open_transactions(FileSystem& files, const std::string& data_dir,
                                                      const std::string& directory,
