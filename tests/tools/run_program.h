@@ -29,14 +29,14 @@ inline std::string read_and_remove(const std::string& path) {
   return text;
 }
 
-/// `arguments` is the rest of a shell command line.
-inline ProgramRun run_program(const std::string& arguments) {
+/// `arguments` is the rest of a shell command line, and `prefix` its beginning.
+inline ProgramRun run_program(const std::string& arguments, const std::string& prefix = "") {
   std::string out = "/tmp/oncelog-test-out-XXXXXX";
   std::string errors = "/tmp/oncelog-test-err-XXXXXX";
   ::close(::mkstemp(out.data()));
   ::close(::mkstemp(errors.data()));
   const std::string command =
-      std::string(ONCELOG_PROGRAM) + ' ' + arguments + " >" + out + " 2>" + errors;
+      prefix + ONCELOG_PROGRAM + ' ' + arguments + " >" + out + " 2>" + errors;
   const int status = std::system(command.c_str());  // NOLINT(concurrency-mt-unsafe)
   ProgramRun run;
   run.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;

@@ -20,6 +20,7 @@ if(ONCELOG_BUILD_TOOLS)
     group_offsets_test.cc
     settings_test.cc
     sim_broker.cc
+    stray_partitions_test.cc
     topic_atomicity_test.cc
     topic_startup_test.cc)
   target_link_libraries(oncelog_topics_tests PRIVATE oncelog_broker oncelog_sim oncelog_test_support)

@@ -94,8 +94,10 @@ TEST(Repair, NamesTheNextStepForAMissingSegment) {
 
   const Json done = run_json("--cut " + copy.partition, 1);
 
-  EXPECT_NE(to_text(done["nextSteps"]).find("oncelog recover"), std::string::npos);
+  EXPECT_NE(to_text(done["nextSteps"]).find("--accept-loss"), std::string::npos);
   EXPECT_EQ(run_program("recover " + copy.partition).exit_code, 0);
+  EXPECT_EQ(run_program("verify " + copy.partition).exit_code, 1);
+  EXPECT_EQ(run_program("recover --accept-loss " + copy.partition).exit_code, 0);
   const ProgramRun verified = run_program("verify " + copy.partition);
   EXPECT_EQ(verified.exit_code, 0);
   EXPECT_NE(verified.out.find("no segment holds offsets 28 to 40"), std::string::npos);

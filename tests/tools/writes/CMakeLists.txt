@@ -1,7 +1,9 @@
 oncelog_add_tests(oncelog_writes_tests unit
+  advice_test.cc
   every_command_test.cc
   interrupt_test.cc
   overlay_test.cc
+  refused_start_test.cc
   safeguards_test.cc)
 target_link_libraries(oncelog_writes_tests PRIVATE oncelog_tools oncelog_test_support)
 target_compile_definitions(oncelog_writes_tests
