@@ -10,7 +10,8 @@ add_library(oncelog_test_support STATIC
   ../txn/coordinator/coordinator_support.cc
   ../txn/log_support.cc
   directory_image.cc
-  golden.cc)
+  golden.cc
+  sim_machine.cc)
 if(ONCELOG_BUILD_TOOLS)
   target_sources(oncelog_test_support PRIVATE ../tools/torture/torture_world.cc)
   target_link_libraries(oncelog_test_support PUBLIC oncelog_torture)
