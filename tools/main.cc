@@ -39,6 +39,7 @@ int main(int argc, char** argv) {
   add_checkpoint(cli);
   add_scrub(cli);
   add_move(cli);
+  add_retire_dir(cli);
   add_migrate(cli);
   add_view(cli);
   add_compact(cli);

@@ -69,3 +69,10 @@ oncelog_add_tests(oncelog_shard_tests unit
   shard/sharded_threads_test.cc
   shard/transaction_outage_test.cc)
 target_link_libraries(oncelog_shard_tests PRIVATE oncelog_test_support oncelog_sim)
+
+# Where logs are stored: missing data directories, and unfinished moves and deletions.
+oncelog_add_tests(oncelog_catalog_tests unit
+  catalog/catalog_file_test.cc
+  catalog/missing_directory_test.cc
+  catalog/unfinished_operation_test.cc)
+target_link_libraries(oncelog_catalog_tests PRIVATE oncelog_test_support oncelog_sim)

@@ -89,6 +89,15 @@ Result<std::int64_t> move_partition(Store& store, FileSystem& files, const Log& 
   return bytes;
 }
 
+/// Opening the log would create it again, empty.
+Status require_not_deleted(Store& store, const PartitionPlace& place, const std::string& path) {
+  const auto found = store.find_log(place.name);
+  if (found.ok() || found.error().code != ErrorCode::kNotFound) return {};
+  return make_error(ErrorCode::kNotFound,
+                    "the partition was deleted while this data directory was not in use")
+      .at(path);
+}
+
 struct Moved {
   std::string directory;
   std::int64_t bytes = 0;
@@ -110,7 +119,9 @@ Result<Moved> move(const MoveArguments& arguments, bool is_preview) {
   if (!is_preview) ONCELOG_TRY(create_data_dir(io->files(), to, from));
   const bool is_final = is_preview == arguments.dry_run;
   ONCELOG_TRY_ASSIGN(const auto store, open_store({place.root, to}, io, is_final));
-  const auto log = open_for_maintenance(*store, io->files(), place, {});
+  const Status exists = require_not_deleted(*store, place, from);
+  const auto log =
+      exists.ok() ? open_for_maintenance(*store, io->files(), place, {}) : exists.error();
   if (is_final && log.ok()) warn_of_truncation(**log);
   const Result<std::int64_t> bytes =
       log.ok() ? move_partition(*store, io->files(), **log, to, is_preview) : log.error();

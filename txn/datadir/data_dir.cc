@@ -405,8 +405,6 @@ Status DataDir::write_clean_marker() {
                        has_partition_in_state(files_, options_.path, DirectoryState::kFuture));
     if (has_future) return {};
   }
-  // A deletion may have failed to sync its rename. That log must not come back as cleanly closed.
-  if (has_lost_data_) ONCELOG_TRY(files_.sync_directory(options_.path));
   const bool keeps_epoch = found_marker_ && options_.broker_epoch < 0 && !has_lost_data_;
   const std::string text =
       keeps_epoch ? *found_marker_ : encode_clean_shutdown(options_.broker_epoch);

@@ -20,17 +20,6 @@ Status initialise_partition_directory(Io& io, const LogLocation& location) {
   return io.files().sync_directory(location.root->path());
 }
 
-Status discard_partition_directory(FileSystem& files, const LogLocation& location) {
-  for (const std::string_view file : {kPartitionMetadataFile, kLeaderEpochFile}) {
-    const std::string name(file);
-    ONCELOG_TRY(remove_if_exists(files, location.directory + '/' + name));
-    ONCELOG_TRY(remove_if_exists(files, location.directory + '/' + temp_file_name(name)));
-  }
-  Status removed = files.remove_directory(location.directory);
-  if (!removed.ok() && removed.error().code != ErrorCode::kNotFound) return removed;
-  return files.sync_directory(location.root->path());
-}
-
 Result<std::string> mark_partition_directory(Io& io, const LogLocation& location,
                                              const TopicPartition& name, DirectoryState state) {
   const Uuid id = make_uuid(location.directory, io.clock().wall_ms(), io.clock().monotonic_ns());

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "oncelog/io.h"
 #include "oncelog/result.h"
@@ -13,21 +12,18 @@
 
 namespace oncelog {
 
-/// Marks the destination of a move until the source directory has been retired.
-inline constexpr std::string_view kMovedFile = "oncelog.moved";
-/// Marks the source of a move that may have been committed. It holds the destination data
-/// directory.
-inline constexpr std::string_view kMovingFile = "oncelog.moving";
-
 struct LogLocation {
-  DataDir* root = nullptr;  ///< null: the log does not exist
-  std::string directory;
+  DataDir* root = nullptr;  ///< null: the log does not exist, or its data directory is absent
+  std::string directory;    ///< empty: the log does not exist
 };
+
+/// Where the data directory stores the log of that name.
+inline std::string partition_path(const DataDir& data_dir, const TopicPartition& name) {
+  return data_dir.path() + '/' + to_string(name);
+}
 
 /// Writes the metadata files into a new directory, and makes them and the directory durable.
 Status initialise_partition_directory(Io& io, const LogLocation& location);
-/// Durably removes a directory whose initialisation failed. Fails if it contains other files.
-Status discard_partition_directory(FileSystem& files, const LogLocation& location);
 /// Renames the directory to Kafka's `-delete` or `-stray` form, without a sync. Returns its path.
 Result<std::string> mark_partition_directory(Io& io, const LogLocation& location,
                                              const TopicPartition& name, DirectoryState state);

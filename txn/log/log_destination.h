@@ -13,21 +13,14 @@
 namespace oncelog {
 
 struct LogDestination {
-  struct Placed {
-    Status status = {};
-    /// After an error: the log is still in its old directory. If false, it is unknown which
-    /// directory would be the log after a crash, and the log goes offline.
-    bool stays = true;
-    /// With `stays`: a step that must succeed before the log resumes there. It is repeated after a
-    /// shortage, possibly after the move has returned. Runs on the executor.
-    std::function<Status()> undo = nullptr;
-  };
-
   LogPlacement placement;
   std::string directory;
-  /// Completes the copy while the log does not change, and durably gives it its final name. Runs
-  /// on the executor.
-  std::function<Placed(const FinalFiles& last, const SegmentList& segments)> place;
+  /// Completes the copy while the log does not change, and commits the move. After an error the log
+  /// stays in its old directory. Runs on the executor.
+  std::function<Status(const FinalFiles& last, const SegmentList& segments)> place;
+  /// Must succeed after `place` before the log resumes in either directory. It is repeated after a
+  /// shortage or a full disk, possibly after the move has returned. Runs on the executor.
+  std::function<Status()> confirm;
 };
 
 }  // namespace oncelog

@@ -215,8 +215,8 @@ void LogReloader::recover() {
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
       [&files = *env_.files, directory = metadata_.directory(), cut, root, options,
-       undo_move = undo_move_]() -> Result<LoadedLog> {
-        if (undo_move) ONCELOG_TRY(undo_move());
+       confirm_move = confirm_move_]() -> Result<LoadedLog> {
+        if (confirm_move) ONCELOG_TRY(confirm_move());
         ONCELOG_TRY(cut_segment_files(files, directory, cut));
         return load_again(files, directory, root, options);
       },
@@ -265,25 +265,23 @@ void LogReloader::hand_over_idle(const LogDestination& move, FinalFiles final_fi
   next->path = move.directory;
   next_place_ = next;
   checkpoints_.drop_seals();  // `place` saves what they would have saved
-  const auto placed = std::make_shared<std::optional<LogDestination::Placed>>();
+  const auto placed = std::make_shared<std::optional<Status>>();
   reload(
       [&files = *env_.files, from = metadata_.directory(), place = move.place,
-       segments = segments_.list(), last, here, there, options, next,
+       confirm = move.confirm, segments = segments_.list(), last, here, there, options, next,
        placed]() -> Result<LoadedLog> {
         if (!*placed) *placed = place(*last, *segments);  // once, if loading has to be tried again
-        const Status& status = (*placed)->status;
-        next->is_taken = status.ok();
+        next->is_taken = (*placed)->ok();
+        ONCELOG_TRY(confirm());
         if (next->is_taken) return load_again(files, next->path, there, options);
-        if (!(*placed)->stays) return make_error(ErrorCode::kIo, status.error().message).at(from);
-        if ((*placed)->undo) ONCELOG_TRY((*placed)->undo());
         return load_again(files, from, here, options);
       },
       tail_.ends().accepted_end(),
-      [this, placed, done](const Status& loaded) {
-        if (*placed && !loaded.ok()) undo_move_ = (*placed)->undo;
+      [this, placed, confirm = move.confirm, done](const Status& loaded) {
+        if (*placed && !loaded.ok()) confirm_move_ = confirm;
         // Without a try `loaded` says why.
-        const bool has_moved = !*placed || (*placed)->status.ok();
-        done(has_moved ? loaded : (*placed)->status);
+        const bool has_moved = !*placed || (*placed)->ok();
+        done(has_moved ? loaded : **placed);
       });
 }
 
@@ -392,7 +390,7 @@ void LogReloader::end_reload(const Status& status, const Done& done) {
   }
   if (status.ok()) {
     unfinished_cut_ = nullptr;
-    undo_move_ = nullptr;
+    confirm_move_ = nullptr;
     lifecycle_.transition(LogPhase::kOpen);
     tail_.publish();
     lifecycle_.run_deferred();

@@ -83,7 +83,7 @@ class LogReloader {
   const Install install_;
   std::function<void()> unfinished_cut_;   // an interrupted truncation
   std::shared_ptr<NextPlace> next_place_;  // during a move
-  std::function<Status()> undo_move_;      // left by a failed move
+  std::function<Status()> confirm_move_;   // see LogDestination::confirm
   std::int64_t retry_at_ns_ = 0;
 };
 

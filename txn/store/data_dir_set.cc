@@ -8,7 +8,10 @@
 #include <tuple>
 #include <utility>
 
+#include "storage/base/message_text.h"
 #include "storage/io/shortage.h"
+#include "txn/datadir/node_identity.h"
+#include "txn/datadir/obsolete_copies.h"
 #include "txn/store/parallel_for.h"
 
 namespace oncelog {
@@ -21,6 +24,18 @@ bool is_disk_failure(const Error& error) {
          std::find(kErrnos.begin(), kErrnos.end(), error.sys_errno) != kErrnos.end();
 }
 
+/// False for a directory that cannot be listed, whose error is reported when it is opened.
+bool is_blank(FileSystem& files, const std::string& path) {
+  const Result<std::vector<DirEntry>> entries = files.list(path);
+  return entries.ok() ? is_blank_listing(*entries) : entries.error().code == ErrorCode::kNotFound;
+}
+
+Error unknown_identity(const std::string& path) {
+  return make_error(ErrorCode::kIo,
+                    "cannot format a new data directory while the store's cluster id is unreadable")
+      .at(path);
+}
+
 void keep_first_error(Status& first, Status next) {
   if (first.ok()) first = std::move(next);
 }
@@ -28,18 +43,15 @@ void keep_first_error(Status& first, Status next) {
 }  // namespace
 
 DataDirSet::DataDirSet(const StoreOptions& options, StoreIo& io, const EventSink& events)
-    : options_(options), io_(io), events_(events) {}
+    : options_(options), io_(io), events_(events), catalog_(io.files()) {}
 
 Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup& group,
                                                                SharedSync& shared_sync) {
-  // All are locked and read before any is modified, so a configuration error leaves them clean.
   StartupScan scan(io_, notes_);
-  for (const std::string& path : options_.data_dirs)
-    ONCELOG_TRY(lock_and_scan(path, scan));
-  if (roots_.empty()) return unreadable_.front().error;
-  ONCELOG_TRY_ASSIGN(const std::string cluster_id, choose_cluster_id());
+  CatalogRecovery recovery(io_, scan);
+  ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
   for (const std::unique_ptr<DataDir>& root : roots_)
-    ONCELOG_TRY(isolate_failure(*root, prepare(*root, cluster_id)));
+    ONCELOG_TRY(isolate_failure(*root, prepare(*root, identity)));
   scan.remove_leftovers();
   for (const std::unique_ptr<DataDir>& root : roots_) {
     if (options_.background && !root->has_failed()) {
@@ -48,6 +60,8 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
     if (!root->has_failed()) started_.push_back(root.get());
   }
   if (started_.empty()) return roots_.front()->failure().error();
+  ONCELOG_TRY_ASSIGN(auto logs, recovery.finish(catalog_, notes_));
+  apply_catalog();
   for (DataDir* const root : started_) {
     for (JournalNumber number = 0; number < options_.shards_per_directory; ++number) {
       Shard& shard = group.data_shard(shards_.size());
@@ -56,43 +70,114 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
       assignments_[root].add(*shards_.back());
     }
   }
-  return scan.logs();
+  return logs;
 }
 
-Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan) {
-  const auto leave_out = [&](const Error& error) -> Status {
-    if (!is_disk_failure(error)) return error;
-    unreadable_.push_back({path, error});
-    report_failure(path, error);
-    return {};
+/// Locks and reads all directories before any is modified, so a configuration error leaves them
+/// clean. Returns the identity for new directories; empty if only an unreadable one may know it.
+Result<std::optional<MetaProperties>> DataDirSet::lock_and_check(StartupScan& scan,
+                                                                 CatalogRecovery& recovery) {
+  // Only the catalogs of the other directories distinguish a new one from an empty mount point.
+  std::vector<std::string> blank;
+  for (const std::string& path : options_.data_dirs) {
+    if (options_.data_dirs.size() > 1 && is_blank(io_.files(), path)) {
+      blank.push_back(path);
+    } else {
+      ONCELOG_TRY(lock_and_scan(path, scan, recovery));
+    }
+  }
+  ONCELOG_TRY_ASSIGN(std::optional<MetaProperties> identity,
+                     find_node_identity(roots_, options_.node_id, notes_));
+  ONCELOG_TRY(recovery.check());
+  if (!identity && unavailable_.empty()) {
+    const Uuid generated =
+        make_uuid(options_.data_dirs.front(), io_.clock().wall_ms(), io_.clock().monotonic_ns());
+    identity = {1, options_.cluster_id.empty() ? to_string(generated) : options_.cluster_id,
+                options_.node_id, std::nullopt};
+  }
+  for (const std::string& path : blank) {
+    ONCELOG_TRY_ASSIGN(const bool is_expected, recovery.expects_member_at(path));
+    if (is_expected) {
+      ONCELOG_TRY(mark_unavailable(path, missing_directory_error(path)));
+    } else if (!identity) {
+      ONCELOG_TRY(mark_unavailable(path, unknown_identity(path)));
+    } else {
+      ONCELOG_TRY(lock_and_scan(path, scan, recovery));
+    }
+  }
+  if (roots_.empty()) return unavailable_.all().front().error;
+  std::ranges::sort(roots_, {}, [this](const std::unique_ptr<DataDir>& root) {
+    return std::ranges::find(options_.data_dirs, root->path());
+  });
+  return identity;
+}
+
+Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
+                                 CatalogRecovery& recovery) {
+  const auto leave_out = [&](const Error& error) {
+    return is_disk_failure(error) ? mark_unavailable(path, error) : Status(error);
   };
   Result<std::unique_ptr<DataDir>> root =
       DataDir::open(io_.files(), {path, options_.broker_epoch, options_.maintenance}, notes_);
   if (!root.ok()) return leave_out(root.error());
   const Result<std::vector<DirEntry>> entries = io_.files().list(path);
   if (!entries.ok()) return leave_out(entries.error());
+  if (const Status added = recovery.add(**root); !added.ok()) return leave_out(added.error());
   roots_.push_back(std::move(*root));
-  return scan.add(*roots_.back(), *entries);
+  scan.add(*roots_.back(), *entries);
+  return {};
 }
 
-Result<std::string> DataDirSet::choose_cluster_id() const {
-  const DataDir* first = nullptr;
-  for (const std::unique_ptr<DataDir>& root : roots_) {
-    if (!root->meta()) continue;
-    if (first == nullptr) first = root.get();
-    if (root->meta()->cluster_id == first->meta()->cluster_id) continue;
-    return make_error(ErrorCode::kInvalidArgument,
-                      "meta.properties has cluster.id " + root->meta()->cluster_id + ", but " +
-                          first->path() + " has " + first->meta()->cluster_id)
-        .at(root->path());
+Status DataDirSet::mark_unavailable(const std::string& path, const Error& error) {
+  ONCELOG_TRY_ASSIGN(std::string catalog_path, catalog_path_of(io_.files(), path));
+  unavailable_.add({path, std::move(catalog_path), error});
+  notes_.push_back(path + ": the data directory is offline: " + to_string(error));
+  report_failure(path, error);
+  return {};
+}
+
+/// Finishes interrupted moves and deletions, and reports the directories that were left out.
+void DataDirSet::apply_catalog() {
+  // A tool usually opens one directory of several, and changes only the logs that it is given.
+  if (!options_.maintenance) catalog_.propagate();
+  for (const TopicPartition& name : catalog_.names_with_obsolete_copies()) {
+    std::vector<std::string> renamed;
+    const Status status =
+        rename_obsolete_copies(io_, catalog_, name, DirectoryState::kStray, renamed);
+    for (const std::string& path : renamed)
+      notes_.push_back(describe_stray(path));
+    if (!status.ok()) notes_.push_back(to_string(status.error()));
   }
-  std::string id = first == nullptr ? options_.cluster_id : first->meta()->cluster_id;
-  if (!id.empty()) return id;
-  return to_string(
-      make_uuid(options_.data_dirs.front(), io_.clock().wall_ms(), io_.clock().monotonic_ns()));
+  if (options_.maintenance) return;
+  for (const auto& [path, count] : count_logs_in_omitted()) {
+    const Error error = make_error(
+        ErrorCode::kIo, "it holds " + count_text(count, "log") +
+                            " and is not listed; list it, or give it up with `oncelog retire-dir`");
+    notes_.push_back(path + ": the data directory is offline: " + error.message);
+    report_failure(path, error);
+  }
 }
 
-Status DataDirSet::prepare(DataDir& root, const std::string& cluster_id) {
+/// By path. Leaves out the directories without logs.
+std::map<std::string, std::size_t> DataDirSet::count_logs_in_omitted() const {
+  std::map<std::string, std::size_t> counts;
+  for (const auto& [id, path] : catalog_.absent_members()) {
+    if (const std::size_t count = catalog_.names_stored_in({id}).size()) counts[path] += count;
+  }
+  for (const UnavailableDirectories::Directory& directory : unavailable_.all())
+    counts.erase(directory.catalog_path);
+  return counts;
+}
+
+Status DataDirSet::set_aside_obsolete_copies(const TopicPartition& name) {
+  std::vector<std::string> renamed;
+  Status status = rename_obsolete_copies(io_, catalog_, name, DirectoryState::kStray, renamed);
+  for (const std::string& path : renamed)
+    events_.emit(StoreEvent::Kind::kMoved, name, describe_stray(path));
+  return status;
+}
+
+Status DataDirSet::prepare(DataDir& root, const std::optional<MetaProperties>& identity) {
   JournalReplayOptions replay;
   // The segment cache is still empty, so the replays can share its descriptor budget.
   replay.unsynced_files_max =
@@ -105,14 +190,13 @@ Status DataDirSet::prepare(DataDir& root, const std::string& cluster_id) {
   ONCELOG_TRY(io_.files().sync_directory(root.path()));
   // The replay consults the clean-shutdown marker, which `begin` removes.
   ONCELOG_TRY(root.replay_journal(replay, notes_));
-  MetaProperties identity{1, cluster_id, options_.node_id, std::nullopt};
-  for (const std::unique_ptr<DataDir>& other : roots_) {
-    // Kafka does not start if its data directories disagree on these.
-    if (!options_.maintenance || !other->meta()) continue;
-    identity = *other->meta();
-    identity.directory_id.reset();
+  if (root.meta() || !identity) return root.mark_unclean();
+  MetaProperties meta = *identity;
+  if (meta.version == 1) {
+    meta.directory_id =
+        to_string(make_uuid(root.path(), io_.clock().wall_ms(), io_.clock().monotonic_ns()));
   }
-  return root.begin(identity);
+  return root.begin(meta);
 }
 
 /// Takes the directory offline if a startup step failed. A shortage fails the startup instead.
@@ -135,7 +219,7 @@ Result<DataDir*> DataDirSet::find_online(const std::string& path) const {
     ONCELOG_TRY(root->failure());
     return root.get();
   }
-  for (const Unreadable& directory : unreadable_) {
+  for (const UnavailableDirectories::Directory& directory : unavailable_.all()) {
     if (directory.path == path) return directory.error;
   }
   return make_error(ErrorCode::kInvalidArgument, "not a data directory of this store").at(path);
@@ -143,11 +227,7 @@ Result<DataDir*> DataDirSet::find_online(const std::string& path) const {
 
 Result<DataDir*> DataDirSet::choose_for_new_log(
     std::map<const DataDir*, std::size_t> log_counts) const {
-  if (!unreadable_.empty()) {
-    return make_error(ErrorCode::kIo,
-                      "cannot create a log: it may already exist in this offline data directory")
-        .at(unreadable_.front().path);
-  }
+  ONCELOG_TRY(unavailable_.check_may_create_logs());
   const auto rank = [&](const DataDir* root) {
     return std::tuple(root->has_failed(), root->reserve().is_full(), log_counts[root]);
   };
@@ -170,19 +250,28 @@ std::vector<DataDirSummary> DataDirSet::summaries() const {
     if (free_bytes.ok()) summary.free_bytes = *free_bytes;
     summary.reserve_bytes = root->reserve().held_bytes();
   }
-  for (const Unreadable& directory : unreadable_)
+  for (const UnavailableDirectories::Directory& directory : unavailable_.all())
     all.push_back({directory.path, DataDirSummary::State::kFailed});
+  for (const auto& [path, count] : count_logs_in_omitted())
+    all.push_back({path, DataDirSummary::State::kFailed});
   return all;
 }
 
 Status DataDirSet::write_checkpoints() {
+  if (!options_.maintenance) catalog_.propagate();
   Status first;
   for (DataDir* const root : started_)
     keep_first_error(first, root->write());
   return first;
 }
 
-Status DataDirSet::close(const std::set<const DataDir*>& unclean) {
+Status DataDirSet::close(std::set<const DataDir*> unclean) {
+  if (!options_.maintenance) catalog_.propagate();
+  // An operator may keep an obsolete copy instead of the log. It was not closed cleanly.
+  for (const TopicPartition& name : catalog_.names_with_obsolete_copies()) {
+    for (const LogCopy& copy : catalog_.find(name).obsolete)
+      unclean.insert(catalog_.find_directory(copy.directory));
+  }
   Status first;
   // Journals go first: a replay treats a journal next to a clean-shutdown marker as outdated.
   for (const std::unique_ptr<DataShard>& shard : shards_)

@@ -9,12 +9,15 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "oncelog/store.h"
 
+#include "txn/datadir/catalog.h"
+#include "txn/datadir/catalog_recovery.h"
 #include "txn/datadir/data_dir.h"
 #include "txn/datadir/partition_directory.h"
 #include "txn/datadir/startup_scan.h"
@@ -23,6 +26,7 @@
 #include "txn/store/data_shard.h"
 #include "txn/store/directory_journal.h"
 #include "txn/store/event_sink.h"
+#include "txn/store/missing_directories.h"
 #include "txn/store/shard_assignment.h"
 
 namespace oncelog {
@@ -40,7 +44,7 @@ class DataDirSet {
   const std::vector<std::unique_ptr<DataDir>>& roots() const { return roots_; }
   /// kInvalidArgument for an unknown path; the cause if the directory has failed.
   Result<DataDir*> find_online(const std::string& path) const;
-  /// The usable directory with the fewest logs. kIo if a directory could not be read.
+  /// The usable directory with the fewest logs. kIo if a listed directory is unavailable.
   Result<DataDir*> choose_for_new_log(std::map<const DataDir*, std::size_t> log_counts) const;
   /// REQUIRES: `root` did not fail during `open`.
   DataShard& shard_of(const DataDir& root, const TopicPartition& name) {
@@ -48,27 +52,31 @@ class DataDirSet {
   }
   const std::vector<std::unique_ptr<DataShard>>& shards() const { return shards_; }
   std::vector<DataDirSummary> summaries() const;
-  /// Whether a directory could not be read at startup, so that its logs are unknown.
-  bool has_unlisted() const { return !unreadable_.empty(); }
+  UnavailableDirectories& unavailable() { return unavailable_; }
+  const UnavailableDirectories& unavailable() const { return unavailable_; }
+  Catalog& catalog() { return catalog_; }
+  /// Renames the obsolete copies of a log to `-stray`, and reports each in an event.
+  /// REQUIRES: the caller has claimed the name.
+  Status set_aside_obsolete_copies(const TopicPartition& name);
   const std::vector<std::string>& notes() const { return notes_; }
   Status write_checkpoints();
 
   /// Writes the checkpoints, marks all directories but `unclean` as cleanly shut down, and unlocks.
   /// REQUIRES: all logs are closed.
-  Status close(const std::set<const DataDir*>& unclean);
+  Status close(std::set<const DataDir*> unclean);
   /// Stops syncing replayed segments, so that an unclean shutdown need not wait for all of them.
   void abandon_replays();
   /// Unlocks without writing checkpoints. REQUIRES: all logs are closed or abandoned.
   void abandon();
 
  private:
-  struct Unreadable {
-    std::string path;
-    Error error;
-  };
-  Status lock_and_scan(const std::string& path, StartupScan& scan);
-  Result<std::string> choose_cluster_id() const;
-  Status prepare(DataDir& root, const std::string& cluster_id);
+  Result<std::optional<MetaProperties>> lock_and_check(StartupScan& scan,
+                                                       CatalogRecovery& recovery);
+  Status lock_and_scan(const std::string& path, StartupScan& scan, CatalogRecovery& recovery);
+  Status mark_unavailable(const std::string& path, const Error& error);
+  Status prepare(DataDir& root, const std::optional<MetaProperties>& identity);
+  void apply_catalog();
+  std::map<std::string, std::size_t> count_logs_in_omitted() const;
   Status isolate_failure(DataDir& root, Status status);
   void report_failure(const std::string& path, const Error& error) const;
   void stop_background_work();
@@ -79,7 +87,8 @@ class DataDirSet {
   const EventSink& events_;
   std::vector<std::unique_ptr<DataDir>> roots_;
   std::vector<DataDir*> started_;  // the roots that did not fail during `open`
-  std::vector<Unreadable> unreadable_;
+  UnavailableDirectories unavailable_;
+  Catalog catalog_;
   std::vector<std::unique_ptr<DataShard>> shards_;
   std::map<const DataDir*, ShardAssignment> assignments_;  // one for each of `started_`
   std::vector<std::string> notes_;

@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "storage/base/assert.h"
+#include "txn/datadir/obsolete_copies.h"
 #include "txn/datadir/partition_directory.h"
 
 namespace oncelog {
@@ -15,59 +17,105 @@ namespace {
 struct LogDeletion {
   TopicPartition name;
   std::optional<RegisteredLog> claimed = {};
-  LogLocation renamed = {};
+  LogLocation renamed = {};  // empty for an offline log
   Status status = {};
 };
 
-Status rename_for_deletion(Io& io, LogRegistry& registry, LogDeletion& deletion) {
-  const TopicPartition& name = deletion.name;
-  ONCELOG_TRY_ASSIGN(deletion.claimed, registry.begin_delete(name));
-  RegisteredLog& log = *deletion.claimed;
-  ONCELOG_TRY(log.run_cleanup());
-  if (!log.exists()) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
-  ONCELOG_TRY(log.location.root->failure());
-  log.is_unclean = true;
-  log.location.root->note_data_loss();
-  if (log.core) ONCELOG_TRY(log.core->abandon_and_wait("the log was deleted"));
-  ONCELOG_TRY_ASSIGN(std::string path,
-                     mark_partition_directory(io, log.location, name, DirectoryState::kDeleting));
-  deletion.renamed = {log.location.root, std::move(path)};
-  log = {};
+/// Makes every copy of the log obsolete.
+Status commit_deletion_to_catalog(Catalog& catalog, const TopicPartition& name, DataDir* home) {
+  CatalogEntry entry = catalog.find(name);
+  if (entry.current) entry.add_obsolete(*entry.current);
+  entry.current.reset();
+  return catalog.commit({{name, entry}}, home);
+}
+
+Status rename_to_deleting(Io& io, const TopicPartition& name, LogLocation& location) {
+  if (location.directory != partition_path(*location.root, name)) return {};
+  ONCELOG_TRY_ASSIGN(location.directory,
+                     mark_partition_directory(io, location, name, DirectoryState::kDeleting));
   return {};
 }
 
-Status commit_deleted_names(FileSystem& files, DataDir& root, DataDirSet& directories,
-                            const std::vector<TopicPartition>& names) {
-  ONCELOG_TRY(files.sync_directory(root.path()));
-  for (const TopicPartition& name : names) {
-    ONCELOG_TRY(directories.shard_of(root, name).journal().forget(name));
-    root.erase(name);  // a new log of this name starts at offset 0
+Status begin_deletion(Io& io, DataDirSet& directories, const TopicPartition& name,
+                      RegisteredLog& log) {
+  Catalog& catalog = directories.catalog();
+  if (log.is_offline()) {
+    if (!directories.unavailable().empty()) return offline_log_error(log.location.directory);
+    ONCELOG_TRY(commit_deletion_to_catalog(catalog, name, nullptr));
+    log = {};
+    static_cast<void>(directories.set_aside_obsolete_copies(name));
+    return {};
   }
-  return root.dirty() ? root.write() : Status{};
+  DataDir& home = *log.location.root;
+  ONCELOG_TRY(home.failure());
+  log.is_unclean = true;
+  home.note_data_loss();
+  if (log.core) ONCELOG_TRY(log.core->abandon_and_wait("the log was deleted"));
+  static_cast<void>(delete_obsolete_copies(io, catalog, name));
+  // Without the log's own directory, startup would take a remaining copy for the log.
+  const bool has_other_copies = !catalog.find(name).obsolete.empty();
+  if (has_other_copies) ONCELOG_TRY(commit_deletion_to_catalog(catalog, name, &home));
+  Status renamed = rename_to_deleting(io, name, log.location);
+  if (renamed.ok() || has_other_copies)
+    log = {.location = log.location, .core = nullptr, .is_unclean = true, .is_deleting = true};
+  return renamed;
 }
 
-void commit_deletions(FileSystem& files, DataDirSet& directories, DataDir& root,
+Status claim_and_rename(Io& io, DataDirSet& directories, LogRegistry& registry,
+                        LogDeletion& deletion) {
+  const TopicPartition& name = deletion.name;
+  ONCELOG_TRY_ASSIGN(deletion.claimed, registry.begin_delete(name));
+  RegisteredLog& log = *deletion.claimed;
+  ONCELOG_TRY(resume_deletion(io, directories, name, log));
+  if (!log.exists()) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
+  ONCELOG_TRY(begin_deletion(io, directories, name, log));
+  deletion.renamed = log.location;
+  return {};
+}
+
+Status commit_deleted_names(FileSystem& files, DataDir& data_dir, DataDirSet& directories,
+                            const std::vector<TopicPartition>& names) {
+  ONCELOG_TRY(files.sync_directory(data_dir.path()));
+  Catalog& catalog = directories.catalog();
+  Catalog::Changes changes;
+  for (const TopicPartition& name : names) {
+    ONCELOG_TRY(directories.shard_of(data_dir, name).journal().forget(name));
+    data_dir.erase(name);  // a new log of this name starts at offset 0
+    CatalogEntry& entry = changes[name] = catalog.find(name);
+    entry.current.reset();
+    entry.erase_obsolete(catalog.id_of(data_dir));
+  }
+  if (data_dir.dirty()) ONCELOG_TRY(data_dir.write());
+  return catalog.commit(changes, nullptr);
+}
+
+void commit_deletions(FileSystem& files, DataDirSet& directories, DataDir& data_dir,
                       std::vector<LogDeletion>& deletions) {
   std::vector<TopicPartition> names;
   for (const LogDeletion& deletion : deletions) {
-    if (deletion.renamed.root == &root) names.push_back(deletion.name);
+    if (deletion.renamed.root == &data_dir) names.push_back(deletion.name);
   }
   if (names.empty()) return;
-  const Status committed = commit_deleted_names(files, root, directories, names);
-  if (committed.ok()) return;
+  const Status committed = commit_deleted_names(files, data_dir, directories, names);
   for (LogDeletion& deletion : deletions) {
-    if (deletion.renamed.root != &root) continue;
+    if (deletion.renamed.root != &data_dir) continue;
     deletion.status = committed;
-    deletion.claimed->cleanup = [&files, &root, &directories, name = deletion.name,
-                                 path = deletion.renamed.directory]() -> Status {
-      ONCELOG_TRY(commit_deleted_names(files, root, directories, {name}));
-      static_cast<void>(remove_partition_directory(files, path));  // or at the next startup
-      return {};
-    };
+    if (committed.ok()) deletion.claimed = RegisteredLog{};
   }
 }
 
 }  // namespace
+
+Status resume_deletion(Io& io, DataDirSet& directories, const TopicPartition& name,
+                       RegisteredLog& log) {
+  if (!log.is_deleting) return {};
+  ONCELOG_ASSERT(log.location.root != nullptr);
+  ONCELOG_TRY(rename_to_deleting(io, name, log.location));
+  ONCELOG_TRY(commit_deleted_names(io.files(), *log.location.root, directories, {name}));
+  const LogLocation renamed = std::exchange(log, {}).location;
+  static_cast<void>(remove_partition_directory(io.files(), renamed.directory));  // or at startup
+  return {};
+}
 
 std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry& registry,
                                     const std::vector<TopicPartition>& names) {
@@ -76,10 +124,10 @@ std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry
   deletions.reserve(names.size());
   for (const TopicPartition& name : names) {
     LogDeletion& deletion = deletions.emplace_back(LogDeletion{name});
-    deletion.status = rename_for_deletion(io, registry, deletion);
+    deletion.status = claim_and_rename(io, directories, registry, deletion);
   }
-  for (const std::unique_ptr<DataDir>& root : directories.roots())
-    commit_deletions(files, directories, *root, deletions);
+  for (const std::unique_ptr<DataDir>& data_dir : directories.roots())
+    commit_deletions(files, directories, *data_dir, deletions);
   for (const LogDeletion& deletion : deletions) {
     if (deletion.claimed) registry.end_delete(deletion.name, *deletion.claimed);
   }
@@ -89,10 +137,10 @@ std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry
   results.reserve(names.size());
   std::vector<Shard*> shards;
   for (const LogDeletion& deletion : deletions) {
-    results.push_back(deletion.status.ok()
-                          ? remove_partition_directory(files, deletion.renamed.directory)
-                          : deletion.status);
-    if (!deletion.status.ok()) continue;
+    const bool has_files = deletion.status.ok() && deletion.renamed.root != nullptr;
+    results.push_back(has_files ? remove_partition_directory(files, deletion.renamed.directory)
+                                : deletion.status);
+    if (!has_files) continue;
     Shard* const shard = &directories.shard_of(*deletion.renamed.root, deletion.name).shard();
     if (std::ranges::find(shards, shard) == shards.end()) shards.push_back(shard);
   }

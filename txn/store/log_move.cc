@@ -1,128 +1,110 @@
-// Copy, place, retire.
+// The steps of a move.
 #include "txn/store/log_move.h"
 
+#include <bit>
 #include <span>
-#include <utility>
-#include <vector>
 
-#include "index/derived_file.h"
-#include "index/text_files.h"
+#include "recovery/journal/journal_target.h"
+#include "storage/base/assert.h"
+#include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
-#include "txn/checkpoint/log_checkpoints.h"
-#include "txn/segment/segment_files.h"
+#include "txn/datadir/partition_directory.h"
 #include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {
 
-Status ignore_not_found(Status status) {
-  if (!status.ok() && status.error().code == ErrorCode::kNotFound) return {};
-  return status;
+/// Depends only on the log, so that a repeated move replaces the copy that a crash left.
+std::string move_staging_path(const DataDir& data_dir, const TopicPartition& name) {
+  const std::string seed = "move " + to_string(name);
+  const Uuid id{std::bit_cast<decltype(Uuid::bytes)>(xxh3_128(std::as_bytes(std::span(seed))))};
+  return data_dir.path() + '/' + marked_directory_name(name, DirectoryState::kDeleting, hex_of(id));
+}
+
+Result<bool> path_exists(FileSystem& files, const std::string& path) {
+  const Result<FileStat> found = files.stat(path);
+  if (!found.ok() && found.error().code != ErrorCode::kNotFound) return found.error();
+  return found.ok();
 }
 
 }  // namespace
 
-LogMove::LogMove(Io& io, LogCore& log, DataDir& from, const LogPlacement& to)
+LogMove::LogMove(Io& io, Catalog& catalog, LogCore& log, DataDir& from, const LogPlacement& to)
     : files_(io.files()),
+      catalog_(catalog),
       log_(log),
       from_(from),
       placement_(to),
       to_(*to.root),
-      id_(hex_of(make_uuid(to_.path(), io.clock().wall_ms(), io.clock().monotonic_ns()))),
-      source_(log.directory()),
-      target_(to_.path() + '/' + to_string(log.name())) {}
+      staging_(move_staging_path(to_, log.name())),
+      target_(partition_path(to_, log.name())) {
+  ONCELOG_ASSERT(catalog_.find(log.name()).obsolete_in(catalog_.id_of(to_)) == nullptr);
+}
 
 Status LogMove::run(const IsWanted& is_wanted) {
-  Status moved = begin();
-  if (moved.ok()) moved = copy_.emplace(files_, log_, future_).copy_ahead(is_wanted);
+  ONCELOG_TRY(create_staging_directory());
+  MoveCopy copy(files_, log_, staging_);
+  Status moved = copy.copy_ahead(is_wanted);
+  if (moved.ok()) moved = announce();
   if (moved.ok()) {
-    LogDestination how;
-    how.placement = placement_;
-    how.directory = target_;
-    how.place = [this](const FinalFiles& last, const SegmentList& list) {
-      return place(last, list);
+    LogDestination destination;
+    destination.placement = placement_;
+    destination.directory = target_;
+    destination.place = [this, &copy](const FinalFiles& last, const SegmentList& list) {
+      return place(copy, last, list);
     };
-    moved = wait_for_status(log_.route(), [&](const Done& done) { log_.hand_over(how, done); });
+    destination.confirm = [&catalog = catalog_, name = log_.name()] {
+      return catalog.confirm(name);
+    };
+    moved =
+        wait_for_status(log_.route(), [&](const Done& done) { log_.hand_over(destination, done); });
   }
-  if (!is_placed_ && !is_in_doubt_) give_up();
+  if (!is_committed_) static_cast<void>(remove_partition_directory(files_, staging_));
   return moved;
 }
 
-/// The copy has its mark before it has a name that is kept.
-Status LogMove::begin() {
-  // Left by an earlier move whose end a crash has cut short: with it the old directory would win.
-  ONCELOG_TRY(remove_if_exists(files_, source_ + '/' + std::string(kMovedFile)));
-  ONCELOG_TRY(files_.sync_directory(source_));
-  future_ = to_.path() + '/' + marked_directory_name(log_.name(), DirectoryState::kDeleting, id_);
-  ONCELOG_TRY(files_.make_directory(future_));
-  const std::string text = "from " + source_ + '\n';
-  ONCELOG_TRY(
-      write_file(files_, future_ + '/' + std::string(kMovedFile), std::as_bytes(std::span(text))));
-  ONCELOG_TRY(files_.sync_directory(future_));
-  const std::string name = marked_directory_name(log_.name(), DirectoryState::kFuture, id_);
-  if (name.size() > kFileNameBytesMax) return {};  // it cannot be cut: the copy keeps the first one
-  ONCELOG_TRY(files_.rename(future_, to_.path() + '/' + name));
-  future_ = to_.path() + '/' + name;
-  return files_.sync_directory(to_.path());
-}
-
-/// Nothing changes in the log while this runs.
-LogDestination::Placed LogMove::place(const FinalFiles& last, const SegmentList& list) {
-  if (Status ready = complete(last, list); !ready.ok()) return {std::move(ready), true};
-  Status named = files_.rename(future_, target_);
-  if (!named.ok()) return {std::move(named), true};
-  named = files_.sync_directory(to_.path());
-  is_placed_ = named.ok();
-  if (is_placed_) return {};
-  // The name may come or not: it has to be taken back as surely as it was to be given.
-  Status undone = files_.rename(target_, future_);
-  if (undone.ok()) undone = files_.sync_directory(to_.path());
-  is_in_doubt_ = !undone.ok();
-  if (failed_by_shortage(undone)) return {std::move(named), true, pending_rollback()};
-  return {std::move(named), !is_in_doubt_};
-}
-
-std::function<Status()> LogMove::pending_rollback() const {
-  if (!is_in_doubt_) return nullptr;
-  return [&files = files_, &to = to_, name = log_.name(), target = target_,
-          future = future_]() -> Status {
-    ONCELOG_TRY(ignore_not_found(files.rename(target, future)));
-    ONCELOG_TRY(files.sync_directory(to.path()));
-    return to.forget(name);
-  };
-}
-
-Status LogMove::complete(const FinalFiles& last, const SegmentList& list) {
-  ONCELOG_TRY(copy_->complete(last, list));
-  last.tell(to_, log_.name(), last.end);
-  to_.set_cleaned_to(log_.name(), from_.cleaned_to(log_.name()).value_or(kNoOffset));
-  ONCELOG_TRY(to_.write());
-  return replace_file(files_, source_, std::string(kMovingFile),
-                      std::as_bytes(std::span(to_.path())));
-}
-
-/// Best effort: an unfinished copy is removed when the store is opened next.
-void LogMove::give_up() {
-  static_cast<void>(files_.unlink(source_ + '/' + std::string(kMovingFile)));
-  static_cast<void>(to_.forget(log_.name()));
-  const Result<std::vector<DirEntry>> entries = files_.list(future_);
-  if (!entries.ok()) return;
-  for (const DirEntry& entry : *entries) {
-    if (entry.name != kMovedFile) static_cast<void>(files_.unlink(future_ + '/' + entry.name));
+Status LogMove::create_staging_directory() {
+  ONCELOG_TRY_ASSIGN(const bool is_left_over, path_exists(files_, staging_));
+  if (is_left_over) {
+    // A killed move may have renamed it, and a power loss must not undo that after files are gone.
+    ONCELOG_TRY(files_.sync_directory(to_.path()));
+    ONCELOG_TRY(remove_partition_directory(files_, staging_));
   }
-  static_cast<void>(files_.unlink(future_ + '/' + std::string(kMovedFile)));
-  static_cast<void>(files_.remove_directory(future_));
+  return files_.make_directory(staging_);
 }
 
-Result<std::string> LogMove::retire() {
-  const std::string retired =
-      from_.path() + '/' + marked_directory_name(log_.name(), DirectoryState::kDeleting, id_);
-  ONCELOG_TRY(files_.rename(source_, retired));
-  ONCELOG_TRY(files_.sync_directory(from_.path()));
-  ONCELOG_TRY(from_.forget(log_.name()));
-  ONCELOG_TRY(remove_if_exists(files_, target_ + '/' + std::string(kMovedFile)));
-  ONCELOG_TRY(files_.sync_directory(target_));
-  return retired;
+Status LogMove::announce() {
+  ONCELOG_TRY_ASSIGN(const bool is_taken, path_exists(files_, target_));
+  if (is_taken) {
+    return make_error(ErrorCode::kAlreadyExists,
+                      "cannot move the log: the path exists, but was not a partition directory "
+                      "when the store was opened")
+        .at(target_);
+  }
+  ONCELOG_TRY_ASSIGN(const std::optional<Uuid> id, read_topic_id(files_, log_.directory()));
+  topic_id_ = id.value_or(Uuid{});
+  CatalogEntry entry = catalog_.find(log_.name());
+  entry.set_current({catalog_.id_of(from_), topic_id_});
+  entry.add_obsolete({catalog_.id_of(to_), topic_id_});
+  return catalog_.commit({{log_.name(), entry}}, &to_);
+}
+
+/// The log does not change while this runs.
+Status LogMove::place(MoveCopy& copy, const FinalFiles& last, const SegmentList& list) {
+  const TopicPartition& name = log_.name();
+  ONCELOG_TRY(copy.complete(last, list));
+  last.tell(to_, name, last.end);
+  to_.set_cleaned_to(name, from_.cleaned_to(name).value_or(kNoOffset));
+  ONCELOG_TRY(to_.write());
+  ONCELOG_TRY(files_.rename(staging_, target_));
+  ONCELOG_TRY(files_.sync_directory(to_.path()));
+
+  CatalogEntry entry = catalog_.find(name);
+  entry.set_current({catalog_.id_of(to_), topic_id_});
+  entry.add_obsolete({catalog_.id_of(from_), topic_id_});
+  ONCELOG_TRY(catalog_.commit({{name, entry}}, &from_));
+  is_committed_ = true;
+  return {};
 }
 
 }  // namespace oncelog

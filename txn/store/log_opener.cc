@@ -12,7 +12,9 @@
 #include "recovery/journal/journal_target.h"
 #include "recovery/plan/plan.h"
 #include "storage/segment/file_names.h"
+#include "txn/datadir/legacy_move_markers.h"
 #include "txn/store/log_creation.h"
+#include "txn/store/log_deletion.h"
 #include "txn/store/loss_report.h"
 #include "txn/store/parallel_for.h"
 
@@ -49,26 +51,6 @@ Result<bool> has_partition_files(FileSystem& files, const std::string& directory
       entries, [](const DirEntry& entry) { return !entry.name.starts_with(kTempPrefix); });
 }
 
-/// The source of an interrupted move is the log only if its destination is known not to have it.
-/// Otherwise appends to the source would be lost when the destination returns.
-Status check_not_moved(FileSystem& files, const std::string& directory,
-                       const DataDirSet& directories) {
-  constexpr std::int64_t kPathBytesMax = 4096;
-  const std::string marker = directory + '/' + std::string(kMovingFile);
-  const Result<std::vector<std::byte>> bytes = read_whole_file(files, marker, kPathBytesMax);
-  if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? Status{} : bytes.status();
-  const std::string destination(reinterpret_cast<const char*>(bytes->data()), bytes->size());
-  for (const std::unique_ptr<DataDir>& root : directories.roots()) {
-    // Startup would have preferred a committed copy in this directory.
-    if (root->path() == destination && !root->has_failed()) return files.unlink(marker);
-  }
-  return make_error(ErrorCode::kIo, "the log may have been moved to the data directory " +
-                                        destination +
-                                        ", which is not online; open both directories, or delete "
-                                        "this file if that one is lost")
-      .at(marker);
-}
-
 }  // namespace
 
 /// A log whose name is claimed, from `begin` to `finish`.
@@ -97,8 +79,9 @@ LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories
 
 LogOpener::Opened LogOpener::open(const TopicPartition& name, const LogOptions& options) const {
   ONCELOG_TRY_ASSIGN(Opening opening, begin({name, options}, Mode::kOpenOrCreate));
-  opening.status = opening.log.run_cleanup();
+  opening.status = finish_earlier_operations(opening);
   if (opening.status.ok() && !opening.log.exists()) opening.status = create(opening);
+  if (opening.status.ok()) record_new_logs(*opening.log.location.root, {&opening, 1});
   if (opening.status.ok()) opening.status = check_and_load(opening);
   return finish(opening);
 }
@@ -115,8 +98,10 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<NewLog>& wa
   std::map<const DataDir*, std::size_t> log_counts = registry_.count_by_directory();
   for (Opening& opening : openings)
     opening.status = choose_directory(opening, mode, log_counts);
-  for (const std::unique_ptr<DataDir>& root : directories_.roots())
+  for (const std::unique_ptr<DataDir>& root : directories_.roots()) {
     create_all_in(*root, openings);
+    record_new_logs(*root, openings);
+  }
 
   // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
   const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
@@ -155,15 +140,52 @@ Result<LogOpener::Opening> LogOpener::begin(const NewLog& wanted, Mode mode) con
     topic_id = *parsed;
   }
   ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_open(wanted.name, mode == Mode::kCreate));
-  if (!log.exists()) log.is_unclean = true;
   log.is_damaged = false;
   return Opening{wanted.name, wanted.options, std::move(log), topic_id};
+}
+
+/// Completes what a failed deletion, creation or move of this name has left.
+Status LogOpener::finish_earlier_operations(Opening& opening) const {
+  RegisteredLog& log = opening.log;
+  if (log.is_offline()) return offline_log_error(log.location.directory);
+  ONCELOG_TRY(resume_deletion(io_, directories_, opening.name, log));
+  Status set_aside = directories_.set_aside_obsolete_copies(opening.name);
+  if (!log.exists()) {
+    log.is_unclean = true;
+    return set_aside;  // a new log must not adopt a remaining copy
+  }
+  if (directories_.catalog().find(opening.name).current)
+    return directories_.catalog().confirm(opening.name);
+  return environment_.files->sync_directory(log.location.root->path());  // see record_new_logs
+}
+
+/// Adds the logs in `data_dir` to the catalog that it lacks. Their directories are durable by now.
+void LogOpener::record_new_logs(DataDir& data_dir, std::span<Opening> openings) const {
+  Catalog& catalog = directories_.catalog();
+  Catalog::Changes changes;
+  for (Opening& opening : openings) {
+    if (!opening.status.ok() || opening.log.location.root != &data_dir) continue;
+    CatalogEntry entry = catalog.find(opening.name);
+    if (entry.current) continue;
+    Result<std::optional<Uuid>> id = std::optional<Uuid>();
+    if (catalog.is_persistent())
+      id = read_topic_id(*environment_.files, opening.log.location.directory);
+    opening.status = id.status();
+    if (!id.ok()) continue;
+    entry.set_current({catalog.id_of(data_dir), id->value_or(Uuid{})});
+    changes.emplace(opening.name, std::move(entry));
+  }
+  if (changes.empty()) return;
+  const Status committed = catalog.commit(changes, &data_dir);
+  for (Opening& opening : openings) {
+    if (changes.contains(opening.name)) opening.status = committed;
+  }
 }
 
 /// Sets `create_in` if the log has to be created.
 Status LogOpener::choose_directory(Opening& opening, Mode mode,
                                    std::map<const DataDir*, std::size_t>& log_counts) const {
-  ONCELOG_TRY(opening.log.run_cleanup());
+  ONCELOG_TRY(finish_earlier_operations(opening));
   if (opening.log.exists()) return {};
   if (mode == Mode::kOpen) {
     return make_error(ErrorCode::kNotFound, "the log was deleted concurrently")
@@ -196,12 +218,7 @@ void LogOpener::create_all_in(DataDir& root, std::vector<Opening>& openings) con
     if (opening.create_in != &root) continue;
     const NewDirectory& directory = created.at(next++);
     opening.status = directory.status;
-    if (!directory.is_placed) continue;
-    opening.log.location = {&root, directory.path};
-    if (directory.status.ok()) continue;
-    opening.log.cleanup = [&files = *environment_.files, &root] {
-      return files.sync_directory(root.path());
-    };
+    if (directory.is_placed) opening.log.location = {&root, directory.path};
   }
 }
 
@@ -210,7 +227,9 @@ Status LogOpener::check_and_load(Opening& opening) const {
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(root.failure());
   ONCELOG_TRY(root.left_journal().failure(opening.name));
-  ONCELOG_TRY(check_not_moved(*environment_.files, opening.log.location.directory, directories_));
+  ONCELOG_TRY(resolve_legacy_move_source(
+      *environment_.files, opening.log.location.directory,
+      [this](const std::string& path) { return directories_.find_online(path).ok(); }));
   // Recovery is restartable at every step, so it can be repeated with space from the reserve.
   return root.reserve().run(Reserve::Use::kLog, [&] { return load(opening); });
 }
@@ -237,13 +256,8 @@ Status LogOpener::create(Opening& opening) const {
   }
   Status initialised = is_adopted ? environment_.files->sync_directory(root->path())
                                   : initialise_partition_directory(io_, location);
-  if (initialised.ok()) {
-    opening.log.location = location;
-  } else if (made.ok()) {
-    opening.log.cleanup = [&files = *environment_.files, location] {
-      return discard_partition_directory(files, location);
-    };
-  }
+  if (initialised.ok() || made.ok()) opening.log.location = location;
+  opening.log.is_deleting = !initialised.ok() && made.ok();
   return initialised;
 }
 

@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "oncelog/store.h"
@@ -45,6 +46,8 @@ class LogOpener {
  private:
   struct Opening;
   Result<Opening> begin(const NewLog& wanted, Mode mode) const;
+  Status finish_earlier_operations(Opening& opening) const;
+  void record_new_logs(DataDir& data_dir, std::span<Opening> openings) const;
   Status choose_directory(Opening& opening, Mode mode,
                           std::map<const DataDir*, std::size_t>& log_counts) const;
   void create_all_in(DataDir& root, std::vector<Opening>& openings) const;

@@ -22,12 +22,6 @@ WatchedLog begin_watching(LogCore& log) {
 
 }  // namespace
 
-Status RegisteredLog::run_cleanup() {
-  if (cleanup) ONCELOG_TRY(cleanup());
-  cleanup = nullptr;
-  return {};
-}
-
 void LogRegistry::add(const std::map<TopicPartition, LogLocation>& found) {
   const MutexLock lock(mutex_);
   for (const auto& [name, location] : found)
@@ -54,7 +48,14 @@ void LogRegistry::release(const TopicPartition& name, const RegisteredLog& log) 
   Entry replaced{log, Claim::kNone};  // destroyed after the lock is released
   const MutexLock lock(mutex_);
   std::swap(entries_.at(name), replaced);
-  if (!log.exists() && !log.cleanup) entries_.erase(name);
+  if (!log.may_exist()) entries_.erase(name);
+  const bool is_gone = replaced.log.is_deleting ? !log.is_deleting : !log.may_exist();
+  if (replaced.log.may_exist() && is_gone) notify_deleted(name);
+}
+
+void LogRegistry::notify_deleted(const TopicPartition& name) {
+  if (std::shared_ptr<StoreWatcher> current = watcher_.lock())
+    shard_.post([observer = std::move(current), name] { observer->on_log_deleted(name); });
 }
 
 Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name, bool must_be_new) {
@@ -78,6 +79,7 @@ Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name, bool m
 void LogRegistry::end_open(const TopicPartition& name, const RegisteredLog& log) {
   if (!log.core) return release(name, log);
   const MutexLock lock(mutex_);
+  if (entries_.at(name).log.is_deleting) notify_deleted(name);
   entries_.at(name) = {log, Claim::kNone};
   // Under the lock, so that it precedes the calls of any thread that finds the log.
   if (std::shared_ptr<StoreWatcher> current = watcher_.lock()) {
@@ -110,9 +112,6 @@ Result<RegisteredLog> LogRegistry::begin_delete(const TopicPartition& name) {
 
 void LogRegistry::end_delete(const TopicPartition& name, const RegisteredLog& log) {
   release(name, log);
-  const std::shared_ptr<StoreWatcher> observer = watcher();
-  if (!observer || log.exists()) return;
-  shard_.post([observer, name] { observer->on_log_deleted(name); });
 }
 
 LogRegistry::Presence LogRegistry::find(const TopicPartition& name) const {
@@ -121,7 +120,7 @@ LogRegistry::Presence LogRegistry::find(const TopicPartition& name) const {
   if (found == entries_.end()) return {};
   const auto& [log, claim] = found->second;
   const bool is_open = log.is_open() && claim != Claim::kDelete;
-  return {log.exists() || claim == Claim::kOpen, is_open ? log.core : nullptr};
+  return {log.may_exist() || claim == Claim::kOpen, is_open ? log.core : nullptr};
 }
 
 std::vector<std::shared_ptr<LogCore>> LogRegistry::cores() const {
@@ -159,6 +158,15 @@ std::map<const DataDir*, std::size_t> LogRegistry::count_by_directory() const {
   return counts;
 }
 
+std::vector<TopicPartition> LogRegistry::unfinished_deletions() const {
+  std::vector<TopicPartition> names;
+  const MutexLock lock(mutex_);
+  for (const auto& [name, entry] : entries_) {
+    if (entry.log.is_deleting) names.push_back(name);
+  }
+  return names;
+}
+
 std::int64_t LogRegistry::damaged_count() const {
   const MutexLock lock(mutex_);
   return std::count_if(entries_.begin(), entries_.end(),
@@ -170,7 +178,7 @@ std::set<const DataDir*> LogRegistry::unclean_directories() const {
   const MutexLock lock(mutex_);
   for (const auto& [name, entry] : entries_) {
     const RegisteredLog& log = entry.log;
-    if (!log.exists()) continue;
+    if (log.location.root == nullptr) continue;
     // A log that was never opened for writing is as clean as its directory was at startup.
     const bool is_clean = (log.core && log.core->closed_clean()) ||
                           (!log.is_unclean && log.location.root->was_clean());

@@ -7,7 +7,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -30,14 +29,18 @@ struct RegisteredLog {
   bool is_damaged = false;        ///< at the last attempt to open it
   bool is_unclean = false;   ///< prevents the clean-shutdown marker unless `core` closes cleanly
   bool is_modified = false;  ///< by this store, so the marker found at startup does not apply
-  /// The remaining steps of a creation, move or deletion that failed halfway. They must succeed
-  /// before the name is used again, or a crash could leave the partition in two data directories.
-  std::function<Status()> cleanup;
+  /// Its deletion has begun and is not durable yet, so a crash may bring the log back. The name
+  /// cannot be used before `resume_deletion` succeeds.
+  bool is_deleting = false;
 
-  bool exists() const { return location.root != nullptr; }
+  /// It is in a data directory that could be read, and can be opened.
+  bool is_stored() const { return location.root != nullptr && !is_deleting; }
+  /// It is in an absent data directory.
+  bool is_offline() const { return location.root == nullptr && !location.directory.empty(); }
+  bool exists() const { return is_stored() || is_offline(); }
+  /// False only if no crash and no returning disk can bring the log back.
+  bool may_exist() const { return !location.directory.empty(); }
   bool is_open() const { return core != nullptr && !core->is_closed(); }
-  /// Runs `cleanup`, if any, and clears it on success.
-  Status run_cleanup();
 };
 
 class LogRegistry {
@@ -55,12 +58,12 @@ class LogRegistry {
   /// kNotFound, kBusy, kNotOpen. The log remains visible to `find`.
   Result<RegisteredLog> begin_move(const TopicPartition& name);
   void end_move(const TopicPartition& name, const RegisteredLog& log);
-  /// kNotFound, kBusy. Also claims a name of which only a cleanup remains.
+  /// kNotFound, kBusy. Also claims a name whose deletion is unfinished.
   Result<RegisteredLog> begin_delete(const TopicPartition& name);
   void end_delete(const TopicPartition& name, const RegisteredLog& log);
 
   struct Presence {
-    bool exists = false;
+    bool exists = false;            ///< see RegisteredLog::may_exist
     std::shared_ptr<LogCore> open;  ///< null if the log is not open
   };
   Presence find(const TopicPartition& name) const;
@@ -70,6 +73,7 @@ class LogRegistry {
   std::vector<std::shared_ptr<LogCore>> cores_here() const;
   std::vector<LogSummary> summaries() const;
   std::map<const DataDir*, std::size_t> count_by_directory() const;
+  std::vector<TopicPartition> unfinished_deletions() const;
   std::int64_t damaged_count() const;
   /// The directories that must not get a clean-shutdown marker. REQUIRES: all logs are closed.
   std::set<const DataDir*> unclean_directories() const;
@@ -88,6 +92,7 @@ class LogRegistry {
   };
   Result<Entry*> find_unclaimed(const TopicPartition& name) ONCELOG_REQUIRES(mutex_);
   void release(const TopicPartition& name, const RegisteredLog& log) ONCELOG_EXCLUDES(mutex_);
+  void notify_deleted(const TopicPartition& name) ONCELOG_REQUIRES(mutex_);
 
   Shard& shard_;
   mutable Mutex mutex_;

@@ -9,7 +9,7 @@
 #include "index/sidecar.h"
 #include "index/text_files.h"
 #include "storage/segment/file_names.h"
-#include "txn/datadir/partition_directory.h"
+#include "txn/datadir/legacy_move_markers.h"
 #include "txn/log/open_log_source.h"
 #include "txn/shard/shard_calls.h"
 #include "txn/state/recovery_options.h"

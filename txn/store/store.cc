@@ -53,6 +53,10 @@ Status Store::move_log(const TopicPartition& name, const std::string& data_dir) 
   return core_->move_log(name, data_dir);
 }
 
+Status Store::retire_data_dir(const std::string& path) {
+  return core_->retire_data_dir(path);
+}
+
 Status Store::delete_log(const TopicPartition& name) {
   return core_->delete_logs({name}).at(0);
 }

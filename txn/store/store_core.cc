@@ -10,9 +10,11 @@
 
 #include "storage/io/background_thread.h"
 #include "storage/io/shortage.h"
+#include "txn/datadir/obsolete_copies.h"
 #include "txn/datadir/partition_directory.h"
 #include "txn/log/visit_logs.h"
 #include "txn/shard/shard_calls.h"
+#include "txn/store/directory_retirement.h"
 #include "txn/store/log_deletion.h"
 #include "txn/store/log_move.h"
 #include "txn/store/metrics_text.h"
@@ -206,7 +208,13 @@ Status StoreCore::move_log(const TopicPartition& name, const std::string& data_d
 Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to) {
   DataDir& from = *log.location.root;
   if (&from == &to) return {};
-  ONCELOG_TRY(log.run_cleanup());
+  Catalog& catalog = directories_.catalog();
+  const Status set_aside = directories_.set_aside_obsolete_copies(name);
+  if (catalog.find(name).obsolete_in(catalog.id_of(to)) != nullptr) {
+    ONCELOG_TRY(set_aside);
+    ONCELOG_TRY(to.failure());
+    return from.failure();
+  }
   // The copy is made from the segments, so no record may depend on the journal left by a crash.
   ONCELOG_TRY(from.left_journal().settle(name));
   DataShard& destination = directories_.shard_of(to, name);
@@ -214,26 +222,28 @@ Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, D
   ONCELOG_TRY(destination.journal().void_entries(name));
   if (const Result<Uuid> id = parse_uuid(log.core->topic_id()); id.ok())
     ONCELOG_TRY(destination.journal().void_deleted({id->bytes, name}));
-  LogMove move(*io_, *log.core, from, destination.placement());
+  LogMove move(*io_, catalog, *log.core, from, destination.placement());
   Status moved = move.run([this]() -> Status { return CallGate::Call(calls_).status(); });
-  log.cleanup = move.pending_rollback();
-  if (!move.is_placed()) return moved;
-  log.location = {&to, move.directory()};
-  events_.emit(StoreEvent::Kind::kMoved, name, "moved to " + move.directory());
-  // The move is committed: the marker identifies the new directory even if the old one remains.
-  const Result<std::string> retired = move.retire();
-  if (!retired.ok() && is_shortage(retired.error())) {
-    log.cleanup = [this, &from] { return io_->files().sync_directory(from.path()); };
+  Status removed;
+  if (move.is_committed()) {
+    log.location = {&to, move.directory()};
+    events_.emit(StoreEvent::Kind::kMoved, name, "moved to " + move.directory());
+    removed = directories_.shard_of(from, name).journal().void_entries(name);
   }
-  Status removed = retired.status();
-  if (removed.ok()) removed = directories_.shard_of(from, name).journal().void_entries(name);
-  if (removed.ok()) removed = remove_partition_directory(io_->files(), *retired);
-  if (!removed.ok()) {
+  if (removed.ok()) removed = delete_obsolete_copies(*io_, catalog, name);
+  if (!removed.ok() && move.is_committed()) {
     events_.emit(StoreEvent::Kind::kFailed, name,
                  "the log was moved, but its old directory remains until the next startup: " +
                      to_string(removed.error()));
   }
   return moved;
+}
+
+Status StoreCore::retire_data_dir(const std::string& path) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  return retire_directory(*io_, directories_, registry_, path);
 }
 
 std::vector<Status> StoreCore::delete_logs(const std::vector<TopicPartition>& names) {
@@ -318,6 +328,9 @@ Status StoreCore::close() {
   ONCELOG_TRY(check_not_in_callback());
   const MutexLock lock(close_mutex_);
   if (!calls_.close()) return {};
+  // One that fails again only keeps its data directory from getting the clean-shutdown marker.
+  static_cast<void>(
+      delete_together(*io_, directories_, registry_, registry_.unfinished_deletions()));
   const Status logs_closed = close_logs();
   const Status directories_closed = directories_.close(registry_.unclean_directories());
   return logs_closed.ok() ? directories_closed : logs_closed;

@@ -47,9 +47,11 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options);
   std::vector<OpenOutcome> open_logs(const LogOpener::OptionsOf& options_of);
   std::vector<LogSummary> logs() const { return registry_.summaries(); }
-  bool has_unlisted_directory() const { return directories_.has_unlisted(); }
+  /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
+  bool has_unlisted_directory() const { return !directories_.unavailable().empty(); }
   std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
   Status move_log(const TopicPartition& name, const std::string& data_dir);
+  Status retire_data_dir(const std::string& path);
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
   std::size_t poll(std::int64_t timeout_ns) { return shard().poll(timeout_ns); }

@@ -37,7 +37,7 @@ TEST(InterruptedMove, LosesNoAppendMadeWhileTheDestinationIsMissing) {
       if (opened.log.ok()) {
         end = must_append(**opened.log, make_batch({})) + 1;
       } else {
-        EXPECT_EQ(opened.log.error().path, "a/t-0/oncelog.moving");
+        EXPECT_EQ(opened.log.error().path, "b/t-0");
         ++refusals;
       }
     }

@@ -67,7 +67,7 @@ struct StoreEvent {
 std::string to_string(const StoreEvent& event);
 
 struct StoreOptions {
-  /// Kafka's log.dirs. Each is created if missing, and locked. Relative paths are resolved against
+  /// Kafka's log.dirs. Each is created if new, and locked. Relative paths are resolved against
   /// the working directory at the time of `Store::open`.
   std::vector<std::string> data_dirs = {};
   std::shared_ptr<Io> io = nullptr;  ///< null: make_system_io()
@@ -86,8 +86,10 @@ struct StoreOptions {
   /// Written to the clean-shutdown marker. With -1, the epoch found at startup is kept unless a log
   /// was truncated or deleted: Kafka's controller takes it as proof that no record was lost.
   std::int64_t broker_epoch = -1;
-  std::string cluster_id = {};  ///< for a new meta.properties; empty: generated
-  std::int32_t node_id = 0;     ///< for a new meta.properties
+  /// For the meta.properties of a new store; a directory that is added later gets the store's ids.
+  /// An empty cluster id is generated.
+  std::string cluster_id = {};
+  std::int32_t node_id = 0;
   /// Receives events. Like any callback, it must not make blocking calls of this library.
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
@@ -121,9 +123,9 @@ struct DataDirSummary {
   enum class State : std::uint8_t {
     kUsable,
     kFull,    ///< appends fail with kDiskFull until space is available
-    kFailed,  ///< could not be opened or is no longer writable; its logs are offline
+    kFailed,  ///< missing, unreadable or no longer writable; its logs are offline
   };
-  std::string path;  ///< as given in `StoreOptions::data_dirs`
+  std::string path;  ///< as given in `StoreOptions::data_dirs`; absolute if it was left out
   State state = State::kUsable;
   std::int64_t free_bytes = -1;    ///< of its file system; -1: unknown
   std::int64_t reserve_bytes = 0;  ///< current size of `oncelog.reserve`
@@ -157,15 +159,18 @@ class Store : public std::enable_shared_from_this<Store> {
   /// Locks the data directories, replays journals left by a crash and durably removes the
   /// clean-shutdown markers. It opens no log. Unknown directories are kept and listed in `notes`.
   ///
-  /// A directory whose disk fails is taken offline with a kDirectoryFailed event, and the store
-  /// opens with the others. If the failed directory could not be read, no log can be created,
-  /// because it may exist there.
+  /// A directory that is missing, or whose disk fails, is taken offline with a kDirectoryFailed
+  /// event, and the store opens with the others. Its logs are offline until it returns or is
+  /// retired. While a listed directory is unreadable or an empty mount point, no log can be
+  /// created, because it may exist there.
   ///
   /// Errors:
-  /// - kInvalidArgument: an option is out of range, or the directories have different cluster ids.
+  /// - kInvalidArgument: an option is out of range, the directories have different cluster or node
+  ///   ids, or one has been retired.
   /// - kLocked: another store or process has locked a directory.
   /// - kAlreadyExists: two data directories contain the same partition.
-  /// - kDamaged: a meta.properties is invalid, or a corrupt journal leaves no usable directory.
+  /// - kDamaged: a meta.properties or catalog is invalid, or a corrupt journal leaves no usable
+  /// directory.
   /// - kIo, kDiskFull: a directory cannot be created or accessed, or all of them have failed.
   static Result<std::shared_ptr<Store>> open(const StoreOptions& options);
   explicit Store(std::shared_ptr<StoreCore> core);
@@ -206,10 +211,22 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotOpen: the log or the store is not open.
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
 
-  /// All logs, open or not, sorted by name.
+  /// All logs, open or not, sorted by name. Includes the logs of missing data directories.
   std::vector<LogSummary> logs() const;
-  /// All data directories, including failed ones.
+  /// All data directories, including failed ones and those that hold logs but were left out.
   std::vector<DataDirSummary> data_dirs() const;
+  /// Permanently gives up the data directory that was last used at `path` and is missing or
+  /// unreadable. Its logs count as deleted, so transactions complete without them. An empty
+  /// directory at `path` joins as a new one at the next `open`; the retired one is refused.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: the caller is a callback.
+  /// - kNotFound: no data directory of the store is missing at `path`.
+  /// - kPolicyViolation: the directory was only left out: it is readable and holds logs.
+  /// - kBusy: one of its logs is being opened or deleted.
+  /// - kIo, kDiskFull: no catalog could be written. The directory may be retired after a crash.
+  /// - kNotOpen: the store is closed.
+  Status retire_data_dir(const std::string& path);
   /// Moves an open log to another data directory. Fetches continue, and appends pause only for the
   /// final step. The move is atomic across a crash. After an error, `Log::directory` returns the
   /// current location.
@@ -217,19 +234,21 @@ class Store : public std::enable_shared_from_this<Store> {
   /// Errors:
   /// - kInvalidArgument: `data_dir` is not in `data_dirs`, or the caller is a callback.
   /// - kNotFound: the log does not exist.
+  /// - kAlreadyExists: the log's name was created in `data_dir` after the store was opened.
   /// - kNotOpen: the log or the store is closed.
   /// - kBusy: the log is being opened, moved or deleted.
   /// - kDamaged: the log is read-only because of corruption.
   /// - kIo, kDiskFull: copying failed, or the destination is offline.
   Status move_log(const TopicPartition& name, const std::string& data_dir);
-  /// Closes a log and deletes its directory. Pages that were already fetched remain readable.
+  /// Closes a log and deletes its directory. Pages that were already fetched remain readable. If
+  /// its data directory was left out of `data_dirs`, the files are set aside when that returns.
   ///
   /// Errors:
   /// - kInvalidArgument: the caller is a callback.
   /// - kNotFound: the log does not exist.
   /// - kBusy: the log is being opened, moved or deleted.
   /// - kIo, kDiskFull: I/O failed or the directory is offline. The log may be partly deleted;
-  ///   repeat the call until it succeeds or returns kNotFound.
+  ///   repeat the call until it succeeds or returns kNotFound. Its transactions wait until then.
   /// - kNotOpen: the store is closed.
   Status delete_log(const TopicPartition& name);
 

@@ -1,0 +1,26 @@
+// Reads the marker files with which releases up to 0.1.1 recorded a move in progress. They matter
+// only if such a release crashed during a move. All functions block.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+
+namespace oncelog {
+
+/// Marks the destination until the source has lost its name.
+inline constexpr std::string_view kMovedFile = "oncelog.moved";
+/// Marks a source whose move may have been committed. It holds the destination data directory.
+inline constexpr std::string_view kMovingFile = "oncelog.moving";
+
+Result<bool> is_legacy_move_destination(FileSystem& files, const std::string& directory);
+
+/// A marked source is the log only if its destination is online and so known not to have the log.
+/// Removes the marker in that case, and fails with kIo otherwise.
+Status resolve_legacy_move_source(FileSystem& files, const std::string& directory,
+                                  const std::function<bool(const std::string&)>& is_online);
+
+}  // namespace oncelog
