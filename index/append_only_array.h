@@ -1,7 +1,7 @@
-// A growing array with one writer and any number of readers that never wait.
+// A growable array with one writer and any number of wait-free readers.
 //
-// THREADS  `push_back` by one writer; `size` and `operator[]` below it from any thread. Elements
-// never move and never change after they are published.
+// THREADS  One writer calls `push_back`. Any thread may call `size` and read the elements below it.
+// Published elements never move or change.
 #pragma once
 
 #include <algorithm>
@@ -34,36 +34,36 @@ class AppendOnlyArray {
   /// REQUIRES: i < size()
   const T& operator[](std::size_t i) const {
     ONCELOG_ASSERT(i < size());
-    const Place place = place_of(i);
-    return chunks_[place.chunk].load(std::memory_order_acquire)[place.index];
+    const Location location = locate(i);
+    return chunks_[location.chunk].load(std::memory_order_acquire)[location.index];
   }
 
-  /// The number of leading elements for which `holds` is true, by binary search.
-  /// REQUIRES: it is true up to an element and false behind it.
+  /// The number of leading elements that satisfy `predicate`, found by binary search.
+  /// REQUIRES: the array is partitioned by `predicate`, with the satisfying elements first.
   template <class Predicate>
-  std::size_t count_leading(Predicate holds) const {
+  std::size_t count_leading(Predicate predicate) const {
     const std::size_t count = size();
     if (count == 0) return 0;
-    // The last chunk has half of all elements, so this takes a step or two.
-    const Place last = place_of(count - 1);
+    // The last chunk holds half of all elements, so this usually takes one or two steps.
+    const Location last = locate(count - 1);
     std::size_t chunk = last.chunk;
     std::size_t length = last.index + 1;
-    while (chunk > 0 && !holds(*chunks_[chunk].load(std::memory_order_acquire)))
+    while (chunk > 0 && !predicate(*chunks_[chunk].load(std::memory_order_acquire)))
       length = kFirstChunk << --chunk;
     const T* const begin = chunks_[chunk].load(std::memory_order_acquire);
-    const T* const end = std::partition_point(begin, begin + length, holds);
+    const T* const end = std::partition_point(begin, begin + length, predicate);
     return elements_before(chunk) + static_cast<std::size_t>(end - begin);
   }
 
   void push_back(const T& value) {
     const std::size_t i = size_.load(std::memory_order_relaxed);
-    const Place place = place_of(i);
-    T* chunk = chunks_[place.chunk].load(std::memory_order_relaxed);
+    const Location location = locate(i);
+    T* chunk = chunks_[location.chunk].load(std::memory_order_relaxed);
     if (chunk == nullptr) {
-      chunk = std::make_unique<T[]>(kFirstChunk << place.chunk).release();
-      chunks_[place.chunk].store(chunk, std::memory_order_release);
+      chunk = std::make_unique<T[]>(kFirstChunk << location.chunk).release();
+      chunks_[location.chunk].store(chunk, std::memory_order_release);
     }
-    chunk[place.index] = value;
+    chunk[location.index] = value;
     size_.store(i + 1, std::memory_order_release);
   }
 
@@ -71,13 +71,13 @@ class AppendOnlyArray {
   // Chunk k holds kFirstChunk << k elements, so 32 chunks hold more than any index can.
   static constexpr std::size_t kFirstChunk = 64;
   static constexpr std::size_t kChunks = 32;
-  struct Place {
+  struct Location {
     std::size_t chunk, index;
   };
   static std::size_t elements_before(std::size_t chunk) {
     return kFirstChunk * ((std::size_t{1} << chunk) - 1);
   }
-  static Place place_of(std::size_t i) {
+  static Location locate(std::size_t i) {
     const std::size_t shifted = i / kFirstChunk + 1;
     const auto chunk = static_cast<std::size_t>(std::bit_width(shifted)) - 1;
     ONCELOG_ASSERT(chunk < kChunks);

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kBlanks = " \t\r";
 
-// Splits at runs of blanks; what is beyond `fields_max` + 1 fields is not looked at.
+// Splits `line` at runs of blanks. Stops after `fields_max` + 1 fields.
 void split_fields(std::string_view line, std::size_t fields_max,
                   std::vector<std::string_view>& into) {
   into.clear();

@@ -1,4 +1,4 @@
-// The line grammar that all checkpoint files share: version, count, entries (FORMAT.md 15).
+// The line format shared by Kafka's checkpoint files: a version, an entry count, then the entries.
 #pragma once
 
 #include <charconv>
@@ -14,7 +14,7 @@
 
 namespace oncelog {
 
-/// The whole of `text` as a decimal number that fits; nothing otherwise.
+/// Parses all of `text` as a decimal number. Returns nullopt if it is invalid or does not fit in T.
 template <std::integral T>
 std::optional<T> parse_number(std::string_view text) {
   T value{};
@@ -24,20 +24,20 @@ std::optional<T> parse_number(std::string_view text) {
   return value;
 }
 
-/// "line N: what", as kDamaged.
+/// A kDamaged error with the message "line N: <what>".
 Error damaged_line(std::size_t line, std::string_view what);
 
-/// Takes the fields of one entry; `line` counts from 1.
+/// Receives the fields of one entry. `line` counts from 1.
 using CheckpointEntryFunction =
     std::function<Status(std::span<const std::string_view> fields, std::size_t line)>;
 
-/// Calls `on_entry` for each entry in order. An empty text has none. kDamaged names the line when
-/// the version is not 0, the count is not that of the entries, or an entry lacks `field_count`
-/// fields. Trailing blank lines and a missing final newline are accepted.
+/// Calls `on_entry` for each entry in order. Empty text has no entries. Returns kDamaged with the
+/// line number if the version is not 0, the count differs from the number of entries, or an entry
+/// does not have `field_count` fields. Accepts trailing blank lines and a missing final newline.
 Status read_checkpoint(std::string_view text, std::size_t field_count,
                        const CheckpointEntryFunction& on_entry);
 
-/// The two lines before the entries.
+/// The version and count lines that precede the entries.
 std::string checkpoint_head(std::size_t entry_count);
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// The error of a derived file whose bytes are wrong.
+// The error for a corrupt derived file.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 
 namespace oncelog {
 
-/// kDamaged at a byte of the file; the caller that knows the path adds it.
+/// A kDamaged error at a byte position in a file. The caller adds the path.
 inline Error damaged_at(std::size_t position, std::string what) {
   return make_error(ErrorCode::kDamaged, std::move(what))
       .at({}, static_cast<std::int64_t>(position));

@@ -1,4 +1,4 @@
-// Replaces small files atomically and reads them with a bound.
+// Replaces small files atomically and reads them with a size limit.
 #include "index/derived_file.h"
 
 #include <algorithm>
@@ -13,10 +13,10 @@ std::string temp_path(const std::string& directory, const std::string& name) {
   return directory + '/' + temp_file_name(name);
 }
 
-/// Best effort: the first error is the one that matters, and a left temp file is harmless.
-Status give_up(FileSystem& files, const std::string& temp, Status why) {
-  if (!why.ok()) static_cast<void>(files.unlink(temp));
-  return why;
+/// Returns `status`. An unlink error is ignored, because a leftover temporary file is harmless.
+Status remove_temp_on_error(FileSystem& files, const std::string& temp, Status status) {
+  if (!status.ok()) static_cast<void>(files.unlink(temp));
+  return status;
 }
 
 }  // namespace
@@ -28,7 +28,7 @@ std::string temp_file_name(std::string_view name) {
 Status write_file(FileSystem& files, const std::string& path, std::span<const std::byte> bytes,
                   bool sync) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
-  // A crash may have left a longer one of the same name.
+  // A crash may have left a longer file with the same name.
   ONCELOG_TRY(file->truncate(0));
   ONCELOG_TRY(file->write_at(0, bytes));
   if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
@@ -38,7 +38,7 @@ Status write_file(FileSystem& files, const std::string& path, std::span<const st
 Status replace_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes, bool sync_directory) {
   const std::string temp = temp_path(directory, name);
-  ONCELOG_TRY(give_up(files, temp, write_file(files, temp, bytes, true)));
+  ONCELOG_TRY(remove_temp_on_error(files, temp, write_file(files, temp, bytes, true)));
   ONCELOG_TRY(place_file(files, directory, name));
   return sync_directory ? files.sync_directory(directory) : Status{};
 }
@@ -46,12 +46,12 @@ Status replace_file(FileSystem& files, const std::string& directory, const std::
 Status prepare_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes) {
   const std::string temp = temp_path(directory, name);
-  return give_up(files, temp, write_file(files, temp, bytes, false));
+  return remove_temp_on_error(files, temp, write_file(files, temp, bytes, false));
 }
 
 Status place_file(FileSystem& files, const std::string& directory, const std::string& name) {
   const std::string temp = temp_path(directory, name);
-  return give_up(files, temp, files.rename(temp, directory + '/' + name));
+  return remove_temp_on_error(files, temp, files.rename(temp, directory + '/' + name));
 }
 
 Result<std::vector<std::byte>> read_whole_file(FileSystem& files, const std::string& path,
@@ -69,7 +69,7 @@ Result<std::vector<std::byte>> read_whole_file(FileSystem& files, const std::str
   while (count < bytes.size()) {
     ONCELOG_TRY_ASSIGN(const std::size_t read, file->read_at(static_cast<std::int64_t>(count),
                                                              std::span(bytes).subspan(count)));
-    if (read == 0) break;  // cut meanwhile
+    if (read == 0) break;  // the file was truncated concurrently
     count += read;
   }
   bytes.resize(count);

@@ -1,7 +1,7 @@
-// Writing and reading the small files that the log can do without: whole or not at all.
+// Reads and atomically replaces derived files: small files that can be rebuilt from the segments.
 //
-// INVARIANTS  I8: a file appears complete or stays as it was: temp name, fsync, rename, fsync of
-// the directory.
+// INVARIANTS  I8: a file is either fully replaced or unchanged. The steps are: write a temporary
+// file, fsync it, rename it, fsync the directory.
 #pragma once
 
 #include <cstddef>
@@ -23,26 +23,27 @@ inline constexpr std::string_view kTempPrefix = "oncelog.tmp.";
 /// Temporary files are recognised by the prefix alone.
 std::string temp_file_name(std::string_view name);
 
-/// Replaces `directory`/`name`. With `sync_directory` false the caller syncs the directory itself
-/// before it relies on the new name (one sync for several files).
+/// Replaces `directory`/`name`. If `sync_directory` is false, the caller must sync the directory
+/// before relying on the new name, which lets several files share one sync.
 Status replace_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes, bool sync_directory = true);
 
-/// `replace_file` in two halves, for a caller that syncs many files at once: the new content under
-/// a temporary name, and, when that is durable, its place. Neither is synced.
+/// `replace_file` in two steps, for a caller that syncs many files at once. `prepare_file` writes
+/// the content under the temporary name. Once that is durable, `place_file` renames it. Neither
+/// syncs.
 Status prepare_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes);
 Status place_file(FileSystem& files, const std::string& directory, const std::string& name);
 
-/// Writes a file of exactly these bytes, new or over an old one; synced unless the caller does it.
+/// Creates or overwrites a file with exactly `bytes`, and syncs it if `sync` is true.
 Status write_file(FileSystem& files, const std::string& path, std::span<const std::byte> bytes,
                   bool sync = true);
 
-/// The whole content; kNotFound when missing, kDamaged when larger than `bytes_max`.
+/// Returns kNotFound if the file is missing, and kDamaged if it is larger than `bytes_max`.
 Result<std::vector<std::byte>> read_whole_file(FileSystem& files, const std::string& path,
                                                std::int64_t bytes_max);
 
-/// Unlinks; a missing file is fine.
+/// Unlinks `path`. A missing file is not an error.
 Status remove_if_exists(FileSystem& files, const std::string& path);
 
 }  // namespace oncelog

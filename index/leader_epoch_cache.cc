@@ -1,4 +1,4 @@
-// Rules and file form of the leader epoch history.
+// Updates, queries, encodes and decodes the leader epoch cache.
 #include "index/leader_epoch_cache.h"
 
 #include <algorithm>
@@ -79,8 +79,8 @@ Result<LeaderEpochCache> LeaderEpochCache::decode(std::string_view text) {
                               std::size_t line) -> Status {
     const auto epoch = parse_number<LeaderEpoch>(fields[0]);
     const auto start = parse_number<Offset>(fields[1]);
-    if (!epoch.has_value() || *epoch < 0) return damaged_line(line, "no leader epoch");
-    if (!start.has_value() || *start < 0) return damaged_line(line, "no start offset");
+    if (!epoch.has_value() || *epoch < 0) return damaged_line(line, "invalid leader epoch");
+    if (!start.has_value() || *start < 0) return damaged_line(line, "invalid start offset");
     if (!entries.empty() && entries.back().epoch >= *epoch) {
       return damaged_line(line, "leader epochs are not increasing");
     }

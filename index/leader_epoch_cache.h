@@ -1,7 +1,7 @@
-// Which leader epoch began at which offset (RECOVERY.md 8), and its checkpoint file.
+// The start offset of each leader epoch, and the file that stores them.
 //
-// FORMAT  FORMAT.md 15: `leader-epoch-checkpoint`, lines "epoch startOffset", ascending in both.
-// THREADS  a value; the owner's thread.
+// FORMAT  `leader-epoch-checkpoint` has "epoch startOffset" lines, ascending in both fields.
+// THREADS  Not thread-safe.
 #pragma once
 
 #include <optional>
@@ -31,23 +31,25 @@ class LeaderEpochCache {
   const std::vector<EpochEntry>& entries() const { return entries_; }
   std::optional<EpochEntry> latest() const;
 
-  /// Records that `epoch` starts at `start_offset`; entries it contradicts go. True when changed.
-  /// REQUIRES: both >= 0.
+  /// Records that `epoch` starts at `start_offset` and removes conflicting entries. Returns true if
+  /// the cache changed.
+  /// REQUIRES: both arguments are >= 0.
   bool assign(LeaderEpoch epoch, Offset start_offset);
-  /// Drops entries that start at or above `end`. True when changed.
+  /// Removes entries that start at or above `end`. Returns true if the cache changed.
   bool truncate_from_end(Offset end);
-  /// Of the entries that start at or below `start` keeps the newest, moved to `start`.
+  /// Keeps only the newest of the entries that start at or below `start`, and moves it to `start`.
+  /// Returns true if the cache changed.
   bool truncate_from_start(Offset start);
   void clear() { entries_.clear(); }
 
-  /// The end of an epoch as a follower needs it; {-1, -1} when undefined.
+  /// The end offset of `epoch`, as a follower needs it for truncation; {-1, -1} if undefined.
   EpochEnd end_offset_for(LeaderEpoch epoch, Offset log_end) const;
-  /// The epoch in force at `offset`, if an entry starts at or below it.
+  /// The epoch that covers `offset`, if any entry starts at or below it.
   std::optional<LeaderEpoch> epoch_at(Offset offset) const;
 
   std::string encode() const;
-  /// An empty text is an empty cache. kDamaged names the line when version, count, numbers or order
-  /// are wrong.
+  /// Empty text gives an empty cache. Returns kDamaged with the line number if the version, the
+  /// count, a number or the order is invalid.
   static Result<LeaderEpochCache> decode(std::string_view text);
 
   friend bool operator==(const LeaderEpochCache&, const LeaderEpochCache&) = default;

@@ -1,7 +1,7 @@
-// meta.properties: a Java properties file with a handful of keys (FORMAT.md 15).
+// Encodes and decodes meta.properties, a Java properties file with a few keys.
 //
-// FORMAT  "key=value" lines; '=' ':' or blanks end a key, '#' and '!' begin a comment, a backslash
-// escapes the next character, writes \t \n \r \f \uXXXX, or at the end of a line joins the next.
+// FORMAT  "key=value" lines. '=', ':' or a blank ends a key, and '#' or '!' starts a comment. A
+// backslash escapes the next character, starts one of \t \n \r \f \uXXXX, or continues the line.
 #include <map>
 
 #include "index/checkpoint_text.h"
@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kPropertyBlanks = " \t\f";
 
-// Appends a code unit of \uXXXX as UTF-8. Surrogates stay as they are: no id of ours holds any.
+// Appends a \uXXXX code unit as UTF-8. Surrogate pairs are not combined, since ids never have any.
 void append_utf8(std::uint32_t code, std::string& out) {
   if (code < 0x80) {
     out += static_cast<char>(code);
@@ -26,10 +26,10 @@ void append_utf8(std::uint32_t code, std::string& out) {
   }
 }
 
-// Resolves the escape behind a backslash at `i`; moves `i` to its last character.
+// Decodes the escape sequence whose backslash is at `i`, and moves `i` to its last character.
 bool append_escape(std::string_view text, std::size_t& i, std::string& out) {
   ++i;
-  if (i >= text.size()) return true;  // a lone backslash at the very end means nothing
+  if (i >= text.size()) return true;  // a trailing lone backslash is ignored
   switch (text[i]) {
     case 't':
       out += '\t';
@@ -59,7 +59,7 @@ bool append_escape(std::string_view text, std::size_t& i, std::string& out) {
   }
 }
 
-// Reads an unescaped key or value up to one of `stops`; moves `i` there.
+// Reads and unescapes a key or value up to a character in `stops`, and moves `i` there.
 bool read_token(std::string_view line, std::string_view stops, std::size_t& i, std::string& out) {
   for (; i < line.size() && stops.find(line[i]) == std::string_view::npos; ++i) {
     if (line[i] != '\\') {
@@ -83,7 +83,7 @@ std::string_view without_leading_blanks(std::string_view line) {
   return begin == std::string_view::npos ? std::string_view{} : line.substr(begin);
 }
 
-// The next logical line, continuations joined; counts natural lines in `number`.
+// Returns the next logical line, with continuations joined. Counts physical lines in `number`.
 std::string next_logical_line(std::string_view& text, std::size_t& number) {
   std::string out;
   bool first = true;
@@ -168,7 +168,7 @@ Result<MetaProperties> decode_meta_properties(std::string_view text) {
     return make_error(ErrorCode::kDamaged, what);
   };
   MetaProperties out;
-  // A file without a version is one of the oldest brokers.
+  // The oldest brokers wrote no version.
   const auto version = values.find("version");
   const auto number =
       version == values.end() ? std::optional<int>(0) : parse_number<std::int32_t>(version->second);

@@ -1,6 +1,4 @@
-// Lookup in the offset index and its file form.
-//
-// FORMAT  FORMAT.md 11: 4 bytes relative offset, 4 bytes position.
+// Lookup, encoding and decoding of the offset index.
 #include "index/offset_index.h"
 
 #include <algorithm>
@@ -49,7 +47,7 @@ void OffsetIndex::append(Offset offset, std::int64_t position) {
       {static_cast<std::int32_t>(offset - base_offset_), static_cast<std::int32_t>(position)});
 }
 
-/// The number of entries with an offset up to `target`.
+/// The number of entries with an offset <= `target`.
 std::size_t OffsetIndex::count_up_to(Offset target) const {
   const Offset base = base_offset_;
   return entries_.count_leading(

@@ -1,10 +1,10 @@
-// The offset index of one segment: from an offset to a file position near it.
+// The offset index of one segment, which maps an offset to a file position at or before its batch.
 //
-// FORMAT  FORMAT.md 11: 8-byte entries, int32 relative offset, int32 position, offsets rising. An
-// entry names the last offset of a batch and where that batch starts; older brokers wrote the last
-// offset and the start of an appended set. It is a hint: callers scan forward from the position and
-// check what stands there.
-// THREADS  one writer, any readers.
+// FORMAT  8-byte entries in increasing offset order: int32 relative offset, int32 position. An
+// entry holds a batch's last offset and start position; older brokers wrote those of a whole
+// appended set of batches. An entry is only a hint: callers scan forward from the position and
+// validate what they read.
+// THREADS  One writer, any number of readers.
 #pragma once
 
 #include <cstddef>
@@ -36,23 +36,23 @@ class OffsetIndex {
 
   Offset base_offset() const { return base_offset_; }
   std::size_t size() const { return entries_.size(); }
-  /// Full as Kafka counts it: entries >= capacity.
+  /// True if size >= capacity, as in Kafka.
   bool is_full() const { return size() >= capacity_; }
-  std::size_t capacity() const { return capacity_; }  ///< entries
+  std::size_t capacity() const { return capacity_; }  ///< in entries
   OffsetIndexEntry entry(std::size_t i) const;
   std::optional<OffsetIndexEntry> last() const;
-  /// Bytes of a segment of `log_size` behind the last entry: where the rule of the index interval
-  /// goes on.
+  /// The bytes from the last entry's position to the end of a segment of `log_size` bytes. The
+  /// count towards index.interval.bytes resumes from this value.
   std::int64_t bytes_behind(std::int64_t log_size) const;
 
-  /// REQUIRES: offset above the last one and within [base, base + 2^31-1], position above the last
-  /// one and within 0..2^31-1, not full.
+  /// REQUIRES: the index is not full, `offset` is in [base, base + 2^31-1], `position` is in [0,
+  /// 2^31-1], and both are greater than in the last entry.
   void append(Offset offset, std::int64_t position);
 
   /// The entry with the greatest offset <= target; {base, 0} when there is none.
   OffsetIndexEntry lookup(Offset target) const;
-  /// Where the batch that holds an offset begins: at `begin` or behind it, and at `last` at the
-  /// latest when an entry follows.
+  /// Bounds on the start position of the batch that contains an offset: at least `begin`, and at
+  /// most `last` if a later entry exists.
   struct Range {
     std::int64_t begin = 0;
     std::optional<std::int64_t> last;
@@ -61,14 +61,14 @@ class OffsetIndex {
   /// The first entry whose position is >= `position`.
   std::optional<OffsetIndexEntry> first_from_position(std::int64_t position) const;
 
-  /// A new index of the entries with an offset below `end`: what truncating the log to it leaves.
+  /// A copy with only the entries below offset `end`, for truncating the log to `end`.
   std::unique_ptr<OffsetIndex> copy_below(Offset end) const;
 
-  /// The file's content, trimmed.
+  /// The file content, without preallocated space.
   std::vector<std::byte> encode() const;
-  /// From a file's content. Every slot counts as an entry. kDamaged with the byte position when the
-  /// size is no multiple of 8, offsets or positions do not rise, an offset is negative, or a
-  /// position is not below `log_size`.
+  /// Decodes file content, treating every slot as an entry. Returns kDamaged with the byte position
+  /// if the size is not a multiple of 8, offsets or positions do not increase, an offset is
+  /// negative, or a position is not below `log_size`.
   static Result<std::unique_ptr<OffsetIndex>> decode(std::span<const std::byte> bytes,
                                                      Offset base_offset,
                                                      std::int64_t capacity_bytes,

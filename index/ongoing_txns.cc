@@ -1,4 +1,4 @@
-// Open and finished transactions, and the last stable offset.
+// Open and completed transactions, and the last stable offset.
 #include "index/ongoing_txns.h"
 
 #include <algorithm>
@@ -24,7 +24,7 @@ void OngoingTxns::complete(const CompletedTxn& txn) {
   unreplicated_by_end_.emplace(txn.last_offset, txn.first_offset);
 }
 
-void OngoingTxns::forget_finished_below(Offset end) {
+void OngoingTxns::remove_completed_below(Offset end) {
   while (!unreplicated_by_end_.empty() && unreplicated_by_end_.begin()->first < end) {
     unreplicated_.erase(unreplicated_by_end_.begin()->second);
     unreplicated_by_end_.erase(unreplicated_by_end_.begin());
@@ -32,11 +32,11 @@ void OngoingTxns::forget_finished_below(Offset end) {
 }
 
 void OngoingTxns::on_high_watermark(Offset high_watermark) {
-  forget_finished_below(high_watermark);
+  remove_completed_below(high_watermark);
 }
 
 void OngoingTxns::on_log_start(Offset log_start) {
-  forget_finished_below(log_start);
+  remove_completed_below(log_start);
 }
 
 void OngoingTxns::inherit_finished(const OngoingTxns& before, Offset log_end) {
@@ -53,8 +53,8 @@ std::optional<Offset> OngoingTxns::first_unstable(Offset log_start) const {
   std::optional<Offset> first;
   if (!open_.empty()) first = open_.begin()->first;
   if (!unreplicated_.empty()) {
-    const Offset finished = unreplicated_.begin()->first;
-    first = first.has_value() ? std::min(*first, finished) : finished;
+    const Offset completed = unreplicated_.begin()->first;
+    first = first.has_value() ? std::min(*first, completed) : completed;
   }
   if (!first.has_value()) return std::nullopt;
   return std::max(*first, log_start);

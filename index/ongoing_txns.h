@@ -1,8 +1,8 @@
-// Open and just-finished transactions of a partition, and the arithmetic of the last stable offset.
+// Tracks a partition's open and recently completed transactions to compute the last stable offset.
 //
-// INVARIANTS  I3: last_stable <= high watermark. PRODUCER_STATE.md 7 has the rules and, in section
-// 12, the scenario that the tests replay.
-// THREADS  a value; the owner's thread.
+// INVARIANTS  I3: last_stable <= high watermark. A transaction holds back the last stable offset
+// until its marker is below the high watermark (docs/kafka-compatibility.md#fetch).
+// THREADS  Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -23,49 +23,51 @@ struct OngoingTxn {
 struct CompletedTxn {
   ProducerId producer_id = kNoProducerId;
   Offset first_offset = 0;
-  Offset last_offset = 0;  ///< of the marker
+  Offset last_offset = 0;  ///< offset of the marker
   bool aborted = false;
 };
 
 class OngoingTxns {
  public:
-  /// A transaction that was said to start at the same offset goes: damaged files only can say so.
+  /// Replaces any open transaction with the same first offset, which only corrupt files can cause.
   void start(const OngoingTxn& txn);
-  /// The value for an aborted index entry: the first offset of the earliest *other* producer's open
-  /// transaction, or marker + 1.
+  /// The last stable offset to store in the .txnindex entry of `txn`: the first offset of the
+  /// earliest open transaction of *another* producer, or else the marker's offset + 1.
   Offset stable_offset_at(const CompletedTxn& txn) const;
-  /// Moves a transaction from open to finished-but-above-the-high-watermark. Unknown ones (their
-  /// start was cut off) are ignored.
+  /// Moves a transaction from open to unreplicated: completed, but with its marker not yet below
+  /// the high watermark. Ignores an unknown transaction, whose start is no longer in the log.
   void complete(const CompletedTxn& txn);
-  /// Forgets finished transactions whose marker lies below `high_watermark`.
+  /// Removes completed transactions whose marker is below `high_watermark`.
   void on_high_watermark(Offset high_watermark);
-  /// Forgets finished transactions whose marker lies below `log_start`; open ones stay.
+  /// Removes completed transactions whose marker is below `log_start`. Open ones are kept.
   void on_log_start(Offset log_start);
-  /// Replaces the finished transactions with those of `before` whose marker is below `log_end`.
-  /// Snapshots do not hold them, so a replay finds more or fewer depending on where it starts.
+  /// Replaces the completed transactions with those of `before` whose marker is below `log_end`.
+  /// Snapshots do not store them, so the set that a replay finds depends on where it starts.
   void inherit_finished(const OngoingTxns& before, Offset log_end);
 
-  /// The lowest undecided or not yet replicated transaction start, not below `log_start`.
+  /// The lowest first offset of an open or unreplicated transaction, raised to at least
+  /// `log_start`.
   std::optional<Offset> first_unstable(Offset log_start) const;
-  /// first_unstable when it is below the high watermark, else the high watermark.
+  /// The lower of `first_unstable` and the high watermark.
   Offset last_stable(Offset log_start, Offset high_watermark) const;
 
-  std::vector<OngoingTxn> open() const;  ///< by first offset
-  /// These, and the finished ones whose marker does not lie below `seen_end`.
+  std::vector<OngoingTxn> open() const;  ///< sorted by first offset
+  /// The open transactions, plus the completed ones whose marker is at or above `seen_end`.
   std::vector<OngoingTxn> undecided(Offset seen_end) const;
   std::size_t open_count() const { return open_.size(); }
   std::optional<OngoingTxn> first_open() const;  ///< the one with the lowest first offset
   bool has_open() const { return !open_.empty(); }
-  /// Looks at every open transaction; the producer's entry answers the same in constant time.
+  /// Linear in the number of open transactions. `ProducerEntry::has_open_txn` takes constant time.
   bool is_open(ProducerId producer_id) const;
   void clear();
 
  private:
-  void forget_finished_below(Offset end);
+  void remove_completed_below(Offset end);
 
   std::map<Offset, ProducerId> open_;  ///< by first offset
-  // Finished, with the marker not yet below the high watermark: by first offset, and marker ->
-  // first offset, so that a moving high watermark looks only at what it lets go.
+  // Completed transactions whose marker is not yet below the high watermark, keyed by first offset.
+  // The second map, from marker offset to first offset, lets an advancing high watermark visit only
+  // the entries that it removes.
   std::map<Offset, ProducerId> unreplicated_;
   std::map<Offset, Offset> unreplicated_by_end_;
 };

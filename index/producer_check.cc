@@ -1,21 +1,23 @@
-// Decides whether an append may go on: duplicates, epochs, sequences, transactions, markers.
+// Checks an append against producer state: duplicates, epochs, sequences, transactions and markers.
 //
-// Rules in the order of PRODUCER_STATE.md 2-6. Works on copies: nothing here changes the state.
+// The rules are in docs/kafka-compatibility.md#producers. A data batch is checked for being a
+// duplicate, then for its verification guard, epoch, sequence and transaction. A marker is checked
+// for its producer epoch, then its coordinator epoch. The checks modify only working copies.
 
 #include "index/producer_state.h"
 #include "storage/format/sequence.h"
 
 namespace oncelog {
 
-/// The decision on one append.
+/// Checks one append.
 class AppendCheck {
  public:
-  /// `update` is filled by `run`, where it will be returned.
+  /// `run` fills the caller's `update` in place.
   AppendCheck(const ProducerState& state, const CheckContext& context, ProducerUpdate& update)
       : state_(state), context_(context), update_(update) {}
 
   Status run(std::span<const ProducerInput> batches);
-  /// After `run`: what the append is answered with when it is a retry.
+  /// After `run`: the original batch, if the append is a retry.
   const std::optional<DuplicateBatch>& duplicate() const { return duplicate_; }
 
  private:
@@ -23,30 +25,30 @@ class AppendCheck {
 
   bool find_duplicate(const BatchHeader& header);
   Status check_verified(const BatchHeader& header) const;
-  Status check_epoch(const BatchHeader& header, const Working& known);
+  Status check_epoch(const BatchHeader& header, const Working& current);
   Status check_sequence(const BatchHeader& header, const Working& working) const;
-  Status check_marker_epoch(const BatchHeader& header, const Working& known);
-  Status take_data(const BatchHeader& header);
-  Status take_marker(const BatchHeader& header, const EndTxnMarker& marker);
+  Status check_marker_epoch(const BatchHeader& header, const Working& current);
+  Status check_data(const BatchHeader& header);
+  Status check_marker(const BatchHeader& header, const EndTxnMarker& marker);
   Working& working_copy(ProducerId producer_id);
   void set_epoch(Working& working, ProducerEpoch epoch);
-  /// Of a rule that replicas only note.
+  /// Reports a broken rule: as an error, or for a replica append as a note in the update.
   Status violation(ErrorCode code, const BatchHeader& header, const std::string& what);
 
-  // Appends of more producers than this find their working copies by a map.
+  // An append with more producers than this finds their working copies through a map.
   static constexpr std::size_t kLinearSearchMax = 8;
 
   const ProducerState& state_;
   const CheckContext& context_;
-  const KnownProducer* stored_ = nullptr;  // the producer of the batch in hand
+  const KnownProducer* stored_ = nullptr;  // the producer of the current batch
   ProducerUpdate& update_;
   std::optional<DuplicateBatch> duplicate_;
-  std::optional<std::unordered_map<ProducerId, std::size_t>> places_;
+  std::optional<std::unordered_map<ProducerId, std::size_t>> index_by_producer_;
 };
 
 namespace {
 
-Error refused(ErrorCode code, const BatchHeader& header, const std::string& what) {
+Error producer_error(ErrorCode code, const BatchHeader& header, const std::string& what) {
   return make_error(code, "producer " + std::to_string(header.producer_id) + ": " + what)
       .with_offset(header.base_offset);
 }
@@ -60,14 +62,14 @@ Status AppendCheck::run(std::span<const ProducerInput> batches) {
     if (!header.has_producer()) continue;
     stored_ = state_.producers_.find(header.producer_id);
     if (header.is_control()) {
-      // Compaction leaves control batches without a record; other control types mean nothing here.
+      // Compaction can leave empty control batches. Other control types do not affect producers.
       if (!batch.marker.has_value() || header.record_count == 0) continue;
-      ONCELOG_TRY(take_marker(header, *batch.marker));
+      ONCELOG_TRY(check_marker(header, *batch.marker));
       continue;
     }
     if (is_client && find_duplicate(header)) return {};
     ONCELOG_TRY(check_verified(header));
-    ONCELOG_TRY(take_data(header));
+    ONCELOG_TRY(check_data(header));
   }
   update_.next_offset = batches.empty() ? state_.map_end() : batches.back().header.next_offset();
   return {};
@@ -75,7 +77,7 @@ Status AppendCheck::run(std::span<const ProducerInput> batches) {
 
 bool AppendCheck::find_duplicate(const BatchHeader& header) {
   if (stored_ == nullptr || stored_->epoch != header.producer_epoch) return false;
-  // The next batch is no retry: the older ones, which lie elsewhere in memory, are not looked at.
+  // An in-sequence batch is not a retry. Skipping the older batches avoids a cache miss.
   if (in_sequence(stored_->last_sequence(), header.base_sequence)) return false;
   const auto batch = stored_->find_batch(header.base_sequence, header.last_sequence());
   if (!batch) return false;
@@ -88,32 +90,32 @@ Status AppendCheck::check_verified(const BatchHeader& header) const {
   if (!header.is_transactional()) return {};
   if (stored_ != nullptr && stored_->has_open_txn()) {
     if (header.producer_epoch <= stored_->epoch) return {};
-    // With the old transaction's marker still to come this batch would be decided together with it.
-    return refused(ErrorCode::kConcurrentTransactions, header,
-                   "its transaction of epoch " + std::to_string(stored_->epoch) +
-                       " is still open in this partition");
+    // The previous transaction's marker is still to come, and would decide this batch too.
+    return producer_error(ErrorCode::kConcurrentTransactions, header,
+                          "its transaction of epoch " + std::to_string(stored_->epoch) +
+                              " is still open in this partition");
   }
   const auto verification = state_.verifications_.find(header.producer_id);
   if (context_.guard != kNoGuard && verification != state_.verifications_.end() &&
       verification->second.guard == context_.guard) {
     return {};
   }
-  return refused(ErrorCode::kInvalidTxnState, header,
-                 "transaction not verified with the coordinator (missing or stale guard)");
+  return producer_error(ErrorCode::kInvalidTxnState, header,
+                        "transaction not verified with the coordinator (missing or stale guard)");
 }
 
-Status AppendCheck::check_epoch(const BatchHeader& header, const Working& known) {
-  if (header.producer_epoch >= known.epoch) return {};
+Status AppendCheck::check_epoch(const BatchHeader& header, const Working& current) {
+  if (header.producer_epoch >= current.epoch) return {};
   return violation(ErrorCode::kInvalidProducerEpoch, header,
                    "epoch " + std::to_string(header.producer_epoch) + " is older than " +
-                       std::to_string(known.epoch));
+                       std::to_string(current.epoch));
 }
 
 Status AppendCheck::check_sequence(const BatchHeader& header, const Working& working) const {
   const Sequence sequence = header.base_sequence;
   const auto out_of_order = [&header, sequence](const std::string& what) {
-    return refused(ErrorCode::kOutOfOrderSequence, header,
-                   "sequence " + std::to_string(sequence) + ' ' + what);
+    return producer_error(ErrorCode::kOutOfOrderSequence, header,
+                          "sequence " + std::to_string(sequence) + ' ' + what);
   };
   const auto verification = state_.verifications_.find(header.producer_id);
   if (verification != state_.verifications_.end()) {
@@ -131,25 +133,27 @@ Status AppendCheck::check_sequence(const BatchHeader& header, const Working& wor
     return out_of_order("is out of order: new epoch " + std::to_string(header.producer_epoch) +
                         " must start at 0");
   }
-  // A producer that was not known may start anywhere, and nothing says where its second batch is.
+  // An unknown producer may start at any sequence. Its later batches in this append are not checked
+  // either.
   if (stored_ == nullptr || stored_->epoch == kNoProducerEpoch) return {};
   if (in_sequence(working.last_sequence, sequence)) return {};
   return out_of_order("does not follow " + std::to_string(working.last_sequence));
 }
 
-Status AppendCheck::check_marker_epoch(const BatchHeader& header, const Working& known) {
-  const bool must_rise =
+Status AppendCheck::check_marker_epoch(const BatchHeader& header, const Working& current) {
+  const bool must_bump_epoch =
       context_.transaction_version >= 2 && context_.origin != AppendOrigin::kReplica;
-  // With transaction version 2 an equal epoch is the retry of a marker that ended its transaction.
-  if (must_rise && header.producer_epoch == known.epoch && known.has_open_txn()) {
-    return refused(
+  // In transaction version 2, an equal epoch is valid only on a retried marker, whose transaction
+  // has already ended.
+  if (must_bump_epoch && header.producer_epoch == current.epoch && current.has_open_txn()) {
+    return producer_error(
         ErrorCode::kInvalidProducerEpoch, header,
-        "a transaction version 2 marker needs an epoch above " + std::to_string(known.epoch));
+        "a transaction version 2 marker needs an epoch above " + std::to_string(current.epoch));
   }
-  return check_epoch(header, known);
+  return check_epoch(header, current);
 }
 
-Status AppendCheck::take_data(const BatchHeader& header) {
+Status AppendCheck::check_data(const BatchHeader& header) {
   Working& entry = working_copy(header.producer_id);
   ONCELOG_TRY(check_epoch(header, entry));
   if (context_.origin == AppendOrigin::kClient) ONCELOG_TRY(check_sequence(header, entry));
@@ -172,7 +176,7 @@ Status AppendCheck::take_data(const BatchHeader& header) {
   return {};
 }
 
-Status AppendCheck::take_marker(const BatchHeader& header, const EndTxnMarker& marker) {
+Status AppendCheck::check_marker(const BatchHeader& header, const EndTxnMarker& marker) {
   Working& entry = working_copy(header.producer_id);
   ONCELOG_TRY(check_marker_epoch(header, entry));
   if (marker.coordinator_epoch < entry.coordinator_epoch) {
@@ -192,7 +196,7 @@ Status AppendCheck::take_marker(const BatchHeader& header, const EndTxnMarker& m
   return {};
 }
 
-/// A new epoch: what was known of the producer's batches counts no more.
+/// Changing the epoch discards the producer's cached batches.
 void AppendCheck::set_epoch(Working& working, ProducerEpoch epoch) {
   if (working.epoch == epoch) return;
   working.epoch = epoch;
@@ -208,14 +212,14 @@ ProducerUpdate::Working& AppendCheck::working_copy(ProducerId producer_id) {
       if (working.producer_id == producer_id) return working;
     }
   } else {
-    if (!places_) {
-      places_.emplace();
+    if (!index_by_producer_) {
+      index_by_producer_.emplace();
       for (std::size_t i = 0; i < all.size(); ++i)
-        places_->emplace(all[i].producer_id, i);
+        index_by_producer_->emplace(all[i].producer_id, i);
     }
-    const auto place = places_->find(producer_id);
-    if (place != places_->end()) return all[place->second];
-    places_->emplace(producer_id, all.size());
+    const auto found = index_by_producer_->find(producer_id);
+    if (found != index_by_producer_->end()) return all[found->second];
+    index_by_producer_->emplace(producer_id, all.size());
   }
   Working working;
   working.producer_id = producer_id;
@@ -232,7 +236,7 @@ ProducerUpdate::Working& AppendCheck::working_copy(ProducerId producer_id) {
 }
 
 Status AppendCheck::violation(ErrorCode code, const BatchHeader& header, const std::string& what) {
-  Error error = refused(code, header, what);
+  Error error = producer_error(code, header, what);
   if (context_.origin != AppendOrigin::kReplica) return error;
   update_.notes.push_back(to_string(error));
   return {};

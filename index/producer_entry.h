@@ -1,4 +1,4 @@
-// What is remembered of one producer, as a value: snapshots and the sidecar hold lists of them.
+// The state of one producer, as stored in snapshots and the sidecar.
 #pragma once
 
 #include <array>
@@ -10,13 +10,13 @@
 
 namespace oncelog {
 
-/// Batches remembered per producer: a retry of any of them is answered as a duplicate.
+/// The number of batches cached per producer. A retry of any of them is detected as a duplicate.
 inline constexpr std::size_t kProducerBatchesMax = 5;
 
 struct ProducerBatch {
   Sequence last_sequence = kNoSequence;
   Offset last_offset = kNoOffset;
-  std::int32_t offset_delta = 0;  ///< last - first, of offsets and of sequences
+  std::int32_t offset_delta = 0;  ///< last - first, for both offsets and sequences
   TimestampMs timestamp = kNoTimestamp;
   Offset first_offset() const { return last_offset - offset_delta; }
   Sequence first_sequence() const;  ///< -1 when the batch has none
@@ -27,15 +27,15 @@ struct ProducerEntry {
   ProducerEpoch epoch = kNoProducerEpoch;
   CoordinatorEpoch coordinator_epoch = kNoCoordinatorEpoch;
   TimestampMs last_timestamp = kNoTimestamp;
-  Offset txn_first_offset = kNoOffset;  ///< of the open transaction, -1 when none
+  Offset txn_first_offset = kNoOffset;  ///< -1 if no transaction is open
   std::uint8_t batch_count = 0;
   std::array<ProducerBatch, kProducerBatchesMax> batches{};  ///< oldest first, batch_count valid
 
   bool has_open_txn() const { return txn_first_offset != kNoOffset; }
   std::span<const ProducerBatch> cached() const { return std::span(batches).first(batch_count); }
   Sequence last_sequence() const;        ///< -1 without batches
-  void add(const ProducerBatch& batch);  ///< the oldest goes when there are five
-  /// Slots beyond `batch_count` do not count.
+  void add(const ProducerBatch& batch);  ///< evicts the oldest batch if the cache is full
+  /// Ignores slots beyond `batch_count`.
   friend bool operator==(const ProducerEntry& a, const ProducerEntry& b);
 };
 

@@ -1,4 +1,4 @@
-// Codec of producer snapshots.
+// Encodes and decodes producer snapshots.
 #include "index/producer_snapshot.h"
 
 #include <algorithm>
@@ -15,9 +15,9 @@ namespace {
 
 constexpr std::int16_t kSnapshotVersion = 1;
 constexpr std::int64_t kSnapshotBytesMax = std::int64_t{1} << 31;
-constexpr std::int64_t kBytesReadUnasked = std::int64_t{16} << 20;
+constexpr std::int64_t kUncheckedReadBytesMax = std::int64_t{16} << 20;
 
-// FORMAT.md 14.
+// Field positions in the header and, in `entry_at`, in an entry.
 constexpr std::size_t kSnapshotVersionAt = 0;
 constexpr std::size_t kCrcAt = 2;  // covers the bytes from kCountAt to the end of the file
 constexpr std::size_t kCountAt = 6;
@@ -61,8 +61,8 @@ ProducerEntry decode_entry(std::span<const std::byte> bytes) {
   return entry;
 }
 
-// What is wrong with an entry as such; nothing when it may be.
-const char* fault_of(ProducerId producer_id, const ProducerEntry& entry, Offset end) {
+// Returns the reason why an entry is invalid, or null if it is valid.
+const char* invalid_reason(ProducerId producer_id, const ProducerEntry& entry, Offset end) {
   if (producer_id < 0) return "entry of a negative producer id";
   if (entry.epoch < kNoProducerEpoch) return "entry with a negative producer epoch";
   if (entry.txn_first_offset < kNoOffset || entry.txn_first_offset >= end) {
@@ -79,9 +79,9 @@ const char* fault_of(ProducerId producer_id, const ProducerEntry& entry, Offset 
   return nullptr;
 }
 
-// Whether a value occurs twice. Sorts.
+// Sorts `values` and returns true if any value occurs twice.
 template <class T>
-bool has_twins(std::vector<T>& values) {
+bool has_duplicates(std::vector<T>& values) {
   std::sort(values.begin(), values.end());
   return std::adjacent_find(values.begin(), values.end()) != values.end();
 }
@@ -102,15 +102,15 @@ Status check_producers(const ProducerList& producers, Offset end) {
   std::vector<Offset> txns;
   ids.reserve(producers.size());
   for (const auto& [producer_id, entry] : producers) {
-    if (const char* const fault = fault_of(producer_id, entry, end)) {
+    if (const char* const reason = invalid_reason(producer_id, entry, end)) {
       return make_error(ErrorCode::kDamaged,
-                        std::string(fault) + ", producer " + std::to_string(producer_id));
+                        std::string(reason) + ", producer " + std::to_string(producer_id));
     }
     ids.push_back(producer_id);
     if (entry.has_open_txn()) txns.push_back(entry.txn_first_offset);
   }
-  if (has_twins(ids)) return make_error(ErrorCode::kDamaged, "a producer is listed twice");
-  if (has_twins(txns)) {
+  if (has_duplicates(ids)) return make_error(ErrorCode::kDamaged, "a producer is listed twice");
+  if (has_duplicates(txns)) {
     return make_error(ErrorCode::kDamaged, "two transactions begin at one offset");
   }
   return {};
@@ -162,7 +162,7 @@ Result<ProducerList> load_producer_snapshot(FileSystem& files, const std::string
                                             Offset end) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  if (stat.size > kBytesReadUnasked) {
+  if (stat.size > kUncheckedReadBytesMax) {
     std::array<std::byte, kEntriesAt> head{};
     ONCELOG_TRY(file->read_at(0, head).status());
     const auto claimed = load_be<std::int32_t>(std::span<const std::byte>(head), kCountAt);

@@ -1,7 +1,7 @@
 // Producer state snapshots, format version 1.
 //
-// FORMAT  FORMAT.md 14: version, CRC-32C, count, 46-byte entries with each producer's last batch. A
-// snapshot named N covers the offsets below N.
+// FORMAT  Version, CRC-32C, count, then a 46-byte entry per producer with its last batch
+// (docs/file-formats.md#kafkas-files). A snapshot named N covers the offsets below N.
 #pragma once
 
 #include <cstddef>
@@ -22,26 +22,26 @@ inline constexpr std::size_t kSnapshotEntryBytes = 46;
 
 using ProducerList = std::vector<std::pair<ProducerId, ProducerEntry>>;
 
-/// A copy of the table in the order of ids, with all cached batches.
+/// A copy of the producer table, sorted by id, with all cached batches.
 ProducerList list_producers(const ProducerState& state);
 
-/// kDamaged when a state that covers the offsets below `end` cannot hold these entries: an offset
-/// or open transaction at or above it, a negative number, a producer or a transaction start twice.
+/// Returns kDamaged if the entries are invalid for a state that covers the offsets below `end`: a
+/// batch or open transaction at or above `end`, a negative number, or a duplicate producer id or
+/// transaction start.
 Status check_producers(const ProducerList& producers, Offset end);
 
-/// Entries sorted by producer id, so that equal states give equal bytes. A producer without batch
-/// is kept: a marker or an open transaction may be all that is known of it.
+/// Sorts entries by producer id, so that equal states give equal bytes. A producer without a batch
+/// is included, because its state may consist of only a marker or an open transaction.
 std::vector<std::byte> encode_producer_snapshot(const ProducerState& state);
 
-/// kDamaged with the byte position when version, CRC, count or size are wrong, or an entry is
-/// refused by `check_producers`. `end` is the snapshot's name: nothing in it may be at or above.
-/// Nothing is allocated by the claimed count. Entries have at most one batch; its timestamp is the
-/// producer's last one.
+/// Returns kDamaged with the byte position if the version, CRC, count or size is wrong, or if
+/// `check_producers` rejects an entry. `end` is the offset in the snapshot's name. Never allocates
+/// by the claimed count. An entry has at most one batch, which takes the producer's last timestamp.
 Result<ProducerList> decode_producer_snapshot(std::span<const std::byte> bytes,
                                               Offset end = std::numeric_limits<Offset>::max());
 
-/// The same from a file; also the errors of reading. A large file is not read unless it has the
-/// size of the entries that it claims.
+/// Reads and decodes a snapshot file, and also returns I/O errors. A large file is read only if its
+/// size matches its entry count.
 Result<ProducerList> load_producer_snapshot(FileSystem& files, const std::string& path, Offset end);
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// The producer table: applying appends, expiry, the limit on its size, verification guards.
+// Applies appends to producer state, expires and evicts producers, and issues verification guards.
 #include "index/producer_state.h"
 
 #include <algorithm>
@@ -41,10 +41,10 @@ ProducerState::Applied ProducerState::apply(const ProducerUpdate& update) {
     stored.last_timestamp = working.last_timestamp;
     stored.txn_first_offset = working.txn_first_offset;
   }
-  for (const ProducerUpdate::Remembered& change : update.batches) {
+  for (const ProducerUpdate::CacheChange& change : update.batches) {
     KnownProducer& stored = producers_.insert(change.producer_id);
-    if (change.forgets() || ONCELOG_MUTANT(kDuplicateWindowLost)) stored.forget_batches();
-    if (!change.forgets()) stored.add(change.batch);
+    if (change.clears_cache() || ONCELOG_MUTANT(kDuplicateWindowLost)) stored.forget_batches();
+    if (!change.clears_cache()) stored.add(change.batch);
   }
   for (const OngoingTxn& txn : update.started)
     txns_.start(txn);
@@ -62,9 +62,9 @@ ProducerState::Applied ProducerState::replay(const ProducerInput& batch) {
   CheckContext context;
   context.origin = AppendOrigin::kReplica;
   Result<ProducerDecision> decision = check(std::span(&batch, 1), context);
-  ONCELOG_ASSERT(decision.ok());  // a replica's batches are never refused
+  ONCELOG_ASSERT(decision.ok());  // replica batches are never rejected
   auto* const update = std::get_if<ProducerUpdate>(&*decision);
-  ONCELOG_ASSERT(update != nullptr);  // nor taken as duplicates
+  ONCELOG_ASSERT(update != nullptr);  // nor treated as duplicates
   Applied applied = apply(*update);
   applied.notes = std::move(update->notes);
   return applied;
@@ -92,7 +92,7 @@ Result<VerificationGuard> ProducerState::start_verification(ProducerId producer_
     if (epoch == stored->epoch) return kNoGuard;
     return make_error(ErrorCode::kConcurrentTransactions,
                       "producer " + std::to_string(producer_id) + ": its transaction of epoch " +
-                          std::to_string(stored->epoch) + " has not ended here");
+                          std::to_string(stored->epoch) + " is still open in this partition");
   }
   const auto pending = verifications_.find(producer_id);
   if (pending == verifications_.end()) {
@@ -116,7 +116,7 @@ Result<VerificationGuard> ProducerState::start_verification(ProducerId producer_
 }
 
 std::size_t ProducerState::expire(TimestampMs now_ms) {
-  // Last timestamps are the producers' own numbers: compared, never subtracted, lest they overflow.
+  // Producers choose their timestamps, so subtracting one could overflow. Compare them instead.
   const TimestampMs limit =
       now_ms - std::clamp<std::int64_t>(options_.expiration_ms, 0, INT64_MAX / 2);
   std::erase_if(verifications_,
@@ -126,25 +126,25 @@ std::size_t ProducerState::expire(TimestampMs now_ms) {
   });
 }
 
-/// Looks at one part of the table per append, which is a fair sample of all, so that the limit
-/// costs as little with five million producers as with a thousand.
+/// Examines one bucket of the table per append. A bucket is an unbiased sample, so eviction costs
+/// as little with five million producers as with a thousand.
 void ProducerState::enforce_producers_max(const ProducerUpdate& update) {
   const std::size_t max = options_.producers_max;
   if (producers_.size() <= max || producers_.size() < evict_again_at_) return;
-  std::unordered_set<ProducerId> just_seen;
+  std::unordered_set<ProducerId> in_this_append;
   for (const ProducerUpdate::Working& working : update.producers) {
-    just_seen.insert(working.producer_id);
+    in_this_append.insert(working.producer_id);
   }
   std::vector<std::pair<TimestampMs, ProducerId>> idle;
-  std::size_t seen = 0;
-  producers_.visit_sample(evict_turn_++, [&](const KnownProducer& producer) {
-    ++seen;
-    if (!producer.has_open_txn() && just_seen.count(producer.id) == 0) {
+  std::size_t sampled = 0;
+  producers_.visit_sample(next_evict_bucket_++, [&](const KnownProducer& producer) {
+    ++sampled;
+    if (!producer.has_open_txn() && in_this_append.count(producer.id) == 0) {
       idle.emplace_back(producer.last_timestamp, producer.id);
     }
   });
-  // A sixteenth at once, so that the search costs little per producer that comes.
-  const std::size_t excess = std::min(producers_.size() - (max - max / 16), seen / 16 + 1);
+  // Evict up to a sixteenth at once, to amortize the scan over many new producers.
+  const std::size_t excess = std::min(producers_.size() - (max - max / 16), sampled / 16 + 1);
   if (idle.size() > excess) {
     std::nth_element(idle.begin(), idle.begin() + static_cast<std::ptrdiff_t>(excess), idle.end());
     idle.resize(excess);
@@ -152,7 +152,7 @@ void ProducerState::enforce_producers_max(const ProducerUpdate& update) {
   for (const auto& [timestamp, producer_id] : idle)
     producers_.erase(producer_id);
   evicted_count_ += idle.size();
-  evict_again_at_ = idle.empty() ? producers_.size() + seen / 16 + 1 : 0;
+  evict_again_at_ = idle.empty() ? producers_.size() + sampled / 16 + 1 : 0;
 }
 
 void ProducerState::restore(ProducerId producer_id, const ProducerEntry& entry) {

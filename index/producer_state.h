@@ -1,8 +1,8 @@
-// What a partition knows of its producers: epochs, the last five batches, open transactions.
+// The producer state of a partition: epochs, each producer's last five batches, open transactions.
 //
-// `check` never mutates, `apply` always does: an append is checked, then queued, then applied, and
-// a refused or failed one leaves no trace. Rules: PRODUCER_STATE.md 1-6, 9. THREADS  the owner's
-// thread (a shard, or recovery).
+// An append is checked, queued and then applied. Only `apply` mutates the state, so an append that
+// is rejected or fails before that has no effect. Rules: docs/kafka-compatibility.md#producers.
+// THREADS  Not thread-safe. Owned by a shard or by recovery.
 #pragma once
 
 #include <cstdint>
@@ -24,100 +24,104 @@
 
 namespace oncelog {
 
-/// A batch as producer rules see it, with its final offset.
+/// The parts of a batch that the producer checks need, with its final offset.
 struct ProducerInput {
   BatchHeader header;                  ///< base_offset as it will be stored
-  std::optional<EndTxnMarker> marker;  ///< of a control batch that holds COMMIT or ABORT
+  std::optional<EndTxnMarker> marker;  ///< set for a COMMIT or ABORT control batch
 };
 
-/// The append is a retry: what was answered the first time.
+/// The result of the original append, returned for a retry.
 struct DuplicateBatch {
   Offset first_offset = kNoOffset;
   Offset last_offset = kNoOffset;
   TimestampMs timestamp = kNoTimestamp;
 };
 
-/// What an accepted append changes. A value; hand it to `apply`. One batch needs no allocation.
+/// The changes of an accepted append, to be passed to `apply`. Does not allocate for a single
+/// batch.
 struct ProducerUpdate {
-  /// A producer at the end of the append, but for its batches.
+  /// A producer's state after the append, except for its cached batches.
   struct Working {
     ProducerId producer_id = kNoProducerId;
     Offset txn_first_offset = kNoOffset;
     TimestampMs last_timestamp = kNoTimestamp;
     CoordinatorEpoch coordinator_epoch = kNoCoordinatorEpoch;
     ProducerEpoch epoch = kNoProducerEpoch;
-    bool has_batches = false;              ///< known ones of this epoch, or of this append
-    Sequence last_sequence = kNoSequence;  ///< of the last one, -1 without
+    bool has_batches = false;              ///< in this epoch, including those of this append
+    Sequence last_sequence = kNoSequence;  ///< of the last batch; -1 if there is none
     bool has_open_txn() const { return txn_first_offset != kNoOffset; }
   };
-  /// To be remembered; or to forget, without batch, as a new epoch makes a producer do.
-  struct Remembered {
+  /// A batch to add to a producer's cache. An unset `batch` clears the cache, as a new epoch must.
+  struct CacheChange {
     ProducerId producer_id = kNoProducerId;
     ProducerBatch batch;
-    bool forgets() const { return batch.last_offset == kNoOffset; }
+    bool clears_cache() const { return batch.last_offset == kNoOffset; }
   };
   ShortVector<Working> producers;
-  ShortVector<Remembered> batches;  ///< in log order
+  ShortVector<CacheChange> batches;  ///< in log order
   ShortVector<OngoingTxn> started;
   ShortVector<CompletedTxn> completed;  ///< in log order
-  Offset next_offset = 0;               ///< state covers offsets below it afterwards
-  std::vector<std::string> notes;       ///< kReplica: rules that were broken and let pass
+  Offset next_offset = 0;               ///< the state's `map_end` after the update
+  std::vector<std::string> notes;       ///< kReplica: rule violations that were tolerated
 };
 
 using ProducerDecision = std::variant<ProducerUpdate, DuplicateBatch>;
 
 struct ProducerStateOptions {
   std::int64_t expiration_ms = 86'400'000;  ///< producer.id.expiration.ms
-  /// The oldest idle ones without transaction go first: of a part of the table at a time.
+  /// Above this limit, the longest-idle producers without an open transaction are evicted, from one
+  /// bucket of the table at a time.
   std::size_t producers_max = 5'000'000;
   bool verification = false;  ///< transaction.partition.verification.enable
 };
 
-/// Proof that the coordinator knows this partition (PRODUCER_STATE.md 6). 0: none.
+/// Proof that the coordinator has added this partition to the producer's transaction. 0: none.
 using VerificationGuard = std::int64_t;
 inline constexpr VerificationGuard kNoGuard = 0;
 
 struct CheckContext {
   AppendOrigin origin = AppendOrigin::kClient;
   VerificationGuard guard = kNoGuard;
-  int transaction_version =
-      1;  ///< 2: a marker's epoch must be above the producer's, a retry's equal
+  /// In version 2, a marker's epoch must be above the producer's, or equal if it is a retry.
+  int transaction_version = 1;
 };
 
 class ProducerState {
  public:
   explicit ProducerState(const ProducerStateOptions& options = {}) : options_(options) {}
 
-  /// Decides on the batches of one append; later ones see what earlier ones change. A duplicate
-  /// among them answers for all (kClient only). Errors: kInvalidProducerEpoch, kOutOfOrderSequence,
-  /// kInvalidTxnState, kCoordinatorFenced, with the batch's offset; kReplica never fails
-  /// (violations become notes). Control batches without a marker change nothing.
+  /// Checks the batches of one append in order, each against the state that the earlier ones leave.
+  /// For kClient, one duplicate batch makes the whole append a duplicate. Control batches without a
+  /// marker change nothing. Errors, with the batch's offset: kInvalidProducerEpoch,
+  /// kOutOfOrderSequence, kInvalidTxnState, kConcurrentTransactions, kCoordinatorFenced. kReplica
+  /// never fails: its violations become notes.
   Result<ProducerDecision> check(std::span<const ProducerInput> batches,
                                  const CheckContext& context) const;
-  /// Clears a producer's verification state, as any transactional batch that passed `check` does.
+  /// Clears the verification state of the producer of each transactional batch that passed `check`.
   void consume_guards(std::span<const ProducerInput> batches);
-  /// Keeps the unused guards of a log that is reloaded, so that its producers do not notice.
+  /// Keeps unused guards across a reload of the log, so that producers are unaffected by it.
   void inherit_guards(const ProducerState& before) { verifications_ = before.verifications_; }
-  /// Applies an update; returns the aborted-index entries to write, in order (aborted ones only,
-  /// with last_stable_offset computed).
+  /// The result of `apply`: the .txnindex entries to write, in order, one per aborted transaction.
   struct Applied {
     struct Aborted {
       CompletedTxn txn;
       Offset last_stable_offset = 0;
     };
     std::vector<Aborted> aborted;
-    std::vector<std::string> notes;  ///< of the update, moved out by `replay` only
+    std::vector<std::string> notes;  ///< the update's notes; set only by `replay`
   };
   Applied apply(const ProducerUpdate& update);
-  /// check as kReplica and apply, for recovery: one batch already in the log.
+  /// For recovery: checks a batch that is already in the log as kReplica, and applies it.
   Applied replay(const ProducerInput& batch);
 
-  /// A guard for a producer without an open transaction here, made or reused (then its lowest
-  /// sequence may fall and its epoch rise). kNoGuard, the sentinel that matches nothing, when a
-  /// transaction is open or verification is off: then the append needs none. Errors:
-  /// kInvalidProducerEpoch when the producer or a pending verification has a higher epoch,
-  /// kConcurrentTransactions when a transaction of a lower one is open here, kInvalidArgument for
-  /// negative numbers, kBusy at `producers_max` pending ones.
+  /// Returns a guard for a producer that has no open transaction in this partition. A pending guard
+  /// is reused, which may lower its lowest sequence or raise its epoch. Returns kNoGuard, which
+  /// matches nothing, if the append needs no guard: a transaction is open or verification is off.
+  /// Errors:
+  /// - kInvalidProducerEpoch: the producer or its pending verification has a higher epoch.
+  /// - kConcurrentTransactions: a transaction of a lower epoch is still open in this partition.
+  /// - kInvalidArgument: the id, epoch or sequence is negative.
+  /// - kBusy: `producers_max` verifications are pending.
   Result<VerificationGuard> start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                Sequence sequence, int transaction_version,
                                                TimestampMs now_ms);
@@ -126,19 +130,19 @@ class ProducerState {
   std::optional<ProducerEntry> find(ProducerId producer_id) const;
   OngoingTxns& txns() { return txns_; }
   const OngoingTxns& txns() const { return txns_; }
-  /// State covers offsets below this.
+  /// The state covers the offsets below this one.
   Offset map_end() const { return map_end_; }
   void set_map_end(Offset end) { map_end_ = end; }
 
-  /// Removes idle producers without an open transaction: now - last_timestamp >= expiration_ms, and
-  /// verification states of that age. Returns how many producers went.
+  /// Removes producers without an open transaction for which now - last_timestamp >= expiration_ms,
+  /// and pending verifications of that age. Returns the number of producers removed.
   std::size_t expire(TimestampMs now_ms);
   std::uint64_t evicted_count() const { return evicted_count_; }
 
-  /// Puts an entry as it is (from a snapshot or the sidecar), recreating its open transaction.
-  /// For a state that was cleared; of two entries for one producer the last one stays.
+  /// Inserts an entry from a snapshot or the sidecar, and recreates its open transaction. Call it
+  /// on a cleared state. If a producer is restored twice, the later entry wins.
   void restore(ProducerId producer_id, const ProducerEntry& entry);
-  /// Replaces the cached batches of a known producer; nothing else of it. REQUIRES: it is known.
+  /// Replaces only the cached batches of a producer. REQUIRES: the producer is in the table.
   void replace_batches(ProducerId producer_id, const ProducerEntry& entry);
   void clear();
   const ProducerStateOptions& options() const { return options_; }
@@ -161,8 +165,8 @@ class ProducerState {
   OngoingTxns txns_;
   Offset map_end_ = 0;
   std::uint64_t evicted_count_ = 0;
-  std::size_t evict_turn_ = 0;
-  /// When nobody could go, for their open transactions: the size at which to look again.
+  std::size_t next_evict_bucket_ = 0;
+  /// If the last attempt found no producer to evict, the table size at which to try again.
   std::size_t evict_again_at_ = 0;
 };
 

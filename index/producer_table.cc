@@ -10,7 +10,7 @@
 namespace oncelog {
 namespace {
 
-/// Ids count up; every bit of the result depends on all of theirs.
+/// Ids are sequential, so mix them: every bit of the result depends on every bit of the id.
 std::uint64_t hash_of(ProducerId id) {
   auto hash = static_cast<std::uint64_t>(id);
   hash = (hash ^ (hash >> 30)) * 0xbf58476d1ce4e5b9U;
@@ -18,14 +18,14 @@ std::uint64_t hash_of(ProducerId id) {
   return hash ^ (hash >> 31);
 }
 
-/// Where a search begins among `places`: by the upper half of the hash, so that the order of hashes
-/// is that of places, whatever their number. The lower half chooses the piece.
-std::size_t home_of(std::uint64_t hash, std::size_t places) {
-  return static_cast<std::size_t>(((hash >> 32) * places) >> 32);
+/// The slot where a probe starts. It scales the upper half of the hash, so slot order follows hash
+/// order for any number of slots. The lower half selects the bucket.
+std::size_t home_of(std::uint64_t hash, std::size_t slots) {
+  return static_cast<std::size_t>(((hash >> 32) * slots) >> 32);
 }
 
-std::size_t next_place(std::size_t place, std::size_t places) {
-  return place + 1 == places ? 0 : place + 1;
+std::size_t next_slot(std::size_t slot, std::size_t slots) {
+  return slot + 1 == slots ? 0 : slot + 1;
 }
 
 }  // namespace
@@ -58,13 +58,13 @@ ProducerBatch KnownProducer::unpacked(const Batch& batch) {
 }
 
 std::optional<ProducerBatch> KnownProducer::find_batch(Sequence first, Sequence last) const {
-  const auto is_it = [&](const Batch& batch) {
+  const auto matches = [&](const Batch& batch) {
     return batch.last_sequence == last && unpacked(batch).first_sequence() == first;
   };
   if (!has_batches()) return std::nullopt;
-  if (is_it(newest_)) return unpacked(newest_);
+  if (matches(newest_)) return unpacked(newest_);
   for (std::size_t i = 0; i + 1 < batch_count_; ++i) {
-    if (is_it((*older_)[i])) return unpacked((*older_)[i]);
+    if (matches((*older_)[i])) return unpacked((*older_)[i]);
   }
   return std::nullopt;
 }
@@ -108,62 +108,63 @@ void KnownProducer::set_batches(const ProducerEntry& entry) {
     add(batch);
 }
 
-/// With n pieces the hash is taken modulo the next power of two; what would go to a piece that is
-/// not there yet is still with the one that it will be split from.
-std::size_t ProducerTable::piece_index(std::uint64_t hash) const {
-  const std::size_t above = std::bit_ceil(pieces_.size());
-  const std::size_t index = hash & (above - 1);
-  return index < pieces_.size() ? index : index - above / 2;
+/// Takes the hash modulo the bucket count rounded up to a power of two. If that bucket does not
+/// exist yet, returns the bucket that it will be split from.
+std::size_t ProducerTable::bucket_index(std::uint64_t hash) const {
+  const std::size_t rounded_count = std::bit_ceil(buckets_.size());
+  const std::size_t index = hash & (rounded_count - 1);
+  return index < buckets_.size() ? index : index - rounded_count / 2;
 }
 
-/// Where the producer is, or the free place where it would be.
-std::size_t ProducerTable::place_of(const Piece& piece, ProducerId id, std::uint64_t hash) {
-  std::size_t place = home_of(hash, piece.places.size());
-  while (piece.places[place].id != id && piece.places[place].id != kNoProducerId)
-    place = next_place(place, piece.places.size());
-  return place;
+/// The producer's slot, or the free slot where it would be inserted.
+std::size_t ProducerTable::slot_of(const Bucket& bucket, ProducerId id, std::uint64_t hash) {
+  std::size_t slot = home_of(hash, bucket.slots.size());
+  while (bucket.slots[slot].id != id && bucket.slots[slot].id != kNoProducerId)
+    slot = next_slot(slot, bucket.slots.size());
+  return slot;
 }
 
 const KnownProducer* ProducerTable::find(ProducerId id) const {
   if (id < 0 || size_ == 0) return nullptr;
   const std::uint64_t hash = hash_of(id);
-  const Piece& piece = pieces_[piece_index(hash)];
-  if (piece.count == 0) return nullptr;
-  const KnownProducer& found = piece.places[place_of(piece, id, hash)];
+  const Bucket& bucket = buckets_[bucket_index(hash)];
+  if (bucket.count == 0) return nullptr;
+  const KnownProducer& found = bucket.slots[slot_of(bucket, id, hash)];
   return found.id == id ? &found : nullptr;
 }
 
 void ProducerTable::prefetch(ProducerId id) const {
   if (id < 0 || size_ == 0) return;
   const std::uint64_t hash = hash_of(id);
-  const Places& places = pieces_[piece_index(hash)].places;
-  if (places.empty()) return;
-  const std::size_t home = home_of(hash, places.size());
-  __builtin_prefetch(&places[home]);
-  __builtin_prefetch(&places[next_place(home, places.size())]);  // one in three is not at home
+  const Slots& slots = buckets_[bucket_index(hash)].slots;
+  if (slots.empty()) return;
+  const std::size_t home = home_of(hash, slots.size());
+  __builtin_prefetch(&slots[home]);
+  __builtin_prefetch(&slots[next_slot(home, slots.size())]);  // a third of entries are displaced
 }
 
-/// Room for that many producers and some more; huge pages are used to their end.
-void ProducerTable::resize(Piece& piece, std::size_t producers) {
-  constexpr std::size_t kPagePlaces = kHugePageBytes / sizeof(KnownProducer);
+/// Rehashes with room for `producers` plus half as many. Rounds large buckets up to full huge
+/// pages.
+void ProducerTable::resize(Bucket& bucket, std::size_t producers) {
+  constexpr std::size_t kSlotsPerPage = kHugePageBytes / sizeof(KnownProducer);
   std::size_t count = producers == 0 ? 0 : producers + producers / 2 + 2;
-  if (count > kPagePlaces) count = (count + kPagePlaces - 1) / kPagePlaces * kPagePlaces;
-  Places old(count);
-  old.swap(piece.places);
+  if (count > kSlotsPerPage) count = (count + kSlotsPerPage - 1) / kSlotsPerPage * kSlotsPerPage;
+  Slots old(count);
+  old.swap(bucket.slots);
   for (KnownProducer& producer : old) {
     if (producer.id == kNoProducerId) continue;
-    piece.places[place_of(piece, producer.id, hash_of(producer.id))] = std::move(producer);
+    bucket.slots[slot_of(bucket, producer.id, hash_of(producer.id))] = std::move(producer);
   }
 }
 
-void ProducerTable::add_piece() {
-  const std::size_t split = pieces_.size() - std::bit_floor(pieces_.size());
-  pieces_.emplace_back();
-  if (pieces_.size() == 1) return;
-  Piece old = std::exchange(pieces_[split], Piece());
-  for (Piece* half : {&pieces_[split], &pieces_.back()})
+void ProducerTable::add_bucket() {
+  const std::size_t split = buckets_.size() - std::bit_floor(buckets_.size());
+  buckets_.emplace_back();
+  if (buckets_.size() == 1) return;
+  Bucket old = std::exchange(buckets_[split], Bucket());
+  for (Bucket* half : {&buckets_[split], &buckets_.back()})
     resize(*half, old.count / 2);
-  for (KnownProducer& producer : old.places) {
+  for (KnownProducer& producer : old.slots) {
     if (producer.id == kNoProducerId) continue;
     --size_;
     insert(producer.id) = std::move(producer);
@@ -173,40 +174,40 @@ void ProducerTable::add_piece() {
 KnownProducer& ProducerTable::insert(ProducerId id) {
   ONCELOG_ASSERT(id >= 0);
   const std::uint64_t hash = hash_of(id);
-  if (!pieces_.empty()) {
-    Piece& piece = pieces_[piece_index(hash)];
-    if (piece.count > 0) {
-      KnownProducer& found = piece.places[place_of(piece, id, hash)];
+  if (!buckets_.empty()) {
+    Bucket& bucket = buckets_[bucket_index(hash)];
+    if (bucket.count > 0) {
+      KnownProducer& found = bucket.slots[slot_of(bucket, id, hash)];
       if (found.id == id) return found;
     }
   }
-  if (size_ >= pieces_.size() * kPieceProducers) add_piece();
-  Piece& piece = pieces_[piece_index(hash)];
-  if ((piece.count + 1) * 5 > piece.places.size() * 4) resize(piece, piece.count + 1);
-  KnownProducer& made = piece.places[place_of(piece, id, hash)];
-  made.id = id;
-  ++piece.count;
+  if (size_ >= buckets_.size() * kBucketProducers) add_bucket();
+  Bucket& bucket = buckets_[bucket_index(hash)];
+  if ((bucket.count + 1) * 5 > bucket.slots.size() * 4) resize(bucket, bucket.count + 1);
+  KnownProducer& inserted = bucket.slots[slot_of(bucket, id, hash)];
+  inserted.id = id;
+  ++bucket.count;
   ++size_;
-  return made;
+  return inserted;
 }
 
 void ProducerTable::erase(ProducerId id) {
   if (find(id) == nullptr) return;
   const std::uint64_t hash = hash_of(id);
-  Piece& piece = pieces_[piece_index(hash)];
-  const std::size_t places = piece.places.size();
-  std::size_t gap = place_of(piece, id, hash);
-  // What stands behind the gap and was not at home moves into it, or a search would end there.
-  for (std::size_t at = next_place(gap, places); piece.places[at].id != kNoProducerId;
-       at = next_place(at, places)) {
-    const std::size_t home = home_of(hash_of(piece.places[at].id), places);
+  Bucket& bucket = buckets_[bucket_index(hash)];
+  const std::size_t slots = bucket.slots.size();
+  std::size_t gap = slot_of(bucket, id, hash);
+  // Shift displaced entries back into the gap, or probes for them would stop there.
+  for (std::size_t at = next_slot(gap, slots); bucket.slots[at].id != kNoProducerId;
+       at = next_slot(at, slots)) {
+    const std::size_t home = home_of(hash_of(bucket.slots[at].id), slots);
     const bool stays = gap < at ? home > gap && home <= at : home > gap || home <= at;
     if (stays) continue;
-    piece.places[gap] = std::move(piece.places[at]);
+    bucket.slots[gap] = std::move(bucket.slots[at]);
     gap = at;
   }
-  piece.places[gap] = KnownProducer();
-  --piece.count;
+  bucket.slots[gap] = KnownProducer();
+  --bucket.count;
   --size_;
 }
 
@@ -215,30 +216,30 @@ ProducerTable::Iterator ProducerTable::begin() const {
 }
 
 ProducerTable::Iterator ProducerTable::end() const {
-  return Iterator(*this, pieces_.size());
+  return Iterator(*this, buckets_.size());
 }
 
-ProducerTable::Iterator::Iterator(const ProducerTable& table, std::size_t piece)
-    : table_(&table), piece_(piece) {
+ProducerTable::Iterator::Iterator(const ProducerTable& table, std::size_t bucket)
+    : table_(&table), bucket_(bucket) {
   skip_free();
 }
 
 void ProducerTable::Iterator::skip_free() {
-  for (; piece_ < table_->pieces_.size(); ++piece_, place_ = 0) {
-    const Places& places = table_->pieces_[piece_].places;
-    while (place_ < places.size() && places[place_].id == kNoProducerId)
-      ++place_;
-    if (place_ < places.size()) return;
+  for (; bucket_ < table_->buckets_.size(); ++bucket_, slot_ = 0) {
+    const Slots& slots = table_->buckets_[bucket_].slots;
+    while (slot_ < slots.size() && slots[slot_].id == kNoProducerId)
+      ++slot_;
+    if (slot_ < slots.size()) return;
   }
 }
 
 std::pair<ProducerId, ProducerEntry> ProducerTable::Iterator::operator*() const {
-  const KnownProducer& producer = table_->pieces_[piece_].places[place_];
+  const KnownProducer& producer = table_->buckets_[bucket_].slots[slot_];
   return {producer.id, producer.entry()};
 }
 
 ProducerTable::Iterator& ProducerTable::Iterator::operator++() {
-  ++place_;
+  ++slot_;
   skip_free();
   return *this;
 }

@@ -1,9 +1,9 @@
-// The producers that a partition knows, by id.
+// A hash table of a partition's producers, keyed by id.
 //
-// A check looks at one cache line, in huge pages, which is most of what it costs when there are a
-// million of them. The table is in pieces (linear hashing): it grows by a piece that takes half of
-// another one's producers, so no append waits while all of them are moved.
-// THREADS  a value; one thread.
+// A lookup reads one cache line, in huge pages. With a million producers, that read is most of the
+// cost of a producer check. The table uses linear hashing: it consists of large buckets, each an
+// open-addressing table, and grows by splitting one bucket, so no append waits for a full rehash.
+// THREADS  Not thread-safe.
 #pragma once
 
 #include <array>
@@ -21,10 +21,11 @@
 
 namespace oncelog {
 
-/// One producer, packed: the newest batch here, the four before it apart, as most have only one.
+/// One producer in one cache line. The newest batch is inline. The four before it are allocated
+/// separately, because most producers have only one batch.
 class alignas(64) KnownProducer {
  public:
-  ProducerId id = kNoProducerId;  ///< -1: a free place of the table
+  ProducerId id = kNoProducerId;  ///< -1: a free slot
   Offset txn_first_offset = kNoOffset;
   TimestampMs last_timestamp = kNoTimestamp;
   CoordinatorEpoch coordinator_epoch = kNoCoordinatorEpoch;
@@ -39,7 +40,7 @@ class alignas(64) KnownProducer {
   ProducerEntry entry() const;
   void set(const ProducerEntry& entry);
   void set_batches(const ProducerEntry& entry);
-  void add(const ProducerBatch& batch);  ///< the oldest goes when there are five
+  void add(const ProducerBatch& batch);  ///< evicts the oldest batch if the cache is full
   void forget_batches() { batch_count_ = 0; }
 
  private:
@@ -54,7 +55,7 @@ class alignas(64) KnownProducer {
 
   std::uint8_t batch_count_ = 0;
   Batch newest_;
-  std::unique_ptr<OlderBatches> older_;  // batch_count_ - 1 of them; kept when they are forgotten
+  std::unique_ptr<OlderBatches> older_;  // holds batch_count_ - 1; stays allocated once used
 };
 static_assert(sizeof(KnownProducer) == 64);
 
@@ -64,86 +65,86 @@ class ProducerTable {
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
-  /// Null when it is not known. Valid until the next `insert` or `erase`.
+  /// Null if the id is unknown. Valid until the next `insert` or `erase`.
   const KnownProducer* find(ProducerId id) const;
-  /// Has the processor fetch what `find` will look at, while the caller does something else.
+  /// Prefetches the cache lines that `find` will read.
   void prefetch(ProducerId id) const;
-  /// The producer, made when it is not known. Valid until the next `insert` or `erase`.
+  /// Returns the producer, creating it if needed. Valid until the next `insert` or `erase`.
   /// REQUIRES: id >= 0
   KnownProducer& insert(ProducerId id);
   void erase(ProducerId id);
-  /// Returns how many went. Looks at all.
+  /// Scans the whole table. Returns the number of producers erased.
   template <class Predicate>
-  std::size_t erase_if(Predicate goes);
+  std::size_t erase_if(Predicate should_erase);
   void clear() { *this = ProducerTable(); }
 
-  /// Calls `visit` for the producers of one piece, about kPieceProducers: a fair sample, as ids are
-  /// hashed. Turns go round the whole table.
+  /// Calls `visit` for the producers in bucket `turn` modulo the bucket count. These are about
+  /// kBucketProducers, and an unbiased sample because ids are hashed.
   template <class Visit>
   void visit_sample(std::size_t turn, Visit visit) const;
-  /// So many turns see everyone who was there all the time: a new piece comes last and takes from
-  /// others.
-  std::size_t pieces() const { return pieces_.size(); }
+  /// Visiting this many buckets in order finds every producer that was present throughout, because
+  /// a split moves producers only to a new last bucket.
+  std::size_t pieces() const { return buckets_.size(); }
 
-  /// Pairs of id and ProducerEntry, by value, in no order.
+  /// Yields (id, ProducerEntry) pairs by value, in unspecified order.
   Iterator begin() const;
   Iterator end() const;
 
  private:
-  static constexpr std::size_t kPieceProducers = 1 << 16;  // in a few huge pages
-  using Places = std::vector<KnownProducer, HugePageAllocator<KnownProducer>>;
-  struct Piece {
-    Places places;  // linear probing; at least one in five is free
+  static constexpr std::size_t kBucketProducers = 1 << 16;  // fills a few huge pages
+  using Slots = std::vector<KnownProducer, HugePageAllocator<KnownProducer>>;
+  struct Bucket {
+    Slots slots;  // linear probing; the load factor is at most 0.8
     std::size_t count = 0;
   };
-  Piece& piece_of(std::uint64_t hash);
-  std::size_t piece_index(std::uint64_t hash) const;
-  static std::size_t place_of(const Piece& piece, ProducerId id, std::uint64_t hash);
-  static void resize(Piece& piece, std::size_t producers);
-  void add_piece();
+  Bucket& bucket_of(std::uint64_t hash);
+  std::size_t bucket_index(std::uint64_t hash) const;
+  static std::size_t slot_of(const Bucket& bucket, ProducerId id, std::uint64_t hash);
+  static void resize(Bucket& bucket, std::size_t producers);
+  void add_bucket();
 
-  std::vector<Piece> pieces_;
+  std::vector<Bucket> buckets_;
   std::size_t size_ = 0;
 };
 
 class ProducerTable::Iterator {
  public:
-  Iterator(const ProducerTable& table, std::size_t piece);
+  Iterator(const ProducerTable& table, std::size_t bucket);
   std::pair<ProducerId, ProducerEntry> operator*() const;
   Iterator& operator++();
   bool operator==(const Iterator& other) const {
-    return piece_ == other.piece_ && place_ == other.place_;
+    return bucket_ == other.bucket_ && slot_ == other.slot_;
   }
 
  private:
   void skip_free();
 
   const ProducerTable* table_;
-  std::size_t piece_;
-  std::size_t place_ = 0;
+  std::size_t bucket_;
+  std::size_t slot_ = 0;
 };
 
 template <class Predicate>
-std::size_t ProducerTable::erase_if(Predicate goes) {
+std::size_t ProducerTable::erase_if(Predicate should_erase) {
   const std::size_t before = size_;
-  for (Piece& piece : pieces_) {
-    const std::size_t count = piece.count;
-    for (KnownProducer& producer : piece.places) {
-      if (producer.id == kNoProducerId || !goes(std::as_const(producer))) continue;
+  for (Bucket& bucket : buckets_) {
+    const std::size_t count = bucket.count;
+    for (KnownProducer& producer : bucket.slots) {
+      if (producer.id == kNoProducerId || !should_erase(std::as_const(producer))) continue;
       producer = KnownProducer();
-      --piece.count;
+      --bucket.count;
     }
-    if (piece.count == count) continue;
-    size_ -= count - piece.count;
-    resize(piece, piece.count);  // closes the gaps that end a search
+    if (bucket.count == count) continue;
+    size_ -= count - bucket.count;
+    resize(bucket, bucket.count);  // rehash, because the freed slots would cut probes short
   }
   return before - size_;
 }
 
 template <class Visit>
 void ProducerTable::visit_sample(std::size_t turn, Visit visit) const {
-  if (pieces_.empty()) return;
-  for (const KnownProducer& producer : pieces_[turn % pieces_.size()].places) {
+  if (buckets_.empty()) return;
+  for (const KnownProducer& producer : buckets_[turn % buckets_.size()].slots) {
     if (producer.id != kNoProducerId) visit(producer);
   }
 }

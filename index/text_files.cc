@@ -1,4 +1,4 @@
-// Codecs of the offset checkpoints, partition.metadata, meta.properties and the clean marker.
+// Encodes and decodes offset checkpoints, UUIDs, partition.metadata and the clean-shutdown marker.
 #include "index/text_files.h"
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 namespace oncelog {
 namespace {
 
-// The next line without its end; false at the end of the text.
+// Consumes the next line and stores it without its terminator. Returns false at the end of `text`.
 bool next_line(std::string_view& text, std::string_view& line) {
   if (text.empty()) return false;
   const std::size_t length = text.find('\n');
@@ -19,7 +19,7 @@ bool next_line(std::string_view& text, std::string_view& line) {
   return true;
 }
 
-// The value of "name: value"; nothing when the line is another one.
+// The value in a "name: value" line, or nullopt if the line has another name or form.
 std::optional<std::string_view> metadata_value(std::string_view line, std::string_view name) {
   if (!line.starts_with(name)) return std::nullopt;
   line.remove_prefix(name.size());

@@ -1,6 +1,7 @@
 // The small text files of a data directory and of a partition: checkpoints and metadata.
 //
-// FORMAT  FORMAT.md 15. Pure codecs; `derived_file.h` writes them (temp, fsync, rename, directory).
+// FORMAT  See docs/file-formats.md#kafkas-files. These functions do no I/O; `derived_file.h` writes
+// the files atomically.
 #pragma once
 
 #include <array>
@@ -25,10 +26,10 @@ inline constexpr std::string_view kLockFile = ".lock";
 inline constexpr std::string_view kLeaderEpochFile = "leader-epoch-checkpoint";
 inline constexpr std::string_view kPartitionMetadataFile = "partition.metadata";
 
-/// One of the four root checkpoints: "topic partition offset" per line.
+/// One of a data directory's four offset checkpoints, with a "topic partition offset" line per log.
 using OffsetCheckpoint = std::map<TopicPartition, Offset>;
 std::string encode_offset_checkpoint(const OffsetCheckpoint& offsets);
-/// An empty text is an empty map. kDamaged names the line.
+/// Empty text gives an empty map. Returns kDamaged with the line number for invalid text.
 Result<OffsetCheckpoint> decode_offset_checkpoint(std::string_view text);
 
 /// A 16-byte id, printed as 22 characters of URL-safe base64.
@@ -53,7 +54,7 @@ struct MetaProperties {
 std::string encode_meta_properties(const MetaProperties& properties);
 Result<MetaProperties> decode_meta_properties(std::string_view text);
 
-/// {"version":0,"brokerEpoch":N}; only the file's existence matters on reading.
+/// {"version":0,"brokerEpoch":N}. Readers check only that the file exists.
 std::string encode_clean_shutdown(std::int64_t broker_epoch);
 
 }  // namespace oncelog

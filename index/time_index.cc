@@ -1,6 +1,4 @@
-// Lookup in the time index and its file form.
-//
-// FORMAT  FORMAT.md 12: 8 bytes timestamp, 4 bytes relative offset.
+// Lookup, encoding and decoding of the time index.
 #include "index/time_index.h"
 
 #include <algorithm>
@@ -87,7 +85,7 @@ Result<std::unique_ptr<TimeIndex>> TimeIndex::decode(std::span<const std::byte> 
       return damaged_at(at + 8, slot.relative_offset < 0 ? "time index has a negative offset"
                                                          : "offsets of the time index decrease");
     }
-    // Compared without a sum: the base is a file's name and may be near the top of the range.
+    // Subtract to avoid overflow: the base offset comes from a file name and may be near INT64_MAX.
     if (slot.relative_offset >= log_end - base_offset) {
       return damaged_at(at + 8, "time index points beyond the end of the log");
     }

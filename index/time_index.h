@@ -1,9 +1,9 @@
-// The time index of one segment: from a timestamp to an offset below which it cannot be.
+// The time index of one segment, which maps a timestamp to the offset where a search for it starts.
 //
-// FORMAT  FORMAT.md 12: 12-byte entries, int64 timestamp, int32 relative offset: all records with a
-// greater timestamp come after that offset. Timestamps rise strictly, offsets do not fall. The last
-// entry of a closed segment is its greatest timestamp.
-// THREADS  one writer, any readers.
+// FORMAT  12-byte entries: int64 timestamp, int32 relative offset. All records with a greater
+// timestamp come after that offset. Timestamps strictly increase and offsets never decrease. The
+// last entry of a sealed segment holds its largest timestamp.
+// THREADS  One writer, any number of readers.
 #pragma once
 
 #include <cstddef>
@@ -35,26 +35,28 @@ class TimeIndex {
 
   Offset base_offset() const { return base_offset_; }
   std::size_t size() const { return entries_.size(); }
-  /// Full one entry early: the last slot is kept for the closing entry.
+  /// Reports full one entry early, because the last slot is reserved for the entry added on
+  /// closing.
   bool is_full() const { return size() + 1 >= capacity_; }
-  std::size_t capacity() const { return capacity_; }  ///< entries, the kept slot included
+  std::size_t capacity() const { return capacity_; }  ///< in entries, including the reserved slot
   TimeIndexEntry entry(std::size_t i) const;
   /// The last entry; (-1, base) when empty.
   TimeIndexEntry last() const;
 
-  /// Appends when the timestamp is above the last one and there is room, else does nothing.
-  /// `closing` may use the reserved slot. REQUIRES: offset not below the last one's.
+  /// Appends an entry if the timestamp is above the last entry's and there is room. With `closing`,
+  /// it may use the reserved slot. REQUIRES: `offset` is not below the last entry's.
   void maybe_append(TimestampMs timestamp, Offset offset, bool closing = false);
 
   /// The entry with the greatest timestamp <= target; (-1, base) when there is none.
   TimeIndexEntry lookup(TimestampMs target) const;
 
-  /// A new index of the entries with an offset below `end`: what truncating the log to it leaves.
+  /// A copy with only the entries below offset `end`, for truncating the log to `end`.
   std::unique_ptr<TimeIndex> copy_below(Offset end) const;
 
   std::vector<std::byte> encode() const;
-  /// kDamaged with the byte position when the size is no multiple of 12, timestamps do not rise
-  /// strictly, offsets fall, a relative offset is negative, or an offset is not below `log_end`.
+  /// Returns kDamaged with the byte position if the size is not a multiple of 12, timestamps do not
+  /// strictly increase, offsets decrease, a relative offset is negative, or an offset is not below
+  /// `log_end`.
   static Result<std::unique_ptr<TimeIndex>> decode(std::span<const std::byte> bytes,
                                                    Offset base_offset, std::int64_t capacity_bytes,
                                                    Offset log_end);

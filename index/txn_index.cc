@@ -1,7 +1,4 @@
-// Search in the aborted-transaction index and its file form.
-//
-// FORMAT  FORMAT.md 13: version (2 bytes, 0), producer id, first offset, last offset, last stable
-// offset (8 bytes each).
+// Search, encoding and decoding of the aborted-transaction index.
 #include "index/txn_index.h"
 
 #include <algorithm>
@@ -29,7 +26,7 @@ void TxnIndex::append(const AbortedTxn& txn) {
 
 void TxnIndex::push_back(const AbortedTxn& txn) {
   entries_.push_back(txn);
-  std::size_t count = size();  // of the level below
+  std::size_t count = size();  // elements in the level below
   for (std::size_t level = 0; level < kGroupLevels && count % kGroupEntries == 0; ++level) {
     Offset smallest = txn.first_offset;
     for (std::size_t i = count - kGroupEntries; i < count; ++i) {
@@ -106,7 +103,7 @@ Result<std::unique_ptr<TxnIndex>> TxnIndex::decode(std::span<const std::byte> by
   Offset last_offset = base_offset - 1;
   for (std::size_t at = 0; at < bytes.size(); at += kTxnIndexEntryBytes) {
     const auto entry = bytes.subspan(at, kTxnIndexEntryBytes);
-    // Both bytes: a broker looks at the first only and misses versions 1-255.
+    // Check both bytes. Kafka reads only the first, and so misses versions 1-255.
     if (load_be<std::int16_t>(entry, kEntryVersionAt) != 0) {
       return damaged_at(at, "transaction index entry has an unknown version");
     }
@@ -124,7 +121,7 @@ Result<std::unique_ptr<TxnIndex>> TxnIndex::decode(std::span<const std::byte> by
                                                  ", last offset " +
                                                  std::to_string(txn.last_offset));
     }
-    // A transaction that is open at its end, or the end itself.
+    // A valid last stable offset is the start of an open transaction, or the marker's offset + 1.
     if (txn.last_stable_offset < 0 || txn.last_stable_offset - 1 > txn.last_offset) {
       return damaged_at(at + kLastStableOffsetAt,
                         "invalid last stable offset " + std::to_string(txn.last_stable_offset) +

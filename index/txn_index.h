@@ -1,7 +1,8 @@
-// The aborted-transaction index of one segment: which transactions ended here by an abort.
+// The index of the transactions that were aborted in one segment.
 //
-// FORMAT  FORMAT.md 13: 34-byte entries in marker order. An entry lies in the segment of its
-// marker; its first offset may be in an earlier one. THREADS  one writer, any readers.
+// FORMAT  34-byte entries in marker order (docs/file-formats.md#kafkas-files). An entry belongs to
+// the segment of its marker; its first offset may be in an earlier segment.
+// THREADS  One writer, any number of readers.
 #pragma once
 
 #include <array>
@@ -24,8 +25,8 @@ inline constexpr std::size_t kTxnIndexEntryBytes = 34;
 struct AbortedTxn {
   ProducerId producer_id = kNoProducerId;
   Offset first_offset = 0;        ///< first data offset of the transaction in this partition
-  Offset last_offset = 0;         ///< of the ABORT marker
-  Offset last_stable_offset = 0;  ///< when the marker was applied (PRODUCER_STATE.md 7)
+  Offset last_offset = 0;         ///< offset of the ABORT marker
+  Offset last_stable_offset = 0;  ///< see `OngoingTxns::stable_offset_at`
   friend bool operator==(const AbortedTxn&, const AbortedTxn&) = default;
 };
 
@@ -38,13 +39,13 @@ class TxnIndex {
   bool empty() const { return size() == 0; }
   AbortedTxn entry(std::size_t i) const { return entries_[i]; }
 
-  /// REQUIRES: last_offset above that of the last entry and >= base.
+  /// REQUIRES: last_offset is at least the base offset and above that of the last entry.
   void append(const AbortedTxn& txn);
 
-  /// Calls `visit` with the entries that overlap [from, to), in file order: last_offset >= from and
-  /// first_offset < to. Steps over groups of entries that all begin behind the range, so that one
-  /// transaction which was open for long does not make it look at all that ended meanwhile.
-  /// Returns the number of entries and groups examined.
+  /// Calls `visit`, in file order, for the entries that overlap [from, to): last_offset >= from and
+  /// first_offset < to. Skips groups of entries that all start after the range, so that one long
+  /// transaction does not force a scan of all those that ended while it was open. Returns the
+  /// number of entries and groups examined.
   template <class Visit>
   std::size_t for_each_overlap(Offset from, Offset to, Visit visit) const {
     const std::size_t count = size();
@@ -65,12 +66,12 @@ class TxnIndex {
   /// kNoOffset when there are no entries.
   Offset smallest_first_offset() const;
 
-  /// A new index of the entries with a marker below `end`: what truncating the log to it leaves.
+  /// A copy with only the entries whose marker is below `end`, for truncating the log to `end`.
   std::unique_ptr<TxnIndex> copy_below(Offset end) const;
 
   std::vector<std::byte> encode() const;
-  /// kDamaged with the byte position when the size is no multiple of 34, a version is not 0, last
-  /// offsets do not rise or lie below the base, or first_offset > last_offset.
+  /// Returns kDamaged with the byte position if the size is not a multiple of 34, a version is not
+  /// 0, last offsets do not increase or are below the base, or first_offset > last_offset.
   static Result<std::unique_ptr<TxnIndex>> decode(std::span<const std::byte> bytes,
                                                   Offset base_offset);
 
@@ -80,7 +81,8 @@ class TxnIndex {
 
   void push_back(const AbortedTxn& txn);
   std::size_t count_ended_before(Offset offset) const;
-  /// The end of the largest group around entry `i` in which nothing starts below `to`, or `i + 1`.
+  /// The end of the largest group containing entry `i` in which no transaction starts below `to`,
+  /// or `i + 1` if there is no such group.
   std::size_t skip_from(std::size_t i, Offset to) const;
 
   Offset base_offset_;
