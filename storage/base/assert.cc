@@ -1,4 +1,4 @@
-// Asserts: the failure path.
+// Reports a failed assertion.
 #include "storage/base/assert.h"
 
 #include <cstdio>

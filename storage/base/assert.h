@@ -1,6 +1,6 @@
-// Asserts that stay on in release: they state what the library itself promised.
+// Assertions of the library's internal invariants. They are active in release builds too.
 //
-// Never assert on bytes read from disk or on a caller's arguments; those are returned errors.
+// Never assert on bytes read from disk or on an API caller's arguments; return an error instead.
 #pragma once
 
 namespace oncelog {

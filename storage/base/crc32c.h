@@ -1,4 +1,4 @@
-// CRC-32C (Castagnoli), the checksum of batches and snapshots (FORMAT.md 3).
+// CRC-32C (Castagnoli), the checksum of batches and producer snapshots.
 #pragma once
 
 #include <cstddef>

@@ -13,8 +13,8 @@
 
 namespace oncelog {
 
-/// Turns the order of bytes around where the machine is little-endian. Compilers do not see one
-/// load and one swap in a loop over bytes, and every header goes through here.
+/// Reverses the byte order on a little-endian machine. Compilers do not reduce a loop over bytes to
+/// one load and one swap, and every header field is read through this function.
 template <std::unsigned_integral T>
 T swap_if_little_endian(T value) {
   if constexpr (std::endian::native == std::endian::big || sizeof(T) == 1) {

@@ -1,7 +1,7 @@
-// The buckets of histograms: as wide as their value allows, so that the relative error is bounded.
+// Histogram buckets whose width grows with their value, so that the relative error is bounded.
 //
-// FORMAT  Values below 2^kBits have a bucket each. Every power of two from there on is divided into
-// 2^kBits buckets of one width, which is at most value / 2^kBits.
+// FORMAT  Values below 2^kBits have a bucket each. Each higher power-of-two range is divided into
+// 2^kBits buckets of equal width, which is at most value / 2^kBits.
 #pragma once
 
 #include <bit>

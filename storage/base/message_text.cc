@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 namespace {
 
@@ -63,6 +65,7 @@ std::string escape_controls(std::string_view text) {
 }
 
 std::size_t utf8_sequence_length(std::string_view text) {
+  ONCELOG_ASSERT(!text.empty());
   const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
   const unsigned char lead = byte(0);
   if (lead < 0x80) return 1;

@@ -1,4 +1,4 @@
-// A queue that keeps its memory: once it is as long as a load needs it allocates nothing.
+// A FIFO queue in a ring buffer that never shrinks, so that it does not allocate in steady state.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 
 namespace oncelog {
 
-/// First in, first out. An element that was taken leaves an empty T behind, so it owns nothing.
+/// A popped slot is reset to T{}, which releases whatever the element owned.
 template <class T>
 class RingQueue {
  public:
@@ -18,37 +18,37 @@ class RingQueue {
   /// REQUIRES: !empty()
   T& front() {
     ONCELOG_ASSERT(size_ > 0);
-    return places_[begin_];
+    return slots_[begin_];
   }
   T& back() {
     ONCELOG_ASSERT(size_ > 0);
-    return places_[(begin_ + size_ - 1) & (places_.size() - 1)];
+    return slots_[(begin_ + size_ - 1) & (slots_.size() - 1)];
   }
 
   void push_back(T value) {
-    if (size_ == places_.size()) grow();
-    places_[(begin_ + size_) & (places_.size() - 1)] = std::move(value);
+    if (size_ == slots_.size()) grow();
+    slots_[(begin_ + size_) & (slots_.size() - 1)] = std::move(value);
     ++size_;
   }
   /// REQUIRES: !empty()
   void pop_front() {
     front() = T{};
-    begin_ = (begin_ + 1) & (places_.size() - 1);
+    begin_ = (begin_ + 1) & (slots_.size() - 1);
     --size_;
   }
 
  private:
-  static constexpr std::size_t kPlacesMin = 8;  // a power of two, as every later size
+  static constexpr std::size_t kSlotsMin = 8;  // the capacity is always a power of two
 
   void grow() {
-    std::vector<T> places(places_.empty() ? kPlacesMin : 2 * places_.size());
+    std::vector<T> slots(slots_.empty() ? kSlotsMin : 2 * slots_.size());
     for (std::size_t i = 0; i < size_; ++i)
-      places[i] = std::move(places_[(begin_ + i) & (places_.size() - 1)]);
-    places_ = std::move(places);
+      slots[i] = std::move(slots_[(begin_ + i) & (slots_.size() - 1)]);
+    slots_ = std::move(slots);
     begin_ = 0;
   }
 
-  std::vector<T> places_;
+  std::vector<T> slots_;
   std::size_t begin_ = 0;
   std::size_t size_ = 0;
 };

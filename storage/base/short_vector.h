@@ -1,4 +1,4 @@
-// A vector whose first element lies inside it: lists that nearly always hold one take no memory.
+// A vector with inline storage for one element, so that a one-element list does not allocate.
 #pragma once
 
 #include <cstddef>
@@ -7,9 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 
-/// Elements lie behind one another, as in std::vector; adding one may move them all.
+/// Elements are contiguous, as in std::vector. Adding one may move them all.
 template <class T>
 class ShortVector {
  public:
@@ -17,8 +19,8 @@ class ShortVector {
   ~ShortVector() = default;
   ShortVector(const ShortVector&) = default;
   ShortVector& operator=(const ShortVector&) = default;
-  // Empty ones, which most are, move without a look at the room for the element: std::optional
-  // copies it as a whole, and the processor waits for that when it was made just before.
+  // Most vectors are empty, and these moves then skip the inline storage. The default move of
+  // std::optional copies all of it, which stalls the CPU if it was written just before.
   ShortVector(ShortVector&& other) noexcept : more_(std::move(other.more_)) {
     if (other.first_) first_.emplace(*std::move(other.first_));
     other.clear();
@@ -56,11 +58,17 @@ class ShortVector {
   const T* begin() const { return data(); }
   const T* end() const { return data() + size(); }
   /// REQUIRES: i < size()
-  T& operator[](std::size_t i) { return data()[i]; }
-  const T& operator[](std::size_t i) const { return data()[i]; }
+  T& operator[](std::size_t i) {
+    ONCELOG_ASSERT(i < size());
+    return data()[i];
+  }
+  const T& operator[](std::size_t i) const {
+    ONCELOG_ASSERT(i < size());
+    return data()[i];
+  }
   /// REQUIRES: !empty()
-  const T& front() const { return data()[0]; }
-  const T& back() const { return data()[size() - 1]; }
+  const T& front() const { return (*this)[0]; }
+  const T& back() const { return (*this)[size() - 1]; }
 
  private:
   std::optional<T> first_;

@@ -1,4 +1,4 @@
-// A point in time as text.
+// Formats a timestamp.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace oncelog {
 
-/// "2023-11-14T22:13:20.041Z"; the bare number of milliseconds where no calendar reaches.
+/// For example "2023-11-14T22:13:20.041Z". Outside the years 1970 to 9999, the plain number.
 std::string utc_text(TimestampMs time);
 
 }  // namespace oncelog

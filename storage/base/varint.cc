@@ -33,8 +33,7 @@ void append_groups(std::vector<std::byte>& out, std::uint64_t raw) {
 
 }  // namespace
 
-// The zig-zag of a 32-bit value taken in 64 bits fits 33 bits only for values outside int32, so
-// one function serves both widths.
+// An int32 has the same zig-zag value in 32 and in 64 bits, so one function serves both widths.
 std::size_t varint_bytes(std::int32_t value) noexcept {
   return group_count(zig_zag(value));
 }
@@ -55,7 +54,7 @@ std::optional<std::uint64_t> ByteCursor::groups(std::size_t bytes_max) {
     const auto group = std::to_integer<std::uint64_t>(rest_[i]);
     raw |= (group & kPayloadMask) << (kGroupBits * i);
     if ((group & 0x80U) != 0) continue;
-    // The 10th byte has room for one bit of the 64.
+    // The 10th byte holds only the last of the 64 bits.
     if (i + 1 == kVarlongBytesMax && group > 1) return std::nullopt;
     rest_ = rest_.subspan(i + 1);
     return raw;

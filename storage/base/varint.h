@@ -1,9 +1,9 @@
-// Zig-zag variable-length integers of records (FORMAT.md 4), and a bounds-checked byte cursor.
+// The zig-zag variable-length integers used in records, and a bounds-checked byte cursor.
 //
-// FORMAT  zig-zag, then groups of 7 bits, lowest first, high bit = more follows; at most 5 bytes
-// for 32 bits and 10 for 64. Longer than needed is accepted, a set high bit in the last possible
-// byte is not. Spare bits of a 5th byte are dropped as Kafka drops them; spare bits of a 10th byte
-// are refused.
+// FORMAT  Zig-zag encoding, then groups of 7 bits, lowest first, with the high bit set if more
+// follow. At most 5 bytes for 32 bits and 10 for 64. Over-long encodings are accepted, but not a
+// continuation bit in the last possible byte. Excess bits in a 5th byte are dropped, as in Kafka;
+// excess bits in a 10th byte are rejected.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ namespace oncelog {
 inline constexpr std::size_t kVarintBytesMax = 5;
 inline constexpr std::size_t kVarlongBytesMax = 10;
 
-/// Bytes that the shortest encoding takes.
+/// The size of the shortest encoding.
 std::size_t varint_bytes(std::int32_t value) noexcept;
 std::size_t varlong_bytes(std::int64_t value) noexcept;
 
@@ -25,8 +25,8 @@ std::size_t varlong_bytes(std::int64_t value) noexcept;
 void append_varint(std::vector<std::byte>& out, std::int32_t value);
 void append_varlong(std::vector<std::byte>& out, std::int64_t value);
 
-/// Takes values off the front of borrowed bytes. Every call checks what remains and returns
-/// nothing when it does not suffice or the encoding is broken; the position is then unspecified.
+/// Reads values from the front of borrowed bytes. Every call returns nullopt if too few bytes
+/// remain or the encoding is invalid; the position is then unspecified.
 class ByteCursor {
  public:
   explicit ByteCursor(std::span<const std::byte> bytes) : rest_(bytes) {}
@@ -44,7 +44,7 @@ class ByteCursor {
     return long_varint();
   }
   std::optional<std::int64_t> varlong();
-  /// Without zig-zag, as Kafka's messages have their lengths.
+  /// A varint without zig-zag encoding, as used for lengths in Kafka's flexible messages.
   std::optional<std::uint32_t> unsigned_varint();
   std::optional<std::byte> byte() {
     if (rest_.empty()) return std::nullopt;
@@ -52,7 +52,7 @@ class ByteCursor {
     rest_ = rest_.subspan(1);
     return out;
   }
-  /// Borrowed like the whole. Nothing when `count` is negative or more than what is left.
+  /// A view of the next `count` bytes, or nullopt if `count` is negative or exceeds the rest.
   std::optional<std::span<const std::byte>> bytes(std::int64_t count) {
     if (count < 0 || static_cast<std::uint64_t>(count) > rest_.size()) return std::nullopt;
     const auto out = rest_.first(static_cast<std::size_t>(count));

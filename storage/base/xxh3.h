@@ -1,4 +1,4 @@
-// XXH3, the checksum of our own files and of header chains, and XXH32, that of lz4 frames.
+// XXH3, the checksum of oncelog's own files and of batch header chains, and XXH32 for lz4 frames.
 #pragma once
 
 #include <cstddef>

@@ -52,7 +52,7 @@ class Buffer {
 
  private:
   void take(Buffer&& other) noexcept {
-    // A moved vector keeps its heap block, so the span stays right.
+    // A moved vector keeps its heap block, so the span stays valid.
     owned_ = std::move(other.owned_);
     release_ = std::exchange(other.release_, nullptr);
     bytes_ = std::exchange(other.bytes_, {});

@@ -37,7 +37,7 @@ class Clock {
   virtual ~Clock() = default;
   /// Wall clock, milliseconds since the Unix epoch; may jump.
   virtual std::int64_t wall_ms() = 0;
-  /// Nanoseconds since some fixed point; never goes back.
+  /// Nanoseconds since some fixed point; never decreases.
   virtual std::int64_t monotonic_ns() = 0;
   /// Blocks the calling thread for `duration_ns`; returns at once unless that is positive. The
   /// default sleeps in real time. A simulated clock advances instead.

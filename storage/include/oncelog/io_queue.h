@@ -45,9 +45,9 @@ struct IoCompletion {
 
 /// Asynchronous writes, syncs and reads of one shard.
 ///
-/// No order is kept between operations in flight: a caller that needs one waits for the first. A
-/// sync covers the writes whose completion was polled before it was submitted. Short writes are
-/// finished, EINTR and EAGAIN are retried, and a full ring queues. A request that the kernel never
+/// Operations in flight are unordered: to order two, wait for the first. A sync covers the writes
+/// whose completion was polled before it was submitted. Short writes are completed, EINTR and
+/// EAGAIN are retried, and requests wait while the ring is full. A request that the kernel never
 /// started is retried too. A sync that ran and failed is never retried.
 ///
 /// THREADS  one driver at a time (need not be the same thread); `wake` from any thread.

@@ -174,8 +174,8 @@ class RecordBatchBuilder {
   std::int32_t record_count() const { return record_count_; }
   /// Size of the batch if it were finished now, uncompressed, in bytes.
   std::size_t size_bytes() const { return kBatchHeaderBytes + records_.size(); }
-  /// Encodes header and CRC. REQUIRES: at least one record, fields that `RecordBatchOptions`
-  /// allows. The builder is empty afterwards.
+  /// Encodes the header and CRC, and leaves the builder empty.
+  /// REQUIRES: at least one record was added, and the options are valid.
   Buffer finish() &&;
 
  private:

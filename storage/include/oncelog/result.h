@@ -61,8 +61,8 @@ enum class ErrorCode : std::uint8_t {
 /// otherwise oncelog's ("DAMAGED", "DISK_FULL", "LOCKED", "OFFSET_GAP", ...).
 std::string_view to_string(ErrorCode code) noexcept;
 
-/// The Kafka protocol error code. Without a closer match it is 56 (KAFKA_STORAGE_ERROR), or -1
-/// (UNKNOWN_SERVER_ERROR) for API misuse.
+/// The Kafka protocol error code. A storage error without a closer match is 56
+/// (KAFKA_STORAGE_ERROR), and API misuse is 42 (INVALID_REQUEST).
 std::int16_t kafka_error_of(ErrorCode code) noexcept;
 
 /// Why a call failed and where. `path`, `position` and `offset` are set when they are known.
@@ -132,9 +132,9 @@ class [[nodiscard]] Failure {
 class [[nodiscard]] Status {
  public:
   Status() = default;
-  // NOLINTNEXTLINE(google-explicit-constructor): `return Error{...}` is the point.
+  // NOLINTNEXTLINE(google-explicit-constructor): allows `return Error{...}`.
   Status(Error error) : failure_(std::move(error)) {}
-  // NOLINTNEXTLINE(google-explicit-constructor): what ONCELOG_TRY hands on.
+  // NOLINTNEXTLINE(google-explicit-constructor): ONCELOG_TRY returns a Failure.
   Status(Failure failure) noexcept : failure_(std::move(failure)) {}
   bool ok() const noexcept { return !failure_; }
   /// REQUIRES: !ok()
@@ -171,7 +171,7 @@ class [[nodiscard]] Result {
   Status status() const { return Status(failure_); }
 
  private:
-  /// Aborts where a REQUIRES above is broken instead of reading what is not there.
+  /// Returns the value, or aborts if there is none.
   template <class Optional>
   auto& present(Optional& value) const {
     if (!value.has_value()) failure_.abort_on_misuse();
