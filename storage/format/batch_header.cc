@@ -1,4 +1,4 @@
-// The header of a record batch v2: decoding, encoding, patching in place.
+// Decodes, encodes and updates the header of a v2 record batch.
 #include "storage/format/batch_header.h"
 
 #include <algorithm>
@@ -66,14 +66,17 @@ std::uint32_t batch_crc(std::span<const std::byte> batch) {
 }
 
 void set_base_offset(std::span<std::byte> batch, Offset base_offset) {
+  ONCELOG_ASSERT(batch.size() >= kBatchHeaderBytes);
   store_be(batch, field::kBaseOffset.offset, base_offset);
 }
 
 void set_leader_epoch(std::span<std::byte> batch, LeaderEpoch leader_epoch) {
+  ONCELOG_ASSERT(batch.size() >= kBatchHeaderBytes);
   store_be(batch, field::kLeaderEpoch.offset, leader_epoch);
 }
 
 bool set_max_timestamp(std::span<std::byte> batch, TimestampType type, TimestampMs max_timestamp) {
+  ONCELOG_ASSERT(batch.size() >= kBatchHeaderBytes);
   const auto old_attributes = load_be<std::int16_t>(batch, field::kAttributes.offset);
   const int bit = type == TimestampType::kLogAppendTime ? batch_attribute::kLogAppendTime : 0;
   const bool same_type = (old_attributes & batch_attribute::kLogAppendTime) == bit;

@@ -1,8 +1,8 @@
-// The 61-byte header of a record batch v2: byte table, decoding, encoding, patching in place.
+// The 61-byte header of a v2 record batch: layout, decoding, encoding and in-place updates.
 //
-// FORMAT  FORMAT.md 1. The CRC-32C covers the bytes from `kAttributes` to the end of the batch;
-// the four fields before it and the magic are unprotected, so offsets and leader epochs are
-// assigned without hashing again.
+// FORMAT  See docs/file-formats.md#record-batch. The CRC-32C covers the bytes from `kAttributes` to
+// the end of the batch. It does not cover the base offset, length, leader epoch or magic, so
+// offsets and leader epochs can be assigned without recomputing it.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 namespace oncelog {
 
-/// One fixed field of a byte table.
+/// The position and size of a fixed-size field in a binary layout.
 struct Field {
   std::uint32_t offset;
   std::uint32_t bytes;
@@ -26,9 +26,9 @@ namespace batch_field {
 inline constexpr Field kBaseOffset{0, 8};
 inline constexpr Field kBatchLength{kBaseOffset.end(), 4};  // counts the bytes after itself
 inline constexpr Field kLeaderEpoch{kBatchLength.end(), 4};
-inline constexpr Field kMagic{kLeaderEpoch.end(), 1};  // at this place in all formats
+inline constexpr Field kMagic{kLeaderEpoch.end(), 1};  // same position in all formats
 inline constexpr Field kCrc{kMagic.end(), 4};
-inline constexpr Field kAttributes{kCrc.end(), 2};  // the CRC covers from here on
+inline constexpr Field kAttributes{kCrc.end(), 2};  // the CRC's coverage starts here
 inline constexpr Field kLastOffsetDelta{kAttributes.end(), 4};
 inline constexpr Field kBaseTimestamp{kLastOffsetDelta.end(), 8};
 inline constexpr Field kMaxTimestamp{kBaseTimestamp.end(), 8};
@@ -42,7 +42,7 @@ static_assert(kMagic.offset == 16 && kCrc.offset == 17 && kAttributes.offset == 
 static_assert(kRecordCount.end() == kBatchHeaderBytes);
 }  // namespace batch_field
 
-/// Bits of `attributes` (FORMAT.md 2). Only the low byte has a meaning.
+/// The bits of `attributes`. Only the low byte is defined.
 namespace batch_attribute {
 inline constexpr std::int16_t kCodecMask = 0x07;
 inline constexpr std::int16_t kLogAppendTime = 0x08;
@@ -57,32 +57,32 @@ inline constexpr std::int32_t kBatchLengthMin =
     static_cast<std::int32_t>(kBatchHeaderBytes - kBatchLogOverheadBytes);
 static_assert(kBatchLengthMin == 49);
 
-/// Decodes the fields whatever they say, of any magic: the caller checks. kCorruptBatch when
-/// fewer than 61 bytes are there.
+/// Decodes the fields without validating them, not even the magic. Returns kCorruptBatch if there
+/// are fewer than 61 bytes.
 Result<BatchHeader> decode_header(std::span<const std::byte> bytes);
 
-/// Writes all fields, the CRC as it stands in `header`. REQUIRES: out.size() >= 61.
+/// Writes all fields, including `header.crc` as given. REQUIRES: out.size() >= 61.
 void encode_header(const BatchHeader& header, std::span<std::byte> out);
 
-/// The CRC-32C that a whole batch should carry. REQUIRES: batch.size() >= 61.
+/// Computes the CRC-32C of a whole batch. REQUIRES: batch.size() >= 61.
 std::uint32_t batch_crc(std::span<const std::byte> batch);
 
-/// The functions below patch a whole batch in memory. REQUIRES: batch.size() >= 61.
-/// These two need no new CRC:
+/// The three setters below update a whole batch in place. REQUIRES: batch.size() >= 61.
+/// The first two do not affect the CRC.
 void set_base_offset(std::span<std::byte> batch, Offset base_offset);
 void set_leader_epoch(std::span<std::byte> batch, LeaderEpoch leader_epoch);
-/// Sets timestamp type and maximum. Rehashes only when one of them changes; then unknown high
-/// attribute bits are cleared, as Kafka does. Returns whether it rehashed.
+/// Sets the timestamp type and maximum timestamp. If either changes, clears the undefined high
+/// attribute bits, as Kafka does, recomputes the CRC and returns true.
 bool set_max_timestamp(std::span<std::byte> batch, TimestampType type, TimestampMs max_timestamp);
 
-/// A batch of the fields of `header` and `records` (plain bytes), compressed by `codec` unless
-/// there are none. Length, codec bits and CRC are computed; everything else is as given.
-/// `level` 0 is the codec's default. REQUIRES: the whole fits 2^31-1 bytes.
+/// Builds a batch from `header` and the uncompressed `records`, which are compressed with `codec`
+/// unless empty. Computes the length, codec bits and CRC, and copies all other fields. `level` 0 is
+/// the codec's default. REQUIRES: the batch fits in 2^31-1 bytes.
 Buffer assemble_batch(const BatchHeader& header, std::span<const std::byte> records,
                       Codec codec = Codec::kNone, int level = 0);
 
-/// What compaction leaves of a batch without surviving records (FORMAT.md 7): 61 bytes, no codec,
-/// no delete horizon, base timestamp -1, everything else kept.
+/// The header-only batch that compaction writes when no record survives: 61 bytes, with no codec,
+/// no delete horizon and base timestamp -1. The other fields are kept.
 Buffer make_emptied_batch(const BatchHeader& header);
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// Checks bytes that are to be appended.
+// Validates the batches of an append.
 #include "storage/format/batch_validator.h"
 
 #include <algorithm>
@@ -25,7 +25,7 @@ Error corrupt(std::string what) {
   return make_error(ErrorCode::kCorruptBatch, std::move(what));
 }
 
-/// The batch at the front of `rest`, or nothing when it is incomplete (APPEND.md 2, "Splitting").
+/// The first batch in `rest`, or nullopt if it is incomplete.
 Result<std::optional<RecordBatchView>> take_batch(std::span<const std::byte> rest,
                                                   AppendOrigin origin) {
   const std::optional<RecordBatchView> incomplete;
@@ -50,7 +50,7 @@ Result<std::optional<RecordBatchView>> take_batch(std::span<const std::byte> res
   return std::optional<RecordBatchView>(view);
 }
 
-/// What holds for batches of every origin.
+/// The checks that apply to batches of every origin.
 Status check_batch(const RecordBatchView& batch, const ValidationRules& rules) {
   const BatchHeader& header = batch.header();
   if (rules.origin == AppendOrigin::kClient && header.base_offset != 0) {
@@ -91,7 +91,7 @@ Status check_producer_fields(const BatchHeader& header, AppendOrigin origin) {
   return {};
 }
 
-/// The header of the one batch that a client or coordinator appends.
+/// Checks the header of the single batch that a client or coordinator appends.
 Status check_leader_header(const BatchHeader& header, AppendOrigin origin) {
   if (header.record_count == 0) return invalid("batch without records");
   if (header.record_count - 1 != header.last_offset_delta) {
@@ -109,8 +109,8 @@ Status check_leader_header(const BatchHeader& header, AppendOrigin origin) {
   return {};
 }
 
-/// The marker of a control batch; nothing for other types and batches without records. The first
-/// record decides.
+/// Decodes the marker in a control batch's first record. Returns nullopt for data batches, other
+/// control types and empty batches.
 Result<std::optional<EndTxnMarker>> marker_of(const RecordBatchView& batch,
                                               const DecompressLimits& limits) {
   if (!batch.header().is_control() || batch.header().record_count == 0) {
@@ -122,15 +122,15 @@ Result<std::optional<EndTxnMarker>> marker_of(const RecordBatchView& batch,
   return decode_end_txn_marker(*record);
 }
 
-void note_batch(ValidatedAppend& out, const BatchHeader& header, std::int64_t position,
-                const std::optional<EndTxnMarker>& marker) {
+void add_batch(ValidatedAppend& out, const BatchHeader& header, std::int64_t position,
+               const std::optional<EndTxnMarker>& marker) {
   out.batches.push_back(header);
   out.positions.push_back(position);
   out.markers.push_back(marker);
   out.max_timestamp = std::max(out.max_timestamp, header.max_timestamp);
 }
 
-/// Offsets of a replica's batches must be usable and rise (I5).
+/// The offsets of a replica's batches must be non-negative, not overflow, and increase (I5).
 Status check_offsets(const BatchHeader& header, Offset expected_offset) {
   const bool usable =
       header.base_offset >= 0 &&
@@ -150,14 +150,14 @@ Status validate_replica(ValidatedAppend& out, const ShortVector<RecordBatchView>
     ONCELOG_TRY(check_offsets(batch.header(), expected_offset));
     ONCELOG_TRY(check_stored_records(batch));
     ONCELOG_TRY_ASSIGN(const auto marker, marker_of(batch, rules.limits));
-    note_batch(out, batch.header(), position, marker);
+    add_batch(out, batch.header(), position, marker);
     expected_offset = batch.header().next_offset();
     position += batch.header().size_bytes();
   }
   return {};
 }
 
-/// Stamps or rebuilds the batch whose records were found good.
+/// Sets the timestamps of a validated batch, and rebuilds it if necessary.
 Status finish_leader_batch(ValidatedAppend& out, const RecordBatchView& batch,
                            const CheckedRecords& records, const ValidationRules& rules) {
   const bool stamped = rules.timestamp_type == TimestampType::kLogAppendTime;
@@ -205,7 +205,7 @@ Status validate_leader(ValidatedAppend& out, const ShortVector<RecordBatchView>&
     return invalid("control record is not a transaction marker");
   ONCELOG_TRY(finish_leader_batch(out, batch, records, rules));
   ONCELOG_TRY_ASSIGN(const BatchHeader header, decode_header(out.bytes.bytes()));
-  note_batch(out, header, 0, marker);
+  add_batch(out, header, 0, marker);
   return {};
 }
 
@@ -224,7 +224,7 @@ Result<ValidatedAppend> validate_append(Buffer bytes, const ValidationRules& rul
   ValidatedAppend out;
   out.bytes_ignored = static_cast<std::int64_t>(rest.size());
   bytes.shrink(bytes.size() - rest.size());
-  out.bytes = std::move(bytes);  // the views stay right: a buffer's bytes do not move with it
+  out.bytes = std::move(bytes);  // the views stay valid: moving a Buffer keeps its address
 
   ONCELOG_TRY(rules.origin == AppendOrigin::kReplica ? validate_replica(out, batches, rules)
                                                      : validate_leader(out, batches, rules));

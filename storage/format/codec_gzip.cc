@@ -1,8 +1,8 @@
-// gzip: RFC 1952 members, one after the other.
+// gzip: one or more concatenated RFC 1952 members.
 #include <algorithm>
 #include <limits>
 
-// zlib's pointers are not const unless asked.
+// Makes zlib's input pointers const.
 #define ZLIB_CONST  // NOLINT(readability-identifier-naming)
 #include <zlib.h>
 
@@ -14,13 +14,13 @@ namespace {
 
 constexpr int kWindowBits = 15 + 16;  // 16: a gzip header, not a zlib one
 constexpr int kMemoryLevel = 8;
-constexpr std::size_t kPieceBytesMax = std::numeric_limits<uInt>::max();
+constexpr std::size_t kZlibCallBytesMax = std::numeric_limits<uInt>::max();
 
-uInt piece(std::size_t bytes) {
-  return static_cast<uInt>(std::min(bytes, kPieceBytesMax));
+uInt chunk_size(std::size_t bytes) {
+  return static_cast<uInt>(std::min(bytes, kZlibCallBytesMax));
 }
 
-/// Ends the stream's memory with the scope.
+/// Frees the zlib stream at the end of the scope.
 struct InflateStream {
   InflateStream() = default;
   InflateStream(const InflateStream&) = delete;
@@ -41,11 +41,11 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
   BoundedOutput out(options.bytes_max);
   std::span<const std::byte> rest = bytes;
   while (true) {
-    const auto room = out.room(kPieceBytesMax);
+    const auto room = out.room(kZlibCallBytesMax);
     z.next_in = reinterpret_cast<const Bytef*>(rest.data());
-    z.avail_in = piece(rest.size());
+    z.avail_in = chunk_size(rest.size());
     z.next_out = reinterpret_cast<Bytef*>(room.data());
-    z.avail_out = piece(room.size());
+    z.avail_out = chunk_size(room.size());
     const uInt in_before = z.avail_in;
     const uInt out_before = z.avail_out;
     const int code = inflate(&z, Z_NO_FLUSH);
@@ -63,7 +63,7 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
     if (code != Z_OK) {
       return codec_error(Codec::kGzip, code == Z_BUF_ERROR ? "truncated" : "corrupt stream");
     }
-    // With input used up and output room left, more calls would change nothing.
+    // The input is exhausted and output space remains, so further calls would make no progress.
     if (rest.empty() && z.avail_out != 0) return codec_error(Codec::kGzip, "truncated");
   }
 }
@@ -74,7 +74,7 @@ std::vector<std::byte> compress(std::span<const std::byte> bytes, int level) {
   const int init =
       deflateInit2(&z, used, Z_DEFLATED, kWindowBits, kMemoryLevel, Z_DEFAULT_STRATEGY);
   ONCELOG_ASSERT(init == Z_OK);
-  gz_header header{};  // no name, no time, OS 0: what Kafka's writer puts there
+  gz_header header{};  // no name, no time and OS 0, as Kafka writes it
   deflateSetHeader(&z, &header);
   std::vector<std::byte> out(deflateBound(&z, static_cast<uLong>(bytes.size())));
   std::span<const std::byte> in = bytes;
@@ -82,9 +82,9 @@ std::vector<std::byte> compress(std::span<const std::byte> bytes, int level) {
   int code = Z_OK;
   while (code != Z_STREAM_END) {
     z.next_in = reinterpret_cast<const Bytef*>(in.data());
-    z.avail_in = piece(in.size());
+    z.avail_in = chunk_size(in.size());
     z.next_out = reinterpret_cast<Bytef*>(out.data() + written);
-    z.avail_out = piece(out.size() - written);
+    z.avail_out = chunk_size(out.size() - written);
     const uInt in_before = z.avail_in;
     const uInt out_before = z.avail_out;
     code = deflate(&z, in_before == in.size() ? Z_FINISH : Z_NO_FLUSH);

@@ -1,4 +1,4 @@
-// lz4: the LZ4 frame format v1 as far as Kafka reads it.
+// lz4: the subset of the LZ4 frame format v1 that Kafka reads.
 //
 // FORMAT  magic, FLG, BD, [content size], header checksum, then blocks: uint32 size (top bit:
 // stored), data, [block checksum]; a size of 0 ends; [content checksum]. All little-endian.
@@ -27,11 +27,11 @@ constexpr unsigned kContentSize = 0x08;
 constexpr unsigned kContentChecksum = 0x04;
 constexpr unsigned kFlagsReserved = 0x03;
 constexpr unsigned kBlockSizeReserved = 0x8F;
-constexpr unsigned kBlockSizeCodeMin = 4;  // 64 KiB; each step is four times more, up to 7
+constexpr unsigned kBlockSizeCodeMin = 4;  // 64 KiB; each code up to 7 quadruples it
 constexpr std::uint32_t kStored = 0x80000000;
 constexpr std::size_t kChecksumBytes = 4;
 constexpr std::size_t kContentSizeBytes = 8;
-// One compressed byte stands for at most 255; a few more for the last sequence.
+// A compressed byte expands to at most 255 bytes. The slack covers the last sequence.
 constexpr std::size_t kRatioMax = 256;
 constexpr std::size_t kRatioSlack = 64;
 
@@ -50,22 +50,22 @@ struct FrameHeader {
   bool content_checksum = false;
 };
 
-Error broken(const char* what) {
+Error lz4_error(const char* what) {
   return codec_error(Codec::kLz4, what);
 }
 
 Result<FrameHeader> parse_header(std::span<const std::byte> bytes, bool ignore_checksum) {
   constexpr std::size_t kShortestBytes = 7;
-  if (bytes.size() < kShortestBytes) return broken("header is truncated");
-  if (load_le32(bytes) != kMagic) return broken("magic is wrong");
+  if (bytes.size() < kShortestBytes) return lz4_error("header is truncated");
+  if (load_le32(bytes) != kMagic) return lz4_error("magic is wrong");
   const auto flags = std::to_integer<unsigned>(bytes[kFlagsAt]);
   const auto block_size = std::to_integer<unsigned>(bytes[kFlagsAt + 1]);
-  if ((flags & kVersionMask) != kVersion1) return broken("version is not 1");
-  if ((flags & kFlagsReserved) != 0) return broken("reserved flags are set");
-  if ((flags & kIndependent) == 0) return broken("linked blocks are not supported");
+  if ((flags & kVersionMask) != kVersion1) return lz4_error("version is not 1");
+  if ((flags & kFlagsReserved) != 0) return lz4_error("reserved flags are set");
+  if ((flags & kIndependent) == 0) return lz4_error("linked blocks are not supported");
   const unsigned code = block_size >> 4;
   if ((block_size & kBlockSizeReserved) != 0 || code < kBlockSizeCodeMin) {
-    return broken("block size code is wrong");
+    return lz4_error("block size code is wrong");
   }
   FrameHeader out;
   out.block_bytes_max = std::size_t{1} << (8 + 2 * code);
@@ -73,10 +73,10 @@ Result<FrameHeader> parse_header(std::span<const std::byte> bytes, bool ignore_c
   out.content_checksum = (flags & kContentChecksum) != 0;
   const std::size_t checksum_at =
       kFlagsAt + 2 + ((flags & kContentSize) != 0 ? kContentSizeBytes : 0);
-  if (bytes.size() <= checksum_at) return broken("header is truncated");
+  if (bytes.size() <= checksum_at) return lz4_error("header is truncated");
   const auto expected = (xxh32(bytes.subspan(kFlagsAt, checksum_at - kFlagsAt)) >> 8) & 0xffU;
   if (!ignore_checksum && std::to_integer<std::uint32_t>(bytes[checksum_at]) != expected) {
-    return broken("header checksum is wrong");
+    return lz4_error("header checksum is wrong");
   }
   out.bytes = checksum_at + 1;
   return out;
@@ -95,7 +95,7 @@ Status add_block(std::span<const std::byte> block, bool stored, std::size_t bloc
   const int size = LZ4_decompress_safe(reinterpret_cast<const char*>(block.data()),
                                        reinterpret_cast<char*>(out.data() + before),
                                        static_cast<int>(block.size()), static_cast<int>(room));
-  if (size < 0) return broken("corrupt block");
+  if (size < 0) return lz4_error("corrupt block");
   out.resize(before + static_cast<std::size_t>(size));
   return {};
 }
@@ -109,17 +109,17 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
   std::span<const std::byte> rest = bytes.subspan(header.bytes);
   std::vector<std::byte> out;
   while (true) {
-    if (rest.size() < sizeof(kMagic)) return broken("end mark is missing");
+    if (rest.size() < sizeof(kMagic)) return lz4_error("end mark is missing");
     const std::uint32_t word = load_le32(rest);
     rest = rest.subspan(sizeof(kMagic));
     const std::size_t size = word & ~kStored;
     if (size == 0) break;  // Kafka ignores the top bit here; liblz4 reads an empty block
-    if (size > header.block_bytes_max) return broken("block is larger than its maximum");
+    if (size > header.block_bytes_max) return lz4_error("block is larger than its maximum");
     const std::size_t checksum_bytes = header.block_checksum ? kChecksumBytes : 0;
-    if (rest.size() < size + checksum_bytes) return broken("block is truncated");
+    if (rest.size() < size + checksum_bytes) return lz4_error("block is truncated");
     const auto block = rest.first(size);
     if (header.block_checksum && load_le32(rest.subspan(size)) != xxh32(block)) {
-      return broken("block checksum is wrong");
+      return lz4_error("block checksum is wrong");
     }
     ONCELOG_TRY(add_block(block, (word & kStored) != 0, header.block_bytes_max, out));
     if (static_cast<std::int64_t>(out.size()) > options.bytes_max) {
@@ -129,15 +129,15 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
   }
   // Kafka stores, and ignores, bytes after the frame.
   if (rest.size() < (header.content_checksum ? kChecksumBytes : 0)) {
-    return broken("content checksum is truncated");
+    return lz4_error("content checksum is truncated");
   }
   return out;
 }
 
 std::vector<std::byte> compress(std::span<const std::byte> bytes, int level) {
-  constexpr int kFastLevel = 9;  // Kafka's default is named 9 and means the fast compressor
+  constexpr int kFastLevel = 9;  // Kafka's default level, 9, selects the fast compressor
   constexpr int kLevelMax = 17;
-  constexpr int kHighLevelMin = 3;  // the library takes lower ones as fast
+  constexpr int kHighLevelMin = 3;  // liblz4 uses the fast compressor below this level
   LZ4F_preferences_t preferences{};
   preferences.frameInfo.blockSizeID = LZ4F_max64KB;
   preferences.frameInfo.blockMode = LZ4F_blockIndependent;

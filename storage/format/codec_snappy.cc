@@ -1,4 +1,4 @@
-// snappy: the xerial block framing that Kafka writes, and bare snappy as some clients write it.
+// snappy: the xerial block framing that Kafka writes, and the raw snappy that some clients write.
 //
 // FORMAT  82 'SNAPPY' 00, int32 version, int32 oldest compatible version, then blocks: int32
 // length, raw snappy. All big-endian. The header may come again between blocks.
@@ -20,7 +20,7 @@ constexpr std::size_t kHeaderBytes = 16;
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::int32_t kVersion = 1;
 constexpr std::size_t kBlockBytes = std::size_t{32} << 10;
-// A snappy copy makes at most 64 bytes of 3, so a block that claims more than this lies.
+// A 3-byte snappy copy expands to at most 64 bytes, so a block claiming a higher ratio is invalid.
 constexpr std::size_t kRatioMax = 22;
 
 const char* chars(std::span<const std::byte> bytes) {

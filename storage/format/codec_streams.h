@@ -1,4 +1,4 @@
-// What the codec implementations share: bounded output, and one pair of functions per codec.
+// The bounded output buffer that the codecs share, and each codec's pair of functions.
 #pragma once
 
 #include <cstddef>
@@ -14,16 +14,16 @@
 
 namespace oncelog {
 
-/// Output that grows with what is written and never beyond its limit. One byte more than the
-/// limit may be offered, so that a stream that ends exactly there is told from one that goes on.
+/// An output buffer that grows on demand up to a limit. It offers one extra byte, to distinguish a
+/// stream that ends exactly at the limit from one that exceeds it.
 class BoundedOutput {
  public:
   explicit BoundedOutput(std::int64_t bytes_max)
       : bytes_max_(bytes_max < 0 ? 0 : static_cast<std::size_t>(bytes_max)) {}
 
-  /// Room for more bytes: at least one, at most `want`.
+  /// Space for more output: at least one byte and at most `want`.
   std::span<std::byte> room(std::size_t want);
-  /// The first `count` bytes of the last room were written.
+  /// Records that the first `count` bytes of the last `room` were written.
   void wrote(std::size_t count) { used_ += count; }
   /// More than the limit was written.
   bool overflowed() const { return used_ > bytes_max_; }

@@ -13,9 +13,9 @@ namespace {
 
 constexpr int kLevelMin = -131072;
 constexpr int kLevelMax = 22;
-// The decoder allocates the window that a frame claims. 2^27 is what any standard encoder uses at
-// most; below that, the window need not be larger than what may come out, except that encoders
-// that do not know the size take up to 2^23 at ordinary levels.
+// The decoder allocates the window that a frame claims, so limit it. Standard encoders use at most
+// 2^27 bytes. The window need not exceed the output limit either, except that streaming encoders,
+// which do not know the size, use up to 2^23 at ordinary levels.
 constexpr int kWindowLogMin = 23;
 constexpr int kWindowLogMax = 27;
 
@@ -50,7 +50,7 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
     if (out.overflowed()) return codec_overflow(Codec::kZstd, options.bytes_max);
     if (in.pos < in.size) continue;
     if (code == 0) return std::move(out).take();
-    // Input is used up inside a frame: the rest is in the decoder, or missing.
+    // The input ended inside a frame. The remaining output is buffered in the decoder, or missing.
     if (to.pos < to.size && in.pos == in_before) return codec_error(Codec::kZstd, "truncated");
   }
 }

@@ -1,4 +1,4 @@
-// Batches of magic 0 and 1: parsing entries, opening wrappers.
+// Parses, decompresses and converts batches of magic 0 and 1.
 #include "storage/format/legacy_batch.h"
 
 #include <limits>
@@ -22,7 +22,7 @@ namespace {
 constexpr Field kOffset{0, 8};
 constexpr Field kSize{kOffset.end(), 4};  // counts the bytes after itself
 constexpr Field kCrc{kSize.end(), 4};
-constexpr Field kMagic{kCrc.end(), 1};  // the CRC covers from here on
+constexpr Field kMagic{kCrc.end(), 1};  // the CRC's coverage starts here
 constexpr Field kAttributes{kMagic.end(), 1};
 constexpr Field kTimestamp{kAttributes.end(), 8};  // magic 1 only
 static_assert(kMagic.offset == batch_field::kMagic.offset);
@@ -39,7 +39,7 @@ Error invalid(const std::string& what, Offset offset) {
   return make_error(ErrorCode::kInvalidRecord, "legacy batch: " + what).with_offset(offset);
 }
 
-/// int32 length and its bytes; -1 is null, other negative lengths are nothing.
+/// Reads an int32 length and that many bytes. -1 means null; other negative lengths are invalid.
 std::optional<OptionalBytes> take_nullable(ByteCursor& cursor) {
   const auto length_bytes = cursor.bytes(sizeof(std::int32_t));
   if (!length_bytes) return std::nullopt;
@@ -59,8 +59,8 @@ RecordView record_of(const LegacyBatchView& entry) {
   return out;
 }
 
-Result<std::vector<std::byte>> open_wrapper(const LegacyBatchView& wrapper,
-                                            const DecompressLimits& limits) {
+Result<std::vector<std::byte>> decompress_wrapper(const LegacyBatchView& wrapper,
+                                                  const DecompressLimits& limits) {
   const auto codec = codec_from_bits(wrapper.codec_bits());
   if (!codec || *codec == Codec::kZstd) {
     return corrupt_legacy("codec " + std::to_string(wrapper.codec_bits()) + " is unknown");
@@ -71,7 +71,8 @@ Result<std::vector<std::byte>> open_wrapper(const LegacyBatchView& wrapper,
       {.bytes_max = limits.batch_bytes_max, .ignore_lz4_header_checksum = wrapper.magic() == 0});
 }
 
-/// Turns the relative offsets of magic 1 into absolute ones (FORMAT.md 8).
+/// Makes the relative offsets of magic 1 absolute: the last record gets the wrapper's offset. If
+/// that is 0, as some clients write it, the inner offsets are kept.
 void resolve_offsets(const LegacyBatchView& wrapper, std::vector<RecordView>& records) {
   const auto last_inner = static_cast<std::uint64_t>(records.back().offset);
   const std::uint64_t base =
@@ -83,7 +84,7 @@ void resolve_offsets(const LegacyBatchView& wrapper, std::vector<RecordView>& re
 
 std::optional<std::string_view> text_of(const OptionalBytes& bytes) {
   if (!bytes) return std::nullopt;
-  // Bytes are shown to the builder as characters; nothing is interpreted.
+  // The builder takes bytes as a string_view and does not interpret them.
   return std::string_view(reinterpret_cast<const char*>(bytes->data()), bytes->size());
 }
 
@@ -137,7 +138,7 @@ Result<Records> read_legacy_records(const LegacyBatchView& batch, const Decompre
     out.records.push_back(record_of(batch));
     return out;
   }
-  ONCELOG_TRY_ASSIGN(out.storage, open_wrapper(batch, limits));
+  ONCELOG_TRY_ASSIGN(out.storage, decompress_wrapper(batch, limits));
   std::span<const std::byte> rest = out.storage;
   while (!rest.empty()) {
     auto inner = LegacyBatchView::parse(rest);
@@ -178,7 +179,7 @@ BatchHeader legacy_header(const LegacyBatchView& batch, const DecompressLimits& 
   const auto& inner = records.value().records;
   const auto delta =
       static_cast<std::uint64_t>(batch.offset()) - static_cast<std::uint64_t>(inner.front().offset);
-  // Inner offsets that make no sense leave the entry as one record at its own offset.
+  // If the inner offsets are invalid, treat the entry as one record at its own offset.
   if (inner.front().offset < 0 || delta > std::numeric_limits<std::int32_t>::max()) return out;
   out.base_offset = inner.front().offset;
   out.last_offset_delta = static_cast<std::int32_t>(delta);

@@ -1,11 +1,10 @@
-// Batches of magic 0 and 1, read only: an entry that is one record, or a wrapper of compressed
-// ones.
+// Reads batches of magic 0 and 1. Each is one entry: a record, or a wrapper of compressed entries.
 //
-// FORMAT  FORMAT.md 8, big-endian: offset int64, size int32 (bytes that follow), crc uint32
-// (CRC-32 IEEE from the magic on), magic int8, attributes int8 (bits 0-2 codec, bit 3 timestamp
-// type of magic 1), [magic 1: timestamp int64], key length int32 (-1 null), key, value length,
-// value. A wrapper's value is a compressed sequence of entries and its offset is that of the last
-// one; inner offsets are absolute in magic 0 and relative in magic 1.
+// FORMAT  Big-endian: offset int64, size int32 (bytes that follow), crc uint32 (CRC-32 IEEE of the
+// bytes from the magic on), magic int8, attributes int8 (bits 0-2 codec, bit 3 timestamp type in
+// magic 1), [magic 1: timestamp int64], key length int32 (-1 null), key, value length, value. A
+// wrapper's value is a compressed sequence of entries, and its offset is that of the last one.
+// Inner offsets are absolute in magic 0 and relative in magic 1.
 #pragma once
 
 #include <cstddef>
@@ -21,14 +20,14 @@ namespace oncelog {
 inline constexpr std::int32_t kLegacySizeMinV0 = 14;
 inline constexpr std::int32_t kLegacySizeMinV1 = 22;
 
-/// One entry as it stands in the bytes.
+/// A view of one entry as stored.
 ///
 /// LIFETIME  borrows the bytes. THREADS  immutable.
 class LegacyBatchView {
  public:
-  /// The entry at the front of `bytes`, which may hold more behind it; the CRC is not checked.
-  /// kCorruptBatch when it is cut short, its size is too small, or the magic is not 0 or 1;
-  /// kInvalidRecord when its key or value do not fill it.
+  /// Parses the first entry in `bytes`, without checking its CRC. Returns kCorruptBatch if it is
+  /// truncated, its size is too small or its magic is not 0 or 1, and kInvalidRecord if its key and
+  /// value do not fill it exactly.
   static Result<LegacyBatchView> parse(std::span<const std::byte> bytes);
 
   std::span<const std::byte> bytes() const { return bytes_; }
@@ -55,22 +54,23 @@ class LegacyBatchView {
   OptionalBytes value_;
 };
 
-/// The records of an entry: itself, or what it wraps. Nothing has headers or a sequence.
-/// kCorruptBatch for bad compression, kInvalidRecord for broken inner entries.
+/// The entry's own record, or the records that it wraps. They have no headers or sequences. Returns
+/// kCorruptBatch for invalid compression, and kInvalidRecord for an invalid inner entry.
 Result<Records> read_legacy_records(const LegacyBatchView& batch,
                                     const DecompressLimits& limits = {});
 
-/// The entry described like a batch v2: magic, CRC, codec and timestamp type as stored, offsets and
-/// count of its records (a wrapper is opened for that), no producer, leader epoch -1. A wrapper
-/// that cannot be opened counts as one record at its offset: reading its records says why.
+/// Describes the entry as a v2 header: the stored magic, CRC, codec and timestamp type, the offsets
+/// and count of its records, no producer, and leader epoch -1. This decompresses a wrapper. If that
+/// fails, the wrapper counts as one record at its offset, and reading its records returns the
+/// error.
 BatchHeader legacy_header(const LegacyBatchView& batch, const DecompressLimits& limits = {});
 
 /// The records of one whole batch of any magic 0..2.
 Result<Records> read_records_of(std::span<const std::byte> batch,
                                 const DecompressLimits& limits = {});
 
-/// A whole entry as a batch v2 with the same offsets, timestamps, keys and values, packed by
-/// `codec`. `header`: its `legacy_header`. kCorruptBatch, kInvalidRecord.
+/// Converts an entry to a v2 batch with the same offsets, timestamps, keys and values, compressed
+/// with `codec`. `header` is the entry's `legacy_header`. Errors: kCorruptBatch, kInvalidRecord.
 Result<Buffer> convert_legacy(const BatchHeader& header, std::span<const std::byte> batch,
                               Codec codec = Codec::kNone);
 

@@ -1,10 +1,9 @@
-// Kafka's message encoding: what the records of its internal logs are made of.
+// Kafka's message encoding, used by the records of its internal topics.
 //
-// FORMAT  TXN_COORDINATOR.md 4
-//   plain     a string is int16 length and UTF-8, an array int32 count and items; null is -1
-//   flexible  both lengths are an unsigned varint, one more than the length, and null is 0; a
-//   struct
-//             ends with tagged fields: their count, then of each tag, size and data, tags rising
+// FORMAT
+//   plain     A string is an int16 length and UTF-8, an array an int32 count and items. Null is -1.
+//   flexible  Both use an unsigned varint of the length + 1. Null is 0. A struct ends with its
+//             tagged fields: a count, then the tag, size and data of each, in ascending tag order.
 #pragma once
 
 #include <array>
@@ -26,16 +25,15 @@ namespace oncelog {
 
 enum class MessageForm : std::uint8_t { kPlain, kFlexible };
 
-/// A field that a struct may have or not. Those that are not known are kept, for whoever knows
-/// them.
+/// An optional field of a struct. Unknown ones are preserved for readers that understand them.
 struct TaggedField {
   std::uint32_t tag = 0;
   std::string data;
   friend bool operator==(const TaggedField&, const TaggedField&) = default;
 };
 
-/// Takes fields off borrowed bytes, in their order. Once something is broken or missing every
-/// further field reads as zero or empty, and `finish` says so: a decoder is a list of fields.
+/// Reads fields in order from borrowed bytes. After an error, every further field reads as zero or
+/// empty and `finish` returns the error, so a decoder needs no check per field.
 class MessageReader {
  public:
   MessageReader(std::span<const std::byte> bytes, MessageForm form) : rest_(bytes), form_(form) {}
@@ -44,34 +42,34 @@ class MessageReader {
   T integer() {
     const auto bytes = rest_.bytes(sizeof(T));
     if (bytes && !failed_) return load_be<T>(*bytes);
-    fail("it is cut short");
+    fail("truncated message");
     return 0;
   }
   std::string string();
   std::optional<std::string> nullable_string();
-  /// Bytes of any kind, with a length of 32 bits in the plain form.
+  /// A byte string. Its length is an int32 in the plain form.
   std::string bytes();
-  /// Items that follow; nothing for a null array. Each item takes a byte at least, so this is never
-  /// more than the bytes that are left.
+  /// The number of items that follow, or nullopt for a null array. Never more than the remaining
+  /// bytes, since each item takes at least one.
   std::optional<std::size_t> array_count();
-  /// Of a struct that ends here; none in the plain form.
+  /// Reads the tagged fields that end a struct. The plain form has none.
   std::vector<TaggedField> tagged_fields();
-  /// Takes a known field out of `fields`; `otherwise` when it is not there.
+  /// Removes the field `tag` from `fields` and returns its value, or `fallback` if it is absent.
   template <std::integral T>
-  T integer_of(std::vector<TaggedField>& fields, std::uint32_t tag, T otherwise) {
+  T integer_of(std::vector<TaggedField>& fields, std::uint32_t tag, T fallback) {
     const std::optional<std::string> data = take(fields, tag, sizeof(T));
-    return data ? load_be<T>(std::as_bytes(std::span(*data))) : otherwise;
+    return data ? load_be<T>(std::as_bytes(std::span(*data))) : fallback;
   }
-  /// The data of a known field of `size` bytes.
+  /// Removes the field `tag` from `fields` and returns its data, which must be `size` bytes.
   std::optional<std::string> take(std::vector<TaggedField>& fields, std::uint32_t tag,
                                   std::size_t size);
 
-  /// How the rest is encoded: a value's first field says which version it is.
+  /// Sets the encoding of the remaining fields, typically after reading a value's version.
   void set_form(MessageForm form) { form_ = form; }
-  /// Something about the values is wrong. The first complaint counts.
+  /// Records a decoding error. Only the first is kept.
   void fail(std::string_view why);
   bool failed() const { return failed_; }
-  /// kInvalidRecord "`what`: <why>" when anything was broken or bytes are left.
+  /// Returns kInvalidRecord "`what`: <why>" if there was an error or bytes remain.
   Status finish(std::string_view what) const;
 
  private:
@@ -80,7 +78,7 @@ class MessageReader {
   std::int64_t length() {
     if (form_ == MessageForm::kPlain) return integer<Plain>();
     const auto length = rest_.unsigned_varint();
-    if (!length) fail("it is cut short");
+    if (!length) fail("truncated message");
     return std::int64_t{length.value_or(0)} - 1;
   }
   std::string text(std::int64_t bytes);
@@ -91,7 +89,7 @@ class MessageReader {
   std::string why_;
 };
 
-/// Puts fields behind one another. The bytes are a string because that is what a record takes.
+/// Writes fields in order. The output is a string, because RecordInput takes string views.
 class MessageWriter {
  public:
   explicit MessageWriter(MessageForm form) : form_(form) {}
@@ -104,9 +102,9 @@ class MessageWriter {
   void string(std::string_view value);
   void nullable_string(const std::optional<std::string>& value);
   void bytes(std::string_view value);
-  /// Nothing: a null array.
+  /// nullopt writes a null array.
   void array_count(std::optional<std::size_t> count);
-  /// Ends a struct; nothing in the plain form. Sorts by tag.
+  /// Ends a struct with its tagged fields, sorted by tag. Writes nothing in the plain form.
   void tagged_fields(std::vector<TaggedField> fields);
   std::string take() && { return std::move(out_); }
 

@@ -1,4 +1,4 @@
-// One record of a batch v2: parsing and encoding.
+// Parses and encodes one record of a v2 batch.
 #include "storage/format/record.h"
 
 #include <limits>
@@ -15,7 +15,7 @@ Error invalid(const char* what) {
   return make_error(ErrorCode::kInvalidRecord, what);
 }
 
-/// Bytes behind a length of which -1 means null.
+/// Reads a varint length and that many bytes. A length of -1 means null.
 Result<OptionalBytes> take_nullable(ByteCursor& cursor, RecordRules rules, const char* what) {
   const auto length = cursor.varint();
   if (!length) return invalid(what);
@@ -42,7 +42,7 @@ Result<std::int32_t> take_headers(ByteCursor& cursor, RecordRules rules,
                                   std::int32_t collected_max) {
   const auto count = cursor.varint();
   if (!count) return invalid("header count is truncated");
-  // Each header takes two bytes at least, so a lying count is found before anything is stored.
+  // Each header takes at least two bytes, so an inflated count is caught before any allocation.
   if (*count < 0 || static_cast<std::size_t>(*count) > cursor.left() / 2) {
     return invalid("header count is negative or exceeds the remaining bytes");
   }

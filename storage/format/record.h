@@ -1,6 +1,6 @@
-// One record of a batch v2: parsing at the front of bytes, and encoding.
+// Parses and encodes one record of a v2 batch.
 //
-// FORMAT  FORMAT.md 4:
+// FORMAT
 //   length:varint attributes:int8 timestampDelta:varlong offsetDelta:varint
 //   keyLength:varint key valueLength:varint value headerCount:varint headers
 #pragma once
@@ -18,7 +18,7 @@
 
 namespace oncelog {
 
-/// The records of a batch without compression. Move-only: `bytes` may point into `storage`.
+/// The uncompressed records of a batch. Move-only: `bytes` may point into `storage`.
 struct PlainRecords {
   PlainRecords() = default;
   PlainRecords(const PlainRecords&) = delete;
@@ -28,18 +28,18 @@ struct PlainRecords {
   ~PlainRecords() = default;
 
   std::vector<std::byte> storage;    ///< decompressed bytes, if the batch is compressed
-  std::span<const std::byte> bytes;  ///< else they borrow the batch
+  std::span<const std::byte> bytes;  ///< points into `storage`, or else into the batch
 };
 /// kCorruptBatch for an unknown codec and for bad compression.
 Result<PlainRecords> plain_records(const RecordBatchView& batch, const DecompressLimits& limits);
 
-/// How a length below -1 of a key, value or header value is taken.
+/// How to treat a key, value or header value length below -1.
 enum class RecordRules : std::uint8_t {
-  kAsStored,  ///< null, as Kafka's reader takes it
-  kStrict,    ///< an error: nothing new is stored that way
+  kAsStored,  ///< as null, like Kafka's reader
+  kStrict,    ///< as an error, so that no new record is stored that way
 };
 
-/// A record as it stands in the batch. Key and value borrow the batch.
+/// The fields of a record as stored. The key and value point into the batch.
 struct ParsedRecord {
   std::int64_t timestamp_delta = 0;
   std::int32_t offset_delta = 0;
@@ -48,9 +48,9 @@ struct ParsedRecord {
   std::int32_t header_count = 0;  ///< set by `take_record`
 };
 
-/// Takes one record off the cursor. Headers are checked in any case and collected into `headers`
-/// (cleared first) unless that is null. kInvalidRecord names the invalid field; kMessageTooLarge if
-/// more than `collected_max` headers would be collected.
+/// Reads one record from the cursor. Always validates its headers, and replaces the content of
+/// `headers` with them unless that is null. Returns kInvalidRecord with the name of the invalid
+/// field, or kMessageTooLarge if more than `collected_max` headers would be collected.
 Result<ParsedRecord> take_record(ByteCursor& cursor, RecordRules rules,
                                  std::vector<RecordHeaderView>* headers,
                                  std::int32_t collected_max = DecompressLimits().headers_max);
@@ -58,11 +58,12 @@ Result<ParsedRecord> take_record(ByteCursor& cursor, RecordRules rules,
 /// The kMessageTooLarge error for a batch with more than `limit` `items` ("records", "headers").
 Error count_limit_error(const char* items, std::int32_t limit);
 
-/// The effective timestamp of a record (FORMAT.md 2 and 4). Wraps like Kafka's 64-bit sum.
+/// A record's timestamp: the batch's maximum under LogAppendTime, otherwise the base timestamp plus
+/// the delta. The sum wraps on overflow, as in Kafka.
 TimestampMs record_timestamp(const BatchHeader& batch, std::int64_t timestamp_delta);
 
-/// Appends a record that `take_record` took, `stored` being its bytes, with another timestamp
-/// delta.
+/// Appends a copy of the encoded record `stored` with a different timestamp delta.
+/// REQUIRES: `take_record` accepted `stored`.
 void append_with_timestamp(std::vector<std::byte>& out, std::span<const std::byte> stored,
                            std::int64_t timestamp_delta);
 

@@ -1,4 +1,4 @@
-// Reading record batches v2: the view, and the walk over its records.
+// Parses v2 record batches and iterates over their records.
 #include "oncelog/record_batch.h"
 
 #include <string>

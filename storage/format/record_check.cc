@@ -1,4 +1,4 @@
-// The checks of single records on the append path.
+// Validates the individual records of an append.
 #include "storage/format/record_check.h"
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 namespace oncelog {
 namespace {
 
-/// a - b, held at the ends of the range.
+/// a - b, clamped to the int64 range.
 std::int64_t saturating_difference(std::int64_t a, std::int64_t b) {
   std::int64_t out = 0;
   if (!__builtin_sub_overflow(a, b, &out)) return out;
@@ -24,7 +24,7 @@ std::int64_t saturating_difference(std::int64_t a, std::int64_t b) {
                : std::numeric_limits<std::int64_t>::min();
 }
 
-/// Indexes of bad records: all are counted, the first few are named.
+/// Counts invalid records, and lists the indexes of the first few.
 class BadRecords {
  public:
   void add(std::int32_t index) {
@@ -46,7 +46,7 @@ Error bad_record(std::int32_t index, const std::string& what) {
   return make_error(ErrorCode::kInvalidRecord, "record " + std::to_string(index) + ": " + what);
 }
 
-Error left_over(std::size_t bytes) {
+Error trailing_bytes_error(std::size_t bytes) {
   return make_error(ErrorCode::kInvalidRecord,
                     std::to_string(bytes) + " bytes follow the last record");
 }
@@ -80,7 +80,7 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
       static_cast<std::int16_t>(header.attributes & ~int{batch_attribute::kLogAppendTime});
   const bool time_checked = rules.client && rules.timestamp_type == TimestampType::kCreateTime;
   BadRecords without_key;
-  BadRecords out_of_time;
+  BadRecords invalid_timestamp;
   std::int64_t header_count = 0;
   ByteCursor cursor(out.plain);
   for (std::int32_t i = 0; i < header.record_count; ++i) {
@@ -96,19 +96,20 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
     if (rules.keys_required && !record->key) {
       without_key.add(i);
     } else if (time_checked && timestamp != kNoTimestamp && !in_time_range(timestamp, rules)) {
-      out_of_time.add(i);
+      invalid_timestamp.add(i);
     }
   }
-  if (cursor.left() != 0) return left_over(cursor.left());
+  if (cursor.left() != 0) return trailing_bytes_error(cursor.left());
   if (header.record_count > rules.limits.records_max) {
     return count_limit_error("records", rules.limits.records_max);
   }
   if (header_count > rules.limits.headers_max) {
     return count_limit_error("headers", rules.limits.headers_max);
   }
-  if (out_of_time.any()) {
-    return out_of_time.error(ErrorCode::kInvalidTimestamp,
-                             "have a timestamp outside message.timestamp.{before,after}.max.ms");
+  if (invalid_timestamp.any()) {
+    return invalid_timestamp.error(
+        ErrorCode::kInvalidTimestamp,
+        "have a timestamp outside message.timestamp.{before,after}.max.ms");
   }
   if (without_key.any()) {
     return without_key.error(ErrorCode::kInvalidRecord, "have no key in a compacted log");
@@ -129,7 +130,7 @@ Status check_stored_records(const RecordBatchView& batch) {
     }
     last_delta = record->offset_delta;
   }
-  if (cursor.left() != 0) return left_over(cursor.left());
+  if (cursor.left() != 0) return trailing_bytes_error(cursor.left());
   return {};
 }
 

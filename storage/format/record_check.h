@@ -1,4 +1,4 @@
-// The checks of single records on the append path.
+// Validates the individual records of an append.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ struct RecordCheckRules {
   DecompressLimits limits = {};
 };
 
-/// The records of a good batch. Move-only: `plain` may point into `storage`.
+/// The records of a valid batch. Move-only: `plain` may point into `storage`.
 struct CheckedRecords {
   CheckedRecords() = default;
   CheckedRecords(const CheckedRecords&) = delete;
@@ -32,18 +32,20 @@ struct CheckedRecords {
   ~CheckedRecords() = default;
 
   std::vector<std::byte> storage;    ///< decompressed bytes, if the batch is compressed
-  std::span<const std::byte> plain;  ///< the records without compression
+  std::span<const std::byte> plain;  ///< the uncompressed records
   TimestampMs first_timestamp = kNoTimestamp;
   TimestampMs max_timestamp = kNoTimestamp;
 };
 
-/// Every record of the one batch of a leader append: structure, deltas 0, 1, 2, ..., count, keys,
-/// timestamps. kInvalidTimestamp wins over kInvalidRecord for null keys; structure comes first.
+/// Checks every record in a client's or coordinator's batch: structure, offset deltas 0, 1, 2, ...,
+/// count, keys and timestamps. Structural errors take precedence, then kInvalidTimestamp, then
+/// kInvalidRecord for null keys.
 Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
                                             const RecordCheckRules& rules);
 
-/// The records of a batch that is stored as it is, if they are not compressed: structure, count,
-/// deltas that rise and stay within the header's (H-060).
+/// Checks the records of a replica's batch, unless it is compressed: structure, count, and offset
+/// deltas that increase up to at most the header's last offset delta. Compaction may have left
+/// gaps.
 Status check_stored_records(const RecordBatchView& batch);
 
 /// The records encoded against the first record's timestamp, which becomes the header's base

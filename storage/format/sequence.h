@@ -1,4 +1,4 @@
-// Arithmetic of producer sequences: a ring of 31 bits (PRODUCER_STATE.md 3).
+// Arithmetic on producer sequence numbers, which wrap at 2^31.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ constexpr Sequence decrement_sequence(Sequence sequence, std::int32_t count) noe
   return static_cast<Sequence>((std::int64_t{sequence} - count) & 0x7fffffff);
 }
 
-/// Whether `next` follows `last`; after "nothing yet" (-1) comes 0.
+/// Whether `next` follows `last`. After -1 (no sequence yet) comes 0.
 constexpr bool in_sequence(Sequence last, Sequence next) noexcept {
   return next == increment_sequence(last, 1);
 }
