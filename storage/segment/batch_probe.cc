@@ -1,4 +1,4 @@
-// Looks for a valid batch behind a bad spot.
+// Searches for valid batches after an invalid one.
 #include "storage/segment/batch_probe.h"
 
 #include <algorithm>
@@ -35,10 +35,10 @@ class Probe {
   Probe(File& file, const ProbeLimits& limits, std::int64_t end)
       : file_(file), limits_(limits), end_(end), hash_bytes_left_(limits.hash_bytes_max) {}
 
-  Result<ProbeResult> run(std::int64_t bad_position);
+  Result<ProbeResult> run(std::int64_t invalid_position);
 
  private:
-  /// A run of valid batches that begins at a position.
+  /// A run of consecutive valid batches.
   struct Chain {
     std::int64_t batches = 0;
     Offset first_offset = kNoOffset;
@@ -48,13 +48,13 @@ class Probe {
   };
 
   bool plausible(std::span<const std::byte> head, std::int64_t position) const;
-  /// Follows the batches from `position`, where one of `first_bytes` seems to be.
+  /// Follows the batches from `position`, where a header claims a batch of `first_bytes`.
   Result<Chain> follow(std::int64_t position, std::int64_t first_bytes);
-  /// Notes what was found at a plausible candidate. Where to search on, or nothing when the search
-  /// is over.
-  std::optional<std::int64_t> note(std::int64_t position, const Chain& chain);
-  Result<std::optional<std::int64_t>> try_length_of(std::int64_t bad_position);
-  /// Searches one chunk from `begin`; where to search on.
+  /// Records the chain found at a plausible candidate. Returns the position at which to continue,
+  /// or nullopt if the search is over.
+  std::optional<std::int64_t> record_chain(std::int64_t position, const Chain& chain);
+  Result<std::optional<std::int64_t>> try_claimed_end(std::int64_t invalid_position);
+  /// Searches one chunk from `begin`. Returns the position at which to continue, as above.
   Result<std::optional<std::int64_t>> search_chunk(std::int64_t begin, std::int64_t search_end);
 
   File& file_;
@@ -65,7 +65,7 @@ class Probe {
   std::vector<std::byte> chunk_;
 };
 
-/// Cheap tests of 61 bytes before anything is hashed.
+/// Cheap checks of the 61-byte header, made before computing a CRC.
 bool Probe::plausible(std::span<const std::byte> head, std::int64_t position) const {
   if (head[kMagicAt] != kMagic) return false;
   const auto decoded = decode_header(head);
@@ -97,7 +97,7 @@ Result<Probe::Chain> Probe::follow(std::int64_t position, std::int64_t first_byt
       break;
     }
     hash_bytes_left_ -= batch->header.size_bytes();
-    // Magic 0 and 1 have no epoch and do not come back once magic 2 was written.
+    // Magic 0 and 1 have no leader epoch, and never follow magic 2.
     if (batch->header.magic != 2 || batch->header.leader_epoch < epoch) break;
     epoch = batch->header.leader_epoch;
     if (out.batches == 0) out.first_offset = batch->header.base_offset;
@@ -106,12 +106,12 @@ Result<Probe::Chain> Probe::follow(std::int64_t position, std::int64_t first_byt
     out.next_offset = batch->header.next_offset();
   }
   out.reaches_end = out.reaches_end && out.batches > 0;
-  // What was hashed or read without becoming part of the chain.
+  // Charge for the bytes that were read or checksummed but are not part of the chain.
   if (!out.reaches_end) hash_bytes_left_ -= kReadChunkBytes + (out.batches == 0 ? first_bytes : 0);
   return out;
 }
 
-std::optional<std::int64_t> Probe::note(std::int64_t position, const Chain& chain) {
+std::optional<std::int64_t> Probe::record_chain(std::int64_t position, const Chain& chain) {
   if (chain.reaches_end) {
     result_.outcome = ProbeOutcome::kFound;
     result_.position = position;
@@ -127,33 +127,33 @@ std::optional<std::int64_t> Probe::note(std::int64_t position, const Chain& chai
   if (chain.batches == 0) return position + 1;
   if (result_.unchained_batches == 0) result_.unchained_position = position;
   result_.unchained_batches += chain.batches;
-  // No batch begins within bytes whose CRCs are good, so the search goes on behind them; else each
-  // batch of a long chain would be followed to the same bad spot.
+  // No batch starts inside batches with valid CRCs, so continue after them. Otherwise every batch
+  // of a long chain would be followed to the same invalid batch.
   return chain.end;
 }
 
-Result<std::optional<std::int64_t>> Probe::try_length_of(std::int64_t bad_position) {
-  const std::optional<std::int64_t> byte_by_byte = bad_position + 1;
+Result<std::optional<std::int64_t>> Probe::try_claimed_end(std::int64_t invalid_position) {
+  const std::optional<std::int64_t> byte_by_byte = invalid_position + 1;
   std::vector<std::byte> head(kBatchHeaderBytes);
-  ONCELOG_TRY_ASSIGN(const std::size_t got, file_.read_at(bad_position, head));
+  ONCELOG_TRY_ASSIGN(const std::size_t got, file_.read_at(invalid_position, head));
   if (got < head.size()) return byte_by_byte;
   ONCELOG_TRY_ASSIGN(const BatchHeader header, decode_header(head));
   if (header.magic != 2 || header.batch_length < kBatchLengthMin ||
-      header.size_bytes() > end_ - bad_position - kHeaderBytes) {
+      header.size_bytes() > end_ - invalid_position - kHeaderBytes) {
     return byte_by_byte;
   }
-  const std::int64_t candidate = bad_position + header.size_bytes();
+  const std::int64_t candidate = invalid_position + header.size_bytes();
   ONCELOG_TRY_ASSIGN(const std::size_t next_got, file_.read_at(candidate, head));
   if (next_got < head.size() || !plausible(head, candidate)) return byte_by_byte;
   ONCELOG_TRY_ASSIGN(const Chain chain, follow(candidate, size_at(head)));
-  // If it leads nowhere the search below comes by again.
+  // The byte-by-byte search will visit this candidate again and record it.
   if (!chain.reaches_end) return byte_by_byte;
-  return note(candidate, chain);
+  return record_chain(candidate, chain);
 }
 
 Result<std::optional<std::int64_t>> Probe::search_chunk(std::int64_t begin,
                                                         std::int64_t search_end) {
-  // The headers of the last candidates reach past the chunk's starting positions.
+  // A header must fit in the chunk, so the next chunk repeats this one's last 60 bytes.
   const auto wanted = static_cast<std::size_t>(
       std::min(static_cast<std::int64_t>(kSearchChunkBytes), end_ - begin));
   if (chunk_.size() < wanted) chunk_.resize(wanted);
@@ -180,19 +180,19 @@ Result<std::optional<std::int64_t>> Probe::search_chunk(std::int64_t begin,
     const auto head = bytes.subspan(static_cast<std::size_t>(at - begin), kBatchHeaderBytes);
     if (plausible(head, at)) {
       ONCELOG_TRY_ASSIGN(const Chain chain, follow(at, size_at(head)));
-      return note(at, chain);
+      return record_chain(at, chain);
     }
     ++at;
   }
   return std::optional<std::int64_t>(limit);
 }
 
-Result<ProbeResult> Probe::run(std::int64_t bad_position) {
-  // The last position at which a header fits, and the limit.
+Result<ProbeResult> Probe::run(std::int64_t invalid_position) {
+  // Stop after the last position where a header fits, or at the search limit.
   const std::int64_t last_end = end_ - kHeaderBytes + 1;
-  const std::int64_t search_end =
-      std::min(last_end, bad_position + std::max<std::int64_t>(limits_.search_bytes_max, 0) + 1);
-  ONCELOG_TRY_ASSIGN(std::optional<std::int64_t> at, try_length_of(bad_position));
+  const std::int64_t search_end = std::min(
+      last_end, invalid_position + std::max<std::int64_t>(limits_.search_bytes_max, 0) + 1);
+  ONCELOG_TRY_ASSIGN(std::optional<std::int64_t> at, try_claimed_end(invalid_position));
   while (at && *at < search_end) {
     ONCELOG_TRY_ASSIGN(at, search_chunk(*at, search_end));
   }

@@ -1,5 +1,5 @@
-// Looks for a valid batch behind a bad spot: what tells a torn tail from damage.
-// docs/recovery.md#verdicts, has the rules.
+// Searches for valid batches after an invalid one, which distinguishes a torn tail from a holed
+// tail or corruption. The rules are in docs/recovery.md#verdicts.
 #pragma once
 
 #include <cstdint>
@@ -11,20 +11,20 @@
 namespace oncelog {
 
 struct ProbeLimits {
-  /// Bytes behind the bad spot in which a batch may begin.
+  /// How many bytes after the invalid batch to search for the start of a valid one.
   std::int64_t search_bytes_max = 64LL << 20;
-  /// Bytes that may be hashed altogether: bytes made to look like headers cost no more.
+  /// The total bytes to checksum, which bounds the cost of data crafted to look like batch headers.
   std::int64_t hash_bytes_max = 4LL << 30;
-  Offset expected_offset_min = 0;  ///< a batch behind the bad spot has this offset or more
+  Offset expected_offset_min = 0;  ///< the lowest acceptable base offset
   Offset segment_base = 0;
-  LeaderEpoch leader_epoch_min = kNoLeaderEpoch;  ///< epochs do not fall within a log
+  LeaderEpoch leader_epoch_min = kNoLeaderEpoch;  ///< epochs never decrease within a log
   std::int64_t end = -1;                          ///< exclusive; -1: the file's size
 };
 
 enum class ProbeOutcome : std::uint8_t {
-  kNone,          ///< nothing valid behind the bad spot
+  kNone,          ///< no valid batches follow the invalid one
   kFound,         ///< valid batches from `position` to the end of the data
-  kLimitReached,  ///< nothing up to a limit; what lies beyond is not known
+  kLimitReached,  ///< none found within the limits; the rest is unknown
 };
 
 struct ProbeResult {
@@ -33,17 +33,18 @@ struct ProbeResult {
   Offset offset = kNoOffset;    ///< its base offset
   std::int64_t chain_end = -1;  ///< end of the last valid batch; zeros may follow
   Offset chain_next_offset = kNoOffset;
-  /// Batches with a good CRC that did not lead to the end of the data, and where the first of them
-  /// begins: content of a record, or good batches before another bad spot.
+  /// The number of batches with a valid CRC that did not lead to the end of the data, and the
+  /// position of the first. They are either inside a record's value or before another invalid
+  /// batch.
   std::int64_t unchained_batches = 0;
   std::int64_t unchained_position = -1;
 };
 
-/// Searches behind the bad spot at `position`: first where the header there says that its batch
-/// ends, then at every byte. A batch of magic 2 counts only when its header is plausible, its base
-/// offset is expected_offset_min or more and within the segment, its leader epoch does not fall,
-/// its CRC is good, and valid batches follow it up to the end of the data, since a record may hold
-/// a whole batch as its value. Errors are those of reading.
+/// Searches after the invalid batch at `position`: first at the end that its header claims, then at
+/// every byte. A candidate must have magic 2, a plausible header, a base offset that is within the
+/// segment and at least `expected_offset_min`, a leader epoch that does not decrease, and a valid
+/// CRC. Valid batches must also follow it to the end of the data, because a record's value can
+/// contain a whole batch. Fails only on read errors.
 Result<ProbeResult> find_valid_batch_after(File& file, std::int64_t position,
                                            const ProbeLimits& limits);
 

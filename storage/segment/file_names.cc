@@ -1,4 +1,4 @@
-// Prints and parses the names of FORMAT.md 9.
+// Formats and parses file and directory names.
 #include "storage/segment/file_names.h"
 
 #include <algorithm>
@@ -31,7 +31,7 @@ bool remove_suffix(std::string_view& text, std::string_view suffix) {
   return true;
 }
 
-/// All of `text`, decimal digits only; nothing when it does not fit.
+/// Parses all of `text` as decimal digits. Returns nullopt if it is invalid or does not fit in T.
 template <class T>
 std::optional<T> parse_digits(std::string_view text) {
   if (text.empty() || !std::all_of(text.begin(), text.end(), is_digit)) return std::nullopt;

@@ -1,4 +1,4 @@
-// One scanner after the other.
+// Runs a SegmentScanner over each file in turn.
 #include "storage/segment/log_walk.h"
 
 #include <utility>
@@ -7,21 +7,16 @@ namespace oncelog {
 
 LogWalk::LogWalk(FileSystem& files, std::vector<LogFile> log, const Options& options)
     : files_(files), log_(std::move(log)), options_(options) {
-  while (next_place_ + 1 < log_.size() && log_[next_place_ + 1].base_offset <= options_.from)
-    ++next_place_;
+  while (next_index_ + 1 < log_.size() && log_[next_index_ + 1].base_offset <= options_.from)
+    ++next_index_;
 }
 
 bool LogWalk::enter_next_file() {
   scanner_.reset();
   open_.reset();
-  if (next_place_ >= log_.size()) return false;
-  place_ = next_place_++;
+  if (next_index_ >= log_.size()) return false;
+  index_ = next_index_++;
   return true;
-}
-
-void LogWalk::resume_at(std::int64_t position) {
-  next_place_ = place_;
-  begin_ = position;
 }
 
 Result<std::optional<ScannedBatch>> LogWalk::next() {
@@ -32,7 +27,6 @@ Result<std::optional<ScannedBatch>> LogWalk::next() {
       ONCELOG_TRY_ASSIGN(open_, files_.open(file().path, OpenMode::kRead));
       ScanOptions scan;
       scan.segment_base = file().base_offset;
-      scan.begin = std::exchange(begin_, 0);
       scan.end = file().end;
       scan.headers_only = options_.headers_only;
       scan.chunk_bytes = options_.chunk_bytes;
@@ -43,10 +37,10 @@ Result<std::optional<ScannedBatch>> LogWalk::next() {
       if (batch->header.last_offset() < options_.from) continue;
       return batch;
     }
-    const std::optional<BadSpot> bad = scanner_->bad_spot();
+    const std::optional<BadSpot> invalid = scanner_->bad_spot();
     scanner_.reset();
-    if (!bad || bad->kind == BadKind::kZeros) continue;
-    bad_spot_ = bad;
+    if (!invalid || invalid->kind == BadKind::kZeros) continue;
+    bad_spot_ = invalid;
     return std::optional<ScannedBatch>();
   }
 }

@@ -1,4 +1,4 @@
-// Walks the batches of a log through all its segment files, in order.
+// Iterates over the batches of a log across its segment files, in order.
 #pragma once
 
 #include <cstddef>
@@ -11,6 +11,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "storage/base/assert.h"
 #include "storage/segment/segment_scanner.h"
 
 namespace oncelog {
@@ -18,30 +19,31 @@ namespace oncelog {
 struct LogFile {
   Offset base_offset = 0;
   std::string path;
-  std::int64_t end = -1;  ///< bytes to look at; -1: all
+  std::int64_t end = -1;  ///< bytes to scan; -1: all
 };
 
 /// LIFETIME  borrows the file system. THREADS  one at a time.
 class LogWalk {
  public:
   struct Options {
-    Offset from = 0;            ///< batches that end below it are passed over
+    Offset from = 0;            ///< batches that end below this offset are skipped
     bool headers_only = false;  ///< as ScanOptions
     std::size_t chunk_bytes = 1 << 20;
   };
-  /// `log`: ascending by base offset.
+  /// `log` must be sorted by base offset.
   LogWalk(FileSystem& files, std::vector<LogFile> log, const Options& options);
 
-  /// The next batch; valid until the next call. Nothing at the end of the log, or where a file has
-  /// bytes that are no batch: then `bad_spot` says where, and the call after goes on in the next
-  /// file. Errors are those of reading.
+  /// The next batch, valid until the next call. Returns nullopt at the end of the log, or at an
+  /// invalid batch: `bad_spot` then describes it, and the next call continues with the next file.
+  /// Fails only on I/O errors.
   Result<std::optional<ScannedBatch>> next();
-  /// After a bad spot: the next call goes on at this byte of the same file instead.
-  void resume_at(std::int64_t position);
-  /// Of the last call of `next`. Zeros behind the last batch of a file are none.
+  /// The invalid batch at which the last `next` stopped, if any. Trailing zeros do not count.
   const std::optional<BadSpot>& bad_spot() const { return bad_spot_; }
-  /// Of the batch or bad spot that `next` gave last. REQUIRES: it gave one.
-  const LogFile& file() const { return log_[place_]; }
+  /// The file of the batch, valid or not, that `next` last found. REQUIRES: it found one.
+  const LogFile& file() const {
+    ONCELOG_ASSERT(index_ < log_.size());
+    return log_[index_];
+  }
 
  private:
   bool enter_next_file();
@@ -49,9 +51,8 @@ class LogWalk {
   FileSystem& files_;
   const std::vector<LogFile> log_;
   const Options options_;
-  std::size_t place_ = 0;
-  std::size_t next_place_ = 0;
-  std::int64_t begin_ = 0;  // in the next file
+  std::size_t index_ = 0;
+  std::size_t next_index_ = 0;
   std::shared_ptr<File> open_;
   std::optional<SegmentScanner> scanner_;
   std::optional<BadSpot> bad_spot_;

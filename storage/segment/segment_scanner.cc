@@ -1,4 +1,4 @@
-// The one loop over the batches of a log file.
+// Reads and validates the batches of a segment file.
 #include "storage/segment/segment_scanner.h"
 
 #include <algorithm>
@@ -15,15 +15,15 @@
 namespace oncelog {
 namespace {
 
-// Enough of any batch to know its magic and size.
-constexpr std::int64_t kSniffBytes = batch_field::kMagic.end();
+// The bytes needed to read the magic and size of any batch.
+constexpr std::int64_t kSizeAndMagicBytes = batch_field::kMagic.end();
 constexpr std::int64_t kHeaderBytes = kBatchHeaderBytes;
 constexpr std::int64_t kOverheadBytes = kBatchLogOverheadBytes;
 
-/// The kernel copies from its pages in two thirds of the time when both sides are aligned alike.
+/// The kernel's copy takes a third less time if source and destination have the same alignment.
 constexpr std::size_t kCopyAlignment = 64;
 
-/// The first place in `memory` that is aligned like a position in a file.
+/// The first index in `memory` whose address has the same alignment as the file `position`.
 std::size_t aligned_like(std::int64_t position, const std::vector<std::byte>& memory) {
   const auto address = reinterpret_cast<std::uintptr_t>(memory.data());
   return (static_cast<std::uintptr_t>(position) - address) % kCopyAlignment;
@@ -60,7 +60,7 @@ std::string_view to_string(BadKind kind) noexcept {
   return "unknown";
 }
 
-/// Every sum here is of checked parts.
+/// The order of the checks ensures that no arithmetic overflows.
 HeaderFault fault_of(const BatchHeader& header, Offset segment_base, Offset expected) noexcept {
   if (header.last_offset_delta < 0 || header.record_count < 0) return HeaderFault::kNegative;
   if (header.base_offset < expected) return HeaderFault::kBelowExpected;
@@ -94,8 +94,8 @@ Result<std::optional<ScannedBatch>> SegmentScanner::next() {
   return inspect();
 }
 
-/// Borrows `count` bytes at the current position from the buffer, reading a chunk if needed. Fewer
-/// come back only when the file turned out to be shorter, and then `end_` is lowered to match.
+/// Returns `count` buffered bytes at the current position, reading a chunk if needed. Returns fewer
+/// only if the file is shorter than expected, and then lowers `end_` to match.
 /// REQUIRES: position_ + count <= end_.
 Result<std::span<const std::byte>> SegmentScanner::bytes_at_position(std::int64_t count) {
   ONCELOG_ASSERT(count >= 0 && count <= end_ - position_);
@@ -133,13 +133,13 @@ Result<std::optional<ScannedBatch>> SegmentScanner::inspect() {
   ONCELOG_TRY_ASSIGN(const std::span<const std::byte> head,
                      bytes_at_position(std::min(kHeaderBytes, end_ - position_)));
   if (head.empty()) return std::optional<ScannedBatch>{};
-  // A header is unwritten when all of it is zero, never for one field (a CRC may well be 0).
+  // A header is unwritten only if all of it is zero. A single field, such as the CRC, may be 0.
   if (all_zero(head)) {
-    ONCELOG_TRY_ASSIGN(const bool zeros, zero_to_the_end());
-    if (zeros) return stop(bad(BadKind::kZeros, "zeros up to the end"));
-    return stop(bad(BadKind::kLength, "all-zero batch header followed by nonzero bytes"));
+    ONCELOG_TRY_ASSIGN(const bool zeros, is_zero_to_end());
+    if (zeros) return stop(make_invalid(BadKind::kZeros, "zeros up to the end"));
+    return stop(make_invalid(BadKind::kLength, "all-zero batch header followed by nonzero bytes"));
   }
-  if (auto spot = check_sizes(head)) return stop(*std::move(spot));
+  if (auto invalid = check_sizes(head)) return stop(*std::move(invalid));
   const auto length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
   if (load_be<std::int8_t>(head, batch_field::kMagic.offset) < 2) {
     return finish_legacy(kOverheadBytes + length);
@@ -148,23 +148,25 @@ Result<std::optional<ScannedBatch>> SegmentScanner::inspect() {
   return finish_v2(header);
 }
 
-/// What the bytes outside the CRC say about the batch's extent. `head` has 61 bytes unless the
-/// file ends before.
+/// Checks the magic and length, which the CRC does not cover. `head` has 61 bytes unless the file
+/// ends first.
 std::optional<BadSpot> SegmentScanner::check_sizes(std::span<const std::byte> head) const {
   const std::int64_t remaining = end_ - position_;
-  if (static_cast<std::int64_t>(head.size()) < kSniffBytes) {
-    return bad(BadKind::kTruncated,
-               std::to_string(remaining) + " bytes are too few for a batch header");
+  if (static_cast<std::int64_t>(head.size()) < kSizeAndMagicBytes) {
+    return make_invalid(BadKind::kTruncated,
+                        std::to_string(remaining) + " bytes are too few for a batch header");
   }
   const auto magic = load_be<std::int8_t>(head, batch_field::kMagic.offset);
-  if (magic < 0 || magic > 2) return bad(BadKind::kMagic, "magic is " + std::to_string(magic));
+  if (magic < 0 || magic > 2)
+    return make_invalid(BadKind::kMagic, "magic is " + std::to_string(magic));
   const auto length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
   if (length < length_min(magic)) {
-    return bad(BadKind::kLength, "batch length " + std::to_string(length) + " is too small");
+    return make_invalid(BadKind::kLength,
+                        "batch length " + std::to_string(length) + " is too small");
   }
   if (length > remaining - kOverheadBytes) {
-    return bad(BadKind::kTruncated, "batch of " + std::to_string(kOverheadBytes + length) +
-                                        " bytes ends after " + std::to_string(remaining));
+    return make_invalid(BadKind::kTruncated, "batch of " + std::to_string(kOverheadBytes + length) +
+                                                 " bytes ends after " + std::to_string(remaining));
   }
   return std::nullopt;
 }
@@ -178,29 +180,30 @@ std::optional<BadSpot> SegmentScanner::check_header(const BatchHeader& header) c
     case HeaderFault::kNone:
       break;
     case HeaderFault::kNegative:
-      return bad(BadKind::kHeader, "last offset delta is " +
-                                       std::to_string(header.last_offset_delta) +
-                                       ", record count is " + std::to_string(header.record_count));
+      return make_invalid(BadKind::kHeader,
+                          "last offset delta is " + std::to_string(header.last_offset_delta) +
+                              ", record count is " + std::to_string(header.record_count));
     case HeaderFault::kBelowExpected:
-      return bad(BadKind::kOffsetOrder, base + " is below " + std::to_string(next_offset_));
+      return make_invalid(BadKind::kOffsetOrder,
+                          base + " is below " + std::to_string(next_offset_));
     case HeaderFault::kOutOfSegment:
-      return bad(BadKind::kOffsetOrder, base + " is out of the segment's range");
+      return make_invalid(BadKind::kOffsetOrder, base + " is out of the segment's range");
     case HeaderFault::kLast:
-      return bad(BadKind::kOffsetOrder, "no offset can follow the batch");
+      return make_invalid(BadKind::kOffsetOrder, "no offset can follow the batch");
   }
   return std::nullopt;
 }
 
 Result<std::optional<ScannedBatch>> SegmentScanner::finish_v2(BatchHeader header) {
-  if (auto spot = check_header(header)) return stop(*std::move(spot));
+  if (auto invalid = check_header(header)) return stop(*std::move(invalid));
   const std::int64_t count = options_.headers_only ? kHeaderBytes : header.size_bytes();
   ONCELOG_TRY_ASSIGN(const std::span<const std::byte> bytes, bytes_at_position(count));
   if (static_cast<std::int64_t>(bytes.size()) < count) {
-    return stop(bad(BadKind::kTruncated, "the file became shorter"));
+    return stop(make_invalid(BadKind::kTruncated, "the file became shorter"));
   }
   const bool check_crc = options_.check_crc && !ONCELOG_MUTANT(kLengthOnly);
   if (!options_.headers_only && check_crc && batch_crc(bytes) != header.crc) {
-    return stop(bad(BadKind::kCrc, "CRC does not match"));
+    return stop(make_invalid(BadKind::kCrc, "CRC does not match"));
   }
   return accept(header, bytes);
 }
@@ -208,28 +211,28 @@ Result<std::optional<ScannedBatch>> SegmentScanner::finish_v2(BatchHeader header
 Result<std::optional<ScannedBatch>> SegmentScanner::finish_legacy(std::int64_t size) {
   ONCELOG_TRY_ASSIGN(const std::span<const std::byte> bytes, bytes_at_position(size));
   if (static_cast<std::int64_t>(bytes.size()) < size) {
-    return stop(bad(BadKind::kTruncated, "the file became shorter"));
+    return stop(make_invalid(BadKind::kTruncated, "the file became shorter"));
   }
   const auto entry = LegacyBatchView::parse(bytes);
-  if (!entry.ok()) return stop(bad(BadKind::kHeader, entry.error().message));
+  if (!entry.ok()) return stop(make_invalid(BadKind::kHeader, entry.error().message));
   if (options_.check_crc && !entry->crc_matches()) {
-    return stop(bad(BadKind::kCrc, "CRC does not match"));
+    return stop(make_invalid(BadKind::kCrc, "CRC does not match"));
   }
   const BatchHeader header = legacy_header(*entry, options_.limits);
-  if (auto spot = check_header(header)) return stop(*std::move(spot));
+  if (auto invalid = check_header(header)) return stop(*std::move(invalid));
   return accept(header, bytes);
 }
 
-/// The scan is over when this is asked, so the buffer is free to be used.
-Result<bool> SegmentScanner::zero_to_the_end() {
+/// Called only when the scan is over, so it may overwrite the buffer.
+Result<bool> SegmentScanner::is_zero_to_end() {
   if (buffer_.size() < options_.chunk_bytes) {
     buffer_.resize(std::min(options_.chunk_bytes, static_cast<std::size_t>(end_ - position_)));
   }
   std::int64_t at = position_;
   buffered_ = 0;
   while (at < end_) {
-    const auto piece = std::min(static_cast<std::int64_t>(buffer_.size()), end_ - at);
-    const auto into = std::span(buffer_).first(static_cast<std::size_t>(piece));
+    const auto chunk = std::min(static_cast<std::int64_t>(buffer_.size()), end_ - at);
+    const auto into = std::span(buffer_).first(static_cast<std::size_t>(chunk));
     ONCELOG_TRY_ASSIGN(const std::size_t got, file_.read_at(at, into));
     if (got == 0) break;
     if (!all_zero(into.first(got))) return false;
@@ -238,12 +241,12 @@ Result<bool> SegmentScanner::zero_to_the_end() {
   return true;
 }
 
-BadSpot SegmentScanner::bad(BadKind kind, std::string what) const {
+BadSpot SegmentScanner::make_invalid(BadKind kind, std::string what) const {
   return {kind, position_, next_offset_, std::move(what)};
 }
 
-std::optional<ScannedBatch> SegmentScanner::stop(BadSpot spot) {
-  bad_spot_ = std::move(spot);
+std::optional<ScannedBatch> SegmentScanner::stop(BadSpot invalid) {
+  bad_spot_ = std::move(invalid);
   return std::nullopt;
 }
 

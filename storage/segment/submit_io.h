@@ -1,4 +1,4 @@
-// How the parts of the commit path hand their operations to the shard.
+// The callback through which segment and journal writers submit I/O to their shard.
 #pragma once
 
 #include <functional>
@@ -7,7 +7,7 @@
 
 namespace oncelog {
 
-/// Where a writer hands its operations; the shard routes the completion back.
+/// Submits an operation. The shard passes its completion to the second argument.
 using SubmitIo = std::function<void(IoRequest, std::function<void(IoCompletion&&)>)>;
 
 }  // namespace oncelog

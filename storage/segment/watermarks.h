@@ -1,7 +1,7 @@
-// How far a log has got: accepted, written, durable.
+// A log's accepted, written and durable end offsets.
 //
-// INVARIANTS  I2  durable_end <= written_end <= accepted_end, changed in `advance` only; a cut
-// makes new watermarks, it never moves these back.
+// INVARIANTS  I2: durable_end <= written_end <= accepted_end. Only `advance` changes them, and they
+// never decrease: a truncation creates a new Watermarks.
 #pragma once
 
 #include "oncelog/types.h"
@@ -14,9 +14,9 @@ class Watermarks {
  public:
   explicit Watermarks(Offset end) : durable_end_(end), written_end_(end), accepted_end_(end) {}
 
-  Offset durable_end() const { return durable_end_; }    ///< below: survives a power cut
-  Offset written_end() const { return written_end_; }    ///< below: readable from the file
-  Offset accepted_end() const { return accepted_end_; }  ///< the next offset to be given
+  Offset durable_end() const { return durable_end_; }    ///< offsets below survive a power loss
+  Offset written_end() const { return written_end_; }    ///< offsets below are in the file
+  Offset accepted_end() const { return accepted_end_; }  ///< the next offset to assign
 
   void on_accepted(Offset end) { advance(durable_end_, written_end_, end); }
   void on_written(Offset end) { advance(durable_end_, end, accepted_end_); }
