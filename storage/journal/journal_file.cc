@@ -1,4 +1,4 @@
-// The journal's file: create, extend, remove.
+// Creates, extends and removes journal files.
 #include "storage/journal/journal_file.h"
 
 #include <algorithm>
@@ -6,10 +6,12 @@
 #include <span>
 #include <vector>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kZerosPieceBytes = std::int64_t{1} << 20;
+constexpr std::int64_t kZeroChunkBytes = std::int64_t{1} << 20;
 
 }  // namespace
 
@@ -42,11 +44,12 @@ Result<std::vector<JournalNumber>> list_journals(FileSystem& files, const std::s
 }
 
 Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end) {
+  ONCELOG_ASSERT(begin % kJournalBlockBytes == 0 && end % kJournalBlockBytes == 0);
   const std::vector<std::byte> zeros(
-      static_cast<std::size_t>(std::min(kZerosPieceBytes, end - begin)));
-  for (std::int64_t at = begin; at < end; at += kZerosPieceBytes) {
-    const auto piece = static_cast<std::size_t>(std::min(kZerosPieceBytes, end - at));
-    ONCELOG_TRY(file.write_at(at, std::span(zeros).first(piece)));
+      static_cast<std::size_t>(std::min(kZeroChunkBytes, end - begin)));
+  for (std::int64_t at = begin; at < end; at += kZeroChunkBytes) {
+    const auto chunk = static_cast<std::size_t>(std::min(kZeroChunkBytes, end - at));
+    ONCELOG_TRY(file.write_at(at, std::span(zeros).first(chunk)));
   }
   return file.sync();
 }
@@ -55,24 +58,24 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
                                                   const JournalHeader& header, std::int64_t size,
                                                   JournalNumber number) {
   const std::string temp = journal_temp_path(directory, number);
-  const auto make = [&]() -> Status {
+  const auto write_and_rename = [&]() -> Status {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(temp, OpenMode::kCreate));
-    ONCELOG_TRY(file->truncate(0));  // a crash may have left one
-    // Both blocks: the next header written may be torn, whichever it replaces.
+    ONCELOG_TRY(file->truncate(0));  // a crash may have left a temporary file
+    // Write both header blocks, so that one stays valid if the next header write is torn.
     for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes)
       ONCELOG_TRY(file->write_at(at, encode_journal_header(header)));
     ONCELOG_TRY(write_journal_zeros(*file, kJournalDataBegin, size));
     ONCELOG_TRY(file->close());
     return files.rename(temp, journal_path(directory, number));
   };
-  Status made = make();
-  if (!made.ok()) {
+  Status status = write_and_rename();
+  if (!status.ok()) {
     static_cast<void>(files.unlink(temp));
-    return std::move(made).error();
+    return std::move(status).error();
   }
-  made = files.sync_directory(directory);
+  status = files.sync_directory(directory);
   Result<std::shared_ptr<File>> opened =
-      made.ok() ? files.open(journal_path(directory, number), OpenMode::kCreate) : made.error();
+      status.ok() ? files.open(journal_path(directory, number), OpenMode::kCreate) : status.error();
   if (!opened.ok())
     static_cast<void>(files.unlink(journal_path(directory, number)));  // it has no entries
   return opened;

@@ -1,7 +1,7 @@
-// Makes, extends and removes the journal's file. Blocking; for the executor.
+// Creates, extends and removes journal files. All functions block, so call them on the executor.
 //
-// INVARIANTS  The name stands for a file whose header blocks are durable (temp, fsync, rename,
-// fsync of the directory), so that a journal without a good header is damage and no crash's doing.
+// INVARIANTS  A journal gets its name only after its header blocks are durable (temporary file,
+// fsync, rename, directory fsync). An invalid header is therefore corruption, never a torn write.
 #pragma once
 
 #include <cstdint>
@@ -23,18 +23,18 @@ using JournalNumber = std::uint32_t;
 /// `oncelog.journal` for 0, otherwise `oncelog.journal.shard.<number>`.
 std::string journal_file_name(JournalNumber number);
 std::string journal_path(const std::string& directory, JournalNumber number);
-/// Where a new version of the journal is written before it is renamed.
+/// The path where a new version of the journal is written before it is renamed.
 std::string journal_temp_path(const std::string& directory, JournalNumber number);
 /// The journals in a data directory, in ascending order.
 Result<std::vector<JournalNumber>> list_journals(FileSystem& files, const std::string& directory);
 
-/// A new file with `header` and zeros up to `size`.
+/// Durably creates a journal that holds `header` and is zero-filled up to `size`.
 Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::string& directory,
                                                   const JournalHeader& header, std::int64_t size,
                                                   JournalNumber number = 0);
-/// Zeros from `begin` to `end`, durable. REQUIRES: both are multiples of the block.
+/// Zero-fills [begin, end) and syncs the file. REQUIRES: both are multiples of the block size.
 Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end);
-/// Durable when it returns; a missing file is fine.
+/// Removes the journal durably. A missing file is not an error.
 Status remove_journal_file(FileSystem& files, const std::string& directory,
                            JournalNumber number = 0);
 

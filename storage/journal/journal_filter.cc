@@ -46,7 +46,7 @@ Status write_filtered_journal(FileSystem& files, JournalReader& reader, const st
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> target, files.open(path, OpenMode::kCreate));
   ONCELOG_TRY(target->truncate(0));
   JournalHeader header;
-  // A concurrent JournalReader recognises by the generation that the frames have moved.
+  // The new generation lets a concurrent JournalReader detect that the frames have moved.
   header.generation = reader.header().generation + 1;
   header.is_plain = reader.header().is_plain;
   for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes)

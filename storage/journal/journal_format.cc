@@ -1,4 +1,4 @@
-// Codec of the journal's blocks, frames and entries.
+// Encodes and decodes the journal's header blocks, frames and entries.
 #include "storage/journal/journal_format.h"
 
 #include <algorithm>
@@ -17,7 +17,7 @@ constexpr std::int32_t kJournalVersion = 1;
 namespace header_field {
 constexpr Field kMagicText{0, 8};
 constexpr Field kFormat{kMagicText.end(), 4};
-constexpr Field kChecksum{kFormat.end(), 8};  // covers the block from here on
+constexpr Field kChecksum{kFormat.end(), 8};  // covers the rest of the block
 constexpr Field kGeneration{kChecksum.end(), 8};
 constexpr Field kHeaderVersion{kGeneration.end(), 8};
 constexpr Field kStartPosition{kHeaderVersion.end(), 8};
@@ -27,7 +27,7 @@ static_assert(kPlain.end() == 53);
 }  // namespace header_field
 
 namespace frame_field {
-constexpr Field kChecksum{0, 8};  // covers the frame from here on
+constexpr Field kChecksum{0, 8};  // covers the rest of the frame
 constexpr Field kGeneration{kChecksum.end(), 8};
 constexpr Field kSequence{kGeneration.end(), 8};
 constexpr Field kBytes{kSequence.end(), 4};
@@ -50,7 +50,7 @@ constexpr Field kBatchesBytes{kRecoveryPoint.end(), 4};
 static_assert(kBatchesBytes.end() == kJournalEntryBytes);
 }  // namespace entry_field
 
-std::uint64_t hash_behind(std::span<const std::byte> bytes, const Field& checksum) {
+std::uint64_t hash_after(std::span<const std::byte> bytes, const Field& checksum) {
   return xxh3_64(bytes.subspan(checksum.end()));
 }
 
@@ -72,20 +72,21 @@ std::vector<std::byte> encode_journal_header(const JournalHeader& header) {
   store_be(out, kStartPosition.offset, header.start_position);
   store_be(out, kStartSequence.offset, header.start_sequence);
   store_be(out, kPlain.offset, static_cast<std::uint8_t>(header.is_plain ? 1 : 0));
-  store_be(out, kChecksum.offset, hash_behind(block, kChecksum));
+  store_be(out, kChecksum.offset, hash_after(block, kChecksum));
   return block;
 }
 
 Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
   using namespace header_field;  // NOLINT(google-build-using-namespace): one table
   ONCELOG_ASSERT(block.size() == static_cast<std::size_t>(kJournalBlockBytes));
-  const bool ours = std::equal(kJournalMagic.begin(), kJournalMagic.end(), block.begin(),
-                               [](char c, std::byte b) { return static_cast<std::byte>(c) == b; });
-  if (!ours) return damaged_journal("invalid magic in the journal header");
+  const bool magic_matches =
+      std::equal(kJournalMagic.begin(), kJournalMagic.end(), block.begin(),
+                 [](char c, std::byte b) { return static_cast<std::byte>(c) == b; });
+  if (!magic_matches) return damaged_journal("invalid magic in the journal header");
   if (load_be<std::int32_t>(block, kFormat.offset) != kJournalVersion) {
     return damaged_journal("unsupported journal version");
   }
-  if (load_be<std::uint64_t>(block, kChecksum.offset) != hash_behind(block, kChecksum)) {
+  if (load_be<std::uint64_t>(block, kChecksum.offset) != hash_after(block, kChecksum)) {
     return damaged_journal("checksum mismatch in the journal header");
   }
   JournalHeader header;
@@ -94,14 +95,15 @@ Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
   header.start_position = load_be<std::int64_t>(block, kStartPosition.offset);
   header.start_sequence = load_be<std::uint64_t>(block, kStartSequence.offset);
   header.is_plain = load_be<std::uint8_t>(block, kPlain.offset) == 1;
-  const bool possible =
+  const bool is_valid =
       header.start_position >= kJournalDataBegin && header.start_position % kJournalBlockBytes == 0;
-  if (!possible) return damaged_journal("invalid start position in the journal header");
+  if (!is_valid) return damaged_journal("invalid start position in the journal header");
   return header;
 }
 
 JournalFrameHeader decode_journal_frame_header(std::span<const std::byte> bytes) {
   using namespace frame_field;  // NOLINT(google-build-using-namespace): one table
+  ONCELOG_ASSERT(bytes.size() >= kJournalFrameHeaderBytes);
   JournalFrameHeader header;
   header.checksum = load_be<std::uint64_t>(bytes, kChecksum.offset);
   header.generation = load_be<std::uint64_t>(bytes, kGeneration.offset);
@@ -113,7 +115,8 @@ JournalFrameHeader decode_journal_frame_header(std::span<const std::byte> bytes)
 
 bool journal_frame_is_whole(std::span<const std::byte> frame) {
   using frame_field::kChecksum;
-  return load_be<std::uint64_t>(frame, kChecksum.offset) == hash_behind(frame, kChecksum);
+  ONCELOG_ASSERT(frame.size() >= kJournalFrameHeaderBytes);
+  return load_be<std::uint64_t>(frame, kChecksum.offset) == hash_after(frame, kChecksum);
 }
 
 void seal_journal_frame(std::span<std::byte> frame, std::uint64_t generation,
@@ -125,7 +128,7 @@ void seal_journal_frame(std::span<std::byte> frame, std::uint64_t generation,
   store_be(frame, kSequence.offset, sequence);
   store_be(frame, kBytes.offset, static_cast<std::uint32_t>(frame.size()));
   store_be(frame, kEntries.offset, entries);
-  store_be(frame, kChecksum.offset, hash_behind(frame, kChecksum));
+  store_be(frame, kChecksum.offset, hash_after(frame, kChecksum));
 }
 
 std::size_t encode_journal_entry(const JournalEntry& entry, std::size_t batches_bytes,
@@ -172,16 +175,16 @@ Result<JournalEntry> JournalEntryCursor::next() {
   entry.previous_crc = load_be<std::uint32_t>(rest_, kPreviousCrc.offset);
   entry.recovery_point = load_be<Offset>(rest_, kRecoveryPoint.offset);
   const std::size_t batches_bytes = load_be<std::uint32_t>(rest_, kBatchesBytes.offset);
-  const std::span<const std::byte> behind = rest_.subspan(kJournalEntryBytes);
-  if (topic_bytes > behind.size() || batches_bytes > behind.size() - topic_bytes) {
+  const std::span<const std::byte> body = rest_.subspan(kJournalEntryBytes);
+  if (topic_bytes > body.size() || batches_bytes > body.size() - topic_bytes) {
     return damaged_journal("a journal entry extends past the end of its frame");
   }
   if (entry.kind != JournalEntry::Kind::kBatches && entry.kind != JournalEntry::Kind::kVoid) {
     return damaged_journal("unknown journal entry type");
   }
-  entry.topic = std::string_view(reinterpret_cast<const char*>(behind.data()), topic_bytes);
-  entry.batches = behind.subspan(topic_bytes, batches_bytes);
-  rest_ = behind.subspan(topic_bytes + batches_bytes);
+  entry.topic = std::string_view(reinterpret_cast<const char*>(body.data()), topic_bytes);
+  entry.batches = body.subspan(topic_bytes, batches_bytes);
+  rest_ = body.subspan(topic_bytes + batches_bytes);
   --left_;
   return entry;
 }

@@ -1,4 +1,4 @@
-// Journal frame: copies entries in, pads, seals.
+// Copies entries into a frame, then pads and seals it.
 #include "storage/journal/journal_frame.h"
 
 #include <algorithm>
@@ -12,7 +12,7 @@ constexpr std::size_t kFirstFrameBytes = std::size_t{64} << 10;
 
 }  // namespace
 
-void JournalFrame::make_room(std::size_t bytes) {
+void JournalFrame::reserve(std::size_t bytes) {
   const auto wanted =
       static_cast<std::size_t>(journal_frame_bytes(static_cast<std::int64_t>(content_ + bytes)));
   if (memory_ && memory_->size() >= wanted) return;
@@ -32,7 +32,7 @@ void JournalFrame::add(const JournalEntry& entry, const std::vector<Buffer>& bat
   std::size_t bytes = 0;
   for (const Buffer& buffer : batches)
     bytes += buffer.size();
-  make_room(kJournalEntryBytes + entry.topic.size() + bytes);
+  reserve(kJournalEntryBytes + entry.topic.size() + bytes);
   std::span<std::byte> rest = std::span(*memory_).subspan(kJournalFrameHeaderBytes + content_);
   const std::size_t head = encode_journal_entry(entry, bytes, rest);
   rest = rest.subspan(head);
@@ -55,7 +55,7 @@ Buffer JournalFrame::finish(std::uint64_t generation, std::uint64_t sequence) {
 }
 
 void JournalFrame::reset() {
-  if (memory_.use_count() > 1) memory_.reset();  // a write that is given up may still read it
+  if (memory_.use_count() > 1) memory_.reset();  // an abandoned write may still read it
   content_ = 0;
   entries_ = 0;
 }

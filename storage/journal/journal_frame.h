@@ -1,4 +1,4 @@
-// The frame that is being filled: entries in memory as they are written.
+// Builds one journal frame in memory.
 #pragma once
 
 #include <cstddef>
@@ -15,17 +15,17 @@ namespace oncelog {
 class JournalFrame {
  public:
   bool empty() const { return entries_ == 0; }
-  /// Bytes of the entries so far.
+  /// The total size of the entries added so far.
   std::int64_t content_bytes() const { return static_cast<std::int64_t>(content_); }
 
   /// Adds an entry with its batches, which are copied.
   void add(const JournalEntry& entry, const std::vector<Buffer>& batches);
-  /// The finished frame. Its memory is used again when this frame is reset and the buffer is gone.
+  /// Returns the sealed frame. Its memory is reused if the buffer is destroyed before `reset`.
   Buffer finish(std::uint64_t generation, std::uint64_t sequence);
   void reset();
 
  private:
-  void make_room(std::size_t bytes);
+  void reserve(std::size_t bytes);
 
   std::shared_ptr<std::vector<std::byte>> memory_;
   std::size_t content_ = 0;

@@ -1,55 +1,57 @@
-// Journal lane: the way of a group, and the place of the batch before the next one.
+// Routes a log's write groups, and tracks the position and CRC of its last batch.
 #include "storage/journal/journal_lane.h"
 
+#include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/journal/journal_writer.h"
 
 namespace oncelog {
 
 JournalLane::Way JournalLane::way_of(std::int64_t bytes, bool durable) {
-  if (!in_use() || !durable) return Way::kApart;
-  if (log_ == nullptr) log_ = &place_.writer->join(place_.log, *client_);
+  if (!in_use() || !durable) return Way::kBypass;
+  if (log_ == nullptr) log_ = &binding_.writer->join(binding_.log, *client_);
   if (!has_turn_) {
-    place_.writer->want_turn(*log_);
+    binding_.writer->want_turn(*log_);
     return Way::kNotYet;
   }
-  if (!shared_ || bytes >= kGroupBytesMax) return Way::kApart;
-  const JournalWriter::Room room = place_.writer->room_for(*log_, bytes);
-  if (room == JournalWriter::Room::kNo) return Way::kApart;
-  if (uncovered_) return Way::kSyncFirst;
+  if (!shared_ || bytes >= kGroupBytesMax) return Way::kBypass;
+  const JournalWriter::Room room = binding_.writer->room_for(*log_, bytes);
+  if (room == JournalWriter::Room::kNo) return Way::kBypass;
+  if (has_unsynced_bypass_) return Way::kSyncFirst;
   if (room == JournalWriter::Room::kYes) return Way::kShared;
-  place_.writer->want_turn(*log_);
+  binding_.writer->want_turn(*log_);
   return Way::kNotYet;
 }
 
 void JournalLane::add(std::int64_t position, const std::vector<Buffer>& batches, Offset end_offset,
                       std::int64_t mark) {
+  ONCELOG_ASSERT(log_ != nullptr && !has_unsynced_bypass_);  // J2
   JournalEntry entry;
   entry.end_offset = end_offset;
-  entry.segment_base = place_.segment_base;
+  entry.segment_base = binding_.segment_base;
   entry.position = position;
-  entry.previous_position = place_.last_batch_position;
-  entry.previous_crc = place_.last_batch_crc;
-  entry.recovery_point = place_.recovery_point;
-  place_.writer->add(*log_, entry, batches, mark);
-  ++frames_;
+  entry.previous_position = binding_.last_batch_position;
+  entry.previous_crc = binding_.last_batch_crc;
+  entry.recovery_point = binding_.recovery_point;
+  binding_.writer->add(*log_, entry, batches, mark);
+  ++pending_frames_;
   note_last_batch(position, batches);
 }
 
 void JournalLane::pass(std::int64_t position, const std::vector<Buffer>& batches) {
   if (!in_use()) return;
-  uncovered_ = true;
-  passed_since_sync_ = true;
+  has_unsynced_bypass_ = true;
+  bypassed_since_sync_ = true;
   note_last_batch(position, batches);
 }
 
 void JournalLane::note_last_batch(std::int64_t position, const std::vector<Buffer>& batches) {
   for (const Buffer& buffer : batches) {
     std::span<const std::byte> rest = buffer.bytes();
-    while (!rest.empty()) {  // one append may hold several
+    while (!rest.empty()) {  // one append may hold several batches
       const BatchHeader header = decode_header(rest).value();
-      place_.last_batch_position = position;
-      place_.last_batch_crc = header.crc;
+      binding_.last_batch_position = position;
+      binding_.last_batch_crc = header.crc;
       position += header.size_bytes();
       rest = rest.subspan(static_cast<std::size_t>(header.size_bytes()));
     }
@@ -57,27 +59,28 @@ void JournalLane::note_last_batch(std::int64_t position, const std::vector<Buffe
 }
 
 void JournalLane::on_roll(Offset segment_base) {
-  place_.segment_base = segment_base;
-  place_.last_batch_position = -1;
-  place_.last_batch_crc = 0;
+  binding_.segment_base = segment_base;
+  binding_.last_batch_position = -1;
+  binding_.last_batch_crc = 0;
 }
 
 void JournalLane::on_sync_begun() {
-  passed_since_sync_ = false;
+  bypassed_since_sync_ = false;
   if (log_ != nullptr) JournalWriter::on_sync_begun(*log_);
 }
 
 void JournalLane::on_synced() {
-  uncovered_ = passed_since_sync_;
-  if (log_ != nullptr) place_.writer->on_synced(*log_);
+  has_unsynced_bypass_ = bypassed_since_sync_;
+  if (log_ != nullptr) binding_.writer->on_synced(*log_);
 }
 
 void JournalLane::on_failed() const {
-  if (log_ != nullptr) place_.writer->on_log_failed();
+  if (log_ != nullptr) binding_.writer->on_log_failed();
 }
 
 void JournalLane::leave(Offset acknowledged_end) {
-  if (log_ != nullptr) place_.writer->leave(*log_, acknowledged_end);
+  ONCELOG_ASSERT(pending_frames_ == 0);
+  if (log_ != nullptr) binding_.writer->leave(*log_, acknowledged_end);
   *this = JournalLane();
 }
 

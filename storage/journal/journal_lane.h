@@ -1,7 +1,8 @@
-// One log's way into the journal: which of its groups go there, and what an entry says of them.
+// Decides which of a log's write groups go through the journal, and builds their entries.
 //
-// INVARIANTS  J2 of docs/journal.md: a group goes through the journal only when everything
-// before it in the log is there too or is synced. THREADS  the shard's driver only.
+// INVARIANTS  J2 (docs/journal.md#invariants): a group is journaled only if everything before it in
+// the log is journaled or synced.
+// THREADS  The shard's driver only.
 #pragma once
 
 #include <cstdint>
@@ -17,31 +18,32 @@ namespace oncelog {
 
 class JournalWriter;
 
-/// Where a log ends when it begins to use the journal. All of it is synced.
+/// A log's journal, and the log's end when it starts to use it. All earlier data must be synced.
 struct JournalPlace {
-  JournalWriter* writer = nullptr;  ///< null: the log uses none
+  JournalWriter* writer = nullptr;  ///< null if the log does not use a journal
   JournalLogName log;
   Offset segment_base = 0;
-  std::int64_t last_batch_position = -1;  ///< in that segment; -1: it is empty
+  std::int64_t last_batch_position = -1;  ///< in that segment; -1 if it is empty
   std::uint32_t last_batch_crc = 0;
-  Offset recovery_point = 0;  ///< in the root's file, at least
+  Offset recovery_point = 0;  ///< lower bound on the checkpointed recovery point
 };
 
 class JournalLane {
  public:
-  /// Larger groups are synced in their own file: written twice they would cost more than a flush.
+  /// Groups of this size or more sync their segment: writing them twice would cost more than a
+  /// sync.
   static constexpr std::int64_t kGroupBytesMax = 64 << 10;
 
   JournalLane() = default;
-  /// `client` is asked for its turns as long as the lane is in use.
-  JournalLane(JournalPlace place, JournalClient& client)
-      : place_(std::move(place)), client_(&client) {}
+  /// The journal calls `client` for the log's turns until `leave`.
+  JournalLane(JournalPlace binding, JournalClient& client)
+      : binding_(std::move(binding)), client_(&client) {}
 
-  bool in_use() const { return place_.writer != nullptr; }
-  /// Whether groups went through the journal at the last turn, as far as they are small.
+  bool in_use() const { return binding_.writer != nullptr; }
+  /// Whether small groups were allowed to use the journal in the last turn.
   bool is_shared() const { return shared_; }
 
-  /// Between these the log has its turn.
+  /// These two calls bracket `JournalClient::take_turn`.
   void begin_turn(bool shared) {
     has_turn_ = true;
     shared_ = shared;
@@ -49,42 +51,42 @@ class JournalLane {
   void end_turn() { has_turn_ = false; }
 
   enum class Way : std::uint8_t {
-    kNotYet,     ///< a turn comes
-    kSyncFirst,  ///< what is written before it has to be synced
-    kShared,     ///< through the journal
-    kApart,      ///< by a sync of its own file
+    kNotYet,     ///< wait for the log's next turn
+    kSyncFirst,  ///< sync the log's earlier writes first
+    kShared,     ///< write the group to the journal too
+    kBypass,     ///< bypass the journal and sync the segment if needed
   };
-  /// How a group of that size is to go. `durable`: it is waited for.
+  /// Chooses how to commit a group of `bytes`. `durable` is true if an append waits for durability.
   Way way_of(std::int64_t bytes, bool durable);
 
-  /// The group that is written at `position` and ends at `end_offset`. kShared only; `mark` comes
-  /// back with the end of the frame.
+  /// Journals a kShared group that is written at `position` and ends at `end_offset`. `mark` is
+  /// passed back to `JournalClient::on_frame_done`.
   void add(std::int64_t position, const std::vector<Buffer>& batches, Offset end_offset,
            std::int64_t mark);
-  /// The same for a group that goes another way.
+  /// Records a group that bypasses the journal.
   void pass(std::int64_t position, const std::vector<Buffer>& batches);
   void on_roll(Offset segment_base);
 
   void on_sync_begun();
   void on_synced();
-  void on_frame_done() { --frames_; }
+  void on_frame_done() { --pending_frames_; }
   void on_failed() const;
-  /// The log ends, be it by a failure. REQUIRES: !waits()
+  /// Detaches the log when it closes or fails. REQUIRES: none of its frames is pending.
   void leave(Offset acknowledged_end);
-  /// Entries are in frames that are not durable yet.
-  bool waits() const { return frames_ > 0; }
+  /// True while the log has entries in frames that are not yet durable.
+  bool waits() const { return pending_frames_ > 0; }
 
  private:
   void note_last_batch(std::int64_t position, const std::vector<Buffer>& batches);
 
-  JournalPlace place_;
+  JournalPlace binding_;
   JournalClient* client_ = nullptr;
-  JournalLog* log_ = nullptr;  // from the first group on: most logs are idle
-  std::size_t frames_ = 0;
+  JournalLog* log_ = nullptr;  // set at the first group, since most logs are idle
+  std::size_t pending_frames_ = 0;
   bool has_turn_ = false;
   bool shared_ = false;
-  bool uncovered_ = false;          // there are bytes that are neither synced nor in the journal
-  bool passed_since_sync_ = false;  // some of them since the last sync began
+  bool has_unsynced_bypass_ = false;  // some bytes are neither synced nor journaled
+  bool bypassed_since_sync_ = false;  // a group bypassed the journal after the last sync began
 };
 
 }  // namespace oncelog

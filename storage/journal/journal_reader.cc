@@ -1,4 +1,4 @@
-// Journal reader: finds the next frame and checks it.
+// Finds and validates successive journal frames.
 #include "storage/journal/journal_reader.h"
 
 #include <algorithm>
@@ -7,12 +7,10 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kFirstPartBytes = kJournalFrameBytesMax;
-/// What is written from a part comes in pieces of this by the number of logs, and few large ones
-/// cost less.
-constexpr std::int64_t kPartBytesMax = std::int64_t{16} << 20;
-/// Behind a bad frame its successor is looked for this far: over more than a few frames of the
-/// largest size.
+constexpr std::int64_t kFirstChunkBytes = kJournalFrameBytesMax;
+/// Replay splits a chunk into one write per log, so larger chunks mean larger and cheaper writes.
+constexpr std::int64_t kChunkBytesMax = std::int64_t{16} << 20;
+/// How far to search past an invalid frame for a later one: several frames of the maximum size.
 constexpr std::int64_t kLookAheadBytes = 4 * kJournalFrameBytesMax;
 
 }  // namespace
@@ -27,7 +25,7 @@ Result<JournalReader> JournalReader::open(std::shared_ptr<File> file, std::uint6
                                           const std::optional<JournalHeader>& from) {
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   JournalReader reader(std::move(file), {}, stat.size, sequence_end);
-  ONCELOG_TRY(reader.load(reader.parts_[0], 0, kJournalDataBegin));
+  ONCELOG_TRY(reader.load(reader.chunks_[0], 0, kJournalDataBegin));
   std::optional<JournalHeader> newest;
   std::optional<Error> fault;
   for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes) {
@@ -62,9 +60,9 @@ void JournalReader::rewind() {
   entries_ = {};
   lost_frames_ = 0;
   bytes_read_ = 0;
-  for (Part& part : parts_)
-    part.bytes = 0;
-  part_bytes_ = kFirstPartBytes;
+  for (Chunk& chunk : chunks_)
+    chunk.bytes = 0;
+  chunk_bytes_ = kFirstChunkBytes;
 }
 
 Result<std::optional<JournalEntry>> JournalReader::next() {
@@ -78,7 +76,7 @@ Result<std::optional<JournalEntry>> JournalReader::next() {
 
 Result<std::optional<JournalEntry>> JournalReader::next_of_part() {
   while (entries_.left() == 0) {
-    if (!take_frame(position_, sequence_)) return std::optional<JournalEntry>();
+    if (!try_enter_frame(position_, sequence_)) return std::optional<JournalEntry>();
   }
   Result<JournalEntry> entry = entries_.next();
   if (!entry.ok()) return std::move(entry).error().at(file_->path(), position_);
@@ -87,60 +85,61 @@ Result<std::optional<JournalEntry>> JournalReader::next_of_part() {
 
 Result<bool> JournalReader::next_part() {
   if (sequence_ >= sequence_end_) return false;
-  ONCELOG_TRY_ASSIGN(bool found, next_part_goes_on());
-  if (!found) {  // the next frame may not have fitted into the rest of the ring
-    ONCELOG_TRY(load(parts_.at(current_), kJournalDataBegin, kFirstPartBytes));
-    found = take_frame(kJournalDataBegin, sequence_);
+  ONCELOG_TRY_ASSIGN(bool found, load_following_chunk());
+  if (!found) {  // the next frame may have wrapped to the start of the ring
+    ONCELOG_TRY(load(chunks_.at(current_), kJournalDataBegin, kFirstChunkBytes));
+    found = try_enter_frame(kJournalDataBegin, sequence_);
   }
-  part_bytes_ = std::min(kPartBytesMax, part_bytes_ * 4);
+  chunk_bytes_ = std::min(kChunkBytesMax, chunk_bytes_ * 4);
   return found ? Result<bool>(true) : find_later_frame();
 }
 
-/// Makes the part that follows the current one. Whether the next frame stands where the last ended.
-Result<bool> JournalReader::next_part_goes_on() {
-  const Part& last = parts_.at(current_);
-  Part& next = following();
-  current_ = (current_ + 1) % parts_.size();
-  following().bytes = 0;  // else an old part could pass for one that was read ahead
+/// Advances to the following chunk. Returns true if the next frame directly follows the last one.
+Result<bool> JournalReader::load_following_chunk() {
+  const Chunk& last = chunks_.at(current_);
+  Chunk& next = following_chunk();
+  current_ = (current_ + 1) % chunks_.size();
+  following_chunk().bytes = 0;  // so that a stale chunk is not mistaken for read-ahead
   const bool follows = last.bytes > 0 && position_ >= last.position && position_ <= last.end();
   if (!follows) {
-    ONCELOG_TRY(load(next, position_, part_bytes_));
-    return take_frame(position_, sequence_);
+    ONCELOG_TRY(load(next, position_, chunk_bytes_));
+    return try_enter_frame(position_, sequence_);
   }
   const std::int64_t rest = last.end() - position_;
-  if (rest >= kJournalFrameBytesMax) return false;  // the frame was there, whole, and is none
+  if (rest >= kJournalFrameBytesMax) return false;  // fully loaded, so it is invalid
   if (next.bytes == 0 || next.position != last.end()) {
-    ONCELOG_TRY(load(next, last.end(), part_bytes_));
+    ONCELOG_TRY(load(next, last.end(), chunk_bytes_));
   }
-  const std::span<const std::byte> begun =
+  const std::span<const std::byte> partial_frame =
       last.memory.bytes()
           .subspan(last.offset)
           .subspan(static_cast<std::size_t>(position_ - last.position),
                    static_cast<std::size_t>(rest));
-  next.offset -= begun.size();
-  std::copy(begun.begin(), begun.end(), next.memory.bytes().subspan(next.offset).begin());
+  next.offset -= partial_frame.size();
+  std::copy(partial_frame.begin(), partial_frame.end(),
+            next.memory.bytes().subspan(next.offset).begin());
   next.position = position_;
   next.bytes += rest;
-  return take_frame(position_, sequence_);
+  return try_enter_frame(position_, sequence_);
 }
 
 void JournalReader::read_ahead() {
-  const Part& last = parts_.at(current_);
-  Part& next = following();
+  const Chunk& last = chunks_.at(current_);
+  Chunk& next = following_chunk();
   if (last.bytes == 0 || (next.bytes > 0 && next.position == last.end())) return;
-  if (!load(next, last.end(), part_bytes_).ok()) next.bytes = 0;
+  if (!load(next, last.end(), chunk_bytes_).ok()) next.bytes = 0;
 }
 
-/// Makes the frame at `position` the current one if it is the one of that number, and loaded.
-bool JournalReader::take_frame(std::int64_t position, std::uint64_t sequence) {
+/// Makes the frame at `position` current if it is loaded, valid and numbered `sequence`.
+bool JournalReader::try_enter_frame(std::int64_t position, std::uint64_t sequence) {
   const std::span<const std::byte> head = loaded(position, kJournalBlockBytes);
   if (head.empty() || sequence >= sequence_end_) return false;
   const JournalFrameHeader header = decode_journal_frame_header(head);
-  const bool possible = header.generation == header_.generation && header.sequence == sequence &&
-                        header.bytes >= kJournalBlockBytes &&
-                        header.bytes <= kJournalFrameBytesMax &&
-                        header.bytes % kJournalBlockBytes == 0;
-  if (!possible) return false;
+  const bool is_plausible = header.generation == header_.generation &&
+                            header.sequence == sequence && header.bytes >= kJournalBlockBytes &&
+                            header.bytes <= kJournalFrameBytesMax &&
+                            header.bytes % kJournalBlockBytes == 0;
+  if (!is_plausible) return false;
   const std::span<const std::byte> frame = loaded(position, header.bytes);
   if (frame.empty() || !journal_frame_is_whole(frame)) return false;
   entries_ = JournalEntryCursor(frame);
@@ -150,14 +149,14 @@ bool JournalReader::take_frame(std::int64_t position, std::uint64_t sequence) {
   return true;
 }
 
-/// The writer waits for a frame to be durable before it begins the next one. So a later one behind
-/// a bad one means that bytes went bad which were durable.
+/// The writer starts a frame only after the previous one is durable. A valid frame after an invalid
+/// one therefore means that durable data was corrupted.
 Result<bool> JournalReader::find_later_frame() {
   for (const std::int64_t begin : {position_, kJournalDataBegin}) {
     const std::int64_t end = std::min(size_, begin + kLookAheadBytes);
     for (std::int64_t at = begin; at < end; at += kJournalBlockBytes) {
-      Part& part = parts_.at(current_);
-      if (loaded(at, kJournalBlockBytes).empty()) ONCELOG_TRY(load(part, at, kLookAheadBytes));
+      Chunk& chunk = chunks_.at(current_);
+      if (loaded(at, kJournalBlockBytes).empty()) ONCELOG_TRY(load(chunk, at, kLookAheadBytes));
       const std::span<const std::byte> head = loaded(at, kJournalBlockBytes);
       if (head.empty()) break;
       const JournalFrameHeader header = decode_journal_frame_header(head);
@@ -166,8 +165,8 @@ Result<bool> JournalReader::find_later_frame() {
                          header.bytes <= std::min(kJournalFrameBytesMax, size_ - at);
       if (!later) continue;
       const std::uint64_t lost = header.sequence - sequence_;
-      if (loaded(at, header.bytes).empty()) ONCELOG_TRY(load(part, at, kLookAheadBytes));
-      if (!take_frame(at, header.sequence)) continue;
+      if (loaded(at, header.bytes).empty()) ONCELOG_TRY(load(chunk, at, kLookAheadBytes));
+      if (!try_enter_frame(at, header.sequence)) continue;
       lost_frames_ += lost;
       return true;
     }
@@ -175,41 +174,42 @@ Result<bool> JournalReader::find_later_frame() {
   return false;
 }
 
-/// Reads up to so many bytes. REQUIRES: nobody uses what the part has.
-Status JournalReader::load(Part& part, std::int64_t position, std::int64_t bytes_max) {
-  part.position = position;
-  part.bytes = 0;  // also when the read fails
-  part.offset = static_cast<std::size_t>(kJournalFrameBytesMax);
-  // A whole number of blocks, as direct reads want it, also when the file ends inside one.
+/// Reads up to `bytes_max` bytes into `chunk`. REQUIRES: no view into the chunk is in use.
+Status JournalReader::load(Chunk& chunk, std::int64_t position, std::int64_t bytes_max) {
+  chunk.position = position;
+  chunk.bytes = 0;  // stays 0 if the read fails
+  chunk.offset = static_cast<std::size_t>(kJournalFrameBytesMax);
+  // Direct reads need a whole number of blocks, even if the file ends inside one.
   const std::int64_t left = (size_ - position + kJournalBlockBytes - 1) / kJournalBlockBytes;
   std::int64_t blocks = std::clamp<std::int64_t>(left, 0, bytes_max / kJournalBlockBytes);
-  const auto room = part.offset + static_cast<std::size_t>(blocks * kJournalBlockBytes);
-  if (part.memory.bytes().size() < room) {
-    part.memory = {};
-    part.memory = ReadMemory(room);
+  const auto room = chunk.offset + static_cast<std::size_t>(blocks * kJournalBlockBytes);
+  if (chunk.memory.bytes().size() < room) {
+    chunk.memory = {};
+    chunk.memory = ReadMemory(room);
   }
   for (;;) {
     const auto wanted = static_cast<std::size_t>(blocks * kJournalBlockBytes);
     const Result<std::size_t> got =
-        file_->read_at(position, part.memory.bytes().subspan(part.offset, wanted));
+        file_->read_at(position, chunk.memory.bytes().subspan(chunk.offset, wanted));
     if (got.ok()) {
-      part.bytes = static_cast<std::int64_t>(*got);
+      chunk.bytes = static_cast<std::int64_t>(*got);
       return {};
     }
-    // A bad sector far behind the journal's end must not keep it from being read. Less than a frame
-    // would pass for none.
+    // Retry with a shorter read, so that a bad sector far past the last frame does not block
+    // replay. Never read less than the largest frame, because a partly loaded frame would look
+    // invalid.
     constexpr std::int64_t kFrameBlocks = kJournalFrameBytesMax / kJournalBlockBytes;
     if (blocks <= kFrameBlocks) return got.error();
     blocks = std::max(blocks / 2, kFrameBlocks);
   }
 }
 
-/// Bytes of the current part; none unless it has them all.
+/// The given range of the file, or an empty span unless the current chunk has all of it.
 std::span<const std::byte> JournalReader::loaded(std::int64_t position, std::int64_t bytes) const {
-  const Part& part = parts_.at(current_);
-  if (position < part.position || bytes > part.end() - position) return {};
-  const auto from = part.offset + static_cast<std::size_t>(position - part.position);
-  return part.memory.bytes().subspan(from, static_cast<std::size_t>(bytes));
+  const Chunk& chunk = chunks_.at(current_);
+  if (position < chunk.position || bytes > chunk.end() - position) return {};
+  const auto from = chunk.offset + static_cast<std::size_t>(position - chunk.position);
+  return chunk.memory.bytes().subspan(from, static_cast<std::size_t>(bytes));
 }
 
 }  // namespace oncelog

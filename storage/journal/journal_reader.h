@@ -1,16 +1,15 @@
 // Reads the entries of a journal in the order in which they were written.
 //
-// The next frame stands where the last one ended or, when it did not fit before the end of the
-// ring, at the ring's beginning. It is the next one only with this journal's generation, the next
-// number and a good checksum; a frame is written only when the one before it is durable, so the
-// first that fails is where the journal ends, unless a later one is found behind it: that is
-// damage.
+// The next frame starts where the previous one ended, or at the start of the ring if it did not fit
+// there. It must have this journal's generation, the next sequence number and a valid checksum. A
+// frame is written only after its predecessor is durable, so the first invalid frame is the end of
+// the journal. If a later valid frame follows it, the journal is corrupt.
 //
-// The file is read in parts, into three memories in turn: one part may be read ahead while the
-// entries of the next are taken and those of the last are still being written. They are of huge
-// pages, as far as the system has them: a device reads into these several times as fast.
+// The file is read in chunks, into three rotating buffers: one chunk can be read ahead while the
+// current one is parsed and the entries of the previous one are still being written. The buffers
+// use huge pages where available, which makes device reads several times as fast.
 //
-// THREADS  one at a time, but for `read_ahead`; the journal may be written meanwhile (see
+// THREADS  One at a time, except for `read_ahead`. The journal may be written concurrently (see
 // `sequence_end`).
 #pragma once
 
@@ -32,66 +31,68 @@ namespace oncelog {
 
 class JournalReader {
  public:
-  /// `file`: kReadDirect is fastest, any will do.
-  /// `sequence_end`: frames from this number on are not looked at; they may be in the making.
-  /// `from`: begins there, whatever the file's header says; that of a journal in use may move on.
+  /// `file` can be open in any readable mode; kReadDirect is fastest.
+  /// Frames numbered `sequence_end` or higher are ignored, because they may be incomplete.
+  /// `from` overrides the start in the file's header, which can advance while a journal is in use.
   /// Both are ignored if `filter_journal` has rewritten the file since `from` was taken.
-  /// kDamaged when neither header block is good; errors of reading.
+  /// Returns kDamaged if neither header block is valid, or a read error.
   static Result<JournalReader> open(
       std::shared_ptr<File> file,
       std::uint64_t sequence_end = std::numeric_limits<std::uint64_t>::max(),
       const std::optional<JournalHeader>& from = {});
 
-  /// The next entry, or nothing at the end. Its views are valid until the next call.
+  /// The next entry, or nullopt at the end. Its views are valid until the next call.
   Result<std::optional<JournalEntry>> next();
-  /// The same in two steps. Goes on to the next part, false at the end. The views of the last part
-  /// stay valid until the next call, those of earlier ones do not.
+  /// With `next_of_part`, an alternative to `next`. Advances to the next chunk, or returns false at
+  /// the end. Views into the previous chunk stay valid until the next call; older ones do not.
   Result<bool> next_part();
-  /// The next entry of the part; nothing: it has no more.
+  /// The next entry of the current chunk, or nullopt if it has no more.
   Result<std::optional<JournalEntry>> next_of_part();
-  /// Reads what `next_part` will want. Beside `next_of_part`; an error comes again from there.
+  /// Prefetches the next chunk. May run concurrently with `next_of_part`. Errors are ignored here,
+  /// because `next_part` repeats a failed read.
   void read_ahead();
-  /// Begins again with the first frame that counts.
+  /// Restarts at the first live frame.
   void rewind();
 
   const JournalHeader& header() const { return header_; }
-  /// Number of the frame that the last entry was in.
+  /// The sequence number of the frame that held the last entry.
   std::uint64_t sequence() const { return sequence_ - 1; }
-  /// Frames that are bad or missing with later ones behind them.
+  /// The number of invalid or missing frames that later valid frames follow.
   std::uint64_t lost_frames() const { return lost_frames_; }
-  /// Bytes of the frames read since the beginning.
+  /// The total size of the frames read since the last `rewind`.
   std::int64_t bytes_read() const { return bytes_read_; }
 
  private:
   JournalReader(std::shared_ptr<File> file, const JournalHeader& header, std::int64_t size,
                 std::uint64_t sequence_end);
-  /// Bytes of the file, behind room for the part of a frame that ended the part before.
-  struct Part {
+  /// A range of the file. Its buffer starts with room for a frame that began in the previous chunk.
+  struct Chunk {
     ReadMemory memory;
-    std::size_t offset;  // of the first byte in the memory
+    std::size_t offset;  // of the first byte within `memory`
     std::int64_t position;
     std::int64_t bytes;
     std::int64_t end() const { return position + bytes; }
   };
-  Part& following() { return parts_.at((current_ + 1) % parts_.size()); }
-  Status load(Part& part, std::int64_t position, std::int64_t bytes_max);
-  Result<bool> next_part_goes_on();
+  Chunk& following_chunk() { return chunks_.at((current_ + 1) % chunks_.size()); }
+  Status load(Chunk& chunk, std::int64_t position, std::int64_t bytes_max);
+  Result<bool> load_following_chunk();
   std::span<const std::byte> loaded(std::int64_t position, std::int64_t bytes) const;
-  bool take_frame(std::int64_t position, std::uint64_t sequence);
+  bool try_enter_frame(std::int64_t position, std::uint64_t sequence);
   Result<bool> find_later_frame();
 
   std::shared_ptr<File> file_;
   JournalHeader header_;
   std::int64_t size_ = 0;
   std::uint64_t sequence_end_ = 0;
-  std::int64_t position_ = 0;   // where the next frame may stand
-  std::uint64_t sequence_ = 0;  // its number
+  std::int64_t position_ = 0;   // where the next frame is expected
+  std::uint64_t sequence_ = 0;  // its sequence number
   JournalEntryCursor entries_;
   std::uint64_t lost_frames_ = 0;
   std::int64_t bytes_read_ = 0;
-  std::array<Part, 3> parts_{};
+  std::array<Chunk, 3> chunks_{};
   std::size_t current_ = 0;
-  std::int64_t part_bytes_ = 0;  // of the next one; they grow, as a journal may be nearly empty
+  std::int64_t chunk_bytes_ =
+      0;  // size of the next read; starts small, as a journal may be nearly empty
 };
 
 }  // namespace oncelog

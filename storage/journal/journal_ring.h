@@ -1,9 +1,9 @@
-// Where the journal's next frame goes: a ring of bytes in a file that grows up to its size.
+// Allocates space for journal frames from a ring in a file that grows to its maximum size.
 //
 // INVARIANTS
-//   Nothing from `start` up to `end` is given out again; `start` moves only when the header block
-//   on the disk says so.
-//   Frames are written only below `ready_end`: those blocks hold zeros that were synced, so that a
+//   Space from `start` to `end` is never reallocated. `start` advances only after the header on
+//   disk has.
+//   Frames are written only below `ready_end`. Those blocks are already allocated and synced, so a
 //   frame costs one write and one flush.
 #pragma once
 
@@ -19,21 +19,21 @@ class JournalRing {
  public:
   explicit JournalRing(std::int64_t ready_end) : ready_end_(ready_end) {}
 
-  /// Where a frame of `bytes` would go so that `reserve` more fit behind it; nothing when the ring
-  /// is too full.
+  /// The position for a frame of `bytes` that leaves `reserve` bytes free after it, or nullopt if
+  /// the ring is too full.
   std::optional<std::int64_t> place(std::int64_t bytes, std::int64_t reserve) const {
     const std::int64_t wanted = bytes + reserve;
     if (end_ < start_) return fits(end_, wanted, start_);
     if (end_ + wanted <= ready_end_) return end_;
     return fits(kJournalDataBegin, wanted, start_);
   }
-  /// REQUIRES: `place` gave `position` for `bytes`.
+  /// REQUIRES: `place` returned `position` for `bytes`.
   void take(std::int64_t position, std::int64_t bytes) {
     ONCELOG_ASSERT(position == end_ || position == kJournalDataBegin);
     end_ = position + bytes;
     ONCELOG_ASSERT(end_ <= ready_end_);
   }
-  /// What lies before `start` may be written again.
+  /// Frees the space before `start` for reuse.
   void free_up_to(std::int64_t start) { start_ = start; }
   void grow(std::int64_t ready_end) {
     ONCELOG_ASSERT(ready_end >= ready_end_);
@@ -44,13 +44,13 @@ class JournalRing {
   std::int64_t end() const { return end_; }
   std::int64_t ready_end() const { return ready_end_; }
   std::int64_t used_bytes() const { return distance(start_, end_); }
-  /// Bytes from one place on to another, over the end of the ring if need be.
+  /// The bytes from `from` forward to `to`, wrapping around if necessary.
   std::int64_t distance(std::int64_t from, std::int64_t to) const {
     return to >= from ? to - from : ready_end_ - from + to - kJournalDataBegin;
   }
 
  private:
-  /// One block stays free: a full ring must not look like an empty one.
+  /// The comparison is strict so that one block stays free, or a full ring would look empty.
   static std::optional<std::int64_t> fits(std::int64_t position, std::int64_t bytes,
                                           std::int64_t before) {
     if (position + bytes < before) return position;

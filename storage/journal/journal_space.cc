@@ -1,4 +1,4 @@
-// Journal writer: making room in the ring, making entries void, the end of the file.
+// The parts of JournalWriter that reclaim ring space, write void entries and remove the file.
 #include <algorithm>
 #include <utility>
 
@@ -12,41 +12,41 @@ namespace oncelog {
 namespace {
 
 constexpr std::int64_t kJournalGrowBytes = std::int64_t{8} << 20;
-/// Logs that are asked for a sync at the same time: more would stand before the next frame.
-constexpr std::size_t kSyncsAtOnce = 8;
+/// The most logs asked to sync at once. More would delay the next frame.
+constexpr std::size_t kConcurrentSyncsMax = 8;
 constexpr int kIdleTicks = 20;  // about a second
 
 }  // namespace
 
-/// Called when the ring has got fuller or a log has synced its file.
-void JournalWriter::make_room() {
+/// Called when ring usage has grown or a log has synced its segment.
+void JournalWriter::reclaim_space() {
   if (state_ != State::kOpen) return;
   const std::int64_t used = ring_.used_bytes();
   const std::int64_t ready = ring_.ready_end() - kJournalDataBegin;
   if (used > ready / 2 && ring_.ready_end() < options_.bytes_max) grow();
   const bool voids_lack_room = !voids_waiting_.empty() && !header_.is_plain;
   if (used > (options_.bytes_max - kJournalDataBegin) / 2 || voids_lack_room) {
-    ask_for_syncs(kSyncsAtOnce);
+    request_syncs(kConcurrentSyncsMax);
   }
-  move_start(!voids_waiting_.empty());
+  advance_start(!voids_waiting_.empty());
 }
 
 void JournalWriter::grow() {
   if (growing_) return;
   growing_ = true;
-  ++busy_;
+  ++pending_operations_;
   const std::int64_t begin = ring_.ready_end();
   const std::int64_t end = std::min(begin + kJournalGrowBytes, options_.bytes_max);
   driver_.background(
       [&files = files_, path = file_->path(), begin, end]() -> Status {
-        // Opened by itself: the kernel tells each open file once of what it could not write, and a
-        // frame must hear of it.
+        // Use a separate descriptor. The kernel reports a writeback error once per open file, and
+        // the sync of a frame must still see it.
         ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                            files.open(path, OpenMode::kReadWrite));
         return write_journal_zeros(*file, begin, end);
       },
       [this, end](const Status& grown) {
-        --busy_;
+        --pending_operations_;
         if (grown.ok()) {
           growing_ = false;
           ring_.grow(end);
@@ -54,22 +54,22 @@ void JournalWriter::grow() {
           if (state_ == State::kOpen) wants_retry_ = true;
         } else if (grown.error().code != ErrorCode::kDiskFull) {
           fail(grown.error());
-        }  // without more space it stays as large as it is, and `growing_` stays set
-        check_end();
+        }  // on a full disk the ring keeps its size, and `growing_` stays set to prevent retries
+        maybe_remove_file();
       });
 }
 
-/// Those with the oldest entries first.
-void JournalWriter::ask_for_syncs(std::size_t count) {
-  std::vector<JournalLog*> asked;
+/// Asks up to `count` logs to sync their segments, those with the oldest entries first.
+void JournalWriter::request_syncs(std::size_t count) {
+  std::vector<JournalLog*> to_sync;
   for (const auto& [first_frame, number] : held_) {
     if (count == 0) break;
     JournalLog& log = logs_[number];
     if (log.client_ == nullptr) continue;
     --count;
-    if (!std::exchange(log.sync_asked_, true)) asked.push_back(&log);
+    if (!std::exchange(log.sync_requested_, true)) to_sync.push_back(&log);
   }
-  for (JournalLog* log : asked) {
+  for (JournalLog* log : to_sync) {
     if (log->client_ != nullptr) log->client_->sync_file();
   }
 }
@@ -87,19 +87,19 @@ JournalHeader JournalWriter::begin_of(const JournalLog& log) const {
   return begin;
 }
 
-/// Writes a header that begins with the oldest frame that is still needed. `soon`: however little
-/// that frees. Void entries wait for one that tells of them.
-void JournalWriter::move_start(bool soon) {
+/// Writes a header that starts at the oldest frame still needed. Unless `force` is set, does so
+/// only if that frees an eighth of the ring. Waiting void entries need a header that allows them.
+void JournalWriter::advance_start(bool force) {
   if (header_in_flight_ || frame_in_flight_) return;
   JournalHeader next = header_;
   next.start_sequence = held_.empty() ? next_sequence_ : held_.begin()->first;
   ONCELOG_ASSERT(next.start_sequence >= header_.start_sequence);
   next.is_plain = voids_waiting_.empty() && last_void_ < next.start_sequence;
-  const bool tells_of_voids = header_.is_plain && !next.is_plain;
-  if (next.start_sequence == header_.start_sequence && !tells_of_voids) return;
+  const bool announces_voids = header_.is_plain && !next.is_plain;
+  if (next.start_sequence == header_.start_sequence && !announces_voids) return;
   next.start_position = position_of(next.start_sequence);
   const std::int64_t freed = ring_.distance(ring_.start(), next.start_position);
-  if (!soon && freed < (options_.bytes_max - kJournalDataBegin) / 8) return;
+  if (!force && freed < (options_.bytes_max - kJournalDataBegin) / 8) return;
   ++next.version;
   header_in_flight_ = true;
   const auto block = static_cast<std::int64_t>(next.version % 2);
@@ -109,7 +109,7 @@ void JournalWriter::move_start(bool soon) {
 
 void JournalWriter::finish_header(const JournalHeader& next, const Status& status) {
   header_in_flight_ = false;
-  want_round();  // frames wait for it
+  schedule_round_end();  // frames were waiting for the header
   if (!status.ok()) {
     fail(status.error());
     return;
@@ -121,66 +121,66 @@ void JournalWriter::finish_header(const JournalHeader& next, const Status& statu
   header_ = next;
   ring_.free_up_to(next.start_position);
   start_voids();
-  make_room();
+  reclaim_space();
 }
 
 void JournalWriter::void_entries(JournalLog& log, Offset end, std::function<void(Status)> done) {
   if (end == kAllEntries) release(log, 0);
-  const bool there = log.last_frame_ >= header_.start_sequence;  // 0: never
-  if (state_ == State::kNone || !there || ONCELOG_MUTANT(kJournalVoidUnsaved)) {
+  const bool has_live_entries =
+      log.last_frame_ >= header_.start_sequence;  // last_frame_ is 0 if it never had any
+  if (state_ == State::kNone || !has_live_entries || ONCELOG_MUTANT(kJournalVoidUnsaved)) {
     done({});
     return;
   }
   voids_waiting_.push_back({&log, end, std::move(done)});
   start_voids();
-  check_end();
+  maybe_remove_file();
 }
 
-/// Moves what waits into the next frame, as far as there is room.
+/// Moves waiting void entries into the next frame, as far as they fit.
 void JournalWriter::start_voids() {
-  std::vector<Void> waiting = std::exchange(voids_waiting_, {});
-  for (Void& one : waiting) {
-    const JournalLogName& name = one.log->name_;
+  std::vector<PendingVoid> waiting = std::exchange(voids_waiting_, {});
+  for (PendingVoid& pending : waiting) {
+    const JournalLogName& name = pending.log->name_;
     JournalEntry entry;
     entry.kind = JournalEntry::Kind::kVoid;
     entry.topic_id = name.topic_id;
     entry.partition = name.partition.partition;
     entry.topic = name.partition.topic;
-    entry.end_offset = one.end;
+    entry.end_offset = pending.end;
     const auto bytes = static_cast<std::int64_t>(kJournalEntryBytes + entry.topic.size());
     const std::int64_t frame = journal_frame_bytes(building_.frame.content_bytes() + bytes);
-    // A header in flight may say that there are none.
-    const bool is_told = !header_.is_plain && !header_in_flight_;
-    const bool fits =
-        state_ == State::kOpen && is_told && frame <= frame_bytes_max_ && ring_.place(frame, 0);
+    // A header in flight may declare that there are no void entries.
+    const bool header_allows_voids = !header_.is_plain && !header_in_flight_;
+    const bool fits = state_ == State::kOpen && header_allows_voids && frame <= frame_bytes_max_ &&
+                      ring_.place(frame, 0);
     if (fits) {
       building_.frame.add(entry, {});
-      one.log->last_frame_ = next_sequence_;  // who reads the log's entries must see this one
+      pending.log->last_frame_ = next_sequence_;  // a reader of the log's entries must see this one
       last_void_ = next_sequence_;
-      building_.voids.push_back(std::move(one));
-      want_round();
+      building_.voids.push_back(std::move(pending));
+      schedule_round_end();
     } else {
-      voids_waiting_.push_back(std::move(one));
+      voids_waiting_.push_back(std::move(pending));
     }
   }
   if (voids_waiting_.empty()) return;
-  if (state_ == State::kOpen && is_stuck()) {
+  if (state_ == State::kOpen && is_pinned_by_failed_log()) {
     wants_retry_ = true;
     stop_writing();
   }
-  make_room();
-  check_end();
+  reclaim_space();
+  maybe_remove_file();
 }
 
-/// Entries of logs that failed keep their place until the logs are loaded anew: who waits for it
-/// might wait for ever.
-bool JournalWriter::is_stuck() const {
+/// A failed log's entries stay pinned until it is reloaded, so waiting for that could take forever.
+bool JournalWriter::is_pinned_by_failed_log() const {
   const auto has_failed = [this](const auto& held) {
     const JournalClient* const client = logs_[held.second].client_;
     return client == nullptr || client->has_failed();
   };
   if (state_ == State::kFailed) return std::all_of(held_.begin(), held_.end(), has_failed);
-  if (header_.is_plain) return false;  // no room is missing yet
+  if (header_.is_plain) return false;  // void entries are waiting for the header, not for space
   return !held_.empty() && has_failed(*held_.begin()) && !header_in_flight_ &&
          held_.begin()->first == header_.start_sequence;
 }
@@ -190,27 +190,27 @@ void JournalWriter::tick() {
   idle_ticks_ = ticked_sequence_ == next_sequence_ ? idle_ticks_ + 1 : 0;
   ticked_sequence_ = next_sequence_;
   if (idle_ticks_ < kIdleTicks || state_ != State::kOpen) return;
-  ask_for_syncs(kSyncsAtOnce);
-  if (held_.empty()) move_start(true);
+  request_syncs(kConcurrentSyncsMax);
+  if (held_.empty()) advance_start(true);
 }
 
 void JournalWriter::close(std::function<void(Status)> done) {
   wants_retry_ = false;
-  closed_ = std::move(done);
-  check_end();
+  on_closed_ = std::move(done);
+  maybe_remove_file();
 }
 
-/// A journal that failed, or whose logs are all closed, goes when nothing needs it any more.
-void JournalWriter::check_end() {
-  const bool ends = state_ == State::kFailed || closed_;
-  if (!ends || busy_ > 0 || removing_) return;
+/// Removes a failed or closing journal once no log depends on it.
+void JournalWriter::maybe_remove_file() {
+  const bool is_ending = state_ == State::kFailed || on_closed_;
+  if (!is_ending || pending_operations_ > 0 || removing_) return;
   if (!held_.empty() || state_ == State::kNone) {
     if (state_ == State::kFailed && !voids_waiting_.empty()) reduce_to_failed_logs();
-    if (closed_ && busy_ == 0) std::exchange(closed_, nullptr)({});
+    if (on_closed_ && pending_operations_ == 0) std::exchange(on_closed_, nullptr)({});
     return;
   }
   removing_ = true;
-  ++busy_;
+  ++pending_operations_;
   file_.reset();
   driver_.background(
       [&files = files_, options = options_] {
@@ -222,14 +222,14 @@ void JournalWriter::check_end() {
 /// No void entry can be written, and failed logs still need the file. Once all other logs have
 /// synced their segments, dropping their entries has the same effect.
 void JournalWriter::reduce_to_failed_logs() {
-  if (!is_stuck()) {
-    ask_for_syncs(held_.size());
+  if (!is_pinned_by_failed_log()) {
+    request_syncs(held_.size());
     return;
   }
   std::set<TopicPartition> kept;
   for (const auto& [first_frame, number] : held_)
     kept.insert(logs_[number].name_.partition);
-  ++busy_;
+  ++pending_operations_;
   driver_.background(
       [&files = files_, options = options_, kept] {
         return filter_journal(files, options.directory, kept, options.number);
@@ -242,32 +242,33 @@ void JournalWriter::finish_reduction(const std::set<TopicPartition>& kept, const
   for (JournalLog& log : logs_) {
     if (reduced.ok() && !kept.contains(log.name_.partition)) log.last_frame_ = 0;
   }
-  for (Void& one : std::exchange(voids_waiting_, {})) {
-    const TopicPartition& name = one.log->name_.partition;
+  for (PendingVoid& pending : std::exchange(voids_waiting_, {})) {
+    const TopicPartition& name = pending.log->name_.partition;
     const auto has_name = [&](const auto& held) {
       return logs_[held.second].name_.partition == name;
     };
     if (!reduced.ok() || !kept.contains(name)) {
-      one.done(reduced);
+      pending.done(reduced);
     } else if (std::any_of(held_.begin(), held_.end(), has_name)) {
-      one.done(make_error(ErrorCode::kIo,
-                          "the journal holds unsynced records of the failed log " + to_string(name))
-                   .at(options_.directory));
+      pending.done(
+          make_error(ErrorCode::kIo,
+                     "the journal holds unsynced records of the failed log " + to_string(name))
+              .at(options_.directory));
     } else {
-      voids_waiting_.push_back(std::move(one));  // the log was restored during the rewrite
+      voids_waiting_.push_back(std::move(pending));  // the log was restored during the rewrite
     }
   }
-  --busy_;
-  check_end();
+  --pending_operations_;
+  maybe_remove_file();
 }
 
 void JournalWriter::finish_removal(const Status& removed) {
-  --busy_;
-  removing_ = false;  // who needs it gone tries again
+  --pending_operations_;
+  removing_ = false;  // a caller that needs the file removed will retry
   if (removed.ok()) state_ = State::kNone;
-  for (Void& one : std::exchange(voids_waiting_, {}))
-    one.done(removed);
-  if (closed_) std::exchange(closed_, nullptr)(removed);
+  for (PendingVoid& pending : std::exchange(voids_waiting_, {}))
+    pending.done(removed);
+  if (on_closed_) std::exchange(on_closed_, nullptr)(removed);
 }
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// Journal writer: turns, frames, and what makes room.
+// The parts of JournalWriter that give logs their turns, write frames and handle failures.
 #include "storage/journal/journal_writer.h"
 
 #include <algorithm>
@@ -10,12 +10,12 @@
 namespace oncelog {
 namespace {
 
-/// Kept free for entries that make others void: those must always find room.
+/// Ring space reserved for void entries, which must always fit.
 constexpr std::int64_t kReserveBytes = 4 * kJournalBlockBytes;
 constexpr std::int64_t kFirstFileBytes = std::int64_t{1} << 20;
-/// So many rounds in a row with few logs, and each syncs its own file from then on: a change to and
-/// fro costs a sync every time.
-constexpr int kRoundsApartMax = 64;
+/// After this many consecutive rounds with few logs, each log syncs its own segment. The delay
+/// avoids frequent switching, which costs a sync each time.
+constexpr int kRoundsWithFewLogsMax = 64;
 
 std::int64_t frame_limit(std::int64_t bytes_max) {
   const std::int64_t quarter = (bytes_max - kJournalDataBegin) / 4;
@@ -32,29 +32,29 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
       frame_bytes_max_(frame_limit(options.bytes_max)) {
   header_.generation = options.generation;
   header_.is_plain = true;
-  rounds_apart_ = kRoundsApartMax;
+  rounds_with_few_logs_ = kRoundsWithFewLogsMax;
 }
 
 void JournalWriter::start() {
   const std::int64_t size = std::min(kFirstFileBytes, options_.bytes_max);
   auto file = std::make_shared<std::shared_ptr<File>>();
-  ++busy_;
+  ++pending_operations_;
   driver_.background(
       [&files = files_, options = options_, header = header_, size, file]() -> Status {
         ONCELOG_TRY_ASSIGN(
             *file, create_journal_file(files, options.directory, header, size, options.number));
         return {};
       },
-      [this, file, size](const Status& made) {
-        --busy_;
-        if (made.ok()) {
+      [this, file, size](const Status& created) {
+        --pending_operations_;
+        if (created.ok()) {
           file_ = std::move(*file);
           ring_.grow(size);
           state_ = State::kOpen;
         } else {
-          note_failure(made.error());
+          note_failure(created.error());
         }
-        check_end();
+        maybe_remove_file();
       });
 }
 
@@ -77,7 +77,7 @@ void JournalWriter::forget(JournalLog& log) {
   newest_.erase(log.name_.partition);
   deleted_.emplace(log.name_.partition, &log);
   release(log, 0);
-  make_room();
+  reclaim_space();
 }
 
 JournalLog* JournalWriter::find_deleted(const JournalLogName& name) {
@@ -91,13 +91,13 @@ JournalLog* JournalWriter::find_deleted(const JournalLogName& name) {
 void JournalWriter::want_turn(JournalLog& log) {
   if (std::exchange(log.turn_wanted_, true)) return;
   turns_.push_back(&log);
-  if (!ending_round_) want_round();
+  if (!ending_round_) schedule_round_end();
 }
 
-void JournalWriter::want_round() {
-  if (std::exchange(round_wanted_, true)) return;
+void JournalWriter::schedule_round_end() {
+  if (std::exchange(round_end_scheduled_, true)) return;
   driver_.at_round_end([this] {
-    round_wanted_ = false;
+    round_end_scheduled_ = false;
     end_round();
   });
 }
@@ -107,16 +107,16 @@ void JournalWriter::set_committing(JournalLog& log, bool is_committing) {
   if (is_committing) ++committing_logs_;
 }
 
-/// What has come together: turns, then the frame that they filled.
+/// Gives the waiting logs their turns, then submits the frame that they filled.
 void JournalWriter::end_round() {
   ending_round_ = true;
   if (!turns_.empty()) {
-    // On a slow disk, commits overlap although each starts in a round of its own.
+    // On a slow disk, commits overlap even though each starts in a different round.
     for (JournalLog* const log : turns_)
       set_committing(*log, true);
     const bool few = committing_logs_ < options_.logs_min;
-    rounds_apart_ = few ? std::min(rounds_apart_ + 1, kRoundsApartMax) : 0;
-    const bool shared = state_ == State::kOpen && rounds_apart_ < kRoundsApartMax;
+    rounds_with_few_logs_ = few ? std::min(rounds_with_few_logs_ + 1, kRoundsWithFewLogsMax) : 0;
+    const bool shared = state_ == State::kOpen && rounds_with_few_logs_ < kRoundsWithFewLogsMax;
     for (JournalLog* log : std::exchange(turns_, {})) {
       log->turn_wanted_ = false;
       if (log->client_ != nullptr) {
@@ -128,11 +128,12 @@ void JournalWriter::end_round() {
   }
   ending_round_ = false;
   if (!voids_waiting_.empty()) start_voids();
-  if (frame_in_flight_ || header_in_flight_) return;  // the end of either begins another round
-  make_room();
+  if (frame_in_flight_ || header_in_flight_)
+    return;  // either one schedules a round when it completes
+  reclaim_space();
   if (header_in_flight_) return;
   if (!building_.frame.empty()) submit_frame();
-  if (!turns_.empty()) want_round();  // what did not fit has an empty frame now
+  if (!turns_.empty()) schedule_round_end();  // groups that did not fit now have an empty frame
 }
 
 JournalWriter::Room JournalWriter::room_for(const JournalLog& log,
@@ -145,21 +146,22 @@ JournalWriter::Room JournalWriter::room_for(const JournalLog& log,
   const std::int64_t frame =
       journal_frame_bytes(building_.frame.content_bytes() + entry + batches_bytes);
   if (frame > frame_bytes_max_) return Room::kLater;
-  // NOLINTNEXTLINE(readability-suspicious-call-argument): bytes, and what they leave free
+  // NOLINTNEXTLINE(readability-suspicious-call-argument): `frame` is a size in bytes
   return ring_.place(frame, kReserveBytes) ? Room::kYes : Room::kNo;
 }
 
 void JournalWriter::add(JournalLog& log, JournalEntry entry, const std::vector<Buffer>& batches,
                         std::int64_t mark) {
+  ONCELOG_ASSERT(state_ == State::kOpen);
   entry.topic_id = log.name_.topic_id;
   entry.partition = log.name_.partition.partition;
   entry.topic = log.name_.partition.topic;
   building_.frame.add(entry, batches);
-  building_.ends.push_back({&log, entry.end_offset, mark});
+  building_.waiters.push_back({&log, entry.end_offset, mark});
   hold(log, next_sequence_);
 }
 
-/// The entry in frame `sequence` is covered by no sync.
+/// Records that the log has an entry in frame `sequence` that no segment sync covers.
 void JournalWriter::hold(JournalLog& log, std::uint64_t sequence) {
   log.last_frame_ = sequence;
   if (log.first_since_sync_ == 0) log.first_since_sync_ = sequence;
@@ -168,9 +170,9 @@ void JournalWriter::hold(JournalLog& log, std::uint64_t sequence) {
   held_.emplace(sequence, log.number_);
 }
 
-/// From now on the oldest entry that is held is in `first_frame` (0: none is).
+/// Releases the log's entries before frame `first_frame`, or all of them if it is 0.
 void JournalWriter::release(JournalLog& log, std::uint64_t first_frame) {
-  log.sync_asked_ = false;
+  log.sync_requested_ = false;
   // A log that rejoins during a sync would otherwise hold a frame that was freed long ago.
   if (first_frame == 0) log.first_since_sync_ = 0;
   if (log.first_frame_ == first_frame) return;
@@ -182,52 +184,53 @@ void JournalWriter::release(JournalLog& log, std::uint64_t first_frame) {
 void JournalWriter::on_synced(JournalLog& log) {
   set_committing(log, false);
   release(log, log.first_since_sync_);
-  make_room();
-  check_end();
+  reclaim_space();
+  maybe_remove_file();
 }
 
 void JournalWriter::submit_frame() {
   const std::int64_t bytes = journal_frame_bytes(building_.frame.content_bytes());
   const std::optional<std::int64_t> position = ring_.place(bytes, 0);
-  ONCELOG_ASSERT(position);  // `room_for` and `start_voids` looked
+  ONCELOG_ASSERT(position);  // `room_for` and `start_voids` checked for space
   ring_.take(*position, bytes);
   frames_.push_back({next_sequence_, *position});
-  std::swap(building_, flying_);
+  std::swap(building_, in_flight_);
   frame_in_flight_ = true;
-  write_durably(flying_.frame.finish(header_.generation, next_sequence_), *position,
+  write_durably(in_flight_.frame.finish(header_.generation, next_sequence_), *position,
                 [this](const Status& status) { finish_frame(status); });
   ++next_sequence_;
-  make_room();
+  reclaim_space();
 }
 
 void JournalWriter::finish_frame(const Status& status) {
   frame_in_flight_ = false;
-  flying_.frame.reset();
-  want_round();  // the next one may be waiting
+  in_flight_.frame.reset();
+  schedule_round_end();  // the next frame may be waiting
   if (!status.ok()) fail(status.error());
-  // Another sync of the file that failed meanwhile may have taken this frame's pages with it.
+  // Another sync of the file that failed in the meantime may have dropped this frame's pages.
   const bool durable = state_ == State::kOpen;
-  for (const End& end : std::exchange(flying_.ends, {})) {
-    set_committing(*end.log, false);
-    if (end.log->client_ != nullptr) end.log->client_->on_frame_done(end.offset, end.mark, durable);
+  for (const Waiter& waiter : std::exchange(in_flight_.waiters, {})) {
+    set_committing(*waiter.log, false);
+    if (waiter.log->client_ != nullptr)
+      waiter.log->client_->on_frame_done(waiter.offset, waiter.mark, durable);
   }
-  for (Void& one : std::exchange(flying_.voids, {})) {
+  for (PendingVoid& pending : std::exchange(in_flight_.voids, {})) {
     if (durable) {
-      one.done({});
+      pending.done({});
     } else {
-      voids_waiting_.push_back(std::move(one));
+      voids_waiting_.push_back(std::move(pending));
     }
   }
 }
 
-/// A write, and then a sync of the same file.
+/// Writes `bytes` to the journal, then syncs it.
 void JournalWriter::write_durably(Buffer bytes, std::int64_t position,
                                   std::function<void(Status)> done) {
-  ++busy_;
+  ++pending_operations_;
   const auto end = [this, done = std::move(done)](const Status& status) {
-    --busy_;
+    --pending_operations_;
     done(status);
-    check_end();
+    maybe_remove_file();
   };
   IoRequest write;
   write.kind = IoRequest::Kind::kWrite;
@@ -254,7 +257,7 @@ void JournalWriter::note_failure(const Error& cause) {
 /// A file with a failed write is never written again: it is removed, and a new one replaces it.
 void JournalWriter::resume() {
   if (state_ == State::kFailed) {
-    check_end();
+    maybe_remove_file();
     return;
   }
   wants_retry_ = false;
@@ -276,16 +279,17 @@ void JournalWriter::fail(const Error& cause) {
   stop_writing();
 }
 
-/// From here on every log syncs its own file.
+/// After this, every log syncs its own segment.
 void JournalWriter::stop_writing() {
   state_ = State::kFailed;
   building_.frame.reset();
-  for (const End& end : std::exchange(building_.ends, {})) {
-    if (end.log->client_ != nullptr) end.log->client_->on_frame_done(end.offset, end.mark, false);
+  for (const Waiter& waiter : std::exchange(building_.waiters, {})) {
+    if (waiter.log->client_ != nullptr)
+      waiter.log->client_->on_frame_done(waiter.offset, waiter.mark, false);
   }
-  for (Void& one : std::exchange(building_.voids, {}))
-    voids_waiting_.push_back(std::move(one));
-  ask_for_syncs(held_.size());
+  for (PendingVoid& pending : std::exchange(building_.voids, {}))
+    voids_waiting_.push_back(std::move(pending));
+  request_syncs(held_.size());
 }
 
 }  // namespace oncelog

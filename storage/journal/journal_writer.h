@@ -1,17 +1,17 @@
-// Writes the shared journal of a data root: one frame for what all logs commit in one round.
+// Writes a shard's shared journal: one frame holds what all its logs commit in one round.
 //
-// A log's small groups go into its segment file through the page cache, and into the next frame.
-// They are durable when the frame is. The journal's beginning moves when the logs have synced their
-// own files, a few at a time, those with the oldest entries first.
+// A round is one iteration of the shard's event loop. At its end, each log with a queued group of
+// writes gets a turn to start that group. A small group is written to the segment's page cache and
+// copied into the next frame, and is durable once the frame is. The journal's start advances as
+// logs sync their segments, a few at a time, those with the oldest entries first.
 //
 // INVARIANTS
-//   One frame is in flight. The next is written when it is durable, so that only the last can be
-//   torn. No header is written at the same time: a sync that fails takes the pages of both, and
-//   only one of two would say so.
-//   Space is written again only after the header on the disk has passed it.
-//   After the first failed write or sync no frame is written. The logs sync their own files, and
-//   then the file goes: until then no log may be cut, see `void_entries`.
-// THREADS  the shard's driver only.
+//   One frame is in flight at a time, so only the last can be torn. No header is written
+//   concurrently: a failed sync can drop the pages of both, and only one sync would report it.
+//   Space is reused only after the header on disk has moved past it.
+//   No frame is written after a failed write or sync. The logs sync their segments, and then the
+//   file is removed. Until then no log may be truncated; see `void_entries`.
+// THREADS  The shard's driver only.
 #pragma once
 
 #include <cstdint>
@@ -40,19 +40,19 @@ namespace oncelog {
 class JournalWriter {
  public:
   struct Options {
-    std::string directory;         ///< the data root
-    std::uint64_t generation = 0;  ///< no earlier journal of the directory had it
-    std::int64_t bytes_max = 0;    ///< of the file, a multiple of 4 KiB, 64 KiB or more
-    std::size_t logs_min = 3;      ///< while fewer logs commit at once, they sync their files
+    std::string directory;         ///< the data directory
+    std::uint64_t generation = 0;  ///< differs from the directory's earlier journals
+    std::int64_t bytes_max = 0;    ///< file size limit; a multiple of 4 KiB, at least 64 KiB
+    std::size_t logs_min = 3;      ///< with fewer logs committing at once, each syncs its segment
     JournalNumber number = 0;
   };
-  /// Runs work that blocks, and then the second function by the driver.
+  /// Runs the first function on a background thread, then the second on the shard's driver.
   using Background = std::function<void(std::function<Status()>, std::function<void(Status)>)>;
-  /// The shard, as far as the journal needs it.
+  /// The services that the journal needs from its shard.
   struct Driver {
     SubmitIo submit;
     Background background;
-    /// Runs a function when what came together has been looked at.
+    /// Runs a function at the end of the current round.
     std::function<void(std::function<void()>)> at_round_end;
     /// Optional. Reports that the journal is permanently unusable.
     std::function<void(const Error&)> on_failure = nullptr;
@@ -60,65 +60,67 @@ class JournalWriter {
 
   JournalWriter(FileSystem& files, Driver driver, const Options& options);
 
-  /// Begins to make the file. Until it is there every log syncs its own.
+  /// Starts creating the file. Until it exists, every log syncs its own segment.
   void start();
 
-  /// The log's place, the same one again when it is opened a second time. `client` is who is asked
-  /// until `leave`.
+  /// Registers a log and returns its state, which is the same object if the log is reopened. The
+  /// journal calls `client` until `leave`.
   JournalLog& join(const JournalLogName& name, JournalClient& client);
-  /// The one that last joined for a partition; null when there is none.
+  /// The log that last joined for a partition; null if there is none.
   JournalLog* find_log(const TopicPartition& partition);
-  /// The log ends, be it by a failure. REQUIRES: none of its frames is in flight.
+  /// Detaches a log that closed or failed. REQUIRES: none of its frames is in flight.
   void leave(JournalLog& log, Offset acknowledged_end) {
     log.client_ = nullptr;
     log.acknowledged_end_ = acknowledged_end;
     set_committing(log, false);
     on_log_failed();
   }
-  /// Who waits for a sync of that log may wait in vain now.
+  /// Rechecks the waiting void entries, which may depend on a sync that the failed log will not do.
   void on_log_failed() {
-    if (!voids_waiting_.empty()) want_round();
+    if (!voids_waiting_.empty()) schedule_round_end();
   }
-  /// Nothing of the log matters any more: it is deleted.
+  /// Releases all entries of a deleted log.
   void forget(JournalLog& log);
   /// The last deleted log with this name and topic id; null if there is none.
   JournalLog* find_deleted(const JournalLogName& name);
 
-  /// The log has a group to write: `take_turn` at the end of the round.
+  /// Requests a call of the log's `take_turn` at the end of the round.
   void want_turn(JournalLog& log);
 
   enum class Room : std::uint8_t {
     kYes,
-    kLater,  ///< the frame is full: in the next round
-    kNo,     ///< the journal is full, or not there
+    kLater,  ///< the frame is full; retry in the next round
+    kNo,     ///< the journal is full or not open
   };
   Room room_for(const JournalLog& log, std::int64_t batches_bytes) const;
-  /// Puts an entry into the next frame. REQUIRES: `room_for` said yes; `entry` names no log and no
-  /// batches: they are those of `log` and `batches`.
+  /// Adds an entry to the next frame. Its log name and batches are taken from `log` and `batches`.
+  /// REQUIRES: `room_for` returned kYes.
   void add(JournalLog& log, JournalEntry entry, const std::vector<Buffer>& batches,
            std::int64_t mark);
 
-  /// A sync of the log's file begins that covers all that was added so far; it has succeeded.
+  /// Report the start and the success of a segment sync. It covers the entries added before it
+  /// began.
   static void on_sync_begun(JournalLog& log) { log.first_since_sync_ = 0; }
   void on_synced(JournalLog& log);
 
-  /// Makes what the journal holds of the log's batches below `end` void, durably: before files that
-  /// have them are cut or replaced, so that no replay brings back what goes. REQUIRES: what shall
-  /// stay of them is synced in its file. If failed logs leave no room for a void entry, the journal
-  /// is reduced to their entries instead, which can fail with an I/O error.
+  /// Durably cancels the log's entries that end at or below `end`. Call it before truncating or
+  /// replacing the segments with those batches, so that replay cannot restore removed data. If
+  /// failed logs leave no room for a void entry, the journal is reduced to their entries instead,
+  /// which can fail with an I/O error.
+  /// REQUIRES: the batches that are to be kept are synced in their segments.
   void void_entries(JournalLog& log, Offset end, std::function<void(Status)> done);
 
   /// About every 50 ms: empties an idle journal, and resumes after a temporary problem.
   void tick();
-  /// All logs are closed: removes the file when nothing depends on it.
+  /// Removes the file unless a log still depends on it. Call it after all logs are closed.
   void close(std::function<void(Status)> done);
 
-  /// All entries of a log that is at rest are in frames below this number.
+  /// All entries of an inactive log are in frames with sequence numbers below this one.
   static std::uint64_t sequence_end_of(const JournalLog& log) { return log.last_frame_ + 1; }
-  /// Where the oldest entry stands that no sync of the log's file covers. From there on nothing is
-  /// written over as long as the log holds it. REQUIRES: log.holds_entries().
+  /// A header that starts at the log's oldest entry that no segment sync covers. Nothing from there
+  /// on is overwritten while the log holds that entry. REQUIRES: log.holds_entries().
   JournalHeader begin_of(const JournalLog& log) const;
-  /// Number of the frame that is written next.
+  /// The sequence number of the next frame to be written.
   std::uint64_t next_sequence() const { return next_sequence_; }
   std::int64_t used_bytes() const { return ring_.used_bytes(); }
   JournalNumber number() const { return options_.number; }
@@ -126,33 +128,33 @@ class JournalWriter {
 
  private:
   enum class State : std::uint8_t {
-    kNone,  ///< no file: not yet, or not any more
+    kNone,  ///< the file is not yet created, or was removed
     kOpen,
-    kFailed,  ///< the file is there and is written no more
+    kFailed,  ///< the file exists but is no longer written
   };
-  struct FramePlace {
+  struct FrameLocation {
     std::uint64_t sequence;
     std::int64_t position;
   };
-  /// What a frame is waited for.
-  struct End {
+  /// A log's group that waits for a frame to complete.
+  struct Waiter {
     JournalLog* log;
     Offset offset;
     std::int64_t mark;
   };
-  struct Void {
+  struct PendingVoid {
     JournalLog* log;
     Offset end;
     std::function<void(Status)> done;
   };
-  struct Filling {
+  struct PendingFrame {
     JournalFrame frame;
-    std::vector<End> ends;
-    std::vector<Void> voids;
+    std::vector<Waiter> waiters;
+    std::vector<PendingVoid> voids;
   };
 
   // journal_writer.cc
-  void want_round();
+  void schedule_round_end();
   void end_round();
   void set_committing(JournalLog& log, bool is_committing);
   void submit_frame();
@@ -165,15 +167,15 @@ class JournalWriter {
   void hold(JournalLog& log, std::uint64_t sequence);
   void release(JournalLog& log, std::uint64_t first_frame);
   // journal_space.cc
-  void make_room();
+  void reclaim_space();
   void grow();
-  void ask_for_syncs(std::size_t count);
+  void request_syncs(std::size_t count);
   std::int64_t position_of(std::uint64_t sequence) const;
-  void move_start(bool soon);
+  void advance_start(bool force);
   void finish_header(const JournalHeader& next, const Status& status);
   void start_voids();
-  bool is_stuck() const;
-  void check_end();
+  bool is_pinned_by_failed_log() const;
+  void maybe_remove_file();
   void reduce_to_failed_logs();
   void finish_reduction(const std::set<TopicPartition>& kept, const Status& reduced);
   void finish_removal(const Status& removed);
@@ -185,31 +187,31 @@ class JournalWriter {
   State state_ = State::kNone;
   std::shared_ptr<File> file_;
   JournalRing ring_{kJournalDataBegin};
-  JournalHeader header_;           // as it is on the disk
-  std::deque<FramePlace> frames_;  // from the header's start on
+  JournalHeader header_;              // the last durable header
+  std::deque<FrameLocation> frames_;  // the live frames, from the header's start
   std::uint64_t next_sequence_ = 1;
   std::deque<JournalLog> logs_;                   // by number; frames point to them
-  std::map<TopicPartition, JournalLog*> newest_;  // those that were deleted are not in here
+  std::map<TopicPartition, JournalLog*> newest_;  // excludes deleted logs
   std::multimap<TopicPartition, JournalLog*> deleted_;
-  std::set<std::pair<std::uint64_t, std::uint32_t>> held_;  // by first frame; numbers of logs
+  std::set<std::pair<std::uint64_t, std::uint32_t>> held_;  // (first unsynced frame, log number)
   std::vector<JournalLog*> turns_;
   std::size_t committing_logs_ = 0;
-  bool round_wanted_ = false;
+  bool round_end_scheduled_ = false;
   bool ending_round_ = false;
-  Filling building_;
-  Filling flying_;
-  std::vector<Void> voids_waiting_;
+  PendingFrame building_;
+  PendingFrame in_flight_;
+  std::vector<PendingVoid> voids_waiting_;
   std::uint64_t last_void_ = 0;  // the newest frame with a void entry; 0: none
   bool frame_in_flight_ = false;
   bool header_in_flight_ = false;
   bool growing_ = false;
   bool removing_ = false;
-  bool wants_retry_ = false;  // after a shortage, or after a failed log filled the ring
-  std::size_t busy_ = 0;      // operations and background work
-  int rounds_apart_ = 0;      // in a row, with so few logs that each may sync its own file
+  bool wants_retry_ = false;            // after a shortage, or after a failed log filled the ring
+  std::size_t pending_operations_ = 0;  // I/O operations and background tasks
+  int rounds_with_few_logs_ = 0;        // consecutive rounds with fewer than `logs_min` logs
   int idle_ticks_ = 0;
   std::uint64_t ticked_sequence_ = 0;
-  std::function<void(Status)> closed_;
+  std::function<void(Status)> on_closed_;
 };
 
 }  // namespace oncelog
