@@ -1,4 +1,4 @@
-// What only a simulated file can do: go wrong below the page cache.
+// Faults below the page cache, which only a simulated file can model.
 #pragma once
 
 #include <cstddef>
@@ -9,21 +9,21 @@
 
 namespace oncelog::sim {
 
-/// FaultIo asks the file below for it. Over a real disk the nearest thing is done above it.
+/// FaultIo uses this if the file that it wraps implements it, and otherwise approximates the fault.
 class DamageableFile {
  public:
   DamageableFile() = default;
   DamageableFile(const DamageableFile&) = delete;
   DamageableFile& operator=(const DamageableFile&) = delete;
   virtual ~DamageableFile() = default;
-  /// A sync failed: the pages are clean now although they are not on the disk.
+  /// Models a failed sync: the dirty pages become clean without reaching the disk.
   virtual void lose_unsynced() = 0;
-  /// The bytes are in the page cache and will never be on the disk.
+  /// Writes bytes to the page cache that will never reach the disk.
   virtual Status write_lost(std::int64_t position, std::span<const std::byte> bytes) = 0;
-  /// As `write_lost`, and another durable block of the disk, drawn from the seed, gets them.
+  /// Like `write_lost`, and the bytes overwrite another durable block, chosen by the seed.
   virtual Status write_misdirected(std::int64_t position, std::span<const std::byte> bytes,
                                    std::uint64_t seed) = 0;
-  /// A wrong bit was written at that position: for the disk's list of bad blocks.
+  /// Records in the disk's list of bad blocks that a flipped bit was written at `position`.
   virtual void note_flipped_bit(std::int64_t position) = 0;
 };
 

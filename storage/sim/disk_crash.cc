@@ -1,4 +1,4 @@
-// Process death and power cuts of the whole simulated disk.
+// Simulates process crashes and power loss for the whole disk.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -8,26 +8,26 @@
 
 namespace oncelog::sim {
 
-void DiskState::land_in_flight(std::uint64_t process, Random& random, std::int64_t now_ms) {
-  std::vector<InFlightWrite> landing;
+void DiskState::apply_some_in_flight(std::uint64_t process, Random& random, std::int64_t now_ms) {
+  std::vector<InFlightWrite> applied;
   for (auto write = in_flight_.begin(); write != in_flight_.end();) {
     if (process != 0 && write->second.process != process) {
       ++write;
       continue;
     }
-    if (random.percent(50)) landing.push_back(write->second);
+    if (random.percent(50)) applied.push_back(write->second);
     write = in_flight_.erase(write);
   }
-  random.shuffle(landing);
-  for (const InFlightWrite& write : landing) {
+  random.shuffle(applied);
+  for (const InFlightWrite& write : applied) {
     if (files_.find(write.inode) == nullptr) continue;
-    change_file(write.inode)
+    mutable_file(write.inode)
         .write(write.position, *write.bytes, {next_sequence(), now_ms}, new_pages_max());
   }
 }
 
 void DiskState::kill(std::uint64_t process, Random& random, std::int64_t now_ms) {
-  land_in_flight(process, random, now_ms);
+  apply_some_in_flight(process, random, now_ms);
   for (auto handle = handles_.begin(); handle != handles_.end();) {
     const auto next = std::next(handle);
     if (process == 0 || handle->second.process == process) close_handle(handle->first);
@@ -36,8 +36,8 @@ void DiskState::kill(std::uint64_t process, Random& random, std::int64_t now_ms)
   if (process == 0) ++epoch_;
 }
 
-CutPlan DiskState::plan_cut(PowerCut mode, Random& random) const {
-  CutPlan plan;
+PowerLossPlan DiskState::plan_power_loss(PowerCut mode, Random& random) const {
+  PowerLossPlan plan;
   plan.metadata = metadata_;
   plan.random = &random;
   plan.unwritten = unwritten_;
@@ -80,11 +80,11 @@ void DiskState::power_cut(PowerCut mode, std::uint64_t seed) {
   for (const auto& [inode, node] : files_)
     now_ms = std::max(now_ms, node->live().modified_ms);
   if (mode == PowerCut::kNoneKept) in_flight_.clear();
-  land_in_flight(0, random, now_ms);
-  const CutPlan plan = plan_cut(mode, random);
-  if (names_->unsynced_changes() > 0) change_names().power_cut(plan);
+  apply_some_in_flight(0, random, now_ms);
+  const PowerLossPlan plan = plan_power_loss(mode, random);
+  if (names_->unsynced_changes() > 0) mutable_names().power_cut(plan);
   for (const auto& [inode, node] : files_) {
-    if (node->dirty()) change_file(inode).power_cut(plan);
+    if (node->dirty()) mutable_file(inode).power_cut(plan);
   }
   handles_.clear();
   locks_.clear();
@@ -97,12 +97,12 @@ void DiskState::drop_unreachable_files() {
   files_.erase_if([&](const auto& file) {
     return !std::binary_search(named.begin(), named.end(), file.first) && !is_open(file.first);
   });
-  files_dropped_at_ = std::max<std::size_t>(64, files_.size() * 2);
+  collect_at_file_count_ = std::max<std::size_t>(64, files_.size() * 2);
 }
 
-void DiskState::drop_now_and_then() {
-  if (files_.size() < files_dropped_at_) return;
-  change_names().drop_unreachable();
+void DiskState::collect_garbage_if_due() {
+  if (files_.size() < collect_at_file_count_) return;
+  mutable_names().drop_unreachable();
   drop_unreachable_files();
 }
 

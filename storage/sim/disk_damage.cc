@@ -1,4 +1,4 @@
-// Blocks of the simulated disk that go bad: the fault model of oncelog/sim_disk.h, "bad blocks".
+// Corrupts blocks of the simulated disk; see the fault model in oncelog/sim_disk.h.
 #include <algorithm>
 #include <cerrno>
 #include <optional>
@@ -16,7 +16,7 @@ struct Block {
   PagePtr bytes;
 };
 
-/// Blocks of a file that are on the disk.
+/// Appends the file's durable blocks to `out`.
 void add_blocks(InodeId inode, const FileNode& node, std::vector<Block>& out) {
   const std::vector<PagePtr>& pages = node.durable().pages;
   for (std::size_t i = 0; i < pages.size(); ++i) {
@@ -49,7 +49,7 @@ int DiskState::write_lost(InodeId inode, std::int64_t position, std::span<const 
   if (position > kFileBytesMax - count) return EFBIG;
   const std::int64_t pages_max = new_pages_max();
   const std::size_t written =
-      change_file(inode).write_lost(position, bytes, {next_sequence(), now_ms}, pages_max);
+      mutable_file(inode).write_lost(position, bytes, {next_sequence(), now_ms}, pages_max);
   note_damage({inode, position, static_cast<std::int64_t>(written), BlockFault::kStale});
   return written == bytes.size() ? 0 : ENOSPC;
 }
@@ -69,7 +69,7 @@ int DiskState::write_misdirected(InodeId inode, std::int64_t position,
   });
   if (!sent || victims.empty()) return 0;
   const Block& victim = victims[random.below(victims.size())];
-  FileNode& node = change_file(victim.inode);
+  FileNode& node = mutable_file(victim.inode);
   node.damage_page(victim.index, sent, false);
   note_damage(damage_of(node, victim, BlockFault::kMisdirected));
   return 0;
@@ -105,7 +105,7 @@ std::optional<Damage> DiskState::damage(BlockFault fault, std::uint64_t seed,
     if (others.empty()) return std::nullopt;
     bytes = others[random.below(others.size())];
   }
-  change_file(block.inode).damage_page(block.index, std::move(bytes), true);
+  mutable_file(block.inode).damage_page(block.index, std::move(bytes), true);
   note_damage(out);
   return out;
 }

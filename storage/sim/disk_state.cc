@@ -1,4 +1,4 @@
-// Paths, names, files and handles of the simulated disk; crashes are in disk_crash.cc.
+// Paths, directories, files and handles of the simulated disk. Crashes are in disk_crash.cc.
 #include "storage/sim/disk_state.h"
 
 #include <algorithm>
@@ -8,8 +8,8 @@
 namespace oncelog::sim {
 namespace {
 
-/// The next component of a path, from `begin` on, which moves behind it; empty ones and "." are
-/// skipped, and nothing is left when it is empty.
+/// Returns the next path component at or after `begin`, and advances `begin` past it. Skips empty
+/// components and ".". Returns an empty view at the end.
 std::string_view next_component(std::string_view path, std::size_t& begin) {
   while (begin < path.size()) {
     const std::size_t end = std::min(path.find('/', begin), path.size());
@@ -20,7 +20,7 @@ std::string_view next_component(std::string_view path, std::size_t& begin) {
   return {};
 }
 
-/// "a/./b/../c" -> "a/c": as names are looked up, before links are thought of.
+/// Normalizes a path lexically, for example "a/./b/../c" to "/a/c". There are no symbolic links.
 std::string without_dot_dot(std::string_view path) {
   std::vector<std::string_view> names;
   for (std::size_t at = 0; at < path.size();) {
@@ -52,15 +52,15 @@ DiskState::DiskState(const DiskState& other)
       files_(other.files_),
       in_flight_(other.in_flight_),
       last_in_flight_(other.last_in_flight_),
-      files_dropped_at_(other.files_dropped_at_) {}
+      collect_at_file_count_(other.collect_at_file_count_) {}
 
-FileNode& DiskState::change_file(InodeId inode) {
+FileNode& DiskState::mutable_file(InodeId inode) {
   std::shared_ptr<FileNode>& node = files_.at(inode);
   if (node.use_count() > 1) node = std::make_shared<FileNode>(*node);
   return *node;
 }
 
-Names& DiskState::change_names() {
+Names& DiskState::mutable_names() {
   if (names_.use_count() > 1) names_ = std::make_shared<Names>(*names_);
   return *names_;
 }
@@ -90,13 +90,13 @@ std::size_t DiskState::unsynced_changes() const {
   return count;
 }
 
-Found DiskState::find(const std::string& path) const {
-  if (path.find("..") == std::string::npos) return find_plain(path);
-  return find_plain(without_dot_dot(path));
+ResolvedPath DiskState::find(const std::string& path) const {
+  if (path.find("..") == std::string::npos) return find_normalized(path);
+  return find_normalized(without_dot_dot(path));
 }
 
-Found DiskState::find_plain(std::string_view path) const {
-  Found found;
+ResolvedPath DiskState::find_normalized(std::string_view path) const {
+  ResolvedPath found;
   found.inode = kRootInode;
   for (std::size_t at = 0;;) {
     const std::string_view name = next_component(path, at);
@@ -121,51 +121,52 @@ Found DiskState::find_plain(std::string_view path) const {
   }
 }
 
-int DiskState::create(const Found& where, std::int64_t now_ms, InodeId& inode) {
+int DiskState::create(const ResolvedPath& where, std::int64_t now_ms, InodeId& inode) {
   if (where.inode != kNoInode) return EEXIST;
-  drop_now_and_then();
+  collect_garbage_if_due();
   inode = ++last_inode_;
   auto node = std::make_shared<FileNode>();
   node->replace({}, now_ms);
   files_[inode] = std::move(node);
-  change_names().change({next_sequence(), {{where.directory, where.name, kNoInode, inode}}});
+  mutable_names().change({next_sequence(), {{where.directory, where.name, kNoInode, inode}}});
   return 0;
 }
 
-int DiskState::make_directory(const Found& where) {
+int DiskState::make_directory(const ResolvedPath& where) {
   if (where.inode != kNoInode) return EEXIST;
   const InodeId inode = ++last_inode_;
-  Names& names = change_names();
+  Names& names = mutable_names();
   names.add_directory(inode);
   names.change({next_sequence(), {{where.directory, where.name, kNoInode, inode}}});
   return 0;
 }
 
-int DiskState::remove_directory(const Found& what) {
+int DiskState::remove_directory(const ResolvedPath& what) {
   if (what.inode == kNoInode) return ENOENT;
   if (!is_directory(what.inode)) return ENOTDIR;
   if (what.inode == kRootInode) return EBUSY;
   if (!names_->entries(what.inode).empty()) return ENOTEMPTY;
-  change_names().change({next_sequence(), {{what.directory, what.name, what.inode, kNoInode}}});
+  mutable_names().change({next_sequence(), {{what.directory, what.name, what.inode, kNoInode}}});
   return 0;
 }
 
-int DiskState::unlink(const Found& what) {
+int DiskState::unlink(const ResolvedPath& what) {
   if (what.inode == kNoInode) return ENOENT;
   if (is_directory(what.inode)) return EISDIR;
-  change_names().change({next_sequence(), {{what.directory, what.name, what.inode, kNoInode}}});
+  mutable_names().change({next_sequence(), {{what.directory, what.name, what.inode, kNoInode}}});
   return 0;
 }
 
-int DiskState::link(const Found& existing, const Found& name) {
+int DiskState::link(const ResolvedPath& existing, const ResolvedPath& name) {
   if (existing.inode == kNoInode) return ENOENT;
   if (is_directory(existing.inode)) return EPERM;
   if (name.inode != kNoInode) return EEXIST;
-  change_names().change({next_sequence(), {{name.directory, name.name, kNoInode, existing.inode}}});
+  mutable_names().change(
+      {next_sequence(), {{name.directory, name.name, kNoInode, existing.inode}}});
   return 0;
 }
 
-int DiskState::rename(const Found& from, const Found& to) {
+int DiskState::rename(const ResolvedPath& from, const ResolvedPath& to) {
   if (from.inode == kNoInode) return ENOENT;
   if (from.inode == kRootInode || to.inode == kRootInode) return EBUSY;
   if (from.inode == to.inode) return 0;
@@ -180,22 +181,23 @@ int DiskState::rename(const Found& from, const Found& to) {
     if (!of_directory && is_directory(to.inode)) return EISDIR;
     if (of_directory && !names_->entries(to.inode).empty()) return ENOTEMPTY;
   }
-  change_names().change({next_sequence(),
-                         {{from.directory, from.name, from.inode, kNoInode},
-                          {to.directory, to.name, to.inode, from.inode}}});
+  mutable_names().change({next_sequence(),
+                          {{from.directory, from.name, from.inode, kNoInode},
+                           {to.directory, to.name, to.inode, from.inode}}});
   return 0;
 }
 
 void DiskState::commit_journal(std::uint64_t sequence) {
-  if (names_->unsynced_changes() > 0) change_names().persist_through(sequence);
+  if (names_->unsynced_changes() > 0) mutable_names().persist_through(sequence);
   for (const auto& [inode, node] : files_) {
-    if (node->has_uncommitted_truncation(sequence)) change_file(inode).commit_truncations(sequence);
+    if (node->has_uncommitted_truncation(sequence))
+      mutable_file(inode).commit_truncations(sequence);
   }
 }
 
 void DiskState::sync_directory(InodeId directory) {
   if (metadata_ == MetadataMode::kStrict) {
-    if (names_->unsynced_changes() > 0) change_names().persist_directory(directory);
+    if (names_->unsynced_changes() > 0) mutable_names().persist_directory(directory);
     return;
   }
   const std::uint64_t last = names_->last_change_of(directory);
@@ -205,7 +207,7 @@ void DiskState::sync_directory(InodeId directory) {
 void DiskState::sync_all() {
   commit_journal(last_sequence_);
   for (const auto& [inode, node] : files_) {
-    if (node->unsynced_changes() > 0) change_file(inode).sync(last_sequence_);
+    if (node->unsynced_changes() > 0) mutable_file(inode).sync(last_sequence_);
   }
 }
 
@@ -214,7 +216,7 @@ int DiskState::write(InodeId inode, std::int64_t position, std::span<const std::
   if (bytes.empty()) return 0;
   if (position > kFileBytesMax - static_cast<std::int64_t>(bytes.size())) return EFBIG;
   const std::int64_t pages_max = new_pages_max();
-  FileNode& node = change_file(inode);
+  FileNode& node = mutable_file(inode);
   const std::size_t written = node.write(position, bytes, {next_sequence(), now_ms}, pages_max);
   if (node.unsynced_changes() > kUnsyncedChangesMax) {
     const std::uint64_t older_half = node.pending()[kUnsyncedChangesMax / 2].stamp.sequence;
@@ -228,14 +230,14 @@ int DiskState::write(InodeId inode, std::int64_t position, std::span<const std::
 
 int DiskState::truncate(InodeId inode, std::int64_t size, std::int64_t now_ms) {
   if (size > kFileBytesMax) return EFBIG;
-  change_file(inode).truncate(size, {next_sequence(), now_ms});
+  mutable_file(inode).truncate(size, {next_sequence(), now_ms});
   return 0;
 }
 
 int DiskState::allocate(InodeId inode, std::int64_t position, std::int64_t bytes) {
   if (position > kFileBytesMax - bytes) return EFBIG;
   const std::int64_t pages_max = new_pages_max();
-  if (change_file(inode).allocate(position, bytes, pages_max)) return 0;
+  if (mutable_file(inode).allocate(position, bytes, pages_max)) return 0;
   ++times_full_;
   return ENOSPC;
 }
@@ -246,19 +248,19 @@ void DiskState::sync(InodeId inode, std::uint64_t sequence) {
         std::max(names_->last_change_of(inode), file(inode).last_metadata_change(sequence));
     if (last != kNoSequence) commit_journal(last);
   }
-  if (file(inode).unsynced_changes() > 0) change_file(inode).sync(sequence);
+  if (file(inode).unsynced_changes() > 0) mutable_file(inode).sync(sequence);
 }
 
 void DiskState::lose_unsynced(InodeId inode, std::uint64_t sequence) {
-  if (file(inode).unsynced_changes() > 0) change_file(inode).lose_unsynced(sequence);
+  if (file(inode).unsynced_changes() > 0) mutable_file(inode).lose_unsynced(sequence);
 }
 
 void DiskState::replace(InodeId inode, std::span<const std::byte> bytes, std::int64_t now_ms) {
-  change_file(inode).replace(bytes, now_ms);
+  mutable_file(inode).replace(bytes, now_ms);
 }
 
-void DiskState::persist_name(const Found& what) {
-  change_names().persist_name(what.directory, what.name);
+void DiskState::persist_name(const ResolvedPath& what) {
+  mutable_names().persist_name(what.directory, what.name);
 }
 
 std::uint64_t DiskState::open_handle(InodeId inode, std::uint64_t process) {

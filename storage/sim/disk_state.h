@@ -1,7 +1,7 @@
-// The state of one simulated disk and everything that can be done to it, as errno values.
+// The state of one simulated disk and its operations, which report errors as errno values.
 //
-// No operation counting here and no notion of a failed process: that is process.h. Files and names
-// are shared between clones until one of them changes (copy on write).
+// Operation counting and dead processes are handled in process.h. Clones share files and
+// directories, and copy them on write.
 #pragma once
 
 #include <cstddef>
@@ -23,18 +23,18 @@
 namespace oncelog::sim {
 
 inline constexpr std::size_t kNameBytesMax = 255;
-/// Un-synced changes of one file after which the older half is written back, as a kernel would.
+/// Above this many unsynced changes to a file, the older half is written back, as by a kernel.
 inline constexpr std::size_t kUnsyncedChangesMax = 4096;
 
-/// Where a path leads. `inode` is kNoInode when only the last component is missing.
-struct Found {
+/// The result of resolving a path. `inode` is kNoInode if only the last component is missing.
+struct ResolvedPath {
   int error = 0;  // errno
   InodeId directory = kNoInode;
   std::string name;
   InodeId inode = kNoInode;
 };
 
-/// A write that was submitted and whose completion was not polled.
+/// A submitted write whose completion has not been polled.
 struct InFlightWrite {
   std::uint64_t process = 0;
   InodeId inode = kNoInode;
@@ -42,7 +42,7 @@ struct InFlightWrite {
   std::shared_ptr<const std::vector<std::byte>> bytes;
 };
 
-/// A block that went bad.
+/// A corrupted range of a file.
 struct Damage {
   InodeId inode = kNoInode;
   std::int64_t position = 0;
@@ -58,7 +58,7 @@ struct OpenHandle {
 class DiskState {
  public:
   explicit DiskState(MetadataMode metadata) : metadata_(metadata) {}
-  /// The content and the writes in flight, not the processes.
+  /// Copies the content and the writes in flight, but not the processes.
   DiskState(const DiskState& other);
   DiskState& operator=(const DiskState&) = delete;
   ~DiskState() = default;
@@ -74,42 +74,42 @@ class DiskState {
   std::size_t unsynced_changes() const;
   std::uint64_t last_sequence() const { return last_sequence_; }
 
-  Found find(const std::string& path) const;
+  ResolvedPath find(const std::string& path) const;
   bool is_directory(InodeId inode) const { return names_->is_directory(inode); }
   const FileNode& file(InodeId inode) const { return *files_.at(inode); }
 
-  // Names. Each returns an errno, 0 for success.
-  int create(const Found& where, std::int64_t now_ms, InodeId& inode);
-  int make_directory(const Found& where);
-  int remove_directory(const Found& what);
-  int unlink(const Found& what);
-  int link(const Found& existing, const Found& name);
-  int rename(const Found& from, const Found& to);
+  // Directory operations. Those that can fail return an errno, or 0 on success.
+  int create(const ResolvedPath& where, std::int64_t now_ms, InodeId& inode);
+  int make_directory(const ResolvedPath& where);
+  int remove_directory(const ResolvedPath& what);
+  int unlink(const ResolvedPath& what);
+  int link(const ResolvedPath& existing, const ResolvedPath& name);
+  int rename(const ResolvedPath& from, const ResolvedPath& to);
   void sync_directory(InodeId directory);
   void sync_all();
 
-  // Files. REQUIRES: the inode of an open handle, a range that a file can have.
+  // File operations. REQUIRES: `inode` has an open handle, and the range is valid.
   int write(InodeId inode, std::int64_t position, std::span<const std::byte> bytes,
             std::int64_t now_ms);
-  /// The write is acknowledged and the disk drops it; a misdirected one lands on another block.
+  /// The write succeeds but never reaches its block. A misdirected one overwrites another block.
   int write_lost(InodeId inode, std::int64_t position, std::span<const std::byte> bytes,
                  std::int64_t now_ms);
   int write_misdirected(InodeId inode, std::int64_t position, std::span<const std::byte> bytes,
                         std::int64_t now_ms, std::uint64_t seed);
-  /// Makes a durable block of one of these files bad.
+  /// Corrupts one durable block of one of `files`.
   std::optional<Damage> damage(BlockFault fault, std::uint64_t seed,
                                std::span<const InodeId> files);
   void note_damage(const Damage& damage) { damages_.push_back(damage); }
   const std::vector<Damage>& damages() const { return damages_; }
   int truncate(InodeId inode, std::int64_t size, std::int64_t now_ms);
   int allocate(InodeId inode, std::int64_t position, std::int64_t bytes);
-  /// Durable: the changes through `sequence`.
+  /// Makes the file's changes up to and including `sequence` durable.
   void sync(InodeId inode, std::uint64_t sequence);
   void lose_unsynced(InodeId inode, std::uint64_t sequence);
   void replace(InodeId inode, std::span<const std::byte> bytes, std::int64_t now_ms);
-  void persist_name(const Found& what);
+  void persist_name(const ResolvedPath& what);
 
-  // Processes and what they hold.
+  // Processes and their handles, locks and writes in flight.
   std::uint64_t add_process() { return ++last_process_; }
   std::uint64_t open_handle(InodeId inode, std::uint64_t process);
   void close_handle(std::uint64_t handle);
@@ -118,23 +118,23 @@ class DiskState {
   bool is_locked_by_other(std::uint64_t handle) const;
   std::uint64_t add_in_flight(InFlightWrite write);
   void remove_in_flight(std::uint64_t id) { in_flight_.erase(id); }
-  /// Ends one process, or all (0).
+  /// Kills one process, or all if `process` is 0.
   void kill(std::uint64_t process, Random& random, std::int64_t now_ms);
   void power_cut(PowerCut mode, std::uint64_t seed);
 
  private:
-  Found find_plain(std::string_view path) const;  // without ".."
-  FileNode& change_file(InodeId inode);
-  Names& change_names();
+  ResolvedPath find_normalized(std::string_view path) const;  // `path` has no ".."
+  FileNode& mutable_file(InodeId inode);
+  Names& mutable_names();
   std::uint64_t next_sequence() { return ++last_sequence_; }
   std::int64_t new_pages_max() const;
   bool is_open(InodeId inode) const;
   void commit_journal(std::uint64_t sequence);
-  void land_in_flight(std::uint64_t process, Random& random, std::int64_t now_ms);
-  CutPlan plan_cut(PowerCut mode, Random& random) const;
+  void apply_some_in_flight(std::uint64_t process, Random& random, std::int64_t now_ms);
+  PowerLossPlan plan_power_loss(PowerCut mode, Random& random) const;
   std::vector<PagePtr> durable_pages() const;
   void drop_unreachable_files();
-  void drop_now_and_then();
+  void collect_garbage_if_due();
 
   MetadataMode metadata_;
   UnwrittenPages unwritten_ = UnwrittenPages::kZeros;
@@ -147,13 +147,13 @@ class DiskState {
   InodeMap<std::shared_ptr<FileNode>> files_;
   std::map<std::uint64_t, InFlightWrite> in_flight_;
   std::uint64_t last_in_flight_ = 0;
-  std::size_t files_dropped_at_ = 64;
+  std::size_t collect_at_file_count_ = 64;
 
   std::uint64_t epoch_ = 1;
   std::uint64_t last_process_ = 0;
   std::uint64_t last_handle_ = 0;
   std::map<std::uint64_t, OpenHandle> handles_;
-  std::map<InodeId, std::uint64_t> locks_;  // the handle that holds it
+  std::map<InodeId, std::uint64_t> locks_;  // the handle that holds each lock
 };
 
 }  // namespace oncelog::sim

@@ -1,4 +1,4 @@
-// Errors by errno, and the check of ranges that comes before any call.
+// Converts errno values to errors, and validates file ranges.
 #include "storage/sim/errno_error.h"
 
 #include <limits>

@@ -1,4 +1,4 @@
-// Errors of the simulator and of injected faults, with the codes of the real implementations.
+// Errors of the simulator and of injected faults, with the same codes as the real backends.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace oncelog::sim {
 /// REQUIRES: sys_errno != 0. `position` is -1 when there is none.
 Error errno_error(int sys_errno, const std::string& path, std::int64_t position = -1);
 
-/// kInvalidArgument for a range that no file has.
+/// Returns kInvalidArgument if the range is negative or overflows.
 Status check_range(const std::string& path, std::int64_t position, std::int64_t bytes);
 
 }  // namespace oncelog::sim

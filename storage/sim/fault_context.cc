@@ -1,4 +1,4 @@
-// Rules on blocking calls, and time that they take.
+// Applies fault rules and delays to blocking calls.
 #include "storage/sim/fault_context.h"
 
 #include "storage/io/pause.h"
@@ -20,7 +20,7 @@ std::optional<FaultRule> FaultContext::next(FaultPoint point, const std::string&
 
 void FaultContext::wait(std::int64_t ms) {
   constexpr std::int64_t kNsPerMs = 1'000'000;
-  static_cast<void>(pause(*inner_, ms * kNsPerMs));  // for a dead machine no time passes
+  static_cast<void>(pause(*inner_, ms * kNsPerMs));  // time does not advance for a dead process
 }
 
 FaultOutcome fault_on(FaultContext& context, FaultPoint point, const std::string& path,

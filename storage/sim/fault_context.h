@@ -1,4 +1,4 @@
-// What the parts of a FaultIo share: the Io below, the plan, and the clock that rules can move.
+// The state that the parts of a FaultIo share: the inner Io, the plan and an adjustable clock.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ class FaultContext {
 
   FaultPlan& plan() { return *plan_; }
   Clock& clock() { return clock_; }
-  /// The rule that hits a blocking call; one that delays has had its effect and is not returned.
+  /// The rule that a blocking call triggers, if any. A delay is applied here and not returned.
   std::optional<FaultRule> next(FaultPoint point, const std::string& path,
                                 const std::string& second_path = {});
 
@@ -42,13 +42,13 @@ class FaultContext {
   FaultClock clock_;
 };
 
-/// What a rule makes of a call that transfers no bytes.
+/// The effect of a rule on a call that transfers no bytes.
 struct FaultOutcome {
   Status status;
-  bool skipped = false;  // a lie: success without the call
+  bool skipped = false;  // report success without making the call
 };
 
-/// Repeats an interrupted call as the real implementations do.
+/// Applies the plan to one call, retrying interrupted calls as the real backends do.
 FaultOutcome fault_on(FaultContext& context, FaultPoint point, const std::string& path,
                       const std::string& second_path = {});
 

@@ -1,4 +1,4 @@
-// Faults on blocking calls of a file.
+// Injects faults into a file's blocking calls.
 #include "storage/sim/fault_file.h"
 
 #include <algorithm>
@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "storage/base/assert.h"
 #include "storage/io/os_error.h"
 #include "storage/io/transfer.h"
 #include "storage/sim/errno_error.h"
@@ -20,17 +21,17 @@ Result<std::size_t> FaultFile::read_at(std::int64_t position, std::span<std::byt
     const std::optional<FaultRule> rule = context_->next(FaultPoint::kRead, path());
     const std::int64_t at = position + static_cast<std::int64_t>(transfer.bytes_done());
     std::span<std::byte> rest = into.subspan(transfer.bytes_done());
-    std::int64_t answer = 0;
+    std::int64_t result = 0;
     if (rule && rule->short_bytes < 0 && !rule->flip_bit) {
-      answer = -rule->sys_errno;
+      result = -rule->sys_errno;
     } else {
       if (rule && !rule->flip_bit)
         rest = rest.first(std::min(rest.size(), static_cast<std::size_t>(rule->short_bytes)));
       ONCELOG_TRY_ASSIGN(const std::size_t read, inner_->read_at(at, rest));
-      if (rule && rule->flip_bit) flip_a_bit(rest.first(read));
-      answer = static_cast<std::int64_t>(read);
+      if (rule && rule->flip_bit) flip_random_bit(rest.first(read));
+      result = static_cast<std::int64_t>(read);
     }
-    const Transfer::Next next = transfer.advance(answer);
+    const Transfer::Next next = transfer.advance(result);
     if (next == Transfer::Next::kDone) break;
     if (next == Transfer::Next::kFail) return errno_error(transfer.error_number(), path(), at);
   }
@@ -44,10 +45,10 @@ Status FaultFile::write_at(std::int64_t position, std::span<const std::byte> byt
     const std::optional<FaultRule> rule = context_->next(FaultPoint::kWrite, path());
     const std::int64_t at = position + static_cast<std::int64_t>(transfer.bytes_done());
     const auto rest = bytes.subspan(transfer.bytes_done());
-    if (rule && spoils_write(*rule)) return write_spoilt(*rule, at, rest);
+    if (rule && corrupts_write(*rule)) return write_corrupted(*rule, at, rest);
     const WriteFault fault = write_fault(rule, rest.size());
     if (fault.bytes > 0) ONCELOG_TRY(inner_->write_at(at, rest.first(fault.bytes)));
-    const Transfer::Next next = transfer.advance(fault.answer);
+    const Transfer::Next next = transfer.advance(fault.result);
     if (next == Transfer::Next::kDone) break;
     if (next == Transfer::Next::kFail) return errno_error(transfer.error_number(), path(), at);
   }
@@ -63,12 +64,13 @@ WriteFault write_fault(const std::optional<FaultRule>& rule, std::size_t bytes_l
   return {rule->sys_errno == ENOSPC ? bytes_left / 2 : 0, -rule->sys_errno};
 }
 
-Status FaultFile::write_spoilt(const FaultRule& rule, std::int64_t position,
-                               std::span<const std::byte> bytes) {
+Status FaultFile::write_corrupted(const FaultRule& rule, std::int64_t position,
+                                  std::span<const std::byte> bytes) {
+  ONCELOG_ASSERT(corrupts_write(rule));
   DamageableFile* const simulated = damageable();
   if (rule.flip_bit) {
     std::vector<std::byte> copy(bytes.begin(), bytes.end());
-    flip_a_bit(copy);
+    flip_random_bit(copy);
     if (simulated != nullptr) {
       const auto wrong = std::mismatch(copy.begin(), copy.end(), bytes.begin()).first;
       simulated->note_flipped_bit(position + (wrong - copy.begin()));
@@ -84,7 +86,7 @@ Status FaultFile::write_spoilt(const FaultRule& rule, std::int64_t position,
                           bytes);
 }
 
-void FaultFile::flip_a_bit(std::span<std::byte> bytes) {
+void FaultFile::flip_random_bit(std::span<std::byte> bytes) {
   if (bytes.empty()) return;
   const std::uint64_t drawn = context_->plan().draw();
   bytes[drawn / 8 % bytes.size()] ^= std::byte{1} << (drawn % 8);

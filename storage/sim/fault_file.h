@@ -1,4 +1,4 @@
-// A file whose calls a FaultPlan may hit.
+// A file wrapper that injects the faults of a FaultPlan.
 #pragma once
 
 #include <cstddef>
@@ -17,16 +17,16 @@
 
 namespace oncelog::sim {
 
-/// What a rule makes of one attempt to write: how much to write, and what to say then (a count or a
-/// negative errno, as Transfer takes it).
+/// The effect of a rule on one write attempt: the bytes to write, and the result to pass to
+/// `Transfer::advance`, which is a byte count or a negative errno.
 struct WriteFault {
   std::size_t bytes = 0;
-  std::int64_t answer = 0;
+  std::int64_t result = 0;
 };
 WriteFault write_fault(const std::optional<FaultRule>& rule, std::size_t bytes_left);
 
-/// Whether a write "succeeds" and something else than it reaches the disk.
-inline bool spoils_write(const FaultRule& rule) {
+/// Whether the rule makes a write report success while the disk gets different data, or none.
+inline bool corrupts_write(const FaultRule& rule) {
   return rule.lie || rule.misdirect || rule.flip_bit;
 }
 
@@ -53,10 +53,10 @@ class FaultFile final : public File {
   // For FaultIoQueue.
   const std::shared_ptr<File>& inner() const { return inner_; }
   void lose_unsynced();
-  /// REQUIRES: spoils_write(rule)
-  Status write_spoilt(const FaultRule& rule, std::int64_t position,
-                      std::span<const std::byte> bytes);
-  void flip_a_bit(std::span<std::byte> bytes);
+  /// REQUIRES: corrupts_write(rule)
+  Status write_corrupted(const FaultRule& rule, std::int64_t position,
+                         std::span<const std::byte> bytes);
+  void flip_random_bit(std::span<std::byte> bytes);
 
  private:
   DamageableFile* damageable() { return dynamic_cast<DamageableFile*>(inner_.get()); }

@@ -1,4 +1,4 @@
-// Faults on calls that take paths, and the wrapper that joins everything.
+// FaultIo, and fault injection into the calls that take paths.
 #include "oncelog/fault_io.h"
 
 #include <utility>
@@ -100,7 +100,7 @@ class FaultFileSystem final : public FileSystem {
   Status fault(FaultPoint point, const std::string& path, const std::string& second_path = {}) {
     return sim::fault_on(*context_, point, path, second_path).status;
   }
-  /// Looks only when a rule is there to be hit: the look is an operation of its own.
+  /// Calls stat only if a rule could match kCreate, because the stat counts as an operation.
   bool creates(const std::string& path, OpenMode mode) {
     const bool may_create = mode == OpenMode::kCreate || mode == OpenMode::kCreateExclusive;
     if (!may_create || !context_->plan().watches(FaultPoint::kCreate)) return false;

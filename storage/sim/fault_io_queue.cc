@@ -1,4 +1,4 @@
-// Splits, repeats, fails and passes on queued operations as the plan says.
+// Splits, retries, fails or forwards queued operations according to the fault plan.
 #include "storage/sim/fault_io_queue.h"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ std::size_t bytes_of(const IoRequest& request) {
   return bytes;
 }
 
-/// A copy of `count` bytes of the buffers put together, from `begin` on.
+/// Copies `count` bytes, starting at `begin`, from the concatenation of `buffers`.
 Buffer slice_of(const std::vector<Buffer>& buffers, std::size_t begin, std::size_t count) {
   std::vector<std::byte> bytes;
   for (const Buffer& buffer : buffers)
@@ -40,11 +40,11 @@ FaultPoint point_of(IoRequest::Kind kind) {
   return FaultPoint::kRead;
 }
 
-/// Bytes to transfer now and what to say then; a part only when a rule hits.
+/// The bytes to transfer now and the result to report. Partial only if a rule triggered.
 WriteFault transfer_fault(const std::optional<FaultRule>& rule, const IoRequest& request,
                           std::size_t bytes_left) {
   WriteFault fault = write_fault(rule, bytes_left);
-  if (request.kind != IoRequest::Kind::kWrite && fault.answer < 0) fault.bytes = 0;
+  if (request.kind != IoRequest::Kind::kWrite && fault.result < 0) fault.bytes = 0;
   return fault;
 }
 
@@ -64,8 +64,8 @@ FaultIoQueue::~FaultIoQueue() {
 void FaultIoQueue::submit(IoRequest request) {
   const std::uint64_t token = ++last_token_;
   operations_.emplace(token, Operation(std::move(request)));
-  go_on(token);
-  // The inner queue knows nothing of it, and a caller that watches the descriptor must come.
+  advance(token);
+  // The inner queue never saw this operation, so wake a caller that is watching the descriptor.
   if (!ready_.empty()) inner_->wake();
 }
 
@@ -93,22 +93,23 @@ void FaultIoQueue::submit_part(std::uint64_t token, Operation& operation, std::s
   inner_->submit(std::move(inner));
 }
 
-void FaultIoQueue::go_on(std::uint64_t token) {
+void FaultIoQueue::advance(std::uint64_t token) {
   Operation& operation = operations_.at(token);
   const IoRequest& request = operation.request;
-  // What is impossible anyway gets its error from the inner queue.
-  const bool odd_read = request.kind == IoRequest::Kind::kRead && request.buffers.size() != 1;
-  if (operation.file == nullptr || !operation.transfer.needs_os() || odd_read)
+  // An invalid request gets its error from the inner queue.
+  const bool is_invalid_read =
+      request.kind == IoRequest::Kind::kRead && request.buffers.size() != 1;
+  if (operation.file == nullptr || !operation.transfer.needs_os() || is_invalid_read)
     return submit_whole(token, operation);
   const std::optional<FaultRule> rule =
       context_->plan().next(point_of(request.kind), operation.file->path());
-  if (!rule || rule->delay_ms == 0) return go_on_after(token, rule);
+  if (!rule || rule->delay_ms == 0) return advance_with_rule(token, rule);
   operation.due_ns = context_->clock().monotonic_ns() + rule->delay_ms * kNsPerMs;
   ++held_;
 }
 
-/// The operation is matched with one rule, or none; the plan is asked again for what is repeated.
-void FaultIoQueue::go_on_after(std::uint64_t token, const std::optional<FaultRule>& rule) {
+/// Continues the operation under `rule`, if any. Each retry consults the plan again.
+void FaultIoQueue::advance_with_rule(std::uint64_t token, const std::optional<FaultRule>& rule) {
   Operation& operation = operations_.at(token);
   const IoRequest& request = operation.request;
   const bool is_write = request.kind == IoRequest::Kind::kWrite;
@@ -117,16 +118,16 @@ void FaultIoQueue::go_on_after(std::uint64_t token, const std::optional<FaultRul
   operation.flips_bit = rule && rule->flip_bit;
   if ((!rule || (operation.flips_bit && !is_write)) && done == 0)
     return submit_whole(token, operation);
-  if (rule && is_write && spoils_write(*rule)) {
+  if (rule && is_write && corrupts_write(*rule)) {
     const Buffer bytes = slice_of(request.buffers, done, left);
     const std::int64_t at = request.position + static_cast<std::int64_t>(done);
-    return finish(token, operation.file->write_spoilt(*rule, at, bytes.bytes()), 0);
+    return finish(token, operation.file->write_corrupted(*rule, at, bytes.bytes()), 0);
   }
   if (rule && rule->lie) return finish(token, {}, 0);
   const WriteFault fault = transfer_fault(operation.flips_bit ? std::nullopt : rule, request, left);
-  operation.answer = fault.answer;
+  operation.result = fault.result;
   if (fault.bytes > 0) return submit_part(token, operation, fault.bytes);
-  if (operation.transfer.advance(fault.answer) != Transfer::Next::kFail) return go_on(token);
+  if (operation.transfer.advance(fault.result) != Transfer::Next::kFail) return advance(token);
   const bool is_sync = request.kind == IoRequest::Kind::kSync;
   if (is_sync) operation.file->lose_unsynced();
   const Error error = errno_error(operation.transfer.error_number(), operation.file->path(),
@@ -145,7 +146,7 @@ bool FaultIoQueue::release_held() {
   }
   held_ -= due.size();
   for (const std::uint64_t token : due)
-    go_on_after(token, std::nullopt);
+    advance_with_rule(token, std::nullopt);
   return !due.empty();
 }
 
@@ -168,22 +169,22 @@ void FaultIoQueue::part_done(IoCompletion completion) {
   if (operation.whole) {
     operation.request.buffers = std::move(completion.buffers);
     if (operation.flips_bit && completion.bytes > 0) {
-      operation.file->flip_a_bit(operation.request.buffers.front().mutable_bytes().first(
+      operation.file->flip_random_bit(operation.request.buffers.front().mutable_bytes().first(
           static_cast<std::size_t>(completion.bytes)));
     }
     return finish(token, std::move(completion.status), completion.bytes);
   }
   if (!completion.status.ok()) return finish(token, std::move(completion.status), 0);
   if (completion.kind == IoRequest::Kind::kRead) {
-    operation.answer = completion.bytes;
+    operation.result = completion.bytes;
     const auto read = completion.buffers.front().bytes();
     std::copy_n(read.begin(), completion.bytes,
                 operation.request.buffers.front().mutable_bytes().begin() +
                     static_cast<std::ptrdiff_t>(operation.transfer.bytes_done()));
   }
-  switch (operation.transfer.advance(operation.answer)) {
+  switch (operation.transfer.advance(operation.result)) {
     case Transfer::Next::kContinue:
-      return go_on(token);
+      return advance(token);
     case Transfer::Next::kFail:
       return finish(token,
                     errno_error(operation.transfer.error_number(), operation.file->path(),
@@ -221,7 +222,7 @@ std::size_t FaultIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t tim
     const std::size_t count = ready_.size();
     std::move(ready_.begin(), ready_.end(), std::back_inserter(done));
     ready_.clear();
-    // Parts of operations are nobody's completion: a caller that waits goes on waiting.
+    // A finished part is not a completion for the caller, so keep waiting.
     if (count > 0 || (parts.empty() && !released) || timeout_ns == 0) return count;
   }
 }

@@ -1,4 +1,4 @@
-// Faults on queued operations: each becomes one or more operations of the inner queue, or none.
+// Injects faults into queued operations. Each becomes zero or more operations of the inner queue.
 #pragma once
 
 #include <cstddef>
@@ -36,33 +36,33 @@ class FaultIoQueue final : public IoQueue {
 
   struct Operation {
     explicit Operation(IoRequest given);
-    IoRequest request;  // as the caller gave it; without its buffers while they are inside
-    FaultFile* file;    // of the request; none: passed on as it is
+    IoRequest request;  // the caller's request; its buffers move to the inner queue if `whole`
+    FaultFile* file;    // the request's file; if null, the request is forwarded unchanged
     Transfer transfer;
     IoPath path = IoPath::kOther;    // of its last part
-    std::int64_t answer = 0;         // what to tell `transfer` when the part in flight is written
-    bool whole = false;              // the request itself is in flight, not a part of it
-    bool flips_bit = false;          // kRead: in what is read
-    std::int64_t due_ns = kNotHeld;  // held until the clock says so
+    std::int64_t result = 0;         // passed to `transfer` when the part in flight completes
+    bool whole = false;              // the entire request is in flight, not a part of it
+    bool flips_bit = false;          // kRead: flip a bit in the data read
+    std::int64_t due_ns = kNotHeld;  // delayed until this monotonic time
   };
 
-  /// Sends the next part in; when a rule decides at once, appends to `ready_`.
-  void go_on(std::uint64_t token);
-  void go_on_after(std::uint64_t token, const std::optional<FaultRule>& rule);
-  /// Lets operations go on whose delay is over; says whether there were any.
+  /// Submits the operation's next part, or adds it to `ready_` if a rule completes it at once.
+  void advance(std::uint64_t token);
+  void advance_with_rule(std::uint64_t token, const std::optional<FaultRule>& rule);
+  /// Resumes the operations whose delay has expired. Returns true if there were any.
   bool release_held();
-  /// When the next delay is over, as a time-out from now; `timeout_ns` when that comes first.
+  /// The time until the next delay expires, or `timeout_ns` if that is shorter.
   std::int64_t timeout_until_due(std::int64_t timeout_ns);
   void submit_whole(std::uint64_t token, Operation& operation);
   void submit_part(std::uint64_t token, Operation& operation, std::size_t bytes);
-  /// The inner queue has finished a part, or the whole.
+  /// Handles a completion of the inner queue, for a part or a whole request.
   void part_done(IoCompletion completion);
   void finish(std::uint64_t token, Status status, std::int64_t bytes);
 
   std::shared_ptr<FaultContext> context_;
-  std::map<std::uint64_t, Operation> operations_;  // by the token that the inner queue knows
+  std::map<std::uint64_t, Operation> operations_;  // keyed by the token given to the inner queue
   std::vector<IoCompletion> ready_;
-  std::size_t held_ = 0;  // operations with a time to wait for
+  std::size_t held_ = 0;  // the number of delayed operations
   std::uint64_t last_token_ = 0;
   std::unique_ptr<IoQueue> inner_;
 };

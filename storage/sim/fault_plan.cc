@@ -1,4 +1,4 @@
-// Which operation a fault rule hits.
+// Validates fault rules and matches them against operations.
 #include <algorithm>
 #include <array>
 #include <initializer_list>
@@ -30,9 +30,9 @@ constexpr std::array<ErrnoName, 6> kErrnoNames{{{"EIO", EIO},
                                                 {"ECANCELED", ECANCELED}}};
 
 bool changes_the_disk(FaultPoint point) {
-  constexpr std::array kLooking{FaultPoint::kRead, FaultPoint::kOpen, FaultPoint::kList,
-                                FaultPoint::kStat, FaultPoint::kLock, FaultPoint::kClose};
-  return std::find(kLooking.begin(), kLooking.end(), point) == kLooking.end();
+  constexpr std::array kNonMutating{FaultPoint::kRead, FaultPoint::kOpen, FaultPoint::kList,
+                                    FaultPoint::kStat, FaultPoint::kLock, FaultPoint::kClose};
+  return std::find(kNonMutating.begin(), kNonMutating.end(), point) == kNonMutating.end();
 }
 
 bool covers(FaultPoint on, FaultPoint point) {
@@ -44,17 +44,17 @@ bool is_on(const FaultRule& rule, std::initializer_list<FaultPoint> points) {
   return std::find(points.begin(), points.end(), rule.on) != points.end();
 }
 
-/// What is wrong with a rule; null when nothing is.
-const char* fault_of(const FaultRule& rule) {
-  if (rule.nth < 1) return "a fault's nth counts from 1";
-  if (rule.times < -1 || rule.times == 0) return "a fault's times is positive or -1";
-  if (rule.one_in < 1) return "a fault hits one in at least one";
-  if (rule.sys_errno <= 0) return "a fault's errno is positive";
-  if (rule.delay_ms < 0) return "a fault's delay is not negative";
+/// Returns the reason why a rule is invalid, or null if it is valid.
+const char* invalid_reason(const FaultRule& rule) {
+  if (rule.nth < 1) return "a fault's nth must be at least 1";
+  if (rule.times < -1 || rule.times == 0) return "a fault's times must be positive or -1";
+  if (rule.one_in < 1) return "a fault's one_in must be at least 1";
+  if (rule.sys_errno <= 0) return "a fault's errno must be positive";
+  if (rule.delay_ms < 0) return "a fault's delay must not be negative";
   const int effects = int{rule.read_only} + int{rule.short_bytes >= 0} + int{rule.lie} +
                       int{rule.misdirect} + int{rule.flip_bit} + int{rule.delay_ms > 0} +
                       int{rule.clock_step_ms != 0};
-  if (effects > 1) return "a fault has one effect";
+  if (effects > 1) return "a fault must have at most one effect";
   if (rule.lie && !is_on(rule, {FaultPoint::kWrite, FaultPoint::kFsync, FaultPoint::kFsyncDir}))
     return "only a write or a sync can lie";
   if (rule.misdirect && !is_on(rule, {FaultPoint::kWrite}))
@@ -62,7 +62,7 @@ const char* fault_of(const FaultRule& rule) {
   if (rule.flip_bit && !is_on(rule, {FaultPoint::kWrite, FaultPoint::kRead}))
     return "only a write or a read can flip a bit";
   if (rule.short_bytes < 0) return nullptr;
-  // A read of no bytes would be the end of the file.
+  // A read of zero bytes would mean end of file.
   const bool possible = is_on(rule, {FaultPoint::kWrite}) ||
                         (is_on(rule, {FaultPoint::kRead}) && rule.short_bytes >= 1);
   return possible ? nullptr : "only a write, or a read of at least one byte, can be short";
@@ -90,8 +90,8 @@ std::optional<int> fault_errno_of(std::string_view name) noexcept {
 }
 
 Status FaultPlan::add(FaultRule rule) {
-  if (const char* const fault = fault_of(rule); fault != nullptr)
-    return make_error(ErrorCode::kInvalidArgument, fault);
+  if (const char* const reason = invalid_reason(rule); reason != nullptr)
+    return make_error(ErrorCode::kInvalidArgument, reason);
   const std::lock_guard lock(mutex_);
   rules_.push_back({std::move(rule)});
   return {};
@@ -107,10 +107,10 @@ std::vector<FaultRule> FaultPlan::remaining() const {
   const std::lock_guard lock(mutex_);
   std::vector<FaultRule> out;
   if (read_only_) {
-    FaultRule still;
-    still.on = FaultPoint::kChange;
-    still.read_only = true;
-    out.push_back(still);
+    FaultRule read_only_rule;
+    read_only_rule.on = FaultPoint::kChange;
+    read_only_rule.read_only = true;
+    out.push_back(read_only_rule);
   }
   for (const Armed& armed : rules_) {
     FaultRule rule = armed.rule;
@@ -174,10 +174,10 @@ std::optional<FaultRule> FaultPlan::next(FaultPoint point, std::string_view path
     const FaultRule& rule = armed.rule;
     if (!covers(rule.on, point)) continue;
     const bool is_path = rule.file.find('/') != std::string::npos;
-    const bool named =
+    const bool path_matches =
         sim::glob_matches(rule.file, is_path ? path : name) ||
         (!second_path.empty() && sim::glob_matches(rule.file, is_path ? second_path : second_name));
-    if (!named || !hits_now(armed) || hit != nullptr) continue;
+    if (!path_matches || !hits_now(armed) || hit != nullptr) continue;
     hit = &rule;
     ++armed.effects;
   }

@@ -1,4 +1,4 @@
-// Reads, writes and syncs of one simulated file; what a power cut leaves is in file_cut.cc.
+// Reads, writes and syncs of one simulated file. Power loss is in file_power_loss.cc.
 #include "storage/sim/file_node.h"
 
 #include <algorithm>
@@ -35,7 +35,7 @@ void apply(const FileChange& change, FileImage& image) {
   if (change.size_after < image.size) {
     image.resize(change.size_after);
   } else {
-    image.size = change.size_after;  // S3 holds for both parts, so there is nothing to cut
+    image.size = change.size_after;  // by S3, there is nothing to zero
   }
   image.modified_ms = change.stamp.modified_ms;
 }
@@ -61,11 +61,11 @@ void FileImage::resize(std::int64_t bytes) {
   if (tail == 0) return;
   const PagePtr last = page(bytes / kPageBytes);
   if (!last) return;
-  const auto behind = static_cast<std::size_t>(kPageBytes - tail);
-  if (std::memcmp(last->data() + tail, zero_page()->data(), behind) == 0) return;
-  auto cut = std::make_shared<Page>(*last);
-  std::fill(cut->begin() + tail, cut->end(), std::byte{0});
-  set_page(bytes / kPageBytes, std::move(cut));
+  const auto bytes_past_end = static_cast<std::size_t>(kPageBytes - tail);
+  if (std::memcmp(last->data() + tail, zero_page()->data(), bytes_past_end) == 0) return;
+  auto truncated = std::make_shared<Page>(*last);
+  std::fill(truncated->begin() + tail, truncated->end(), std::byte{0});
+  set_page(bytes / kPageBytes, std::move(truncated));
 }
 
 std::size_t FileNode::read(std::int64_t position, std::span<std::byte> into) const {
@@ -133,12 +133,12 @@ std::size_t FileNode::write_lost(std::int64_t position, std::span<const std::byt
   return written;
 }
 
-void FileNode::damage_page(std::int64_t index, PagePtr bytes, bool read_anew) {
+void FileNode::damage_page(std::int64_t index, PagePtr bytes, bool evict_cached) {
   const bool clean = live_.page(index) == durable_.page(index);
   durable_.set_page(index, bytes);
   durable_.resize(durable_.size);
   lost_pages_ = true;
-  if (!clean || !read_anew) return;
+  if (!clean || !evict_cached) return;
   live_.set_page(index, std::move(bytes));
   live_.resize(live_.size);
 }
@@ -152,8 +152,8 @@ void FileNode::truncate(std::int64_t size, Stamp stamp) {
   const auto pages_before = static_cast<std::int64_t>(live_.pages.size());
   live_.resize(size);
   live_.modified_ms = stamp.modified_ms;
-  // The page that is cut changes, and those behind it turn to zeros; it need not be exact to list
-  // a page that stays the same.
+  // Record the partly truncated page, and the later pages, which become zeros. Listing a page that
+  // did not change is harmless.
   if (size % kPageBytes != 0 && size < change.size_before)
     change.pages.push_back({size / kPageBytes, live_.page(size / kPageBytes)});
   for (std::int64_t index = pages_for(size); index < pages_before; ++index)
@@ -167,7 +167,7 @@ bool FileNode::allocate(std::int64_t position, std::int64_t bytes, std::int64_t 
     if (!live_.page(index)) missing.push_back(index);
   }
   if (static_cast<std::int64_t>(missing.size()) > new_pages_max) return false;
-  // A reserved page reads as zeros before and after, so it is no change that a crash could undo.
+  // A preallocated page reads as zeros before and after, so a crash has nothing to undo.
   for (const std::int64_t index : missing)
     live_.set_page(index, zero_page());
   return true;
@@ -231,21 +231,22 @@ std::int64_t FileNode::page_count() const {
 }
 
 bool FileNode::is_durable(std::int64_t begin, std::int64_t end) const {
-  const bool is_there = end <= durable_.size && end <= live_.size &&
-                        std::all_of(pending_.begin(), pending_.end(),
-                                    [end](const FileChange& c) { return c.size_after >= end; });
-  if (!is_there) return false;
-  const auto holds = [&](std::int64_t index, const PagePtr& page) {
+  const bool is_within_size =
+      end <= durable_.size && end <= live_.size &&
+      std::all_of(pending_.begin(), pending_.end(),
+                  [end](const FileChange& c) { return c.size_after >= end; });
+  if (!is_within_size) return false;
+  const auto matches_live = [&](std::int64_t index, const PagePtr& page) {
     const std::int64_t from = std::max(begin - index * kPageBytes, std::int64_t{0});
     const std::int64_t to = std::min(end - index * kPageBytes, kPageBytes);
     return from >= to || same_bytes(page, live_.page(index), from, to);
   };
   for (std::int64_t index = begin / kPageBytes; index < pages_for(end); ++index) {
-    if (!holds(index, durable_.page(index))) return false;
+    if (!matches_live(index, durable_.page(index))) return false;
   }
   return std::all_of(pending_.begin(), pending_.end(), [&](const FileChange& change) {
     return std::all_of(change.pages.begin(), change.pages.end(), [&](const PageVersion& version) {
-      return holds(version.index, version.bytes);
+      return matches_live(version.index, version.bytes);
     });
   });
 }

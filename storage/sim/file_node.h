@@ -1,11 +1,10 @@
-// One regular file of the simulated disk: live pages, durable pages, and the changes in between.
+// One regular file of the simulated disk: its live pages, durable pages and unsynced changes.
 //
 // INVARIANTS
-//   S1  a page is never changed once made; a write makes a new one, so versions are kept by
-//   pointer. S2  `pending` rises in sequence; durable + pending in order gives live, except for
-//   what
-//       `lose_unsynced` made unreachable.
-//   S3  bytes of a page behind the size of its image are zero.
+//   S1  Pages are immutable. A write creates a new page, so versions are kept by pointer.
+//   S2  `pending` is in sequence order. Applying it to the durable image gives the live one, except
+//       for the changes that `lose_unsynced` dropped.
+//   S3  The bytes of a page past the size of its image are zero.
 #pragma once
 
 #include <cstddef>
@@ -15,14 +14,14 @@
 #include <span>
 #include <vector>
 
-#include "storage/sim/cut_plan.h"
 #include "storage/sim/page.h"
+#include "storage/sim/power_loss_plan.h"
 
 namespace oncelog::sim {
 
 inline constexpr std::int64_t kFileBytesMax = std::int64_t{1} << 32;
 
-/// When a change was made: its place in the order of all changes of the disk, and the wall clock.
+/// When a change was made: its sequence number among all changes to the disk, and the wall time.
 struct Stamp {
   std::uint64_t sequence = kNoSequence;
   std::int64_t modified_ms = 0;
@@ -35,7 +34,7 @@ struct FileImage {
 
   PagePtr page(std::int64_t index) const;
   void set_page(std::int64_t index, PagePtr bytes);
-  /// Cuts or extends with zeros.
+  /// Truncates, or extends with zeros.
   void resize(std::int64_t bytes);
 };
 
@@ -47,13 +46,13 @@ struct PageVersion {
 struct FileChange {
   Stamp stamp;
   bool truncation = false;
-  bool committed = false;  // a truncation that the journal holds
-  bool lost = false;       // its pages never reach the disk, whatever is synced
-  std::int64_t begin = 0;  // the bytes written
+  bool committed = false;  // a truncation that the file system's journal has committed
+  bool lost = false;       // its pages never reach the disk, even after a sync
+  std::int64_t begin = 0;  // [begin, end) is the range written
   std::int64_t end = 0;
   std::int64_t size_before = 0;
   std::int64_t size_after = 0;
-  std::vector<PageVersion> pages;  // the changed pages as they are after it
+  std::vector<PageVersion> pages;  // the new versions of the changed pages
 };
 
 class FileNode {
@@ -62,33 +61,33 @@ class FileNode {
 
   const FileImage& live() const { return live_; }
   const FileImage& durable() const { return durable_; }
-  /// The page that the last sync overwrote, as it was; index -1 when none was.
+  /// The previous content of the page that a sync last overwrote; index -1 if there is none.
   const PageVersion& overwritten() const { return overwritten_; }
   std::size_t unsynced_changes() const { return pending_.size(); }
-  /// How often `lose_unsynced` has taken something.
+  /// The number of times that `lose_unsynced` has dropped changes.
   std::uint64_t losses() const { return losses_; }
   const std::vector<FileChange>& pending() const { return pending_; }
-  /// Whether a power cut can change it.
+  /// Whether a power loss can change the file.
   bool dirty() const { return !pending_.empty() || lost_pages_; }
 
   std::size_t read(std::int64_t position, std::span<std::byte> into) const;
-  /// Whether a read of the range may give what no sync has brought to the disk.
+  /// Whether a read of the range may return data that is not on the disk.
   bool differs_from_disk(std::int64_t position, std::int64_t bytes) const;
-  /// Writes until `new_pages_max` pages were added; returns the bytes written.
+  /// Stops rather than allocate more than `new_pages_max` pages. Returns the bytes written.
   std::size_t write(std::int64_t position, std::span<const std::byte> bytes, Stamp stamp,
                     std::int64_t new_pages_max);
-  /// As `write`, but the disk drops the pages: a power cut brings the bytes before them back.
+  /// Like `write`, but the pages never reach the disk, so a power loss restores the old content.
   std::size_t write_lost(std::int64_t position, std::span<const std::byte> bytes, Stamp stamp,
                          std::int64_t new_pages_max);
-  /// Puts other bytes where a durable page is; with `read_anew` the page cache forgets the page
-  /// if it holds the same.
-  void damage_page(std::int64_t index, PagePtr bytes, bool read_anew);
+  /// Overwrites a durable page. With `evict_cached`, a clean cached copy is evicted, so that reads
+  /// return the new bytes.
+  void damage_page(std::int64_t index, PagePtr bytes, bool evict_cached);
   void truncate(std::int64_t size, Stamp stamp);
-  /// Gives the range pages; false when that would take more than `new_pages_max`.
+  /// Allocates pages for the range. Returns false if that needs more than `new_pages_max`.
   bool allocate(std::int64_t position, std::int64_t bytes, std::int64_t new_pages_max);
   /// Makes the changes through `sequence` durable.
   void sync(std::uint64_t sequence);
-  /// The failed sync: marks the pages of those changes clean.
+  /// Models a failed sync: marks the pages of the changes through `sequence` clean, unwritten.
   void lose_unsynced(std::uint64_t sequence);
   /// Makes `bytes` the live and durable content.
   void replace(std::span<const std::byte> bytes, std::int64_t modified_ms);
@@ -98,24 +97,24 @@ class FileNode {
   bool has_uncommitted_truncation(std::uint64_t sequence) const;
   void commit_truncations(std::uint64_t sequence);
 
-  void power_cut(const CutPlan& plan);
+  void power_cut(const PowerLossPlan& plan);
 
-  /// Whether these bytes are what they are now after every power cut.
+  /// Whether the current content of this range would survive any power loss.
   bool is_durable(std::int64_t begin, std::int64_t end) const;
 
-  /// Pages that take space.
+  /// The number of allocated pages.
   std::int64_t page_count() const;
 
  private:
-  FileImage prefix_of(const CutPlan& plan) const;
-  FileImage subset_of(const CutPlan& plan) const;
-  std::int64_t any_size(const CutPlan& plan) const;
+  FileImage prefix_of(const PowerLossPlan& plan) const;
+  FileImage subset_of(const PowerLossPlan& plan) const;
+  std::int64_t random_size(const PowerLossPlan& plan) const;
 
   FileImage live_;
   FileImage durable_;
   std::vector<FileChange> pending_;
   PageVersion overwritten_{-1, nullptr};
-  bool lost_pages_ = false;  // live and durable content differ in more than `pending_` says
+  bool lost_pages_ = false;  // live and durable content differ by more than `pending_`
   std::uint64_t losses_ = 0;
 };
 

@@ -1,6 +1,6 @@
-// A map by inode that is cheap to copy: one block of memory, in the order of the inodes.
+// A map keyed by inode, stored as a sorted vector so that it is cheap to copy.
 //
-// New inodes are the greatest, so that nearly every insertion is at the end.
+// Inode numbers increase, so nearly every insertion is at the end.
 #pragma once
 
 #include <algorithm>
@@ -27,7 +27,7 @@ class InodeMap {
   std::size_t size() const { return entries_.size(); }
   void clear() { entries_.clear(); }
 
-  /// Null when it is not there.
+  /// Null if `inode` is absent.
   const T* find(InodeId inode) const {
     const auto at = lower_bound(inode);
     return at != entries_.end() && at->first == inode ? &at->second : nullptr;
@@ -36,7 +36,7 @@ class InodeMap {
     const auto at = entries_.begin() + (lower_bound(inode) - entries_.cbegin());
     return at != entries_.end() && at->first == inode ? &at->second : nullptr;
   }
-  /// REQUIRES: it is there.
+  /// REQUIRES: `inode` is present.
   const T& at(InodeId inode) const {
     const T* const found = find(inode);
     ONCELOG_ASSERT(found != nullptr);

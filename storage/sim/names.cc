@@ -1,4 +1,4 @@
-// Name changes, their durability, and what a power cut leaves of them.
+// Applies directory changes, makes them durable, and decides which survive a power loss.
 #include "storage/sim/names.h"
 
 #include <algorithm>
@@ -23,17 +23,17 @@ void set_name(Names::Tree& tree, const NameEdit& edit) {
   }
 }
 
-void reach(const Names::Tree& tree, std::set<InodeId>& reached) {
-  std::vector<InodeId> open{kRootInode};
+void add_reachable(const Names::Tree& tree, std::set<InodeId>& reached) {
+  std::vector<InodeId> to_visit{kRootInode};
   std::set<InodeId> seen{kRootInode};
-  while (!open.empty()) {
-    const InodeId here = open.back();
-    open.pop_back();
+  while (!to_visit.empty()) {
+    const InodeId here = to_visit.back();
+    to_visit.pop_back();
     reached.insert(here);
     const auto* const directory = tree.find(here);
     if (directory == nullptr) continue;
     for (const auto& [name, inode] : **directory) {
-      if (seen.insert(inode).second) open.push_back(inode);
+      if (seen.insert(inode).second) to_visit.push_back(inode);
     }
   }
 }
@@ -153,7 +153,7 @@ void Names::persist_name(InodeId directory, const std::string& name) {
   });
 }
 
-void Names::power_cut(const CutPlan& plan) {
+void Names::power_cut(const PowerLossPlan& plan) {
   if (plan.any_subset && plan.metadata == MetadataMode::kStrict) {
     persist([&](const NameChange&) {
       const std::uint64_t roll = plan.random->below(100);
@@ -176,8 +176,8 @@ void Names::power_cut(const CutPlan& plan) {
 
 void Names::drop_unreachable() {
   std::set<InodeId> reached;
-  reach(live_, reached);
-  reach(durable_, reached);
+  add_reachable(live_, reached);
+  add_reachable(durable_, reached);
   for (const NameChange& change : pending_) {
     for (const NameEdit& edit : change.edits)
       reached.insert({edit.directory, edit.before, edit.after});

@@ -1,9 +1,9 @@
-// The directories of the simulated disk: live names, durable names, and the changes in between.
+// The directories of the simulated disk: their live entries, durable entries and unsynced changes.
 //
 // INVARIANTS
-//   S4  an un-synced change becomes durable only together with all earlier changes of the same
-//       names, so that a name always holds one of the values it had.
-//   S5  all edits of one change (a rename has two) become durable together.
+//   S4  An unsynced change becomes durable only together with all earlier changes to the same
+//       names, so a name always has a value that it once had.
+//   S5  All edits of one change (a rename has two) become durable together.
 #pragma once
 
 #include <cstddef>
@@ -14,12 +14,12 @@
 #include <string>
 #include <vector>
 
-#include "storage/sim/cut_plan.h"
 #include "storage/sim/inode_map.h"
+#include "storage/sim/power_loss_plan.h"
 
 namespace oncelog::sim {
 
-/// One name gets another file, or none.
+/// Points a directory entry at another inode, or at none.
 struct NameEdit {
   InodeId directory = kNoInode;
   std::string name;
@@ -29,14 +29,13 @@ struct NameEdit {
 
 struct NameChange {
   std::uint64_t sequence = kNoSequence;
-  std::vector<NameEdit> edits;  // of a rename: the target is the last
+  std::vector<NameEdit> edits;  // in a rename, the target's edit is last
 };
 
 class Names {
  public:
   using Directory = std::map<std::string, InodeId, std::less<>>;
-  /// Directories are shared, between copies and between the live and the durable names, until one
-  /// of them changes.
+  /// Directories are copy-on-write, shared between clones and between the live and durable trees.
   using Tree = InodeMap<std::shared_ptr<Directory>>;
 
   Names();
@@ -44,15 +43,15 @@ class Names {
   bool is_directory(InodeId inode) const { return live_.find(inode) != nullptr; }
   /// REQUIRES: is_directory(directory)
   const Directory& entries(InodeId directory) const { return *live_.at(directory); }
-  /// Null for what is no directory.
+  /// Null if `inode` is not a directory.
   const Directory* directory(InodeId inode) const {
     const auto* const found = live_.find(inode);
     return found == nullptr ? nullptr : found->get();
   }
   std::int64_t link_count(InodeId inode) const;
-  /// The files and directories that a name, live, durable or in a change, holds; sorted.
+  /// The sorted inodes that a live entry, a durable entry or an unsynced change refers to.
   std::vector<InodeId> named() const;
-  /// The directory of a directory, kNoInode for the root or an unlinked one.
+  /// The parent of a directory; kNoInode for the root or an unlinked one.
   InodeId parent_of(InodeId directory) const;
 
   void add_directory(InodeId inode);
@@ -60,28 +59,28 @@ class Names {
 
   std::size_t unsynced_changes() const { return pending_.size(); }
   const std::vector<NameChange>& pending() const { return pending_; }
-  /// The last un-synced change in or of a directory, or of a file; kNoSequence when none.
+  /// The last unsynced change to an entry that names `inode` or is inside it; kNoSequence if none.
   std::uint64_t last_change_of(InodeId inode) const;
 
-  /// Whether a power cut leaves a file or directory the name that it has, and those above it.
+  /// Whether the current names of `inode` and of its ancestors would survive any power loss.
   bool is_durable(InodeId inode) const;
 
   void persist_through(std::uint64_t sequence);
-  /// Strict sync_directory.
+  /// sync_directory in MetadataMode::kStrict.
   void persist_directory(InodeId directory);
   void persist_name(InodeId directory, const std::string& name);
-  void power_cut(const CutPlan& plan);
-  /// Forgets directories that nothing leads to any more.
+  void power_cut(const PowerLossPlan& plan);
+  /// Removes directories that are no longer reachable.
   void drop_unreachable();
 
  private:
-  /// Makes the chosen changes durable, and what S4 ties to them.
+  /// Makes the chosen changes durable, with the earlier ones that S4 requires.
   void persist(const std::function<bool(const NameChange&)>& chosen);
 
   Tree live_;  // an entry for each directory
   Tree durable_;
   std::vector<NameChange> pending_;
-  InodeMap<std::int64_t> links_;  // of live names; an entry for each inode that has one
+  InodeMap<std::int64_t> links_;  // live link counts; only those above 0
 };
 
 }  // namespace oncelog::sim

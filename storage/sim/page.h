@@ -1,4 +1,4 @@
-// The unit of the simulated page cache and of the disk below it.
+// The page and sector sizes of the simulated disk.
 #pragma once
 
 #include <array>
@@ -12,6 +12,6 @@ inline constexpr std::int64_t kPageBytes = 4096;
 inline constexpr std::int64_t kSectorBytes = 512;
 
 using Page = std::array<std::byte, kPageBytes>;
-using PagePtr = std::shared_ptr<const Page>;  // none: zeros, takes no space
+using PagePtr = std::shared_ptr<const Page>;  // null: an unallocated page of zeros
 
 }  // namespace oncelog::sim

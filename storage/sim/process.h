@@ -1,4 +1,4 @@
-// One simulated process: counts its operations, shows them to the test, and knows when it is dead.
+// One simulated process: it numbers its operations, passes them to the test's hook, and can crash.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace oncelog::sim {
 
 inline constexpr std::uint64_t kNeverCrash = std::numeric_limits<std::uint64_t>::max();
 
-/// A SimOperation before it has its number; borrows the path.
+/// A SimOperation that is not yet numbered. Borrows the path.
 struct Step {
   SimOperationKind kind = SimOperationKind::kOpen;
   const std::string& path;
@@ -40,8 +40,8 @@ class Process {
   bool dead() const { return dead_ || disk().epoch() != epoch_; }
   void die() { dead_ = true; }
   Error dead_error(const std::string& path) const;
-  /// What a blocking call or a completion does first: numbers the operation and says whether it
-  /// takes effect.
+  /// Starts a blocking call or a queue completion: numbers the operation, and returns an error if
+  /// it must not take effect.
   Status begin(const Step& step);
 
   std::uint64_t operation_count() const { return next_index_; }

@@ -1,4 +1,4 @@
-// The only source of chance in the simulator: SplitMix64 from a seed.
+// The simulator's only source of randomness: a seeded SplitMix64.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +20,7 @@ class Random {
     z = (z ^ (z >> 27)) * 0x94D049BB133111EBU;
     return z ^ (z >> 31);
   }
-  /// 0 .. end - 1; 0 when `end` is 0. The bias of the remainder does not matter here.
+  /// A number in [0, end), or 0 if `end` is 0. The modulo bias does not matter here.
   std::uint64_t below(std::uint64_t end) { return end == 0 ? 0 : next() % end; }
   bool percent(std::uint64_t chance) { return below(100) < chance; }
 

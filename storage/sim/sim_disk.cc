@@ -1,4 +1,4 @@
-// The public face of the simulated disk: crashes, copies, and access from outside.
+// The public interface of the simulated disk: crashes, clones and direct access for tests.
 #include "oncelog/sim_disk.h"
 
 #include <algorithm>
@@ -35,10 +35,10 @@ void add_paths(const sim::DiskState& state, sim::InodeId directory, const std::s
   for (const auto& [name, inode] : state.names().entries(directory)) {
     std::string path = prefix;
     path += name;
-    const bool below = state.is_directory(inode);
-    if (below) path += '/';
+    const bool is_directory = state.is_directory(inode);
+    if (is_directory) path += '/';
     out.push_back({path, inode});
-    if (below) add_paths(state, inode, path, out);
+    if (is_directory) add_paths(state, inode, path, out);
   }
 }
 
@@ -160,7 +160,7 @@ std::size_t SimDisk::unsynced_changes() const {
 }
 
 bool SimDisk::is_durable(const std::string& path, std::int64_t begin, std::int64_t end) const {
-  const sim::Found found = state_->find(path);
+  const sim::ResolvedPath found = state_->find(path);
   if (found.error != 0 || found.inode == sim::kNoInode || state_->is_directory(found.inode))
     return false;
   return state_->names().is_durable(found.inode) &&
@@ -184,7 +184,7 @@ std::uint64_t SimDisk::digest() const {
 }
 
 Result<std::vector<std::byte>> SimDisk::read_file(const std::string& path) const {
-  const sim::Found found = state_->find(path);
+  const sim::ResolvedPath found = state_->find(path);
   if (found.error != 0) return sim::errno_error(found.error, path);
   if (found.inode == sim::kNoInode) return sim::errno_error(ENOENT, path);
   if (state_->is_directory(found.inode)) return sim::errno_error(EISDIR, path);
@@ -194,12 +194,12 @@ Result<std::vector<std::byte>> SimDisk::read_file(const std::string& path) const
 Status SimDisk::write_file(const std::string& path, std::span<const std::byte> bytes) {
   for (std::size_t end = path.find('/', 1); end != std::string::npos;
        end = path.find('/', end + 1)) {
-    const sim::Found above = state_->find(path.substr(0, end));
-    if (above.error != 0) return sim::errno_error(above.error, path);
-    if (above.inode == sim::kNoInode && state_->make_directory(above) == 0)
-      state_->persist_name(above);
+    const sim::ResolvedPath ancestor = state_->find(path.substr(0, end));
+    if (ancestor.error != 0) return sim::errno_error(ancestor.error, path);
+    if (ancestor.inode == sim::kNoInode && state_->make_directory(ancestor) == 0)
+      state_->persist_name(ancestor);
   }
-  sim::Found found = state_->find(path);
+  sim::ResolvedPath found = state_->find(path);
   if (found.error != 0) return sim::errno_error(found.error, path);
   if (found.inode == sim::kNoInode) state_->create(found, 0, found.inode);
   if (state_->is_directory(found.inode)) return sim::errno_error(EISDIR, path);
@@ -209,7 +209,7 @@ Status SimDisk::write_file(const std::string& path, std::span<const std::byte> b
 }
 
 Status SimDisk::remove_file(const std::string& path) {
-  const sim::Found found = state_->find(path);
+  const sim::ResolvedPath found = state_->find(path);
   const int error = found.error != 0 ? found.error : state_->unlink(found);
   if (error != 0) return sim::errno_error(error, path);
   state_->persist_name(found);

@@ -1,4 +1,4 @@
-// The calls of one simulated file: number the operation, then change the disk.
+// The calls of a simulated file. Each numbers its operation, then applies it to the disk.
 #include "storage/sim/sim_file.h"
 
 #include <cerrno>
@@ -27,8 +27,8 @@ SimFile::SimFile(std::shared_ptr<Process> process, InodeId inode, std::string pa
       path_(std::move(path)),
       writable_(writable),
       handle_(process_->disk().open_handle(inode, process_->id())),
-      losses_told_(process_->disk().is_directory(inode) ? 0
-                                                        : process_->disk().file(inode).losses()) {}
+      losses_reported_(
+          process_->disk().is_directory(inode) ? 0 : process_->disk().file(inode).losses()) {}
 
 SimFile::~SimFile() {
   if (open_) process_->disk().close_handle(handle_);
@@ -78,7 +78,7 @@ Status SimFile::allocate(std::int64_t position, std::int64_t bytes) {
 }
 
 Status SimFile::start_writeback(std::int64_t position, std::int64_t bytes) {
-  // Promises nothing, and a power cut may keep un-synced pages anyway.
+  // Writeback guarantees nothing, and a power loss may keep unsynced pages anyway.
   return begin(SimOperationKind::kStartWriteback, position, bytes);
 }
 
@@ -90,11 +90,11 @@ Status SimFile::apply_sync(const Status& begun, std::uint64_t sequence) {
   if (begun.ok()) {
     process_->disk().sync(inode_, sequence);
     const std::uint64_t losses = process_->disk().file(inode_).losses();
-    return status_of(std::exchange(losses_told_, losses) == losses ? 0 : EIO);
+    return status_of(std::exchange(losses_reported_, losses) == losses ? 0 : EIO);
   }
   if (open_ && !process_->dead()) {
     process_->disk().lose_unsynced(inode_, sequence);
-    losses_told_ = process_->disk().file(inode_).losses();
+    losses_reported_ = process_->disk().file(inode_).losses();
   }
   return as_sync_failure(begun.error());
 }
@@ -102,7 +102,7 @@ Status SimFile::apply_sync(const Status& begun, std::uint64_t sequence) {
 void SimFile::lose_unsynced() {
   if (!open_ || process_->dead()) return;
   process_->disk().lose_unsynced(inode_, process_->disk().last_sequence());
-  losses_told_ = process_->disk().file(inode_).losses();
+  losses_reported_ = process_->disk().file(inode_).losses();
 }
 
 Status SimFile::write_lost(std::int64_t position, std::span<const std::byte> bytes) {
@@ -130,7 +130,7 @@ Result<FileStat> SimFile::stat() {
   return stat_of(process_->disk(), inode_);
 }
 
-/// A truncation to the size that the file has: a power cut may undo either.
+/// Modelled as a truncation to the current size, since a power loss may undo either.
 Status SimFile::set_modified_ms(std::int64_t modified_ms) {
   ONCELOG_TRY(begin(SimOperationKind::kTruncate));
   if (!writable_) return status_of(EPERM);
@@ -150,7 +150,7 @@ Status SimFile::lock() {
         .at(path_);
   }
   if (process_->disk().lock(handle_)) return {};
-  return make_error(ErrorCode::kLocked, "someone else holds the lock").at(path_);
+  return make_error(ErrorCode::kLocked, "the file is locked through another handle").at(path_);
 }
 
 Result<bool> SimFile::is_locked() {

@@ -1,4 +1,4 @@
-// A handle on a file of the simulated disk.
+// A handle to a file on the simulated disk.
 #pragma once
 
 #include <cstddef>
@@ -42,7 +42,7 @@ class SimFile final : public File, public DamageableFile {
                            std::uint64_t seed) override;
   void note_flipped_bit(std::int64_t position) override;
 
-  // For SimIoQueue: the effect of an operation, which it has numbered itself.
+  // For SimIoQueue, which numbers its operations itself and then applies them with these.
   Process& process() { return *process_; }
   InodeId inode() const { return inode_; }
   bool is_open() const { return open_; }
@@ -51,7 +51,7 @@ class SimFile final : public File, public DamageableFile {
   Status apply_sync(const Status& begun, std::uint64_t sequence);
 
  private:
-  /// Checks what needs no disk, then numbers the operation.
+  /// Checks that the file is open and the range is valid, then numbers the operation.
   Status begin(SimOperationKind kind, std::int64_t position = 0, std::int64_t bytes = 0);
   Status status_of(int sys_errno, std::int64_t position = -1) const;
 
@@ -61,7 +61,7 @@ class SimFile final : public File, public DamageableFile {
   bool writable_;
   bool open_ = true;
   std::uint64_t handle_;
-  std::uint64_t losses_told_;  // of the file's: each handle hears of those since it was opened
+  std::uint64_t losses_reported_;  // each handle reports the failed syncs since it was opened
 };
 
 FileStat stat_of(const DiskState& disk, InodeId inode);

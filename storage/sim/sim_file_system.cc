@@ -1,4 +1,4 @@
-// Names of the simulated disk: number the operation, then look up, then change.
+// Path operations on the simulated disk. Each is numbered, resolves its paths, then takes effect.
 #include "storage/sim/sim_file_system.h"
 
 #include <algorithm>
@@ -24,15 +24,15 @@ Status SimFileSystem::begin(SimOperationKind kind, const std::string& path) {
   return process_->begin({kind, path, 0, 0, false});
 }
 
-Result<Found> SimFileSystem::find(const std::string& path) const {
-  Found found = process_->disk().find(path);
+Result<ResolvedPath> SimFileSystem::find(const std::string& path) const {
+  ResolvedPath found = process_->disk().find(path);
   if (path.empty()) found.error = ENOENT;
   if (found.error != 0) return errno_error(found.error, path);
   return found;
 }
 
-Result<Found> SimFileSystem::find_existing(const std::string& path) const {
-  ONCELOG_TRY_ASSIGN(Found found, find(path));
+Result<ResolvedPath> SimFileSystem::find_existing(const std::string& path) const {
+  ONCELOG_TRY_ASSIGN(ResolvedPath found, find(path));
   if (found.inode == kNoInode) return errno_error(ENOENT, path);
   return found;
 }
@@ -41,7 +41,7 @@ Result<std::shared_ptr<File>> SimFileSystem::open(const std::string& path, OpenM
   const bool may_create = mode == OpenMode::kCreate || mode == OpenMode::kCreateExclusive;
   const bool creates = may_create && process_->disk().find(path).inode == kNoInode;
   ONCELOG_TRY(begin(creates ? SimOperationKind::kCreate : SimOperationKind::kOpen, path));
-  ONCELOG_TRY_ASSIGN(const Found found, find(path));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath found, find(path));
   InodeId inode = found.inode;
   if (inode == kNoInode) {
     if (!may_create) return errno_error(ENOENT, path);
@@ -55,7 +55,7 @@ Result<std::shared_ptr<File>> SimFileSystem::open(const std::string& path, OpenM
 
 Result<std::vector<DirEntry>> SimFileSystem::list(const std::string& directory) {
   ONCELOG_TRY(begin(SimOperationKind::kList, directory));
-  ONCELOG_TRY_ASSIGN(const Found found, find_existing(directory));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath found, find_existing(directory));
   const DiskState& disk = process_->disk();
   if (!disk.is_directory(found.inode)) return errno_error(ENOTDIR, directory);
   std::vector<DirEntry> entries;
@@ -67,7 +67,7 @@ Result<std::vector<DirEntry>> SimFileSystem::list(const std::string& directory) 
 
 Result<FileStat> SimFileSystem::stat(const std::string& path) {
   ONCELOG_TRY(begin(SimOperationKind::kStat, path));
-  ONCELOG_TRY_ASSIGN(const Found found, find_existing(path));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath found, find_existing(path));
   return stat_of(process_->disk(), found.inode);
 }
 
@@ -81,39 +81,39 @@ Result<std::int64_t> SimFileSystem::free_bytes(const std::string& path) {
 
 Status SimFileSystem::rename(const std::string& from, const std::string& to) {
   ONCELOG_TRY(begin(SimOperationKind::kRename, to));
-  ONCELOG_TRY_ASSIGN(const Found source, find_existing(from));
-  ONCELOG_TRY_ASSIGN(const Found target, find(to));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath source, find_existing(from));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath target, find(to));
   return status_of(process_->disk().rename(source, target), from);
 }
 
 Status SimFileSystem::unlink(const std::string& path) {
   ONCELOG_TRY(begin(SimOperationKind::kUnlink, path));
-  ONCELOG_TRY_ASSIGN(const Found found, find_existing(path));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath found, find_existing(path));
   return status_of(process_->disk().unlink(found), path);
 }
 
 Status SimFileSystem::link(const std::string& existing, const std::string& name) {
   ONCELOG_TRY(begin(SimOperationKind::kLink, name));
-  ONCELOG_TRY_ASSIGN(const Found source, find_existing(existing));
-  ONCELOG_TRY_ASSIGN(const Found target, find(name));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath source, find_existing(existing));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath target, find(name));
   return status_of(process_->disk().link(source, target), name);
 }
 
 Status SimFileSystem::make_directory(const std::string& path) {
   ONCELOG_TRY(begin(SimOperationKind::kMakeDirectory, path));
-  ONCELOG_TRY_ASSIGN(const Found found, find(path));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath found, find(path));
   return status_of(process_->disk().make_directory(found), path);
 }
 
 Status SimFileSystem::remove_directory(const std::string& path) {
   ONCELOG_TRY(begin(SimOperationKind::kRemoveDirectory, path));
-  ONCELOG_TRY_ASSIGN(const Found found, find_existing(path));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath found, find_existing(path));
   return status_of(process_->disk().remove_directory(found), path);
 }
 
 Status SimFileSystem::sync_directory(const std::string& path) {
   ONCELOG_TRY(begin(SimOperationKind::kSyncDirectory, path));
-  ONCELOG_TRY_ASSIGN(const Found found, find_existing(path));
+  ONCELOG_TRY_ASSIGN(const ResolvedPath found, find_existing(path));
   if (!process_->disk().is_directory(found.inode)) return errno_error(ENOTDIR, path);
   process_->disk().sync_directory(found.inode);
   return {};

@@ -1,4 +1,4 @@
-// The blocking calls on paths of one simulated process.
+// The FileSystem of one simulated process.
 #pragma once
 
 #include <cstdint>
@@ -31,10 +31,10 @@ class SimFileSystem final : public FileSystem {
 
  private:
   Status begin(SimOperationKind kind, const std::string& path);
-  /// The path's place; an error when a directory on the way is missing.
-  Result<Found> find(const std::string& path) const;
-  /// An error also when nothing is there.
-  Result<Found> find_existing(const std::string& path) const;
+  /// Resolves `path`. Fails if a parent directory is missing.
+  Result<ResolvedPath> find(const std::string& path) const;
+  /// Like `find`, but also fails if the last component is missing.
+  Result<ResolvedPath> find_existing(const std::string& path) const;
 
   std::shared_ptr<Process> process_;
 };

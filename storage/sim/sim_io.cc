@@ -1,4 +1,4 @@
-// Puts the simulated machine together: clock, executor, file system and queues of one process.
+// SimIo, which combines the clock, executor, file system and queues of one simulated process.
 #include <array>
 #include <utility>
 
@@ -78,7 +78,7 @@ SimIo::SimIo(std::shared_ptr<SimDisk> disk, SimOptions options)
       executor_(~options.seed) {}
 
 SimIo::~SimIo() {
-  // A task may use the members above; the hook must not outlive the test's variables.
+  // Pending tasks may use the other members. The hook must not outlive the test's variables.
   executor_.run_pending();
   process_->set_hook(nullptr);
 }

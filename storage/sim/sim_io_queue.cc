@@ -1,4 +1,4 @@
-// Picks which operations in flight complete, and makes them happen.
+// Chooses which operations in flight complete, and applies them.
 #include "storage/sim/sim_io_queue.h"
 
 #include <algorithm>
@@ -50,12 +50,12 @@ void SimIoQueue::submit(IoRequest request) {
   operation.was_open = operation.file != nullptr && operation.file->is_open();
   operation.sequence = process_->disk().last_sequence();
   operation.request = std::move(request);
-  const bool possible = !process_->dead() && check(operation).ok();
-  if (possible) {
+  const bool is_valid = !process_->dead() && check(operation).ok();
+  if (is_valid) {
     // The file may be closed and unlinked before the operation completes.
     operation.handle = process_->disk().open_handle(operation.file->inode(), process_->id());
   }
-  if (possible && operation.request.kind == IoRequest::Kind::kWrite) {
+  if (is_valid && operation.request.kind == IoRequest::Kind::kWrite) {
     operation.bytes = joined(operation.request.buffers);
     operation.in_flight_id = process_->disk().add_in_flight(
         {process_->id(), operation.file->inode(), operation.request.position, operation.bytes});
@@ -109,7 +109,7 @@ Status SimIoQueue::run(Operation& operation, std::int64_t& bytes) {
   SimFile& file = *operation.file;
   Status begun = process_->begin(
       {kind_of(request.kind), file.path(), request.position, bytes_of(request.buffers), true});
-  // A dead process leaves its write on the disk's list: the crash decides about it.
+  // A dead process's write stays in flight, so that the crash decides whether it persists.
   if (!process_->dead()) process_->disk().remove_in_flight(operation.in_flight_id);
   if (request.kind == IoRequest::Kind::kSync) return file.apply_sync(begun, operation.sequence);
   if (!begun.ok()) return begun;

@@ -34,15 +34,15 @@ class SimIoQueue final : public IoQueue {
  private:
   struct Operation {
     IoRequest request;
-    SimFile* file = nullptr;                              // of the request; none when it is refused
-    bool was_open = false;                                // when it was submitted
-    std::uint64_t sequence = 0;                           // kSync: the last change it covers
-    std::uint64_t handle = 0;                             // keeps the inode until the end
-    std::uint64_t in_flight_id = 0;                       // kWrite: on the disk's list
-    std::shared_ptr<const std::vector<std::byte>> bytes;  // kWrite: all buffers
+    SimFile* file = nullptr;         // the request's file; null if it is not a SimFile
+    bool was_open = false;           // when it was submitted
+    std::uint64_t sequence = 0;      // kSync: the last change it covers
+    std::uint64_t handle = 0;        // keeps the inode alive until completion
+    std::uint64_t in_flight_id = 0;  // kWrite: its id among the disk's writes in flight
+    std::shared_ptr<const std::vector<std::byte>> bytes;  // kWrite: the concatenated buffers
   };
 
-  /// What makes an operation impossible whatever the disk says.
+  /// Validates an operation, independently of the disk's state.
   static Status check(const Operation& operation);
   IoCompletion complete(Operation operation);
   Status run(Operation& operation, std::int64_t& bytes);

@@ -111,7 +111,7 @@ class FaultPlan {
     FaultRule rule;
     std::int64_t matched = 0;
     std::int64_t hits = 0;
-    std::int64_t effects = 0;  // hits where no rule before it hit too
+    std::int64_t effects = 0;  // hits not preempted by an earlier rule
   };
   bool hits_now(Armed& armed);
   std::uint64_t draw_locked();

@@ -125,22 +125,23 @@ class SimIo final : public Io {
   bool has_threads() const noexcept override { return false; }
 
   SimDisk& disk() noexcept { return *disk_; }
-  /// Called for every operation before it takes effect: a clone taken here is the disk without
-  /// operation `index` and with all before it. It may crash the disk; it must not use this SimIo.
+  /// Sets a hook that is called before each operation takes effect. A clone taken there has all
+  /// operations before `index`. The hook may crash the disk, but must not use this SimIo.
   void on_operation(std::function<void(const SimOperation&)> hook);
-  /// Operations so far, failed ones too; those after the end of the process are not counted.
+  /// The number of operations so far, including failed ones but not those after the process ended.
   std::uint64_t operation_count() const noexcept;
   /// A hash of all operations so far: equal for equal runs.
   std::uint64_t trace_hash() const noexcept;
-  /// The process ends before operation `index` takes effect: it and all later ones fail. The disk
-  /// is not touched: call `power_cut` or `kill` on it.
+  /// Ends the process before operation `index` takes effect, so that it and all later ones fail.
+  /// The disk is unchanged: call `power_cut` or `kill` on it.
   void crash_at(std::uint64_t index);
-  /// Operation `index` fails with `sys_errno` and without effect, except that a failed sync marks
-  /// pages clean (sim_disk.h). EINTR and EAGAIN are retried inside, so nothing is seen of them.
+  /// Makes operation `index` fail with `sys_errno` and have no effect, except that a failed sync
+  /// marks pages clean (sim_disk.h). EINTR and EAGAIN are retried internally, so they are
+  /// invisible.
   void fail_at(std::uint64_t index, int sys_errno);
   /// Kills this process. The page cache and other processes are unaffected.
   void kill();
-  /// Ended by crash_at, kill or a crash of the disk.
+  /// Whether `crash_at`, `kill` or a crash of the disk has ended the process.
   bool dead() const noexcept;
 
  private:

@@ -88,7 +88,7 @@ class SimDisk {
   SimDisk& operator=(const SimDisk&) = delete;
   ~SimDisk();
 
-  /// An independent disk with the same live, durable and un-synced content and the same writes in
+  /// An independent disk with the same live, durable and unsynced content and the same writes in
   /// flight, but no processes. Costs a pointer per file; pages are shared until written.
   std::shared_ptr<SimDisk> clone() const;
 

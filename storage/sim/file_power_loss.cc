@@ -1,4 +1,4 @@
-// What a power cut leaves of one file: the fault model of oncelog/sim_disk.h, "pages" and "size".
+// Computes the pages and size of a file after a power loss; see the model in oncelog/sim_disk.h.
 #include <algorithm>
 #include <cstring>
 #include <map>
@@ -9,21 +9,21 @@
 namespace oncelog::sim {
 namespace {
 
-/// The versions of one page, oldest first: the durable one, then one per change.
+/// One version of a page. They are listed oldest first: the durable one, then one per change.
 struct Version {
-  const FileChange* change = nullptr;  // none: durable
+  const FileChange* change = nullptr;  // null for the durable version
   PagePtr bytes;
 };
 
-/// Whether the journal holds the truncation after this cut.
-bool is_committed(const FileChange& truncation, const CutPlan& plan) {
+/// Whether the file system's journal has committed the truncation when the power fails.
+bool is_committed(const FileChange& truncation, const PowerLossPlan& plan) {
   return truncation.committed || truncation.stamp.sequence <= plan.kept_through;
 }
 
-/// In journalled mode cuts the choice down to what lies between the last truncation that is
-/// committed and the first that is not: blocks change hands only with the journal.
+/// The range of versions that can survive. In journalled mode it runs from the last committed
+/// truncation to the first uncommitted one, because blocks are reassigned only by a journal commit.
 template <class ChangeOf>
-std::pair<std::size_t, std::size_t> allowed_range(std::size_t count, const CutPlan& plan,
+std::pair<std::size_t, std::size_t> allowed_range(std::size_t count, const PowerLossPlan& plan,
                                                   const ChangeOf& change_of) {
   std::size_t begin = 0;
   std::size_t end = count;
@@ -40,15 +40,15 @@ std::pair<std::size_t, std::size_t> allowed_range(std::size_t count, const CutPl
   return {begin, end};
 }
 
-std::size_t pick(std::size_t begin, std::size_t end, const CutPlan& plan) {
+std::size_t pick(std::size_t begin, std::size_t end, const PowerLossPlan& plan) {
   const std::uint64_t roll = plan.random->below(100);
   if (roll < plan.newest_percent) return end - 1;
   if (roll < plan.newest_percent + plan.oldest_percent) return begin;
   return begin + plan.random->below(end - begin);
 }
 
-/// What stands in a page that never had data. Draws nothing for zeros.
-std::shared_ptr<Page> unwritten_page(const CutPlan& plan) {
+/// The content of a page whose data never reached the disk. kZeros consumes no random numbers.
+std::shared_ptr<Page> unwritten_page(const PowerLossPlan& plan) {
   auto page = std::make_shared<Page>();
   switch (plan.unwritten) {
     case UnwrittenPages::kZeros:
@@ -67,15 +67,15 @@ std::shared_ptr<Page> unwritten_page(const CutPlan& plan) {
   return page;
 }
 
-/// Sectors of the newer version over the older one: the first few, or any.
-PagePtr torn_page(const PagePtr& older, const PagePtr& newer, const CutPlan& plan) {
+/// The older version with some sectors of the newer one: a prefix of them, or a random subset.
+PagePtr torn_page(const PagePtr& older, const PagePtr& newer, const PowerLossPlan& plan) {
   constexpr std::int64_t kSectors = kPageBytes / kSectorBytes;
   Random& random = *plan.random;
   const bool in_order = random.percent(50);
-  const auto first_kept = static_cast<std::int64_t>(random.below(kSectors + 1));
+  const auto sectors_kept = static_cast<std::int64_t>(random.below(kSectors + 1));
   auto page = older ? std::make_shared<Page>(*older) : unwritten_page(plan);
   for (std::int64_t sector = 0; sector < kSectors; ++sector) {
-    if (in_order ? sector >= first_kept : random.percent(50)) continue;
+    if (in_order ? sector >= sectors_kept : random.percent(50)) continue;
     const auto target = page->begin() + sector * kSectorBytes;
     if (newer) {
       std::copy_n(newer->begin() + sector * kSectorBytes, kSectorBytes, target);
@@ -86,14 +86,15 @@ PagePtr torn_page(const PagePtr& older, const PagePtr& newer, const CutPlan& pla
   return page;
 }
 
-/// The first bytes of one write, up to a sector or a page: a write cut short by the power.
-void apply_torn(const FileChange& change, FileImage& image, const CutPlan& plan) {
+/// Applies a torn write: only a prefix of it, ending at a sector or page boundary.
+void apply_torn(const FileChange& change, FileImage& image, const PowerLossPlan& plan) {
   Random& random = *plan.random;
-  const std::int64_t grain = random.percent(50) ? kSectorBytes : kPageBytes;
-  const std::int64_t units = (change.end - 1) / grain - change.begin / grain + 1;
+  const std::int64_t unit_bytes = random.percent(50) ? kSectorBytes : kPageBytes;
+  const std::int64_t units = (change.end - 1) / unit_bytes - change.begin / unit_bytes + 1;
   const std::int64_t kept_units =
       static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(units)));
-  const std::int64_t kept_end = std::max(change.begin, (change.begin / grain + kept_units) * grain);
+  const std::int64_t kept_end =
+      std::max(change.begin, (change.begin / unit_bytes + kept_units) * unit_bytes);
   for (const PageVersion& version : change.pages) {
     const std::int64_t page_begin = version.index * kPageBytes;
     const PagePtr old = image.page(version.index);
@@ -103,7 +104,7 @@ void apply_torn(const FileChange& change, FileImage& image, const CutPlan& plan)
     std::copy_n(version.bytes->begin(), count, page->begin());
     image.set_page(version.index, std::move(page));
   }
-  // The size may already cover what did not arrive.
+  // The file size may already include the data that was lost.
   if (random.percent(50)) {
     image.resize(std::max(image.size, change.size_after));
   } else {
@@ -113,14 +114,14 @@ void apply_torn(const FileChange& change, FileImage& image, const CutPlan& plan)
 
 }  // namespace
 
-void FileNode::power_cut(const CutPlan& plan) {
+void FileNode::power_cut(const PowerLossPlan& plan) {
   live_ = plan.any_subset ? subset_of(plan) : prefix_of(plan);
   durable_ = live_;
   pending_.clear();
   lost_pages_ = false;
 }
 
-FileImage FileNode::prefix_of(const CutPlan& plan) const {
+FileImage FileNode::prefix_of(const PowerLossPlan& plan) const {
   FileImage image = durable_;
   for (const FileChange& change : pending_) {
     if (change.stamp.sequence == plan.torn && !change.truncation) {
@@ -138,7 +139,7 @@ FileImage FileNode::prefix_of(const CutPlan& plan) const {
   return image;
 }
 
-std::int64_t FileNode::any_size(const CutPlan& plan) const {
+std::int64_t FileNode::random_size(const PowerLossPlan& plan) const {
   const auto [begin, end] =
       allowed_range(pending_.size() + 1, plan,
                     [&](std::size_t i) -> const FileChange& { return pending_[i - 1]; });
@@ -147,15 +148,15 @@ std::int64_t FileNode::any_size(const CutPlan& plan) const {
   const FileChange& change = pending_[chosen - 1];
   const std::int64_t added = change.size_after - change.size_before;
   if (change.truncation || added <= 0 || !plan.random->percent(25)) return change.size_after;
-  // Shorter: only some of the blocks that this write added had arrived.
-  const std::int64_t grain = plan.tear_pages ? kSectorBytes : kPageBytes;
-  const auto more =
-      static_cast<std::int64_t>(plan.random->below(static_cast<std::uint64_t>(added / grain + 1)));
-  const std::int64_t shorter = (change.size_before + more * grain) / grain * grain;
+  // A smaller size: only some of the blocks that this write appended were persisted.
+  const std::int64_t unit_bytes = plan.tear_pages ? kSectorBytes : kPageBytes;
+  const auto more = static_cast<std::int64_t>(
+      plan.random->below(static_cast<std::uint64_t>(added / unit_bytes + 1)));
+  const std::int64_t shorter = (change.size_before + more * unit_bytes) / unit_bytes * unit_bytes;
   return std::clamp(shorter, change.size_before, change.size_after);
 }
 
-FileImage FileNode::subset_of(const CutPlan& plan) const {
+FileImage FileNode::subset_of(const PowerLossPlan& plan) const {
   std::map<std::int64_t, std::vector<Version>> versions;
   for (const FileChange& change : pending_) {
     for (const PageVersion& page : change.pages) {
@@ -180,7 +181,7 @@ FileImage FileNode::subset_of(const CutPlan& plan) const {
     }
   }
   if (!pending_.empty()) {
-    image.resize(any_size(plan));
+    image.resize(random_size(plan));
     image.modified_ms = live_.modified_ms;
   }
   if (plan.unwritten == UnwrittenPages::kZeros) return image;
