@@ -1,4 +1,4 @@
-// Groups as records.
+// Encodes and decodes group metadata records.
 #include "txn/records/group_records.h"
 
 #include <cstdint>

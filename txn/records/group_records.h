@@ -1,11 +1,11 @@
-// Values of the records in __consumer_offsets that tell of a group itself.
+// Values of the group metadata records in __consumer_offsets.
 //
-// FORMAT  the key is an OffsetLogKey of version 2; no value: the group is forgotten. After the
-// int16 version come, in the encoding of storage/format/message.h, flexible from version 4 on:
+// FORMAT  The key is an OffsetLogKey of version 2, and a tombstone deletes the group. The value is
+// an int16 version and these fields, encoded as in storage/format/message.h (flexible from v4):
 //   protocol type | int32 generation | protocol or null | leader or null
-//   | int64 time of the last change (from version 2 on) | members, of each:
-//       id | instance id or null (from 3 on) | client id | client host
-//       | int32 rebalance time-out (from 1 on) | int32 session time-out | subscription | assignment
+//   | int64 time of the last state change (from v2) | array of members, each with:
+//       id | instance id or null (from v3) | client id | client host
+//       | int32 rebalance timeout (from v1) | int32 session timeout | subscription | assignment
 #pragma once
 
 #include <cstddef>
@@ -17,11 +17,11 @@
 
 namespace oncelog {
 
-/// In version 3, which Kafka writes today. REQUIRES: strings of at most 32,767 bytes.
+/// Writes version 3, as Kafka does. REQUIRES: no string is longer than 32,767 bytes.
 std::string encode_group_value(const GroupMetadata& group);
-/// The group's name is in the key. Fields that later versions add are passed over: a group's next
-/// generation replaces the record. kUnsupportedFormat for an unknown version, kInvalidRecord for
-/// broken bytes.
+/// `group` is the name from the record's key. Tagged fields are dropped, because the group's next
+/// generation replaces the whole record. Fails with kUnsupportedFormat for an unknown version, and
+/// kInvalidRecord for malformed bytes.
 Result<GroupMetadata> decode_group_value(std::string group, std::span<const std::byte> bytes);
 
 }  // namespace oncelog

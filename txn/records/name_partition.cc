@@ -10,12 +10,13 @@
 namespace oncelog {
 namespace {
 
-constexpr std::uint32_t kSupplementary = 0x10000;  // from here on a character takes two units
+constexpr std::uint32_t kSupplementary = 0x10000;  // the first code point with two UTF-16 units
 constexpr std::uint32_t kLastCharacter = 0x10FFFF;
 
-/// Takes one character off the front; nothing when it is cut short, longer than needed, a surrogate
-/// or beyond the last one.
+/// Removes and returns the first code point. Returns nullopt if it is truncated, overlong, a
+/// surrogate or above U+10FFFF.
 std::optional<std::uint32_t> take_character(std::string_view& text) {
+  ONCELOG_ASSERT(!text.empty());
   const auto first = static_cast<unsigned char>(text.front());
   std::size_t bytes = 1;
   if (first >= 0xF0) {
@@ -63,7 +64,7 @@ std::optional<std::int32_t> partition_of_name(std::string_view name, std::int32_
   ONCELOG_ASSERT(partitions > 0);
   const std::optional<std::int32_t> hash = java_hash(name);
   if (!hash) return std::nullopt;
-  // The smallest number has no positive counterpart: Kafka takes 0.
+  // INT32_MIN has no absolute value, and Kafka maps it to 0.
   if (*hash == std::numeric_limits<std::int32_t>::min()) return 0;
   return (*hash < 0 ? -*hash : *hash) % partitions;
 }

@@ -1,7 +1,12 @@
-// Records of __consumer_offsets: up to where a group has consumed a partition.
+// The offset commit records of __consumer_offsets.
 //
-// FORMAT  TXN_COORDINATOR.md 5. A record without a value takes the offset away. Keys of version 2
-// belong to the groups' own records: txn/records/group_records.h.
+// FORMAT  Kafka's OffsetCommitKey and OffsetCommitValue, encoded as in storage/format/message.h:
+//   key    int16 version (0 or 1) | group | topic | int32 partition
+//   value  int16 version | int64 offset | int32 leader epoch (from v3) | metadata
+//          | int64 commit time | int64 expiry time (v1 only) | tagged fields (v4; 0 is the topic
+//          id)
+// A tombstone deletes the offset. A key of version 2 holds only the group, and identifies a group
+// metadata record (txn/records/group_records.h).
 #pragma once
 
 #include <cstddef>
@@ -32,8 +37,8 @@ struct OffsetLogKey {
 
 /// REQUIRES: version 0 to 2, a group of at most 32,767 bytes.
 std::string encode_offset_log_key(const OffsetLogKey& key);
-/// kUnsupportedFormat for another version, which a reader of the log passes over; kInvalidRecord
-/// for broken bytes.
+/// Fails with kUnsupportedFormat for an unknown version, which readers of the log skip, and
+/// kInvalidRecord for malformed bytes.
 Result<OffsetLogKey> decode_offset_log_key(std::span<const std::byte> bytes);
 
 struct OffsetLogValue {
@@ -48,9 +53,9 @@ struct OffsetLogValue {
   friend bool operator==(const OffsetLogValue&, const OffsetLogValue&) = default;
 };
 
-/// REQUIRES: version 0 to 4, metadata of at most 32,767 bytes.
+/// REQUIRES: version 0 to 4, and below version 4 at most 32,767 bytes of metadata.
 std::string encode_offset_log_value(const OffsetLogValue& value);
-/// kUnsupportedFormat for a version that is not known, kInvalidRecord for broken bytes.
+/// Fails with kUnsupportedFormat for an unknown version, and kInvalidRecord for malformed bytes.
 Result<OffsetLogValue> decode_offset_log_value(std::span<const std::byte> bytes);
 
 }  // namespace oncelog

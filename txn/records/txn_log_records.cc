@@ -62,7 +62,7 @@ void write_topics(const std::optional<std::vector<TxnLogValue::Topic>>& topics,
   }
 }
 
-/// Fields with their default are left out.
+/// Omits fields that have their default value.
 std::vector<TaggedField> tagged_fields_of(const TxnLogValue& value) {
   std::vector<TaggedField> fields = value.unknown_fields;
   if (value.previous_producer_id != kNoProducerId)

@@ -1,4 +1,4 @@
-// Records of __transaction_state: a transactional id, and what its coordinator knows of it.
+// The records of __transaction_state. The key is a transactional id, and the value is its state.
 //
 // FORMAT  Values of version 0 are plain. Those of version 1 are flexible, with three tagged fields
 // of Kafka's and two of oncelog's (docs/transactions.md). A tombstone deletes the id.
@@ -23,9 +23,10 @@ namespace oncelog {
 
 inline constexpr std::string_view kTransactionLogTopic = "__transaction_state";
 
-/// The key of an id; `decode` gives kUnsupportedFormat for a key of another version, which a reader
-/// of the log passes over, and kInvalidRecord for a broken one. REQUIRES: at most 32,767 bytes.
+/// REQUIRES: at most 32,767 bytes.
 std::string encode_txn_log_key(std::string_view transactional_id);
+/// Returns the transactional id. Fails with kUnsupportedFormat for an unknown version, which
+/// readers of the log skip, and kInvalidRecord for malformed bytes.
 Result<std::string> decode_txn_log_key(std::span<const std::byte> key);
 
 struct TxnLogValue {
@@ -35,13 +36,12 @@ struct TxnLogValue {
     std::vector<TaggedField> unknown_fields = {};
     friend bool operator==(const Topic&, const Topic&) = default;
   };
-  std::int16_t version = 1;  ///< 0: without what stands behind `start_ms`
+  std::int16_t version = 1;  ///< version 0 stores no field after `start_ms`
   ProducerId producer_id = kNoProducerId;
   ProducerEpoch producer_epoch = kNoProducerEpoch;
   std::int32_t timeout_ms = 0;
   TransactionState state = TransactionState::kEmpty;
-  std::optional<std::vector<Topic>> topics =
-      {};  ///< nothing in state kEmpty, else of the transaction
+  std::optional<std::vector<Topic>> topics = {};  ///< the transaction's partitions; none in kEmpty
   TimestampMs last_update_ms = kNoTimestamp;
   TimestampMs start_ms = kNoTimestamp;
   ProducerId previous_producer_id = kNoProducerId;
@@ -55,10 +55,10 @@ struct TxnLogValue {
   friend bool operator==(const TxnLogValue&, const TxnLogValue&) = default;
 };
 
-/// REQUIRES: version 0 or 1, and topic names of at most 249 bytes.
+/// REQUIRES: version 0 or 1, and in version 0 topic names of at most 32,767 bytes.
 std::string encode_txn_log_value(const TxnLogValue& value);
-/// kUnsupportedFormat for a version that is not known: whoever needs the state must not go on
-/// without it. kInvalidRecord for broken bytes.
+/// Fails with kUnsupportedFormat for an unknown version, and kInvalidRecord for malformed bytes. A
+/// reader that needs the state must not skip such a record.
 Result<TxnLogValue> decode_txn_log_value(std::span<const std::byte> bytes);
 
 }  // namespace oncelog
