@@ -4,12 +4,14 @@
 #include <utility>
 #include <vector>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 
-void CheckpointQueue::add(const std::string& root, std::uint64_t device, Job job) {
-  Directory& directory = directories_[root];
+void CheckpointQueue::add(const std::string& data_dir, std::uint64_t device, Job job) {
+  Directory& directory = directories_[data_dir];
   if (directory.path.empty()) {
-    directory.path = root;
+    directory.path = data_dir;
     directory.device = device;
   }
   directory.waiting.push_back(std::move(job));
@@ -44,7 +46,7 @@ void CheckpointQueue::dispatch(Directory& directory) {
   if (directory.batch.empty() && SharedSync::is_worthwhile(directory.waiting.size())) {
     directory.batch.swap(directory.waiting);
     shard_.background([this, &directory] { write_batch(directory); },
-                      [this, &directory] { end_batch(directory); }, &lane_.flush_executor());
+                      [this, &directory] { end_batch(directory); }, &maintenance_.flush_executor());
   }
   while (directory.running_alone < kAloneMax) {
     std::list<Job>& jobs = directory.to_repeat.empty() ? directory.waiting : directory.to_repeat;
@@ -53,6 +55,7 @@ void CheckpointQueue::dispatch(Directory& directory) {
     jobs.pop_front();
     ++directory.running_alone;
     job.run_alone([this, &directory] {
+      ONCELOG_ASSERT(directory.running_alone > 0);
       --directory.running_alone;
       schedule(directory);
     });

@@ -37,11 +37,11 @@ class CheckpointQueue {
   };
 
   /// Borrows all arguments.
-  CheckpointQueue(Shard& shard, UpkeepLane& lane, SharedSync& shared)
-      : shard_(shard), lane_(lane), shared_(shared) {}
+  CheckpointQueue(Shard& shard, UpkeepLane& maintenance, SharedSync& shared)
+      : shard_(shard), maintenance_(maintenance), shared_(shared) {}
 
-  /// `root` and `device` identify the data directory. Jobs run in any order.
-  void add(const std::string& root, std::uint64_t device, Job job);
+  /// `data_dir` and `device` identify the data directory. Jobs run in any order.
+  void add(const std::string& data_dir, std::uint64_t device, Job job);
   /// Starts the owner's waiting jobs now.
   void expedite(const void* owner);
 
@@ -51,7 +51,7 @@ class CheckpointQueue {
     std::uint64_t device = 0;
     std::list<Job> waiting;
     std::list<Job> batch;      // the executor uses it while it is not empty
-    std::list<Job> to_repeat;  // alone
+    std::list<Job> to_repeat;  // failed in a batch; each runs again alone
     std::size_t running_alone = 0;
     bool is_scheduled = false;
   };
@@ -62,7 +62,7 @@ class CheckpointQueue {
   void end_batch(Directory& directory);
 
   Shard& shard_;
-  UpkeepLane& lane_;
+  UpkeepLane& maintenance_;
   SharedSync& shared_;
   std::map<std::string, Directory> directories_;
 };

@@ -73,9 +73,9 @@ Status apply_update(FileSystem& files, const FileUpdate& update) {
 }
 
 std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
-                                         const std::string& root, std::uint64_t device,
+                                         const std::string& data_dir, std::uint64_t device,
                                          const std::vector<PlanUpdate>& plans) {
-  const std::optional<SharedSync::Batch> batch = shared.begin(root, device);
+  const std::optional<SharedSync::Batch> batch = shared.begin(data_dir, device);
   if (!batch) return std::vector<bool>(plans.size(), false);
   std::vector<StagedUpdate> updates;
   updates.reserve(plans.size());

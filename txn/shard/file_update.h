@@ -35,11 +35,11 @@ using PlanUpdate = std::function<FileUpdate()>;
 /// Applies the update durably, with one fsync per file and stage. Safe to repeat.
 Status apply_update(FileSystem& files, const FileUpdate& update);
 
-/// Applies the updates with one syncfs of `root`, plus one per stage. Returns which are durable.
-/// The others failed, are not on `device` or cannot share a sync there; `apply_update` completes
-/// them or finds their own error.
+/// Applies the updates with one syncfs of `data_dir`, plus one per stage. Returns which are
+/// durable. The others failed, are not on `device` or cannot share a sync there; `apply_update`
+/// completes them or finds their own error.
 std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
-                                         const std::string& root, std::uint64_t device,
+                                         const std::string& data_dir, std::uint64_t device,
                                          const std::vector<PlanUpdate>& plans);
 
 }  // namespace oncelog

@@ -8,6 +8,7 @@
 namespace oncelog {
 
 void InFlightIo::submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done&& done) {
+  ONCELOG_ASSERT(done != nullptr);
   if (free_slots_.empty()) {
     free_slots_.push_back(slots_.size());
     slots_.emplace_back();
@@ -21,6 +22,7 @@ void InFlightIo::submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done
 }
 
 void InFlightIo::poll(std::int64_t timeout_ns, DriverKind driver) {
+  ONCELOG_ASSERT(completed_.empty());  // `run_handlers` has finished with the previous poll
   for (IoRequest& request : unsubmitted_) {
     request.may_block = policy_.allows(driver, request.kind, unsubmitted_.size(), count_);
     queue_.submit(std::move(request));

@@ -1,7 +1,9 @@
-// The lane of a store's upkeep.
+// Executors and scheduling for background maintenance.
 #include "txn/shard/maintenance_queue.h"
 
 #include <utility>
+
+#include "storage/base/assert.h"
 
 namespace oncelog {
 Executor& UpkeepLane::executor() {
@@ -25,28 +27,29 @@ Executor& UpkeepLane::flush_executor() {
 }
 
 void UpkeepLane::ask_for_turn(Turn turn) {
-  if (!pace_) pace_.emplace(shard_.metrics());
+  if (!throttle_) throttle_.emplace(shard_.metrics());
   waiting_.push_back(std::move(turn));
-  call_next();
+  schedule_next();
 }
 
-void UpkeepLane::call_next() {
-  if (is_called_ || waiting_.empty()) return;
-  is_called_ = true;
-  shard_.post_at(free_at_ns_, [this] {
+void UpkeepLane::schedule_next() {
+  if (has_turn_ || waiting_.empty()) return;
+  has_turn_ = true;
+  shard_.post_at(next_turn_ns_, [this] {
     const Turn turn = std::move(waiting_.front());
     waiting_.pop_front();
     if (turn()) return;
-    is_called_ = false;
-    call_next();
+    has_turn_ = false;
+    schedule_next();
   });
 }
 
 void UpkeepLane::end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry) {
-  const std::int64_t pause_ns = pace_->pause_after(bytes, took_ns);
-  free_at_ns_ = shard_.metrics().now_ns() + (hurry ? 0 : pause_ns);
-  is_called_ = false;
-  call_next();
+  ONCELOG_ASSERT(has_turn_);
+  const std::int64_t pause_ns = throttle_->pause_after(bytes, took_ns);
+  next_turn_ns_ = shard_.metrics().now_ns() + (hurry ? 0 : pause_ns);
+  has_turn_ = false;
+  schedule_next();
 }
 
 }  // namespace oncelog

@@ -1,8 +1,9 @@
-// Where a store's upkeep runs, so that appends do not feel it: a thread of low priority for what
-// computes, and turns for who gives space back to the disk.
+// Keeps background maintenance from delaying appends. CPU-bound work runs on a low-priority thread,
+// and logs take turns to remove files.
 //
-// One log at a time removes a piece, and then the disk is left to others for some times as long as
-// that took. Removal keeps ahead of appends all the same.
+// One log at a time removes a piece of a file. The queue then pauses for a multiple of the time
+// that this took, but never so long that removal falls behind appends (maintenance_throttle.h).
+//
 // THREADS  the shard's driver.
 #pragma once
 
@@ -22,30 +23,30 @@ class UpkeepLane {
  public:
   explicit UpkeepLane(Shard& shard) : shard_(shard) {}
 
-  /// For what takes long and nobody waits for. Its thread is started when this is first asked for;
-  /// where there are none it is the executor of all.
+  /// For long tasks that no caller waits for. The first call starts its thread. If no thread can be
+  /// started, returns the executor of the `Io`.
   Executor& executor();
   /// For rolls and checkpoints, which mostly wait for flushes. It adds threads on demand, and
   /// CheckpointQueue uses only a few, so a roll does not wait for other logs' work.
   Executor& flush_executor();
 
-  /// Says whether it uses its turn; then `end_turn` follows.
+  /// Returns whether it started a removal, in which case it must call `end_turn`.
   using Turn = std::function<bool()>;
-  /// Calls `turn` when it has come, never at once.
+  /// Queues `turn`. It never runs before this function returns.
   void ask_for_turn(Turn turn);
-  /// The removal of `bytes` took so long. `hurry`: somebody waits for the space.
+  /// Reports that removing `bytes` took `took_ns`. `hurry` skips the pause, for a full disk.
   void end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry);
 
  private:
-  void call_next();
+  void schedule_next();
 
   Shard& shard_;
-  std::optional<UpkeepPace> pace_;  // of removals, from the first one on
+  std::optional<UpkeepPace> throttle_;  // for removals; created by the first one
   std::unique_ptr<ThreadExecutor> executor_;
   std::unique_ptr<ThreadExecutor> flush_executor_;
   std::deque<Turn> waiting_;
-  bool is_called_ = false;       // somebody has his turn, or will be given it
-  std::int64_t free_at_ns_ = 0;  // then the next one has
+  bool has_turn_ = false;          // a turn is scheduled or in progress
+  std::int64_t next_turn_ns_ = 0;  // the earliest start of the next turn
 };
 
 }  // namespace oncelog

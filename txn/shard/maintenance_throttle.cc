@@ -1,4 +1,4 @@
-// The pace of upkeep.
+// Computes the pauses of background maintenance.
 #include "txn/shard/maintenance_throttle.h"
 
 #include <algorithm>
@@ -9,31 +9,31 @@
 namespace oncelog {
 namespace {
 
-/// Of the time, one part goes to upkeep and so many to others.
-constexpr std::int64_t kPartsForOthers = 5;
+/// Maintenance pauses for this many times as long as it worked.
+constexpr std::int64_t kPauseFactor = 5;
 constexpr std::int64_t kQuietAfterNs = 1'000'000'000;
-/// No more counts as work on one piece: between two there may be other pauses, and whoever sleeps
-/// keeps others from the thread.
+/// Limits the time that counts as work on one step. The interval since the last step may include
+/// other pauses, and a long sleep would keep other tasks off the thread.
 constexpr std::int64_t kWorkMaxNs = 2'000'000;
 
 }  // namespace
 
 UpkeepPace::UpkeepPace(const MetricsRecorder& metrics)
     : metrics_(metrics),
-      looked_at_ns_(metrics.now_ns()),
+      sampled_at_ns_(metrics.now_ns()),
       appended_(metrics.appended_bytes()),
-      quiet_from_ns_(looked_at_ns_),
-      rested_until_ns_(looked_at_ns_) {}
+      quiet_from_ns_(sampled_at_ns_),
+      rested_until_ns_(sampled_at_ns_) {}
 
 std::int64_t UpkeepPace::pause_after(std::int64_t bytes, std::int64_t took_ns) {
   const std::int64_t now_ns = metrics_.now_ns();
   const std::uint64_t appended = metrics_.appended_bytes();
-  const auto passed_ns = static_cast<double>(now_ns - std::exchange(looked_at_ns_, now_ns));
-  const auto came = static_cast<double>(appended - std::exchange(appended_, appended));
-  if (came > 0) quiet_from_ns_ = now_ns + kQuietAfterNs;
-  const double enough_ns = static_cast<double>(bytes) / 2 * passed_ns / std::max(came, 1.0);
+  const auto elapsed_ns = static_cast<double>(now_ns - std::exchange(sampled_at_ns_, now_ns));
+  const auto new_bytes = static_cast<double>(appended - std::exchange(appended_, appended));
+  if (new_bytes > 0) quiet_from_ns_ = now_ns + kQuietAfterNs;
+  const double keep_up_ns = static_cast<double>(bytes) / 2 * elapsed_ns / std::max(new_bytes, 1.0);
   return static_cast<std::int64_t>(
-      std::min(static_cast<double>(took_ns * kPartsForOthers), enough_ns));
+      std::min(static_cast<double>(took_ns * kPauseFactor), keep_up_ns));
 }
 
 void UpkeepPace::rest(std::int64_t bytes) {

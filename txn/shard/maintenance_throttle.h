@@ -1,5 +1,5 @@
-// How much of the processor and the disk upkeep leaves to others: five parts of six. It keeps ahead
-// of appends all the same.
+// Limits background maintenance to one sixth of the CPU and disk time, or to twice the append byte
+// rate if that allows more.
 //
 // THREADS  one at a time.
 #pragma once
@@ -12,24 +12,24 @@ namespace oncelog {
 
 class UpkeepPace {
  public:
-  /// `metrics` tells of appends, and outlives this.
+  /// `metrics` supplies the append rate, and must outlive this object.
   explicit UpkeepPace(const MetricsRecorder& metrics);
 
-  /// How long others have the disk after work on `bytes` that took so long: no longer than half as
-  /// much took to be appended lately.
+  /// Returns the pause in nanoseconds after processing `bytes` in `took_ns`. It is at most the time
+  /// that appending half as many bytes takes, at the rate since the previous call.
   std::int64_t pause_after(std::int64_t bytes, std::int64_t took_ns);
-  /// Whether anything was appended in the last second, as far as this object was used then.
-  bool is_beside_appends() const { return looked_at_ns_ < quiet_from_ns_; }
-  /// Between pieces of work, on a thread that has nothing else to do. Makes the pause if there are
-  /// appends; else only who waits for the processor comes first.
+  /// Whether the last `pause_after`, or one in the second before it, found new appends.
+  bool is_beside_appends() const { return sampled_at_ns_ < quiet_from_ns_; }
+  /// Call between steps of work, on a thread that may block. Sleeps for the pause if there are
+  /// appends, and otherwise only yields the CPU.
   void rest(std::int64_t bytes);
 
  private:
   const MetricsRecorder& metrics_;
-  std::int64_t looked_at_ns_;   // when the bytes appended were counted
-  std::uint64_t appended_;      // so many there were
-  std::int64_t quiet_from_ns_;  // unless more are appended until then
-  std::int64_t rested_until_ns_;
+  std::int64_t sampled_at_ns_;    // when `appended_` was read
+  std::uint64_t appended_;        // total bytes appended
+  std::int64_t quiet_from_ns_;    // one second after appends were last seen
+  std::int64_t rested_until_ns_;  // when the last `rest` returned
 };
 
 }  // namespace oncelog

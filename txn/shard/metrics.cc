@@ -15,7 +15,7 @@ using Buckets = LogLinearBuckets<4>;
 constexpr std::uint64_t kLastBegin = Buckets::begin_of(LatencyHistogram::kBuckets - 1);
 static_assert(kLastBegin == std::uint64_t{1} << 34);  // 17 s
 
-/// Of 2^32: one in sixteen.
+/// A threshold on 32-bit random numbers that selects one in sixteen.
 constexpr std::uint32_t kSampledBelow = 1U << 28;
 
 IoPathCounts paths_since(const IoPathCounts& now, const IoPathCounts& earlier) {
@@ -41,11 +41,11 @@ std::int64_t LatencyHistogram::quantile_ns(double part) const {
     const auto before = static_cast<double>(seen);
     seen += counts[i];
     if (static_cast<double>(seen) < wanted) continue;
-    // Its place among those of the bucket, as if they were spread evenly.
+    // Interpolates linearly within the bucket.
     const std::uint64_t begin = Buckets::begin_of(i);
     const auto width = static_cast<double>(Buckets::begin_of(i + 1) - begin);
-    const double place = std::max(wanted - before, 0.0) / static_cast<double>(counts[i]);
-    return static_cast<std::int64_t>(begin) + static_cast<std::int64_t>(width * place);
+    const double fraction = std::max(wanted - before, 0.0) / static_cast<double>(counts[i]);
+    return static_cast<std::int64_t>(begin) + static_cast<std::int64_t>(width * fraction);
   }
   return 0;
 }
@@ -94,7 +94,7 @@ void LatencyRecorder::add_to(LatencyHistogram& out) const {
 }
 
 void MetricsRecorder::count_append(std::int64_t bytes) {
-  // One driver at a time, so nothing is lost between load and store, which cost less than an add.
+  // Only the driver writes, so a load and a store suffice. They cost less than an atomic add.
   const auto add = [](std::atomic<std::uint64_t>& counter, std::uint64_t more) {
     counter.store(counter.load(std::memory_order_relaxed) + more, std::memory_order_relaxed);
   };
@@ -147,11 +147,11 @@ void MetricsRecorder::add_to(StoreMetrics& out) const {
 }
 
 void StepTimer::start(MetricsRecorder& metrics) {
-  // Scattered, because a load whose appends repeat every sixteen would show only one of them.
+  // Samples randomly: a fixed stride would always pick the same append of a periodic load.
   thread_local std::uint32_t state = 0;
-  const bool taken = state < kSampledBelow;
+  const bool sampled = state < kSampledBelow;
   state = state * 1664525 + 1013904223;
-  if (!taken) return;
+  if (!sampled) return;
   metrics_ = &metrics;
   begun_ns_ = metrics.now_ns();
 }

@@ -1,4 +1,4 @@
-// Where a shard and its callers count; `StoreMetrics` is what others see of it.
+// The counters that a shard and its callers update. `StoreMetrics` is their public snapshot.
 //
 // THREADS  any thread, without locks: relaxed counters, since nothing is ordered by them.
 #pragma once
@@ -13,7 +13,7 @@
 
 namespace oncelog {
 
-/// Of StoreEvent::Kind, which counts as numbers here.
+/// The number of StoreEvent::Kind values, which index the event counters.
 inline constexpr std::size_t kStoreEventKinds = 12;
 
 class LatencyRecorder {
@@ -55,9 +55,9 @@ class MetricsRecorder {
   void count_deleted_segments(std::size_t count) { segments_deleted_ += count; }
   void count_untimed_segment() { ++segments_untimed_; }
   void count_compaction(const CompactionResult& pass);
-  /// The driver only: an operation has ended, and is now dealt with.
+  /// The driver only. Call when an operation completes, before its handler runs.
   void count_io(const IoCompletion& completion, std::int64_t begun_ns, std::int64_t ended_ns);
-  /// The driver only: when the operation that is dealt with began.
+  /// The driver only. The start time of the operation whose handler is running.
   std::int64_t io_begun_ns() const { return io_begun_ns_; }
   void add_to(StoreMetrics& out) const;
 
@@ -84,12 +84,12 @@ class MetricsRecorder {
   std::int64_t io_begun_ns_ = 0;
 };
 
-/// Times the steps of one append: of one in sixteen, so that the others read no clock.
+/// Times the steps of an append. Only one append in sixteen is sampled; the others read no clock.
 class StepTimer {
  public:
   /// Begins the first step.
   void start(MetricsRecorder& metrics);
-  /// Ends the step, at `now_ns` if that is known, and begins the next one.
+  /// Ends the current step, now or at `now_ns`, and begins the next one.
   void end(LatencyRecorder& step) {
     if (metrics_ != nullptr) end(step, metrics_->now_ns());
   }
@@ -98,13 +98,13 @@ class StepTimer {
     step.record(now_ns - begun_ns_);
     begun_ns_ = now_ns;
   }
-  /// Begins the next step now: what was before belongs to none.
+  /// Begins the next step without recording the time since the previous one.
   void skip() {
     if (metrics_ != nullptr) begun_ns_ = metrics_->now_ns();
   }
 
  private:
-  MetricsRecorder* metrics_ = nullptr;  // null: this one is not measured
+  MetricsRecorder* metrics_ = nullptr;  // null if this append is not sampled
   std::int64_t begun_ns_ = 0;
 };
 

@@ -13,10 +13,11 @@
 namespace oncelog {
 namespace {
 
-constexpr int kRoundsMax = 8;                       // of one `poll`
-constexpr std::int64_t kDriverHasItNs = 1'000'000;  // the thread looks again for what is due
+constexpr int kRoundsMax = 8;  // per `poll`
+/// The shortest wait of the shard's thread for a timer while another thread drives.
+constexpr std::int64_t kDrivenWaitMinNs = 1'000'000;
 
-thread_local Shard* driven = nullptr;  // whose round this thread is inside
+thread_local Shard* driven = nullptr;  // the shard whose round this thread is running
 
 class MessageCallback final : public Shard::Callback {
  public:
@@ -44,6 +45,7 @@ Shard::Shard(std::shared_ptr<Io> io, std::unique_ptr<IoQueue> queue, Shard* cont
       in_flight_(*queue_, metrics_) {}
 
 Status Shard::start_thread() {
+  ONCELOG_ASSERT(!thread_.joinable());
   has_thread_ = true;  // before the thread reads it
   Result<std::thread> started = start_background_thread("oncelog-shard", [this] { thread_main(); });
   if (!started.ok()) {
@@ -70,7 +72,7 @@ int Shard::native_handle() {
   return handle_->get();
 }
 
-/// Makes the event loop's descriptor readable at that time. REQUIRES: token_mutex_ is held.
+/// Makes the event loop's descriptor readable at `at_ns`. REQUIRES: token_mutex_ is held.
 void Shard::set_alarm(std::int64_t at_ns) {
   if (!is_handle_watched_ || std::exchange(alarm_ns_, at_ns) == at_ns) return;
   handle_->set_timer(at_ns == ShardTimers::kNever
@@ -82,7 +84,7 @@ void Shard::stop_thread() {
   {
     const std::lock_guard lock(token_mutex_);
     stopping_ = true;
-    thread_called_.notify_one();
+    thread_wakeup_.notify_one();
   }
   queue_->wake();
   if (thread_.joinable()) thread_.join();
@@ -90,6 +92,7 @@ void Shard::stop_thread() {
 }
 
 Shard::~Shard() {
+  ONCELOG_ASSERT(!thread_.joinable() && !is_busy());
   while (posters_ > 0)
     std::this_thread::yield();
 }
@@ -99,11 +102,12 @@ bool Shard::in_callback() {
 }
 
 void Shard::add_tick(std::int64_t interval_ms, std::function<void()> tick) {
+  ONCELOG_ASSERT(!has_thread_);
   timers_.add_tick(interval_ms * 1'000'000, std::move(tick), io_->clock().monotonic_ns());
 }
 
-/// Whether the mailbox was empty: then the caller has to tell a driver.
-bool Shard::put(Message message) {
+/// Returns whether the mailbox was empty, in which case the caller must notify a driver.
+bool Shard::enqueue(Message message) {
   const MutexLock lock(mailbox_mutex_);
   mailbox_.push_back(std::move(message));
   mailbox_size_ = mailbox_.size();
@@ -111,17 +115,17 @@ bool Shard::put(Message message) {
 }
 
 void Shard::post(Message message) {
-  if (!put(std::move(message))) return;
-  // A sleeping driver is woken through its queue; without a driver the store's thread takes over,
-  // or the caller's event loop sees the queue's descriptor.
+  if (!enqueue(std::move(message))) return;
+  // A sleeping driver is woken through its IoQueue. If there is no driver, the shard's thread takes
+  // over, or the queue's descriptor wakes the embedder's event loop.
   if (sleeping_) {
     queue_->wake();
     return;
   }
   const std::lock_guard lock(token_mutex_);
-  if (driving_) return;  // it looks at the mailbox again before it sleeps or lets go
+  if (driving_) return;  // the driver rechecks the mailbox before it sleeps or releases the token
   if (has_thread_) {
-    thread_called_.notify_one();
+    thread_wakeup_.notify_one();
   } else {
     queue_->wake();
   }
@@ -140,7 +144,7 @@ void Shard::dispatch(Message message) {
 Status Shard::run_blocking(const std::function<void(Waiter&)>& start) {
   if (in_callback()) return blocking_refused();
   Waiter waiter(*this);
-  if (put([&] { start(waiter); }) && sleeping_) queue_->wake();
+  if (enqueue([&] { start(waiter); }) && sleeping_) queue_->wake();
   while (interleaver_ != nullptr && !waiter.done_)
     interleaver_->run(-1, [&waiter] { return waiter.done_.load(); });
   while (!waiter.done_) {
@@ -155,76 +159,79 @@ Status Shard::run_blocking(const std::function<void(Waiter&)>& start) {
     while (!waiter.done_)
       drive_once(-1, DriverKind::kBlockingCaller, &waiter);
     lock.lock();
-    Waiter* const next = let_go(has_work(), !callbacks_.empty());
+    Waiter* const next = release_token(has_work(), !callbacks_.empty());
     lock.unlock();
-    call(next);
+    wake(next);
   }
   return {};
 }
 
-/// Gives the token back and finds who goes on with what is left: a blocking caller, for whoever
-/// called this to wake when the mutex is free, else the thread or the event loop, which it tells.
-/// REQUIRES: token_mutex_ held by the driver.
-Shard::Waiter* Shard::let_go(bool work_is_left, bool callbacks_are_left) {
+/// Releases the driver token, and notifies the shard's thread or the event loop if it has to
+/// continue. Returns a sleeping blocking caller to take over, or null; pass it to `wake` after
+/// unlocking. REQUIRES: the driver holds token_mutex_.
+Shard::Waiter* Shard::release_token(bool work_is_left, bool callbacks_are_left) {
+  ONCELOG_ASSERT(driving_);
   driving_ = false;
   set_alarm(timers_.next_ns());
-  poller_called_.notify_one();
+  poller_wakeup_.notify_one();
   if (!has_thread_ && (work_is_left || callbacks_are_left)) queue_->wake();
-  const bool is_earlier = timers_.next_ns() < thread_waits_until_ns_;  // than when the thread looks
+  const bool is_earlier = timers_.next_ns() < thread_waits_until_ns_;  // than the thread's timeout
   if (has_thread_ && (callbacks_are_left || is_earlier || (work_is_left && asleep_.empty()))) {
-    thread_called_.notify_one();
+    thread_wakeup_.notify_one();
   }
   if (asleep_.empty()) return nullptr;
   Waiter* const next = asleep_.back();
   asleep_.pop_back();
-  next->place_ = Waiter::kAwake;
+  next->sleep_index_ = Waiter::kAwake;
   return next;
 }
 
-/// Returns when the caller was called. REQUIRES: `lock` holds token_mutex_, and someone drives.
+/// Sleeps until `waiter` is woken. REQUIRES: `lock` holds token_mutex_, and another thread drives.
 void Shard::sleep(Waiter& waiter, std::unique_lock<std::mutex> lock) {
-  waiter.called_ = false;
-  waiter.sign_ = next_sign_;
-  next_sign_ = std::rotl(next_sign_, 1);
-  waiter.place_ = asleep_.size();
+  ONCELOG_ASSERT(lock.owns_lock() && driving_);
+  ONCELOG_ASSERT(waiter.sleep_index_ == Waiter::kAwake);
+  waiter.woken_ = false;
+  waiter.wake_bit_ = next_wake_bit_;
+  next_wake_bit_ = std::rotl(next_wake_bit_, 1);
+  waiter.sleep_index_ = asleep_.size();
   asleep_.push_back(&waiter);
   lock.unlock();
-  for (std::uint32_t heard = bell_.strokes(); !waiter.called_; heard = bell_.strokes())
-    bell_.wait(heard, waiter.sign_);
+  for (std::uint32_t wake_count = futex_.strokes(); !waiter.woken_; wake_count = futex_.strokes())
+    futex_.wait(wake_count, waiter.wake_bit_);
 }
 
-/// Wakes one that was taken from `asleep_`, if there is one.
-void Shard::call(Waiter* waiter) {
+/// Wakes a waiter that was removed from `asleep_`. Does nothing for null.
+void Shard::wake(Waiter* waiter) {
   if (waiter == nullptr) return;
-  const std::uint32_t sign = waiter->sign_;
-  waiter->called_ = true;
-  bell_.ring(sign);
+  const std::uint32_t wake_bit = waiter->wake_bit_;
+  waiter->woken_ = true;
+  futex_.ring(wake_bit);
 }
 
-/// Lets the callers go on whose work has ended.
+/// Releases the blocking callers whose work finished in this round.
 void Shard::wake_finished() {
   if (finished_.empty()) return;
-  std::uint32_t signs = 0;
+  std::uint32_t wake_bits = 0;
   {
     const std::lock_guard lock(token_mutex_);
     for (Waiter* const waiter : finished_) {
-      const bool sleeps = waiter->place_ != Waiter::kAwake;
+      const bool sleeps = waiter->sleep_index_ != Waiter::kAwake;
       if (sleeps) {
-        asleep_[waiter->place_] = asleep_.back();
-        asleep_[waiter->place_]->place_ = waiter->place_;
+        asleep_[waiter->sleep_index_] = asleep_.back();
+        asleep_[waiter->sleep_index_]->sleep_index_ = waiter->sleep_index_;
         asleep_.pop_back();
-        signs |= waiter->sign_;
+        wake_bits |= waiter->wake_bit_;
       }
-      waiter->done_ = true;  // one that is awake may be gone from here on
-      if (sleeps) waiter->called_ = true;
+      waiter->done_ = true;  // a waiter that is awake may be destroyed from here on
+      if (sleeps) waiter->woken_ = true;
     }
   }
-  if (signs != 0) bell_.ring(signs);
+  if (wake_bits != 0) futex_.ring(wake_bits);
   finished_.clear();
 }
 
 Status Shard::drain_callbacks() {
-  // Twice: a callback may call again, and that call is answered by the next message and callback.
+  // Twice, because a callback may make another call, which takes one more message and callback.
   for (int i = 0; i < 2; ++i) {
     ONCELOG_TRY(run_blocking([](Waiter& waiter) { waiter.finish(); }));
     control_.drain_callbacks_once();
@@ -248,7 +255,7 @@ void Shard::wait_for_token(std::unique_lock<std::mutex>& lock, std::int64_t time
   if (timeout_ns == 0) return;
   const std::chrono::nanoseconds limit(timeout_ns < 0 ? kWaitMaxNs
                                                       : std::min(timeout_ns, kWaitMaxNs));
-  poller_called_.wait_for(lock, limit,
+  poller_wakeup_.wait_for(lock, limit,
                           [this] { return !driving_ || (!has_thread_ && !callbacks_.empty()); });
 }
 
@@ -260,29 +267,29 @@ std::size_t Shard::poll(std::int64_t timeout_ns) {
     callbacks_.run_all();
     return count;
   }
-  bool mine = false;
+  bool has_token = false;
   {
     std::unique_lock lock(token_mutex_);
     if (driving_) wait_for_token(lock, std::exchange(timeout_ns, 0));
     if (driving_) set_alarm(ShardTimers::kNever);  // that driver runs the timers
-    mine = !driving_;                              // else a blocking caller has it and hands it on
-    if (mine) driving_ = true;
+    has_token = !driving_;                         // otherwise the current driver does the work
+    if (has_token) driving_ = true;
   }
   std::size_t handled = 0;
-  if (mine) {
+  if (has_token) {
     handled = drive_once(timeout_ns, DriverKind::kPoller);
-    // What completions submitted reaches the kernel by another round only. A caller that sleeps as
-    // long as it takes does so for that, too, unless there is something to call back.
+    // Requests that completion handlers submitted reach the kernel only in another round. A poll
+    // without a timeout also waits for those requests, unless callbacks are ready to run.
     for (int i = 1; i < kRoundsMax && in_flight_.has_unsubmitted(); ++i)
       handled += drive_once(timeout_ns < 0 && callbacks_.empty() ? -1 : 0, DriverKind::kPoller);
     std::unique_lock lock(token_mutex_);
     if (handled == 0) alarm_ns_.reset();  // it may have expired early by the Io's clock
-    // Callbacks run below, and the queue's descriptor tells of operations that the kernel has.
-    Waiter* const next = let_go(mailbox_size_ > 0 || in_flight_.has_unsubmitted(), false);
+    // Callbacks run below, and the queue's descriptor signals the I/O that is already submitted.
+    Waiter* const next = release_token(mailbox_size_ > 0 || in_flight_.has_unsubmitted(), false);
     lock.unlock();
-    call(next);
+    wake(next);
   }
-  // Callbacks stand for the completions that other shards have handled.
+  // If this shard handled nothing, count the callbacks: they result from other shards' completions.
   const std::size_t called = has_thread_ ? 0 : callbacks_.run_all();
   return handled > 0 ? handled : called;
 }
@@ -300,11 +307,11 @@ std::int64_t Shard::bounded_timeout(std::int64_t timeout_ns) const {
 
 std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own) {
   driven = this;
-  // A sync follows the write that it was submitted by, before messages begin another write beside
-  // it: the next group grows meanwhile.
-  queue_went_first_ = in_flight_.has_unsubmitted() && in_flight_.count() == 1 && !queue_went_first_;
+  // Submit a lone request, typically the sync after a write, before messages can start another
+  // write. The next group grows meanwhile. Not in consecutive rounds, or messages would starve.
+  io_went_first_ = in_flight_.has_unsubmitted() && in_flight_.count() == 1 && !io_went_first_;
   std::size_t handled = 0;
-  if (!queue_went_first_) {
+  if (!io_went_first_) {
     handled = run_messages();
     end_round(driver);
   }
@@ -314,7 +321,7 @@ std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const 
     timeout_ns = 0;
     ++handled;
   }
-  // The queue makes a single operation on this thread, and messages may wait as long as that takes.
+  // The queue runs a lone operation as a blocking call on this thread. Messages wait until it ends.
   const bool single_operation = in_flight_.has_lone_blocking_call(driver);
   if (timeout_ns != 0) {
     sleeping_ = true;
@@ -330,10 +337,10 @@ std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const 
   return handled;
 }
 
-/// What the messages or completions that just ran gave rise to.
+/// Runs the work that this round's messages or completions deferred, and publishes the results.
 void Shard::end_round(DriverKind driver) {
   std::size_t ended = 0;
-  while (ended < at_round_end_.size()) {  // one may add others
+  while (ended < at_round_end_.size()) {  // a message may add more
     const AtRoundEnd last = std::move(at_round_end_[ended++]);
     last.message();
   }
@@ -341,7 +348,7 @@ void Shard::end_round(DriverKind driver) {
   publish_round();
   if (driver == DriverKind::kBlockingCaller && !callbacks_.empty()) {
     const std::lock_guard lock(token_mutex_);
-    (has_thread_ ? thread_called_ : poller_called_).notify_one();
+    (has_thread_ ? thread_wakeup_ : poller_wakeup_).notify_one();
     set_alarm(0);
   }
   wake_finished();
@@ -350,7 +357,7 @@ void Shard::end_round(DriverKind driver) {
 void Shard::publish_round() {
   if (!staged_.empty()) {
     control_.callbacks_.push_all(staged_);
-    if (!is_control()) control_.announce_callbacks();
+    if (!is_control()) control_.notify_callback_runner();
   }
   for (const Message& message : after_round_)
     message();
@@ -377,7 +384,7 @@ void Shard::background(std::function<void()> work, Message then, Executor* execu
   Executor& runs = executor == nullptr ? io_->executor() : *executor;
   runs.run([this, work = std::move(work), then = std::move(then)]() mutable {
     work();
-    work = nullptr;  // what it holds may not outlive the shard, and the executor's copy would
+    work = nullptr;  // its captures must not outlive the shard, but this task may
     post([this, then = std::move(then)] {
       --background_count_;
       then();
@@ -392,17 +399,17 @@ void Shard::call_back(std::unique_ptr<Callback> callback) {
     return;
   }
   control_.callbacks_.push(std::move(callback));
-  control_.announce_callbacks();
+  control_.notify_callback_runner();
 }
 
 void Shard::call_back(Message callback) {
   call_back(std::make_unique<MessageCallback>(std::move(callback)));
 }
 
-void Shard::announce_callbacks() {
+void Shard::notify_callback_runner() {
   if (!has_thread_ || sleeping_) queue_->wake();
   const std::lock_guard lock(token_mutex_);
-  (has_thread_ ? thread_called_ : poller_called_).notify_one();
+  (has_thread_ ? thread_wakeup_ : poller_wakeup_).notify_one();
 }
 
 void Shard::thread_main() {
@@ -414,11 +421,11 @@ void Shard::thread_main() {
     };
     thread_waits_until_ns_ = timers_.next_ns();
     std::int64_t wait_ns = bounded_timeout(-1);
-    if (driving_ && wait_ns >= 0) wait_ns = std::max(wait_ns, kDriverHasItNs);
+    if (driving_ && wait_ns >= 0) wait_ns = std::max(wait_ns, kDrivenWaitMinNs);
     if (wait_ns >= 0) {
-      thread_called_.wait_for(lock, std::chrono::nanoseconds(wait_ns), ready);
+      thread_wakeup_.wait_for(lock, std::chrono::nanoseconds(wait_ns), ready);
     } else {
-      thread_called_.wait(lock, ready);
+      thread_wakeup_.wait(lock, ready);
     }
     thread_waits_until_ns_ = 0;
     if (!driving_) {
@@ -429,9 +436,9 @@ void Shard::thread_main() {
         drive_once(has_work() ? -1 : 0, DriverKind::kOwnThread);
       while (has_work() && callbacks_.empty());
       lock.lock();
-      if (Waiter* const next = let_go(false, false)) {  // this thread sees itself what is left
+      if (Waiter* const next = release_token(false, false)) {  // this thread checks for work itself
         lock.unlock();
-        call(next);
+        wake(next);
         lock.lock();
       }
     }

@@ -1,32 +1,35 @@
-// A shard: one queue of messages, one IoQueue, one driver at a time. All state of the logs it owns
-// changes in messages and completions, so that state needs no locks.
+// A shard is an event loop with one mailbox of messages and one IoQueue. The state of its logs
+// changes only in messages and I/O completions, so it needs no locks.
 //
-// Whoever holds the driver token runs the shard: the store's thread, the caller's event loop
-// (`poll`), or a blocking caller that finds the token free and drives until its own work is done.
+// The *driver* is the thread that holds the driver token and runs the loop: the shard's own thread,
+// the embedder's event loop (`poll`), or a blocking caller that finds the token free and drives
+// until its own call is done. A *round* is one iteration: messages, I/O completions, timers.
 //
 // Only the control shard of a store runs callbacks (shard_group.h). The others pass theirs to it.
 //
 // INVARIANTS
-//   One driver at a time. Callbacks of callers run only on the store's thread or in `poll`: a
-//   blocking caller that drives may hold a lock that a callback wants. (`drain_callbacks` runs them
-//   where there is no store thread.) They run one after another, in the order of `call_back`.
-//   A caller's callback is also destroyed there: it may own the last reference to a store.
-//   Nothing is forgotten. Why a message M is run by someone:
-//     Whoever puts a message into an empty mailbox tells a driver, who takes all that is there.
-//     M enters the mailbox before its poster looks at `sleeping_`; a driver sets `sleeping_` before
-//     it looks at the mailbox (both sequentially consistent). So a driver on its way to sleep sees
-//     M, or the poster sees it and wakes its queue; a wake that comes early ends the next sleep.
-//     A driver that does not sleep looks again under the token mutex when it lets go (`let_go`);
-//     the poster looks at `driving_` under the same mutex. So M is seen by the one or the other,
-//     which tells the store's thread (`thread_called_`) or the event loop (the queue's descriptor).
-//   The same holds for operations in flight and for callbacks: `let_go` hands all three on, and a
-//   driver that may not run callbacks tells those who may after every round.
-//   A blocking caller sleeps only while someone else drives, and a driver that lets go wakes one of
-//   them to take the token. So while one of them waits somebody drives, or was woken to do so.
-//   Callers whose work has ended together are woken by one call. A caller that sleeps goes on only
-//   when it was called, so that whoever took it from `asleep_` finds it there.
-//   A round takes the mailbox as it is: messages that post messages cannot keep completions
-//   waiting.
+//   There is one driver at a time.
+//   User callbacks run only on the shard's thread or in `poll`, because a blocking caller may hold
+//   a lock that a callback needs. (`drain_callbacks` also runs them if there is no thread.) They
+//   run one at a time, in the order of `call_back`. They are destroyed where they run, because one
+//   may own the last reference to a store.
+//   No wake-up is lost:
+//   * A thread that posts to an empty mailbox notifies a driver, which takes all queued messages.
+//   * The poster adds its message before it reads `sleeping_`, and a driver sets `sleeping_` before
+//     it reads the mailbox (both sequentially consistent). So either the driver sees the message,
+//     or the poster wakes the IoQueue. A wake-up that arrives early ends the next sleep.
+//   * A driver rechecks the mailbox under the token mutex when it releases the token, and the
+//     poster reads `driving_` under the same mutex. So one of them notifies the shard's thread
+//     (`thread_wakeup_`) or the event loop (the queue's descriptor).
+//   * `release_token` hands over I/O in flight and callbacks in the same way. A driver that may not
+//     run callbacks notifies the thread that may after every round.
+//   * A blocking caller sleeps only while another thread drives, and releasing the token wakes one
+//     such caller. So while any of them waits, a thread is driving or has been woken to drive.
+//   Blocking callers that finish in the same round are woken by one system call. A sleeping caller
+//   continues only once `woken_` is set, so it stays valid for the thread that took it from
+//   `asleep_`.
+//   A round runs only the messages that were queued at its start, so messages that post further
+//   messages cannot starve completions.
 // THREADS  `post`, `run_blocking`, `poll`, `call_back` from any thread; the members under "driver
 // only" from a message or completion.
 #pragma once
@@ -46,6 +49,7 @@
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
+#include "storage/base/assert.h"
 #include "storage/base/thread_annotations.h"
 #include "storage/io/event_handle.h"
 #include "storage/io/parker.h"
@@ -78,23 +82,23 @@ class Shard {
   /// Whether the calling thread is inside a round of this shard.
   bool is_driven_here() const;
   bool is_control() const { return &control_ == this; }
-  /// Queues a message and waits until `finish` was called by it or by what it started; drives
-  /// itself when nobody does. kInvalidArgument inside a callback. Any thread.
   class Waiter;
+  /// Posts `start` and blocks until it, or work that it started, calls `Waiter::finish`. Drives the
+  /// shard meanwhile if the token is free. kInvalidArgument inside a callback. Any thread.
   Status run_blocking(const std::function<void(Waiter&)>& start);
 
-  /// Returns once every callback queued so far has run, and the answers to what those called: by
-  /// the store's thread, or here when there is none. kInvalidArgument inside a callback.
+  /// Waits for the callbacks queued so far, and for those of the calls that they make. They run on
+  /// the shard's thread, or on the caller's if there is none. kInvalidArgument inside a callback.
   Status drain_callbacks();
-  /// Destroys callbacks that nobody will run: without a thread, when the store goes away.
+  /// Destroys the queued callbacks without running them, at the shutdown of a store with no thread.
   void drop_callbacks() { callbacks_.drop_all(); }
-  /// Driver::kCaller: one round, then callbacks. 0 inside a callback.
+  /// For Driver::kCaller: drives the shard, then runs the callbacks. Returns 0 inside a callback.
   std::size_t poll(std::int64_t timeout_ns);
   int native_handle();
 
-  /// Before the first message: runs `tick` on the driver about every `interval_ms` (0: never).
+  /// Runs `tick` on the driver about every `interval_ms` (0: never). Call before the first message.
   void add_tick(std::int64_t interval_ms, std::function<void()> tick);
-  /// Starts the store's thread, once, after `add_tick`. Without it callers drive.
+  /// Starts the shard's thread. Call once, after `add_tick`. Without a thread, callers drive.
   Status start_thread();
   /// Instead of `start_thread`: lets timers make `native_handle` readable.
   Status prepare_event_loop();
@@ -116,32 +120,35 @@ class Shard {
 
   // ---- driver only
   using IoDone = InFlightIo::Done;
-  /// Keeps `owner` until `done` has run.
+  /// Keeps `owner` alive until `done` has run.
   void submit(IoRequest request, std::shared_ptr<void> owner, IoDone done) {
     in_flight_.submit(std::move(request), std::move(owner), std::move(done));
   }
-  /// Runs `work` on the executor, or on that one, and then `then` as a message.
+  /// Runs `work` on `executor`, by default the shard's, and then posts `then`.
   void background(std::function<void()> work, Message then, Executor* executor = nullptr);
-  /// Runs `message` at that time of the monotonic clock or soon after; not if the shard goes first.
+  /// Runs `message` at monotonic time `at_ns` or soon after, unless the shard is destroyed first.
   void post_at(std::int64_t at_ns, Message message) { timers_.add(at_ns, std::move(message)); }
   std::size_t background_count() const { return background_count_; }
-  /// Runs `message` when the messages or completions at hand have run, so that what came together
-  /// is written together. Keeps `owner` until then.
+  /// Runs `message` after the current batch of messages or completions, so that appends that arrive
+  /// together share a write. Keeps `owner` alive until then.
   void at_round_end(std::shared_ptr<void> owner, Message message) {
     at_round_end_.push_back({std::move(owner), std::move(message)});
   }
 
   /// Runs `message` once the round's callbacks are queued, so that nothing that it causes on
   /// another shard can overtake them. It must not start work on this shard except by `post`.
-  void after_round(Message message) { after_round_.push_back(std::move(message)); }
+  void after_round(Message message) {
+    ONCELOG_ASSERT(is_driven_here());
+    after_round_.push_back(std::move(message));
+  }
   using Callback = ShardCallback;
-  /// Queues a caller's callback. Any thread.
+  /// Queues a user callback. Any thread.
   void call_back(std::unique_ptr<Callback> callback);
   void call_back(Message callback);
 
   Io& io() { return *io_; }
   MetricsRecorder& metrics() { return metrics_; }
-  /// Whether the calling thread is running callbacks or driving, of any shard: it must not wait.
+  /// Whether the calling thread is running callbacks or driving any shard, and so must not block.
   static bool in_callback();
 
  private:
@@ -150,20 +157,20 @@ class Shard {
     Message message;
   };
 
-  /// One round. A driver that runs callbacks afterwards does not sleep while some are queued, and
-  /// one whose own call has ended (`own`) does not sleep at all.
+  /// Runs one round. Does not sleep if `own`, the driver's own blocking call, has finished, or if
+  /// callbacks are queued that this driver runs afterwards.
   std::size_t drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own = nullptr);
-  bool put(Message message);
+  bool enqueue(Message message);
   std::size_t run_messages();
   void end_round(DriverKind driver);
   void sleep(Waiter& waiter, std::unique_lock<std::mutex> lock);
-  void call(Waiter* waiter);
+  void wake(Waiter* waiter);
   void wake_finished();
   void drain_callbacks_once();
   void thread_main();
   bool has_work() const;
-  Waiter* let_go(bool work_is_left, bool callbacks_are_left);
-  void announce_callbacks();
+  Waiter* release_token(bool work_is_left, bool callbacks_are_left);
+  void notify_callback_runner();
   void wait_for_token(std::unique_lock<std::mutex>& lock, std::int64_t timeout_ns);
   void set_alarm(std::int64_t at_ns);
   void publish_round();
@@ -181,16 +188,16 @@ class Shard {
   std::atomic<bool> sleeping_{false};  // the driver is in, or about to enter, a sleeping poll
 
   std::mutex token_mutex_;
-  std::condition_variable thread_called_;
-  std::condition_variable poller_called_;  // the token is free, or callbacks are queued
+  std::condition_variable thread_wakeup_;
+  std::condition_variable poller_wakeup_;  // the token is free, or callbacks are queued
   std::unique_ptr<TimedHandle> handle_;    // null without an event loop
   bool is_handle_watched_ = false;         // guarded by token_mutex_
   std::optional<std::int64_t> alarm_ns_;   // guarded by token_mutex_; none: must be set again
   bool driving_ = false;                   // guarded by token_mutex_
   bool stopping_ = false;                  // guarded by token_mutex_
   std::vector<Waiter*> asleep_;            // guarded by token_mutex_
-  std::uint32_t next_sign_ = 1;  // guarded by token_mutex_; several callers may have the same
-  Bell bell_;                    // where they sleep
+  std::uint32_t next_wake_bit_ = 1;        // guarded by token_mutex_; waiters may share a bit
+  Bell futex_;                             // blocking callers sleep on it
 
   CallbackQueue callbacks_;
 
@@ -203,10 +210,10 @@ class Shard {
   std::vector<Message> after_round_;
   CallbackQueue::Callbacks staged_;  // so that a round locks the callback queue only once
   std::vector<Waiter*> finished_;    // blocking calls that ended in this round
-  bool queue_went_first_ = false;    // in the last round
+  bool io_went_first_ = false;       // the last round skipped the messages
 
   ShardTimers timers_;
-  std::int64_t thread_waits_until_ns_ = 0;  // guarded by token_mutex_; 0: it does not wait
+  std::int64_t thread_waits_until_ns_ = 0;  // guarded by token_mutex_; 0 if it is not waiting
   std::atomic<bool> has_thread_{false};
   std::thread thread_;
 };
@@ -215,7 +222,7 @@ class Shard {
 class Shard::Waiter {
  public:
   explicit Waiter(Shard& shard) : shard_(shard) {}
-  /// Its work has ended. Once, by any shard's driver; the caller goes on when the round ends.
+  /// Completes the call. Call it once, from any shard's driver. The caller resumes after the round.
   void finish() {
     shard_.dispatch([this] { shard_.finished_.push_back(this); });
   }
@@ -225,10 +232,11 @@ class Shard::Waiter {
   static constexpr std::size_t kAwake = static_cast<std::size_t>(-1);
 
   Shard& shard_;
-  std::uint32_t sign_ = 0;           // that the bell is rung with for it
-  std::size_t place_ = kAwake;       // in asleep_; guarded by token_mutex_
-  std::atomic<bool> done_{false};    // the last thing that the driver touches of one that is awake
-  std::atomic<bool> called_{false};  // the same of one that sleeps
+  std::uint32_t wake_bit_ = 0;        // selects this waiter in a futex wake
+  std::size_t sleep_index_ = kAwake;  // in asleep_; guarded by token_mutex_
+  // The waiter may be destroyed as soon as `done_` is set, or `woken_` if it was asleep.
+  std::atomic<bool> done_{false};
+  std::atomic<bool> woken_{false};
 };
 
 }  // namespace oncelog

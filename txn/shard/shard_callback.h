@@ -1,4 +1,4 @@
-// What runs where callers' callbacks may, and is destroyed there.
+// A user callback. The thread that runs it also destroys it (see shard.h).
 #pragma once
 
 namespace oncelog {

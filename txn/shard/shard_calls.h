@@ -1,4 +1,4 @@
-// How calls of any thread get their answers from a shard: by waiting, or by a callback.
+// Helpers that return the result of a call on a shard to any thread, by blocking or by callback.
 #pragma once
 
 #include <functional>
@@ -8,11 +8,12 @@
 
 #include "oncelog/result.h"
 
+#include "storage/base/assert.h"
 #include "txn/shard/shard.h"
 
 namespace oncelog {
 
-/// For a call that will wait, and must change nothing if it may not.
+/// Lets a blocking call fail inside a callback before it has changed any state.
 inline Status check_not_in_callback() {
   if (!Shard::in_callback()) return {};
   return make_error(ErrorCode::kInvalidArgument,
@@ -23,42 +24,44 @@ inline Status check_not_in_callback() {
 /// ShardRoute.
 template <class T, class Target, class Start>
 Result<T> wait_for(Target& shard, Start start) {
-  std::optional<Result<T>> answer;
+  std::optional<Result<T>> outcome;
   ONCELOG_TRY(shard.run_blocking([&](Shard::Waiter& waiter) {
-    start([&answer, &waiter](Result<T> result) {
-      answer = std::move(result);
+    start([&outcome, &waiter](Result<T> result) {
+      outcome = std::move(result);
       waiter.finish();
     });
   }));
-  return std::move(*answer);
+  ONCELOG_ASSERT(outcome.has_value());
+  return std::move(*outcome);
 }
 
 template <class Target, class Start>
 Status wait_for_status(Target& shard, Start start) {
-  Status answer;
+  Status outcome;
   ONCELOG_TRY(shard.run_blocking([&](Shard::Waiter& waiter) {
-    start([&answer, &waiter](Status status) {
-      answer = std::move(status);
+    start([&outcome, &waiter](Status status) {
+      outcome = std::move(status);
       waiter.finish();
     });
   }));
-  return answer;
+  return outcome;
 }
 
-/// Runs `read` on the shard and gives what it returned.
+/// Runs `read` on the shard, and blocks until it can return the result.
 template <class T, class Target, class Read>
 Result<T> ask(Target& shard, Read read) {
   return wait_for<T>(shard, [&](const std::function<void(Result<T>)>& done) { done(read()); });
 }
 
-/// A function that queues `callback(answer)`. The callback moves there, so that it is destroyed
-/// where it runs: it may own the last reference to the store, which a driver must not end.
-template <class Answer>
-std::function<void(Answer)> answer_once(Shard& shard, std::function<void(Answer)> callback) {
-  const auto held = std::make_shared<std::function<void(Answer)>>(std::move(callback));
-  return [&shard, held](Answer answer) {
-    shard.call_back([callback = std::exchange(*held, nullptr), answer = std::move(answer)] {
-      if (callback) callback(answer);  // an empty one: nobody wants the answer
+/// Returns a function, to be called once, that queues `callback(outcome)`. It moves the callback
+/// into the queue, because the callback may own the last reference to the store, which must not be
+/// destroyed inside a round.
+template <class Outcome>
+std::function<void(Outcome)> answer_once(Shard& shard, std::function<void(Outcome)> callback) {
+  const auto held = std::make_shared<std::function<void(Outcome)>>(std::move(callback));
+  return [&shard, held](Outcome outcome) {
+    shard.call_back([callback = std::exchange(*held, nullptr), outcome = std::move(outcome)] {
+      if (callback) callback(outcome);  // the caller may pass an empty callback
     });
   };
 }

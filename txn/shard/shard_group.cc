@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/io/thread_executor.h"
 
 namespace oncelog {
@@ -20,6 +21,7 @@ Result<std::unique_ptr<ThreadExecutor>> make_shard_executor(Io& io) {
 
 Result<std::unique_ptr<ShardGroup>> ShardGroup::create(const std::shared_ptr<Io>& io,
                                                        std::size_t data_shards, Driver driver) {
+  ONCELOG_ASSERT(data_shards > 0);
   auto group = std::make_unique<ShardGroup>(driver);
   ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, io->make_queue());
   group->shards_.push_back(std::make_unique<Shard>(io, std::move(queue), nullptr, nullptr));
@@ -48,7 +50,7 @@ Status ShardGroup::start() {
 }
 
 ShardGroup::~ShardGroup() {
-  // A coordinator that outlived its store may have calls under way between the shards.
+  // A coordinator that outlived its store may have calls in flight between the shards.
   const bool owes_callbacks = driver_ == Driver::kOwnThread && shards_.size() > 1;
   if (owes_callbacks) static_cast<void>(drain_callbacks());
   // The control shard stops last, because it runs the callbacks of the others.

@@ -1,7 +1,7 @@
 // Runs several shards on one thread, in a pseudo-random order, for the simulator.
 //
 // The order depends on how many operations each round completed, which the simulator chooses by its
-// seed. So the seed determines the interleaving, also behind a wrapper of the simulator's Io.
+// seed. So the seed determines the interleaving, even if the simulator's Io is wrapped.
 //
 // INVARIANTS  Simulated time advances only when no shard can run, and never past a shard's timer.
 // THREADS  one.

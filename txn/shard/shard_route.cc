@@ -1,6 +1,8 @@
 // Posts to a log's shard, and transfers the log to another one.
 #include "txn/shard/shard_route.h"
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 
 void ShardRoute::post(Shard::Message message) {
@@ -20,6 +22,7 @@ Status ShardRoute::run_blocking(const std::function<void(Shard::Waiter&)>& start
 }
 
 void ShardRoute::transfer(std::function<Shard*()> leave, Shard::Message arrive) {
+  ONCELOG_ASSERT(shard().is_driven_here());
   const auto hand_over = [this, choose = std::move(leave), then = std::move(arrive)] {
     Shard* const next = choose();
     next->post([this, next, then] { finish_transfer(*next, then); });

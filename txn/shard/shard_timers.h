@@ -1,4 +1,4 @@
-// What a shard does when its time has come: its store's tick, and messages for later.
+// The timers of a shard: periodic ticks and one-shot messages.
 //
 // THREADS  the shard's driver; `next_ns` from any thread.
 #pragma once
@@ -22,9 +22,9 @@ class ShardTimers {
   /// REQUIRES: all ticks have the same interval.
   void add_tick(std::int64_t interval_ns, Message tick, std::int64_t now_ns);
   void add(std::int64_t at_ns, Message message);
-  /// Runs what is due, but for what is added meanwhile.
+  /// Runs the timers that are due. Those that they add wait for the next call.
   void run(std::int64_t now_ns);
-  /// When there is something to run next.
+  /// The earliest deadline, or kNever.
   std::int64_t next_ns() const { return next_ns_.load(std::memory_order_relaxed); }
   bool empty() const { return next_ns() == kNever; }
 
@@ -34,7 +34,7 @@ class ShardTimers {
   std::int64_t tick_interval_ns_ = 0;
   std::int64_t next_tick_ns_ = kNever;
   std::vector<Message> ticks_;
-  std::multimap<std::int64_t, Message> later_;
+  std::multimap<std::int64_t, Message> one_shots_;
   std::atomic<std::int64_t> next_ns_{kNever};
 };
 
