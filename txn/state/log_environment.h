@@ -1,4 +1,4 @@
-// What a log needs from its store. Everything outlives the log.
+// The services of a store that a log uses. They all outlive the log.
 #pragma once
 
 #include <functional>

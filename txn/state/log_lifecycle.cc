@@ -69,6 +69,7 @@ void LogLifecycle::run_deferred() {
 }
 
 void LogLifecycle::end_close(const Status& status) {
+  ONCELOG_ASSERT(is(LogPhase::kClosed));
   ended_ = true;
   for (const Done& closer : std::exchange(closers_, {}))
     closer(status);

@@ -63,7 +63,7 @@ class LogLifecycle {
   bool is_closing() const { return !closers_.empty(); }
   /// Also adds further callers to a close in progress.
   void begin_close(Done done) { closers_.push_back(std::move(done)); }
-  /// Ends the log and returns `status` to all callers of close.
+  /// Marks the log as ended, and returns `status` to all callers of close. REQUIRES: kClosed.
   void end_close(const Status& status);
 
  private:

@@ -55,7 +55,7 @@ constexpr std::array kNumbers{
 
 constexpr std::string_view kDirtyRatio = "min.cleanable.dirty.ratio";
 
-/// Names of DEFAULTS.md that belong to the broker: accepted, without effect here.
+/// Kafka settings that are accepted but have no effect on a log.
 constexpr std::array<std::string_view, 11> kIgnored{"compression.gzip.level",
                                                     "compression.lz4.level",
                                                     "compression.zstd.level",
@@ -166,7 +166,8 @@ Status set_option(LogOptions& options, const std::string& name, const std::strin
   return make_error(ErrorCode::kInvalidArgument, "no such option: " + name);
 }
 
-/// Numbers that were made an enumerator: of a codec that is none no batch could be read again.
+/// Rejects an out-of-range integer that was cast to an enum. An unknown codec, for example, would
+/// make the batches unreadable.
 template <class Enum>
 Status check_known(std::string_view name, Enum value, Enum last) {
   if (value <= last) return {};

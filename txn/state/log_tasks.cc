@@ -22,8 +22,8 @@ void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) 
   ++running_;
   auto status = std::make_shared<Status>();
   env_.shard->background(
-      [status, root = env_.root, work = std::move(work)] {
-        *status = root->reserve().run(Reserve::Use::kLog, work);
+      [status, data_dir = env_.root, work = std::move(work)] {
+        *status = data_dir->reserve().run(Reserve::Use::kLog, work);
       },
       [this, owner = keep_alive(), status, done = std::move(done)] {
         --running_;
@@ -92,7 +92,7 @@ void LogTasks::when_idle(std::function<void()> then) {
 void LogTasks::check_idle() {
   timer_.wake();
   if (idle_waiters_.empty() || !idle()) return;
-  // From the mailbox: we may be deep inside the writer, which the waiter may replace.
+  // Posted, because the caller may be inside the writer, which a waiter may replace.
   for (std::function<void()>& waiter : std::exchange(idle_waiters_, {})) {
     env_.route->post([this, self = keep_alive(), waiter = std::move(waiter)] {
       if (idle()) {
