@@ -1,14 +1,17 @@
-// Reading an offsets log on, and removing keys from it.
+// Reads new records of an offsets log, and appends tombstones to it.
 #include "txn/offsets/offset_log.h"
 
 #include <algorithm>
+
+#include "storage/base/assert.h"
 
 namespace oncelog {
 namespace {
 
 constexpr std::int64_t kOffsetsPageBytes = 1 << 20;
-/// A batch of removals ends here; one key more fits into any log's largest batch.
-constexpr std::size_t kRemovalBytes = 64 << 10;
+/// A batch of tombstones is closed at this size. Even with one more key, it is within the log's
+/// limit.
+constexpr std::size_t kTombstoneBatchBytes = 64 << 10;
 
 /// Whether `now` is `before` plus newly rolled segments.
 bool extends_segments(const std::shared_ptr<const SegmentList>& before,
@@ -20,20 +23,20 @@ bool extends_segments(const std::shared_ptr<const SegmentList>& before,
 
 }  // namespace
 
-Status OffsetLog::look(const std::function<void(const OffsetTable&)>& look) {
+Status OffsetLog::with_table(const std::function<void(const OffsetTable&)>& visit) {
   const std::lock_guard lock(mutex_);
-  ONCELOG_TRY(read_on());
-  look(table_);
+  ONCELOG_TRY(catch_up());
+  visit(table_);
   return {};
 }
 
 void OffsetLog::reset_table() {
   table_ = OffsetTable();
   next_ = 0;
-  damage_ = {};
+  corruption_ = {};
 }
 
-Status OffsetLog::read_on() {
+Status OffsetLog::catch_up() {
   std::shared_ptr<const SegmentList> segments = core_->view().segments();
   FetchRequest request;
   request.bytes_max = kOffsetsPageBytes;
@@ -43,7 +46,7 @@ Status OffsetLog::read_on() {
     if (!marks.open)
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(log_.directory());
     if (std::exchange(generation_, marks.generation) != marks.generation) reset_table();
-    if (!damage_.ok()) return damage_;
+    if (!corruption_.ok()) return corruption_;
     next_ = std::max(next_, marks.log_start);
     if (next_ >= marks.high_watermark) return {};
     request.offset = next_;
@@ -58,12 +61,12 @@ Status OffsetLog::read_on() {
     for (const RecordBatchView& batch : page->batches()) {
       const Status applied = table_.apply(batch);
       if (applied.ok()) continue;
-      // Whoever went on without it would send a group back to where it was long ago.
-      damage_ = make_error(ErrorCode::kDamaged,
-                           "cannot decode offset commit record: " + applied.error().message)
-                    .at(log_.directory())
-                    .with_offset(applied.error().offset);
-      return damage_;
+      // Skipping the record could rewind a group to a much older offset.
+      corruption_ = make_error(ErrorCode::kDamaged,
+                               "cannot decode offset commit record: " + applied.error().message)
+                        .at(log_.directory())
+                        .with_offset(applied.error().offset);
+      return corruption_;
     }
     if (page->next_offset <= next_) return {};
     next_ = page->next_offset;
@@ -74,22 +77,22 @@ Result<std::size_t> OffsetLog::remove(
     const std::function<Keys(const OffsetTable&, const IsCommitting&)>& choose,
     TimestampMs now_ms) {
   const std::lock_guard lock(mutex_);
-  ONCELOG_TRY(read_on());
+  ONCELOG_TRY(catch_up());
   const Keys keys =
       choose(table_, [this](const std::string& group) { return committing_.count(group) > 0; });
-  // The lock is held while the removals become durable: callbacks that want it wait, and nobody who
-  // drives the shard ever does.
-  ONCELOG_TRY(append_removals(keys, now_ms));
+  // The lock is held until the tombstones are durable. Callbacks that need it wait. That cannot
+  // deadlock, because a shard never takes the lock inside a round.
+  ONCELOG_TRY(append_tombstones(keys, now_ms));
   return keys.size();
 }
 
-Status OffsetLog::append_removals(const Keys& keys, TimestampMs now_ms) {
+Status OffsetLog::append_tombstones(const Keys& keys, TimestampMs now_ms) {
   AppendOptions options;
   options.origin = AppendOrigin::kCoordinator;
   options.durability = Durability::kDurable;
   for (auto key = keys.begin(); key != keys.end();) {
     RecordBatchBuilder batch;
-    for (; key != keys.end() && batch.size_bytes() < kRemovalBytes; ++key) {
+    for (; key != keys.end() && batch.size_bytes() < kTombstoneBatchBytes; ++key) {
       const std::string bytes =
           encode_offset_log_key({.group = key->first, .partition = key->second});
       batch.add({.timestamp_ms = now_ms, .key = bytes});
@@ -108,6 +111,7 @@ OffsetLog::Committing::Committing(std::shared_ptr<void> owner, OffsetLog& log, s
 OffsetLog::Committing::~Committing() {
   const std::lock_guard lock(log_.mutex_);
   const auto found = log_.committing_.find(group_);
+  ONCELOG_ASSERT(found != log_.committing_.end() && found->second > 0);
   if (--found->second == 0) log_.committing_.erase(found);
 }
 

@@ -1,8 +1,8 @@
-// One log of committed offsets and the table of what it says.
+// One partition of __consumer_offsets, and the table of its committed offsets.
 //
-// The table is only ever made by reading the log on, up to its high watermark, when somebody asks.
-// So there is one way to know what counts: for a commit of our own, for a marker that a coordinator
-// wrote, after a crash, and in a log that Kafka wrote.
+// The table changes only by reading the log up to its high watermark, on demand. So one code path
+// handles the store's own commits, a coordinator's markers, crash recovery and logs that Kafka
+// wrote.
 //
 // The table is rebuilt whenever the log loses records. Truncation reuses offsets, and compaction
 // can remove a marker or tombstone that the table has not read yet, although it holds the records
@@ -34,21 +34,21 @@ class OffsetLog {
       : core_(core), log_(std::move(core), std::move(store)) {}
 
   Log& log() { return log_; }
-  /// Reads the log on and calls `look` with the table, which does not change meanwhile.
-  Status look(const std::function<void(const OffsetTable&)>& look);
+  /// Catches up with the log and calls `visit` with the table, which is locked during the call.
+  Status with_table(const std::function<void(const OffsetTable&)>& visit);
 
   using Keys = std::vector<std::pair<std::string, TopicPartition>>;
-  /// Reads the log on and removes what `choose` names; returns how many. No commit gets between the
-  /// choice and the removal, but for those of groups that `is_committing` names.
   using IsCommitting = std::function<bool(const std::string& group)>;
+  /// Catches up with the log, appends tombstones for the keys that `choose` returns, and returns
+  /// their number. Only a group for which `IsCommitting` is true can commit between the two steps.
   Result<std::size_t> remove(
       const std::function<Keys(const OffsetTable&, const IsCommitting&)>& choose,
       TimestampMs now_ms);
 
-  /// Says that a commit of the group is on its way, from before it is sent until it is answered.
+  /// Marks a group as committing, from before the append until its acknowledgement.
   class Committing {
    public:
-    /// `owner` keeps the log.
+    /// `owner` keeps `log` alive.
     Committing(std::shared_ptr<void> owner, OffsetLog& log, std::string group);
     Committing(const Committing&) = delete;
     Committing& operator=(const Committing&) = delete;
@@ -61,17 +61,17 @@ class OffsetLog {
   };
 
  private:
-  Status read_on();
+  Status catch_up();
   void reset_table();
-  Status append_removals(const Keys& keys, TimestampMs now_ms);
+  Status append_tombstones(const Keys& keys, TimestampMs now_ms);
 
   const std::shared_ptr<LogCore> core_;
   Log log_;
   std::mutex mutex_;
   OffsetTable table_;             // guarded by mutex_
-  Offset next_ = 0;               // guarded by mutex_: what is below is in the table
+  Offset next_ = 0;               // guarded by mutex_: the next offset to read
   std::uint64_t generation_ = 0;  // guarded by mutex_: log generation the table was read from
-  Status damage_;                 // guarded by mutex_
+  Status corruption_;             // guarded by mutex_
   FetchBuffer buffer_;            // guarded by mutex_
   std::map<std::string, std::size_t> committing_;  // guarded by mutex_
 };

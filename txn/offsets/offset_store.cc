@@ -1,4 +1,4 @@
-// The public offset store: checks, builds records, and asks the log of the group.
+// The public offset store. Validates requests, builds records, and routes them to the group's log.
 #include "oncelog/offset_store.h"
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::size_t kNameBytesMax = 32'767;  // what an int16 length can say
+constexpr std::size_t kNameBytesMax = 32'767;  // strings have an int16 length
 
 Status check_options(const OffsetStoreOptions& options) {
   ONCELOG_TRY(check_internal_partitions("partitions", options.partitions));
@@ -43,16 +43,16 @@ bool strings_fit(const GroupMetadata& group) {
          });
 }
 
-GroupOffset answer_of(const TopicPartition& partition, const OffsetTable::Place& place) {
+GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::Place& entry) {
   GroupOffset out;
   out.partition = partition;
-  out.pending = place.pending > 0;
-  if (!place.committed) return out;
-  out.offset = place.committed->offset;
-  out.leader_epoch = place.committed->leader_epoch;
-  out.metadata = place.committed->metadata;
-  out.commit_ms = place.committed->commit_ms;
-  out.expire_ms = place.committed->expire_ms;
+  out.pending = entry.pending > 0;
+  if (!entry.committed) return out;
+  out.offset = entry.committed->offset;
+  out.leader_epoch = entry.committed->leader_epoch;
+  out.metadata = entry.committed->metadata;
+  out.commit_ms = entry.committed->commit_ms;
+  out.expire_ms = entry.committed->expire_ms;
   return out;
 }
 
@@ -78,12 +78,12 @@ class OffsetStoreCore {
   };
   Result<Prepared> prepare(const std::string& group, const std::vector<GroupOffset>& offsets,
                            const OffsetCommit& how);
-  /// The record of a group itself; null: the one that takes it away.
+  /// Builds a group metadata record, or its tombstone if `group` is null.
   Result<Prepared> prepare_group(const std::string& name, const GroupMetadata* group);
-  bool is_expired(const OffsetTable::Place& place, TimestampMs now_ms) const;
+  bool is_expired(const OffsetTable::Place& entry, TimestampMs now_ms) const;
 
   template <class Choose>
-  Result<std::size_t> remove_everywhere(const Choose& choose) {
+  Result<std::size_t> remove_from_all_logs(const Choose& choose) {
     std::size_t count = 0;
     for (const std::unique_ptr<OffsetLog>& log : logs_) {
       ONCELOG_TRY_ASSIGN(const std::size_t removed, log->remove(choose, now_ms()));
@@ -108,7 +108,7 @@ Status OffsetStoreCore::open() {
         std::unique_ptr<OffsetLog>& log = logs_[static_cast<std::size_t>(partition)];
         log = std::make_unique<OffsetLog>(core, store_);
         Status status;
-        const Status read = log->look([&](const OffsetTable& table) {
+        const Status read = log->with_table([&](const OffsetTable& table) {
           const auto check = [&](const std::string& group) {
             if (partition_of_name(group, options_.partitions) == partition) return;
             status = make_error(ErrorCode::kInvalidArgument,
@@ -117,7 +117,7 @@ Status OffsetStoreCore::open() {
                                     "\" is stored in partition " + std::to_string(partition))
                          .at(core->directory());
           };
-          for (const auto& [group, places] : table.groups())
+          for (const auto& [group, entries] : table.groups())
             check(group);
           for (const auto& [group, record] : table.group_records())
             check(group);
@@ -138,7 +138,7 @@ Result<OffsetLog*> OffsetStoreCore::log_of(const std::string& group) const {
   return logs_[static_cast<std::size_t>(partition)].get();
 }
 
-/// In the version that Kafka writes today; the one with an expiry where there is one.
+/// Uses version 3, as Kafka does, or version 1 if the offset has an expiry time.
 OffsetLogValue OffsetStoreCore::value_of(const GroupOffset& offset, TimestampMs now_ms) const {
   OffsetLogValue value;
   if (offset.expire_ms != kNoTimestamp) value.version = 1;
@@ -206,11 +206,11 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare_group(const std::stri
   return out;
 }
 
-bool OffsetStoreCore::is_expired(const OffsetTable::Place& place, TimestampMs now_ms) const {
-  if (place.pending > 0 || !place.committed) return false;
-  const OffsetLogValue& value = *place.committed;
+bool OffsetStoreCore::is_expired(const OffsetTable::Place& entry, TimestampMs now_ms) const {
+  if (entry.pending > 0 || !entry.committed) return false;
+  const OffsetLogValue& value = *entry.committed;
   if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
-  // Compared, never subtracted: the time of a commit is whatever its writer said.
+  // Avoids arithmetic on `commit_ms`, which the writer chose and which could overflow.
   return value.commit_ms <= now_ms - options_.retention_ms;
 }
 
@@ -281,11 +281,11 @@ Result<VerificationToken> OffsetStore::start_verification(const std::string& gro
 Result<std::vector<GroupOffset>> OffsetStore::offsets(const std::string& group) {
   ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
   std::vector<GroupOffset> out;
-  ONCELOG_TRY(log->look([&](const OffsetTable& table) {
-    const OffsetTable::Places* const places = table.find(group);
-    if (places == nullptr) return;
-    for (const auto& [partition, place] : *places)
-      out.push_back(answer_of(partition, place));
+  ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
+    const OffsetTable::Entries* const entries = table.find(group);
+    if (entries == nullptr) return;
+    for (const auto& [partition, entry] : *entries)
+      out.push_back(to_group_offset(partition, entry));
   }));
   return out;
 }
@@ -304,8 +304,8 @@ Result<std::vector<GroupOffset>> OffsetStore::stable_offsets(const std::string& 
 Result<std::vector<std::string>> OffsetStore::groups() {
   std::vector<std::string> out;
   for (const std::unique_ptr<OffsetLog>& log : core_->logs()) {
-    ONCELOG_TRY(log->look([&](const OffsetTable& table) {
-      for (const auto& [group, places] : table.groups())
+    ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
+      for (const auto& [group, entries] : table.groups())
         out.push_back(group);
     }));
   }
@@ -318,9 +318,9 @@ Status OffsetStore::remove(const std::string& group,
   ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
   const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
     OffsetLog::Keys keys;
-    const OffsetTable::Places* const places = table.find(group);
-    if (places == nullptr) return keys;
-    for (const auto& [partition, place] : *places) {
+    const OffsetTable::Entries* const entries = table.find(group);
+    if (entries == nullptr) return keys;
+    for (const auto& [partition, entry] : *entries) {
       const bool named =
           std::find(partitions.begin(), partitions.end(), partition) != partitions.end();
       if (partitions.empty() || named) keys.emplace_back(group, partition);
@@ -335,22 +335,22 @@ Status OffsetStore::remove(const std::string& group,
 Result<std::size_t> OffsetStore::remove_topic(const std::string& topic) {
   const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
     OffsetLog::Keys keys;
-    for (const auto& [group, places] : table.groups()) {
-      for (auto it = places.lower_bound({topic, 0}); it != places.end() && it->first.topic == topic;
-           ++it)
+    for (const auto& [group, entries] : table.groups()) {
+      for (auto it = entries.lower_bound({topic, 0});
+           it != entries.end() && it->first.topic == topic; ++it)
         keys.emplace_back(group, it->first);
     }
     return keys;
   };
-  return core_->remove_everywhere(choose);
+  return core_->remove_from_all_logs(choose);
 }
 
 Result<std::size_t> OffsetStore::expire(
     const std::function<bool(const std::string& group)>& in_use) {
-  std::optional<std::string> asked;  // `in_use` is called at most once per group
+  std::optional<std::string> last_group;  // `in_use` is called at most once per group
   bool is_used = false;
   return expire_by_topic([&](const std::string& group, const std::string&) {
-    if (in_use && std::exchange(asked, group) != group) is_used = in_use(group);
+    if (in_use && std::exchange(last_group, group) != group) is_used = in_use(group);
     return is_used;
   });
 }
@@ -360,16 +360,16 @@ Result<std::size_t> OffsetStore::expire_by_topic(
   const TimestampMs now_ms = core_->now_ms();
   const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting& is_committing) {
     OffsetLog::Keys keys;
-    for (const auto& [group, places] : table.groups()) {
+    for (const auto& [group, entries] : table.groups()) {
       if (is_committing(group)) continue;
-      for (const auto& [partition, place] : places) {
+      for (const auto& [partition, entry] : entries) {
         if (in_use && in_use(group, partition.topic)) continue;
-        if (core_->is_expired(place, now_ms)) keys.emplace_back(group, partition);
+        if (core_->is_expired(entry, now_ms)) keys.emplace_back(group, partition);
       }
     }
     return keys;
   };
-  return core_->remove_everywhere(choose);
+  return core_->remove_from_all_logs(choose);
 }
 
 void OffsetStore::store_group(const GroupMetadata& group, std::function<void(Status)> done) {
@@ -391,22 +391,22 @@ Status OffsetStore::forget_group(const std::string& group) {
 Result<std::vector<GroupMetadata>> OffsetStore::stored_groups() {
   std::vector<GroupMetadata> out;
   for (const std::unique_ptr<OffsetLog>& log : core_->logs()) {
-    Status understood;
-    ONCELOG_TRY(log->look([&](const OffsetTable& table) {
+    Status decoded;
+    ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
       for (const auto& [name, record] : table.group_records()) {
         Result<GroupMetadata> group =
             decode_group_value(name, std::as_bytes(std::span(record.data(), record.size())));
         if (group.ok()) {
           out.push_back(*std::move(group));
         } else {
-          understood =
+          decoded =
               make_error(ErrorCode::kDamaged, "the record of group \"" + name +
                                                   "\" cannot be decoded: " + group.error().message)
                   .at(log->log().directory());
         }
       }
     }));
-    ONCELOG_TRY(understood);
+    ONCELOG_TRY(decoded);
   }
   std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.group < b.group; });
   return out;

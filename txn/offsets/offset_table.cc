@@ -1,9 +1,11 @@
-// Folding an offsets log into a table.
+// Applies the records of an offsets log to the table.
 #include "txn/offsets/offset_table.h"
 
 #include <utility>
 
 #include "oncelog/control_record.h"
+
+#include "storage/base/assert.h"
 
 namespace oncelog {
 
@@ -22,7 +24,7 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
   if (!record.key) return make_error(ErrorCode::kInvalidRecord, "a committed offset has no key");
   Result<OffsetLogKey> key = decode_offset_log_key(*record.key);
   if (!key.ok()) {
-    // Kafka leaves room for other kinds of keys.
+    // Kafka skips unknown key versions, which are reserved for other record types.
     if (key.error().code == ErrorCode::kUnsupportedFormat) return {};
     return std::move(key).error();
   }
@@ -34,14 +36,14 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
   if (record.value) {
     ONCELOG_TRY_ASSIGN(value, decode_offset_log_value(*record.value));
   }
-  Place& place = groups_[key->group][key->partition];
+  Place& entry = groups_[key->group][key->partition];
   if (header.is_transactional()) {
-    ++place.pending;
+    ++entry.pending;
     open_[header.producer_id].push_back(
         {std::move(key->group), std::move(key->partition), record.offset, std::move(value)});
     return {};
   }
-  set(place, record.offset, std::move(value));
+  set(entry, record.offset, std::move(value));
   erase_if_empty(key->group, key->partition);
   return {};
 }
@@ -59,34 +61,37 @@ Status OffsetTable::apply_control(const BatchHeader& header, const RecordView& r
   const auto open = open_.find(header.producer_id);
   if (!marker || open == open_.end()) return {};
   for (const Pending& pending : open->second)
-    settle(pending, marker->type == ControlType::kCommit);
+    resolve(pending, marker->type == ControlType::kCommit);
   open_.erase(open);
   return {};
 }
 
-void OffsetTable::settle(const Pending& pending, bool committed) {
-  Place& place = groups_[pending.group][pending.partition];
-  --place.pending;
-  // A plain commit or a removal that was made later wins.
-  if (committed && pending.record > place.record) set(place, pending.record, pending.value);
+void OffsetTable::resolve(const Pending& pending, bool committed) {
+  Place& entry = groups_[pending.group][pending.partition];
+  ONCELOG_ASSERT(entry.pending > 0);
+  --entry.pending;
+  // A later record for the key that has already taken effect wins, even if it is a tombstone.
+  if (committed && pending.record > entry.record) set(entry, pending.record, pending.value);
   erase_if_empty(pending.group, pending.partition);
 }
 
-void OffsetTable::set(Place& place, Offset record, std::optional<OffsetLogValue> value) {
-  place.record = record;
-  place.committed = std::move(value);
+void OffsetTable::set(Place& entry, Offset record, std::optional<OffsetLogValue> value) {
+  entry.record = record;
+  entry.committed = std::move(value);
 }
 
 void OffsetTable::erase_if_empty(const std::string& group, const TopicPartition& partition) {
-  const auto places = groups_.find(group);
-  const auto place = places->second.find(partition);
-  // With something pending it stays, so that a removal is known to be newer.
-  if (place->second.committed || place->second.pending > 0) return;
-  places->second.erase(place);
-  if (places->second.empty()) groups_.erase(places);
+  const auto entries = groups_.find(group);
+  ONCELOG_ASSERT(entries != groups_.end());
+  const auto entry = entries->second.find(partition);
+  ONCELOG_ASSERT(entry != entries->second.end());
+  // An entry with pending commits is kept, to remember that a tombstone is newer than they are.
+  if (entry->second.committed || entry->second.pending > 0) return;
+  entries->second.erase(entry);
+  if (entries->second.empty()) groups_.erase(entries);
 }
 
-const OffsetTable::Places* OffsetTable::find(const std::string& group) const {
+const OffsetTable::Entries* OffsetTable::find(const std::string& group) const {
   const auto found = groups_.find(group);
   return found == groups_.end() ? nullptr : &found->second;
 }

@@ -1,8 +1,8 @@
-// Committed offsets as one log tells them: its batches go in, in their order.
+// The committed offsets of one offsets log, built by applying its batches in order.
 //
 // INVARIANTS
-//   The offset of a key is that of its last record, among those that are in no transaction or in a
-//   committed one. So compaction, which keeps that record, changes nothing.
+//   A key's value is that of its last record that is non-transactional or committed. Compaction
+//   keeps that record, so it does not change the table.
 // THREADS  one at a time.
 #pragma once
 
@@ -24,22 +24,22 @@ namespace oncelog {
 
 class OffsetTable {
  public:
-  /// What is known of one partition of a group.
+  /// The state of one partition of a group.
   struct Place {
-    std::optional<OffsetLogValue> committed;  ///< nothing: taken away, or pending only
-    Offset record = kNoOffset;                ///< of what `committed` says
-    std::size_t pending = 0;                  ///< records of open transactions
+    std::optional<OffsetLogValue> committed;  ///< none if deleted or only pending
+    Offset record = kNoOffset;  ///< log offset of the record that set or cleared `committed`
+    std::size_t pending = 0;    ///< records of open transactions
   };
-  using Places = std::map<TopicPartition, Place>;
+  using Entries = std::map<TopicPartition, Place>;
 
-  /// kInvalidRecord, kUnsupportedFormat: a record cannot be understood. The table is then of no
-  /// use.
+  /// Fails with kInvalidRecord or kUnsupportedFormat if a record cannot be decoded. The table must
+  /// then be discarded.
   Status apply(const RecordBatchView& batch);
 
-  /// Null when nothing is known of the group.
-  const Places* find(const std::string& group) const;
-  const std::map<std::string, Places>& groups() const { return groups_; }
-  /// The last record of each group itself, undecoded (txn/records/group_records.h).
+  /// Returns null if the group has no committed or pending offsets.
+  const Entries* find(const std::string& group) const;
+  const std::map<std::string, Entries>& groups() const { return groups_; }
+  /// The last metadata record of each group, undecoded (txn/records/group_records.h).
   const std::map<std::string, std::string>& group_records() const { return group_records_; }
 
  private:
@@ -52,13 +52,13 @@ class OffsetTable {
   Status apply_record(const BatchHeader& header, const RecordView& record);
   Status apply_control(const BatchHeader& header, const RecordView& record);
   void apply_group(const std::string& group, const OptionalBytes& value);
-  void settle(const Pending& pending, bool committed);
-  static void set(Place& place, Offset record, std::optional<OffsetLogValue> value);
+  void resolve(const Pending& pending, bool committed);
+  static void set(Place& entry, Offset record, std::optional<OffsetLogValue> value);
   void erase_if_empty(const std::string& group, const TopicPartition& partition);
 
-  std::map<std::string, Places> groups_;
+  std::map<std::string, Entries> groups_;
   std::map<std::string, std::string> group_records_;
-  std::map<ProducerId, std::vector<Pending>> open_;  // by transaction, in the log's order
+  std::map<ProducerId, std::vector<Pending>> open_;  // open transactions; records in log order
 };
 
 }  // namespace oncelog
