@@ -1,4 +1,4 @@
-// Coordinator core: start and stop, finding ids, one change at a time, records.
+// Coordinator core: stopping, looking up ids, serializing their changes, and writing records.
 #include "txn/coordinator/coordinator_core.h"
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::size_t kWaitingMax = 1000;  // calls for one id
+constexpr std::size_t kWaitersMax = 1000;  // per transactional id
 constexpr std::size_t kIdBytesMax = 32767;
 
 Buffer make_record(const std::string& key, const std::string& value, TimestampMs now_ms) {
@@ -27,33 +27,34 @@ Buffer make_record(const std::string& key, const std::string& value, TimestampMs
 CoordinatorCore::CoordinatorCore(StoreCore& store, const CoordinatorOptions& options)
     : store_(store),
       options_(options),
-      ids_([this](ProducerId end, const Then& then) { save_producer_ids(end, then); }) {}
+      producer_ids_([this](ProducerId end, const Then& then) { save_producer_ids(end, then); }) {}
 
 void CoordinatorCore::stop(Done done) {
   running_ = false;
   const Error why = check_running().error();
   for (StateLog& state : logs_) {
-    for (NamedId& id : state.ids) {
-      if (!id.second.change) continue;
-      for (const Change::Waiting& waiting : std::exchange(id.second.change->waiting, {}))
-        waiting(why);
+    for (auto& [id, txn] : state.txns) {
+      if (!txn.change) continue;
+      for (const Change::Waiter& waiter : std::exchange(txn.change->waiters, {}))
+        waiter(why);
     }
   }
-  stoppers_.push_back(std::move(done));
-  if (appends_ == 0) end_stop();
+  stop_callbacks_.push_back(std::move(done));
+  if (in_flight_ == 0) finish_stop();
 }
 
 void CoordinatorCore::wait_for_end(Done done) {
-  if (stoppers_.empty()) {
+  if (stop_callbacks_.empty()) {
     done({});
   } else {
-    stoppers_.push_back(std::move(done));
+    stop_callbacks_.push_back(std::move(done));
   }
 }
 
-void CoordinatorCore::end_stop() {
-  store_.unwatch(*this);  // the next one may come
-  for (const Done& stopped : std::exchange(stoppers_, {}))
+void CoordinatorCore::finish_stop() {
+  ONCELOG_ASSERT(!running_ && in_flight_ == 0);
+  store_.unwatch(*this);  // another coordinator may open now
+  for (const Done& stopped : std::exchange(stop_callbacks_, {}))
     stopped({});
 }
 
@@ -80,75 +81,79 @@ Result<StateLog*> CoordinatorCore::log_of(const std::string& transactional_id) {
   return &state;
 }
 
-Result<NamedId*> CoordinatorCore::find(const std::string& transactional_id,
-                                       ErrorCode when_unknown) {
+Result<TxnMetadata*> CoordinatorCore::find(const std::string& transactional_id,
+                                           ErrorCode when_unknown) {
   ONCELOG_TRY_ASSIGN(StateLog* const state, log_of(transactional_id));
-  const auto found = state->ids.find(transactional_id);
-  if (found != state->ids.end()) return &*found;
+  const auto found = state->txns.find(transactional_id);
+  if (found != state->txns.end()) return &found->second;
   return make_error(when_unknown, "transactional id \"" + transactional_id + "\" is not known");
 }
 
-void CoordinatorCore::begin_change(NamedId& id) {
-  ONCELOG_ASSERT(id.second.change == nullptr);  // T3
-  id.second.change = std::make_unique<Change>();
+void CoordinatorCore::begin_change(TxnMetadata& txn) {
+  ONCELOG_ASSERT(txn.change == nullptr);  // T3
+  txn.change = std::make_unique<Change>();
 }
 
-/// Lets those look again that waited. An id that has no record is forgotten.
-void CoordinatorCore::end_change(NamedId& id) {
-  const std::unique_ptr<Change> ended = std::move(id.second.change);
+/// Retries the waiting requests. Destroys `txn` if the id has no record.
+void CoordinatorCore::end_change(TxnMetadata& txn) {
+  const std::unique_ptr<Change> ended = std::move(txn.change);
   ONCELOG_ASSERT(ended != nullptr && !ended->blocked);
-  if (id.second.record.producer_id == kNoProducerId) {
-    StateLog& state = logs_[static_cast<std::size_t>(id.second.partition)];
-    state.ids.erase(state.ids.find(id.first));
+  ONCELOG_ASSERT(ended->markers_in_flight == 0 && !is_prepared(txn.record.state));
+  if (txn.record.producer_id == kNoProducerId) {
+    StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
+    state.txns.erase(state.txns.find(txn.transactional_id));
   }
-  for (const Change::Waiting& waiting : ended->waiting)
-    waiting({});
+  for (const Change::Waiter& waiter : ended->waiters)
+    waiter({});
 }
 
-/// Calls `waiting` when the id's change has ended, or has to stop in the middle.
-void CoordinatorCore::wait(NamedId& id, Change::Waiting waiting) {
-  ONCELOG_ASSERT(id.second.change != nullptr);
+/// Calls `waiter` when the id's change has ended, or with an error if it is blocked or stopped.
+void CoordinatorCore::wait(TxnMetadata& txn, Change::Waiter waiter) {
+  ONCELOG_ASSERT(txn.change != nullptr);
   if (const Status running = check_running(); !running.ok()) {
-    waiting(running);
+    waiter(running);
     return;
   }
-  if (id.second.change->blocked) complete(id);  // what was in its way may be gone
-  Change& change = *id.second.change;
-  if (change.blocked || change.waiting.size() >= kWaitingMax) {
-    waiting(make_error(ErrorCode::kConcurrentTransactions,
-                       "the last transaction of \"" + id.first + "\" is not complete"));
+  if (txn.change->blocked) complete(txn);  // the log may be available again
+  Change& change = *txn.change;
+  if (change.blocked || change.waiters.size() >= kWaitersMax) {
+    waiter(make_error(ErrorCode::kConcurrentTransactions,
+                      "the last transaction of \"" + txn.transactional_id + "\" is not complete"));
     return;
   }
-  change.waiting.push_back(std::move(waiting));
+  change.waiters.push_back(std::move(waiter));
 }
 
-/// Returns a function for a log's shard to call once; `stop` waits for that. `then` runs here at
-/// the end of a round, so that the steps that become possible together share their writes.
+/// Returns a function that a log's shard must call once; `stop` waits for that call. `then` runs on
+/// the control shard at the end of a round, so that steps which become ready together share writes.
 CoordinatorCore::Then CoordinatorCore::track(Then then) {
-  ++appends_;
+  ++in_flight_;
   const auto held = std::make_shared<Then>(std::move(then));
   return [this, self = shared_from_this(), held](const Status& status) {
     const auto finish = [this, held, status] {
+      ONCELOG_ASSERT(*held != nullptr && in_flight_ > 0);
       std::exchange(*held, nullptr)(status);
-      if (--appends_ == 0 && !stoppers_.empty()) end_stop();
+      if (--in_flight_ == 0 && !stop_callbacks_.empty()) finish_stop();
     };
     Shard& shard = store_.shard();
     shard.dispatch([&shard, self, finish] { shard.at_round_end(self, finish); });
   };
 }
 
-/// Runs `visit` on the shards of `logs`, and `then` here. Other requests for the id wait, so `then`
-/// finds the record unchanged. It gets an error if the coordinator stops. REQUIRES: no change.
-void CoordinatorCore::consult(NamedId& id, const Logs& logs,
-                              std::function<void(LogCore&, std::size_t)> visit, Then then) {
-  begin_change(id);
-  wait(id, std::move(then));
+/// Runs `visit` on the shards of `logs`, and `then` on the control shard. Other requests for the id
+/// wait, so `then` finds the record unchanged. It gets an error if the coordinator stops.
+/// REQUIRES: no change is in progress.
+void CoordinatorCore::run_on_logs(TxnMetadata& txn, const Logs& logs,
+                                  std::function<void(LogCore&, std::size_t)> visit, Then then) {
+  begin_change(txn);
+  wait(txn, std::move(then));
   visit_logs(store_.shard(), logs, std::move(visit),
-             [self = shared_from_this(), &id] { self->end_change(id); });
+             [self = shared_from_this(), &txn] { self->end_change(txn); });
 }
 
-/// Appends to a partition of the transaction log. What may be tried again is told from a log that
-/// has failed, of which nobody knows what it holds until it is loaded anew.
+/// Appends to a partition of the transaction log. Retriable errors become kCoordinatorNotAvailable.
+/// Any other error except kMessageTooLarge marks the partition as failed, because its contents are
+/// unknown until it is reloaded.
 void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, AppendSync sync) {
   Then translated = [&state, then = std::move(then)](const Status& appended) {
     if (appended.ok()) {
@@ -170,24 +175,25 @@ void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, App
 }
 
 /// T1: the record takes effect when its append succeeds.
-void CoordinatorCore::store_record(NamedId& id, const TxnLogValue& value, const Then& then,
+void CoordinatorCore::store_record(TxnMetadata& txn, const TxnLogValue& value, const Then& then,
                                    AppendSync sync) {
-  ONCELOG_ASSERT(id.second.change != nullptr);
-  StateLog& state = logs_[static_cast<std::size_t>(id.second.partition)];
+  ONCELOG_ASSERT(txn.change != nullptr);
+  StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
   append_state(
-      state, make_record(encode_txn_log_key(id.first), encode_txn_log_value(value), now_ms()),
-      [&id, value, then, sync](const Status& stored) {
+      state,
+      make_record(encode_txn_log_key(txn.transactional_id), encode_txn_log_value(value), now_ms()),
+      [&txn, value, then, sync](const Status& stored) {
         if (stored.ok()) {
-          id.second.record = value;
-          id.second.unsynced = sync == AppendSync::kDeferred;
+          txn.record = value;
+          txn.unsynced = sync == AppendSync::kDeferred;
         }
         then(stored);
       },
       sync);
 }
 
-CoordinatorEpoch CoordinatorCore::coordinator_epoch(const NamedId& id) const {
-  const StateLog& state = logs_[static_cast<std::size_t>(id.second.partition)];
+CoordinatorEpoch CoordinatorCore::coordinator_epoch(const TxnMetadata& txn) const {
+  const StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
   const std::optional<EpochEntry> latest = state.log->epochs().latest();
   return latest ? latest->epoch : 0;
 }

@@ -1,13 +1,15 @@
-// How a transaction ends: the decision, the markers, the complete record.
+// Ends a transaction in three steps:
 //
-//   decide            Prepare* is durable: from here on nothing can change the outcome
-//   complete          a marker to every partition, all at once; the markers of many transactions
-//                     that go to one log at the same time share its commit
-//   on_markers_done   Complete* is written, and those who waited look again
+//   decide           stores PrepareCommit or PrepareAbort. Once durable, the outcome is final.
+//   complete         sends the markers to all partitions concurrently. Markers of different
+//                    transactions that reach a log together share its group commit.
+//   on_markers_done  writes CompleteCommit or CompleteAbort, and retries the waiting requests.
 //
-// A log that cannot take its marker (closed, full, failed) blocks the id until it can; a deleted
-// one does not. After a restart every partition gets its marker again: for one that has it that
-// changes nothing.
+// A closed, full or failed log blocks the id until it accepts its marker. A deleted log is skipped.
+//
+// After a restart, the markers of a prepared transaction are sent again. A repeated marker would
+// end the producer's next transaction if that is already open in the partition, so `write_marker`
+// skips such a partition (docs/transactions.md#crash-safety).
 #include <algorithm>
 #include <utility>
 
@@ -18,66 +20,68 @@
 namespace oncelog {
 
 void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransaction& how,
-                          const Answer<TransactionEnd>& done) {
-  const Result<NamedId*> found =
+                          const Callback<TransactionEnd>& done) {
+  const Result<TxnMetadata*> found =
       find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
   if (!found.ok()) {
     done(found.error());
     return;
   }
-  NamedId& id = **found;
-  if (id.second.change) {
+  TxnMetadata& txn = **found;
+  if (txn.change) {
     retry_later(
-        id, [this, producer, how, done] { end(producer, how, done); }, done);
+        txn, [this, producer, how, done] { end(producer, how, done); }, done);
     return;
   }
-  const Result<EndStep> step = decide_end(id.second.record, producer, how.commit);
+  const Result<EndStep> step = decide_end(txn.record, producer, how.commit);
   if (!step.ok()) {
     // Kafka Streams recovers from a timeout only if its commit is reported as fenced.
     const bool may_have_timed_out =
-        options_.resume_after_timeout && id.second.record.state == TransactionState::kCompleteAbort;
-    const Status current = check_producer(id.second.record, producer);
+        options_.resume_after_timeout && txn.record.state == TransactionState::kCompleteAbort;
+    const Status current = check_producer(txn.record, producer);
     done(may_have_timed_out && !current.ok() ? current.error() : step.error());
     return;
   }
   if (*step == EndStep::kRepeat) {
-    done(TransactionEnd{identity_of(id.second.record), true});
+    done(TransactionEnd{identity_of(txn.record), true});
     return;
   }
-  const Then decided = [this, &id, how, done](const Status& status) {
+  const Then decided = [this, &txn, how, done](const Status& status) {
     if (!status.ok()) {
       done(status.error());
       return;
     }
-    const ProducerIdentity next = next_identity(id.second.record);
+    const ProducerIdentity next = next_identity(txn.record);
     if (!how.until_complete) {
       done(TransactionEnd{next, false});
       return;
     }
-    wait(id, [next, done](const Status& completed) { done(TransactionEnd{next, completed.ok()}); });
+    wait(txn, [next, done](const Status& completed) {
+      done(TransactionEnd{next, completed.ok()});
+    });
   };
   Decision decision;
   decision.commit = how.commit;
   decision.transaction_version = producer.transaction_version;
-  begin_change(id);
-  if (!how.commit) return make_decision(id, decision, decided);
-  sync_written_logs(id, [this, &id, decision, decided](const Status& synced) {
+  begin_change(txn);
+  if (!how.commit) return make_decision(txn, decision, decided);
+  sync_written_logs(txn, [this, &txn, decision, decided](const Status& synced) {
     Status ready = check_running();
     if (ready.ok() && !synced.ok()) {
       ready = make_error(ErrorCode::kCoordinatorNotAvailable,
                          "cannot sync the transaction's batches: " + to_string(synced.error()));
     }
-    if (ready.ok()) return make_decision(id, decision, decided);
+    if (ready.ok()) return make_decision(txn, decision, decided);
     decided(ready);
-    end_change(id);
+    end_change(txn);
   });
 }
 
-/// A kWritten log acknowledges batches that a power loss could still take from a committed
-/// transaction.
-void CoordinatorCore::sync_written_logs(const NamedId& id, const Then& then) {
+/// A kWritten log acknowledges batches before they are durable. Without this sync, a power loss
+/// could remove them from a committed transaction.
+void CoordinatorCore::sync_written_logs(const TxnMetadata& txn, const Then& then) {
   Logs logs;
-  for (const TopicPartition& partition : partitions_of(id.second.record)) {
+  for (const TopicPartition& partition : partitions_of(txn.record)) {
     std::shared_ptr<LogCore> log = store_.find(partition).open;
     if (log != nullptr && log->options().durability == Durability::kWritten)
       logs.push_back(std::move(log));
@@ -94,138 +98,148 @@ void CoordinatorCore::sync_written_logs(const NamedId& id, const Then& then) {
   }
 }
 
-void CoordinatorCore::begin_decision(NamedId& id, const Decision& decision, const Then& decided) {
-  begin_change(id);
-  make_decision(id, decision, decided);
+void CoordinatorCore::begin_decision(TxnMetadata& txn, const Decision& decision,
+                                     const Then& decided) {
+  begin_change(txn);
+  make_decision(txn, decision, decided);
 }
 
-/// REQUIRES: a change.
-void CoordinatorCore::make_decision(NamedId& id, const Decision& decision, const Then& decided) {
-  if (!needs_producer_id(id.second.record, decision)) {
-    decide(id, decision, decided);
+/// Allocates the next producer id if one is needed, then decides.
+/// REQUIRES: a change is in progress.
+void CoordinatorCore::make_decision(TxnMetadata& txn, const Decision& decision,
+                                    const Then& decided) {
+  ONCELOG_ASSERT(txn.change != nullptr);
+  if (!needs_producer_id(txn.record, decision)) {
+    decide(txn, decision, decided);
     return;
   }
-  ids_.next([this, &id, decision, decided](const Result<ProducerId>& next) {
+  producer_ids_.next([this, &txn, decision, decided](const Result<ProducerId>& next) {
     if (!next.ok()) {
       decided(next.status());
-      end_change(id);
+      end_change(txn);
       return;
     }
     Decision with_successor = decision;
     with_successor.next_producer_id = *next;
-    decide(id, with_successor, decided);
+    decide(txn, with_successor, decided);
   });
 }
 
 void CoordinatorCore::force_abort(const std::string& transactional_id, const Done& done) {
-  const Result<NamedId*> found = find(transactional_id, ErrorCode::kTransactionalIdNotFound);
+  const Result<TxnMetadata*> found = find(transactional_id, ErrorCode::kTransactionalIdNotFound);
   if (!found.ok()) {
     done(found.status());
     return;
   }
-  NamedId& id = **found;
-  if (id.second.change) {
+  TxnMetadata& txn = **found;
+  if (txn.change) {
     retry_later(
-        id, [this, transactional_id, done] { force_abort(transactional_id, done); }, done);
-  } else if (id.second.record.state == TransactionState::kOngoing) {
-    fence_and_abort(id, done);
+        txn, [this, transactional_id, done] { force_abort(transactional_id, done); }, done);
+  } else if (txn.record.state == TransactionState::kOngoing) {
+    fence_and_abort(txn, done);
   } else {
     done({});
   }
 }
 
-/// Ends an open transaction without its producer, which is fenced by the epoch.
-void CoordinatorCore::fence_and_abort(NamedId& id, const Then& decided) {
+/// Aborts the open transaction without a request from its producer, and fences that producer.
+void CoordinatorCore::fence_and_abort(TxnMetadata& txn, const Then& decided) {
+  ONCELOG_ASSERT(txn.record.state == TransactionState::kOngoing);
   Decision decision;
-  decision.transaction_version = id.second.record.client_transaction_version;
+  decision.transaction_version = txn.record.client_transaction_version;
   decision.fences = true;
-  begin_decision(id, decision, decided);
+  begin_decision(txn, decision, decided);
 }
 
-/// `decided` runs when the decision is durable, before the markers go out. REQUIRES: a change.
-void CoordinatorCore::decide(NamedId& id, const Decision& decision, const Then& decided) {
-  store_record(id, prepared(id.second.record, decision, now_ms()),
-               [this, &id, decided](const Status& stored) {
+/// `decided` runs when the decision is durable, before the markers are sent.
+/// REQUIRES: a change is in progress.
+void CoordinatorCore::decide(TxnMetadata& txn, const Decision& decision, const Then& decided) {
+  store_record(txn, prepared(txn.record, decision, now_ms()),
+               [this, &txn, decided](const Status& stored) {
                  decided(stored);
                  if (!stored.ok()) {
-                   end_change(id);
+                   end_change(txn);
                    return;
                  }
-                 id.second.change->unmarked = partitions_of(id.second.record);
-                 complete(id);
+                 txn.change->unmarked = partitions_of(txn.record);
+                 complete(txn);
                });
 }
 
-/// Sends the markers that are missing. REQUIRES: prepared, with a change.
-void CoordinatorCore::complete(NamedId& id) {
+/// Sends the missing markers. REQUIRES: the id is prepared, and its change has no write in flight.
+void CoordinatorCore::complete(TxnMetadata& txn) {
+  ONCELOG_ASSERT(is_prepared(txn.record.state));  // T2
+  ONCELOG_ASSERT(txn.change != nullptr && txn.change->markers_in_flight == 0);
   if (!running_) return;  // T4
-  Change& change = *id.second.change;
+  Change& change = *txn.change;
   if (change.blocked) {
     change.blocked = false;
-    std::erase(blocked_, &id);
+    std::erase(blocked_, &txn);
   }
   for (const TopicPartition& partition : std::exchange(change.unmarked, {}))
-    send_marker(id, partition);
-  if (change.markers_in_flight == 0) on_markers_done(id);
+    send_marker(txn, partition);
+  if (change.markers_in_flight == 0) on_markers_done(txn);
 }
 
-void CoordinatorCore::send_marker(NamedId& id, const TopicPartition& partition) {
+void CoordinatorCore::send_marker(TxnMetadata& txn, const TopicPartition& partition) {
   const StoreCore::Presence log = store_.find(partition);
   if (!log.exists && is_deleted(partition)) return;  // nothing is left to be ended there
-  Change& change = *id.second.change;
+  Change& change = *txn.change;
   if (log.open == nullptr) {
     change.unmarked.push_back(partition);
     return;
   }
-  const TxnLogValue& record = id.second.record;
+  const TxnLogValue& record = txn.record;
   const bool commit = record.state == TransactionState::kPrepareCommit;
   ++change.markers_in_flight;
   write_marker(log.open,
-               {identity_of(record), commit, coordinator_epoch(id), now_ms(), record.interrupted},
-               track([this, &id, partition](const Status& marked) {
-                 Change& ending = *id.second.change;
+               {identity_of(record), commit, coordinator_epoch(txn), now_ms(), record.interrupted},
+               track([this, &txn, partition](const Status& marked) {
+                 Change& ending = *txn.change;
                  if (!marked.ok()) ending.unmarked.push_back(partition);
-                 if (--ending.markers_in_flight == 0) on_markers_done(id);
+                 if (--ending.markers_in_flight == 0) on_markers_done(txn);
                }));
 }
 
-void CoordinatorCore::on_markers_done(NamedId& id) {
+void CoordinatorCore::on_markers_done(TxnMetadata& txn) {
+  ONCELOG_ASSERT(txn.change != nullptr && txn.change->markers_in_flight == 0);  // T2
   if (!running_) return;
-  if (!id.second.change->unmarked.empty()) {
-    block(id);
+  if (!txn.change->unmarked.empty()) {
+    block(txn);
     return;
   }
-  ++id.second.change->markers_in_flight;  // nobody begins anew while the record is on its way
-  const Then written = [this, &id](const Status& stored) {
-    --id.second.change->markers_in_flight;
+  ++txn.change->markers_in_flight;  // counts the completion record while it is in flight
+  const Then written = [this, &txn](const Status& stored) {
+    --txn.change->markers_in_flight;
     if (stored.ok()) {
-      end_change(id);
+      end_change(txn);
     } else {
-      block(id);
+      block(txn);
     }
   };
   // If a power loss drops this record, the next startup repeats the markers.
-  store_record(id, completed(id.second.record, now_ms()), written, AppendSync::kDeferred);
+  store_record(txn, completed(txn.record, now_ms()), written, AppendSync::kDeferred);
 }
 
-/// The transaction stays decided, and the calls that wait for its completion are told to come back.
-void CoordinatorCore::block(NamedId& id) {
-  Change& change = *id.second.change;
+/// The transaction stays decided. Requests that wait for its completion get a retriable error.
+void CoordinatorCore::block(TxnMetadata& txn) {
+  Change& change = *txn.change;
   ONCELOG_ASSERT(!change.blocked && change.markers_in_flight == 0);
   change.blocked = true;
-  blocked_.push_back(&id);
+  blocked_.push_back(&txn);
   const std::string cause = change.unmarked.empty() ? "the transaction log is unavailable"
                                                     : to_string(change.unmarked.front()) +
                                                           " is unavailable or rejects its marker";
-  const Error why = make_error(ErrorCode::kConcurrentTransactions,
-                               "cannot complete the transaction of \"" + id.first + "\": " + cause);
-  for (const Change::Waiting& waiting : std::exchange(change.waiting, {}))
-    waiting(why);
+  const Error why =
+      make_error(ErrorCode::kConcurrentTransactions,
+                 "cannot complete the transaction of \"" + txn.transactional_id + "\": " + cause);
+  for (const Change::Waiter& waiter : std::exchange(change.waiters, {}))
+    waiter(why);
 }
 
 void CoordinatorCore::try_blocked(const std::function<bool(const Change&)>& which) {
-  for (NamedId* const id : std::vector<NamedId*>(blocked_)) {
-    if (id->second.change->blocked && which(*id->second.change)) complete(*id);
+  for (TxnMetadata* const txn : std::vector<TxnMetadata*>(blocked_)) {
+    if (txn->change->blocked && which(*txn->change)) complete(*txn);
   }
 }
 

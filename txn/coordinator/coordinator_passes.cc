@@ -1,8 +1,9 @@
-// What the coordinator does by itself: completing what was decided, time-outs, expiry.
+// Work that the coordinator starts itself: recovery at startup, timeouts, and expiry of idle ids.
 #include <algorithm>
 #include <unordered_map>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "txn/coordinator/coordinator_core.h"
 #include "txn/coordinator/marker_writer.h"
 #include "txn/coordinator/partition_rules.h"
@@ -10,18 +11,20 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kCheckAllNs = 10'000'000'000;   // in which every log has its turn
-constexpr std::size_t kTombstoneBytesMax = 512 << 10;  // of one batch (H-027)
+constexpr std::int64_t kCheckAllNs = 10'000'000'000;  // `on_tick` visits each log once in this time
+/// Tombstones are split into batches of about this size, to stay below the log's batch size limit.
+constexpr std::size_t kTombstoneBytesMax = 512 << 10;
 
 }  // namespace
 
-/// Many things begun at once; the answer comes when the last one has ended.
+/// Counts concurrent operations, and calls `done` when the last one has ended.
 class CoordinatorCore::Pass {
  public:
-  explicit Pass(Answer<std::size_t> done) : done_(std::move(done)) {}
+  explicit Pass(Callback<std::size_t> done) : done_(std::move(done)) {}
   void begin() { ++left_; }
-  /// `count` is what it adds to the answer. An error is the answer only when nothing was done.
+  /// Adds `count` to the result. The first error is reported only if the total is zero.
   void end(const Status& status, std::size_t count = 0) {
+    ONCELOG_ASSERT(left_ > 0);
     count_ += count;
     if (!status.ok() && first_error_.ok()) first_error_ = status;
     if (--left_ > 0 || !done_) return;
@@ -33,19 +36,21 @@ class CoordinatorCore::Pass {
   }
 
  private:
-  Answer<std::size_t> done_;  // none: nobody waits
-  std::size_t left_ = 1;      // the one who begins them
+  Callback<std::size_t> done_;  // may be null
+  std::size_t left_ = 1;  // includes one for the creator, which calls `end` after starting the rest
   std::size_t count_ = 0;
   Status first_error_;
 };
 
 void CoordinatorCore::start(LoadedState state, const Done& done) {
+  ONCELOG_ASSERT(!running_ && logs_.empty());
+  ONCELOG_ASSERT(std::ssize(state.logs) == options_.partitions);
   logs_ = std::move(state.logs);
-  ids_.start(state.last_producer_id, state.random);
+  producer_ids_.start(state.last_producer_id, state.random);
   for (StateLog& log : logs_) {
-    for (auto& [name, known] : log.ids) {
-      note_interruption(known.record);
-      known.unsynced = known.record.defers_sync;  // if only the coordinator was reopened
+    for (auto& [id, txn] : log.txns) {
+      note_interruption(txn.record);
+      txn.unsynced = txn.record.defers_sync;  // if only the coordinator was reopened
     }
   }
   inspect_logs();
@@ -62,7 +67,8 @@ void CoordinatorCore::start(LoadedState state, const Done& done) {
 
 void CoordinatorCore::on_log_opened(WatchedLog opened) {
   const std::shared_ptr<LogCore> log = opened.log;
-  if (!log->is_closed()) seen_logs_[log->name()] = log;  // otherwise it may have a successor
+  // A closed log must not replace a newer instance of the same name.
+  if (!log->is_closed()) seen_logs_[log->name()] = log;
   uninspected_.push_back(std::move(opened));
   if (!running_) return;
   inspect_logs();
@@ -76,18 +82,18 @@ void CoordinatorCore::on_log_opened(WatchedLog opened) {
 void CoordinatorCore::inspect_logs() {
   std::unordered_map<ProducerId, std::vector<TopicPartition>> open_txns;
   for (const WatchedLog& opened : std::exchange(uninspected_, {})) {
-    ids_.pass_nearby(opened.producers);
+    producer_ids_.skip_past_nearby(opened.producers);
     for (const ProducerId producer_id : opened.open_txns)
       open_txns[producer_id].push_back(opened.log->name());
   }
   if (open_txns.empty()) return;
   for (const StateLog& state : logs_) {
-    for (const auto& [name, known] : state.ids) {
-      for (const ProducerIdentity& identity : known.record.interrupted) {
+    for (const auto& [id, txn] : state.txns) {
+      for (const ProducerIdentity& identity : txn.record.interrupted) {
         const auto found = open_txns.find(identity.id);
         if (found == open_txns.end()) continue;
         for (const TopicPartition& partition : found->second)
-          orphans_.push_back({name, identity.id, partition});
+          orphans_.push_back({id, identity.id, partition});
         open_txns.erase(found);
       }
     }
@@ -107,14 +113,15 @@ void CoordinatorCore::resolve_orphans(const std::shared_ptr<Pass>& pass) {
 /// Adds the partition to the transaction again. If the transaction has ended, it was aborted,
 /// because a commit removes it from `interrupted`.
 void CoordinatorCore::resolve_orphan(const Orphan& orphan, const Then& resolved) {
-  const Result<NamedId*> found = find(orphan.transactional_id, ErrorCode::kTransactionalIdNotFound);
+  const Result<TxnMetadata*> found =
+      find(orphan.transactional_id, ErrorCode::kTransactionalIdNotFound);
   const std::shared_ptr<LogCore> log = store_.find(orphan.partition).open;
   // Reopening the coordinator or the log finds the orphan again.
   if (!found.ok() || log == nullptr) return resolved({});
-  NamedId& id = **found;
-  if (id.second.change) {
+  TxnMetadata& txn = **found;
+  if (txn.change) {
     return retry_later(
-        id, [this, orphan, resolved] { resolve_orphan(orphan, resolved); }, resolved);
+        txn, [this, orphan, resolved] { resolve_orphan(orphan, resolved); }, resolved);
   }
   const auto known = std::make_shared<PartitionProducer>();
   const auto is_stale = std::make_shared<bool>();
@@ -123,35 +130,36 @@ void CoordinatorCore::resolve_orphan(const Orphan& orphan, const Then& resolved)
     *is_stale = !core.has_current_producers();
     *known = find_producer(core.producers().producers(), producer_id);
   };
-  consult(id, {log}, read, [this, &id, log, known, is_stale, resolved](const Status& status) {
+  run_on_logs(txn, {log}, read, [this, &txn, log, known, is_stale, resolved](const Status& status) {
     if (status.ok() && *is_stale)
       return resolved(make_error(ErrorCode::kBusy, "the log is not loaded").at(log->directory()));
-    if (!status.ok() || !has_interrupted_txn(id.second.record.interrupted, *known))
+    if (!status.ok() || !has_interrupted_txn(txn.record.interrupted, *known))
       return resolved(status);
-    if (known->identity == identity_of(id.second.record)) {
-      add_partitions({id.first, known->identity}, {log->name()}, resolved, AppendSync::kDeferred);
+    if (known->identity == identity_of(txn.record)) {
+      add_partitions({txn.transactional_id, known->identity}, {log->name()}, resolved,
+                     AppendSync::kDeferred);
     } else {
-      write_marker(log, {known->identity, false, coordinator_epoch(id), now_ms()}, track(resolved));
+      write_marker(log, {known->identity, false, coordinator_epoch(txn), now_ms()},
+                   track(resolved));
     }
   });
 }
 
 void CoordinatorCore::complete_decided(const std::shared_ptr<Pass>& pass) {
   for (StateLog& state : logs_) {
-    for (NamedId& id : state.ids) {
-      if (!is_prepared(id.second.record.state)) continue;
-      begin_change(id);
-      id.second.change->unmarked = partitions_of(id.second.record);
+    for (auto& [id, txn] : state.txns) {
+      if (!is_prepared(txn.record.state)) continue;
+      begin_change(txn);
+      txn.change->unmarked = partitions_of(txn.record);
       pass->begin();
-      id.second.change->waiting.emplace_back(
-          [pass](const Status& completed) { pass->end(completed); });
-      complete(id);
+      txn.change->waiters.emplace_back([pass](const Status& completed) { pass->end(completed); });
+      complete(txn);
     }
   }
   pass->end({});
 }
 
-void CoordinatorCore::abort_timed_out(const Answer<std::size_t>& done) {
+void CoordinatorCore::abort_timed_out(const Callback<std::size_t>& done) {
   if (const Status running = check_running(); !running.ok()) {
     done(running.error());
     return;
@@ -166,24 +174,24 @@ void CoordinatorCore::abort_timed_out(const Answer<std::size_t>& done) {
 
 void CoordinatorCore::abort_timed_out(StateLog& state, const std::shared_ptr<Pass>& pass) {
   const TimestampMs now = now_ms();
-  for (NamedId& id : state.ids) {
-    if (id.second.change || !is_timed_out(id.second.record, now)) continue;
+  for (auto& [id, txn] : state.txns) {
+    if (txn.change || !is_timed_out(txn.record, now)) continue;
     pass->begin();
     Decision decision;
-    decision.transaction_version = id.second.record.client_transaction_version;
+    decision.transaction_version = txn.record.client_transaction_version;
     // Without the fence, the producer's own abort is handled as a retry of this one.
     decision.fences = !options_.resume_after_timeout || decision.transaction_version < 2;
-    begin_decision(id, decision, [this, &id, pass](const Status& decided) {
+    begin_decision(txn, decision, [this, &aborted = txn, pass](const Status& decided) {
       if (!decided.ok()) {
         pass->end(decided);
         return;
       }
-      wait(id, [pass](const Status&) { pass->end({}, 1); });
+      wait(aborted, [pass](const Status&) { pass->end({}, 1); });
     });
   }
 }
 
-void CoordinatorCore::expire_idle(const Answer<std::size_t>& done) {
+void CoordinatorCore::expire_idle(const Callback<std::size_t>& done) {
   if (const Status running = check_running(); !running.ok()) {
     done(running.error());
     return;
@@ -197,33 +205,34 @@ void CoordinatorCore::expire_idle(const Answer<std::size_t>& done) {
 void CoordinatorCore::expire_idle(StateLog& state, const std::shared_ptr<Pass>& pass) {
   const TimestampMs now = now_ms();
   RecordBatchBuilder tombstones;
-  std::vector<NamedId*> ids;
-  for (NamedId& id : state.ids) {
-    if (id.second.change || !is_idle(id.second.record, options_.id_expiration_ms, now)) continue;
-    const std::string key = encode_txn_log_key(id.first);
+  std::vector<TxnMetadata*> txns;
+  for (auto& [id, txn] : state.txns) {
+    if (txn.change || !is_idle(txn.record, options_.id_expiration_ms, now)) continue;
+    const std::string key = encode_txn_log_key(id);
     tombstones.add({.timestamp_ms = now, .key = key});
-    begin_change(id);
-    ids.push_back(&id);
+    begin_change(txn);
+    txns.push_back(&txn);
     if (tombstones.size_bytes() < kTombstoneBytesMax) continue;
-    forget(state, std::move(tombstones).finish(), std::exchange(ids, {}), pass);
+    append_tombstones(state, std::move(tombstones).finish(), std::exchange(txns, {}), pass);
     tombstones = RecordBatchBuilder();
   }
-  if (!ids.empty()) forget(state, std::move(tombstones).finish(), ids, pass);
+  if (!txns.empty()) append_tombstones(state, std::move(tombstones).finish(), txns, pass);
 }
 
-void CoordinatorCore::forget(StateLog& state, Buffer tombstones, const std::vector<NamedId*>& ids,
-                             const std::shared_ptr<Pass>& pass) {
+void CoordinatorCore::append_tombstones(StateLog& state, Buffer tombstones,
+                                        const std::vector<TxnMetadata*>& txns,
+                                        const std::shared_ptr<Pass>& pass) {
   pass->begin();
-  append_state(state, std::move(tombstones), [this, ids, pass](const Status& stored) {
-    for (NamedId* const id : ids) {
-      if (stored.ok()) id->second.record = {};
-      end_change(*id);
+  append_state(state, std::move(tombstones), [this, txns, pass](const Status& stored) {
+    for (TxnMetadata* const txn : txns) {
+      if (stored.ok()) txn->record = {};
+      end_change(*txn);
     }
-    pass->end(stored, stored.ok() ? ids.size() : 0);
+    pass->end(stored, stored.ok() ? txns.size() : 0);
   });
 }
 
-/// One log at a time, so that no append waits for a walk over all ids.
+/// Checks one log per call, so that no append waits for a scan of all ids.
 void CoordinatorCore::on_tick() {
   const std::int64_t now_ns = store_.clock().monotonic_ns();
   if (!running_ || now_ns < next_check_ns_) return;

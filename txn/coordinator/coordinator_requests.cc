@@ -1,11 +1,11 @@
-// What producers ask of the coordinator before they write: who they are, and where they may write.
+// The requests that precede a producer's writes: InitProducerId, adding partitions, verification.
 //
-//   init_producer  an open transaction of the id is aborted first, and its producer fenced; then
-//   the
-//                  caller gets the next epoch, or a new producer id when the epochs are used up
+// `init_producer` first aborts the id's open transaction, if any, and fences its producer. The
+// caller then gets the next epoch, or a new producer id if the epochs are exhausted.
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "txn/coordinator/coordinator_core.h"
 #include "txn/coordinator/partition_rules.h"
 #include "txn/records/name_partition.h"
@@ -15,10 +15,10 @@
 namespace oncelog {
 namespace {
 
-TransactionInfo info_of(const NamedId& id) {
-  const TxnLogValue& record = id.second.record;
+TransactionInfo info_of(const TxnMetadata& txn) {
+  const TxnLogValue& record = txn.record;
   TransactionInfo info;
-  info.transactional_id = id.first;
+  info.transactional_id = txn.transactional_id;
   info.state = record.state;
   info.identity = identity_of(record);
   info.timeout_ms = record.timeout_ms;
@@ -32,13 +32,13 @@ TransactionInfo info_of(const NamedId& id) {
 }  // namespace
 
 void CoordinatorCore::init_producer(const InitProducer& request,
-                                    const Answer<ProducerIdentity>& done, AppendSync additions) {
+                                    const Callback<ProducerIdentity>& done, AppendSync additions) {
   if (const Status running = check_running(); !running.ok()) {
     done(running.error());
     return;
   }
   if (!request.transactional_id) {
-    ids_.next([done](const Result<ProducerId>& id) {
+    producer_ids_.next([done](const Result<ProducerId>& id) {
       if (id.ok()) {
         done(ProducerIdentity{*id, 0});
       } else {
@@ -57,53 +57,52 @@ void CoordinatorCore::init_producer(const InitProducer& request,
        request.expected ? request.expected->epoch : kNoProducerEpoch, done);
 }
 
-Status CoordinatorCore::check_collision(const NamedId& id, const LogCore& log,
+Status CoordinatorCore::check_collision(const TxnMetadata& txn, const LogCore& log,
                                         const PartitionProducer& known) const {
   if (known.identity.id == kNoProducerId) return {};
-  if (!is_foreign_producer(id.second.record, coordinator_epoch(id), log.name(), known)) return {};
+  if (!is_foreign_producer(txn.record, coordinator_epoch(txn), log.name(), known)) return {};
   return make_error(ErrorCode::kInvalidProducerIdMapping,
                     "the partition has state for producer id " + std::to_string(known.identity.id) +
                         " (epoch " + std::to_string(known.identity.epoch) +
-                        ") that the coordinator of \"" + id.first +
+                        ") that the coordinator of \"" + txn.transactional_id +
                         "\" did not write; initialize the producer again to get a new id")
       .at(log.directory());
 }
 
-void CoordinatorCore::check_collisions(NamedId& id, const Logs& logs, const Then& then) {
+void CoordinatorCore::check_collisions(TxnMetadata& txn, const Logs& logs, const Then& then) {
   const auto found = std::make_shared<std::vector<PartitionProducer>>(logs.size());
-  const auto read = [found, producer_id = id.second.record.producer_id](const LogCore& log,
-                                                                        std::size_t i) {
+  const auto read = [found, producer_id = txn.record.producer_id](const LogCore& log,
+                                                                  std::size_t i) {
     found->at(i) = find_producer(log.producers().producers(), producer_id);
   };
-  consult(id, logs, read, [this, &id, logs, found, then](Status status) {
+  run_on_logs(txn, logs, read, [this, &txn, logs, found, then](Status status) {
     for (std::size_t i = 0; i < logs.size() && status.ok(); ++i)
-      status = check_collision(id, *logs[i], found->at(i));
+      status = check_collision(txn, *logs[i], found->at(i));
     then(status);
   });
 }
 
-/// `replaces` is the epoch under which the caller knew itself when it called, -1 when it did not
-/// say.
+/// `replaces` is the epoch in the caller's original request, or -1 if it gave none.
 void CoordinatorCore::init(const InitRequest& request, ProducerEpoch replaces,
-                           const Answer<ProducerIdentity>& done) {
+                           const Callback<ProducerIdentity>& done) {
   const std::string& name = *request.transactional_id;
   const Result<StateLog*> state = log_of(name);
   if (!state.ok()) {
     done(state.error());
     return;
   }
-  NamedId& id = *(*state)->ids.try_emplace(name).first;
-  KnownId& known = id.second;
-  if (known.change) {
+  TxnMetadata& txn = (*state)->txns[name];
+  if (txn.change) {
     retry_later(
-        id, [this, request, replaces, done] { init(request, replaces, done); }, done);
+        txn, [this, request, replaces, done] { init(request, replaces, done); }, done);
     return;
   }
   InitStep step = InitStep::kNewProducerId;
-  if (known.record.producer_id == kNoProducerId) {
-    known.partition = static_cast<std::int32_t>(*state - logs_.data());
+  if (txn.record.producer_id == kNoProducerId) {
+    txn.transactional_id = name;
+    txn.partition = static_cast<std::int32_t>(*state - logs_.data());
   } else {
-    const Result<InitStep> decided = decide_init(known.record, known.replaced, request.expected);
+    const Result<InitStep> decided = decide_init(txn.record, txn.replaced, request.expected);
     if (!decided.ok()) {
       done(decided.error());
       return;
@@ -112,98 +111,99 @@ void CoordinatorCore::init(const InitRequest& request, ProducerEpoch replaces,
   }
   switch (step) {
     case InitStep::kRepeat:
-      done(identity_of(known.record));
+      done(identity_of(txn.record));
       break;
     case InitStep::kAbortFirst:
-      init_after_abort(id, request, replaces, done);
+      init_after_abort(txn, request, replaces, done);
       break;
     case InitStep::kNextEpoch:
-      init_next_epoch(id, request, replaces, done);
+      init_next_epoch(txn, request, replaces, done);
       break;
     case InitStep::kNewProducerId:
-      init_new_id(id, request, replaces, done);
+      init_new_id(txn, request, replaces, done);
       break;
   }
 }
 
-void CoordinatorCore::init_next_epoch(NamedId& id, const InitRequest& request,
+void CoordinatorCore::init_next_epoch(TxnMetadata& txn, const InitRequest& request,
                                       ProducerEpoch replaces,
-                                      const Answer<ProducerIdentity>& done) {
-  check_collisions(id, open_logs(), [this, &id, request, replaces, done](const Status& status) {
+                                      const Callback<ProducerIdentity>& done) {
+  check_collisions(txn, open_logs(), [this, &txn, request, replaces, done](const Status& status) {
     if (!running_) return done(status.error());
-    if (!status.ok()) return init_new_id(id, request, replaces, done);
-    const auto epoch = static_cast<ProducerEpoch>(id.second.record.producer_epoch + 1);
-    begin_change(id);
-    take_over(id, {id.second.record.producer_id, epoch}, request, replaces, done);
+    if (!status.ok()) return init_new_id(txn, request, replaces, done);
+    ONCELOG_ASSERT(txn.record.producer_epoch < kProducerEpochMax);
+    const auto epoch = static_cast<ProducerEpoch>(txn.record.producer_epoch + 1);
+    begin_change(txn);
+    store_identity(txn, {txn.record.producer_id, epoch}, request, replaces, done);
   });
 }
 
-void CoordinatorCore::init_new_id(NamedId& id, const InitRequest& request, ProducerEpoch replaces,
-                                  const Answer<ProducerIdentity>& done) {
-  begin_change(id);
-  ids_.next([this, &id, request, replaces, done](const Result<ProducerId>& next) {
+void CoordinatorCore::init_new_id(TxnMetadata& txn, const InitRequest& request,
+                                  ProducerEpoch replaces, const Callback<ProducerIdentity>& done) {
+  begin_change(txn);
+  producer_ids_.next([this, &txn, request, replaces, done](const Result<ProducerId>& next) {
     if (next.ok()) {
-      take_over(id, {*next, 0}, request, replaces, done);
+      store_identity(txn, {*next, 0}, request, replaces, done);
       return;
     }
     done(next.error());
-    end_change(id);
+    end_change(txn);
   });
 }
 
-void CoordinatorCore::init_after_abort(NamedId& id, const InitRequest& request,
+void CoordinatorCore::init_after_abort(TxnMetadata& txn, const InitRequest& request,
                                        ProducerEpoch replaces,
-                                       const Answer<ProducerIdentity>& done) {
-  fence_and_abort(id, [this, &id, request, replaces, done](const Status& decided) {
+                                       const Callback<ProducerIdentity>& done) {
+  fence_and_abort(txn, [this, &txn, request, replaces, done](const Status& decided) {
     if (!decided.ok()) {
       done(decided.error());
       return;
     }
-    // Who was the producer until now is so still when the abort is complete: the fence was for it.
+    // The caller is still the current producer: its own request caused the fence. So the retry
+    // expects the bumped epoch.
     InitRequest again = request;
-    if (again.expected) again.expected = identity_of(id.second.record);
+    if (again.expected) again.expected = identity_of(txn.record);
     retry_later(
-        id, [this, again, replaces, done] { init(again, replaces, done); }, done);
+        txn, [this, again, replaces, done] { init(again, replaces, done); }, done);
   });
 }
 
-void CoordinatorCore::take_over(NamedId& id, const ProducerIdentity& next,
-                                const InitRequest& request, ProducerEpoch replaces,
-                                const Answer<ProducerIdentity>& done) {
-  TxnLogValue value = initialised(id.second.record, next, request.timeout_ms, now_ms());
+void CoordinatorCore::store_identity(TxnMetadata& txn, const ProducerIdentity& next,
+                                     const InitRequest& request, ProducerEpoch replaces,
+                                     const Callback<ProducerIdentity>& done) {
+  TxnLogValue value = initialised(txn.record, next, request.timeout_ms, now_ms());
   value.defers_sync = request.defers_sync;
-  store_record(id, value, [this, &id, next, replaces, done](const Status& stored) {
+  store_record(txn, value, [this, &txn, next, replaces, done](const Status& stored) {
     if (stored.ok()) {
-      id.second.replaced = replaces;
+      txn.replaced = replaces;
       done(next);
     } else {
       done(stored.error());
     }
-    end_change(id);
+    end_change(txn);
   });
 }
 
 void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
                                      const std::vector<TopicPartition>& partitions,
                                      const Done& done, AppendSync sync) {
-  const Result<NamedId*> found =
+  const Result<TxnMetadata*> found =
       find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
   if (!found.ok()) {
     done(found.status());
     return;
   }
-  NamedId& id = **found;
-  KnownId& known = id.second;
-  if (known.change) {
+  TxnMetadata& txn = **found;
+  if (txn.change) {
     retry_later(
-        id,
+        txn,
         [this, producer, partitions, done, sync] {
           add_partitions(producer, partitions, done, sync);
         },
         done);
     return;
   }
-  if (const Status current = check_producer(known.record, producer); !current.ok())
+  if (const Status current = check_producer(txn.record, producer); !current.ok())
     return done(current);
   Logs joining;
   for (const TopicPartition& partition : partitions) {
@@ -212,31 +212,32 @@ void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
       return done(
           make_error(ErrorCode::kNotFound, "partition does not exist").at(to_string(partition)));
     }
-    if (log.open != nullptr && !has_partition(known.record, partition)) joining.push_back(log.open);
+    if (log.open != nullptr && !has_partition(txn.record, partition)) joining.push_back(log.open);
   }
   const int version = producer.transaction_version;
-  check_collisions(id, joining, [this, &id, version, partitions, done, sync](const Status& status) {
-    if (!status.ok()) return done(status);
-    store_partitions(id, version, partitions, done, sync);
-  });
+  check_collisions(txn, joining,
+                   [this, &txn, version, partitions, done, sync](const Status& status) {
+                     if (!status.ok()) return done(status);
+                     store_partitions(txn, version, partitions, done, sync);
+                   });
 }
 
-/// REQUIRES: no change; the producer and the partitions have been checked.
-void CoordinatorCore::store_partitions(NamedId& id, int transaction_version,
+/// REQUIRES: no change is in progress, and the producer and the partitions have been checked.
+void CoordinatorCore::store_partitions(TxnMetadata& txn, int transaction_version,
                                        const std::vector<TopicPartition>& partitions,
                                        const Done& done, AppendSync sync) {
-  const KnownId& known = id.second;
-  if (!may_defer_sync(known.record)) sync = AppendSync::kNow;
-  const bool added = known.record.state == TransactionState::kOngoing &&
-                     has_partitions(known.record, partitions) &&
-                     (sync == AppendSync::kDeferred || !known.unsynced);
+  ONCELOG_ASSERT(txn.change == nullptr);
+  if (!may_defer_sync(txn.record)) sync = AppendSync::kNow;
+  const bool added = txn.record.state == TransactionState::kOngoing &&
+                     has_partitions(txn.record, partitions) &&
+                     (sync == AppendSync::kDeferred || !txn.unsynced);
   if (partitions.empty() || added) return done({});
-  begin_change(id);
+  begin_change(txn);
   store_record(
-      id, with_partitions(known.record, partitions, transaction_version, now_ms()),
-      [this, &id, done](const Status& stored) {
+      txn, with_partitions(txn.record, partitions, transaction_version, now_ms()),
+      [this, &txn, done](const Status& stored) {
         done(stored);
-        end_change(id);
+        end_change(txn);
       },
       sync);
 }
@@ -262,7 +263,7 @@ Result<std::int32_t> CoordinatorCore::offsets_partition_count() {
 }
 
 void CoordinatorCore::add_offsets(const TransactionalProducer& producer, const std::string& group,
-                                  const Answer<TopicPartition>& done, AppendSync sync) {
+                                  const Callback<TopicPartition>& done, AppendSync sync) {
   const Result<std::int32_t> count = offsets_partition_count();
   if (!count.ok()) {
     done(count.error());
@@ -286,19 +287,21 @@ void CoordinatorCore::add_offsets(const TransactionalProducer& producer, const s
       sync);
 }
 
-/// First the guard, then the question: a marker that comes between the two takes the guard away,
-/// and so the batch that is late is refused.
+/// Gets the log's verification guard before it checks the transaction. A marker that is written
+/// between the two steps invalidates the guard, so the log rejects the late batch.
 void CoordinatorCore::begin_write(const TransactionalProducer& producer,
                                   const TopicPartition& partition, Sequence first_sequence,
-                                  const Answer<VerificationToken>& done) {
-  const Result<NamedId*> id = find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
-  if (!id.ok()) {
-    done(id.error());
+                                  const Callback<VerificationToken>& done) {
+  const Result<TxnMetadata*> entry =
+      find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!entry.ok()) {
+    done(entry.error());
     return;
   }
-  if ((*id)->second.change) {
+  TxnMetadata& txn = **entry;
+  if (txn.change) {
     retry_later(
-        **id,
+        txn,
         [this, producer, partition, first_sequence, done] {
           begin_write(producer, partition, first_sequence, done);
         },
@@ -321,33 +324,33 @@ void CoordinatorCore::begin_write(const TransactionalProducer& producer,
     found->guard = core.start_verification(producer.identity.id, producer.identity.epoch,
                                            first_sequence, producer.transaction_version);
   };
-  const Done answer = [found, done](const Status& status) {
+  const Done reply = [found, done](const Status& status) {
     done(status.ok() ? found->guard : status.error());
   };
-  consult(**id, {log}, start, [this, &named = **id, producer, log, found, answer](Status status) {
-    if (status.ok() && producer.identity == identity_of(named.second.record))
-      status = check_collision(named, *log, found->known);
-    if (!status.ok() || !found->guard.ok() || *found->guard == 0) return answer(status);
-    confirm_write(named, producer, log->name(), answer);
+  run_on_logs(txn, {log}, start, [this, &txn, producer, log, found, reply](Status status) {
+    if (status.ok() && producer.identity == identity_of(txn.record))
+      status = check_collision(txn, *log, found->known);
+    if (!status.ok() || !found->guard.ok() || *found->guard == 0) return reply(status);
+    confirm_write(txn, producer, log->name(), reply);
   });
 }
 
 /// Version 1 producers add their partitions themselves. For version 2, the first write does.
-void CoordinatorCore::confirm_write(NamedId& id, const TransactionalProducer& producer,
+void CoordinatorCore::confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
                                     const TopicPartition& partition, const Done& done) {
   if (producer.transaction_version == 1) return done(verify(producer, {partition}));
-  const Status current = check_producer(id.second.record, producer);
+  const Status current = check_producer(txn.record, producer);
   if (!current.ok()) return done(current);
-  store_partitions(id, producer.transaction_version, {partition}, done, AppendSync::kNow);
+  store_partitions(txn, producer.transaction_version, {partition}, done, AppendSync::kNow);
 }
 
-/// Looks at what is durable, also while a change is on its way: the guard of the log has the last
-/// word.
+/// Checks the last written record without waiting for a change in progress. That is safe because
+/// the log checks the verification guard when it appends.
 Status CoordinatorCore::verify(const TransactionalProducer& producer,
                                const std::vector<TopicPartition>& partitions) {
-  ONCELOG_TRY_ASSIGN(const NamedId* const id,
+  ONCELOG_TRY_ASSIGN(const TxnMetadata* const txn,
                      find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping));
-  const TxnLogValue& record = id->second.record;
+  const TxnLogValue& record = txn->record;
   ONCELOG_TRY(check_producer(record, producer));
   if (is_prepared(record.state)) {
     return make_error(ErrorCode::kConcurrentTransactions, "the transaction is still completing");
@@ -358,9 +361,9 @@ Status CoordinatorCore::verify(const TransactionalProducer& producer,
 }
 
 Result<TransactionInfo> CoordinatorCore::describe(const std::string& transactional_id) {
-  ONCELOG_TRY_ASSIGN(const NamedId* const id,
+  ONCELOG_TRY_ASSIGN(const TxnMetadata* const txn,
                      find(transactional_id, ErrorCode::kTransactionalIdNotFound));
-  if (id->second.record.producer_id != kNoProducerId) return info_of(*id);
+  if (txn->record.producer_id != kNoProducerId) return info_of(*txn);
   return make_error(ErrorCode::kTransactionalIdNotFound,
                     "the transactional id is still being initialized");
 }
@@ -369,8 +372,8 @@ Result<std::vector<TransactionInfo>> CoordinatorCore::list() const {
   ONCELOG_TRY(check_running());
   std::vector<TransactionInfo> all;
   for (const StateLog& state : logs_) {
-    for (const NamedId& id : state.ids) {
-      if (id.second.record.producer_id != kNoProducerId) all.push_back(info_of(id));
+    for (const auto& [id, txn] : state.txns) {
+      if (txn.record.producer_id != kNoProducerId) all.push_back(info_of(txn));
     }
   }
   std::sort(all.begin(), all.end(), [](const TransactionInfo& a, const TransactionInfo& b) {

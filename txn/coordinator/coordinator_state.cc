@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::int64_t kPageBytes = 4 << 20;
 
-Error not_understood(const LogCore& log, Offset offset, const std::string& why) {
+Error invalid_record(const LogCore& log, Offset offset, const std::string& why) {
   return make_error(ErrorCode::kDamaged, "the transaction coordinator cannot start: " + why)
       .at(log.directory())
       .with_offset(offset);
@@ -26,7 +26,7 @@ class StateReader {
   StateReader(StateLog& state, std::int32_t partition, std::int32_t partitions)
       : state_(state), partition_(partition), partitions_(partitions) {}
 
-  /// Every record from the log start to the log end: the last one of a key counts.
+  /// Replays the log from start to end. The last record of each key wins.
   Status read() {
     const LogCore& log = *state_.log;
     FetchRequest request;
@@ -43,8 +43,8 @@ class StateReader {
           const std::vector<VisibleRecord> records,
           visible_records(page, request.offset, Isolation::kReadUncommitted, storage));
       for (const VisibleRecord& visible : records)
-        ONCELOG_TRY(take(visible.record));
-      // Behind the last batch compaction may have left offsets without records (H-028).
+        ONCELOG_TRY(apply(visible.record));
+      // Compaction may have removed the last batches, so a fetch below `end` can make no progress.
       if (page.next_offset <= request.offset) break;
       request.offset = page.next_offset;
     }
@@ -53,14 +53,14 @@ class StateReader {
   ProducerId last_producer_id() const { return last_producer_id_; }
 
  private:
-  Status take(const RecordView& record) {
+  Status apply(const RecordView& record) {
     const LogCore& log = *state_.log;
-    if (!record.key) return not_understood(log, record.offset, "a record has no key");
+    if (!record.key) return invalid_record(log, record.offset, "a record has no key");
     Result<std::string> id = decode_txn_log_key(*record.key);
     if (!id.ok()) {
-      // Kafka leaves room for other kinds of keys.
+      // Kafka skips unknown key versions, which are reserved for other record types.
       if (id.error().code == ErrorCode::kUnsupportedFormat) return {};
-      return not_understood(log, record.offset, id.error().message);
+      return invalid_record(log, record.offset, id.error().message);
     }
     if (partition_of_name(*id, partitions_) != partition_) {
       return make_error(ErrorCode::kInvalidArgument,
@@ -71,14 +71,14 @@ class StateReader {
           .with_offset(record.offset);
     }
     if (!record.value) {
-      state_.ids.erase(*id);
+      state_.txns.erase(*id);
       return {};
     }
     Result<TxnLogValue> value = decode_txn_log_value(*record.value);
-    if (!value.ok()) return not_understood(log, record.offset, value.error().message);
+    if (!value.ok()) return invalid_record(log, record.offset, value.error().message);
     const bool is_stored_state = value->state <= TransactionState::kCompleteAbort;
     if (!is_stored_state || value->producer_id < 0 || value->producer_epoch < 0) {
-      return not_understood(log, record.offset,
+      return invalid_record(log, record.offset,
                             "invalid state for transactional id \"" + *id + '"');
     }
     if (*id == kProducerIdsKey) {
@@ -86,9 +86,10 @@ class StateReader {
       return {};
     }
     last_producer_id_ = std::max({last_producer_id_, value->producer_id, value->next_producer_id});
-    KnownId& known = state_.ids[std::move(*id)];
-    known.partition = partition_;
-    known.record = std::move(*value);
+    TxnMetadata& txn = state_.txns[*id];
+    txn.transactional_id = std::move(*id);
+    txn.partition = partition_;
+    txn.record = std::move(*value);
     return {};
   }
 

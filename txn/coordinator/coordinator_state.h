@@ -1,8 +1,8 @@
-// What the coordinator has in memory, and how it is read from the logs.
+// The coordinator's in-memory state, and how it is loaded from the transaction log.
 //
-// FORMAT  One log per partition of __transaction_state, in Kafka's records (txn_log_records.h). One
-// id is ours: under it stands, as its producer id, the end of the last block of producer ids that
-// was reserved. A broker takes it for a transactional id that nobody uses.
+// FORMAT  One log per partition of __transaction_state, with Kafka's records (txn_log_records.h).
+// The key `kProducerIdsKey` is reserved: its producer id field holds the end of the last reserved
+// block of producer ids. Kafka treats it as an unused transactional id.
 #pragma once
 
 #include <cstddef>
@@ -26,45 +26,44 @@ class StoreCore;
 
 inline constexpr std::string_view kProducerIdsKey = "oncelog.producer-ids";
 
-/// What is being done with a transactional id: one thing at a time, and whoever comes meanwhile
-/// waits.
+/// An operation in progress on a transactional id. Other requests for the id wait until it ends.
 struct Change {
-  /// With success: look again. With an error: give up, that is the answer.
-  using Waiting = std::function<void(const Status&)>;
-  std::vector<Waiting> waiting;
+  /// Gets success if the request should be retried, or else the error to fail it with.
+  using Waiter = std::function<void(const Status&)>;
+  std::vector<Waiter> waiters;
 
-  // From the decision to its completion.
-  std::vector<TopicPartition> unmarked;  ///< without marker, and none on its way
+  // Used from the decision until the transaction is complete.
+  std::vector<TopicPartition> unmarked;  ///< partitions with no marker written or in flight
   std::size_t markers_in_flight = 0;
-  bool blocked = false;  ///< it cannot go on now: somebody has to try again
+  bool blocked = false;  ///< a log is unavailable; `CoordinatorCore::complete` must run again
 };
 
-struct KnownId {
-  TxnLogValue record;     ///< the last one written; without producer id: none yet
+/// The state of a transactional id. Its address is stable while `change` is set.
+struct TxnMetadata {
+  std::string transactional_id;
+  TxnLogValue record;     ///< the last one written; has no producer id before the first write
   bool unsynced = false;  ///< `record` may not be durable
   ProducerEpoch replaced = kNoProducerEpoch;  ///< see `decide_init`
   std::int32_t partition = 0;                 ///< of the transaction log
   std::unique_ptr<Change> change;
 };
-/// Stays where it is in memory as long as `change` is there.
-using NamedId = std::pair<const std::string, KnownId>;
 
 /// One partition of the transaction log.
 struct StateLog {
   std::shared_ptr<LogCore> log;
-  std::unordered_map<std::string, KnownId> ids;
-  Status failure;  ///< once it is no success the log has to be opened anew
+  std::unordered_map<std::string, TxnMetadata> txns;  ///< by transactional id
+  Status failure;                                     ///< after an error, the log must be reopened
 };
 
 struct LoadedState {
   std::vector<StateLog> logs;
-  ProducerId last_producer_id = kNoProducerId;  ///< the highest that is named in them
+  ProducerId last_producer_id = kNoProducerId;  ///< the highest one that the logs use or reserve
   std::uint64_t random = 0;                     ///< for `ProducerIds::start`
 };
 
-/// Opens the partitions of the transaction log, creates missing ones, and reads all. Blocks. A
-/// record that cannot be understood is kDamaged: half a state would let fenced producers in. A log
-/// that `partitions` does not explain is kInvalidArgument.
+/// Opens the partitions of the transaction log, creates missing ones, and reads them all. Blocks.
+/// Returns kDamaged for a record that cannot be decoded, because a partial state could admit fenced
+/// producers, and kInvalidArgument if the stored logs do not match `partitions`.
 Result<LoadedState> load_coordinator_state(StoreCore& store, std::int32_t partitions);
 
 }  // namespace oncelog

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "storage/base/assert.h"
 #include "txn/coordinator/producer_ids.h"
 #include "txn/coordinator/transaction_rules.h"
 
@@ -50,6 +51,7 @@ bool has_interrupted_txn(std::span<const ProducerIdentity> interrupted,
 
 bool is_foreign_producer(const TxnLogValue& record, CoordinatorEpoch coordinator_epoch,
                          const TopicPartition& partition, const PartitionProducer& known) {
+  ONCELOG_ASSERT(!is_prepared(record.state));
   if (has_partition(record, partition)) return false;
   if (known.identity.epoch > record.producer_epoch || known.coordinator_epoch > coordinator_epoch)
     return true;

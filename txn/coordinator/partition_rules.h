@@ -14,7 +14,7 @@
 
 namespace oncelog {
 
-/// A copy of what a partition knows about a producer id.
+/// A copy of a partition's state for one producer id.
 struct PartitionProducer {
   ProducerIdentity identity;
   CoordinatorEpoch coordinator_epoch = kNoCoordinatorEpoch;
@@ -37,7 +37,7 @@ bool has_interrupted_txn(std::span<const ProducerIdentity> interrupted,
                          const PartitionProducer& known);
 
 /// Whether the partition has state for the record's producer id that this coordinator cannot have
-/// caused. REQUIRES: not prepared.
+/// caused. REQUIRES: `record` is not prepared.
 bool is_foreign_producer(const TxnLogValue& record, CoordinatorEpoch coordinator_epoch,
                          const TopicPartition& partition, const PartitionProducer& known);
 

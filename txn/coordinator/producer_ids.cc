@@ -5,6 +5,8 @@
 #include <limits>
 #include <utility>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 namespace {
 
@@ -25,7 +27,7 @@ void ProducerIds::start(ProducerId last_stored, std::uint64_t random) {
   }
 }
 
-void ProducerIds::pass_nearby(std::span<const ProducerId> producers) {
+void ProducerIds::skip_past_nearby(std::span<const ProducerId> producers) {
   ProducerId highest = kNoProducerId;
   for (const ProducerId id : producers) {
     if (id >= next_ && id - next_ < kNearbyIds) highest = std::max(highest, id);
@@ -33,14 +35,14 @@ void ProducerIds::pass_nearby(std::span<const ProducerId> producers) {
   if (highest != kNoProducerId) pass(std::min(highest, kLastId - skip_) + skip_);
 }
 
-void ProducerIds::next(Answer done) {
+void ProducerIds::next(Callback done) {
   if (!has_next()) {
     waiting_.push_back(std::move(done));
     reserve();
     return;
   }
   const ProducerId id = next_++;
-  if (reserved_end_ - next_ < kBlockIds / 10) reserve();  // before somebody has to wait for it
+  if (reserved_end_ - next_ < kBlockIds / 10) reserve();  // early, so that no caller waits
   done(id);
 }
 
@@ -61,17 +63,18 @@ void ProducerIds::reserve() {
 }
 
 void ProducerIds::on_saved(ProducerId end, const Status& saved) {
+  ONCELOG_ASSERT(saving_);
   saving_ = false;
-  std::vector<Answer> waiting = std::exchange(waiting_, {});
+  std::vector<Callback> waiting = std::exchange(waiting_, {});
   if (!saved.ok()) {
-    for (const Answer& done : waiting) {
+    for (const Callback& done : waiting) {
       done(make_error(ErrorCode::kCoordinatorLoading,
                       "cannot allocate a producer id: " + saved.error().message));
     }
     return;
   }
   reserved_end_ = end;
-  for (Answer& done : waiting)
+  for (Callback& done : waiting)
     next(std::move(done));
 }
 

@@ -1,4 +1,4 @@
-// The public coordinator: hands calls to the shard, and waits or has the caller called back.
+// The public coordinator. Forwards each call to the control shard, and blocks or calls back.
 #include "oncelog/transaction_coordinator.h"
 
 #include <utility>
@@ -32,10 +32,10 @@ Result<std::shared_ptr<TransactionCoordinator>> TransactionCoordinator::open(
   resolved.partitions = resolve_partition_count(*store, kTransactionLogTopic, options.partitions);
   const std::shared_ptr<StoreCore> store_core = StoreCore::of(*store);
   const auto core = std::make_shared<CoordinatorCore>(*store_core, resolved);
-  // One that was let go of ends behind the back of who did that.
-  if (const std::shared_ptr<StoreWatcher> before = store_core->watcher()) {
+  // A destroyed coordinator stops asynchronously, so the previous one may still be stopping.
+  if (const std::shared_ptr<StoreWatcher> previous = store_core->watcher()) {
     ONCELOG_TRY(wait_for_status(store_core->shard(),
-                                [&](Done done) { before->wait_for_end(std::move(done)); }));
+                                [&](Done done) { previous->wait_for_end(std::move(done)); }));
   }
   ONCELOG_TRY(store_core->watch(core));
   Result<LoadedState> state = load_coordinator_state(*store_core, resolved.partitions);
@@ -53,19 +53,19 @@ TransactionCoordinator::TransactionCoordinator(std::shared_ptr<StoreCore> store,
     : store_(std::move(store)), core_(std::move(core)) {}
 
 TransactionCoordinator::~TransactionCoordinator() {
-  // Nobody waits for the end: inside a callback nobody may.
+  // Does not wait for the stop: this may run inside a callback, which must not block.
   store_->shard().post([core = core_] { core->stop([](const Status&) {}); });
 }
 
 void TransactionCoordinator::init_producer(const InitProducer& request,
                                            std::function<void(Result<ProducerIdentity>)> done) {
-  const auto answer = answer_once<Result<ProducerIdentity>>(store_->shard(), std::move(done));
-  store_->shard().post([core = core_, request, answer] { core->init_producer(request, answer); });
+  const auto reply = answer_once<Result<ProducerIdentity>>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, request, reply] { core->init_producer(request, reply); });
 }
 
 Result<ProducerIdentity> TransactionCoordinator::init_producer(const InitProducer& request) {
   return wait_for<ProducerIdentity>(store_->shard(),
-                                    [&](const CoordinatorCore::Answer<ProducerIdentity>& done) {
+                                    [&](const CoordinatorCore::Callback<ProducerIdentity>& done) {
                                       core_->init_producer(request, done);
                                     });
 }
@@ -73,9 +73,9 @@ Result<ProducerIdentity> TransactionCoordinator::init_producer(const InitProduce
 void TransactionCoordinator::add_partitions(const TransactionalProducer& producer,
                                             const std::vector<TopicPartition>& partitions,
                                             std::function<void(Status)> done) {
-  const Done answer = answer_once<Status>(store_->shard(), std::move(done));
-  store_->shard().post([core = core_, producer, partitions, answer] {
-    core->add_partitions(producer, partitions, answer);
+  const Done reply = answer_once<Status>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, producer, partitions, reply] {
+    core->add_partitions(producer, partitions, reply);
   });
 }
 
@@ -89,15 +89,15 @@ Status TransactionCoordinator::add_partitions(const TransactionalProducer& produ
 void TransactionCoordinator::add_offsets(const TransactionalProducer& producer,
                                          const std::string& group,
                                          std::function<void(Result<TopicPartition>)> done) {
-  const auto answer = answer_once<Result<TopicPartition>>(store_->shard(), std::move(done));
+  const auto reply = answer_once<Result<TopicPartition>>(store_->shard(), std::move(done));
   store_->shard().post(
-      [core = core_, producer, group, answer] { core->add_offsets(producer, group, answer); });
+      [core = core_, producer, group, reply] { core->add_offsets(producer, group, reply); });
 }
 
 Result<TopicPartition> TransactionCoordinator::add_offsets(const TransactionalProducer& producer,
                                                            const std::string& group) {
   return wait_for<TopicPartition>(store_->shard(),
-                                  [&](const CoordinatorCore::Answer<TopicPartition>& done) {
+                                  [&](const CoordinatorCore::Callback<TopicPartition>& done) {
                                     core_->add_offsets(producer, group, done);
                                   });
 }
@@ -105,9 +105,9 @@ Result<TopicPartition> TransactionCoordinator::add_offsets(const TransactionalPr
 void TransactionCoordinator::begin_write(const TransactionalProducer& producer,
                                          const TopicPartition& partition, Sequence first_sequence,
                                          std::function<void(Result<VerificationToken>)> done) {
-  const auto answer = answer_once<Result<VerificationToken>>(store_->shard(), std::move(done));
-  store_->shard().post([core = core_, producer, partition, first_sequence, answer] {
-    core->begin_write(producer, partition, first_sequence, answer);
+  const auto reply = answer_once<Result<VerificationToken>>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, producer, partition, first_sequence, reply] {
+    core->begin_write(producer, partition, first_sequence, reply);
   });
 }
 
@@ -115,7 +115,7 @@ Result<VerificationToken> TransactionCoordinator::begin_write(const Transactiona
                                                               const TopicPartition& partition,
                                                               Sequence first_sequence) {
   return wait_for<VerificationToken>(
-      store_->shard(), [&](const CoordinatorCore::Answer<VerificationToken>& done) {
+      store_->shard(), [&](const CoordinatorCore::Callback<VerificationToken>& done) {
         core_->begin_write(producer, partition, first_sequence, done);
       });
 }
@@ -123,9 +123,9 @@ Result<VerificationToken> TransactionCoordinator::begin_write(const Transactiona
 void TransactionCoordinator::verify(const TransactionalProducer& producer,
                                     const std::vector<TopicPartition>& partitions,
                                     std::function<void(Status)> done) {
-  const Done answer = answer_once<Status>(store_->shard(), std::move(done));
+  const Done reply = answer_once<Status>(store_->shard(), std::move(done));
   store_->shard().post(
-      [core = core_, producer, partitions, answer] { answer(core->verify(producer, partitions)); });
+      [core = core_, producer, partitions, reply] { reply(core->verify(producer, partitions)); });
 }
 
 Status TransactionCoordinator::verify(const TransactionalProducer& producer,
@@ -136,23 +136,23 @@ Status TransactionCoordinator::verify(const TransactionalProducer& producer,
 
 void TransactionCoordinator::end(const TransactionalProducer& producer, const EndTransaction& how,
                                  std::function<void(Result<TransactionEnd>)> done) {
-  const auto answer = answer_once<Result<TransactionEnd>>(store_->shard(), std::move(done));
-  store_->shard().post([core = core_, producer, how, answer] { core->end(producer, how, answer); });
+  const auto reply = answer_once<Result<TransactionEnd>>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, producer, how, reply] { core->end(producer, how, reply); });
 }
 
 Result<TransactionEnd> TransactionCoordinator::end(const TransactionalProducer& producer,
                                                    const EndTransaction& how) {
   return wait_for<TransactionEnd>(store_->shard(),
-                                  [&](const CoordinatorCore::Answer<TransactionEnd>& done) {
+                                  [&](const CoordinatorCore::Callback<TransactionEnd>& done) {
                                     core_->end(producer, how, done);
                                   });
 }
 
 void TransactionCoordinator::force_abort(const std::string& transactional_id,
                                          std::function<void(Status)> done) {
-  const Done answer = answer_once<Status>(store_->shard(), std::move(done));
+  const Done reply = answer_once<Status>(store_->shard(), std::move(done));
   store_->shard().post(
-      [core = core_, transactional_id, answer] { core->force_abort(transactional_id, answer); });
+      [core = core_, transactional_id, reply] { core->force_abort(transactional_id, reply); });
 }
 
 Status TransactionCoordinator::force_abort(const std::string& transactional_id) {
@@ -166,9 +166,9 @@ void TransactionCoordinator::forget_absent(const std::string& topic) {
 
 void TransactionCoordinator::describe(const std::string& transactional_id,
                                       std::function<void(Result<TransactionInfo>)> done) {
-  const auto answer = answer_once<Result<TransactionInfo>>(store_->shard(), std::move(done));
+  const auto reply = answer_once<Result<TransactionInfo>>(store_->shard(), std::move(done));
   store_->shard().post(
-      [core = core_, transactional_id, answer] { answer(core->describe(transactional_id)); });
+      [core = core_, transactional_id, reply] { reply(core->describe(transactional_id)); });
 }
 
 Result<TransactionInfo> TransactionCoordinator::describe(const std::string& transactional_id) {
@@ -176,9 +176,9 @@ Result<TransactionInfo> TransactionCoordinator::describe(const std::string& tran
 }
 
 void TransactionCoordinator::list(std::function<void(Result<std::vector<TransactionInfo>>)> done) {
-  const auto answer =
+  const auto reply =
       answer_once<Result<std::vector<TransactionInfo>>>(store_->shard(), std::move(done));
-  store_->shard().post([core = core_, answer] { answer(core->list()); });
+  store_->shard().post([core = core_, reply] { reply(core->list()); });
 }
 
 Result<std::vector<TransactionInfo>> TransactionCoordinator::list() {
@@ -188,13 +188,13 @@ Result<std::vector<TransactionInfo>> TransactionCoordinator::list() {
 Result<std::size_t> TransactionCoordinator::abort_timed_out() {
   return wait_for<std::size_t>(
       store_->shard(),
-      [&](const CoordinatorCore::Answer<std::size_t>& done) { core_->abort_timed_out(done); });
+      [&](const CoordinatorCore::Callback<std::size_t>& done) { core_->abort_timed_out(done); });
 }
 
 Result<std::size_t> TransactionCoordinator::expire_idle() {
   return wait_for<std::size_t>(
       store_->shard(),
-      [&](const CoordinatorCore::Answer<std::size_t>& done) { core_->expire_idle(done); });
+      [&](const CoordinatorCore::Callback<std::size_t>& done) { core_->expire_idle(done); });
 }
 
 Status TransactionCoordinator::close() {

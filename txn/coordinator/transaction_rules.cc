@@ -10,7 +10,7 @@
 namespace oncelog {
 namespace {
 
-constexpr ProducerEpoch kLastEpoch = kProducerEpochMax + 1;  // of markers and fences only
+constexpr ProducerEpoch kLastEpoch = kProducerEpochMax + 1;  // used only by markers and fences
 
 Error fenced(const TxnLogValue& record, const ProducerIdentity& caller) {
   return make_error(ErrorCode::kProducerFenced, "epoch " + std::to_string(caller.epoch) +
@@ -24,9 +24,9 @@ Error nothing_to_end(const TxnLogValue& record) {
                     "the transaction's state is " + std::string(to_string(record.state)));
 }
 
-/// Whether the caller is the producer that ended the last transaction under version 2, and so has
-/// become the current one: it did not hear of it. A fenced one never fits.
-bool ended_last(const TxnLogValue& record, const ProducerIdentity& caller) {
+/// Whether the caller ended the last transaction under version 2 but missed the response, and so
+/// still uses its previous identity. Never true for a fenced producer.
+bool missed_end_response(const TxnLogValue& record, const ProducerIdentity& caller) {
   if (record.client_transaction_version < 2 || !is_complete(record.state)) return false;
   if (caller.id == record.producer_id) {
     return record.producer_epoch == caller.epoch + 1 && record.producer_epoch <= kProducerEpochMax;
@@ -85,11 +85,11 @@ Result<InitStep> decide_init(const TxnLogValue& record, ProducerEpoch replaced,
   ONCELOG_ASSERT(!is_prepared(record.state));
   if (!expected || *expected == identity_of(record)) {
     if (record.state == TransactionState::kOngoing) return InitStep::kAbortFirst;
-    const bool used_up = record.producer_epoch >= kProducerEpochMax;
-    return used_up ? InitStep::kNewProducerId : InitStep::kNextEpoch;
+    const bool exhausted = record.producer_epoch >= kProducerEpochMax;
+    return exhausted ? InitStep::kNewProducerId : InitStep::kNextEpoch;
   }
-  if (ended_last(record, *expected)) return InitStep::kRepeat;
-  // Who was replaced by its own call and asks again. It has not begun anything since.
+  if (missed_end_response(record, *expected)) return InitStep::kRepeat;
+  // A retry of the `init_producer` that replaced the caller's epoch, with no transaction since.
   const bool same_producer =
       expected->id == record.producer_id || expected->id == record.previous_producer_id;
   if (record.state == TransactionState::kEmpty && same_producer && replaced != kNoProducerEpoch &&
@@ -155,17 +155,17 @@ TxnLogValue with_partitions(const TxnLogValue& record,
 Result<EndStep> decide_end(const TxnLogValue& record, const TransactionalProducer& producer,
                            bool commit) {
   ONCELOG_ASSERT(!is_prepared(record.state));
-  const bool decided_so = record.state == (commit ? TransactionState::kCompleteCommit
-                                                  : TransactionState::kCompleteAbort);
-  const bool new_epochs = producer.transaction_version >= 2;
-  if (new_epochs && ended_last(record, producer.identity)) {
-    if (decided_so) return EndStep::kRepeat;
+  const bool same_outcome = record.state == (commit ? TransactionState::kCompleteCommit
+                                                    : TransactionState::kCompleteAbort);
+  const bool bumps_epoch = producer.transaction_version >= 2;
+  if (bumps_epoch && missed_end_response(record, producer.identity)) {
+    if (same_outcome) return EndStep::kRepeat;
     return nothing_to_end(record);
   }
   ONCELOG_TRY(check_producer(record, producer));
   if (record.state == TransactionState::kOngoing) return EndStep::kDecide;
-  if (new_epochs && !commit) return EndStep::kDecide;
-  if (!new_epochs && decided_so) return EndStep::kRepeat;
+  if (bumps_epoch && !commit) return EndStep::kDecide;
+  if (!bumps_epoch && same_outcome) return EndStep::kRepeat;
   return nothing_to_end(record);
 }
 

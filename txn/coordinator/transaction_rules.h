@@ -1,20 +1,21 @@
-// What a transactional id may do next: the coordinator's rules, without any I/O.
+// The state machine of a transactional id, as pure functions.
 //
-// STATES  what the id's last record says; every arrow is a record
+// STATES  The state is that of the id's last record. Every transition writes a record.
 //
 //   Empty, Complete*     -- init --> Empty
 //   Empty, Complete*     -- add ---> Ongoing         -- add --> Ongoing
-//   Ongoing              -- end ---> PrepareCommit   -- a marker everywhere --> CompleteCommit
-//                                    PrepareAbort    -- a marker everywhere --> CompleteAbort
+//   Ongoing              -- end ---> PrepareCommit   -- all markers written --> CompleteCommit
+//                                    PrepareAbort    -- all markers written --> CompleteAbort
 //
-//   With version 2 Empty and Complete* go to PrepareAbort too: an abort of nothing, for its epoch.
+//   In transaction version 2, an abort also moves Empty and Complete* to PrepareAbort, which only
+//   bumps the epoch.
 //
-// EPOCHS  The current epoch is that of the record; whoever comes with another one is fenced.
-//   init            one more
-//   end, version 2  one more, so that nothing of a transaction fits into the next
-//   fence           one more than that: the fenced producer's call must not look like a retry
-//   0..32766 are given to producers. Then comes a new producer id; 32767 is left for the markers
-//   and the fences of the last epoch.
+// EPOCHS  The record holds the current epoch. A request with any other epoch is fenced.
+//   init            +1
+//   end, version 2  +1, so that a delayed request cannot become part of the next transaction
+//   fence           +1 in addition, so that the fenced producer's request cannot pass as a retry
+//   Producers get epochs 0 to 32766, and then a new producer id. 32767 is reserved for the markers
+//   and fences that end the last epoch.
 #pragma once
 
 #include <cstdint>
@@ -29,12 +30,12 @@
 
 namespace oncelog {
 
-inline constexpr ProducerEpoch kProducerEpochMax = 32766;  ///< that a producer is given
+inline constexpr ProducerEpoch kProducerEpochMax = 32766;  ///< the highest that a producer gets
 
 inline ProducerIdentity identity_of(const TxnLogValue& record) {
   return {record.producer_id, record.producer_epoch};
 }
-/// Decided, and not complete.
+/// Whether the transaction is decided but not yet complete.
 bool is_prepared(TransactionState state);
 bool is_complete(TransactionState state);
 std::vector<TopicPartition> partitions_of(const TxnLogValue& record);
@@ -42,23 +43,25 @@ std::vector<TopicPartition> partitions_of(const TxnLogValue& record);
 // ---- init_producer
 enum class InitStep : std::uint8_t {
   kNextEpoch,
-  kNewProducerId,  ///< the epochs of the current one are used up
-  kRepeat,         ///< it has happened: answer the current identity
-  kAbortFirst,     ///< a transaction is open: fence its producer, then ask again
+  kNewProducerId,  ///< the current producer id has no epochs left
+  kRepeat,         ///< a retry of a request that succeeded: return the current identity
+  kAbortFirst,     ///< a transaction is open: fence its producer, then decide again
 };
-/// `replaced` is the epoch that the last `init_producer` took over from who had it, -1 when
-/// unknown. kProducerFenced. REQUIRES: not prepared.
+/// `replaced` is the epoch that the last successful `init_producer` passed in `expected`, or -1 if
+/// it passed none or that is unknown. Fails with kProducerFenced.
+/// REQUIRES: `record` is not prepared.
 Result<InitStep> decide_init(const TxnLogValue& record, ProducerEpoch replaced,
                              const std::optional<ProducerIdentity>& expected);
 TxnLogValue initialised(const TxnLogValue& record, const ProducerIdentity& next,
                         std::int32_t timeout_ms, TimestampMs now_ms);
 
 // ---- add_partitions, verify
-/// kInvalidProducerIdMapping, kProducerFenced; kInvalidArgument for an unknown protocol version.
+/// Fails with kInvalidProducerIdMapping, kProducerFenced, or kInvalidArgument for an unknown
+/// transaction version.
 Status check_producer(const TxnLogValue& record, const TransactionalProducer& producer);
 bool has_partition(const TxnLogValue& record, const TopicPartition& partition);
 bool has_partitions(const TxnLogValue& record, const std::vector<TopicPartition>& partitions);
-/// REQUIRES: not prepared.
+/// REQUIRES: `record` is not prepared.
 TxnLogValue with_partitions(const TxnLogValue& record,
                             const std::vector<TopicPartition>& partitions, int transaction_version,
                             TimestampMs now_ms);
@@ -66,31 +69,32 @@ TxnLogValue with_partitions(const TxnLogValue& record,
 // ---- end
 enum class EndStep : std::uint8_t {
   kDecide,
-  kRepeat,  ///< it was decided so before: answer the current identity
+  kRepeat,  ///< a retry of the stored decision: return the current identity
 };
-/// kInvalidTxnState, and as `check_producer`. REQUIRES: not prepared.
+/// Fails with kInvalidTxnState, or as `check_producer`. REQUIRES: `record` is not prepared.
 Result<EndStep> decide_end(const TxnLogValue& record, const TransactionalProducer& producer,
                            bool commit);
 
 struct Decision {
   bool commit = false;
   int transaction_version = 2;
-  bool fences = false;  ///< not asked for by the producer, which must not go on
-  /// Which one follows the current one, when `needs_producer_id`.
+  bool fences = false;  ///< the producer did not request this abort, and must not continue
+  /// The producer's next id, if `needs_producer_id`.
   ProducerId next_producer_id = kNoProducerId;
 };
 /// Whether no epoch is left for the producer's next transaction.
 bool needs_producer_id(const TxnLogValue& record, const Decision& decision);
-/// The markers carry its producer id and epoch.
+/// Returns the PrepareCommit or PrepareAbort record, whose producer id and epoch the markers carry.
+/// REQUIRES: `record` is not prepared.
 TxnLogValue prepared(const TxnLogValue& record, const Decision& decision, TimestampMs now_ms);
-/// REQUIRES: prepared.
+/// Returns the completion record. REQUIRES: `record` is prepared.
 TxnLogValue completed(const TxnLogValue& record, TimestampMs now_ms);
-/// Who the producer will be when it is complete. REQUIRES: prepared.
+/// The producer's identity once the transaction is complete. REQUIRES: `record` is prepared.
 ProducerIdentity next_identity(const TxnLogValue& record);
 
 // ---- time
 bool is_timed_out(const TxnLogValue& record, TimestampMs now_ms);
-/// Not used for `expiration_ms`, and nothing is open.
+/// Whether the id has no open transaction and was not updated for `expiration_ms`.
 bool is_idle(const TxnLogValue& record, std::int64_t expiration_ms, TimestampMs now_ms);
 
 }  // namespace oncelog
