@@ -1,4 +1,4 @@
-// Reading partitions on: what one position is, and waiting for whichever moves first.
+// The consumer: a position per partition, fetching, and waiting for records in any partition.
 #include "oncelog/consumer.h"
 
 #include <algorithm>
@@ -34,13 +34,13 @@ class ConsumerCore {
     FetchBuffer buffer;
     std::vector<Records> storage;
   };
-  /// What the waiting consumer sleeps on. Outlives it, in callbacks that logs still hold.
-  struct Bell {
+  /// Wakes a waiting `poll`. Shared with the logs' callbacks, which may outlive the consumer.
+  struct Wakeup {
     std::mutex mutex;
-    std::condition_variable rung;
-    std::vector<Offset> awaited;  // by partition: the log calls when it is passed; -1: it will not
-    Status failure;               // of a log that gets nothing more
-    bool rings = false;
+    std::condition_variable changed;
+    std::vector<Offset> awaited;  // by partition: the offset of the pending `Log::when`, or -1
+    Status failure;               // from a log that can get no more records
+    bool signalled = false;
   };
 
   Status begin_at_committed();
@@ -54,8 +54,8 @@ class ConsumerCore {
   const ConsumerOptions options_;
   std::vector<std::unique_ptr<Partition>> partitions_;
   std::vector<ConsumedRecord> records_;
-  Status failure_;  // of a partition, when others had records: the next poll's answer
-  std::shared_ptr<Bell> bell_ = std::make_shared<Bell>();
+  Status failure_;  // held for the next poll, because other partitions had records
+  std::shared_ptr<Wakeup> wakeup_ = std::make_shared<Wakeup>();
 };
 
 Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
@@ -71,7 +71,7 @@ Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
     partition->position = start_of(*partition, options_.reset);
     partitions_.push_back(std::move(partition));
   }
-  bell_->awaited.assign(partitions_.size(), kNoOffset);
+  wakeup_->awaited.assign(partitions_.size(), kNoOffset);
   return options_.group.empty() ? Status{} : begin_at_committed();
 }
 
@@ -106,7 +106,7 @@ Offset ConsumerCore::start_of(const Partition& partition, OffsetReset where) con
   return offsets.log_end;
 }
 
-/// Adds a page of the partition to the records, and moves its position behind it.
+/// Adds one page of the partition to `records_`, and advances the position past it.
 Status ConsumerCore::fetch(Partition& partition, std::int64_t bytes_max) {
   const FetchRequest request{.offset = partition.position,
                              .bytes_max = bytes_max,
@@ -115,7 +115,7 @@ Status ConsumerCore::fetch(Partition& partition, std::int64_t bytes_max) {
   const Result<FetchPage> page = partition.log->fetch(request, partition.buffer);
   if (!page.ok()) {
     const Error& error = page.error();
-    if (error.code == ErrorCode::kBusy) return {};  // being cut: what is left is there next time
+    if (error.code == ErrorCode::kBusy) return {};  // being truncated; the next poll retries
     if (error.code == ErrorCode::kOffsetGap && error.offset > partition.position) {
       partition.position = error.offset;
       return fetch(partition, bytes_max);
@@ -140,9 +140,9 @@ Status ConsumerCore::fetch(Partition& partition, std::int64_t bytes_max) {
   return {};
 }
 
-/// Until there are records, or nothing is left to read: pages of markers and of aborted records
-/// have none, and compaction leaves offsets without any. Positions are behind the records that were
-/// fetched, so those are returned whatever becomes of another partition.
+/// Fetches until there are records or nothing is left to read. A page may yield no records because
+/// of markers, aborted transactions or compaction. Positions have already advanced past the fetched
+/// records, so those are returned even if another partition fails.
 Status ConsumerCore::fetch_all() {
   records_.clear();
   ONCELOG_TRY(std::exchange(failure_, {}));
@@ -164,7 +164,7 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
   constexpr std::int64_t kForever = std::numeric_limits<std::int64_t>::max();
   const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
   ONCELOG_TRY(fetch_all());
-  // On the simulated machine nothing comes while its only thread sleeps.
+  // The simulator has one thread, so no record can arrive while it sleeps.
   if (timeout_ms > 0 && store->shard().io().has_threads()) {
     const std::int64_t now_ns = store->clock().monotonic_ns();
     const bool ends = timeout_ms < (kForever - now_ns) / kNsPerMs;
@@ -178,35 +178,35 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
   return std::span<const ConsumedRecord>(records_);
 }
 
-/// Sleeps until a log has passed its position, or until the deadline. The error: a log has failed,
-/// and nothing can come from it any more.
+/// Sleeps until a log has data past the consumer's position, or until the deadline. Returns an
+/// error if a log has failed and can get no more records.
 Status ConsumerCore::wait(std::int64_t deadline_ns) {
-  constexpr std::int64_t kOnceNs = 3'600'000'000'000;  // what a condition variable can count to
+  constexpr std::int64_t kWaitMaxNs = 3'600'000'000'000;  // a longer wait could overflow
   for (std::size_t i = 0; i < partitions_.size(); ++i) {
     const Partition& partition = *partitions_[i];
     {
-      const std::lock_guard lock(bell_->mutex);
-      Offset& awaited = bell_->awaited[i];
-      if (awaited != kNoOffset && awaited <= partition.position) continue;  // it will call
+      const std::lock_guard lock(wakeup_->mutex);
+      Offset& awaited = wakeup_->awaited[i];
+      if (awaited != kNoOffset && awaited <= partition.position) continue;  // already registered
       awaited = partition.position;
     }
     partition.log->when(partition.position, options_.isolation,
-                        [bell = bell_, i](const Status& came) {
-                          const std::lock_guard lock(bell->mutex);
-                          // kBusy: too many wait for that log, so this one asks again.
-                          if (!came.ok() && came.error().code != ErrorCode::kBusy)
-                            bell->failure = came;
-                          bell->awaited[i] = kNoOffset;
-                          bell->rings = true;
-                          bell->rung.notify_all();
+                        [wakeup = wakeup_, i](const Status& status) {
+                          const std::lock_guard lock(wakeup->mutex);
+                          // kBusy: the log has too many long polls. The next wait registers again.
+                          if (!status.ok() && status.error().code != ErrorCode::kBusy)
+                            wakeup->failure = status;
+                          wakeup->awaited[i] = kNoOffset;
+                          wakeup->signalled = true;
+                          wakeup->changed.notify_all();
                         });
   }
   const std::int64_t left_ns = deadline_ns - StoreCore::of(*backend_.store)->clock().monotonic_ns();
-  std::unique_lock lock(bell_->mutex);
-  bell_->rung.wait_for(lock, std::chrono::nanoseconds(std::min(left_ns, kOnceNs)),
-                       [&] { return bell_->rings; });
-  bell_->rings = false;
-  return std::exchange(bell_->failure, {});
+  std::unique_lock lock(wakeup_->mutex);
+  wakeup_->changed.wait_for(lock, std::chrono::nanoseconds(std::min(left_ns, kWaitMaxNs)),
+                            [&] { return wakeup_->signalled; });
+  wakeup_->signalled = false;
+  return std::exchange(wakeup_->failure, {});
 }
 
 std::vector<GroupOffset> ConsumerCore::positions() const {
@@ -219,7 +219,7 @@ std::vector<GroupOffset> ConsumerCore::positions() const {
 
 Status ConsumerCore::seek(const TopicPartition& name, Offset offset) {
   ONCELOG_TRY_ASSIGN(Partition* const partition, find(name));
-  failure_ = {};  // what could not be read there may be passed over now
+  failure_ = {};  // the seek may skip the data that could not be read
   partition->position = offset;
   return {};
 }

@@ -1,4 +1,4 @@
-// Filling batches, sending them until they are stored, and transactions around them.
+// Batching, retries and transactions of the producer.
 #include "txn/client/producer_core.h"
 
 #include <algorithm>
@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/format/sequence.h"
 #include "txn/log/append_together.h"
 #include "txn/shard/shard_calls.h"
@@ -15,18 +16,18 @@ namespace {
 
 constexpr std::int64_t kNsPerMs = 1'000'000;
 constexpr std::int64_t kLingerMsMax = INT64_MAX / kNsPerMs;  // longer than any program runs
-/// More than a record takes besides its key, its value and its headers' bytes.
+/// Upper bounds on the encoding overhead of a record and of a record header.
 constexpr std::size_t kRecordOverheadBytes = 32;
 constexpr std::size_t kHeaderOverheadBytes = 10;
 /// Bounds the memory for unsynced batches, over all partitions.
 constexpr std::size_t kRetainedBytesMax = 4 << 20;
 
-/// Failures that pass by themselves.
-constexpr std::array kPassing{ErrorCode::kBusy, ErrorCode::kDiskFull,
-                              ErrorCode::kConcurrentTransactions, ErrorCode::kCoordinatorLoading,
-                              ErrorCode::kCoordinatorNotAvailable};
-/// Those that last until somebody opens the store or the log again.
-constexpr std::array kLasting{ErrorCode::kNotOpen, ErrorCode::kIo, ErrorCode::kNotCoordinator};
+/// Errors that clear without intervention.
+constexpr std::array kTransientErrors{
+    ErrorCode::kBusy, ErrorCode::kDiskFull, ErrorCode::kConcurrentTransactions,
+    ErrorCode::kCoordinatorLoading, ErrorCode::kCoordinatorNotAvailable};
+/// Errors that last until the store or the log is reopened.
+constexpr std::array kReopenErrors{ErrorCode::kNotOpen, ErrorCode::kIo, ErrorCode::kNotCoordinator};
 
 template <std::size_t N>
 bool is_one_of(const std::array<ErrorCode, N>& codes, const Error& error) {
@@ -92,7 +93,7 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
   request.timeout_ms = options_.transaction_timeout_ms;
   if (is_transactional()) request.transactional_id = options_.transactional_id;
   ProducerIdentity identity;
-  ONCELOG_TRY(persist([&]() -> Status {
+  ONCELOG_TRY(with_retries([&]() -> Status {
     const auto start = [&](const auto& done) {
       coordinator().init_producer(request, done, sync_mode());
     };
@@ -103,14 +104,14 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
 }
 
 bool ProducerCore::may_retry(const Error& error) const {
-  return is_one_of(kPassing, error) || (options_.reopen && is_one_of(kLasting, error));
+  return is_one_of(kTransientErrors, error) || (options_.reopen && is_one_of(kReopenErrors, error));
 }
 
 void ProducerCore::pause() const {
   store().clock().sleep_ns(std::min(options_.retry_ms, kLingerMsMax) * kNsPerMs);
 }
 
-Status ProducerCore::persist(const std::function<Status()>& attempt) {
+Status ProducerCore::with_retries(const std::function<Status()>& attempt) {
   // Pauses are counted, not measured: a clock may jump.
   for (std::int64_t paused_ms = 0;; paused_ms += options_.retry_ms) {
     Status status = attempt();
@@ -118,13 +119,13 @@ Status ProducerCore::persist(const std::function<Status()>& attempt) {
     if (paused_ms >= options_.delivery_timeout_ms) return status;
     pause();
     if (!options_.reopen) continue;
-    Result<Backend> open_now = options_.reopen(status.error());
-    if (!open_now.ok()) continue;
-    if (open_now->store == nullptr || open_now->coordinator == nullptr) {
+    Result<Backend> reopened = options_.reopen(status.error());
+    if (!reopened.ok()) continue;
+    if (reopened->store == nullptr || reopened->coordinator == nullptr) {
       return make_error(ErrorCode::kInvalidArgument, "reopen returned a null store or coordinator");
     }
-    backend_ = std::move(open_now).value();
-    // The logs may have lost what they were told of a transaction without data.
+    backend_ = std::move(reopened).value();
+    // A reopened log may have lost the verification state of a transaction that has no data in it.
     for (auto& [name, partition] : partitions_)
       partition.in_transaction = false;
   }
@@ -151,12 +152,12 @@ Status ProducerCore::check_transaction() const {
 }
 
 Status ProducerCore::send(const TopicPartition& name, const RecordInput& record, Callback done) {
-  const Result<Partition*> partition = room_for(name, record);
+  const Result<Partition*> partition = make_room(name, record);
   if (!partition.ok()) {
     if (done) done(partition.error());
     return partition.error();
   }
-  fill(**partition, record, std::move(done));
+  add_record(**partition, record, std::move(done));
   if (Shard::in_callback()) return {};  // the next call outside a callback sends it
   ONCELOG_TRY(send_due(false));
   std::size_t retained_bytes = 0;
@@ -166,32 +167,32 @@ Status ProducerCore::send(const TopicPartition& name, const RecordInput& record,
   return failure_;
 }
 
-/// The partition, whose batch was sent when the record does not fit into it.
-Result<ProducerCore::Partition*> ProducerCore::room_for(const TopicPartition& name,
-                                                        const RecordInput& record) {
+/// Returns the partition, after sending its open batch if `record` does not fit into it.
+Result<ProducerCore::Partition*> ProducerCore::make_room(const TopicPartition& name,
+                                                         const RecordInput& record) {
   ONCELOG_TRY(check_transaction());
   ONCELOG_TRY_ASSIGN(Partition* const partition, partition_of(name));
-  if (!partition->filling ||
-      partition->filling->size_bytes() + bytes_of(record) <= options_.batch_bytes) {
+  if (!partition->open_batch ||
+      partition->open_batch->size_bytes() + bytes_of(record) <= options_.batch_bytes) {
     return partition;
   }
   ONCELOG_TRY(check_not_in_callback());
   deliver({partition});
   ONCELOG_TRY(failure_);
-  return partition_of(name);  // it may need another identity now
+  return partition_of(name);  // a failed batch resets the partition's identity
 }
 
-void ProducerCore::fill(Partition& partition, const RecordInput& record, Callback done) {
-  if (!partition.filling) {
-    partition.filling.emplace(RecordBatchOptions{.producer = partition.identity,
-                                                 .base_sequence = partition.next_sequence,
-                                                 .transactional = is_transactional(),
-                                                 .codec = options_.codec});
-    partition.filling_since_ns = now_ns();
+void ProducerCore::add_record(Partition& partition, const RecordInput& record, Callback done) {
+  if (!partition.open_batch) {
+    partition.open_batch.emplace(RecordBatchOptions{.producer = partition.identity,
+                                                    .base_sequence = partition.next_sequence,
+                                                    .transactional = is_transactional(),
+                                                    .codec = options_.codec});
+    partition.batch_started_ns = now_ns();
   }
   RecordInput stamped = record;
   if (stamped.timestamp_ms == kNoTimestamp) stamped.timestamp_ms = store().clock().wall_ms();
-  partition.filling->add(stamped);
+  partition.open_batch->add(stamped);
   partition.callbacks.push_back(std::move(done));
 }
 
@@ -201,89 +202,93 @@ Status ProducerCore::flush() {
   return sync();
 }
 
-/// Sends what is full or has waited long enough, or all; returns why records were given up.
+/// Sends the batches that are full or have lingered long enough, or all of them. Returns the first
+/// unreported error that failed a batch.
 Status ProducerCore::send_due(bool all) {
   std::vector<Partition*> due;
   const std::int64_t linger_ms = std::clamp<std::int64_t>(options_.linger_ms, 0, kLingerMsMax);
   const std::int64_t lingered_ns = now_ns() - linger_ms * kNsPerMs;
   for (auto& [name, partition] : partitions_) {
-    if (!partition.filling) continue;
-    const bool full = partition.filling->size_bytes() >= options_.batch_bytes;
-    if (all || full || partition.filling_since_ns <= lingered_ns) due.push_back(&partition);
+    if (!partition.open_batch) continue;
+    const bool full = partition.open_batch->size_bytes() >= options_.batch_bytes;
+    if (all || full || partition.batch_started_ns <= lingered_ns) due.push_back(&partition);
   }
   if (!due.empty()) {
     ONCELOG_TRY(check_not_in_callback());
     deliver(due);
   }
-  return std::exchange(lost_, {});
+  return std::exchange(send_error_, {});
 }
 
-/// Returns when each batch is stored or given up.
+/// Blocks until each batch is stored or has failed permanently.
 void ProducerCore::deliver(const std::vector<Partition*>& due) {
-  std::vector<Sending> left;
+  std::vector<PendingBatch> left;
   left.reserve(due.size());
   for (Partition* const partition : due) {
-    left.push_back({partition, std::move(*partition->filling).finish()});
-    partition->filling.reset();
+    ONCELOG_ASSERT(partition->open_batch.has_value());
+    left.push_back({partition, std::move(*partition->open_batch).finish()});
+    partition->open_batch.reset();
   }
-  const Status status = persist([&] { return try_to_send(left); });
-  for (const Sending& sending : left)
-    give_up(*sending.partition, status.error());
+  const Status status = with_retries([&] { return try_to_send(left); });
+  ONCELOG_ASSERT(left.empty() || !status.ok());
+  for (const PendingBatch& pending : left)
+    fail_batch(*pending.partition, status.error());
 }
 
-/// Sends what is left, and leaves in `left` what may be tried again. The error: why it may.
-Status ProducerCore::try_to_send(std::vector<Sending>& left) {
+/// Makes one attempt to send `left`. The batches to retry stay in it, and their error is returned.
+Status ProducerCore::try_to_send(std::vector<PendingBatch>& left) {
   if (is_transactional()) ONCELOG_TRY(join_transaction(left));
   std::vector<LogAppend> appends;
   appends.reserve(left.size());
-  for (Sending& sending : left) {
-    sending.log = store().find(sending.partition->name).open;
+  for (PendingBatch& pending : left) {
+    pending.log = store().find(pending.partition->name).open;
     // An offset that is reported to a callback must not change when lost batches are resent.
-    const bool reported = std::ranges::any_of(sending.partition->callbacks,
+    const bool reported = std::ranges::any_of(pending.partition->callbacks,
                                               [](const Callback& done) { return done != nullptr; });
-    // A copy: the log patches what it gets, and may still write it when it answers that it failed.
-    appends.push_back({sending.log.lock(),
-                       Buffer::copy_of(sending.batch.bytes()),
-                       {.guard = sending.guard},
+    // Copied, because the log modifies the buffer and may still write it after reporting a failure.
+    appends.push_back({pending.log.lock(),
+                       Buffer::copy_of(pending.batch.bytes()),
+                       {.guard = pending.guard},
                        sync_mode() == AppendSync::kDeferred && !reported});
   }
-  const std::vector<Result<AppendResult>> answers = append_together(std::move(appends));
-  Status again;
-  std::vector<Sending> tried = std::exchange(left, {});
+  const std::vector<Result<AppendResult>> results = append_together(std::move(appends));
+  Status retriable;
+  std::vector<PendingBatch> tried = std::exchange(left, {});
+  ONCELOG_ASSERT(results.size() == tried.size());
   for (std::size_t i = 0; i < tried.size(); ++i) {
-    if (answers[i].ok()) {
-      on_stored(tried[i], *answers[i]);
-    } else if (may_retry(answers[i].error())) {
-      again = answers[i].status();
+    if (results[i].ok()) {
+      on_stored(tried[i], *results[i]);
+    } else if (may_retry(results[i].error())) {
+      retriable = results[i].status();
       left.push_back(std::move(tried[i]));
     } else {
-      give_up(*tried[i].partition, answers[i].error());
+      fail_batch(*tried[i].partition, results[i].error());
     }
   }
-  return again;
+  return retriable;
 }
 
-/// Has the partitions in the transaction before anything is written to them.
-Status ProducerCore::join_transaction(std::vector<Sending>& sendings) {
+/// Adds the partitions to the transaction before their batches are written.
+Status ProducerCore::join_transaction(std::vector<PendingBatch>& batches) {
   std::vector<TopicPartition> joining;
-  for (const Sending& sending : sendings) {
-    Partition& partition = *sending.partition;
+  for (const PendingBatch& pending : batches) {
+    Partition& partition = *pending.partition;
     if (store().find(partition.name).open != partition.written_to.lock())
       partition.in_transaction = false;
     if (!partition.in_transaction) joining.push_back(partition.name);
   }
   if (joining.empty()) return {};
-  coordinator_knows_ = true;  // perhaps, whatever the answer is
+  needs_end_ = true;  // even a failed request may have taken effect
   ONCELOG_TRY(wait_for_status(store().shard(), [&](const Done& done) {
-    coordinator().add_partitions(who(), joining, done, sync_mode());
+    coordinator().add_partitions(transactional_producer(), joining, done, sync_mode());
   }));
   // An abort from here on raises the epoch in these logs, so it cannot leave a batch undecided.
-  for (Sending& sending : sendings) {
-    const Partition& partition = *sending.partition;
+  for (PendingBatch& pending : batches) {
+    const Partition& partition = *pending.partition;
     const std::shared_ptr<LogCore> log = store().find(partition.name).open;
     if (partition.in_transaction || log == nullptr) continue;  // the append reports a closed log
     ONCELOG_TRY(resend_lost(partition));
-    ONCELOG_TRY_ASSIGN(sending.guard, guard_for(*log, partition.next_sequence));
+    ONCELOG_TRY_ASSIGN(pending.guard, guard_for(*log, partition.next_sequence));
   }
   return {};
 }
@@ -302,7 +307,7 @@ Status ProducerCore::resend_lost(const Partition& partition) {
                        return expected_sequence(*log, identity_);
                      }));
   ONCELOG_TRY(wait_for_status(store().shard(), [&](const Done& done) {
-    coordinator().add_partitions(who(), {partition.name}, done, sync_mode());
+    coordinator().add_partitions(transactional_producer(), {partition.name}, done, sync_mode());
   }));
   for (const UnsyncedBatches::Batch& batch : partition.unsynced.from(expected)) {
     ONCELOG_TRY_ASSIGN(const VerificationToken guard, guard_for(*log, batch.base_sequence));
@@ -317,7 +322,7 @@ Status ProducerCore::resend_lost(const Partition& partition) {
 /// Makes the transaction's batches and its list of partitions durable.
 Status ProducerCore::sync() {
   if (unsynced_logs_.empty()) return {};
-  ONCELOG_TRY(persist([&] { return try_to_sync(); }));
+  ONCELOG_TRY(with_retries([&] { return try_to_sync(); }));
   unsynced_logs_.clear();
   for (auto& [name, partition] : partitions_)
     partition.unsynced = {};
@@ -358,16 +363,16 @@ void ProducerCore::start_syncs(const Done& done) {
                                                  found->second.next_sequence, finish_one));
     }
   }
-  coordinator().add_partitions(who(), names, finish_one);
+  coordinator().add_partitions(transactional_producer(), names, finish_one);
 }
 
-void ProducerCore::on_stored(Sending& sending, const AppendResult& result) {
-  Partition& partition = *sending.partition;
+void ProducerCore::on_stored(PendingBatch& pending, const AppendResult& result) {
+  Partition& partition = *pending.partition;
   partition.in_transaction = is_transactional();
-  partition.written_to = sending.log;
+  partition.written_to = pending.log;
   if (is_transactional()) unsynced_logs_.insert(partition.name);
   if (is_transactional() && !result.durable) {
-    partition.unsynced.add({partition.next_sequence, std::move(sending.batch)});
+    partition.unsynced.add({partition.next_sequence, std::move(pending.batch)});
   } else {
     partition.unsynced = {};
   }
@@ -379,8 +384,8 @@ void ProducerCore::on_stored(Sending& sending, const AppendResult& result) {
   }
 }
 
-void ProducerCore::give_up(Partition& partition, const Error& why) {
-  if (lost_.ok()) lost_ = why;
+void ProducerCore::fail_batch(Partition& partition, const Error& why) {
+  if (send_error_.ok()) send_error_ = why;
   if (!is_transactional()) {
     partition.identity = {};
   } else if (failure_.ok()) {
@@ -408,13 +413,13 @@ Status ProducerCore::send_offsets(const std::string& group,
   if (backend_.offsets == nullptr) return no_offset_store();
   ONCELOG_TRY(check_not_in_callback());
   // Committing the same offsets again is harmless.
-  Status sent = persist([&]() -> Status {
+  Status sent = with_retries([&]() -> Status {
     if (backend_.offsets == nullptr) return no_offset_store();  // `reopen` replaced the backend
     ONCELOG_TRY_ASSIGN(const VerificationToken guard,
                        backend_.offsets->start_verification(group, identity_));
-    coordinator_knows_ = true;
+    needs_end_ = true;
     const auto add = [&](const auto& done) {
-      coordinator().add_offsets(who(), group, done, sync_mode());
+      coordinator().add_offsets(transactional_producer(), group, done, sync_mode());
     };
     ONCELOG_TRY_ASSIGN(const TopicPartition log, wait_for<TopicPartition>(store().shard(), add));
     unsynced_logs_.insert(log);
@@ -432,20 +437,21 @@ Status ProducerCore::commit() {
 
 Status ProducerCore::abort() {
   if (!in_transaction_) return no_transaction();
-  if (coordinator_knows_) ONCELOG_TRY(check_not_in_callback());
+  if (needs_end_) ONCELOG_TRY(check_not_in_callback());
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
   for (auto& [name, partition] : partitions_) {
     // With nothing discarded, a commit whose outcome is unknown can still be repeated.
-    if (!partition.filling) continue;
-    partition.filling.reset();
-    give_up(partition, aborted);
+    if (!partition.open_batch) continue;
+    partition.open_batch.reset();
+    fail_batch(partition, aborted);
   }
   return end(false);
 }
 
 Status ProducerCore::try_end(bool commit) {
   ONCELOG_TRY_ASSIGN(const TransactionEnd ended,
-                     backend_.coordinator->end(who(), {.commit = commit, .until_complete = true}));
+                     backend_.coordinator->end(transactional_producer(),
+                                               {.commit = commit, .until_complete = true}));
   if (!ended.complete) {
     return make_error(ErrorCode::kConcurrentTransactions,
                       "the transaction is decided, but a marker cannot be written yet; retry");
@@ -455,15 +461,15 @@ Status ProducerCore::try_end(bool commit) {
 }
 
 Status ProducerCore::end(bool commit) {
-  if (coordinator_knows_) {
-    ONCELOG_TRY(persist([&] { return try_end(commit); }));
+  if (needs_end_) {
+    ONCELOG_TRY(with_retries([&] { return try_end(commit); }));
   }
   partitions_.clear();
   unsynced_logs_.clear();
   in_transaction_ = false;
-  coordinator_knows_ = false;
+  needs_end_ = false;
   failure_ = {};
-  lost_ = {};
+  send_error_ = {};
   return {};
 }
 

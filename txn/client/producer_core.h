@@ -1,10 +1,11 @@
-// What is behind `Producer`: batches that fill, and attempts until they are stored.
+// The implementation of `Producer`: collects records in batches and retries until they are stored.
 //
 // INVARIANTS
-//   One batch of a partition is on its way at a time, and the next one begins when its fate is
-//   known. So a retry is the partition's last batch, which a log knows again after any crash, and
-//   nothing can overtake. A batch that was given up may be stored all the same. The next one of its
-//   partition has another producer id, or it is in another transaction.
+//   A partition has one batch in flight, and the next one starts when its outcome is known. So a
+//   retry is always the partition's last batch, which the log recognizes as a duplicate after any
+//   crash, and batches cannot be reordered.
+//   A batch that was reported as failed may still be stored. The partition's next batch therefore
+//   has another producer id, or belongs to another transaction.
 //   A commit is requested only when all batches and the list of partitions are durable.
 #pragma once
 
@@ -43,16 +44,16 @@ class ProducerCore {
   using Callback = std::function<void(Result<Offset>)>;
   struct Partition {
     TopicPartition name;
-    ProducerIdentity identity;  // id -1: it needs a new one
+    ProducerIdentity identity;  // id -1: needs a new producer id
     Sequence next_sequence = 0;
-    bool in_transaction = false;  // the log knows of it
-    std::optional<RecordBatchBuilder> filling;
-    std::int64_t filling_since_ns = 0;
-    std::vector<Callback> callbacks;  // of its records
+    bool in_transaction = false;  // the log has a batch of the open transaction
+    std::optional<RecordBatchBuilder> open_batch;
+    std::int64_t batch_started_ns = 0;
+    std::vector<Callback> callbacks;  // one per record of the open or in-flight batch
     UnsyncedBatches unsynced;
     std::weak_ptr<LogCore> written_to;  // by the last batch; detects a reopened log
   };
-  struct Sending {
+  struct PendingBatch {
     Partition* partition = nullptr;
     Buffer batch;
     VerificationToken guard = 0;
@@ -60,7 +61,9 @@ class ProducerCore {
   };
 
   bool is_transactional() const { return !options_.transactional_id.empty(); }
-  TransactionalProducer who() const { return {options_.transactional_id, identity_, 2}; }
+  TransactionalProducer transactional_producer() const {
+    return {options_.transactional_id, identity_, 2};
+  }
   StoreCore& store() const { return *StoreCore::of(*backend_.store); }
   CoordinatorCore& coordinator() const { return CoordinatorCore::of(*backend_.coordinator); }
   AppendSync sync_mode() const {
@@ -70,25 +73,25 @@ class ProducerCore {
 
   Result<Partition*> partition_of(const TopicPartition& name);
   Result<ProducerIdentity> new_identity();
-  Result<Partition*> room_for(const TopicPartition& name, const RecordInput& record);
-  void fill(Partition& partition, const RecordInput& record, Callback done);
+  Result<Partition*> make_room(const TopicPartition& name, const RecordInput& record);
+  void add_record(Partition& partition, const RecordInput& record, Callback done);
   Status send_due(bool all);
   void deliver(const std::vector<Partition*>& due);
-  Status try_to_send(std::vector<Sending>& left);
-  Status join_transaction(std::vector<Sending>& sendings);
+  Status try_to_send(std::vector<PendingBatch>& left);
+  Status join_transaction(std::vector<PendingBatch>& batches);
   Result<VerificationToken> guard_for(LogCore& log, Sequence sequence) const;
   Status resend_lost(const Partition& partition);
   Status sync();
   Status try_to_sync();
   void start_syncs(const Done& done);
-  void on_stored(Sending& sending, const AppendResult& result);
-  void give_up(Partition& partition, const Error& why);
+  void on_stored(PendingBatch& pending, const AppendResult& result);
+  void fail_batch(Partition& partition, const Error& why);
   Status try_end(bool commit);
   Status end(bool commit);
   Status check_transaction() const;
 
-  /// Calls `attempt` until it succeeds, fails for good, or the time for it is over.
-  Status persist(const std::function<Status()>& attempt);
+  /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
+  Status with_retries(const std::function<Status()>& attempt);
   bool may_retry(const Error& error) const;
   void pause() const;
 
@@ -98,9 +101,9 @@ class ProducerCore {
   std::map<TopicPartition, Partition> partitions_;
   std::set<TopicPartition> unsynced_logs_;  // written by the transaction since the last `sync`
   bool in_transaction_ = false;
-  bool coordinator_knows_ = false;  // of the transaction, as far as we can tell
-  Status failure_;                  // of the transaction, until `abort`
-  Status lost_;                     // why records were given up, until a call has returned it
+  bool needs_end_ = false;  // the coordinator may have begun the transaction
+  Status failure_;          // fails the transaction until `abort`
+  Status send_error_;       // the first batch failure that no call has returned yet
 };
 
 }  // namespace oncelog
