@@ -19,7 +19,7 @@ constexpr std::size_t kThreadNameMax = 15;  // pthread_setname_np
 
 thread_local bool is_priority_lowered = false;
 
-/// Blocks every signal while it lives; threads started meanwhile inherit that.
+/// Blocks all signals for its lifetime. Threads started meanwhile inherit the mask.
 class SignalsBlocked {
  public:
   SignalsBlocked() {
@@ -35,13 +35,13 @@ class SignalsBlocked {
   sigset_t before_{};
 };
 
-/// For the calling thread, which cannot take it back without privileges.
+/// Applies to the calling thread, which cannot raise its priority again without privileges.
 void lower_priority(ThreadPriority priority) {
   is_priority_lowered = true;
   const sched_param none{};
   if (priority == ThreadPriority::kIdle && ::sched_setscheduler(0, SCHED_IDLE, &none) == 0) return;
   constexpr int kNice = 10;
-  const int now = ::getpriority(PRIO_PROCESS, 0);  // on Linux: of the thread
+  const int now = ::getpriority(PRIO_PROCESS, 0);  // per thread on Linux
   if (now < kNice) static_cast<void>(::setpriority(PRIO_PROCESS, 0, kNice));
 }
 
@@ -57,7 +57,7 @@ Result<std::thread> start_background_thread(const std::string& name, std::functi
     });
     pthread_setname_np(thread.native_handle(), name.substr(0, kThreadNameMax).c_str());
     return thread;
-  } catch (const std::system_error& error) {  // std::thread has no other way to say it
+  } catch (const std::system_error& error) {  // std::thread reports failure only by throwing
     return os_error(error.code().value(), "cannot start a thread", {});
   }
 }

@@ -1,4 +1,4 @@
-// Starts the library's threads: no signal of the application is delivered to them.
+// Starts the library's threads, which never receive the application's signals.
 #pragma once
 
 #include <cstddef>
@@ -12,17 +12,18 @@
 
 namespace oncelog {
 
-/// kLow: where threads of normal priority have work, they get nine tenths of the time. kIdle: next
-/// to all of it, and at once; for what may take for ever and never holds what others wait for.
+/// kLow yields about 90% of the CPU to runnable threads of normal priority. kIdle yields almost all
+/// of it and is preempted at once, so use it only for work that may starve and holds nothing that
+/// other threads wait for.
 enum class ThreadPriority : std::uint8_t { kNormal, kLow, kIdle };
 
-/// A thread named `name` (15 characters at most are shown) that runs `body` with all signals
-/// blocked. kIo with EAGAIN when the system allows no more threads.
+/// Starts a thread that runs `body` with all signals blocked. `name` is truncated to 15 characters.
+/// Fails with kIo and EAGAIN at the thread limit.
 Result<std::thread> start_background_thread(const std::string& name, std::function<void()> body,
                                             ThreadPriority priority = ThreadPriority::kNormal);
 
-/// `count` threads with the same body. When one cannot be started, `stop` is called, which must
-/// make the bodies return, and those that run are joined.
+/// Starts `count` threads with the same body. If one fails to start, calls `stop`, which must make
+/// the bodies return, and joins the started threads.
 Result<std::vector<std::thread>> start_background_threads(
     std::size_t count, const std::string& name, const std::function<void()>& body,
     const std::function<void()>& stop, ThreadPriority priority = ThreadPriority::kNormal);
@@ -30,8 +31,8 @@ Result<std::vector<std::thread>> start_background_threads(
 /// Whether the calling thread was started with a lowered priority, which new threads would inherit.
 bool has_lowered_priority();
 
-/// Between steps of a tenth of a millisecond, of work that nobody waits for: whoever wants the
-/// processor has it now, not when this thread's turn is over, which takes milliseconds.
+/// Yields the CPU. Background work calls this between steps of about 0.1 ms, so that other threads
+/// need not wait milliseconds for its time slice to end.
 void give_way();
 
 }  // namespace oncelog

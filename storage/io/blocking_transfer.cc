@@ -1,4 +1,4 @@
-// Makes the operations of an IoQueue by blocking system calls, on the calling thread.
+// Executes IoQueue requests with blocking system calls on the calling thread.
 #include "storage/io/blocking_transfer.h"
 
 #include <unistd.h>
@@ -9,14 +9,15 @@
 #include <cstdint>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/io/os_error.h"
 
 namespace oncelog {
 namespace {
 
-constexpr std::size_t kPartsOnStack = 128;  // on the stack; more take another call
+constexpr std::size_t kPartsOnStack = 128;  // further parts need another system call
 
-const char* what_failed(IoRequest::Kind kind) {
+const char* failure_message(IoRequest::Kind kind) {
   switch (kind) {
     case IoRequest::Kind::kWrite:
       return "cannot write";
@@ -28,7 +29,7 @@ const char* what_failed(IoRequest::Kind kind) {
   return "I/O failed";
 }
 
-/// One system call for what is left: the bytes it moved, or -1 with errno set.
+/// Makes one system call for the remaining bytes. Returns the count, or -1 with errno set.
 std::int64_t call(IoRequest& request, const Transfer& transfer) {
   const int fd = request.file->native_handle();
   const std::size_t begin = transfer.bytes_done();
@@ -56,7 +57,7 @@ std::size_t list_parts(std::span<Buffer> buffers, std::size_t begin, std::span<i
   std::size_t count = 0;
   std::size_t skip = begin;
   for (Buffer& buffer : buffers) {
-    if (count == parts.size()) break;  // like a short transfer
+    if (count == parts.size()) break;  // handled like a short transfer
     const std::size_t skipped = std::min(skip, buffer.size());
     skip -= skipped;
     if (skipped == buffer.size()) continue;
@@ -67,17 +68,18 @@ std::size_t list_parts(std::span<Buffer> buffers, std::size_t begin, std::span<i
 
 Error transfer_error(const IoRequest& request, const Transfer& transfer) {
   const int number = transfer.error_number();
-  if (number == EBADF) {  // closed on our side, or not open for this
+  if (number == EBADF) {  // the File was closed, or its mode forbids the operation
     Status still_open = request.file->stat().status();
     if (!still_open.ok()) return std::move(still_open).error();
   }
-  Error error = os_error(number, what_failed(request.kind), request.file->path());
+  Error error = os_error(number, failure_message(request.kind), request.file->path());
   if (request.kind == IoRequest::Kind::kSync) return as_sync_failure(std::move(error));
   error.position = request.position + static_cast<std::int64_t>(transfer.bytes_done());
   return error;
 }
 
 IoCompletion execute(IoRequest request, Transfer transfer) {
+  ONCELOG_ASSERT(request.file != nullptr);
   IoCompletion completion;
   completion.kind = request.kind;
   completion.token = request.token;
@@ -91,7 +93,7 @@ IoCompletion execute(IoRequest request, Transfer transfer) {
     completion.bytes = static_cast<std::int64_t>(transfer.bytes_done());
   }
   completion.buffers = std::move(request.buffers);
-  return completion;  // the reference to the file goes here, before anyone hears of the end
+  return completion;  // the file is released before the completion is delivered
 }
 
 }  // namespace oncelog

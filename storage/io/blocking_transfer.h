@@ -1,4 +1,4 @@
-// Makes the operations of an IoQueue by blocking system calls, on the calling thread.
+// Executes IoQueue requests with blocking system calls on the calling thread.
 //
 // THREADS  any.
 #pragma once
@@ -14,18 +14,17 @@
 
 namespace oncelog {
 
-/// Most bytes that Linux moves in one call (read(2)).
+/// The most bytes that Linux transfers in one call; see read(2).
 inline constexpr std::size_t kBytesPerCallMax = 0x7ffff000;
 
-/// Lists in `parts` what the buffers hold behind their first `begin` bytes, as far as it has room;
-/// returns how many parts that are.
+/// Fills `parts` with the contents of `buffers` after their first `begin` bytes, as far as they
+/// fit. Returns the number of parts used.
 std::size_t list_parts(std::span<Buffer> buffers, std::size_t begin, std::span<iovec> parts);
 
-/// What a queue answers when the OS failed `transfer` of `request`: names file and position.
+/// The error for a failed transfer. It names the file and, except for a sync, the position.
 Error transfer_error(const IoRequest& request, const Transfer& transfer);
 
-/// Makes what `transfer` has left of `request`, and answers as a queue does. REQUIRES: the file is
-/// one of the operating system.
+/// Executes the remainder of `request`. REQUIRES: the request passed `check_request`.
 IoCompletion execute(IoRequest request, Transfer transfer);
 
 }  // namespace oncelog

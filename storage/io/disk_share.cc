@@ -83,7 +83,7 @@ Status wait_for_writeback(const File& file, std::int64_t position, std::int64_t 
   if (descriptor < 0 || bytes == 0) return {};  // simulated; 0 would mean "to the end of the file"
   while (::sync_file_range(descriptor, position, bytes, SYNC_FILE_RANGE_WAIT_BEFORE) != 0) {
     if (errno == EINTR) continue;
-    if (errno == EOPNOTSUPP || errno == ENOSYS) return {};  // then nothing was begun
+    if (errno == EOPNOTSUPP || errno == ENOSYS) return {};  // then no writeback was started
     return as_sync_failure(os_error(errno, "writeback failed", file.path()));
   }
   return {};

@@ -1,4 +1,4 @@
-// Mappings that begin at a huge page's border.
+// Memory mappings that are aligned to a huge page.
 #include "storage/io/huge_pages.h"
 
 #include <sys/mman.h>
@@ -24,12 +24,12 @@ void* allocate_memory(std::size_t bytes, std::size_t alignment) {
   if (mapped == MAP_FAILED) throw std::bad_alloc();
   void* aligned = mapped;
   std::align(kHugePageBytes, wanted, aligned, room);
-  // What was mapped to find the border goes back.
+  // Unmap the padding that was needed for alignment.
   auto* const begin = static_cast<std::byte*>(aligned);
   const auto before = static_cast<std::size_t>(begin - static_cast<std::byte*>(mapped));
   if (before > 0) ::munmap(mapped, before);
   if (room > wanted) ::munmap(begin + wanted, room - wanted);
-  static_cast<void>(::madvise(aligned, wanted, MADV_HUGEPAGE));  // without them it only is slower
+  static_cast<void>(::madvise(aligned, wanted, MADV_HUGEPAGE));  // failure only costs speed
   return aligned;
 }
 

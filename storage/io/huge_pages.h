@@ -1,8 +1,7 @@
-// Memory in huge pages: for large tables that are read at random places, and for much data that is
-// read from a disk and copied on.
+// Memory in huge pages, for large tables with random access and for large disk reads.
 //
-// With pages of 4 KiB a read at a random place costs a walk through the page tables besides the
-// cache miss: on a virtual machine that doubles it. A disk writes to each page by itself.
+// With 4 KiB pages, a random access costs a page table walk in addition to the cache miss, which
+// doubles its cost on a virtual machine. A disk read also transfers each page separately.
 #pragma once
 
 #include <cstddef>
@@ -13,12 +12,12 @@ namespace oncelog {
 
 inline constexpr std::size_t kHugePageBytes = std::size_t{2} << 20;
 
-/// Memory for `bytes`: in huge pages, as far as the system has them, when it is at least one of
-/// them large, else from the heap. Throws std::bad_alloc. `release_memory` wants the same numbers.
+/// Allocations of at least kHugePageBytes use huge pages where available, and smaller ones the
+/// heap. Throws std::bad_alloc. Pass the same size and alignment to `release_memory`.
 void* allocate_memory(std::size_t bytes, std::size_t alignment);
 void release_memory(void* memory, std::size_t bytes, std::size_t alignment) noexcept;
 
-/// Memory for reads, whole pages that begin at a page; its bytes are not set to anything.
+/// An uninitialized, page-aligned read buffer.
 class ReadMemory {
  public:
   ReadMemory() = default;
@@ -37,7 +36,7 @@ class ReadMemory {
   std::unique_ptr<std::byte, Release> memory_{nullptr, Release{0}};
 };
 
-/// The allocator for containers of such tables.
+/// A container allocator that uses `allocate_memory`.
 template <class T>
 struct HugePageAllocator {
   using value_type = T;

@@ -1,4 +1,4 @@
-// From errno to Error.
+// Converts errno values to Errors.
 #include "storage/io/os_error.h"
 
 #include <cerrno>

@@ -1,4 +1,4 @@
-// From errno to Error: the one place that decides what an errno means for the caller.
+// Converts errno values to Errors. All code uses this one mapping.
 #pragma once
 
 #include <string>
@@ -7,11 +7,11 @@
 
 namespace oncelog {
 
-/// kDiskFull for ENOSPC, EDQUOT and EFBIG, kNotFound for ENOENT, kAlreadyExists for EEXIST, kIo
-/// for the rest; `number` and `path` go into the error.
+/// kDiskFull for ENOSPC, EDQUOT and EFBIG, kNotFound for ENOENT, kAlreadyExists for EEXIST, and kIo
+/// otherwise.
 ErrorCode code_of_errno(int number) noexcept;
 
-/// `message` says what was tried, e.g. "cannot write".
+/// An error with errno `number` and `path`. `message` names the operation, e.g. "cannot write".
 Error os_error(int number, std::string message, std::string path);
 
 /// The error to report for a sync that ran and failed. The kernel may have dropped dirty pages, so

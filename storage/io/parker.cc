@@ -1,4 +1,4 @@
-// Parker and Bell over a futex.
+// Thread parking with futexes.
 #include "storage/io/parker.h"
 
 #include <sys/syscall.h>
@@ -8,15 +8,17 @@
 
 #include <linux/futex.h>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 namespace {
 
 static_assert(sizeof(std::atomic<std::uint32_t>) == sizeof(std::uint32_t));
 
 void futex(std::atomic<std::uint32_t>* word, int operation, std::uint32_t value,
-           std::uint32_t signs = 0) {
-  // Every answer is right: the caller looks at the word again.
-  static_cast<void>(::syscall(SYS_futex, word, operation, value, nullptr, nullptr, signs));
+           std::uint32_t wake_bits = 0) {
+  // The result does not matter, because waiters recheck their condition.
+  static_cast<void>(::syscall(SYS_futex, word, operation, value, nullptr, nullptr, wake_bits));
 }
 
 }  // namespace
@@ -32,19 +34,20 @@ void Parker::park() {
 
 void Parker::unpark() {
   std::atomic<std::uint32_t>* const word = &state_;
-  const bool sleeps = word->exchange(kCalled, std::memory_order_acq_rel) == kAsleep;
-  // The word may be gone by now. Then the kernel finds nobody there, or wakes a thread that sleeps
-  // on another one in its place and looks at it again.
+  const bool sleeps = word->exchange(kNotified, std::memory_order_acq_rel) == kAsleep;
+  // The Parker may already be destroyed. Then the call either finds no waiter, or spuriously wakes
+  // one that reuses the address and rechecks its condition.
   if (sleeps) futex(word, FUTEX_WAKE_PRIVATE, 1);
 }
 
-void Bell::wait(std::uint32_t heard, std::uint32_t signs) {
-  futex(&strokes_, FUTEX_WAIT_BITSET_PRIVATE, heard, signs);
+void Bell::wait(std::uint32_t seen_count, std::uint32_t wake_bits) {
+  ONCELOG_ASSERT(wake_bits != 0);
+  futex(&wake_count_, FUTEX_WAIT_BITSET_PRIVATE, seen_count, wake_bits);
 }
 
-void Bell::ring(std::uint32_t signs) {
-  strokes_.fetch_add(1, std::memory_order_acq_rel);
-  futex(&strokes_, FUTEX_WAKE_BITSET_PRIVATE, std::numeric_limits<int>::max(), signs);
+void Bell::ring(std::uint32_t wake_bits) {
+  wake_count_.fetch_add(1, std::memory_order_acq_rel);
+  futex(&wake_count_, FUTEX_WAKE_BITSET_PRIVATE, std::numeric_limits<int>::max(), wake_bits);
 }
 
 }  // namespace oncelog

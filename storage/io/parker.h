@@ -1,5 +1,4 @@
-// Where threads sleep until another one wakes them. Parker: one by itself, with one system call on
-// each side, or none when the wake comes first. Bell: many, with one system call for all of them.
+// Blocks threads until another thread wakes them.
 #pragma once
 
 #include <atomic>
@@ -7,39 +6,42 @@
 
 namespace oncelog {
 
-/// THREADS  one thread calls `park`, one other thread `unpark` for each of those calls.
+/// Blocks one thread. Costs one system call on each side, or none if `unpark` comes first.
+///
+/// THREADS  one thread calls `park`, and one other thread calls `unpark` once for each `park`.
 class Parker {
  public:
-  /// Returns once `unpark` was called; it may have been before.
+  /// Blocks until `unpark` is called, unless it already was.
   void park();
-  /// Wakes the thread, whose next step may be to destroy this object: nothing of it is touched
-  /// after the thread can have seen the wake.
+  /// Wakes the parked thread, which may destroy this object at once: no member is accessed after
+  /// the wakeup becomes visible.
   void unpark();
 
  private:
   static constexpr std::uint32_t kAwake = 0;
   static constexpr std::uint32_t kAsleep = 1;
-  static constexpr std::uint32_t kCalled = 2;
+  static constexpr std::uint32_t kNotified = 2;
 
   std::atomic<std::uint32_t> state_{kAwake};
 };
 
-/// Whoever sleeps here has a condition of its own and looks at it again after each wake:
+/// Blocks many threads, which one system call can wake. Each waiter rechecks its own condition:
 ///
-///   for (auto heard = bell.strokes(); !called; heard = bell.strokes()) bell.wait(heard, sign);
+///   for (auto seen = futex.strokes(); !ready; seen = futex.strokes()) futex.wait(seen, bit);
 ///
-/// and is called by making it true and then ringing with a sign in common.
+/// To wake a waiter, make its condition true and then pass its bit to `ring`.
 ///
 /// THREADS  any.
 class Bell {
  public:
-  std::uint32_t strokes() const { return strokes_.load(std::memory_order_acquire); }
-  /// Returns when it was rung for one of `signs` since `heard`; now and then before. signs != 0.
-  void wait(std::uint32_t heard, std::uint32_t signs);
-  void ring(std::uint32_t signs);
+  std::uint32_t strokes() const { return wake_count_.load(std::memory_order_acquire); }
+  /// Blocks until one of `wake_bits` is woken, unless the wake count differs from `seen_count`. May
+  /// return spuriously. REQUIRES: wake_bits != 0.
+  void wait(std::uint32_t seen_count, std::uint32_t wake_bits);
+  void ring(std::uint32_t wake_bits);
 
  private:
-  std::atomic<std::uint32_t> strokes_{0};
+  std::atomic<std::uint32_t> wake_count_{0};
 };
 
 }  // namespace oncelog

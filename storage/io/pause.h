@@ -1,4 +1,4 @@
-// Letting time go by on the calling thread, through the seam: the simulated clock moves on.
+// Sleeps through the I/O interface, so that simulated time advances too.
 #pragma once
 
 #include <cstdint>

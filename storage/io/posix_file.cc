@@ -12,6 +12,7 @@
 #include <limits>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/io/file_lock.h"
 #include "storage/io/os_error.h"
 #include "storage/io/transfer.h"
@@ -19,9 +20,9 @@
 namespace oncelog {
 namespace {
 
-constexpr std::size_t kPartsPerCall = 1024;  // Linux takes no more (IOV_MAX)
+constexpr std::size_t kPartsPerCall = 1024;  // IOV_MAX
 
-/// Repeats `call` (which returns like a system call) until it does something else than EINTR.
+/// Repeats the system call `call` after EINTR or EAGAIN. Returns 0 or an errno.
 template <class Call>
 int retry_interrupted(Call call) {
   Transfer transfer(IoRequest::Kind::kSync, 0);
@@ -90,7 +91,7 @@ Result<std::size_t> PosixFile::read_at(std::int64_t position, std::span<std::byt
     const std::span<std::byte> rest = into.subspan(transfer.bytes_done());
     const std::int64_t at = position + static_cast<std::int64_t>(transfer.bytes_done());
     const ssize_t result = ::pread(fd_.get(), rest.data(), rest.size(), at);
-    // A device may want larger blocks, and a file may end inside one.
+    // O_DIRECT fails if the device has larger blocks, or if the file ends inside a block.
     if (result < 0 && errno == EINVAL && stop_direct_reads()) continue;
     const Transfer::Next next = transfer.advance_blocking(result);
     if (next == Transfer::Next::kDone) break;
@@ -129,13 +130,13 @@ Status PosixFile::write_parts_at(std::int64_t position,
   return {};
 }
 
-/// REQUIRES: parts.size() <= kPartsPerCall
 Status PosixFile::write_some_parts(std::int64_t position,
                                    std::span<const std::span<const std::byte>> parts) {
+  ONCELOG_ASSERT(parts.size() <= kPartsPerCall);
   std::array<iovec, kPartsPerCall> vectors;  // NOLINT(cppcoreguidelines-pro-type-member-init)
   std::int64_t bytes = 0;
   for (std::size_t i = 0; i < parts.size(); ++i) {
-    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): the type is that of reads, too
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): iovec is also used for reads
     vectors.at(i) = {const_cast<std::byte*>(parts[i].data()), parts[i].size()};
     bytes += static_cast<std::int64_t>(parts[i].size());
   }
@@ -143,7 +144,7 @@ Status PosixFile::write_some_parts(std::int64_t position,
   if (::pwritev(fd_.get(), vectors.data(), static_cast<int>(parts.size()), position) == bytes) {
     return {};
   }
-  // Rare: one by one, which finishes what is left or tells why not.
+  // After a short or failed write, write each part separately to finish or to get the error.
   for (const std::span<const std::byte> part : parts) {
     ONCELOG_TRY(write_at(position, part));
     position += static_cast<std::int64_t>(part.size());
@@ -166,7 +167,7 @@ Status PosixFile::truncate(std::int64_t size) {
 
 Status PosixFile::allocate(std::int64_t position, std::int64_t bytes) {
   ONCELOG_TRY(check_call(position, bytes));
-  if (bytes == 0) return {};  // the kernel calls an empty range invalid
+  if (bytes == 0) return {};  // the kernel rejects an empty range
   const int number = retry_interrupted(
       [&] { return ::fallocate(fd_.get(), FALLOC_FL_KEEP_SIZE, position, bytes); });
   if (number == 0) return {};
@@ -197,7 +198,7 @@ Result<FileStat> PosixFile::stat() {
   ONCELOG_TRY(check_call(0, 0));
   struct ::stat found {};
   if (::fstat(fd_.get(), &found) != 0) return failed(errno, "cannot stat");
-  if (closed_) return not_open();  // the placeholder can be stat'ed: do not show it
+  if (closed_) return not_open();  // fstat may have described the placeholder
   return to_file_stat(found);
 }
 
@@ -207,7 +208,7 @@ Status PosixFile::set_modified_ms(std::int64_t modified_ms) {
     return make_error(ErrorCode::kInvalidArgument, "the file is open for reading only").at(path_);
   }
   std::array<struct timespec, 2> times{};
-  times[0].tv_nsec = UTIME_OMIT;  // of the last access
+  times[0].tv_nsec = UTIME_OMIT;  // keeps the access time
   times[1].tv_sec = modified_ms / 1000;
   times[1].tv_nsec = (modified_ms % 1000) * 1'000'000;
   if (::futimens(fd_.get(), times.data()) != 0)
@@ -218,12 +219,12 @@ Status PosixFile::set_modified_ms(std::int64_t modified_ms) {
 Result<bool> PosixFile::is_cached(std::int64_t position, std::int64_t bytes) {
   ONCELOG_TRY(check_call(position, bytes));
   if (bytes == 0) return false;  // 0 would mean "to the end of the file"
-  // cachestat(2), of Linux 6.5: newer than the headers here. Where there is none, or it may not
-  // tell, anything can be cached.
+  // cachestat(2) needs Linux 6.5, which may be newer than the system headers. If the call is
+  // missing or forbidden, assume that the range is cached.
   constexpr long kCachestat = 451;
   const std::array<std::uint64_t, 2> range{static_cast<std::uint64_t>(position),
                                            static_cast<std::uint64_t>(bytes)};
-  std::array<std::uint64_t, 5> pages{};  // cached, dirty, being written, evicted, evicted lately
+  std::array<std::uint64_t, 5> pages{};  // cached, dirty, writeback, evicted, recently evicted
   if (::syscall(kCachestat, fd_.get(), range.data(), pages.data(), 0U) == 0) return pages[0] > 0;
   return closed_ ? Result<bool>(not_open()) : Result<bool>(true);
 }
@@ -237,7 +238,7 @@ Status PosixFile::lock() {
   may_hold_lock_ = true;
   const int number = lock_descriptor(fd_.get(), placeholder_->get());
   if (number == 0) return {};
-  // No errno: "permission denied" would send people to look at the file's mode.
+  // Omit the errno, because "permission denied" would suggest a wrong file mode.
   if (number == EACCES)
     return make_error(ErrorCode::kLocked, "locked by another process or store").at(path_);
   return failed(number, "cannot lock");
@@ -255,8 +256,8 @@ Result<bool> PosixFile::is_locked() {
 Status PosixFile::close() {
   if (closed_.exchange(true)) return not_open();
   if (may_hold_lock_) unlock_descriptor(fd_.get());
-  // File systems that fail in close(2) do so when any descriptor of the file is closed, and tell
-  // the first one only; so close a duplicate and read its answer, then give up the file itself.
+  // A file system that reports errors from close(2) does so once, for the first descriptor that is
+  // closed. So close a duplicate to get the result, and then release the file itself.
   const int duplicate = ::fcntl(fd_.get(), F_DUPFD_CLOEXEC, kDescriptorMin);
   int close_errno = duplicate >= 0 && ::close(duplicate) != 0 ? errno : 0;
   // Without a free descriptor, a sync reports the same deferred write errors.

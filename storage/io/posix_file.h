@@ -1,10 +1,9 @@
 // File over a POSIX descriptor.
 //
 // INVARIANTS
-//   The descriptor number belongs to this object until it is destroyed, after `close` too: `close`
-//   puts a placeholder in its place on which every read, write and sync fails with EBADF. So an
-//   operation that races with `close`, or that sits in an IoQueue, can never hit another file that
-//   was opened under the same number.
+//   The object keeps its descriptor number until it is destroyed. `close` replaces the descriptor
+//   with a placeholder on which every read, write and sync fails with EBADF. So an operation that
+//   races with `close`, or waits in an IoQueue, cannot reach another file that reuses the number.
 // THREADS  any thread, several at once.
 #pragma once
 
@@ -52,11 +51,11 @@ class PosixFile final : public File {
  private:
   Error not_open() const;
   Status write_some_parts(std::int64_t position, std::span<const std::span<const std::byte>> parts);
-  /// Goes through the page cache from now on; false when it did already.
+  /// Turns O_DIRECT off. Returns false if it was already off or cannot be changed.
   bool stop_direct_reads() const;
   /// The error of a system call that just failed with `number`.
   Error failed(int number, const char* what) const;
-  /// What is wrong with a call on [position, position + bytes), if anything.
+  /// Checks that the file is open and that [position, position + bytes) is a valid range.
   Status check_call(std::int64_t position, std::int64_t bytes) const;
 
   UniqueFd fd_;
@@ -67,7 +66,7 @@ class PosixFile final : public File {
   std::atomic<bool> may_hold_lock_{false};
 };
 
-/// The Unix data of a file as the seam shows it.
+/// Converts the result of stat(2).
 FileStat to_file_stat(const struct ::stat& from) noexcept;
 
 }  // namespace oncelog

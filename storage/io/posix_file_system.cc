@@ -45,7 +45,7 @@ int open_flags(OpenMode mode) {
   return O_RDONLY;
 }
 
-/// open(2), again after EINTR, with errno in the error. The number is at least kDescriptorMin.
+/// Calls open(2), retrying after EINTR. The descriptor is at least kDescriptorMin.
 Result<UniqueFd> open_descriptor(const std::string& path, int flags) {
   int fd = -1;
   do {
@@ -87,7 +87,7 @@ class DirectoryStream {
   DIR* stream_;
 };
 
-/// Links are followed, as for a data directory whose partitions live elsewhere.
+/// Follows symbolic links, because a data directory may link to partitions stored elsewhere.
 FileType type_of(int directory_fd, const dirent& entry) {
   if (entry.d_type == DT_REG) return FileType::kRegular;
   if (entry.d_type == DT_DIR) return FileType::kDirectory;
@@ -143,8 +143,8 @@ Result<std::unique_ptr<PosixFileSystem>> PosixFileSystem::create(bool inherit_ow
 }
 
 Result<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, OpenMode mode) {
-  // O_NONBLOCK so that a pipe of that name cannot stop us for ever; taken away again because
-  // io_uring answers EAGAIN where a file that has it would wait.
+  // O_NONBLOCK keeps a FIFO at this path from blocking the open forever. It is cleared below,
+  // because with it io_uring returns EAGAIN instead of waiting.
   const int how = open_flags(mode) | O_NONBLOCK;
   Result<UniqueFd> opened =
       inherit_ownership_ ? open_inheriting(path, how) : open_descriptor(path, how);

@@ -1,6 +1,6 @@
 // FileSystem over POSIX calls.
 //
-// THREADS  any thread; holds no state but the placeholder descriptor that its files share.
+// THREADS  any thread. The only shared resource is the placeholder descriptor of its files.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// IoQueue that makes blocking calls on a few threads.
+// IoQueue that makes blocking calls on worker threads.
 #include "storage/io/posix_io_queue.h"
 
 #include <sys/eventfd.h>
@@ -25,7 +25,7 @@ namespace {
 /// Enough for writes, which rarely wait for the disk.
 constexpr std::size_t kWriteWorkers = 4;
 
-IoCompletion answer(IoRequest request) {
+IoCompletion check_and_execute(IoRequest request) {
   Status status = check_request(request);
   if (status.ok()) {
     const Transfer transfer(request.kind, request_bytes(request));
@@ -39,7 +39,7 @@ IoCompletion answer(IoRequest request) {
   return refused;
 }
 
-/// Sleeps until `fd` is readable or the deadline passes; a signal may end it early.
+/// Sleeps until `fd` is readable or the deadline passes. A signal may end the wait early.
 void wait_readable(int fd, const Deadline& deadline) {
   pollfd wanted{fd, POLLIN, 0};
   const timespec left = deadline.left();
@@ -110,7 +110,7 @@ void PosixIoQueue::work() {
     IoRequest request = std::move(waiting_.front());
     waiting_.pop_front();
     lock.unlock();
-    IoCompletion completion = answer(std::move(request));
+    IoCompletion completion = check_and_execute(std::move(request));
     if (completion.path == IoPath::kBlocking) completion.path = IoPath::kWorker;
     if (completion.kind == IoRequest::Kind::kSync) --syncs_;
     lock.lock();
@@ -150,7 +150,8 @@ std::size_t PosixIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t tim
   const Deadline deadline(timeout_ns);
   if (timeout_ns != 0 && in_flight_ == 1 && submitted_.size() == 1 &&
       submitted_.front().may_block) {
-    done.push_back(answer(std::move(submitted_.front())));  // quicker than a thread and back
+    done.push_back(
+        check_and_execute(std::move(submitted_.front())));  // faster than two thread handoffs
     submitted_.clear();
     --in_flight_;
     return 1;

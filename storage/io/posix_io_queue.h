@@ -1,8 +1,8 @@
 // IoQueue on worker threads, for systems without io_uring. A `poll` that would sleep for a single
 // operation runs it itself if the request allows that.
 //
-// THREADS  one driver at a time; `wake` from any thread. Workers need no `poll` to go on with what
-// one has handed to them.
+// THREADS  one driver at a time; `wake` from any thread. Once `poll` has handed requests to the
+// workers, they proceed without further calls.
 #pragma once
 
 #include <atomic>
@@ -38,7 +38,7 @@ class PosixIoQueue final : public IoQueue {
  private:
   PosixIoQueue(UniqueFd event, std::size_t workers_max)
       : workers_max_(workers_max), event_(std::move(event)) {}
-  void hand_over();  // what was submitted, to the workers
+  void hand_over();  // passes the submitted requests to the workers
   void add_workers();
   void work();
   void stop();
@@ -50,7 +50,7 @@ class PosixIoQueue final : public IoQueue {
   const UniqueFd event_;               // readable while event_signalled_
   std::atomic<std::size_t> in_flight_{0};
   std::vector<IoRequest> submitted_;  // driver only
-  std::mutex mutex_;                  // guards what follows, up to the threads
+  std::mutex mutex_;                  // guards the members below, except threads_
   std::condition_variable work_to_do_;
   std::deque<IoRequest> waiting_;
   std::vector<IoCompletion> done_;

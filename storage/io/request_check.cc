@@ -1,4 +1,4 @@
-// Questions about an IoRequest that every queue asks before it begins.
+// Validation of an IoRequest, shared by the queues.
 #include "storage/io/request_check.h"
 
 #include <limits>

@@ -1,4 +1,4 @@
-// Questions about an IoRequest that every queue asks before it begins.
+// Validation of an IoRequest, shared by the queues.
 #pragma once
 
 #include <cstddef>
@@ -7,12 +7,12 @@
 
 namespace oncelog {
 
-/// What is wrong with the shape of a request (no file, a negative position, a read without exactly
-/// one buffer): kInvalidArgument; kUnsupported for a file of another implementation of the seam.
-/// The queue answers such a request itself.
+/// Returns kInvalidArgument for a missing file, an invalid range or a read without exactly one
+/// buffer, and kUnsupported for a file without a native descriptor. The queue completes such a
+/// request without any I/O.
 Status check_request(const IoRequest& request);
 
-/// Bytes that a request moves: 0 for a sync.
+/// The bytes that a request transfers, which is 0 for a sync.
 std::size_t request_bytes(const IoRequest& request);
 
 }  // namespace oncelog

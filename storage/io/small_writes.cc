@@ -1,4 +1,4 @@
-// Small writes: shared between the driver and one thread.
+// Divides small writes between the driver and one helper thread.
 #include "storage/io/small_writes.h"
 
 #include <iterator>
@@ -11,11 +11,11 @@
 namespace oncelog {
 namespace {
 
-/// Some microseconds: about as long as the thread takes for the write that it has in hand.
-constexpr int kLooksMax = 2000;
+/// Spins for a few microseconds, which is about as long as the helper needs for its current write.
+constexpr int kSpinsMax = 2000;
 constexpr int kRoundsPerStartAttempt = 256;
 
-IoCompletion make_small_write(IoRequest request) {
+IoCompletion execute_small_write(IoRequest request) {
   const Transfer transfer(request.kind, request_bytes(request));
   return execute(std::move(request), transfer);
 }
@@ -24,7 +24,7 @@ IoCompletion make_small_write(IoRequest request) {
 
 SmallWrites::~SmallWrites() {
   ONCELOG_ASSERT(added_.empty());
-  ONCELOG_ASSERT(lent_ == 0);
+  ONCELOG_ASSERT(claimed_by_helper_ == 0);
   if (!thread_.joinable()) return;
   {
     const std::lock_guard lock(mutex_);
@@ -34,27 +34,33 @@ SmallWrites::~SmallWrites() {
   thread_.join();
 }
 
-void SmallWrites::make(std::vector<IoCompletion>& done) {
+void SmallWrites::add(IoRequest request) {
+  ONCELOG_ASSERT(request.kind == IoRequest::Kind::kWrite && request.file != nullptr);
+  added_.push_back(std::move(request));
+}
+
+void SmallWrites::execute_all(std::vector<IoCompletion>& done) {
   if (added_.size() < kSharedMin || !share()) {
     for (IoRequest& request : added_)
-      done.push_back(make_small_write(std::move(request)));
+      done.push_back(execute_small_write(std::move(request)));
     added_.clear();
     return;
   }
   const std::size_t count = shared_.size();
-  std::size_t mine = 0;
-  for (std::size_t i = next_++; i < count; i = next_++, ++mine)
-    done.push_back(make_small_write(std::move(shared_[i])));
-  lent_ += count - mine;
-  for (int i = 0; lent_ > 0 && helping_ && i < kLooksMax; ++i) {
+  std::size_t executed_here = 0;
+  for (std::size_t i = next_++; i < count; i = next_++, ++executed_here)
+    done.push_back(execute_small_write(std::move(shared_[i])));
+  claimed_by_helper_ += count - executed_here;
+  for (int i = 0; claimed_by_helper_ > 0 && helper_busy_ && i < kSpinsMax; ++i) {
   }
 }
 
-/// Lets the thread take from what was added, too. False when there is none, or it is held up.
+/// Offers the added writes to the helper. Returns false if it cannot be started or is still busy.
 bool SmallWrites::share() {
   if (rounds_alone_ > 0 && --rounds_alone_ > 0) return false;
   if (!thread_.joinable()) {
-    Result<std::thread> started = start_background_thread("oncelog-writes", [this] { help(); });
+    Result<std::thread> started =
+        start_background_thread("oncelog-writes", [this] { run_helper(); });
     if (!started.ok()) {
       rounds_alone_ = kRoundsPerStartAttempt;
       return false;
@@ -63,41 +69,41 @@ bool SmallWrites::share() {
   }
   {
     const std::lock_guard lock(mutex_);
-    if (helping_) return false;
+    if (helper_busy_) return false;
     shared_.clear();
     shared_.swap(added_);
     next_ = 0;
-    helping_ = true;
+    helper_busy_ = true;
   }
   work_to_do_.notify_one();
   return true;
 }
 
-void SmallWrites::take(std::vector<IoCompletion>& done) {
-  if (lent_ == 0) return;
+void SmallWrites::collect(std::vector<IoCompletion>& done) {
+  if (claimed_by_helper_ == 0) return;
   const std::lock_guard lock(mutex_);
-  lent_ -= made_.size();
-  std::move(made_.begin(), made_.end(), std::back_inserter(done));
-  made_.clear();
-  driver_away_ = lent_ > 0;
+  claimed_by_helper_ -= completed_.size();
+  std::move(completed_.begin(), completed_.end(), std::back_inserter(done));
+  completed_.clear();
+  driver_needs_wake_ = claimed_by_helper_ > 0;
 }
 
-void SmallWrites::help() {
-  std::vector<IoCompletion> made;
+void SmallWrites::run_helper() {
+  std::vector<IoCompletion> completed;
   std::unique_lock lock(mutex_);
   for (;;) {
-    work_to_do_.wait(lock, [this] { return stopping_ || helping_; });
-    if (!helping_) return;
+    work_to_do_.wait(lock, [this] { return stopping_ || helper_busy_; });
+    if (!helper_busy_) return;
     lock.unlock();
     for (std::size_t i = next_++; i < shared_.size(); i = next_++)
-      made.emplace_back(make_small_write(std::move(shared_[i]))).path = IoPath::kWorker;
+      completed.emplace_back(execute_small_write(std::move(shared_[i]))).path = IoPath::kWorker;
     lock.lock();
-    std::move(made.begin(), made.end(), std::back_inserter(made_));
-    made.clear();
-    helping_ = false;
-    if (!std::exchange(driver_away_, false)) continue;  // it looks before it sleeps
+    std::move(completed.begin(), completed.end(), std::back_inserter(completed_));
+    completed.clear();
+    helper_busy_ = false;
+    if (!std::exchange(driver_needs_wake_, false)) continue;  // the driver checks before it sleeps
     lock.unlock();
-    call_driver_();
+    wake_driver_();
     lock.lock();
   }
 }

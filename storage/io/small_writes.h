@@ -1,15 +1,15 @@
-// The small writes of a queue: its driver makes them by blocking calls, and a thread takes its
-// share when there are many.
+// Executes a queue's small writes with blocking calls on the driver, and also on a helper thread
+// when there are many.
 //
-// A small buffered write waits for nothing and takes some microseconds of a processor, most of them
-// the kernel's. So when many files get one each, a second processor has them done in half the time.
-// Both take the next one by a counter: whoever is held up makes fewer.
+// A small buffered write does not wait for the disk, and costs a few microseconds of CPU time,
+// mostly in the kernel. So a second CPU halves the time for writes to many files. Both threads
+// claim writes from a shared counter, so a delayed thread executes fewer.
 //
-// The thread is started by the first poll that has so many, and sleeps between them.
+// The helper is started by the first poll that has enough writes, and sleeps between polls.
 //
 // INVARIANTS
-//   The driver waits for the thread no longer than a write takes. What the thread still has in hand
-//   then is in flight like any other operation, and `call_driver` tells of its end.
+//   The driver waits for the helper no longer than one write takes. Writes that the helper has not
+//   returned by then stay in flight, and `wake_driver` reports their completion.
 // THREADS  one driver at a time.
 #pragma once
 
@@ -28,44 +28,44 @@ namespace oncelog {
 
 class SmallWrites {
  public:
-  /// Fewer are made by the driver alone: waking the thread costs as much as some of them.
+  /// Below this count the driver works alone: waking the helper costs as much as several writes.
   static constexpr std::size_t kSharedMin = 8;
 
-  /// `call_driver` runs on the thread and makes a poll that sleeps, or the next one, return.
-  explicit SmallWrites(std::function<void()> call_driver) : call_driver_(std::move(call_driver)) {}
+  /// `wake_driver` runs on the helper thread, and must make the current or next poll return.
+  explicit SmallWrites(std::function<void()> wake_driver) : wake_driver_(std::move(wake_driver)) {}
   SmallWrites(const SmallWrites&) = delete;
   SmallWrites& operator=(const SmallWrites&) = delete;
-  /// REQUIRES: every write was taken.
+  /// REQUIRES: every write was executed and its completion collected.
   ~SmallWrites();
 
-  /// REQUIRES: a write that `check_request` finds sound.
-  void add(IoRequest request) { added_.push_back(std::move(request)); }
-  /// Whether `make` has something to do.
+  /// REQUIRES: `request` is a write that passed `check_request`.
+  void add(IoRequest request);
+  /// Whether added writes wait to be executed.
   bool waiting() const { return !added_.empty(); }
-  /// Makes all that were added, but for what the thread has in hand at the end.
-  void make(std::vector<IoCompletion>& done);
-  /// Takes what the thread has made. From then on it calls the driver, who may sleep.
-  void take(std::vector<IoCompletion>& done);
+  /// Executes the added writes, except those that the helper claims.
+  void execute_all(std::vector<IoCompletion>& done);
+  /// Collects the helper's completions. If some are outstanding, the helper will wake the driver.
+  void collect(std::vector<IoCompletion>& done);
 
  private:
   bool share();
-  void help();
+  void run_helper();
 
-  const std::function<void()> call_driver_;
+  const std::function<void()> wake_driver_;
 
   // driver only
   std::vector<IoRequest> added_;
-  std::size_t lent_ = 0;  // made by the thread, or being made, and not yet taken
-  int rounds_alone_ = 0;  // until the next attempt to start the thread
+  std::size_t claimed_by_helper_ = 0;  // claimed by the helper and not yet collected
+  int rounds_alone_ = 0;               // until the next attempt to start the thread
 
-  std::vector<IoRequest> shared_;     // the driver's to change unless `helping_`
-  std::atomic<std::size_t> next_{0};  // in shared_: whoever counts it up makes that one
-  std::atomic<bool> helping_{false};  // the thread takes, or will take; changed under mutex_
+  std::vector<IoRequest> shared_;         // the driver may replace it only while the helper is idle
+  std::atomic<std::size_t> next_{0};      // index of the next unclaimed write in shared_
+  std::atomic<bool> helper_busy_{false};  // the helper is working or about to; changed under mutex_
 
-  std::mutex mutex_;  // guards what follows, up to the thread
+  std::mutex mutex_;  // guards the members below, except thread_
   std::condition_variable work_to_do_;
-  std::vector<IoCompletion> made_;
-  bool driver_away_ = false;
+  std::vector<IoCompletion> completed_;
+  bool driver_needs_wake_ = false;
   bool stopping_ = false;
   std::thread thread_;
 };

@@ -1,4 +1,4 @@
-// Clock of the real machine.
+// The operating system's clocks.
 #include "storage/io/system_clock.h"
 
 #include <ctime>

@@ -1,4 +1,4 @@
-// The Io of the real machine, and how it is chosen.
+// The Io of the operating system, and the choice of its backend.
 #include "storage/io/system_io.h"
 
 #include <cstdlib>
@@ -35,16 +35,16 @@ Result<SystemIo::Choice> choose(const SystemIoOptions& options) {
   SystemIo::Choice choice{options.backend, options.ring_entries, false, options.sync_concurrency};
   if (options.backend != IoBackend::kAutomatic) return choice;
   // NOLINTNEXTLINE(concurrency-mt-unsafe): read-only; the caller must not call setenv meanwhile
-  const char* wish = std::getenv(kVariable);
-  if (wish == nullptr || std::string_view(wish).empty()) return choice;
+  const char* requested = std::getenv(kVariable);
+  if (requested == nullptr || std::string_view(requested).empty()) return choice;
   choice.by_environment = true;
-  if (std::string_view(wish) == "posix") {
+  if (std::string_view(requested) == "posix") {
     choice.backend = IoBackend::kPosix;
-  } else if (std::string_view(wish) == "uring") {
+  } else if (std::string_view(requested) == "uring") {
     choice.backend = IoBackend::kUring;
   } else {
     return make_error(ErrorCode::kInvalidArgument,
-                      std::string(kVariable) + " must be posix or uring, not " + wish);
+                      std::string(kVariable) + " must be posix or uring, not " + requested);
   }
   return choice;
 }
@@ -58,7 +58,7 @@ Result<std::unique_ptr<IoQueue>> SystemIo::make_queue() {
   {
     const std::lock_guard lock(mutex_);
     if (ring.ok()) {
-      ++rings_made_;
+      ++rings_created_;
     } else {
       refusal_ = ring.error().message;
     }
@@ -73,8 +73,8 @@ std::string SystemIo::description() const {
     return choice_.by_environment ? "posix (ONCELOG_IO=posix)" : "posix";
   }
   if (refusal_.empty()) return "io_uring";
-  return rings_made_ == 0 ? "posix (" + refusal_ + ")"
-                          : "io_uring, in part posix (" + refusal_ + ")";
+  return rings_created_ == 0 ? "posix (" + refusal_ + ")"
+                             : "io_uring, in part posix (" + refusal_ + ")";
 }
 
 Result<std::shared_ptr<Io>> make_system_io(const SystemIoOptions& options) {
@@ -85,7 +85,7 @@ Result<std::shared_ptr<Io>> make_system_io(const SystemIoOptions& options) {
   ONCELOG_TRY_ASSIGN(std::unique_ptr<ThreadExecutor> executor,
                      ThreadExecutor::create(options.executor_threads));
   auto io = std::make_shared<SystemIo>(choice, std::move(files), std::move(executor));
-  // A queue that is made and dropped shows now, not at the first log, what this machine allows.
+  // Create a trial queue, so that a refusal of io_uring shows now instead of at the first log.
   if (choice.backend != IoBackend::kPosix) ONCELOG_TRY(io->make_queue());
   return std::shared_ptr<Io>(std::move(io));
 }

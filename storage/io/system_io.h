@@ -1,4 +1,4 @@
-// The Io of the real machine, and how it is chosen.
+// The Io of the operating system, and the choice of its backend.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace oncelog {
 /// THREADS  any thread.
 class SystemIo final : public Io {
  public:
-  /// What was asked for, after the environment was looked at.
+  /// The options after ONCELOG_IO is applied.
   struct Choice {
     IoBackend backend = IoBackend::kAutomatic;
     std::uint32_t ring_entries = 0;
@@ -33,7 +33,7 @@ class SystemIo final : public Io {
   FileSystem& files() override { return *files_; }
   Executor& executor() override { return *executor_; }
   Clock& clock() override { return clock_; }
-  /// With kAutomatic, a ring that is refused becomes a posix queue and `description` says why.
+  /// With kAutomatic, falls back to a POSIX queue if io_uring is refused; `description` says why.
   Result<std::unique_ptr<IoQueue>> make_queue() override;
   std::string description() const override;
   bool has_threads() const noexcept override { return true; }
@@ -44,7 +44,7 @@ class SystemIo final : public Io {
   const std::unique_ptr<ThreadExecutor> executor_;
   SystemClock clock_;
   mutable std::mutex mutex_;  // guards the rest
-  std::uint32_t rings_made_ = 0;
+  std::uint32_t rings_created_ = 0;
   std::string refusal_;  // why the last ring was refused, empty when none was
 };
 

@@ -56,12 +56,12 @@ void ThreadExecutor::work() {
   std::unique_lock lock(mutex_);
   for (;;) {
     work_to_do_.wait(lock, [this] { return stopping_ || !waiting_.empty(); });
-    if (waiting_.empty()) return;  // stopping; a task that still runs elsewhere drains its own
+    if (waiting_.empty()) return;  // stopping; a busy worker runs the tasks that it adds
     std::function<void()> task = std::move(waiting_.front());
     waiting_.pop_front();
     lock.unlock();
     task();
-    task = nullptr;  // what it holds is released before the lock is taken
+    task = nullptr;  // destroys its captures outside the lock
     lock.lock();
     --unfinished_;
   }

@@ -1,7 +1,7 @@
 // Executor on a pool of threads.
 //
-// THREADS  `run` from any thread, from a task too. The destructor returns when every accepted task,
-// and what those handed in, has ended; it must not be called from a task.
+// THREADS  `run` from any thread, including a task. The destructor waits for all tasks, including
+// those that they add, and must not be called from a task.
 #pragma once
 
 #include <condition_variable>
@@ -36,7 +36,7 @@ class ThreadExecutor final : public Executor {
   void work();
   void stop();
 
-  std::mutex mutex_;  // guards what follows, up to the threads
+  std::mutex mutex_;  // guards the members below
   std::condition_variable work_to_do_;
   std::deque<std::function<void()>> waiting_;
   std::size_t unfinished_ = 0;   // waiting or running

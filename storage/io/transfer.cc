@@ -1,4 +1,4 @@
-// Decides whether an operation is done, goes on or failed.
+// Decides whether an operation is complete, must continue or has failed.
 #include "storage/io/transfer.h"
 
 #include <cerrno>

@@ -1,7 +1,8 @@
-// Decides, after each answer of the OS, whether a read, write or sync is done, goes on or failed.
+// Decides after each system call whether a read, write or sync is complete, must continue or has
+// failed.
 //
-// Both implementations of the seam ask this class, so short writes, EINTR and the like are treated
-// in one way, and the decision can be tested without an OS that misbehaves.
+// Both backends use this class, so they treat short writes, EINTR and similar results alike, and
+// the rules can be tested without a faulty operating system.
 #pragma once
 
 #include <cstddef>
@@ -11,17 +12,17 @@
 
 namespace oncelog {
 
-/// One operation on its way. The caller sends the part [bytes_done(), bytes_done() + bytes_left())
-/// to the OS, in one call or in part, and reports each answer to `advance`.
+/// The progress of one operation. The caller submits all or part of the range
+/// [bytes_done(), bytes_done() + bytes_left()) and passes each result to `advance`.
 class Transfer {
  public:
   enum class Next : std::uint8_t {
-    kDone,      ///< nothing is left; a read may have met the end of the file
-    kContinue,  ///< send what is left (the same again after a retriable error)
+    kDone,      ///< complete, or a read reached the end of the file
+    kContinue,  ///< submit the remainder, which is unchanged after a retriable error
     kFail,      ///< see error_number()
   };
 
-  /// Interruptions in a row, without progress, after which the operation fails with that errno.
+  /// After this many consecutive retries without progress, the operation fails with their errno.
   static constexpr int kRetriesMax = 100;
   /// Pause before a blocking read or write is repeated after ENOMEM.
   static constexpr int kMemoryBackOffMs = 10;
@@ -30,8 +31,8 @@ class Transfer {
   Transfer(IoRequest::Kind kind, std::size_t bytes_wanted) noexcept
       : kind_(kind), bytes_wanted_(bytes_wanted) {}
 
-  /// `result` as io_uring gives it: a count of bytes, or a negative errno. A write that moves
-  /// nothing fails with EIO: repeating it could go on for ever.
+  /// `result` is a byte count or a negative errno, as in io_uring. A write that transfers nothing
+  /// fails with EIO, because retrying it might never end.
   Next advance(std::int64_t result) noexcept;
   /// The same for the return value and errno of a blocking system call. Backs off after ENOMEM.
   Next advance_blocking(std::int64_t returned) noexcept;
@@ -39,7 +40,7 @@ class Transfer {
   /// request must be repeated without calling `advance`.
   bool is_ring_failure(std::int64_t result) const noexcept;
 
-  /// Whether the OS must be asked at all: an empty read or write is done before it begins.
+  /// False for an empty read or write, which needs no system call.
   bool needs_os() const noexcept { return kind_ == IoRequest::Kind::kSync || bytes_wanted_ > 0; }
   std::size_t bytes_done() const noexcept { return bytes_done_; }
   std::size_t bytes_left() const noexcept { return bytes_wanted_ - bytes_done_; }

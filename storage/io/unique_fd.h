@@ -1,4 +1,4 @@
-// A descriptor with one owner.
+// An owning file descriptor.
 #pragma once
 
 #include <unistd.h>
@@ -7,11 +7,11 @@
 
 namespace oncelog {
 
-/// Lowest number that the descriptor of a data file may have: with standard output closed by the
-/// caller, a file could become number 1 and any printf would write to it.
+/// The lowest descriptor that a data file may have. If the application closed standard output, a
+/// file could otherwise get descriptor 1, and printf would write to it.
 inline constexpr int kDescriptorMin = 3;
 
-/// Closes its descriptor when it goes. -1 means none.
+/// Closes its descriptor on destruction. -1 means none.
 class UniqueFd {
  public:
   UniqueFd() = default;

@@ -42,7 +42,7 @@ namespace {
 
 constexpr std::size_t kBuffersPerCallMax = 1024;  // IOV_MAX
 constexpr std::int64_t kBackOffNs = 1'000'000;
-/// Copied to the page cache in less time than it takes to wake a thread for it, or little more.
+/// Copying this much to the page cache takes about as long as waking a thread to do it.
 constexpr std::size_t kSmallWriteBytesMax = std::size_t{128} << 10;
 
 // These identify Linux 5.11. Before it, completions can be lost or iovecs must outlive the
@@ -50,7 +50,7 @@ constexpr std::size_t kSmallWriteBytesMax = std::size_t{128} << 10;
 constexpr unsigned kFeaturesNeeded =
     IORING_FEAT_NODROP | IORING_FEAT_SUBMIT_STABLE | IORING_FEAT_EXT_ARG | IORING_FEAT_FAST_POLL;
 
-/// The kernel hands the operation to whoever polls; ThreadSanitizer cannot see that.
+/// Shows ThreadSanitizer that the kernel passes the operation to the thread that polls next.
 void hand_over(void* operation) {
 #ifdef ONCELOG_TSAN
   __tsan_release(operation);
@@ -67,7 +67,8 @@ void take_over(void* operation) {
 #endif
 }
 
-/// liburing maps rings by raw system calls: a new ring may lie where another thread's old one was.
+/// A ThreadSanitizer synchronization address. liburing maps rings with raw system calls, so a new
+/// ring may reuse the memory of another thread's old ring unnoticed.
 char ring_memory;
 
 Error refused(int number) {
@@ -101,19 +102,19 @@ Status UringIoQueue::start(std::uint32_t entries, std::uint32_t workers_max) {
   io_uring_params params{};
   const int made = io_uring_queue_init_params(entries, &ring_, &params);
   if (made < 0) return refused(-made);
-  ring_made_ = true;
+  ring_created_ = true;
   take_over(&ring_memory);
   if ((params.features & kFeaturesNeeded) != kFeaturesNeeded) {
     return make_error(ErrorCode::kUnsupported, "io_uring refused: the kernel is older than 5.11");
   }
   const int flags = ::fcntl(ring_.ring_fd, F_GETFD);
   ONCELOG_ASSERT(flags >= 0);
-  ONCELOG_ASSERT((flags & FD_CLOEXEC) != 0);  // a child must not inherit our files through it
+  ONCELOG_ASSERT((flags & FD_CLOEXEC) != 0);  // a child must not inherit files through the ring
   // Kernels before 5.15 reject this and keep their limit of four workers per CPU.
   std::array<unsigned, 2> workers{workers_max, 0};
   static_cast<void>(io_uring_register_iowq_max_workers(&ring_, workers.data()));
   in_kernel_max_ = params.cq_entries;
-  // A policy may allow to make a ring and forbid to use it.
+  // A security policy may allow creating a ring but forbid using it.
   const int entered = io_uring_get_events(&ring_);
   if (entered < 0) return refused(-entered);
   ONCELOG_TRY_ASSIGN(handle_, watch_either(ring_.ring_fd, event_.get()));
@@ -121,7 +122,7 @@ Status UringIoQueue::start(std::uint32_t entries, std::uint32_t workers_max) {
 }
 
 UringIoQueue::~UringIoQueue() {
-  if (!ring_made_) return;
+  if (!ring_created_) return;
   std::vector<IoCompletion> dropped;
   while (in_flight_ > 0) {
     poll(dropped, -1);
@@ -150,8 +151,8 @@ void UringIoQueue::submit(IoRequest request) {
   if (needs_kernel) {
     waiting_.push_back(index);
   } else {
-    release(index, std::move(status), refused_);
-    refused_.back().path = IoPath::kOther;
+    release(index, std::move(status), completed_early_);
+    completed_early_.back().path = IoPath::kOther;
   }
 }
 
@@ -180,7 +181,7 @@ void UringIoQueue::release(std::size_t index, Status status, std::vector<IoCompl
   completion.status = std::move(status);
   completion.buffers = std::move(operation.request.buffers);
   done.push_back(std::move(completion));
-  operation.request = IoRequest{};  // lets the file go
+  operation.request = IoRequest{};  // releases the file
   operation.iovecs.clear();
   free_operations_.push_back(index);
 }
@@ -275,10 +276,11 @@ bool UringIoQueue::reap(std::vector<IoCompletion>& done) {
 void UringIoQueue::finish(std::size_t index, std::int64_t result, std::vector<IoCompletion>& done) {
   Operation& operation = operations_[index];
   take_over(&operation);
+  ONCELOG_ASSERT(in_kernel_ > 0);
   --in_kernel_;
   if (operation.transfer.is_ring_failure(result)) {
     if (std::exchange(operation.resubmitted, true)) {
-      make_here(index, done);
+      execute_blocking(index, done);
     } else {
       waiting_.push_front(index);
     }
@@ -298,25 +300,25 @@ void UringIoQueue::finish(std::size_t index, std::int64_t result, std::vector<Io
 }
 
 void UringIoQueue::wake() {
-  if (busy_here_) return;  // that poll ends by itself, and soon
+  if (in_blocking_call_) return;  // that poll returns soon without sleeping
   if (wake_sent_.exchange(true, std::memory_order_acq_rel)) return;
   const std::uint64_t one = 1;
   ONCELOG_ASSERT(::write(event_.get(), &one, sizeof one) == sizeof one);
 }
 
-void UringIoQueue::make_small_writes(std::vector<IoCompletion>& done) {
+void UringIoQueue::execute_small_writes(std::vector<IoCompletion>& done) {
   if (!small_writes_.waiting()) return;
-  if (!waiting_.empty()) enter(nullptr);  // the others go on meanwhile
-  busy_here_ = true;
-  small_writes_.make(done);
-  busy_here_ = false;
+  if (!waiting_.empty()) enter(nullptr);  // lets the other requests run concurrently
+  in_blocking_call_ = true;
+  small_writes_.execute_all(done);
+  in_blocking_call_ = false;
 }
 
-void UringIoQueue::make_here(std::size_t index, std::vector<IoCompletion>& done) {
+void UringIoQueue::execute_blocking(std::size_t index, std::vector<IoCompletion>& done) {
   Operation& operation = operations_[index];
-  busy_here_ = true;
+  in_blocking_call_ = true;
   done.push_back(execute(std::move(operation.request), operation.transfer));
-  busy_here_ = false;
+  in_blocking_call_ = false;
   operation.request = IoRequest{};
   free_operations_.push_back(index);
 }
@@ -324,26 +326,26 @@ void UringIoQueue::make_here(std::size_t index, std::vector<IoCompletion>& done)
 std::size_t UringIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t timeout_ns) {
   const Deadline deadline(timeout_ns);
   const std::size_t before = done.size();
-  std::move(refused_.begin(), refused_.end(), std::back_inserter(done));
-  refused_.clear();
-  make_small_writes(done);
-  small_writes_.take(done);
+  std::move(completed_early_.begin(), completed_early_.end(), std::back_inserter(done));
+  completed_early_.clear();
+  execute_small_writes(done);
+  small_writes_.collect(done);
   bool woken = false;
   const auto finished = [&] { return woken || done.size() > before || deadline.passed(); };
   do {
     const bool sleeps = !finished();
     if (sleeps && in_kernel_ == 0 && waiting_.size() == 1 &&
         operations_[waiting_.front()].request.may_block) {
-      make_here(waiting_.front(), done);
+      execute_blocking(waiting_.front(), done);
       waiting_.pop_front();
     } else {
       enter(sleeps ? &deadline : nullptr);
     }
     woken = reap(done);
-    small_writes_.take(done);
+    small_writes_.collect(done);
   } while (!finished());
-  // What came back to be sent again must not wait for the next poll: the caller
-  // may sleep on the ring's descriptor.
+  // Resubmit now instead of in the next poll, because the caller may sleep on the ring's
+  // descriptor.
   enter(nullptr);
   if (io_uring_sq_ready(&ring_) > 0) wake();  // the kernel was short of memory: poll again
   const std::size_t taken = done.size() - before;

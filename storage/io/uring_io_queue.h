@@ -1,13 +1,13 @@
 // IoQueue on one io_uring.
 //
-// An operation waits in a FIFO, then is in the kernel, then is done; a short write or an
-// interruption sends it back to the head of the FIFO. At most as many are in the kernel as the
-// completion ring holds, so a completion is never dropped.
+// An operation waits in a FIFO, runs in the kernel, and completes. A short write or an interruption
+// returns it to the head of the FIFO. The kernel never has more operations than the completion ring
+// holds, so no completion is dropped.
 //
-// The ring hands every sync and, on most file systems, every buffered write to a thread of the
-// kernel, which costs more than a small write does, and much more when others compute. So for
-// requests with `may_block`, `poll` uses blocking calls for small writes (see small_writes.h) and
-// for a single operation that it would sleep for. Everything else runs concurrently in the ring.
+// The ring hands every sync and, on most file systems, every buffered write to a kernel thread.
+// That costs more than a small write, and much more under CPU contention. So for requests with
+// `may_block`, `poll` uses blocking calls for small writes (see small_writes.h) and for a single
+// operation that it would sleep for. Everything else runs concurrently in the ring.
 //
 // A request that the ring fails to run (Transfer::is_ring_failure) is submitted once more, and then
 // executed by a blocking call, which needs no kernel thread.
@@ -17,8 +17,8 @@
 // ring.
 //
 // INVARIANTS
-//   What the kernel may touch (the operations' buffers, iovecs) lives until
-//   its completion was seen; the destructor waits for all of it.
+//   The buffers and iovecs of an operation stay alive until its completion is reaped. The
+//   destructor waits for all completions.
 // THREADS  one driver at a time; `wake` from any thread.
 #pragma once
 
@@ -73,27 +73,29 @@ class UringIoQueue final : public IoQueue {
   void fill_ring();
   void prepare(Operation& operation, io_uring_sqe& entry);
   void prepare_write(Operation& operation, io_uring_sqe& entry);
-  /// Hands everything to the kernel; with `wait_until` sleeps for a completion.
+  /// Submits the waiting operations. With `wait_until`, also sleeps until one completes.
   void enter(const Deadline* wait_until);
   /// Takes all completions; returns whether `wake` was called.
   bool reap(std::vector<IoCompletion>& done);
   void finish(std::size_t index, std::int64_t result, std::vector<IoCompletion>& done);
-  /// Makes small writes, or one operation that is not in the kernel, by blocking calls.
-  void make_small_writes(std::vector<IoCompletion>& done);
-  void make_here(std::size_t index, std::vector<IoCompletion>& done);
+  /// These use blocking calls, for the small writes and for one operation that is not in the
+  /// kernel.
+  void execute_small_writes(std::vector<IoCompletion>& done);
+  void execute_blocking(std::size_t index, std::vector<IoCompletion>& done);
   void release(std::size_t index, Status status, std::vector<IoCompletion>& done);
 
   io_uring ring_{};
-  bool ring_made_ = false;
+  bool ring_created_ = false;
   UniqueFd event_;
-  UniqueFd handle_;                     // readable while the ring or the eventfd is
-  std::atomic<bool> wake_sent_{false};  // the eventfd is readable and poll has not seen it
-  std::atomic<bool> busy_here_{false};  // poll is making something by blocking calls
+  UniqueFd handle_;                            // readable while the ring or the eventfd is
+  std::atomic<bool> wake_sent_{false};         // the eventfd is readable and poll has not seen it
+  std::atomic<bool> in_blocking_call_{false};  // poll is in a blocking call
 
-  std::deque<Operation> operations_;  // addresses stay while it grows
+  std::deque<Operation> operations_;  // a deque keeps addresses stable
   std::vector<std::size_t> free_operations_;
-  std::deque<std::size_t> waiting_;    // not in the kernel
-  std::vector<IoCompletion> refused_;  // answered without the kernel
+  std::deque<std::size_t> waiting_;  // not in the kernel
+  std::vector<IoCompletion>
+      completed_early_;  // invalid or empty requests, completed without the kernel
   std::size_t in_kernel_ = 0;
   std::size_t in_kernel_max_ = 0;
   std::size_t in_flight_ = 0;

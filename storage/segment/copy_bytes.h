@@ -8,8 +8,8 @@
 
 namespace oncelog {
 
-/// Writes [begin, end) of `source` to `target`, from `at` on; syncs nothing. kIo when the source is
-/// shorter.
+/// Copies [begin, end) of `source` to position `at` of `target`, without a sync. Fails with kIo if
+/// the source ends before `end`.
 Status copy_bytes(File& source, std::int64_t begin, std::int64_t end, File& target,
                   std::int64_t at = 0);
 
