@@ -12,11 +12,11 @@
 namespace oncelog {
 namespace {
 
-/// Descriptors of old segments that wait for their sync.
+/// The most rolled segments that stay open while they wait for a sync.
 constexpr std::size_t kUnsyncedFilesMax = 64;
-/// From here on the transfer of a group costs more than a flush, and the two may overlap.
+/// From this size, transferring a group costs more than a flush, so the two may overlap.
 constexpr std::int64_t kLargeGroupBytes = 256 << 10;
-/// So many appends take longer to be indexed than the disk to be told to begin.
+/// Indexing this many appends takes longer than starting their writeback.
 constexpr std::size_t kLongGroup = 16;
 
 std::int64_t size_of(std::span<const Buffer> buffers) {
@@ -28,15 +28,15 @@ std::int64_t size_of(std::span<const Buffer> buffers) {
 
 }  // namespace
 
-SegmentWriter::SegmentWriter(Owner& owner, SubmitIo submit, RunAside run_aside,
+SegmentWriter::SegmentWriter(Owner& owner, SubmitIo submit, RunInBackground run_in_background,
                              const Options& options, End end)
     : owner_(owner),
       submit_(std::move(submit)),
-      run_aside_(std::move(run_aside)),
+      run_in_background_(std::move(run_in_background)),
       options_(options),
       file_(std::move(end.file)),
       position_(end.position),
-      marks_(end.offset),
+      watermarks_(end.offset),
       synced_end_(end.offset),
       sync_wanted_end_(end.offset) {
   zeros_.set_options(options.zeros);
@@ -48,29 +48,29 @@ void SegmentWriter::set_options(const Options& options) {
   zeros_.set_options(options.zeros);
 }
 
-void SegmentWriter::go_on() {
+void SegmentWriter::notify_and_submit() {
   owner_.on_progress();
   submit_queued();
 }
 
 void SegmentWriter::enqueue_write(Buffer bytes, Offset end_offset, bool durable) {
-  trim_wanted_ = false;  // not idle any more
+  trim_wanted_ = false;  // the log is no longer idle
   queued_bytes_ += static_cast<std::int64_t>(bytes.size());
-  marks_.on_accepted(end_offset);
+  watermarks_.on_accepted(end_offset);
   queue_.push_back({Item::Kind::kWrite, std::move(bytes), end_offset, durable, {}});
 }
 
 void SegmentWriter::enqueue_roll(Offset base, bool synced) {
-  marks_.on_accepted(std::max(base, marks_.accepted_end()));
+  watermarks_.on_accepted(std::max(base, watermarks_.accepted_end()));
   queue_.push_back({Item::Kind::kRoll, {}, base, synced, {}});
 }
 
 void SegmentWriter::enqueue_mark(std::function<void(Status)> reached) {
-  queue_.push_back({Item::Kind::kMark, {}, 0, false, std::move(reached)});
+  queue_.push_back({Item::Kind::kBarrier, {}, 0, false, std::move(reached)});
 }
 
 void SegmentWriter::request_sync() {
-  sync_wanted_end_ = marks_.accepted_end();
+  sync_wanted_end_ = watermarks_.accepted_end();
 }
 
 void SegmentWriter::pump() {
@@ -79,22 +79,22 @@ void SegmentWriter::pump() {
 }
 
 void SegmentWriter::submit_queued() {
-  if (pumping_) return;  // a callback of ours called back
+  if (pumping_) return;  // reentered from a callback
   pumping_ = true;
   bool progress = true;
   while (progress && !failed_) {
-    // The sync goes first: under load the next group would start at once and it would never come.
+    // Start the sync first. Under load, each new group would otherwise postpone it indefinitely.
     if (sync_wanted()) start_sync();
     progress = !queue_.empty() && !writing_blocked() && start_front();
   }
-  const bool at_rest = queue_.empty() && !writing_blocked() && syncs_in_flight_ == 0;
-  if (trim_wanted_ && at_rest && !failed_) trim_wanted_ = !trim();
+  const bool is_drained = queue_.empty() && !writing_blocked() && syncs_in_flight_ == 0;
+  if (trim_wanted_ && is_drained && !failed_) trim_wanted_ = !trim();
   pumping_ = false;
 }
 
 bool SegmentWriter::start_front() {
   switch (queue_.front().kind) {
-    case Item::Kind::kMark: {
+    case Item::Kind::kBarrier: {
       const std::function<void(Status)> reached = std::move(queue_.front().reached);
       queue_.pop_front();
       reached({});
@@ -107,13 +107,13 @@ bool SegmentWriter::start_front() {
       start_write();
       break;
   }
-  return sync_wanted();  // what could not start may have asked for one
+  return sync_wanted();  // an item that could not start may have requested a sync
 }
 
-/// Whether a group is still to grow: while a commit is in flight, and until the owner's next round.
+/// Whether a group keeps growing: while a sync is in flight, and until the owner's next round.
 bool SegmentWriter::must_gather() const {
   if (!options_.sync_before_roll || queued_bytes_ >= kLargeGroupBytes) return false;
-  if (lane_.is_shared()) return false;  // turns come once in a round, whatever its file does
+  if (lane_.is_shared()) return false;  // the journal gives one turn per round, regardless of syncs
   return gathering_ || syncs_in_flight_ > 0;
 }
 
@@ -138,7 +138,7 @@ bool SegmentWriter::must_split(const Item& item) const {
 
 /// The unsynced bytes are at their limit until a sync or a journal frame completes.
 void SegmentWriter::request_room() {
-  if (!lane_.waits()) sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+  if (!lane_.waits()) sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
 }
 
 /// Pieces bypass the journal, whose entries hold whole appends.
@@ -168,7 +168,7 @@ void SegmentWriter::start_group() {
   const JournalLane::Way way = lane_.way_of(queued_bytes_, durable);
   if (way == JournalLane::Way::kNotYet) return;
   if (way == JournalLane::Way::kSyncFirst) {
-    sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+    sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
     return;
   }
   const bool shared = way == JournalLane::Way::kShared;
@@ -209,16 +209,17 @@ void SegmentWriter::submit_batches(IoRequest request, bool is_commit) {
   position_ += bytes;
   current_dirty_ = true;
   queued_bytes_ -= bytes;
-  add_zeros_behind(request, is_commit);
+  add_zero_fill(request, is_commit);
   submit_group(std::move(request));
 }
 
 void SegmentWriter::submit_group(IoRequest request) {
+  ONCELOG_ASSERT(!write_in_flight_);
   write_in_flight_ = true;
   submit_(std::move(request), [this](IoCompletion&& done) { finish_group(std::move(done)); });
 }
 
-void SegmentWriter::add_zeros_behind(IoRequest& request, bool is_commit) {
+void SegmentWriter::add_zero_fill(IoRequest& request, bool is_commit) {
   group_zeros_at_ = request.buffers.size();
   if (is_commit) {
     add_zeros(zeros_.on_commit_write(position_), request.buffers);
@@ -227,12 +228,12 @@ void SegmentWriter::add_zeros_behind(IoRequest& request, bool is_commit) {
   }
 }
 
-/// Writes a group again that found no space for its zeros, without them.
+/// Repeats a write without its zero-fill if the disk was full. Returns whether it did.
 bool SegmentWriter::write_without_zeros(IoCompletion& completion) {
   const bool was_full =
       !completion.status.ok() && completion.status.error().code == ErrorCode::kDiskFull;
   if (!was_full || completion.buffers.size() <= group_zeros_at_) return false;
-  zeros_.give_up();
+  zeros_.disable();
   IoRequest request;
   request.file = file_;
   request.buffers = std::move(completion.buffers);
@@ -243,9 +244,10 @@ bool SegmentWriter::write_without_zeros(IoCompletion& completion) {
 }
 
 void SegmentWriter::finish_group(IoCompletion&& completion) {
+  ONCELOG_ASSERT(write_in_flight_);
   write_in_flight_ = false;
   if (failed_) {
-    owner_.on_progress();  // quiet now, perhaps
+    owner_.on_progress();  // this may have been the last I/O in flight
     return;
   }
   if (write_without_zeros(completion)) return;
@@ -258,36 +260,38 @@ void SegmentWriter::finish_group(IoCompletion&& completion) {
   if (may_block && group_ends_.size() >= kLongGroup && sync_wanted_end_ >= group_ends_.back()) {
     const std::span<const Buffer> written(completion.buffers);
     const std::int64_t begin = position_ - size_of(written.first(group_zeros_at_));
-    // The disk has something to do while the batches are indexed. A hint, whatever comes of it.
+    // Keeps the disk busy while the batches are indexed. It is only a hint, so errors are ignored.
     static_cast<void>(file_->start_writeback(begin, size_of(written)).ok());
   }
   group_buffers_ = std::move(completion.buffers);
-  group_buffers_.clear();  // the appends' bytes go here
+  group_buffers_.clear();  // frees the appends' bytes
   if (!group_ends_.empty()) {
     owner_.on_writes_done(group_ends_.size());
-    marks_.on_written(group_ends_.back());
+    watermarks_.on_written(group_ends_.back());
   }
   advance_by_journal();
-  go_on();
+  notify_and_submit();
 }
 
-/// Durably cuts off what was written ahead. Whether there is nothing of it (any more).
-/// REQUIRES: no write and no sync is in flight.
+/// Starts to remove the zero-fill durably. Returns true if there is none.
+/// REQUIRES: no write is in flight.
 bool SegmentWriter::trim() {
+  ONCELOG_ASSERT(!write_in_flight_);
   if (!zeros_.is_ahead_of(position_)) return true;
   trimming_ = true;
   auto status = std::make_shared<Status>();
-  run_aside_([file = file_, position = position_, status] { *status = file->truncate(position); },
-             [this, status] {
-               if (!status->ok()) return finish_trim(*status);
-               // Through the queue, so that the trims of many logs overlap.
-               IoRequest request;
-               request.kind = IoRequest::Kind::kSync;
-               request.file = file_;
-               submit_(std::move(request), [this](IoCompletion&& done) {
-                 finish_trim(done.status.ok() ? Status{} : as_sync_failure(done.status.error()));
-               });
-             });
+  run_in_background_(
+      [file = file_, position = position_, status] { *status = file->truncate(position); },
+      [this, status] {
+        if (!status->ok()) return finish_trim(*status);
+        // Through the queue, so that the trims of many logs overlap.
+        IoRequest request;
+        request.kind = IoRequest::Kind::kSync;
+        request.file = file_;
+        submit_(std::move(request), [this](IoCompletion&& done) {
+          finish_trim(done.status.ok() ? Status{} : as_sync_failure(done.status.error()));
+        });
+      });
   return false;
 }
 
@@ -299,25 +303,26 @@ void SegmentWriter::finish_trim(const Status& status) {
   }
   if (!status.ok()) owner_.on_writer_failed(status.error());
   zeros_.restart(position_);
-  go_on();
+  notify_and_submit();
 }
 
 void SegmentWriter::start_roll() {
   const Offset base = queue_.front().end_offset;
-  ONCELOG_ASSERT(!write_in_flight_);  // the base may lie below what a cut left as the end
+  // `base` may be below the log end after a truncation inside a batch.
+  ONCELOG_ASSERT(!write_in_flight_);
   const bool sync_first = options_.sync_before_roll || queue_.front().durable;
   if (sync_first || unsynced_files_.size() >= kUnsyncedFilesMax) {
-    if (synced_end_ < marks_.written_end() || syncs_in_flight_ > 0) {
-      sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+    if (synced_end_ < watermarks_.written_end() || syncs_in_flight_ > 0) {
+      sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
       return;
     }
   }
-  // With zeros behind it this segment would be taken for the log's end (zero_ahead.h).
+  // Recovery would take zero-fill in this segment for the end of the log (zero_ahead.h).
   if (!trim()) return;
-  if (current_dirty_) {  // synced behind the back of what is written to the new segment
+  if (current_dirty_) {  // synced concurrently with writes to the new segment
     unsynced_files_.push_back(file_);
     current_dirty_ = false;
-    sync_wanted_end_ = std::max(sync_wanted_end_, marks_.written_end());
+    sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
   }
   rolling_ = true;
   owner_.on_roll_needed(base);
@@ -340,18 +345,18 @@ void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file) {
   zeros_.restart(0);
   lane_.on_roll(queue_.front().end_offset);
   queue_.pop_front();
-  go_on();
+  notify_and_submit();
 }
 
 bool SegmentWriter::sync_wanted() const {
   // A sync waits for the write that it should cover, so that one flush serves the whole group.
   if (write_in_flight_ || syncs_in_flight_ > 0) return false;
   return has_unsynced_piece() ||
-         (sync_wanted_end_ > synced_end_ && marks_.written_end() > synced_end_);
+         (sync_wanted_end_ > synced_end_ && watermarks_.written_end() > synced_end_);
 }
 
 void SegmentWriter::start_sync() {
-  sync_covers_end_ = marks_.written_end();
+  sync_covers_end_ = watermarks_.written_end();
   sync_covers_bytes_ = submitted_bytes_;
   lane_.on_sync_begun();
   sync_files_ = std::move(unsynced_files_);
@@ -387,18 +392,18 @@ void SegmentWriter::finish_sync(IoCompletion&& completion) {
   const std::int64_t commit_bytes = sync_covers_bytes_ - durable_bytes_;
   durable_bytes_ = std::max(durable_bytes_, sync_covers_bytes_);
   synced_end_ = sync_covers_end_;
-  marks_.on_durable(std::max(marks_.durable_end(), synced_end_));
+  watermarks_.on_durable(std::max(watermarks_.durable_end(), synced_end_));
   gathering_ = !queue_.empty() && queue_.front().kind == Item::Kind::kWrite;
-  // What the journal made durable is synced late: zeros would save nothing.
+  // If the journal already made the data durable, no commit waits for this sync or needs zero-fill.
   const bool is_commit = options_.sync_before_roll && commit_bytes > 0;
   if (is_commit) zeros_.on_commit(commit_bytes);
   lane_.on_synced();
-  go_on();
+  notify_and_submit();
 }
 
-void SegmentWriter::use_journal(JournalPlace place) {
+void SegmentWriter::use_journal(JournalPlace binding) {
   ONCELOG_ASSERT(quiet());
-  lane_ = JournalLane(std::move(place), *this);
+  lane_ = JournalLane(std::move(binding), *this);
 }
 
 void SegmentWriter::take_turn(bool shared) {
@@ -407,26 +412,26 @@ void SegmentWriter::take_turn(bool shared) {
   lane_.end_turn();
 }
 
-void SegmentWriter::on_frame_done(Offset end_offset, std::int64_t mark, bool durable) {
+void SegmentWriter::on_frame_done(Offset end_offset, std::int64_t submitted_bytes, bool durable) {
   lane_.on_frame_done();
   if (failed_) {
-    owner_.on_progress();  // quiet now, perhaps
+    owner_.on_progress();  // this may have been the last I/O in flight
     return;
   }
   if (durable) {
     journal_end_ = end_offset;
-    durable_bytes_ = std::max(durable_bytes_, mark);
+    durable_bytes_ = std::max(durable_bytes_, submitted_bytes);
     advance_by_journal();
   } else {
     request_sync();
   }
-  go_on();
+  notify_and_submit();
 }
 
-/// What is in a durable frame counts once it can be read from the file, too.
+/// Data in a durable journal frame counts as durable once it is also written to the segment.
 void SegmentWriter::advance_by_journal() {
-  const Offset end = std::min(journal_end_, marks_.written_end());
-  if (end > marks_.durable_end()) marks_.on_durable(end);
+  const Offset end = std::min(journal_end_, watermarks_.written_end());
+  if (end > watermarks_.durable_end()) watermarks_.on_durable(end);
 }
 
 void SegmentWriter::sync_file() {
@@ -446,13 +451,13 @@ void SegmentWriter::abandon(const Error& why) {
   split_.reset();
   queued_bytes_ = 0;
   for (; !dropped.empty(); dropped.pop_front()) {
-    if (dropped.front().kind == Item::Kind::kMark) dropped.front().reached(why);
+    if (dropped.front().kind == Item::Kind::kBarrier) dropped.front().reached(why);
   }
 }
 
 void SegmentWriter::release_files() {
   ONCELOG_ASSERT(quiet());
-  lane_.leave(marks_.durable_end());
+  lane_.leave(watermarks_.durable_end());
   file_.reset();
   unsynced_files_.clear();
   sync_files_.clear();

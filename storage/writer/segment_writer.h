@@ -1,21 +1,22 @@
-// Writes accepted batches to segment files in offset order and says when they are written and when
-// they are durable. It knows bytes and offsets, no batches and no indexes.
+// Writes accepted batches to segment files in offset order, and reports when they are written and
+// when they are durable. It deals in bytes and offsets, not in batches or indexes.
 //
-// A commit is one vectored write and one sync. Everything queued while one is in flight becomes the
-// next group, with what arrives before the owner's next round: its callers' answers to the commit
-// that has just ended. So the disk itself is the gather window, there is no timer, and callers that
-// wait for one another's commits meet in one. Only large groups are written beside a sync.
+// A commit is one vectored write and one sync. The next group consists of everything queued during
+// a commit, and of the appends that its callers make in response, before the owner's next round. So
+// the disk's latency is the batching window, there is no timer, and callers that wait for each
+// other's commits come to share one. Only large groups are written concurrently with a sync.
 //
 // INVARIANTS
 //   I2  see Watermarks.
-//   I7  once failed, nothing more is submitted; the owner answers every pending append with it. A
-//       failed sync is never retried.
-//   W   bytes of batches that are written and not yet durable never exceed `unsynced_bytes_max`.
-//       A larger append is written in pieces (split_append.h), and counts as written after the
-//       last.
-//   In a log that waits for syncs a new segment gets its first byte only after the old one is
-//   synced and the new name is durable (H-076, H-078); in any log after a roll asked for as synced.
-//   A new segment is created only after the old one has durably lost its zeros (zero_ahead.h).
+//   I7  after a failure nothing is submitted, and the owner fails every pending append. A failed
+//       sync is never retried.
+//   With `sync_before_roll`, written batches that are not yet durable never exceed
+//   `unsynced_bytes_max`. A larger append is written in pieces (split_append.h), and counts as
+//   written after the last one.
+//   With `sync_before_roll`, or after a `synced` roll, a new segment is written only after the old
+//   one is synced and the new file's name is durable. Otherwise a power loss could lose the new
+//   file, or leave a gap before it.
+//   A new segment is created only after the old one's zero-fill is durably removed (zero_ahead.h).
 // THREADS  the shard's driver only.
 #pragma once
 
@@ -40,21 +41,22 @@
 
 namespace oncelog {
 
-/// Runs `work` on the executor, and then `then` where the call came from.
-using RunAside = std::function<void(std::function<void()> work, std::function<void()> then)>;
+/// Runs `work` on the executor, and afterwards `then` on the calling shard.
+using RunInBackground = std::function<void(std::function<void()> work, std::function<void()> then)>;
 
 class SegmentWriter final : public JournalClient {
  public:
-  /// What the writer tells the log. Called from `pump`/completions, never from `enqueue_*`.
+  /// Notifications to the log. Called from `pump` and completions, never from `enqueue_*`.
   class Owner {
    public:
     Owner() = default;
     Owner(const Owner&) = delete;
     Owner& operator=(const Owner&) = delete;
     virtual ~Owner() = default;
-    /// So many queued writes, the oldest, are in the file; called before the watermark moves.
+    /// The oldest `count` queued writes are in the file. Called before the watermark advances.
     virtual void on_writes_done(std::size_t count) = 0;
-    /// Something has ended: watermarks moved, or (once failed) less is in flight.
+    /// An operation completed: the watermarks may have advanced or, after a failure, less I/O is in
+    /// flight.
     virtual void on_progress() = 0;
     /// The queue reached a roll: create the file of `base` durably, then call `roll_done`.
     virtual void on_roll_needed(Offset base) = 0;
@@ -64,83 +66,84 @@ class SegmentWriter final : public JournalClient {
   };
 
   struct Options {
-    std::int64_t unsynced_bytes_max = 8 << 20;  ///< W; ignored when not sync_before_roll
+    std::int64_t unsynced_bytes_max = 8 << 20;  ///< applies only with sync_before_roll
     std::int64_t group_bytes_max = 1 << 20;     ///< of one write, unless one append is larger
-    /// False: a log that acknowledges when written. Old segments are synced after the roll, and so
-    /// many rolls may be ahead of that that few descriptors are held. No zeros are written ahead.
+    /// False for a log that acknowledges once written. Old segments are then synced after the roll,
+    /// with a limit on how many may wait, and there is no zero-fill.
     bool sync_before_roll = true;
     ZeroAhead::Options zeros;
   };
 
-  /// Where a log goes on: behind its last batch.
+  /// Where writing continues: after the log's last batch.
   struct End {
     std::shared_ptr<File> file;
     std::int64_t position = 0;
     Offset offset = 0;
   };
-  SegmentWriter(Owner& owner, SubmitIo submit, RunAside run_aside, const Options& options, End end);
+  SegmentWriter(Owner& owner, SubmitIo submit, RunInBackground run_in_background,
+                const Options& options, End end);
   SegmentWriter(const SegmentWriter&) = delete;
   SegmentWriter& operator=(const SegmentWriter&) = delete;
   ~SegmentWriter() override = default;
 
   /// Queues bytes that end at `end_offset` (exclusive). `durable`: sync as soon as it is written.
   void enqueue_write(Buffer bytes, Offset end_offset, bool durable);
-  /// Queues the change to a new segment file. `synced`: only after all that was written before it
-  /// is durable, whatever the options say.
+  /// Queues a roll to a new segment file. `synced`: make all earlier writes durable first, even
+  /// without `sync_before_roll`.
   void enqueue_roll(Offset base, bool synced = false);
-  /// Runs `reached` when everything queued before is written, or with the error that stopped it.
+  /// Calls `reached` once all earlier items are written, or with the error that stopped the writer.
   void enqueue_mark(std::function<void(Status)> reached);
-  /// Asks for a sync of the log's own files that covers everything accepted so far.
+  /// Requests a sync of the segment files that covers everything accepted so far.
   void request_sync();
-  /// Gives back what was written ahead, once everything queued is written and synced.
+  /// Removes the zero-fill once the queue is empty and no write or sync is in flight.
   void request_trim() { trim_wanted_ = true; }
-  /// Answers `on_roll_needed`.
+  /// Completes the roll that `on_roll_needed` requested.
   void roll_done(Result<std::shared_ptr<File>> file);
   /// Submits what can be submitted. Call after enqueueing; cheap when there is nothing to do.
   void pump();
-  /// Whether a group waits for the next `pump`, for which the owner sees to it that it comes.
-  bool gathers() const { return gathering_; }
+  /// Whether a group is waiting for the next `pump`, which the owner must schedule.
+  bool is_gathering() const { return gathering_; }
 
   /// Small groups go through the shared journal (docs/journal.md). REQUIRES: quiet().
-  void use_journal(JournalPlace place);
+  void use_journal(JournalPlace binding);
   void take_turn(bool shared) override;
-  void on_frame_done(Offset end_offset, std::int64_t mark, bool durable) override;
+  void on_frame_done(Offset end_offset, std::int64_t submitted_bytes, bool durable) override;
   void sync_file() override;
   bool has_failed() const override { return failed_; }
 
-  /// Submits nothing more, as after a failure; the owner is not told.
+  /// Stops submitting, as after a failure, without notifying the owner.
   void abandon(const Error& why);
 
-  /// Lets go of all files and of the journal, when nothing will be written any more.
+  /// Releases all files and the journal after the last write.
   /// REQUIRES: quiet().
   void release_files();
 
   void set_options(const Options& options);
-  const Watermarks& marks() const { return marks_; }
+  const Watermarks& watermarks() const { return watermarks_; }
   std::int64_t queued_bytes() const { return queued_bytes_; }
-  /// Then nothing will call `pump` for what is enqueued next.
+  /// If true, the caller must schedule a `pump` for the next item that it enqueues.
   bool nothing_queued() const { return queue_.empty(); }
   bool failed() const { return failed_; }
   /// Nothing queued, nothing in flight.
   bool idle() const { return queue_.empty() && quiet() && !sync_wanted() && !must_trim(); }
-  /// Nothing in flight, whatever is queued: files may be touched by others now.
+  /// No I/O is in flight, although items may be queued. Other code may change the files now.
   bool quiet() const { return !writing_blocked() && syncs_in_flight_ == 0 && !lane_.waits(); }
   const std::shared_ptr<File>& file() const { return file_; }
 
  private:
   struct Item {
-    enum class Kind : std::uint8_t { kWrite, kRoll, kMark };
+    enum class Kind : std::uint8_t { kWrite, kRoll, kBarrier };
     Kind kind = Kind::kWrite;
     Buffer bytes;
     Offset end_offset = 0;  // kRoll: the new base
-    bool durable = false;   // kRoll: what is written before it is synced first
+    bool durable = false;   // kRoll: earlier writes are synced first
     std::function<void(Status)> reached;
   };
 
   std::int64_t unsynced_bytes() const { return submitted_bytes_ - durable_bytes_; }
   bool has_unsynced_piece() const { return durable_bytes_ < piece_end_bytes_; }
   bool writing_blocked() const { return write_in_flight_ || rolling_ || trimming_; }
-  void go_on();
+  void notify_and_submit();
   void submit_queued();
   bool start_front();
   bool must_gather() const;
@@ -150,7 +153,7 @@ class SegmentWriter final : public JournalClient {
   void start_group();
   void request_room();
   void submit_batches(IoRequest request, bool is_commit);
-  void add_zeros_behind(IoRequest& request, bool is_commit);
+  void add_zero_fill(IoRequest& request, bool is_commit);
   void submit_group(IoRequest request);
   void finish_group(IoCompletion&& completion);
   bool write_without_zeros(IoCompletion& completion);
@@ -167,30 +170,30 @@ class SegmentWriter final : public JournalClient {
 
   Owner& owner_;
   SubmitIo submit_;
-  RunAside run_aside_;
+  RunInBackground run_in_background_;
   Options options_;
   std::shared_ptr<File> file_;
   std::int64_t position_;  // end of what was submitted, in file_
-  Watermarks marks_;
+  Watermarks watermarks_;
   RingQueue<Item> queue_;
   std::int64_t queued_bytes_ = 0;
-  Offset synced_end_;                                  // below: synced in the log's own files
+  Offset synced_end_;                                  // end of the data synced in segment files
   Offset sync_wanted_end_;                             // synced_end_ has to reach this
   std::vector<std::shared_ptr<File>> unsynced_files_;  // older segments not yet synced
-  bool current_dirty_ = false;        // file_ has bytes that no finished sync covers
-  std::int64_t submitted_bytes_ = 0;  // since the beginning
-  std::int64_t durable_bytes_ = 0;    // the first so many of them are durable
+  bool current_dirty_ = false;        // file_ has bytes that no started sync covers
+  std::int64_t submitted_bytes_ = 0;  // since construction, without zero-fill
+  std::int64_t durable_bytes_ = 0;    // the durable prefix of submitted_bytes_
   std::int64_t piece_end_bytes_ = 0;  // submitted_bytes_ after the latest piece
   std::optional<SplitAppend> split_;  // the bytes of the first item, while pieces remain
   std::int64_t sync_covers_bytes_ = 0;
   std::vector<std::shared_ptr<File>> sync_files_;
   Offset sync_covers_end_ = 0;
   std::vector<Offset> group_ends_;     // of the appends that the write in flight completes
-  std::vector<Buffer> group_buffers_;  // empty: kept for the memory of the next write's list
-  std::size_t group_zeros_at_ = 0;     // so many buffers of that write are batches
+  std::vector<Buffer> group_buffers_;  // empty; the next write reuses its capacity
+  std::size_t group_zeros_at_ = 0;     // index of the first zero-fill buffer in that write
   ZeroAhead zeros_;
   JournalLane lane_;
-  Offset journal_end_ = 0;  // below: durable by the journal, once it is written
+  Offset journal_end_ = 0;  // end of the data in durable journal frames
   std::size_t syncs_in_flight_ = 0;
   bool write_in_flight_ = false;
   bool rolling_ = false;

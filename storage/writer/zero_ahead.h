@@ -1,16 +1,15 @@
-// Lets a segment file reach further than its batches, in zeros, so that commits find blocks that
-// were written before: their syncs then have data to write, and no size and no block list.
+// Extends a segment file with zeros past its last batch, so that commits overwrite existing blocks.
+// Their syncs then write only data, and neither the file size nor the block map.
 //
-// It begins when a segment has had some durable commits. From then on a commit that would make the
-// file grow carries zeros for the next ones in its own write, behind its batches. Nobody else
-// writes to the file, so no commit ever waits for zeros but for those that it brings, and its sync
-// covers them. Large commits gain nothing and get none.
+// Zero-fill starts after a segment has had `commits_before` durable commits. A commit that would
+// extend the file then appends zeros for the following commits to its own write. There is no other
+// writer, so a commit waits only for its own zeros, and its sync covers them. Large commits would
+// gain nothing, and get no zero-fill.
 //
-// FORMAT  The segment with the highest base may end in zeros, behind its last batch. They are cut
-//   off durably before the next segment begins, when the log is idle and when it is closed; after a
-//   crash by recovery.
-// INVARIANTS  No error here is one of the log: without zeros its file grows with each commit, as at
-//   first.
+// FORMAT  The segment with the highest base offset may have zeros after its last batch. They are
+//   durably truncated before a roll, when the log is idle, on close, and by recovery after a crash.
+// INVARIANTS  A lack of space for zero-fill never fails the log. The file then grows with each
+//   commit.
 // THREADS  the shard's driver only.
 #pragma once
 
@@ -24,21 +23,21 @@ namespace oncelog {
 class ZeroAhead {
  public:
   struct Options {
-    std::int64_t commits_before = 64;                     ///< of a segment, before its first zeros
-    std::int64_t file_bytes_max = std::int64_t{1} << 30;  ///< no zeros behind this position
+    std::int64_t commits_before = 64;  ///< commits to a segment before its zero-fill starts
+    std::int64_t file_bytes_max = std::int64_t{1} << 30;  ///< no zeros past this position
   };
 
   void set_options(const Options& options) { options_ = options; }
-  /// Another file, or another length: it ends at `position`, behind its last batch.
+  /// Starts over for a new or truncated file, whose last batch and size end at `position`.
   void restart(std::int64_t position);
-  /// Batches are being written up to `end`.
+  /// Records a write of batches up to `end`.
   void on_write(std::int64_t end);
-  /// The same for batches that are synced next: how many zeros the write is to bring behind them.
+  /// Like `on_write`, for batches that are synced next. Returns the zero bytes to add to the write.
   std::int64_t on_commit_write(std::int64_t end);
-  /// So many bytes of batches have become durable together.
+  /// Records that one sync made `bytes` of batches durable.
   void on_commit(std::int64_t bytes);
-  /// There was no space for zeros: this file gets no more.
-  void give_up() { given_up_ = true; }
+  /// Disables zero-fill for this file, after the disk had no space for it.
+  void disable() { disabled_ = true; }
 
   /// Whether the file may be longer than `position`.
   bool is_ahead_of(std::int64_t position) const { return file_end_ > position; }
@@ -47,11 +46,11 @@ class ZeroAhead {
   Options options_;
   std::int64_t file_end_ = 0;  // at least the file's size
   std::int64_t commits_ = 0;
-  std::int64_t commit_bytes_ = 0;  // a moving mean
-  bool given_up_ = false;          // for this file
+  std::int64_t commit_bytes_ = 0;  // moving average
+  bool disabled_ = false;          // for this file
 };
 
-/// Adds so many zeros to what a write consists of. They all lie in the same memory.
+/// Appends buffers with `bytes` zeros in total. They all share the same memory.
 void add_zeros(std::int64_t bytes, std::vector<Buffer>& buffers);
 
 }  // namespace oncelog

@@ -35,11 +35,11 @@ class LogTail {
   ProducerState& producers() { return producers_; }
   const ProducerState& producers() const { return producers_; }
   AckQueue& acks() { return acks_; }
-  const Watermarks& ends() const { return writer_->marks(); }
+  const Watermarks& ends() const { return writer_->watermarks(); }
   bool is_idle() const { return writer_->failed() ? writer_->quiet() : writer_->idle(); }
 
   Marks current_marks() const;
-  /// Shows readers the current marks and completes the calls that waited for them.
+  /// Publishes the current offsets to readers, and completes the calls that waited for them.
   void publish();
   /// As `publish`, and reads in progress start over.
   void publish_generation();
