@@ -1,4 +1,4 @@
-// Codec of oncelog.sidecar. Byte table: docs/file-formats.md.
+// Encodes and decodes oncelog.sidecar; see docs/file-formats.md#sidecar.
 #include "index/sidecar.h"
 
 #include <algorithm>
@@ -46,8 +46,8 @@ class Writer {
   std::vector<std::byte> bytes_;
 };
 
-// Reads forward. A read beyond the end gives zeros and sets `failed`, so that a group of fields is
-// checked once behind it.
+// Reads sequentially. A read past the end returns zero and sets `failed`, so the caller checks once
+// after a group of fields.
 class Reader {
  public:
   Reader(std::span<const std::byte> bytes, std::size_t position)
@@ -66,7 +66,7 @@ class Reader {
     std::copy_n(bytes_.begin() + static_cast<std::ptrdiff_t>(position_), N, into.begin());
     position_ += N;
   }
-  /// A count of elements of at least `element_bytes`; fails when they cannot be there.
+  /// Reads an element count. Fails if that many elements of at least `element_bytes` cannot fit.
   std::size_t get_count(std::size_t element_bytes) {
     const auto count = std::size_t{get<std::uint32_t>()};
     if (count > remaining() / element_bytes) failed_ = true;
@@ -135,7 +135,7 @@ void put_producer(Writer& out, ProducerId producer_id, const ProducerEntry& entr
   }
 }
 
-// False when there are more batches than a producer keeps.
+// Returns false if the entry has more than kProducerBatchesMax batches.
 bool get_producer(Reader& in, ProducerList& into) {
   const auto producer_id = in.get<ProducerId>();
   ProducerEntry entry;
@@ -157,20 +157,22 @@ bool get_producer(Reader& in, ProducerList& into) {
   return true;
 }
 
-// What is wrong with a segment's own numbers; nothing when they can be.
-const char* fault_of(const SidecarSegment& segment) {
-  if (segment.base_offset < 0) return "segment with a negative base offset";
-  if (segment.size < 0 || segment.size > kSegmentBytesMax) return "segment with a wrong size";
+// Describes the first invalid field of a segment summary, or returns null if all are valid.
+const char* summary_problem(const SidecarSegment& segment) {
+  if (segment.base_offset < 0) return "segment has a negative base offset";
+  if (segment.size < 0 || segment.size > kSegmentBytesMax) return "segment size is out of range";
   const bool none_aborted = segment.aborted_count == 0;
   if (none_aborted ? segment.aborted_from != kNoOffset : segment.aborted_from < 0) {
-    return "aborted transactions without their first offset";
+    return "first aborted offset does not match the aborted transaction count";
   }
   if (segment.last_offset == kNoOffset) {
-    return segment.last_batch_position == -1 ? nullptr : "last batch without its offset";
+    return segment.last_batch_position == -1 ? nullptr
+                                             : "segment has a last batch but no last offset";
   }
-  if (segment.last_offset < segment.base_offset) return "segment ends below its base";
+  if (segment.last_offset < segment.base_offset)
+    return "segment's last offset is below its base offset";
   if (segment.last_batch_position < 0 || segment.last_batch_position >= segment.size) {
-    return "last batch outside its segment";
+    return "last batch position is outside the segment";
   }
   return nullptr;
 }
@@ -181,7 +183,7 @@ Status get_segments(Reader& in, std::vector<SidecarSegment>& into) {
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t at = in.position();
     into.push_back(get_segment(in));
-    if (const char* const fault = fault_of(into.back())) return damaged_at(at, fault);
+    if (const char* const problem = summary_problem(into.back())) return damaged_at(at, problem);
     if (i > 0 && into[i - 1].base_offset >= into[i].base_offset) {
       return damaged_at(at, "segments are not increasing");
     }
@@ -197,7 +199,7 @@ Status get_active(Reader& in, Sidecar& into) {
   active.last_stable_offset = in.get<Offset>();
   active.unsynced_bytes_max = in.get<std::int64_t>();
   active.recovery_point = in.get<Offset>();
-  if (const char* const fault = fault_of(active.segment)) return damaged_at(at, fault);
+  if (const char* const problem = summary_problem(active.segment)) return damaged_at(at, problem);
   if (!into.sealed.empty() && into.sealed.back().base_offset >= active.segment.base_offset) {
     return damaged_at(at, "segments are not increasing");
   }
@@ -206,7 +208,7 @@ Status get_active(Reader& in, Sidecar& into) {
   }
   if (active.unsynced_bytes_max < kUnsyncedUnlimited || active.recovery_point < 0 ||
       active.last_stable_offset < 0) {
-    return damaged_at(at, "checkpoint with a negative number");
+    return damaged_at(at, "checkpoint has a negative offset or unsynced byte limit");
   }
   return {};
 }
@@ -219,7 +221,7 @@ Status get_producers(Reader& in, Sidecar& into) {
     const std::size_t at = in.position();
     if (!get_producer(in, into.producers)) return damaged_at(at, "producer with too many batches");
   }
-  if (in.failed()) return {};  // said by the caller
+  if (in.failed()) return {};  // the caller reports it
   if (Status status = check_producers(into.producers, into.active.offset); !status.ok()) {
     return damaged_at(begin, status.error().message);
   }

@@ -1,9 +1,8 @@
-// oncelog.sidecar: what we proved about a partition when we last wrote, to open it without a scan.
+// oncelog.sidecar: a verified summary of a partition, which lets the log open without a scan.
 //
-// Never trusted over the log: each place it names is compared when the log is opened
-// (docs/recovery.md#the-sidecar). Deleting it makes the next open slower, reduces the duplicate
-// window and widens what counts as a torn or holed tail; nothing else. Byte table:
-// docs/file-formats.md.
+// The segments take precedence: every position in the sidecar is checked against them on open
+// (docs/recovery.md#the-sidecar). Deleting it only slows the next open, reduces the duplicate
+// window, and widens what counts as a torn or holed tail. Format: docs/file-formats.md#sidecar.
 #pragma once
 
 #include <array>
@@ -23,7 +22,7 @@
 namespace oncelog {
 
 inline constexpr std::string_view kSidecarFile = "oncelog.sidecar";
-/// W when nothing bounds it: the log acknowledges before it syncs.
+/// The `unsynced_bytes_max` of a log that acknowledges before it syncs.
 inline constexpr std::int64_t kUnsyncedUnlimited = -1;
 
 using BatchHeaderBytes = std::array<std::byte, kBatchHeaderBytes>;
@@ -39,34 +38,35 @@ struct SidecarSegment {
   BatchHeaderBytes last_batch_header{};
   Hash128 headers_hash;             ///< XXH3-128 chained over all batch headers in order
   std::uint32_t aborted_count = 0;  ///< entries of its .txnindex
-  Offset aborted_from = kNoOffset;  ///< the smallest first offset in them; -1 when there are none
+  Offset aborted_from = kNoOffset;  ///< lowest first offset of those entries; -1 if there are none
   friend bool operator==(const SidecarSegment&, const SidecarSegment&) = default;
 };
 
 /// The checkpoint in the active segment.
 struct SidecarCheckpoint {
-  SidecarSegment segment;  ///< as if it ended here: size = position, last_offset, ...
+  SidecarSegment segment;  ///< summary of the segment up to the checkpoint
   Offset offset = 0;       ///< next offset at the checkpoint
   Offset last_stable_offset = 0;
-  std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< W
-  Offset recovery_point = 0;  ///< that we last wrote to the root's checkpoint
+  std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< the window W of docs/recovery.md
+  Offset recovery_point = 0;  ///< as last written to the data directory's checkpoint file
   friend bool operator==(const SidecarCheckpoint&, const SidecarCheckpoint&) = default;
 };
 
 struct Sidecar {
   Offset log_start = 0;
   std::vector<SidecarSegment> sealed;  ///< ascending
-  /// Segments that compaction is putting one of `sealed` in the place of, ascending: each is there
-  /// as it was, or gone. Empty most of the time.
+  /// Segments that compaction is replacing with one of `sealed`, ascending. Each is either
+  /// unchanged or deleted. Usually empty.
   std::vector<SidecarSegment> replaced;
   SidecarCheckpoint active;
   ProducerList producers;         ///< at active.offset, with all cached batches
-  std::vector<Offset> snapshots;  ///< snapshot files that we wrote, ascending
+  std::vector<Offset> snapshots;  ///< snapshot files that oncelog wrote, ascending
   friend bool operator==(const Sidecar&, const Sidecar&) = default;
 };
 
 std::vector<std::byte> encode_sidecar(const Sidecar& sidecar);
-/// kDamaged with the byte position. Nothing is allocated by claimed counts.
+/// Fails with kDamaged and the byte position. Counts are checked against the size before
+/// allocating.
 Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes);
 
 /// Continues a segment's header chain: XXH3-128 of the previous hash (high, low, big-endian) and
