@@ -1,10 +1,11 @@
-// Ack queue: who is answered when.
+// Completes waiting appends, flushes and long polls as the log advances.
 #include "txn/append/ack_queue.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 
 namespace oncelog {
@@ -17,6 +18,11 @@ bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
 
 }  // namespace
 
+void AckQueue::restart(Offset acked_end) {
+  ONCELOG_ASSERT(appends_.empty() && duplicates_.empty() && flushes_.empty());
+  acked_end_ = acked_end;
+}
+
 void AckQueue::add_poll(Offset offset, Isolation isolation, Done ready) {
   polls_.push_back({offset, isolation, std::move(ready)});
   if (polls_.size() <= kPollsMax) return;
@@ -26,18 +32,18 @@ void AckQueue::add_poll(Offset offset, Isolation isolation, Done ready) {
                     "the log has more than " + std::to_string(kPollsMax) + " long polls; retry"));
 }
 
-void AckQueue::answer(AppendOp& append, const Watermarks& watermarks, Offset log_start) {
+void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start) {
   acked_end_ = std::max(acked_end_, append.end);
   append.result.durable = append.end <= watermarks.durable_end() || ONCELOG_MUTANT(kAckBeforeSync);
   append.result.log_start = log_start;
   append.answer(append.result);
 }
 
-void AckQueue::advance(const Watermarks& watermarks, const Marks& marks) {
+void AckQueue::advance(const Watermarks& watermarks, const Marks& offsets) {
   while (!appends_.empty() && satisfied(*appends_.front(), watermarks)) {
     AppendOp& append = *appends_.front();
     appends_.pop_front();
-    answer(append, watermarks, marks.log_start);
+    acknowledge(append, watermarks, offsets.log_start);
   }
   for (auto entry = duplicates_.begin();
        entry != duplicates_.end() && entry->first <= watermarks.written_end();) {
@@ -47,9 +53,9 @@ void AckQueue::advance(const Watermarks& watermarks, const Marks& marks) {
       continue;
     }
     entry = duplicates_.erase(entry);
-    answer(duplicate, watermarks, marks.log_start);
+    acknowledge(duplicate, watermarks, offsets.log_start);
   }
-  // An answer may add to the lists, so each is taken out before it is called.
+  // A callback may add to these lists, so remove each entry before calling it.
   for (std::size_t i = 0; i < flushes_.size();) {
     if (flushes_[i].first > watermarks.durable_end()) {
       ++i;
@@ -60,7 +66,7 @@ void AckQueue::advance(const Watermarks& watermarks, const Marks& marks) {
     done({});
   }
   for (std::size_t i = 0; i < polls_.size();) {
-    if (polls_[i].offset >= limit_of(polls_[i].isolation, marks)) {
+    if (polls_[i].offset >= limit_of(polls_[i].isolation, offsets)) {
       ++i;
       continue;
     }

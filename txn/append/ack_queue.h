@@ -1,8 +1,9 @@
-// Who waits for what of a log: appends for their durability, retries for their original, flushes
-// for the disk, long polls for readable offsets.
+// The calls that wait on a log: appends for their durability, retries for their original append,
+// flushes for a sync, and long polls for readable offsets.
 //
-// INVARIANTS  I6; successes of appends come in offset order.
-// THREADS  the shard's driver; answers are called there.
+// INVARIANTS  I6: an acknowledged batch has the requested durability. Appends succeed in offset
+//   order.
+// THREADS  the shard's driver, which also runs the completions.
 #pragma once
 
 #include <cstddef>
@@ -28,25 +29,26 @@ class AckQueue {
  public:
   explicit AckQueue(Offset acked_end) : acked_end_(acked_end) {}
 
-  /// Accepted appends that are written, in offset order.
+  /// Adds an append that has been written. Call in offset order.
   void add_append(AppendOp& append) { appends_.push_back(&append); }
-  /// Retries of earlier appends.
+  /// Adds a retry of an earlier append.
   void add_duplicate(AppendOp& duplicate) { duplicates_.emplace(duplicate.end, &duplicate); }
   void add_flush(Offset end, Done done) { flushes_.emplace_back(end, std::move(done)); }
-  /// Who gave up waiting is still in the list: behind `kPollsMax` others it is answered kBusy.
+  /// A poll stays queued even if its caller timed out. Beyond `kPollsMax`, the oldest fails with
+  /// kBusy.
   void add_poll(Offset offset, Isolation isolation, Done ready);
   static constexpr std::size_t kPollsMax = 10'000;
 
-  /// Answers everything that `watermarks` and `marks` satisfy.
-  void advance(const Watermarks& watermarks, const Marks& marks);
-  /// Answers appends, retries and flushes with an error.
+  /// Completes every call that `watermarks` and `offsets` satisfy.
+  void advance(const Watermarks& watermarks, const Marks& offsets);
+  /// Fails all appends, retries and flushes.
   void fail(const Error& error);
-  /// Answers long polls with an error.
+  /// Fails all long polls.
   void fail_polls(const Error& error);
 
-  /// The log was loaded anew and ends here. REQUIRES: no append, retry or flush is waiting.
-  void restart(Offset acked_end) { acked_end_ = acked_end; }
-  /// Everything below was answered with success (or was there when the log was loaded).
+  /// Continues at the end of a reloaded log. REQUIRES: no append, retry or flush is waiting.
+  void restart(Offset acked_end);
+  /// All lower offsets were acknowledged, or existed when the log was loaded.
   Offset acked_end() const { return acked_end_; }
 
  private:
@@ -55,7 +57,7 @@ class AckQueue {
     Isolation isolation;
     Done ready;
   };
-  void answer(AppendOp& append, const Watermarks& watermarks, Offset log_start);
+  void acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start);
 
   Offset acked_end_;
   RingQueue<AppendOp*> appends_;

@@ -1,5 +1,5 @@
-// One append from the call to its answer: the object that goes along the path, so that the shard
-// takes no memory for it.
+// The state of one append from its call to its completion. Every step uses this one object, so the
+// shard does not allocate for an append.
 #pragma once
 
 #include <cstddef>
@@ -14,8 +14,8 @@
 
 namespace oncelog {
 
-/// LIFETIME  belongs to the side that calls, which makes it and has it back when it is answered.
-/// Between `LogCore::append` and `answer` the log keeps a pointer to it.
+/// LIFETIME  the caller creates and owns it. The log keeps a pointer to it from `LogCore::append`
+/// until it completes.
 class AppendOp {
  public:
   AppendOp() = default;
@@ -23,7 +23,7 @@ class AppendOp {
   AppendOp& operator=(const AppendOp&) = delete;
   virtual ~AppendOp() = default;
 
-  /// Ends the append; the object may be gone when this returns. Once, by the driver.
+  /// Completes the append, and may destroy this object. Called exactly once.
   virtual void answer(Result<AppendResult> outcome) = 0;
 
   // Set by the calling thread.
@@ -35,10 +35,10 @@ class AppendOp {
 
   // Set by the log when it accepts the append.
   ShortVector<ProducerInput> batches;  ///< with their final offsets
-  ShortVector<std::size_t> indexed;    ///< those of them that get an index entry, ascending
-  std::uint32_t aborted = 0;           ///< aborted-index entries that came with it
-  Offset end = 0;                      ///< exclusive; of a retry that of the original
-  bool durable = false;                ///< wants the sync, not only the write
+  ShortVector<std::size_t> indexed;  ///< positions in `batches` that get an index entry, ascending
+  std::uint32_t aborted = 0;         ///< number of transaction index entries that it added
+  Offset end = 0;                    ///< exclusive; for a retry, the end of the original
+  bool durable = false;              ///< acknowledged after the sync instead of the write
   AppendResult result;
   StepTimer timer;
 };

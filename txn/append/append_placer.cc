@@ -1,4 +1,4 @@
-// Append placer: roll rules and the index rule.
+// The rules for rolling a segment and for adding index entries.
 #include "txn/append/append_placer.h"
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 namespace oncelog {
 namespace {
 
-/// A fixed pseudo-random share of `jitter_ms` per segment, so that replays roll alike.
+/// A pseudo-random part of `jitter_ms` that is fixed per segment, so that rolls are reproducible.
 std::int64_t jitter_of(Offset base_offset, std::int64_t jitter_ms) {
   if (jitter_ms <= 0) return 0;
   std::array<std::byte, 8> bytes{};
@@ -19,14 +19,14 @@ std::int64_t jitter_of(Offset base_offset, std::int64_t jitter_ms) {
 
 }  // namespace
 
-AppendPlacer::AppendPlacer(const SidecarSegment& facts, const SegmentIndexes& indexes,
+AppendPlacer::AppendPlacer(const SidecarSegment& summary, const SegmentIndexes& indexes,
                            TimestampMs opened_ms)
-    : base_offset_(facts.base_offset),
-      size_(facts.size),
-      bytes_since_index_(indexes.offset->bytes_behind(facts.size)),
-      max_timestamp_(facts.largest_timestamp),
+    : base_offset_(summary.base_offset),
+      size_(summary.size),
+      bytes_since_index_(indexes.offset->bytes_behind(summary.size)),
+      max_timestamp_(summary.largest_timestamp),
       time_last_(indexes.time->last().timestamp),
-      first_timestamp_(facts.first_batch_timestamp),
+      first_timestamp_(summary.first_batch_timestamp),
       opened_ms_(opened_ms),
       offset_entries_(indexes.offset->size()),
       time_entries_(indexes.time->size()),
@@ -43,7 +43,8 @@ bool AppendPlacer::roll_needed(const Incoming& incoming, const LogOptions& optio
                                      : options.segment_ms;
     const std::int64_t limit_ms =
         roll_ms - jitter_of(base_offset_, std::min(options.segment_jitter_ms, roll_ms));
-    // A negative timestamp is older than any first one; the difference might not be a number.
+    // Clamp a negative timestamp, which cannot cause a roll, so that the difference cannot
+    // overflow.
     const std::int64_t waited_ms =
         first_timestamp_ >= 0 ? std::max<TimestampMs>(incoming.max_timestamp, 0) - first_timestamp_
                               : clock.wall_ms() - opened_ms_;

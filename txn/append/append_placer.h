@@ -1,9 +1,9 @@
-// Where the next batch goes: the accepted end of the active segment, when to roll, and which
-// batches get an index entry. Pure arithmetic: it runs ahead of the disk, so that appends can be
-// accepted while earlier ones are being written.
+// Tracks the accepted end of the active segment, and decides when to roll and which batches get an
+// index entry. It does no I/O, so appends can be accepted while earlier ones are being written.
 //
-// Rules: APPEND.md 5 and 6, SEEN.md 1 and 2 (one index test per batch, strictly greater, before the
-// batch is counted; the time index is full one entry early).
+// As in Kafka, a batch is indexed if strictly more than `index_interval_bytes` precede it since the
+// last entry, and the time index reserves its last slot for the entry that a roll adds.
+//
 // THREADS  a value; the shard's driver.
 #pragma once
 
@@ -23,8 +23,8 @@ namespace oncelog {
 class AppendPlacer {
  public:
   AppendPlacer() = default;
-  /// Behind a segment's end. `opened_ms`: wall clock when it became active.
-  AppendPlacer(const SidecarSegment& facts, const SegmentIndexes& indexes, TimestampMs opened_ms);
+  /// Continues at the end of a segment. `opened_ms` is the wall time at which it became active.
+  AppendPlacer(const SidecarSegment& summary, const SegmentIndexes& indexes, TimestampMs opened_ms);
 
   struct Incoming {
     std::int64_t bytes = 0;
@@ -35,8 +35,8 @@ class AppendPlacer {
   /// Reads the clock only for a segment whose first batch has no timestamp.
   bool roll_needed(const Incoming& incoming, const LogOptions& options, Clock& clock) const;
 
-  /// Places one batch; true when it gets an offset index entry (and, at the same moment, the time
-  /// index a try).
+  /// Accounts for one batch. Returns true if it gets an offset index entry, in which case it may
+  /// get a time index entry too.
   bool place(const BatchHeader& header, std::int64_t index_interval_bytes);
 
   Offset base_offset() const { return base_offset_; }
@@ -50,7 +50,7 @@ class AppendPlacer {
   std::int64_t bytes_since_index_ = 0;
   TimestampMs max_timestamp_ = kNoTimestamp;
   TimestampMs time_last_ = kNoTimestamp;
-  TimestampMs first_timestamp_ = kNoTimestamp;  // time rolls count from here
+  TimestampMs first_timestamp_ = kNoTimestamp;  // the start of the time-based roll interval
   TimestampMs opened_ms_ = 0;
   std::size_t offset_entries_ = 0;
   std::size_t time_entries_ = 0;

@@ -1,15 +1,18 @@
-// The append path: from bytes on the calling thread to an accepted, queued batch, and what happens
-// when its write has ended.
+// The append path. The steps are those of docs/architecture.md#append:
 //
-//   1 validate   caller's thread   shape, CRC, records, recompression     validate
-//   2 place      shard             offsets, leader epoch                  place_offsets
-//   3 check      shard             epochs, sequences, transactions        ProducerState::check
-//   4 enqueue    shard             bytes move into the writer; a roll     store_accepted
-//   5 apply      shard             the next append must see this one      ProducerState::apply
-//   6 index      shard, written    offset and time index, header chain    on_writes_done
+//   1 validate     structure, CRC, records, recompression   validate, on the caller's thread
+//   2 assign       offsets and leader epoch                 assign_offsets
+//   3 check        producer epoch, sequence, transaction    ProducerState::check
+//   4 enqueue      roll if needed, queue the bytes          store_accepted
+//   5 apply        producer state, for the next append      ProducerState::apply
+//   6 write        one vectored write per group             SegmentWriter::start_group
+//   7 index        offset and time index, header chain      on_writes_done
+//   8 sync         the segment, or the journal              SegmentWriter::start_sync
+//   9 acknowledge  in offset order                          AckQueue::advance
 //
-// Indexes come after the write, so that an index never points past written bytes (I4). State comes
-// before it, with no way back: a failed write latches the log or has it loaded anew.
+// Indexing follows the write, so that an index never points past the written bytes (I4). Producer
+// state changes before the write and has no rollback: a failed write takes the log offline or
+// reloads it.
 #include "txn/append/appender.h"
 
 #include <algorithm>
@@ -25,44 +28,46 @@
 
 #include "oncelog/log_options.h"
 
+#include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/io/shortage.h"
 
 namespace oncelog {
 namespace {
 
-Error not_next(Offset first, Offset log_end) {
+Error offset_below_log_end(Offset first, Offset log_end) {
   return make_error(
              ErrorCode::kOffsetsOutOfOrder,
              "the batch's base offset is below the log end offset " + std::to_string(log_end))
       .with_offset(first);
 }
 
-/// Indexes the batches of an append and adds them to what is known of their segment.
-void add_written(const AppendOp& op, SegmentIndexes& indexes, SidecarSegment& facts) {
+/// Indexes the batches of a written append, and adds them to their segment's summary.
+void add_written(const AppendOp& op, SegmentIndexes& indexes, SidecarSegment& summary) {
   const std::size_t* indexed = op.indexed.begin();
   for (std::size_t i = 0; i < op.batches.size(); ++i) {
     const BatchHeader& header = op.batches[i].header;
-    if (facts.size == 0) facts.first_batch_timestamp = header.max_timestamp;
-    if (header.max_timestamp > facts.largest_timestamp) {
-      facts.largest_timestamp = header.max_timestamp;
-      facts.largest_timestamp_offset = header.last_offset();
+    if (summary.size == 0) summary.first_batch_timestamp = header.max_timestamp;
+    if (header.max_timestamp > summary.largest_timestamp) {
+      summary.largest_timestamp = header.max_timestamp;
+      summary.largest_timestamp_offset = header.last_offset();
     }
     if (indexed != op.indexed.end() && *indexed == i) {
       ++indexed;
-      indexes.offset->append(header.last_offset(), facts.size);
-      indexes.time->maybe_append(facts.largest_timestamp, facts.largest_timestamp_offset);
+      indexes.offset->append(header.last_offset(), summary.size);
+      indexes.time->maybe_append(summary.largest_timestamp, summary.largest_timestamp_offset);
     }
-    encode_header(header, facts.last_batch_header);
-    facts.headers_hash = chain_header(facts.headers_hash, facts.last_batch_header);
-    facts.last_batch_position = facts.size;
-    facts.last_offset = header.last_offset();
-    facts.size += header.size_bytes();
+    encode_header(header, summary.last_batch_header);
+    summary.headers_hash = chain_header(summary.headers_hash, summary.last_batch_header);
+    summary.last_batch_position = summary.size;
+    summary.last_offset = header.last_offset();
+    summary.size += header.size_bytes();
   }
   for (std::uint32_t i = 0; i < op.aborted; ++i) {
-    const Offset first = indexes.txn->entry(facts.aborted_count).first_offset;
-    facts.aborted_from = facts.aborted_count == 0 ? first : std::min(facts.aborted_from, first);
-    ++facts.aborted_count;
+    const Offset first = indexes.txn->entry(summary.aborted_count).first_offset;
+    summary.aborted_from =
+        summary.aborted_count == 0 ? first : std::min(summary.aborted_from, first);
+    ++summary.aborted_count;
   }
 }
 
@@ -86,13 +91,13 @@ void Appender::load(SegmentWriter::End end, JournalPlace journal, ProducerState 
     if (has_markers_only) return write_markers(std::move(request), done);
     env_.shard->submit(std::move(request), tasks_.keep_alive(), std::move(done));
   };
-  const auto run_aside = [this](std::function<void()> work, std::function<void()> then) {
+  const auto run_in_background = [this](std::function<void()> work, std::function<void()> then) {
     env_.shard->background(
         std::move(work), [self = tasks_.keep_alive(), then = std::move(then)] { then(); },
         &env_.lane->flush_executor());
   };
-  auto writer =
-      std::make_unique<SegmentWriter>(*this, submit, run_aside, writer_options(), std::move(end));
+  auto writer = std::make_unique<SegmentWriter>(*this, submit, run_in_background, writer_options(),
+                                                std::move(end));
   tail_.load(std::move(writer), std::move(producers));
   tail_.writer().use_journal(std::move(journal));
   roller_.load();
@@ -134,23 +139,24 @@ void Appender::append(AppendOp& op) {
     return;
   }
   if (refuse_on_full_disk(op)) return;
-  const bool later = lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended);
+  const bool is_deferred =
+      lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended);
   const auto bytes = static_cast<std::int64_t>(op.input.bytes.size());
-  const std::int64_t queued = later ? deferred_bytes_ : tail_.writer().queued_bytes();
+  const std::int64_t queued = is_deferred ? deferred_bytes_ : tail_.writer().queued_bytes();
   const bool full = queued > 0 && queued + bytes > metadata_.options().queue_bytes_max;
   if (full && !op.may_wait) {
     op.answer(make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued) +
                                                " bytes queued, queue.bytes.max is " +
                                                std::to_string(metadata_.options().queue_bytes_max))
                   .at(metadata_.directory()));
-  } else if (later) {
+  } else if (is_deferred) {
     deferred_bytes_ += bytes;
     lifecycle_.defer([this, &op, bytes] {
       deferred_bytes_ -= bytes;
       append(op);
     });
   } else if (op.may_wait && (full || !waiting_.empty())) {
-    waiting_.push_back(&op);  // behind those that wait already
+    waiting_.push_back(&op);  // keeps blocked callers in order
   } else {
     accept(op);
   }
@@ -165,19 +171,19 @@ bool Appender::refuse_on_full_disk(AppendOp& op) const {
   return true;
 }
 
-/// Gives the batches their offsets and leader epochs; returns how many bytes are to be stored.
-Result<std::int64_t> Appender::place_offsets(AppendOp& op) const {
+/// Assigns offsets and leader epochs to the batches. Returns the number of bytes to store.
+Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
   const Offset log_end = tail_.ends().accepted_end();
   const std::optional<EpochEntry> latest = metadata_.epochs().latest();
   const LeaderEpoch current = latest ? latest->epoch : kNoLeaderEpoch;
-  const bool numbered = op.options.origin == AppendOrigin::kReplica;
-  if (!numbered && op.options.leader_epoch && *op.options.leader_epoch != current) {
+  const bool is_replica_append = op.options.origin == AppendOrigin::kReplica;
+  if (!is_replica_append && op.options.leader_epoch && *op.options.leader_epoch != current) {
     const bool older = *op.options.leader_epoch < current;
     return make_error(older ? ErrorCode::kFencedLeaderEpoch : ErrorCode::kUnknownLeaderEpoch,
                       "the append has leader epoch " + std::to_string(*op.options.leader_epoch) +
                           ", but the current epoch is " + std::to_string(current));
   }
-  if (numbered && !op.input.batches.empty() &&
+  if (is_replica_append && !op.input.batches.empty() &&
       op.input.batches.back().last_offset() - op.input.batches.front().base_offset >
           kRelativeOffsetMax) {
     return make_error(ErrorCode::kInvalidArgument,
@@ -188,10 +194,10 @@ Result<std::int64_t> Appender::place_offsets(AppendOp& op) const {
   Offset next = log_end;
   for (std::size_t i = 0; i < op.input.batches.size(); ++i) {
     BatchHeader header = op.input.batches[i];
-    if (numbered) {
-      // A replica takes nothing from a leader it has not heard of (SEEN.md 15).
+    if (is_replica_append) {
+      // As in Kafka, a follower silently drops batches newer than its fetch's leader epoch.
       if (op.options.leader_epoch && header.leader_epoch > *op.options.leader_epoch) break;
-      if (header.base_offset < next) return not_next(header.base_offset, next);
+      if (header.base_offset < next) return offset_below_log_end(header.base_offset, next);
     } else {
       if (next >= std::numeric_limits<Offset>::max() - header.last_offset_delta) {
         return make_error(ErrorCode::kOffsetOutOfRange,
@@ -209,12 +215,12 @@ Result<std::int64_t> Appender::place_offsets(AppendOp& op) const {
 }
 
 void Appender::accept(AppendOp& op) {
-  const Result<std::int64_t> bytes = place_offsets(op);
+  const Result<std::int64_t> bytes = assign_offsets(op);
   if (!bytes.ok()) {
     op.answer(bytes.error());
     return;
   }
-  if (op.batches.empty()) {  // nothing to store: an empty set, or all of it too new
+  if (op.batches.empty()) {  // the input was empty, or its first batch has too new a leader epoch
     AppendResult nothing;
     nothing.log_start = segments_.log_start();
     op.answer(nothing);
@@ -232,18 +238,18 @@ void Appender::accept(AppendOp& op) {
   op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
                                   op.options.durability == Durability::kDurable);
   if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
-    answer_duplicate(op, *duplicate);
+    accept_duplicate(op, *duplicate);
     return;
   }
   tail_.producers().consume_guards(op.batches);
-  // Else it is written after what is queued.
+  // If the queue is not empty, the writer reaches this append without another `pump`.
   if (tail_.writer().nothing_queued()) {
     env_.shard->at_round_end(tasks_.keep_alive(), [this] { tail_.writer().pump(); });
   }
   store_accepted(op, *bytes, std::get<ProducerUpdate>(*decision));
 }
 
-void Appender::answer_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
+void Appender::accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
   op.end = duplicate.last_offset + 1;
   op.result.first_offset = duplicate.first_offset;
   op.result.last_offset = duplicate.last_offset;
@@ -305,6 +311,7 @@ void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
 }
 
 void Appender::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update) {
+  ONCELOG_ASSERT(!op.batches.empty());
   roller_.roll_for(op, bytes);
   add_epochs(op);
   op.input.bytes.shrink(static_cast<std::size_t>(bytes));
@@ -322,7 +329,7 @@ void Appender::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUp
   op.result.last_offset = op.end - 1;
   op.result.log_append_time = op.input.log_append_time;
   for (const ProducerState::Applied::Aborted& aborted : tail_.producers().apply(update).aborted) {
-    // In place before the stable offset can uncover it: readers take the offset first.
+    // Added before the last stable offset advances, because readers load that offset first.
     roller_.add_aborted({aborted.txn.producer_id, aborted.txn.first_offset, aborted.txn.last_offset,
                          aborted.last_stable_offset});
     ++op.aborted;
@@ -334,6 +341,7 @@ void Appender::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUp
   env_.shard->metrics().count_append(bytes);
 }
 
+/// Writes transaction markers. If the disk is full, releases reserved space and retries.
 void Appender::write_markers(IoRequest request, const Shard::IoDone& done) {
   const std::shared_ptr<void> self = tasks_.keep_alive();
   const auto again = [this, file = request.file, position = request.position,
@@ -352,7 +360,9 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done) {
     const auto failed = std::make_shared<IoCompletion>(std::move(ended));
     const auto has_space = std::make_shared<bool>(false);
     env_.shard->background(
-        [root = env_.root, has_space] { *has_space = root->reserve().give(Reserve::Use::kLog); },
+        [data_dir = env_.root, has_space] {
+          *has_space = data_dir->reserve().give(Reserve::Use::kLog);
+        },
         [self, again, done, failed, has_space] {
           if (*has_space) {
             again(std::move(failed->buffers));
@@ -363,25 +373,24 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done) {
   });
 }
 
-/// All of them went to one file, that of the segment which is the last in the list until the writer
-/// has rolled.
+/// All `count` appends are in the active segment, which changes only when the writer rolls.
 void Appender::on_writes_done(std::size_t count) {
   MetricsRecorder& metrics = env_.shard->metrics();
   const std::int64_t begin_ns = metrics.now_ns();
   last_append_ns_ = begin_ns;
   LogSegment& segment = *segments_.active();
-  SidecarSegment facts = segment.facts();
-  const std::int64_t bytes_before = facts.size;
+  SidecarSegment summary = segment.facts();
+  const std::int64_t bytes_before = summary.size;
   for (std::size_t i = 0; i < count; ++i) {
     AppendOp& op = *unwritten_.front();
     unwritten_.pop_front();
     if (op.options.origin != AppendOrigin::kCoordinator) --unwritten_data_;
     op.timer.end(metrics.queue, metrics.io_begun_ns());
-    add_written(op, *segment.pinned_indexes(), facts);
+    add_written(op, *segment.pinned_indexes(), summary);
     tail_.acks().add_append(op);
   }
-  sidecar_.on_written(facts.size - bytes_before);
-  segment.grow(facts);
+  sidecar_.on_written(summary.size - bytes_before);
+  segment.grow(summary);
   metrics.index.record(metrics.now_ns() - begin_ns);
 }
 
@@ -392,8 +401,8 @@ void Appender::on_progress() {
     checkpoints_.on_durable(tail_.ends().durable_end());
     resume();
   }
-  if (tail_.writer().gathers()) {
-    // From a message, so that whoever drives next, after callbacks, has work.
+  if (tail_.writer().is_gathering()) {
+    // Posted as a message, so that the shard has work for its next round, after the callbacks.
     env_.route->post([this, self = tasks_.keep_alive()] {
       env_.shard->at_round_end(self, [this] { tail_.writer().pump(); });
     });
@@ -410,7 +419,7 @@ void Appender::resume() {
   }
 }
 
-/// Answers the callers that wait for room.
+/// Fails the appends that wait for room in the queue.
 void Appender::refuse_waiting(const Error& why) {
   RingQueue<AppendOp*> waiting = std::exchange(waiting_, {});
   for (; !waiting.empty(); waiting.pop_front())
@@ -458,7 +467,7 @@ void Appender::on_writer_failed(const Error& error) {
   } else {
     tail_.acks().fail_polls(reason);
     lifecycle_.run_deferred();
-    tasks_.check_idle();  // who waits may have waited for just this
+    tasks_.check_idle();  // the failure may have made the log idle
   }
 }
 

@@ -40,7 +40,7 @@ class Appender final : public SegmentWriter::Owner {
   void update_writer_options() { tail_.writer().set_options(writer_options()); }
 
   Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const;
-  /// Keeps a pointer to `op` until it is answered.
+  /// Keeps a pointer to `op` until it completes.
   void append(AppendOp& op);
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
   /// The argument of the last accepted `assign_leader_epoch`.
@@ -61,9 +61,9 @@ class Appender final : public SegmentWriter::Owner {
  private:
   SegmentWriter::Options writer_options() const;
   bool refuse_on_full_disk(AppendOp& op) const;
-  Result<std::int64_t> place_offsets(AppendOp& op) const;
+  Result<std::int64_t> assign_offsets(AppendOp& op) const;
   void accept(AppendOp& op);
-  void answer_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
+  void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
   void add_epochs(const AppendOp& op);
   void store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update);
   void write_markers(IoRequest request, const Shard::IoDone& done);

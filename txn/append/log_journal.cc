@@ -1,4 +1,4 @@
-// A log and the shared journal: its place, and settling before a cut.
+// Binds a log to the shared journal, and releases its entries before its files change.
 #include "txn/append/log_journal.h"
 
 #include <utility>
@@ -8,25 +8,25 @@
 
 namespace oncelog {
 
-JournalPlace journal_place(const DataDir& root, JournalWriter* journal, const TopicPartition& name,
-                           const LoadedLog& loaded) {
+JournalPlace journal_place(const DataDir& data_dir, JournalWriter* journal,
+                           const TopicPartition& name, const LoadedLog& loaded) {
   if (journal == nullptr || !loaded.topic_id || loaded.read_only) return {};
   const SidecarSegment& active = loaded.segments.back().facts;
-  JournalPlace place;
+  JournalPlace binding;
   if (active.last_batch_position >= 0) {
     const Result<BatchHeader> last = decode_header(active.last_batch_header);
     if (!last.ok() || last->magic != 2) return {};
-    place.last_batch_crc = last->crc;
+    binding.last_batch_crc = last->crc;
   }
-  place.writer = journal;
-  place.log = {loaded.topic_id->bytes, name};
-  place.segment_base = active.base_offset;
-  place.last_batch_position = active.last_batch_position;
-  place.recovery_point = root.saved_recovery_point(name).value_or(0);
-  return place;
+  binding.writer = journal;
+  binding.log = {loaded.topic_id->bytes, name};
+  binding.segment_base = active.base_offset;
+  binding.last_batch_position = active.last_batch_position;
+  binding.recovery_point = data_dir.saved_recovery_point(name).value_or(0);
+  return binding;
 }
 
-void settle_journal(FileSystem& files, const DataDir& root, JournalWriter* journal,
+void settle_journal(FileSystem& files, const DataDir& data_dir, JournalWriter* journal,
                     const TopicPartition& name, const JournalWriter::Background& background,
                     std::function<void(Status)> done) {
   JournalLog* const log = journal == nullptr ? nullptr : journal->find_log(name);
@@ -34,15 +34,15 @@ void settle_journal(FileSystem& files, const DataDir& root, JournalWriter* journ
     done({});
     return;
   }
-  const auto make_void = [journal, log, done = std::move(done)](const Status& restored) {
+  const auto void_all_entries = [journal, log, done = std::move(done)](const Status& restored) {
     if (restored.ok()) {
       journal->void_entries(*log, kAllEntries, done);
     } else {
       done(restored);
     }
   };
-  if (!log->holds_entries()) {  // its files are synced
-    make_void({});
+  if (!log->holds_entries()) {  // the segments are already synced
+    void_all_entries({});
     return;
   }
   JournalReplayOptions options;
@@ -52,11 +52,13 @@ void settle_journal(FileSystem& files, const DataDir& root, JournalWriter* journ
   options.sequence_end = JournalWriter::sequence_end_of(*log);
   options.end_offset_max = log->acknowledged_end();
   background(
-      [&files, &root, options]() -> Status {
-        const auto facts = [&root](const TopicPartition& one) { return root.facts_of(one); };
-        return replay_journal(files, root.path(), facts, options).status();
+      [&files, &data_dir, options]() -> Status {
+        const auto checkpointed = [&data_dir](const TopicPartition& one) {
+          return data_dir.facts_of(one);
+        };
+        return replay_journal(files, data_dir.path(), checkpointed, options).status();
       },
-      make_void);
+      void_all_entries);
 }
 
 }  // namespace oncelog

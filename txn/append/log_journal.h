@@ -1,4 +1,4 @@
-// How a log begins to use the shared journal, and how it leaves nothing there that could come back.
+// Binds a log to the shared journal, and releases its entries before its files change.
 //
 // THREADS  `journal_place`: any; `settle_journal`: the shard's driver.
 #pragma once
@@ -12,17 +12,18 @@
 
 namespace oncelog {
 
-/// Where the log stands for the journal. `writer` is null when it uses none: there is none, the log
-/// is only read, nothing would tell it from a later one of its name, or its last batch is of an
-/// older format, which entries cannot name.
-JournalPlace journal_place(const DataDir& root, JournalWriter* journal, const TopicPartition& name,
-                           const LoadedLog& loaded);
+/// The log's binding to the journal. Its `writer` is null if there is no journal, the log is
+/// read-only, it has no topic id to distinguish it from a later log of the same name, or its last
+/// batch has a legacy format, which journal entries cannot refer to.
+JournalPlace journal_place(const DataDir& data_dir, JournalWriter* journal,
+                           const TopicPartition& name, const LoadedLog& loaded);
 
-/// Before files of a log are cut or recovered while the store runs: what was acknowledged is in
-/// them, also after a failed sync, and what goes cannot come back by a replay (J4 and J6 of
-/// docs/journal.md). Calls `done` at once when the journal has nothing of the log.
+/// Call before truncating or recovering a log's files while the store is open. Makes sure that they
+/// hold all acknowledged data, even after a failed sync, and voids the log's entries, so that a
+/// replay cannot restore truncated data (J4 and J6 in docs/journal.md#invariants). Calls `done` at
+/// once if the journal does not know the log.
 /// REQUIRES: no segment writer uses the files.
-void settle_journal(FileSystem& files, const DataDir& root, JournalWriter* journal,
+void settle_journal(FileSystem& files, const DataDir& data_dir, JournalWriter* journal,
                     const TopicPartition& name, const JournalWriter::Background& background,
                     std::function<void(Status)> done);
 

@@ -1,4 +1,4 @@
-// The log tail: publishing marks, flushes and long polls.
+// Publishes a log's offsets, and serves flushes and long polls.
 #include "txn/append/log_tail.h"
 
 #include <algorithm>
@@ -6,13 +6,14 @@
 #include <utility>
 #include <vector>
 
+#include "storage/base/assert.h"
 #include "txn/state/recovery_options.h"
 
 namespace oncelog {
 namespace {
 
-/// Keeps what memory knew of a producer's older batches when the files (a snapshot holds one batch
-/// per producer) brought back the same last batch.
+/// Keeps a producer's older cached batches across a reload that restored the same last batch. A
+/// snapshot holds only one batch per producer.
 void keep_cached_batches(const ProducerState& before, ProducerState& loaded) {
   std::vector<std::pair<ProducerId, ProducerEntry>> restored;
   for (const auto& [id, entry] : loaded.producers()) {
@@ -37,6 +38,7 @@ LogTail::LogTail(const LogContext& log)
     : metadata_(log.metadata), lifecycle_(log.lifecycle), segments_(log.segments) {}
 
 void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producers) {
+  ONCELOG_ASSERT(writer != nullptr && !segments_.all().empty());
   const bool reloading = writer_ != nullptr;
   writer_ = std::move(writer);
   if (reloading) {
@@ -52,10 +54,10 @@ void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producer
 }
 
 Marks LogTail::current_marks() const {
-  Marks marks = segments_.marks(ends(), producers_.txns());
-  marks.open = marks.open && !lifecycle_.is(LogPhase::kClosed);
-  marks.reloading = lifecycle_.is(LogPhase::kReloading);
-  return marks;
+  Marks offsets = segments_.marks(ends(), producers_.txns());
+  offsets.open = offsets.open && !lifecycle_.is(LogPhase::kClosed);
+  offsets.reloading = lifecycle_.is(LogPhase::kReloading);
+  return offsets;
 }
 
 void LogTail::publish_generation() {
@@ -69,12 +71,12 @@ void LogTail::start_sync() {
 }
 
 void LogTail::publish() {
-  const Marks marks = current_marks();
-  segments_.publish(marks);
-  acks_.advance(ends(), marks);
+  const Marks offsets = current_marks();
+  segments_.publish(offsets);
+  acks_.advance(ends(), offsets);
 }
 
-/// Readers that have the list before it find out: the generation moves before and after.
+/// The generation advances before and after the change, so readers of the old list detect it.
 void LogTail::publish_list(const std::shared_ptr<SegmentList>& list) {
   publish_generation();
   segments_.replace(list);
@@ -83,10 +85,10 @@ void LogTail::publish_list(const std::shared_ptr<SegmentList>& list) {
 
 void LogTail::update_high_watermark() {
   if (segments_.embedder_moves()) return;
-  const Watermarks& marks = ends();
+  const Watermarks& watermarks = ends();
   const Offset end = metadata_.options().effective_visibility() == Visibility::kDurable
-                         ? marks.durable_end()
-                         : marks.written_end();
+                         ? watermarks.durable_end()
+                         : watermarks.written_end();
   if (end <= segments_.high_watermark() || lifecycle_.is(LogPhase::kReloading)) return;
   segments_.set_high_watermark(end);
   producers_.txns().on_high_watermark(end);
@@ -95,7 +97,7 @@ void LogTail::update_high_watermark() {
 Result<Offset> LogTail::set_high_watermark(Offset offset) {
   ONCELOG_TRY(lifecycle_.check_open());
   segments_.let_embedder_move();
-  // Never back: readers may have seen what lies below it.
+  // Never lowered, because readers may have seen the offsets below it.
   segments_.set_high_watermark(
       std::max(segments_.high_watermark(), std::min(offset, current_marks().written_end)));
   producers_.txns().on_high_watermark(segments_.high_watermark());

@@ -44,8 +44,9 @@ void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
   tail_.writer().pump();
 }
 
-/// Starts a new segment when the append does not fit into the one that appends go to.
+/// Starts a new segment if the append does not fit into the current one.
 void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
+  ONCELOG_ASSERT(!op.batches.empty());
   AppendPlacer::Incoming incoming;
   incoming.bytes = bytes;
   incoming.last_offset = op.batches.back().header.last_offset();
@@ -53,28 +54,28 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
   const Offset first = op.batches.front().header.base_offset;
   Offset new_base = checkpoints_.base_for(std::max(first, tail_.ends().accepted_end()));
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;
-  // An empty active segment is left behind only when its base cannot hold the offset (H-053).
-  const bool is_there = placer_.empty() && placer_.base_offset() == new_base;
-  if (!is_there && placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) {
+  // Reuse an empty segment that has this base offset, because a roll would create the same file.
+  const bool is_reusable = placer_.empty() && placer_.base_offset() == new_base;
+  if (!is_reusable && placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) {
     start_segment(new_base);
   }
 }
 
-/// I11: a segment is in the sidecar before its first byte when its base alone would mislead
-/// recovery: behind a gap, which means lost batches elsewhere, and where the sidecar ends, at or
-/// below which a segment that is not listed was made by another writer.
+/// I11: the sidecar must list a segment before it is written if its base offset would mislead
+/// recovery. Recovery takes an unlisted segment after a gap for a sign of lost batches, and one at
+/// or below the sidecar's end for the work of another writer.
 bool SegmentRoller::must_be_listed(Offset base) const {
   const Offset data_end = checkpoints_.base_for(tail_.ends().accepted_end());
   return base > data_end || base == sidecar_.end_offset();
 }
 
 void SegmentRoller::start_segment(Offset base) {
-  SidecarSegment facts;
-  facts.base_offset = base;
+  SidecarSegment summary;
+  summary.base_offset = base;
   RolledSegment rolled;
   rolled.segment =
       std::make_shared<LogSegment>(*env_.cache, metadata_.directory() + '/' + file_stem(base),
-                                   facts, metadata_.options().segment_index_bytes);
+                                   summary, metadata_.options().segment_index_bytes);
   rolled.indexes = std::make_shared<SegmentIndexes>();
   rolled.indexes->offset =
       std::make_unique<OffsetIndex>(base, metadata_.options().segment_index_bytes);
@@ -88,11 +89,11 @@ void SegmentRoller::start_segment(Offset base) {
   const bool listed = must_be_listed(base);
   tail_.writer().enqueue_roll(base, listed);
   if (listed) {
-    rolled.listed_by = std::make_unique<Sidecar>();
-    tail_.fill_producers(*rolled.listed_by);
+    rolled.sidecar_state = std::make_unique<Sidecar>();
+    tail_.fill_producers(*rolled.sidecar_state);
     sidecar_.set_end_offset(base);
   }
-  placer_ = AppendPlacer(facts, *rolled.indexes, env_.clock->wall_ms());
+  placer_ = AppendPlacer(summary, *rolled.indexes, env_.clock->wall_ms());
   accept_indexes_ = rolled.indexes;
   rolled_to_.push_back(std::move(rolled));
 }
@@ -112,17 +113,17 @@ void SegmentRoller::on_roll_needed(Offset base) {
       &env_.lane->flush_executor());
 }
 
-/// The new file is there. Nothing is written to it yet, and before it everything is synced where
-/// the sidecar has to list it.
+/// Called once the new file is created and still empty. If the sidecar must list the segment, all
+/// earlier data is already synced.
 void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
-  if (!file.ok() || tail_.writer().failed() || !rolled_to_.front().listed_by) {
+  if (!file.ok() || tail_.writer().failed() || !rolled_to_.front().sidecar_state) {
     enter_segment(std::move(file));
     return;
   }
   const RolledSegment& rolled = rolled_to_.front();
   Sidecar sidecar = sidecar_.build();
-  sidecar.producers = std::move(rolled.listed_by->producers);
-  sidecar.active.last_stable_offset = rolled.listed_by->active.last_stable_offset;
+  sidecar.producers = std::move(rolled.sidecar_state->producers);
+  sidecar.active.last_stable_offset = rolled.sidecar_state->active.last_stable_offset;
   sidecar.sealed.push_back(std::exchange(sidecar.active.segment, {}));
   sidecar.active.segment.base_offset = rolled.segment->base_offset();
   sidecar.active.offset = rolled.segment->base_offset();
@@ -136,24 +137,27 @@ void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
   checkpoints_.expedite_sidecar();
 }
 
-/// The active segment is sealed, and the one that was created becomes the active one.
+/// Seals the active segment and makes the new one active.
 void SegmentRoller::enter_segment(Result<std::shared_ptr<File>> file) {
   if (!file.ok() || tail_.writer().failed()) {
     tail_.writer().roll_done(std::move(file));
     return;
   }
+  ONCELOG_ASSERT(!rolled_to_.empty());
   RolledSegment rolled = std::move(rolled_to_.front());
   rolled_to_.pop_front();
   const std::shared_ptr<LogSegment>& old = segments_.active();
-  const SidecarSegment& facts = old->facts();
+  const SidecarSegment& summary = old->facts();
   LogCheckpoints::Seal seal;
   seal.segment = old;
   seal.indexes = old->pinned_indexes();
-  seal.indexes->time->maybe_append(facts.largest_timestamp, facts.largest_timestamp_offset, true);
+  seal.indexes->time->maybe_append(summary.largest_timestamp, summary.largest_timestamp_offset,
+                                   true);
   seal.end = rolled.segment->base_offset();
   seal.snapshot = std::move(rolled.snapshot);
   checkpoints_.add_seal(std::move(seal));
-  old->pin(nullptr, old->pinned_indexes());  // the file goes to the cache: few stay open (H-098)
+  // The bounded descriptor cache manages the sealed segment's file from now on.
+  old->pin(nullptr, old->pinned_indexes());
 
   rolled.segment->pin(*file, rolled.indexes);
   auto list = std::make_shared<SegmentList>(*segments_.list());

@@ -42,7 +42,7 @@ class SegmentRoller {
     std::optional<std::vector<std::byte>> snapshot;  ///< producer state at its base, if changed
     std::function<void(Result<Offset>)> done;        ///< of an explicit roll
     /// Producer state at its base, if the sidecar must list the segment before its first byte.
-    std::unique_ptr<Sidecar> listed_by;
+    std::unique_ptr<Sidecar> sidecar_state;
   };
 
   SegmentRoller(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
