@@ -1,4 +1,4 @@
-// Snapshot, epochs, sidecar and indexes, in this order.
+// Plans, compares and writes the files of a clean close.
 #include "txn/checkpoint/final_files.h"
 
 #include <algorithm>
@@ -61,10 +61,10 @@ Status FinalFiles::write(FileSystem& files, const std::string& directory) const 
   return apply_update(files, plan(directory));
 }
 
-void FinalFiles::tell(DataDir& root, const TopicPartition& name, Offset recovery_point) const {
-  root.set_recovery_point(name, recovery_point);
-  root.set_log_start(name, log_start);
-  root.set_high_watermark(name, high_watermark);
+void FinalFiles::tell(DataDir& data_dir, const TopicPartition& name, Offset recovery_point) const {
+  data_dir.set_recovery_point(name, recovery_point);
+  data_dir.set_log_start(name, log_start);
+  data_dir.set_high_watermark(name, high_watermark);
 }
 
 }  // namespace oncelog

@@ -1,5 +1,5 @@
-// What is written beside the batches so that the next opening reads none of them: when a log is
-// closed, and when it moves to another data directory.
+// The derived files that let the next open skip reading batches. They are written when a log is
+// closed, moved or copied.
 #pragma once
 
 #include <cstddef>
@@ -19,22 +19,22 @@
 namespace oncelog {
 
 struct FinalFiles {
-  Offset end = 0;          ///< of the batches; everything below is durable
-  Offset active_base = 0;  ///< of the segment that `indexes` are of
+  Offset end = 0;          ///< end of the batches, all of which are durable
+  Offset active_base = 0;  ///< base offset of the segment that `indexes` describe
   std::shared_ptr<SegmentIndexes> indexes;
-  std::optional<std::vector<std::byte>> snapshot;  ///< at `end`; nothing: there is one
+  std::optional<std::vector<std::byte>> snapshot;  ///< at `end`; unset if no new one is needed
   std::string epochs;
   std::vector<std::byte> sidecar;
-  Offset log_start = kNoOffset;       ///< for the data directory; none: the files tell it
-  Offset high_watermark = kNoOffset;  ///< the same; none: the log moves it itself
+  Offset log_start = kNoOffset;       ///< to checkpoint; kNoOffset if the files imply it
+  Offset high_watermark = kNoOffset;  ///< to checkpoint; kNoOffset unless the embedder sets it
 
   FileUpdate plan(const std::string& directory) const;
   /// Whether the directory already has these files. False if one cannot be read. Blocks.
   bool are_stored(FileSystem& files, const std::string& directory) const;
-  /// Blocks; the names are durable when it returns.
+  /// Writes the files and syncs the directory. Blocks.
   Status write(FileSystem& files, const std::string& directory) const;
-  /// Tells the data directory of the log's offsets; it writes them later.
-  void tell(DataDir& root, const TopicPartition& name, Offset recovery_point) const;
+  /// Records the log's offsets in the data directory, which checkpoints them later.
+  void tell(DataDir& data_dir, const TopicPartition& name, Offset recovery_point) const;
 };
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// Log checkpoints: seals, epoch file, sidecar, root.
+// Writes the files of sealed segments, the epoch file, the sidecar and the offset checkpoints.
 #include "txn/checkpoint/log_checkpoints.h"
 
 #include <algorithm>
@@ -29,10 +29,10 @@ Status write_index_files(FileSystem& files, const std::string& directory, Offset
 
 namespace {
 
-/// Below so many entries the headers are read as fast as the index.
+/// With fewer entries, scanning the batch headers is as fast as loading the index.
 constexpr std::size_t kIndexEntriesWorthSaving = 256;
 
-/// The indexes of an active segment as they were at `end`.
+/// Adds the active segment's index entries below `end`, if they are worth saving.
 void add_indexes_below(FileUpdate& update, Offset base, Offset end, const SegmentIndexes& indexes) {
   SegmentIndexes below;
   below.offset = indexes.offset->copy_below(end);
@@ -63,6 +63,7 @@ void LogCheckpoints::load(const LoadedLog& loaded) {
 }
 
 void LogCheckpoints::add_seal(Seal seal) {
+  ONCELOG_ASSERT(seal.segment != nullptr && seal.indexes != nullptr);
   sealed_base_ = seal.segment->base_offset();
   seal.claim = claims_.acquire(SegmentUse::kIndexWrite, {sealed_base_, sealed_base_});
   seals_.push_back(std::move(seal));
@@ -75,8 +76,8 @@ void LogCheckpoints::on_durable(Offset durable_end) {
   start_seal();
 }
 
-/// Whether the segment was rolled away from and its files are not being written yet.
-bool LogCheckpoints::seal_waits(Offset base) const {
+/// Whether the segment is sealed and the write of its derived files has not started.
+bool LogCheckpoints::is_seal_queued(Offset base) const {
   const auto waiting = seals_.begin() + (sealing_ && !seals_.empty() ? 1 : 0);
   return std::any_of(waiting, seals_.end(),
                      [base](const Seal& seal) { return seal.segment->base_offset() == base; });
@@ -84,7 +85,7 @@ bool LogCheckpoints::seal_waits(Offset base) const {
 
 void LogCheckpoints::start_seal() {
   if (sealing_ || seals_.empty() || seals_.front().end > durable_end_) return;
-  if (sidecar_.running) return;  // it may be writing the same files; then it calls again
+  if (sidecar_.running) return;  // it may write the same index files, and calls this when done
   sealing_ = true;
   const Seal& seal = seals_.front();
   tasks_.save(
@@ -102,31 +103,31 @@ void LogCheckpoints::start_seal() {
 
 void LogCheckpoints::drop_seals() {
   seals_.clear();
-  tell_sealed();
+  notify_seal_waiters();
 }
 
 void LogCheckpoints::when_sealed(std::function<void()> then) {
   seal_waiters_.push_back(std::move(then));
   start_seal();
-  if (seals_.empty()) tell_sealed();
+  if (seals_.empty()) notify_seal_waiters();
 }
 
-void LogCheckpoints::tell_sealed() {
+void LogCheckpoints::notify_seal_waiters() {
   for (const std::function<void()>& then : std::exchange(seal_waiters_, {}))
     then();
 }
 
 void LogCheckpoints::finish_seal(const Status& status) {
   sealing_ = false;
-  if (seals_.empty()) return;  // dropped meanwhile
+  if (seals_.empty()) return;  // `drop_seals` ran during the write
   if (!status.ok()) {
     last_error_ = status.error();
     if (!failed_by_shortage(status)) {
       env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
                   "cannot save indexes: " + to_string(status.error()));
     }
-    tell_sealed();
-    return;  // tried again when the log next gets durable, and on close
+    notify_seal_waiters();
+    return;  // retried by the next `on_durable`, and on close
   }
   last_error_.reset();
   const Seal& seal = seals_.front();
@@ -136,7 +137,7 @@ void LogCheckpoints::finish_seal(const Status& status) {
   seals_.pop_front();
   if (advance_recovery_point(end)) write_root();
   start_seal();
-  if (seals_.empty()) tell_sealed();
+  if (seals_.empty()) notify_seal_waiters();
 }
 
 bool LogCheckpoints::advance_recovery_point(Offset durable_end) {
@@ -150,25 +151,25 @@ bool LogCheckpoints::advance_recovery_point(Offset durable_end) {
   return true;
 }
 
-void LogCheckpoints::run_repeated(Repeated& repeated, const std::function<void(Done)>& start) {
-  repeated.wanted = true;
-  if (repeated.running) return;
-  repeated.running = true;
-  repeated.wanted = false;
-  std::vector<Done> waiting = std::exchange(repeated.waiting, {});
-  start([this, &repeated, start, waiting = std::move(waiting)](const Status& status) {
-    repeated.running = false;
-    repeated.last = status;
-    if (repeated.wanted) run_repeated(repeated, start);
+void LogCheckpoints::run_coalesced(CoalescedWrite& write, const std::function<void(Done)>& start) {
+  write.wanted = true;
+  if (write.running) return;
+  write.running = true;
+  write.wanted = false;
+  std::vector<Done> waiting = std::exchange(write.waiting, {});
+  start([this, &write, start, waiting = std::move(waiting)](const Status& status) {
+    write.running = false;
+    write.last = status;
+    if (write.wanted) run_coalesced(write, start);
     for (const Done& one : waiting)
       one(status);
   });
 }
 
 void LogCheckpoints::write_root(Done done) {
-  if (done) root_.waiting.push_back(std::move(done));
-  run_repeated(root_, [this](Done ended) {
-    tasks_.run_retrying([root = env_.root] { return root->write(); }, std::move(ended));
+  if (done) offset_checkpoints_.waiting.push_back(std::move(done));
+  run_coalesced(offset_checkpoints_, [this](Done ended) {
+    tasks_.run_retrying([data_dir = env_.root] { return data_dir->write(); }, std::move(ended));
   });
 }
 
@@ -178,9 +179,10 @@ void LogCheckpoints::save_log_start(Offset current, Offset start, Done done) {
   env_.root->set_log_start(metadata_.name(), log_start_wanted_);
   ++log_start_saves_;
   write_root([this, start, done = std::move(done)](const Status& status) {
+    ONCELOG_ASSERT(log_start_saves_ > 0);
     --log_start_saves_;
     if (status.ok()) log_start_saved_ = std::max(log_start_saved_, start);
-    // What was answered with an error is in no later checkpoint.
+    // A log start offset whose save failed must not appear in a later checkpoint.
     if (!status.ok() && log_start_saves_ == 0)
       env_.root->set_log_start(metadata_.name(), log_start_saved_);
     done(status);
@@ -201,12 +203,12 @@ void LogCheckpoints::retry_after_shortage() {
   if (tasks_.busy()) return;  // overlapping retries would never let the log become idle
   if (last_error_ && is_shortage(*last_error_)) start_seal();
   if (failed_by_shortage(epochs_.last)) write_epochs({});
-  if (failed_by_shortage(root_.last)) write_root();
+  if (failed_by_shortage(offset_checkpoints_.last)) write_root();
 }
 
 void LogCheckpoints::write_epochs(Done done) {
   if (done) epochs_.waiting.push_back(std::move(done));
-  run_repeated(epochs_, [this](Done ended) {
+  run_coalesced(epochs_, [this](Done ended) {
     tasks_.run_retrying(
         [&files = *env_.files, directory = metadata_.directory(), text = epochs_text_] {
           return replace_file(files, directory, std::string(kLeaderEpochFile),
@@ -224,9 +226,10 @@ void LogCheckpoints::save_sidecar(const Sidecar& sidecar, std::shared_ptr<Segmen
     done(saved);
     start_seal();
   });
-  run_repeated(sidecar_, [this](Done ended) {
+  run_coalesced(sidecar_, [this](Done ended) {
     Checkpoint now = std::exchange(checkpoint_, {});
-    if (now.base <= sealed_base_ && !seal_waits(now.base)) now.indexes = nullptr;  // all are saved
+    if (now.base <= sealed_base_ && !is_seal_queued(now.base))
+      now.indexes = nullptr;  // the seal saves them
     tasks_.save([directory = metadata_.directory(),
                  taken = std::move(now)] { return taken.plan(directory); },
                 std::move(ended));
@@ -239,7 +242,7 @@ void LogCheckpoints::expedite_sidecar() {
   tasks_.expedite_saves();
 }
 
-/// The indexes first: the sidecar tells an opening to go by them.
+/// The indexes come first, because the next open trusts them up to the sidecar's checkpoint.
 FileUpdate LogCheckpoints::Checkpoint::plan(const std::string& directory) const {
   FileUpdate update{directory};
   if (indexes) add_indexes_below(update, base, end, *indexes);

@@ -1,7 +1,8 @@
-// Saving what the log can do without: indexes and snapshots of segments that were rolled away from,
-// the epoch file, the sidecar, and the recovery point that follows from them.
+// Writes a log's derived files: the indexes and producer snapshots of sealed segments, the leader
+// epoch file and the sidecar. Also advances the recovery point, which depends on them.
 //
-// Nothing here is on the acknowledgement path. Files are written by the executor, from values.
+// The executor writes the files from captured state. An append waits for them only when the sidecar
+// must list its segment first (I11).
 //
 // INVARIANTS
 //   A snapshot or index is put in place only when the log is durable up to its end. The
@@ -33,28 +34,28 @@ class LogCheckpoints {
  public:
   explicit LogCheckpoints(const LogContext& log);
 
-  /// Starts from what recovery found.
+  /// Resets the state to that of a recovered log. REQUIRES: no task of the log is running.
   void load(const LoadedLog& loaded);
 
-  /// A segment that was rolled away from. Its files are written once it is durable.
+  /// A sealed segment. Its derived files are written once it is durable.
   struct Seal {
     std::shared_ptr<LogSegment> segment;
     std::shared_ptr<SegmentIndexes> indexes;
     Offset end = 0;                                  ///< base of the next segment
-    std::optional<std::vector<std::byte>> snapshot;  ///< at `end`, when state had changed
+    std::optional<std::vector<std::byte>> snapshot;  ///< at `end`, if producer state changed
     SegmentClaim claim;                              ///< set by `add_seal`
   };
   void add_seal(Seal seal);
-  /// Starts what has become possible; `active_base` bounds nothing but names the active segment.
+  /// Starts the writes that waited for the log to be durable up to `durable_end`.
   void on_durable(Offset durable_end);
-  /// Drops what is not yet written: the log failed or is loaded anew.
+  /// Discards the pending seals, because the log failed or is being reloaded.
   void drop_seals();
   /// Runs `then` once no segment waits for its derived files, or they could not be saved.
   void when_sealed(std::function<void()> then);
 
   /// Whether state at `map_end` is newer than every snapshot taken.
   bool wants_snapshot(Offset map_end) const { return map_end > last_snapshot_; }
-  /// A snapshot at `offset` is on its way to the disk.
+  /// Records that a snapshot at `offset` was taken and will be written.
   void take_snapshot(Offset offset) { last_snapshot_ = offset; }
   const std::vector<Offset>& snapshots() const { return snapshots_; }
   void add_snapshot_file(Offset offset) { snapshots_.push_back(offset); }
@@ -64,18 +65,19 @@ class LogCheckpoints {
   /// Everything below is durable. After a clean shutdown it covers the active segment, so only the
   /// claims show whether a rolled segment still has derived files to write.
   Offset recovery_point() const { return recovery_point_; }
-  /// Where a segment may begin that holds `next` first: behind the last batch, which a cut inside a
-  /// batch leaves below the log end. Otherwise offsets would be missing between two segments.
+  /// The base offset for a new segment whose first offset is `next`. After a truncation inside a
+  /// batch, the data ends below the log end. The segment then starts there, to avoid a gap.
   Offset base_for(Offset next) const { return next == loaded_end_ ? loaded_data_end_ : next; }
-  /// Moves the recovery point as far as `durable_end` and the seals allow; true when it moved.
+  /// Advances the recovery point as far as `durable_end` and the pending seals allow. Returns
+  /// whether it advanced.
   bool advance_recovery_point(Offset durable_end);
 
-  /// Writes the root's checkpoint files soon (one write for all that changed meanwhile).
+  /// Schedules a write of the data directory's offset checkpoints. Requests are coalesced.
   void write_root(Done done = {});
-  /// The same with a log start above `current`, the one that readers see: it may be shown once this
-  /// was answered with success.
+  /// Checkpoints the log start offset `start`. Readers see `current`, and may be shown `start` only
+  /// after this succeeds.
   void save_log_start(Offset current, Offset start, Done done);
-  /// Replaces the epoch file soon, with the latest value given.
+  /// Schedules a write of the epoch file. The latest value wins.
   void save_epochs(const LeaderEpochCache& epochs, Done done = {});
   /// Writes the epoch file again if its last write failed or is in progress; otherwise succeeds at
   /// once.
@@ -88,9 +90,9 @@ class LogCheckpoints {
   }
   /// Repeats the writes that failed for lack of descriptors or memory, except the sidecar's.
   void retry_after_shortage();
-  /// Replaces the sidecar soon, with the latest value given. `indexes` are those of the segment in
-  /// which its checkpoint lies, when that is the active one: what they say of the part below the
-  /// checkpoint is saved first, or the next opening would have to read that part for it.
+  /// Schedules a write of the sidecar. The latest value wins. `indexes`, if not null, belong to the
+  /// active segment, which holds the checkpoint. Their entries below the checkpoint are saved
+  /// first, so that the next open need not scan that part to rebuild them.
   void save_sidecar(const Sidecar& sidecar, std::shared_ptr<SegmentIndexes> indexes, Done done);
 
   /// Appends wait for the last `save_sidecar`, so it does not queue behind other logs.
@@ -102,9 +104,9 @@ class LogCheckpoints {
  private:
   void write_epochs(Done done);
   void start_seal();
-  bool seal_waits(Offset base) const;
+  bool is_seal_queued(Offset base) const;
   void finish_seal(const Status& status);
-  void tell_sealed();
+  void notify_seal_waiters();
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
@@ -113,39 +115,39 @@ class LogCheckpoints {
   std::deque<Seal> seals_;
   bool sealing_ = false;
   std::vector<std::function<void()>> seal_waiters_;
-  std::size_t log_start_saves_ = 0;  // in progress; the next two are theirs
-  Offset log_start_wanted_ = 0;      // the highest
+  std::size_t log_start_saves_ = 0;  // in progress; the next two fields describe them
+  Offset log_start_wanted_ = 0;      // the highest requested
   Offset log_start_saved_ = 0;       // the highest that is durable
   std::vector<Offset> snapshots_;
   Offset last_snapshot_ = 0;
   Offset recovery_point_ = 0;
   Offset durable_end_ = 0;
-  // A cut inside a batch leaves a log that ends at the offset asked for, without bytes up to there:
-  // offsets in (loaded_data_end_, loaded_end_] prove nothing about the files.
+  // After a truncation inside a batch, the log ends at the requested offset but its data ends
+  // earlier. Offsets in (loaded_data_end_, loaded_end_] therefore prove nothing about the files.
   Offset loaded_data_end_ = 0;
   Offset loaded_end_ = 0;
-  /// Work that runs once at a time; whoever asks meanwhile is served by the next run.
-  struct Repeated {
+  /// A write with one run at a time. The next run serves all requests made during the current one.
+  struct CoalescedWrite {
     bool running = false;
     bool wanted = false;
     std::vector<Done> waiting;
     Status last;
   };
-  void run_repeated(Repeated& repeated, const std::function<void(Done)>& start);
-  Repeated root_;
-  Repeated epochs_;
+  void run_coalesced(CoalescedWrite& write, const std::function<void(Done)>& start);
+  CoalescedWrite offset_checkpoints_;
+  CoalescedWrite epochs_;
   std::string epochs_text_;
-  Repeated sidecar_;
+  CoalescedWrite sidecar_;
   bool is_sidecar_urgent_ = false;  // for its next run
   struct Checkpoint {
     std::vector<std::byte> sidecar;
     std::shared_ptr<SegmentIndexes> indexes;
-    Offset base = 0;  // of their segment
+    Offset base = 0;  // of the segment that `indexes` describe
     Offset end = 0;   // entries below it are saved
     FileUpdate plan(const std::string& directory) const;
   };
   Checkpoint checkpoint_;
-  Offset sealed_base_ = kNoOffset;  // of the last segment that was rolled away from
+  Offset sealed_base_ = kNoOffset;  // of the most recently sealed segment
   std::optional<Error> last_error_;
 };
 

@@ -6,12 +6,15 @@
 #include <memory>
 #include <utility>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 
 SidecarBuilder::SidecarBuilder(const LogContext& log, const LogCheckpoints& checkpoints)
     : env_(log.env), metadata_(log.metadata), segments_(log.segments), checkpoints_(checkpoints) {}
 
 Sidecar SidecarBuilder::build() const {
+  ONCELOG_ASSERT(!segments_.all().empty());
   Sidecar sidecar;
   sidecar.log_start = segments_.log_start();
   for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
@@ -38,7 +41,18 @@ void SidecarBuilder::on_save_started(Offset end) {
 
 void SidecarBuilder::begin_swap(std::vector<SidecarSegment> replaced,
                                 const SidecarSegment& cleaned) {
+  ONCELOG_ASSERT(!replaced.empty());
   swaps_.push_back({std::move(replaced), cleaned});
+}
+
+void SidecarBuilder::on_swap_visible() {
+  ONCELOG_ASSERT(!swaps_.empty());
+  swaps_.front().cleaned.reset();
+}
+
+void SidecarBuilder::end_first_swap() {
+  ONCELOG_ASSERT(!swaps_.empty());
+  swaps_.pop_front();
 }
 
 void SidecarBuilder::list_replaced(Sidecar& sidecar) const {

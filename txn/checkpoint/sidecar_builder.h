@@ -47,8 +47,8 @@ class SidecarBuilder {
   /// Swaps begin and end in offset order.
   void begin_swap(std::vector<SidecarSegment> replaced, const SidecarSegment& cleaned);
   /// The compacted segment of the first swap is in the log's segment list now.
-  void on_swap_visible() { swaps_.front().cleaned.reset(); }
-  void end_first_swap() { swaps_.pop_front(); }
+  void on_swap_visible();
+  void end_first_swap();
   void end_all_swaps() { swaps_.clear(); }
 
  private:
