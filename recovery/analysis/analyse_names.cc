@@ -10,9 +10,9 @@
 namespace oncelog {
 namespace {
 
-/// What has a segment's name and is no file may hide one: a link whose disk is not mounted, say.
-/// Taken for missing, the segment would lose its indexes and the log its start. A directory is left
-/// alone (H-096): it never was a segment.
+/// Fails if a special file has a segment's name, because it may hide a segment: a link to an
+/// unmounted disk, for example. If the segment were treated as missing, recovery would delete its
+/// indexes and advance the log start. A directory cannot have been a segment, so it is ignored.
 Status refuse_hidden_segments(std::span<const DirEntry> entries, const std::string& directory) {
   for (const DirEntry& entry : entries) {
     if (entry.type != FileType::kOther) continue;

@@ -1,4 +1,4 @@
-// Lists and classifies a partition directory through the seam. Internal to recovery.
+// Lists and classifies a partition directory. Internal to recovery.
 #pragma once
 
 #include <string>
@@ -13,13 +13,13 @@
 
 namespace oncelog {
 
-/// `classify` on what is there; replacements are scanned with their CRCs. Errors, besides those of
-/// reading: kDamaged when something that is no file hides a segment, kUnsupportedFormat when a
+/// Runs `classify` on the directory's entries, checking the CRCs of replacement segments. Errors,
+/// besides I/O errors: kDamaged if a special file has a segment's name; kUnsupportedFormat if a
 /// replacement is too large to be a segment.
 Result<DirectoryPlan> classify_directory(FileSystem& files, const std::string& directory);
 
-/// kUnsupportedFormat when a .log file of that size can be no segment. To be asked before it is
-/// read: a sparse file may claim any size.
+/// kUnsupportedFormat if a .log file is too large to be a segment. Call before reading it, because
+/// a sparse file can have any size.
 Status check_segment_size(const FileStat& stat, const std::string& path);
 
 std::vector<OpenSegment> opened_segments(const RecoveryPlan& plan);

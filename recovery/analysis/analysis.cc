@@ -7,6 +7,7 @@
 #include "recovery/analysis/offset_overflow.h"
 #include "recovery/analysis/text_file_load.h"
 #include "recovery/plan/file_slice.h"
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -15,27 +16,27 @@ namespace {
 /// How many of the newest segments stay open; older ones are opened for each read. A read-only
 /// analysis holds more, because a running writer may replace or delete them.
 constexpr std::size_t held_segments_max(AnalysisMode mode) {
-  return mode == AnalysisMode::kLook ? 256 : 8;
+  return mode == AnalysisMode::kInspect ? 256 : 8;
 }
 
-RecoveryPlanPtr empty_plan(const std::string& directory, const RootFacts& root,
+RecoveryPlanPtr empty_plan(const std::string& directory, const RootFacts& checkpointed,
                            const RecoverOptions& options) {
   RecoveryPlanPtr plan(new RecoveryPlan);
   plan->directory = directory;
-  plan->root = root;
+  plan->root = checkpointed;
   plan->options = options;
   plan->producers = ProducerState(options.producers);
-  plan->report.clean = root.clean;
+  plan->report.clean = checkpointed.clean;
   return plan;
 }
 
 }  // namespace
 
-Analysis::Analysis(FileSystem& files, const std::string& directory, const RootFacts& root,
+Analysis::Analysis(FileSystem& files, const std::string& directory, const RootFacts& checkpointed,
                    const RecoverOptions& options, AnalysisMode mode)
     : files_(files),
       mode_(mode),
-      plan_(empty_plan(directory, root, options)),
+      plan_(empty_plan(directory, checkpointed, options)),
       tail_(*plan_, mode),
       indexes_(files, *plan_, mode),
       epochs_(*plan_),
@@ -49,18 +50,19 @@ void Analysis::distrust(const DistrustedFiles& files) {
 }
 
 Result<RecoveryPlanPtr> Analysis::run() {
+  ONCELOG_ASSERT(plan_ != nullptr);
   ONCELOG_TRY(list());
   ONCELOG_TRY(open_segments());
   ONCELOG_TRY(epochs_.load(files_));
   ONCELOG_TRY(read_topic_id());
   ONCELOG_TRY_ASSIGN(plan_->sidecar, read_sidecar(files_, plan_->directory));
-  ONCELOG_TRY(notice_what_is_cached());  // before anything of the logs is read
+  ONCELOG_TRY(find_uncached_tails());  // before reading any segment fills the page cache
   const std::vector<OpenSegment> opened = opened_segments(*plan_);
-  ONCELOG_TRY_ASSIGN(plan_->sidecar,
-                     weigh_sidecar(files_, plan_->directory,
-                                   {&plan_->names, opened, plan_->root.clean,
-                                    plan_->root.recovery_point, plan_->root.log_start.value_or(0)},
-                                   std::move(plan_->sidecar)));
+  ONCELOG_TRY_ASSIGN(plan_->sidecar, compare_sidecar(files_, plan_->directory,
+                                                     {&plan_->names, opened, plan_->root.clean,
+                                                      plan_->root.recovery_point,
+                                                      plan_->root.log_start.value_or(0)},
+                                                     std::move(plan_->sidecar)));
   ONCELOG_TRY(tail_.set_floor());
   end_phase("list", static_cast<std::int64_t>(plan_->names.segments.size()), 0);
   ONCELOG_TRY(scan());
@@ -126,9 +128,10 @@ Status Analysis::read_topic_id() {
   return {};
 }
 
-/// What comes from the disk need not be written again (`Effects::rewrite`).
-Status Analysis::notice_what_is_cached() {
-  if (mode_ == AnalysisMode::kLook || plan_->root.clean) return {};
+/// Records which segment tails are not in the page cache. Those are read from the disk, so `apply`
+/// need not rewrite them.
+Status Analysis::find_uncached_tails() {
+  if (mode_ == AnalysisMode::kInspect || plan_->root.clean) return {};
   for (SegmentPlan& segment : plan_->segments) {
     std::int64_t begin = 0;
     if (plan_->sidecar.sidecar) {
@@ -147,6 +150,7 @@ Status Analysis::notice_what_is_cached() {
 /// Takes the segments below the sidecar's checkpoint from the sidecar. False if a derived file that
 /// only a full scan can rebuild is missing or invalid. REQUIRES: the sidecar covers the log.
 Result<bool> Analysis::take_covered_segments() {
+  ONCELOG_ASSERT(plan_->sidecar.covers && plan_->sidecar.sidecar.has_value());
   const Sidecar& sidecar = *plan_->sidecar.sidecar;
   if (!epochs_.confirm_up_to(sidecar) &&
       sidecar.active.offset != plan_->segments.front().open.base_offset) {
@@ -205,14 +209,13 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
     plan_->log_end = scanner.next_offset();
     segment.facts = pass.build.facts();
     segment.next_offset = pass.build.next_offset();
-    segment.scanned = true;
     ONCELOG_TRY_ASSIGN(const auto overflow, find_offset_overflow(*plan_, i, scanner.bad_spot()));
     if (overflow) {
       resume.position = overflow->position;
       plan_split(files_, *plan_, i, *overflow);  // invalidates `segment` and `scanner`
       continue;
     }
-    ONCELOG_TRY_ASSIGN(resume, tail_.judge(i, scanner, epochs_.next_epoch_min()));
+    ONCELOG_TRY_ASSIGN(resume, tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
     if (resume.next == Next::kResume) {
       segment.has_hole = true;
       pass.build.index_next();

@@ -22,7 +22,7 @@
 
 namespace oncelog {
 
-/// Derived files that decode and contradict the log all the same; taken as damaged.
+/// Derived files that decode but contradict the log. They are treated as corrupt.
 struct DistrustedFiles {
   std::vector<Offset> snapshots;
   bool epochs = false;
@@ -30,15 +30,15 @@ struct DistrustedFiles {
 
 class Analysis {
  public:
-  Analysis(FileSystem& files, const std::string& directory, const RootFacts& root,
+  Analysis(FileSystem& files, const std::string& directory, const RootFacts& checkpointed,
            const RecoverOptions& options, AnalysisMode mode);
 
-  /// Before `run`; borrowed until it returns.
+  /// Call before `run`, which borrows the hooks until it returns. Implies `read_everything`.
   void set_hooks(const AnalysisHooks* hooks) {
     hooks_ = hooks;
     reads_everything_ = true;
   }
-  /// Reads what the sidecar vouches for too.
+  /// Also scans the segments that the sidecar covers.
   void read_everything() { reads_everything_ = true; }
   void distrust(const DistrustedFiles& files);
   const RecoveryPlan& plan() const { return *plan_; }
@@ -50,7 +50,7 @@ class Analysis {
   Status list();
   Status open_segments();
   Status read_topic_id();
-  Status notice_what_is_cached();
+  Status find_uncached_tails();
   Result<bool> take_covered_segments();
   Status scan();
   Result<bool> scan_segment(std::size_t i, bool at_checkpoint);

@@ -1,4 +1,4 @@
-// How verification looks over the shoulder of the analysis. Internal to recovery.
+// Callbacks through which verification observes the analysis. Internal to recovery.
 #pragma once
 
 #include <functional>
@@ -13,11 +13,11 @@ namespace oncelog {
 struct SegmentPlan;
 struct SegmentPass;
 
-/// With hooks every batch is read, whatever the sidecar says.
+/// With hooks, the analysis reads every batch, including those that the sidecar covers.
 struct AnalysisHooks {
-  /// Before a valid batch is taken.
+  /// Called for each valid batch, before the analysis applies it.
   std::function<Status(const SegmentPlan& segment, const ScannedBatch& batch)> on_batch;
-  /// After a segment; its checks are finished.
+  /// Called after each segment, when its index checks are finished.
   std::function<void(const SegmentPlan& segment, const SegmentPass& pass, bool sealed)> on_segment;
 };
 

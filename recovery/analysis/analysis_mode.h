@@ -6,8 +6,8 @@
 namespace oncelog {
 
 enum class AnalysisMode : std::uint8_t {
-  kRecover,  ///< a writer will follow: policies apply
-  kLook,     ///< nothing will be changed: go on past damage
+  kRecover,  ///< the log will be opened, so the configured policies apply
+  kInspect,  ///< no file will be changed, and the scan continues past corruption
 };
 
 }  // namespace oncelog

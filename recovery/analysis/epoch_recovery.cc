@@ -17,7 +17,7 @@ LeaderEpoch last_epoch_of(const SidecarSegment& segment) {
   return header.ok() ? header->leader_epoch : kNoLeaderEpoch;
 }
 
-/// What a batch adds to a history: an epoch above its latest.
+/// Adds the entry if its epoch is above the latest one.
 void add_epoch(LeaderEpochCache& epochs, const EpochEntry& entry) {
   const std::optional<EpochEntry> latest = epochs.latest();
   if (!latest || entry.epoch > latest->epoch) epochs.assign(entry.epoch, entry.start_offset);
@@ -70,7 +70,7 @@ void EpochRecovery::finish() {
   if (plan_.reset_to_log_start) {
     epochs.clear();
   } else {
-    // A log whose records were all deleted keeps the epoch that it ended with, at its end.
+    // If all records were deleted, the last epoch's entry starts at the log end and is kept.
     const bool all_deleted = plan_.log_end > 0 && plan_.log_start == plan_.log_end;
     if (!all_deleted) {
       epochs.truncate_from_end(plan_.log_end);

@@ -6,6 +6,7 @@
 
 #include "index/derived_file.h"
 #include "recovery/analysis/replay.h"
+#include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/segment/file_names.h"
 
@@ -72,24 +73,25 @@ Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
   ONCELOG_TRY(start_check(segment.files.offset_index, base, pass.offset_check));
   ONCELOG_TRY(start_check(segment.files.time_index, base, pass.time_check));
   pass.open_records.swap(open_records_);
-  // What we open we write our way, and a sidecar says that we did. In a directory of others the
-  // older form is no fault.
-  const bool others = mode_ == AnalysisMode::kLook && !plan_.sidecar.sidecar;
-  if (others && pass.offset_check) pass.offset_check->accept_older_form();
-  if (others && pass.time_check) pass.time_check->accept_older_form();
+  // Indexes in the older Kafka form are accepted only when inspecting a log that oncelog has never
+  // opened, which has no sidecar. Recovery rewrites them in the current form.
+  const bool foreign_log = mode_ == AnalysisMode::kInspect && !plan_.sidecar.sidecar;
+  if (foreign_log && pass.offset_check) pass.offset_check->accept_older_form();
+  if (foreign_log && pass.time_check) pass.time_check->accept_older_form();
   return pass;
 }
 
-/// The index files as they were at the checkpoint or later: entries above it are derived again.
-/// Where they cannot be used, or are of an earlier time, the headers below it are read for new
-/// ones.
+/// Starts from the index files' entries below the checkpoint; later entries are derived again. If
+/// the files are unusable or older than the checkpoint, the entries are rebuilt from the batch
+/// headers.
 Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
   SegmentPlan& segment = plan_.segments[i];
-  const SidecarSegment& facts = plan_.sidecar.sidecar->active.segment;
-  const Offset base = facts.base_offset;
+  ONCELOG_ASSERT(holds_checkpoint(segment.open.base_offset));
+  const SidecarSegment& summary = plan_.sidecar.sidecar->active.segment;
+  const Offset base = summary.base_offset;
   SegmentBuild rebuilt(base, build_options(plan_.options));
   ScanOptions options;
-  options.end = facts.size;
+  options.end = summary.size;
   options.segment_base = base;
   options.headers_only = true;
   options.chunk_bytes = 4096;
@@ -106,30 +108,30 @@ Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
     offsets = std::make_unique<OffsetIndex>(base, plan_.options.segment_index_bytes);
     times = std::make_unique<TimeIndex>(base, plan_.options.segment_index_bytes);
     for (const OffsetIndexEntry& entry : offset_file->entries()) {
-      if (entry.position >= facts.size || entry.offset > facts.last_offset) break;
+      if (entry.position >= summary.size || entry.offset > summary.last_offset) break;
       if (!offsets->is_full()) offsets->append(entry.offset, entry.position);
     }
     for (const TimeIndexEntry& entry : time_file->entries()) {
-      if (entry.timestamp < 0 || entry.timestamp > facts.largest_timestamp) break;
-      if (entry.offset > facts.largest_timestamp_offset) break;
+      if (entry.timestamp < 0 || entry.timestamp > summary.largest_timestamp) break;
+      if (entry.offset > summary.largest_timestamp_offset) break;
       times->maybe_append(entry.timestamp, entry.offset, true);
     }
-    const std::int64_t behind = offsets->bytes_behind(facts.last_batch_position);
-    const bool older = behind > plan_.options.index_interval_bytes && !offsets->is_full();
+    const std::int64_t unindexed_bytes = offsets->bytes_behind(summary.last_batch_position);
+    const bool older = unindexed_bytes > plan_.options.index_interval_bytes && !offsets->is_full();
     if (older) offsets = nullptr;
   }
   if (offsets == nullptr) {
     for (;;) {
       ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-      // Nothing here is checked, and no entry may lie above what follows the checkpoint.
-      if (!batch || batch->header.last_offset() > facts.last_offset) break;
+      // CRCs are not checked here, so do not index a corrupt offset above the checkpoint.
+      if (!batch || batch->header.last_offset() > summary.last_offset) break;
       rebuilt.add(*batch);
     }
     offsets = rebuilt.take_offset_index();
     times = rebuilt.take_time_index();
   }
   SegmentPass pass(
-      SegmentBuild(facts, std::move(offsets), std::move(times), build_options(plan_.options)));
+      SegmentBuild(summary, std::move(offsets), std::move(times), build_options(plan_.options)));
   pass.from_beginning = false;
   skipped_batches_ = true;
   return pass;
@@ -143,7 +145,7 @@ Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed)
   skipped_batches_ |= segment.has_hole;
   if (sealed) pass.build.close_time_index();
   if (segment.has_hole) {
-    // Served as it is, with indexes in memory that know a way across the hole.
+    // The files are not changed. The in-memory indexes let readers skip the corrupt range.
   } else if (pass.from_beginning) {
     const auto decide = [&](auto& check, std::size_t rebuilt_size, FileKind kind) {
       if (!check) {
@@ -154,8 +156,8 @@ Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed)
       if (check->fault() || lost) plan_.report.rebuilt.push_back(name(kind));
       return check->fault().has_value() || lost || check->zero_tail();
     };
-    // A recovery that begins at the checkpoint writes these anew. One that reads everything has to
-    // leave the same, or the two would change each other's work.
+    // A recovery that starts at the checkpoint rebuilds these indexes. A full scan must produce the
+    // same files, or each would undo the other's work.
     const bool rolled_since = sealed && !empty && holds_checkpoint(segment.open.base_offset);
     if (pass.offset_check) pass.offset_check->finish();
     if (pass.time_check) pass.time_check->finish(sealed);
@@ -171,7 +173,7 @@ Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed)
     };
     report(segment.write_offset_index, FileKind::kOffsetIndex);
     report(segment.write_time_index, FileKind::kTimeIndex);
-    // Rolled since the checkpoint: entries of both parts belong together now.
+    // The segment was rolled since the checkpoint, so its files need the entries of both parts.
     segment.write_offset_index |= sealed;
     segment.write_time_index |= sealed;
   }
@@ -188,14 +190,14 @@ Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed)
   return {};
 }
 
-/// Whether the sidecar's checkpoint lies in the segment.
+/// Whether the sidecar's checkpoint is in the segment with this base offset.
 bool IndexRecovery::holds_checkpoint(Offset base) const {
   const std::optional<Sidecar>& sidecar = plan_.sidecar.sidecar;
   return sidecar && sidecar->active.segment.base_offset == base;
 }
 
-/// The active segment's indexes stay in memory, those of sealed ones only to be written. The last
-/// segment with a batch may turn out to be the active one.
+/// The active segment's indexes stay in memory, and a sealed segment's only if they must be
+/// written. The last non-empty segment may still become the active one.
 void IndexRecovery::release_indexes_below(std::size_t i) {
   for (std::size_t j = i; j-- > 0;) {
     SegmentPlan& segment = plan_.segments[j];
@@ -231,7 +233,7 @@ Status IndexRecovery::finish_txn_index(std::size_t i, SegmentPass& pass) {
     }
   }
   if (!pass.from_beginning && file != nullptr) {
-    // Entries below the checkpoint are the sidecar's; those above were derived again.
+    // The file supplies the entries below the checkpoint; the scan derived those above it.
     std::vector<AbortedTxn> all;
     for (std::size_t k = 0; k < file->size(); ++k) {
       if (file->entry(k).last_offset < plan_.sidecar.sidecar->active.offset) {
@@ -284,15 +286,15 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
   return agree(entry.last_stable_offset, replayed.last_stable_offset);
 }
 
-/// Whether the file says what the log says, or what compaction leaves: an entry keeps the first
-/// offset of data that is gone, and stays while its marker does. Kafka's cleaner drops it earlier,
+/// Whether the file matches the rebuilt index, allowing for compaction: an entry keeps the first
+/// offset of removed records, and remains as long as its marker. Kafka's cleaner drops it earlier,
 /// once the transaction has no records left.
 Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebuilt,
                                      SegmentPass& pass) {
   // The cleaner never touches the active segment. Recovery restores the entries of oncelog's logs.
   const bool may_omit_entries =
       pass.build.facts().base_offset < plan_.segments.back().open.base_offset &&
-      (mode_ == AnalysisMode::kLook || !plan_.sidecar.sidecar);
+      (mode_ == AnalysisMode::kInspect || !plan_.sidecar.sidecar);
   for (std::size_t i = 0; i < rebuilt.size(); ++i) {
     const AbortedTxn entry = rebuilt.entry(i);
     const std::optional<AbortedTxn> saved = file.find(entry.last_offset);
@@ -325,12 +327,12 @@ Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebui
   return true;
 }
 
-/// Entries of the checkpoint's segment below the checkpoint cannot be derived from what is scanned
-/// above it: they must be in the file. A crash while a log was closed can leave the sidecar without
-/// the index that was written beside it.
+/// Entries below the checkpoint cannot be derived from a scan that starts there, so the file must
+/// have them. A crash during close can persist the sidecar without the index written with it.
 Result<bool> IndexRecovery::check_aborted_at_checkpoint(std::size_t i) {
   const SidecarCheckpoint& checkpoint = plan_.sidecar.sidecar->active;
   const SegmentPlan& segment = plan_.segments[i];
+  ONCELOG_ASSERT(holds_checkpoint(segment.open.base_offset));
   std::uint32_t found = 0;
   if (!segment.files.txn_index.empty()) {
     const Result<std::unique_ptr<TxnIndex>> file =
@@ -346,7 +348,7 @@ Result<bool> IndexRecovery::check_aborted_at_checkpoint(std::size_t i) {
   return false;
 }
 
-/// The greatest timestamp by the last entry of a time index; nothing when there is none.
+/// The timestamp of a time index's last entry, which is its largest; nothing if the index is empty.
 Result<std::optional<TimestampMs>> IndexRecovery::last_timestamp_in(const std::string& name) const {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                      files_.open(plan_.path_of(name), OpenMode::kRead));
@@ -359,12 +361,12 @@ Result<std::optional<TimestampMs>> IndexRecovery::last_timestamp_in(const std::s
   return std::optional<TimestampMs>(load_be<TimestampMs>(entry));
 }
 
-/// Derived files of a sealed segment whose .log the sidecar vouches for: there, and of a size that
-/// fits. Otherwise they are built from a scan of that segment alone; an aborted index cannot be.
+/// Checks that the indexes exist and have plausible sizes. An offset or time index that fails is
+/// rebuilt from this segment alone; a transaction index needs a scan of the whole log.
 Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
   SegmentPlan& segment = plan_.segments[i];
   // A read-only load does not finish the swap, so it needs the transaction index in memory.
-  if (mode_ == AnalysisMode::kLook && segment.files.is_mid_swap()) return false;
+  if (mode_ == AnalysisMode::kInspect && segment.files.is_mid_swap()) return false;
   const auto size_of = [&](const std::string& name) -> Result<std::int64_t> {
     constexpr std::int64_t kMissing = -1;
     if (name.empty()) return kMissing;

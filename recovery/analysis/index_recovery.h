@@ -19,10 +19,10 @@
 
 namespace oncelog {
 
-/// Larger ones are no files of a log: positions in it have 31 bits.
+/// No derived file can be larger, because positions in a segment have 31 bits.
 inline constexpr std::int64_t kDerivedFileBytesMax = std::int64_t{1} << 31;
 
-/// What a pass over one segment found besides its facts.
+/// The state of the scan of one segment.
 struct SegmentPass {
   explicit SegmentPass(SegmentBuild segment_build) : build(std::move(segment_build)) {}
 
@@ -30,7 +30,7 @@ struct SegmentPass {
   void add(const ScannedBatch& batch);
 
   SegmentBuild build;
-  std::optional<OffsetIndexCheck> offset_check;  ///< of the file, when there is one
+  std::optional<OffsetIndexCheck> offset_check;  ///< empty if the file is missing
   std::optional<TimeIndexCheck> time_check;
   std::vector<AbortedTxn> aborted;                           ///< in marker order
   std::vector<std::pair<Offset, ProducerId>> abort_markers;  ///< ascending
@@ -39,7 +39,7 @@ struct SegmentPass {
   /// The same for aborted transactions, by marker offset. No entry if no record remains.
   std::unordered_map<Offset, Offset> aborted_records;
   bool from_beginning = true;
-  std::string txn_fault;  ///< of the aborted index file, when it has to be written again
+  std::string txn_fault;  ///< why the .txnindex must be rebuilt; otherwise empty
   std::int64_t txn_fault_position = -1;
 };
 
@@ -66,7 +66,7 @@ class IndexRecovery {
   template <class Check>
   Status start_check(const std::string& name, Offset base, std::optional<Check>& check) const;
   bool holds_checkpoint(Offset base) const;
-  /// kDamaged when it is oversized or does not decode.
+  /// kDamaged if the file is oversized or does not decode.
   Result<std::unique_ptr<TxnIndex>> read_txn_index(const std::string& name, Offset base) const;
   Status finish_txn_index(std::size_t i, SegmentPass& pass);
   Result<bool> was_compacted_away(Offset offset) const;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "recovery/plan/file_slice.h"
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -29,17 +30,17 @@ bool is_credible_alone(const RecoveryPlan& plan, std::size_t i, const BatchHeade
 }  // namespace
 
 Result<std::optional<SplitPiece>> find_offset_overflow(const RecoveryPlan& plan, std::size_t i,
-                                                       const std::optional<BadSpot>& spot) {
+                                                       const std::optional<BadSpot>& invalid) {
   using Found = std::optional<SplitPiece>;
-  if (!spot || spot->kind != BadKind::kOffsetOrder) return Found();
+  if (!invalid || invalid->kind != BadKind::kOffsetOrder) return Found();
   // A split deletes the sidecar, which here is the evidence of corruption.
-  if (plan.sidecar.sidecar && (plan.read_only || spot->expected_offset < plan.sidecar.floor())) {
+  if (plan.sidecar.sidecar && (plan.read_only || invalid->expected_offset < plan.sidecar.floor())) {
     return Found();
   }
   const OpenSegment& segment = plan.segments[i].open;
-  SegmentScanner scanner(*segment.log, {.begin = spot->position,
+  SegmentScanner scanner(*segment.log, {.begin = invalid->position,
                                         .end = segment.size,
-                                        .expected_offset = spot->expected_offset,
+                                        .expected_offset = invalid->expected_offset,
                                         .allow_overflow = true});
   ONCELOG_TRY_ASSIGN(const auto first, scanner.next());
   if (!first) return Found();
@@ -50,40 +51,41 @@ Result<std::optional<SplitPiece>> find_offset_overflow(const RecoveryPlan& plan,
   }
   ONCELOG_TRY_ASSIGN(const auto second, scanner.next());
   if (scanner.bad_spot() && scanner.bad_spot()->kind == BadKind::kOffsetOrder) return Found();
-  if (!second && !is_credible_alone(plan, i, header, spot->expected_offset)) return Found();
-  return Found({header.base_offset, spot->position});
+  if (!second && !is_credible_alone(plan, i, header, invalid->expected_offset)) return Found();
+  return Found({header.base_offset, invalid->position});
 }
 
 void plan_split(FileSystem& files, RecoveryPlan& plan, std::size_t i, const SplitPiece& piece) {
   SegmentPlan& head = plan.segments[i];
+  ONCELOG_ASSERT(piece.position >= 0 && piece.position < head.open.size);
   if (head.split_from.empty()) {
     head.split_from = head.files.log;
     plan.splits.push_back({{{head.open.base_offset, 0}}, head.open.size});
   }
   std::vector<SplitPiece>& pieces = plan.splits.back().pieces;
   const std::int64_t begin = pieces.back().position;
-  const std::int64_t border = begin + piece.position;
-  pieces.push_back({piece.base_offset, border});
+  const std::int64_t boundary = begin + piece.position;
+  pieces.push_back({piece.base_offset, boundary});
   const std::string path = plan.path_of(head.split_from);
   SegmentPlan rest;
   rest.split_from = head.split_from;
   rest.files.base_offset = piece.base_offset;
   rest.files.log = file_name(FileKind::kLog, piece.base_offset);
-  rest.open = {piece.base_offset, make_file_slice(files, path, border, begin + head.open.size),
+  rest.open = {piece.base_offset, make_file_slice(files, path, boundary, begin + head.open.size),
                head.open.size - piece.position};
   rest.device = head.device;
   rest.facts.base_offset = piece.base_offset;
   rest.next_offset = piece.base_offset;
-  head.open.log = make_file_slice(files, path, begin, border);
+  head.open.log = make_file_slice(files, path, begin, boundary);
   head.open.size = piece.position;
-  plan.report.notes.push_back(head.split_from + ": offset overflow at byte " +
-                              std::to_string(border) + "; recovery splits the segment at offset " +
-                              std::to_string(piece.base_offset));
+  plan.report.notes.push_back(
+      head.split_from + ": offset overflow at byte " + std::to_string(boundary) +
+      "; recovery splits the segment at offset " + std::to_string(piece.base_offset));
   plan.segments.insert(plan.segments.begin() + static_cast<std::ptrdiff_t>(i) + 1, std::move(rest));
   plan.segments_kept = plan.segments.size();
   if (plan.sidecar.sidecar) {
     plan.sidecar.foreign_writer = true;
-    plan.sidecar.must_go = true;
+    plan.sidecar.must_be_removed = true;
   }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "index/producer_snapshot.h"
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -12,8 +13,8 @@ namespace {
 
 constexpr std::size_t kSnapshotsKeptMin = 2;
 
-ReplayOptions replay_options(const RootFacts& root, const RecoverOptions& options) {
-  return {options.producers, options.now_ms, root.high_watermark.value_or(0)};
+ReplayOptions replay_options(const RootFacts& checkpointed, const RecoverOptions& options) {
+  return {options.producers, options.now_ms, checkpointed.high_watermark.value_or(0)};
 }
 
 }  // namespace
@@ -26,6 +27,7 @@ void ProducerRecovery::distrust(const std::vector<Offset>& snapshots) {
 }
 
 Status ProducerRecovery::begin(SidecarUse use) {
+  ONCELOG_ASSERT(use == SidecarUse::kNever || plan_.sidecar.covers);
   sidecar_use_ = use;
   choose_state_snapshots();
   if (at_checkpoint()) {
@@ -37,15 +39,15 @@ Status ProducerRecovery::begin(SidecarUse use) {
   return {};
 }
 
-/// What was replayed knows nothing of the batches that a missing segment held: a transaction that
-/// ended there seems open. So it happens when power goes while segments are deleted and an earlier
-/// one comes back. The snapshot at the base knows them.
+/// After a missing segment, the replayed state lacks its batches, so a transaction that ended there
+/// appears open. This happens if power is lost while segments are deleted and an earlier one
+/// reappears. The snapshot at the next base offset includes those batches.
 void ProducerRecovery::enter_segment(std::size_t i) {
   if (i == 0 || !at_checkpoint()) return;
   const Offset base = plan_.segments[i].open.base_offset;
   if (base == plan_.segments[i - 1].next_offset) return;
   if (base <= plan_.sidecar.sidecar->active.segment.base_offset) return;  // the sidecar is newer
-  behind_gap_ = true;
+  after_gap_ = true;
   const std::vector<Offset>& snapshots = plan_.state_snapshots;
   while (next_snapshot_ < snapshots.size() && snapshots[next_snapshot_] < base)
     ++next_snapshot_;
@@ -70,7 +72,7 @@ void ProducerRecovery::choose_state_snapshots() {
   std::sort(plan_.state_snapshots.begin(), plan_.state_snapshots.end());
 }
 
-/// Nothing when the snapshot cannot be used; then it is listed as bad.
+/// Returns nothing if the snapshot is corrupt, and records that.
 Result<std::optional<ProducerList>> ProducerRecovery::load_snapshot(Offset offset) {
   const std::string name = file_name(FileKind::kSnapshot, offset);
   if (bad_snapshots_.contains(offset)) return std::optional<ProducerList>();
@@ -83,7 +85,7 @@ Result<std::optional<ProducerList>> ProducerRecovery::load_snapshot(Offset offse
 }
 
 Status ProducerRecovery::adopt_snapshots_up_to(Offset offset) {
-  if (at_checkpoint() && !behind_gap_) return {};
+  if (at_checkpoint() && !after_gap_) return {};
   while (next_snapshot_ < plan_.state_snapshots.size() &&
          plan_.state_snapshots[next_snapshot_] <= offset) {
     const Offset at = plan_.state_snapshots[next_snapshot_++];
@@ -97,8 +99,8 @@ Status ProducerRecovery::adopt_snapshots_up_to(Offset offset) {
   return {};
 }
 
-/// Where everything is read because a derived file was lost, the sidecar still knows all producers
-/// at its checkpoint: the next opening begins there, and must come to the same.
+/// If the whole log is scanned because a derived file was lost, the sidecar still has every
+/// producer at its checkpoint. The next recovery starts there, and must reach the same state.
 void ProducerRecovery::adopt_sidecar_up_to(Offset offset) {
   const bool usable = sidecar_use_ == SidecarUse::kWhenReached;
   if (sidecar_adopted_ || !usable || plan_.sidecar.sidecar->active.offset > offset) return;
@@ -106,12 +108,12 @@ void ProducerRecovery::adopt_sidecar_up_to(Offset offset) {
   replay_.adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
 }
 
-/// What becomes of the snapshot files. Kafka deletes those at or below the log start, above the end
-/// and stray ones; the two newest good ones stay whatever the log start is.
+/// Decides which snapshot files are kept. Like Kafka, it deletes stray ones, those above the log
+/// end, and those at or below the log start, except that it keeps the two newest valid ones.
 Status ProducerRecovery::choose_snapshots() {
   const Offset end = plan_.log_end;
   if (at_checkpoint()) {
-    // Not read so far; the newest ones must be known to be good.
+    // The scan did not read the snapshots, so validate the newest ones now.
     std::size_t good = 0;
     for (std::size_t i = plan_.state_snapshots.size(); i-- > 0 && good < kSnapshotsKeptMin;) {
       if (plan_.state_snapshots[i] > end) continue;

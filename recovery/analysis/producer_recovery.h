@@ -56,7 +56,7 @@ class ProducerRecovery {
   Replay replay_;
   SidecarUse sidecar_use_ = SidecarUse::kNever;
   bool sidecar_adopted_ = false;
-  bool behind_gap_ = false;  // past a missing segment, where only snapshots have the full state
+  bool after_gap_ = false;  // past a missing segment, where only snapshots have the full state
   std::size_t next_snapshot_ = 0;
   std::set<Offset> bad_snapshots_;
 };

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kNotesMax = 100;
 
-/// The saved entry with the batches of the replayed one, where both end with the same batch.
+/// The saved entry, with the replayed entry's longer batch history if both end with the same batch.
 ProducerEntry completed(const ProducerEntry& saved, const ProducerEntry& replayed) {
   ProducerEntry out = saved;
   if (saved.epoch != replayed.epoch || saved.batch_count == 0 || replayed.batch_count == 0) {
@@ -36,7 +36,7 @@ Result<std::optional<EndTxnMarker>> marker_of(const ScannedBatch& batch) {
   }
   ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes));
   ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(view));
-  // The first record decides, whatever the count says (FORMAT.md 6).
+  // Only the first record counts, whatever the record count is.
   ONCELOG_TRY_ASSIGN(const std::optional<RecordView> record, reader.next());
   if (!record) return std::optional<EndTxnMarker>();
   ONCELOG_TRY_ASSIGN(const ControlType type, decode_control_type(record->key));

@@ -1,9 +1,9 @@
-// Producer state and aborted transactions, derived again from the batches of a log.
+// Rebuilds producer state and aborted transactions from the batches of a log.
 //
-// What a snapshot or the sidecar says at an offset is taken there and completed by what was
-// replayed: a snapshot holds one batch per producer where the log may still have five, and a broker
-// that lost its snapshots writes empty ones. A producer goes by age only, never because its batches
-// are gone.
+// State from a snapshot or the sidecar is adopted at its offset. A snapshot is merged with the
+// replayed state, because it holds one batch per producer where the log may still have five, and a
+// broker that lost its snapshots writes empty ones. A producer is removed only when it expires,
+// never because its batches were deleted.
 // THREADS  a value; one thread.
 #pragma once
 
@@ -25,30 +25,30 @@ namespace oncelog {
 
 struct ReplayOptions {
   ProducerStateOptions producers;
-  TimestampMs now_ms = 0;     ///< 0: nobody expires
-  Offset high_watermark = 0;  ///< finished transactions below it need not be remembered
+  TimestampMs now_ms = 0;     ///< 0: no producer expires
+  Offset high_watermark = 0;  ///< completed transactions below it are not tracked
 };
 
-/// The marker in a control batch: nothing when it has no record or is of another type.
-/// kInvalidRecord when key or value cannot be read.
+/// The marker in a control batch; nothing if the batch has no record or another control type.
+/// kInvalidRecord if the key or value cannot be decoded.
 Result<std::optional<EndTxnMarker>> marker_of(const ScannedBatch& batch);
 
 class Replay {
  public:
   explicit Replay(const ReplayOptions& options);
 
-  /// Takes what was saved at `offset`, completed by what was replayed so far. `complete`: the list
-  /// has all cached batches and is taken as it is (the sidecar). REQUIRES:
-  /// check_producers(saved, offset) is ok.
+  /// Adopts the state saved at `offset`, merged with the replayed state. A `complete` list, as in
+  /// the sidecar, has all cached batches and replaces the replayed state.
+  /// REQUIRES: check_producers(saved, offset) is ok.
   void adopt(const ProducerList& saved, Offset offset, bool complete);
-  /// Begins anew, as if nothing was replayed.
+  /// Discards the replayed state.
   void forget() { state_.clear(); }
-  /// The next batch; the entries that its marker adds to the aborted index go to `aborted`.
+  /// Replays the next batch, and appends the transactions that it aborts to `aborted`.
   void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted);
 
   const ProducerState& state() const { return state_; }
   ProducerState take_state() { return std::move(state_); }
-  /// Markers that cannot be read and rules that were broken, at most a hundred of them.
+  /// Describes undecodable markers and violated producer rules; at most 100 entries.
   const std::vector<std::string>& notes() const { return notes_; }
 
  private:

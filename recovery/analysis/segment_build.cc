@@ -1,9 +1,11 @@
-// Derives a segment's facts and indexes from its batches.
+// Derives a segment's summary and indexes from its batches.
 #include "recovery/analysis/segment_build.h"
 
 #include <algorithm>
 #include <span>
 #include <utility>
+
+#include "storage/base/assert.h"
 
 namespace oncelog {
 
@@ -11,52 +13,52 @@ SegmentBuild::SegmentBuild(Offset base_offset, const SegmentBuildOptions& option
     : options_(options),
       offset_index_(std::make_unique<OffsetIndex>(base_offset, options.segment_index_bytes)),
       time_index_(std::make_unique<TimeIndex>(base_offset, options.segment_index_bytes)) {
-  facts_.base_offset = base_offset;
+  summary_.base_offset = base_offset;
 }
 
-SegmentBuild::SegmentBuild(const SidecarSegment& beginning,
-                           std::unique_ptr<OffsetIndex> offset_index,
+SegmentBuild::SegmentBuild(const SidecarSegment& prefix, std::unique_ptr<OffsetIndex> offset_index,
                            std::unique_ptr<TimeIndex> time_index,
                            const SegmentBuildOptions& options)
-    : facts_(beginning),
+    : summary_(prefix),
       options_(options),
       offset_index_(std::move(offset_index)),
       time_index_(std::move(time_index)),
-      bytes_since_entry_(offset_index_->bytes_behind(beginning.size)) {}
+      bytes_since_entry_(offset_index_->bytes_behind(prefix.size)) {}
 
 Offset SegmentBuild::next_offset() const {
-  return facts_.last_offset == kNoOffset ? facts_.base_offset : facts_.last_offset + 1;
+  return summary_.last_offset == kNoOffset ? summary_.base_offset : summary_.last_offset + 1;
 }
 
 void SegmentBuild::add(const ScannedBatch& batch) {
+  ONCELOG_ASSERT(batch.position >= summary_.size);
   const BatchHeader& header = batch.header;
-  if (facts_.last_batch_position < 0) facts_.first_batch_timestamp = header.max_timestamp;
-  if (header.max_timestamp > facts_.largest_timestamp) {
-    facts_.largest_timestamp = header.max_timestamp;
-    facts_.largest_timestamp_offset = header.last_offset();
+  if (summary_.last_batch_position < 0) summary_.first_batch_timestamp = header.max_timestamp;
+  if (header.max_timestamp > summary_.largest_timestamp) {
+    summary_.largest_timestamp = header.max_timestamp;
+    summary_.largest_timestamp_offset = header.last_offset();
   }
   if (bytes_since_entry_ > options_.index_interval_bytes || index_next_) {
     if (!offset_index_->is_full()) offset_index_->append(header.last_offset(), batch.position);
-    if (facts_.largest_timestamp >= 0) {
-      time_index_->maybe_append(facts_.largest_timestamp, facts_.largest_timestamp_offset);
+    if (summary_.largest_timestamp >= 0) {
+      time_index_->maybe_append(summary_.largest_timestamp, summary_.largest_timestamp_offset);
     }
     bytes_since_entry_ = 0;
     index_next_ = false;
   }
   bytes_since_entry_ += header.size_bytes();
-  facts_.size = batch.end();
-  facts_.last_offset = header.last_offset();
-  facts_.last_batch_position = batch.position;
+  summary_.size = batch.end();
+  summary_.last_offset = header.last_offset();
+  summary_.last_batch_position = batch.position;
   // An entry of magic 0 or 1 may be shorter than a header of magic 2.
   const auto head = batch.bytes.first(std::min(batch.bytes.size(), kBatchHeaderBytes));
-  facts_.last_batch_header.fill(std::byte{0});
-  std::copy(head.begin(), head.end(), facts_.last_batch_header.begin());
-  facts_.headers_hash = chain_header(facts_.headers_hash, facts_.last_batch_header);
+  summary_.last_batch_header.fill(std::byte{0});
+  std::copy(head.begin(), head.end(), summary_.last_batch_header.begin());
+  summary_.headers_hash = chain_header(summary_.headers_hash, summary_.last_batch_header);
 }
 
 void SegmentBuild::close_time_index() {
-  if (facts_.largest_timestamp < 0) return;
-  time_index_->maybe_append(facts_.largest_timestamp, facts_.largest_timestamp_offset, true);
+  if (summary_.largest_timestamp < 0) return;
+  time_index_->maybe_append(summary_.largest_timestamp, summary_.largest_timestamp_offset, true);
 }
 
 }  // namespace oncelog

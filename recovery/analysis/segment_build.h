@@ -1,7 +1,8 @@
-// What a scan of one segment derives: its facts for the sidecar, its offset and its time index.
+// Derives a segment's summary for the sidecar, its offset index and its time index from a scan.
 //
-// APPEND.md 5: per batch, an entry when strictly more than the interval lies since the last one,
-// tested before the batch is counted; a time entry is tried at the same moments.
+// As in Kafka, a batch gets an offset index entry if strictly more than the index interval was
+// written since the last entry, not counting the batch itself. A time index entry is added at the
+// same points if the largest timestamp has grown.
 // THREADS  a value; one thread.
 #pragma once
 
@@ -24,26 +25,27 @@ class SegmentBuild {
  public:
   /// An empty segment.
   SegmentBuild(Offset base_offset, const SegmentBuildOptions& options);
-  /// A segment of which a beginning is known: its facts and the index entries of that part.
-  SegmentBuild(const SidecarSegment& beginning, std::unique_ptr<OffsetIndex> offset_index,
+  /// Continues after a known prefix of a segment, given its summary and index entries.
+  SegmentBuild(const SidecarSegment& prefix, std::unique_ptr<OffsetIndex> offset_index,
                std::unique_ptr<TimeIndex> time_index, const SegmentBuildOptions& options);
 
   /// REQUIRES: batches in file order.
   void add(const ScannedBatch& batch);
-  /// The next batch gets an index entry: it stands behind a hole that no scan can cross.
+  /// Forces an index entry for the next batch, which follows a corrupt range that readers cannot
+  /// scan.
   void index_next() { index_next_ = true; }
 
-  const SidecarSegment& facts() const { return facts_; }
+  const SidecarSegment& facts() const { return summary_; }
   Offset next_offset() const;
   const OffsetIndex& offset_index() const { return *offset_index_; }
   const TimeIndex& time_index() const { return *time_index_; }
   std::unique_ptr<OffsetIndex> take_offset_index() { return std::move(offset_index_); }
   std::unique_ptr<TimeIndex> take_time_index() { return std::move(time_index_); }
-  /// Adds the closing time entry, as a sealed segment has it.
+  /// Adds the final time index entry that a sealed segment has.
   void close_time_index();
 
  private:
-  SidecarSegment facts_;
+  SidecarSegment summary_;
   SegmentBuildOptions options_;
   std::unique_ptr<OffsetIndex> offset_index_;
   std::unique_ptr<TimeIndex> time_index_;

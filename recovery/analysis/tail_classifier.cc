@@ -9,6 +9,7 @@
 #include "recovery/analysis/analyse_names.h"
 #include "recovery/plan/intact_batch.h"
 #include "recovery/plan/verdict.h"
+#include "storage/base/assert.h"
 
 namespace oncelog {
 namespace {
@@ -17,8 +18,8 @@ constexpr std::size_t kFirstBatchBytes = 16 << 10;  // a larger one takes a seco
 
 }  // namespace
 
-/// D and W. A later segment proves the earlier ones durable only in a log of ours that bounds what
-/// it leaves unsynced: without a bound a segment may be begun before the one before it is synced.
+/// Computes D and W. A later segment proves the earlier ones durable only if oncelog wrote the log
+/// with a bounded window. Otherwise a segment may be started before its predecessor is synced.
 Status TailClassifier::set_floor() {
   window_bytes_ = plan_.sidecar.window_bytes();
   floor_ = std::max({plan_.root.recovery_point.value_or(0), plan_.sidecar.floor(),
@@ -50,25 +51,26 @@ void TailClassifier::add(const BatchHeader& header, Offset expected) {
   }
 }
 
-/// Whether the sidecar lists batches of this segment, or a segment right behind it, that are gone,
-/// or there is a gap that it would list. With a foreign writer that proves nothing: compaction and
-/// truncation are its right.
+/// Whether the sidecar lists missing batches in this segment or before the next one, or would have
+/// listed the gap. After another writer this proves nothing, because it may have compacted or
+/// truncated the log.
 bool TailClassifier::loss_is_known(std::size_t i, Offset next_offset) const {
   const SidecarFindings& findings = plan_.sidecar;
   if (!findings.sidecar || findings.foreign_writer || i + 1 >= plan_.segments.size()) return false;
   const Offset base = plan_.segments[i].open.base_offset;
   const Offset successor = plan_.segments[i + 1].open.base_offset;
-  // Below the log start files go in any order, and a crash may bring one back without its
-  // successor.
+  // Segments below the log start are deleted in any order, so one can reappear after a crash
+  // without its successor.
   const Offset from = std::max(next_offset, plan_.root.log_start.value_or(0));
-  // Our writer has a segment behind a gap in the sidecar before it writes to it, so a gap above
-  // the sidecar's end is none: batches were there. Below the root's recovery point nothing was
-  // lost, whoever wrote it.
-  const Offset told =
+  // oncelog lists a segment that starts after a gap before writing to it (I11), so a gap above the
+  // sidecar's end means lost batches. Nothing below the recovery point was lost, whichever program
+  // wrote it.
+  const Offset accounted_end =
       std::max(findings.sidecar->active.offset, plan_.root.recovery_point.value_or(0));
-  const auto behind = plan_.segments.begin() + static_cast<std::ptrdiff_t>(i) + 1;
+  const auto following = plan_.segments.begin() + static_cast<std::ptrdiff_t>(i) + 1;
   const auto has_data = [](const SegmentPlan& later) { return later.open.size > 0; };
-  if (successor > std::max(from, told) && std::any_of(behind, plan_.segments.end(), has_data)) {
+  if (successor > std::max(from, accounted_end) &&
+      std::any_of(following, plan_.segments.end(), has_data)) {
     return true;
   }
   const auto lost = [&](const SidecarSegment& listed) {
@@ -83,20 +85,21 @@ bool TailClassifier::loss_is_known(std::size_t i, Offset next_offset) const {
          lost(findings.sidecar->active.segment);
 }
 
-Result<TailClassifier::Resume> TailClassifier::judge(std::size_t i, const SegmentScanner& scanner,
-                                                     LeaderEpoch epoch_min) {
+Result<TailClassifier::Resume> TailClassifier::classify_chain_end(std::size_t i,
+                                                                  const SegmentScanner& scanner,
+                                                                  LeaderEpoch epoch_min) {
   SegmentPlan& segment = plan_.segments[i];
   const bool last = i + 1 == plan_.segments.size();
-  ChainEndFacts facts;
-  facts.zeros_behind = scanner.bad_spot() && scanner.bad_spot()->kind == BadKind::kZeros;
-  facts.garbage_behind = scanner.bad_spot() && !facts.zeros_behind;
-  facts.last_segment = last;
-  facts.loss_is_known = loss_is_known(i, scanner.next_offset());
+  ChainEndEvidence evidence;
+  evidence.zeros_behind = scanner.bad_spot() && scanner.bad_spot()->kind == BadKind::kZeros;
+  evidence.garbage_behind = scanner.bad_spot() && !evidence.zeros_behind;
+  evidence.last_segment = last;
+  evidence.loss_is_known = loss_is_known(i, scanner.next_offset());
   const Offset successor = last ? kNoOffset : plan_.segments[i + 1].open.base_offset;
-  facts.successor_continues = successor == scanner.next_offset();
-  const ChainEnd end = chain_end_of(facts);
-  if (end == ChainEnd::kBadSpot) return judge_bad_spot(i, scanner, epoch_min);
-  if (facts.zeros_behind) {
+  evidence.successor_continues = successor == scanner.next_offset();
+  const ChainEnd end = chain_end_of(evidence);
+  if (end == ChainEnd::kBadSpot) return classify_invalid_batch(i, scanner, epoch_min);
+  if (evidence.zeros_behind) {
     segment.zero_tail_bytes = segment.open.size - scanner.position();
     plan_.report.notes.push_back(
         segment.files.log + ": " + std::to_string(segment.zero_tail_bytes) +
@@ -104,11 +107,11 @@ Result<TailClassifier::Resume> TailClassifier::judge(std::size_t i, const Segmen
   }
   if (end == ChainEnd::kGap) {
     plan_.report.gaps.push_back({scanner.next_offset(), successor - 1});
-    // The next opening would not know that another writer left it, and take it for a loss.
+    // The next recovery would not know that another writer left the gap, and would report a loss.
     const SidecarFindings& findings = plan_.sidecar;
     if (findings.foreign_writer && findings.sidecar &&
         successor > findings.sidecar->active.offset) {
-      plan_.sidecar.must_go = true;
+      plan_.sidecar.must_be_removed = true;
     }
     if (successor <= plan_.root.log_start.value_or(0)) {
       plan_.deleted_below = successor;
@@ -118,33 +121,33 @@ Result<TailClassifier::Resume> TailClassifier::judge(std::size_t i, const Segmen
   return Resume{};
 }
 
-Result<TailClassifier::Resume> TailClassifier::judge_bad_spot(std::size_t i,
-                                                              const SegmentScanner& scanner,
-                                                              LeaderEpoch epoch_min) {
+Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(std::size_t i,
+                                                                      const SegmentScanner& scanner,
+                                                                      LeaderEpoch epoch_min) {
   const SegmentPlan& segment = plan_.segments[i];
-  BadSpot spot;
+  BadSpot invalid;
   if (scanner.bad_spot()) {
-    spot = *scanner.bad_spot();
+    invalid = *scanner.bad_spot();
   } else {
-    spot = {BadKind::kZeros, scanner.position(), scanner.next_offset(),
-            "batches are missing according to the sidecar"};
+    invalid = {BadKind::kZeros, scanner.position(), scanner.next_offset(),
+               "batches are missing according to the sidecar"};
   }
   if (opened_.size() != plan_.segments.size()) opened_ = opened_segments(plan_);
   const auto rest = std::span(opened_).subspan(i);
-  BehindQuery query;
-  query.spot = spot;
+  TailQuery query;
+  query.invalid = invalid;
   query.leader_epoch_min = epoch_min;
   query.window_bytes = window_bytes_;
-  ONCELOG_TRY_ASSIGN(const Behind behind, look_behind(rest, query));
-  VerdictFacts facts;
-  facts.end = ChainEnd::kBadSpot;
-  facts.below_floor = spot.expected_offset < floor_;
-  facts.valid_behind = behind.valid;
-  facts.within_window = behind.within_window;
-  const VerdictRule& rule = rule_for(facts);
+  ONCELOG_TRY_ASSIGN(const Behind probe, look_behind(rest, query));
+  VerdictFacts evidence;
+  evidence.end = ChainEnd::kBadSpot;
+  evidence.below_floor = invalid.expected_offset < floor_;
+  evidence.valid_follows = probe.valid;
+  evidence.within_window = probe.within_window;
+  const VerdictRule& rule = rule_for(evidence);
   RecoveryReport& report = plan_.report;
-  const std::string where = segment.files.log + " at byte " + std::to_string(spot.position) +
-                            ", offset " + std::to_string(spot.expected_offset);
+  const std::string where = segment.files.log + " at byte " + std::to_string(invalid.position) +
+                            ", offset " + std::to_string(invalid.expected_offset);
   switch (rule.ruling) {
     case Ruling::kTorn:
     case Ruling::kHoled: {
@@ -154,18 +157,18 @@ Result<TailClassifier::Resume> TailClassifier::judge_bad_spot(std::size_t i,
         report.rule = rule.label;
       }
       report.notes.push_back(std::string(holed ? "holed" : "torn") + " tail: " + where + ": " +
-                             spot.what);
+                             invalid.what);
       if (holed && plan_.options.on_holed_tail == OnHoledTail::kFail &&
           mode_ == AnalysisMode::kRecover) {
-        plan_.refusal = make_error(ErrorCode::kDamaged, "holed tail: " + spot.what)
-                            .at(plan_.path_of(segment.files.log), spot.position)
-                            .with_offset(spot.expected_offset);
+        plan_.refusal = make_error(ErrorCode::kDamaged, "holed tail: " + invalid.what)
+                            .at(plan_.path_of(segment.files.log), invalid.position)
+                            .with_offset(invalid.expected_offset);
       }
       bool keep_bytes = holed;
       if (!keep_bytes) {
-        ONCELOG_TRY_ASSIGN(keep_bytes, may_hold_intact_batch(rest, spot.position));
+        ONCELOG_TRY_ASSIGN(keep_bytes, may_hold_intact_batch(rest, invalid.position));
       }
-      cut_here(i, spot, keep_bytes);
+      plan_truncation(i, invalid, keep_bytes);
       return Resume{Next::kStop, 0};
     }
     case Ruling::kSound:
@@ -173,53 +176,54 @@ Result<TailClassifier::Resume> TailClassifier::judge_bad_spot(std::size_t i,
     case Ruling::kDamageShort:
       break;
   }
-  return on_damage(i, spot, behind, rule.label);
+  return on_damage(i, invalid, probe, rule.label);
 }
 
-Result<TailClassifier::Resume> TailClassifier::on_damage(std::size_t i, const BadSpot& spot,
-                                                         const Behind& behind, char rule) {
+Result<TailClassifier::Resume> TailClassifier::on_damage(std::size_t i, const BadSpot& invalid,
+                                                         const Behind& probe, char rule) {
   const SegmentPlan& segment = plan_.segments[i];
   RecoveryReport& report = plan_.report;
   if (report.verdict != Verdict::kDamage) report.rule = rule;
   report.verdict = Verdict::kDamage;
   DamageFinding finding;
   finding.file = segment.files.log;
-  finding.position = spot.position;
-  finding.first_offset = spot.expected_offset;
-  finding.what = spot.what;
+  finding.position = invalid.position;
+  finding.first_offset = invalid.expected_offset;
+  finding.what = invalid.what;
   report.damage.push_back(finding);
-  const Error error = make_error(ErrorCode::kDamaged, spot.what)
-                          .at(plan_.path_of(segment.files.log), spot.position)
-                          .with_offset(spot.expected_offset);
+  const Error error = make_error(ErrorCode::kDamaged, invalid.what)
+                          .at(plan_.path_of(segment.files.log), invalid.position)
+                          .with_offset(invalid.expected_offset);
   if (mode_ == AnalysisMode::kRecover && plan_.options.on_damage == OnDamage::kCut) {
-    plan_.lowers_floor = spot.expected_offset < floor_;
-    cut_here(i, spot, true);
+    plan_.lowers_floor = invalid.expected_offset < floor_;
+    plan_truncation(i, invalid, true);
     return Resume{Next::kStop, 0};
   }
   if (mode_ == AnalysisMode::kRecover && plan_.options.on_damage == OnDamage::kFail) {
     if (!plan_.refusal) plan_.refusal = error;
   }
-  // Go on behind the hole, for what can be served and for a report that is complete.
+  // Continue after the corrupt range, to serve the remaining batches and to complete the report.
   plan_.read_only = true;
-  hole_first_ = spot.expected_offset;
-  if (behind.resume_position > spot.position) {
-    return Resume{Next::kResume, behind.resume_position};
+  hole_first_ = invalid.expected_offset;
+  if (probe.resume_position > invalid.position) {
+    return Resume{Next::kResume, probe.resume_position};
   }
   return Resume{Next::kSegment, 0};
 }
 
-void TailClassifier::cut_here(std::size_t i, const BadSpot& spot, bool keep_bytes) {
-  plan_.cut = CutPlan{i, spot.position, keep_bytes, spot.what};
+void TailClassifier::plan_truncation(std::size_t i, const BadSpot& invalid, bool keep_bytes) {
+  ONCELOG_ASSERT(!plan_.cut);
+  plan_.cut = CutPlan{i, invalid.position, keep_bytes, invalid.what};
   plan_.segments_kept = i + 1;
-  plan_.log_end = spot.expected_offset;
-  std::int64_t bytes = plan_.segments[i].open.size - spot.position;
+  plan_.log_end = invalid.expected_offset;
+  std::int64_t bytes = plan_.segments[i].open.size - invalid.position;
   for (std::size_t j = i + 1; j < plan_.segments.size(); ++j)
     bytes += plan_.segments[j].open.size;
   plan_.report.truncated_bytes += bytes;
   if (keep_bytes) plan_.report.kept_bytes += bytes;
 }
 
-/// The next batch after a hole begins at `before`; what lies between is lost.
+/// Ends the open corrupt range, if any, at `before`, the base offset of the next valid batch.
 void TailClassifier::close_hole(Offset before) {
   if (!hole_first_) return;
   const Offset first = *hole_first_;
@@ -233,15 +237,16 @@ void TailClassifier::close_hole(Offset before) {
 
 void TailClassifier::end_of_scan() {
   opened_.clear();
-  drop_empty_segments_behind_a_gap();
-  tell_gaps_from_compaction();
+  drop_empty_segments_after_gap();
+  drop_compaction_gaps();
 }
 
 /// Keeps the gaps that suggest a missing segment. Compaction also leaves gaps between segments, and
 /// so does splitting at an offset overflow; neither leaves a snapshot where the gap starts.
-void TailClassifier::tell_gaps_from_compaction() {
+void TailClassifier::drop_compaction_gaps() {
   std::erase_if(plan_.report.gaps, [&](const GapFinding& gap) {
     const std::size_t next = plan_.segments_up_to(gap.last_offset);
+    ONCELOG_ASSERT(next > 0 && next < plan_.segments.size());
     const Offset base = plan_.segments[next - 1].open.base_offset;
     const SegmentPlan& after = plan_.segments[next];
     const bool splitting =
@@ -253,10 +258,10 @@ void TailClassifier::tell_gaps_from_compaction() {
   });
 }
 
-/// Empty segments at the end whose base lies above the last batch prove nothing: the batches before
-/// them were lost with a crash, and their offsets are given again. One that the sidecar lists was
-/// begun behind a gap.
-void TailClassifier::drop_empty_segments_behind_a_gap() {
+/// Drops trailing empty segments that start above the last batch. A crash lost the batches before
+/// them, and those offsets are assigned again. One that the sidecar lists follows a legal gap and
+/// is kept.
+void TailClassifier::drop_empty_segments_after_gap() {
   std::vector<SegmentPlan>& segments = plan_.segments;
   while (plan_.segments_kept > 1 && !plan_.read_only) {
     SegmentPlan& last = segments[plan_.segments_kept - 1];
@@ -295,7 +300,7 @@ void TailClassifier::on_short_log(Offset lost_from, char rule) {
                  std::to_string(floor_) + " was durable";
   report.damage.push_back(finding);
   const OnDamage policy =
-      mode_ == AnalysisMode::kLook ? OnDamage::kReadOnly : plan_.options.on_damage;
+      mode_ == AnalysisMode::kInspect ? OnDamage::kReadOnly : plan_.options.on_damage;
   if (policy == OnDamage::kCut) {
     plan_.lowers_floor = true;
   } else {
@@ -315,20 +320,20 @@ void TailClassifier::end_of_log() {
   RecoveryReport& report = plan_.report;
   const Offset start = plan_.root.log_start.value_or(0);
   if (plan_.segments.empty()) plan_.log_end = start;
-  // What lies below the log start was deleted: its loss is none.
+  // Offsets below the log start were deleted, so they do not count as lost.
   const Offset lost_from = std::max(plan_.log_end, start);
-  const VerdictFacts facts{ChainEnd::kLogEnd, lost_from < floor_, false, false};
-  const VerdictRule& rule = rule_for(facts);
-  const bool told = plan_.cut && report.verdict == Verdict::kDamage;
-  if (rule.ruling == Ruling::kDamageShort && !told && !hole_first_) {
+  const VerdictFacts evidence{ChainEnd::kLogEnd, lost_from < floor_, false, false};
+  const VerdictRule& rule = rule_for(evidence);
+  const bool reported = plan_.cut && report.verdict == Verdict::kDamage;
+  if (rule.ruling == Ruling::kDamageShort && !reported && !hole_first_) {
     on_short_log(lost_from, rule.label);
   }
   // Dropping an empty segment can move the end of a truncated log below the floor.
-  if (told && facts.below_floor && !plan_.read_only) plan_.lowers_floor = true;
+  if (reported && evidence.below_floor && !plan_.read_only) plan_.lowers_floor = true;
   if (hole_first_) {
     const Offset hole_end = std::max({plan_.log_end, floor_, *hole_first_ + 1});
     close_hole(hole_end);
-    // A writer's log answers "damaged" up to what was durable; a tool shows where the data ends.
+    // An open log returns kDamaged up to the durable floor; offline tools show where the data ends.
     if (mode_ == AnalysisMode::kRecover) plan_.log_end = hole_end;
   }
   if (plan_.log_end < start && !plan_.read_only) {
@@ -344,7 +349,7 @@ void TailClassifier::end_of_log() {
   plan_.log_start = std::max(start, first_base);
   for (std::size_t i = 0; i < plan_.segments_kept; ++i)
     report.truncated_bytes += plan_.segments[i].zero_tail_bytes;
-  plan_.removes_sidecar = plan_.sidecar.must_go;
+  plan_.removes_sidecar = plan_.sidecar.must_be_removed;
   if (plan_.sidecar.sidecar && !plan_.removes_sidecar) {
     plan_.removes_sidecar = plan_.log_end < plan_.sidecar.sidecar->active.offset ||
                             plan_.lowers_floor || plan_.reset_to_log_start;

@@ -35,28 +35,29 @@ class TailClassifier {
   void add(const BatchHeader& header, Offset expected);
   /// Call where the scan of segment `i` stopped. A valid batch past that position has a leader
   /// epoch of at least `epoch_min`.
-  Result<Resume> judge(std::size_t i, const SegmentScanner& scanner, LeaderEpoch epoch_min);
-  /// Call after the scan: settles the gaps and the last segment.
+  Result<Resume> classify_chain_end(std::size_t i, const SegmentScanner& scanner,
+                                    LeaderEpoch epoch_min);
+  /// Call after the scan: finalizes the gaps and the last segment.
   void end_of_scan();
   /// Call last: sets the plan's log start and end.
   void end_of_log();
 
  private:
   bool loss_is_known(std::size_t i, Offset next_offset) const;
-  Result<Resume> judge_bad_spot(std::size_t i, const SegmentScanner& scanner,
-                                LeaderEpoch epoch_min);
-  Result<Resume> on_damage(std::size_t i, const BadSpot& spot, const Behind& behind, char rule);
+  Result<Resume> classify_invalid_batch(std::size_t i, const SegmentScanner& scanner,
+                                        LeaderEpoch epoch_min);
+  Result<Resume> on_damage(std::size_t i, const BadSpot& invalid, const Behind& probe, char rule);
   void on_short_log(Offset lost_from, char rule);
-  void cut_here(std::size_t i, const BadSpot& spot, bool keep_bytes);
+  void plan_truncation(std::size_t i, const BadSpot& invalid, bool keep_bytes);
   void close_hole(Offset before);
-  void drop_empty_segments_behind_a_gap();
-  void tell_gaps_from_compaction();
+  void drop_empty_segments_after_gap();
+  void drop_compaction_gaps();
 
   RecoveryPlan& plan_;
   AnalysisMode mode_;
   Offset floor_ = 0;
   std::int64_t window_bytes_ = kUnsyncedUnlimited;
-  std::optional<Offset> hole_first_;  // first offset of a hole whose end is not seen yet
+  std::optional<Offset> hole_first_;  // first offset of a corrupt range whose end is not yet known
   bool compacted_ = false;            // offsets are missing as compaction leaves them
   std::vector<OpenSegment> opened_;   // the plan's segments, listed on first use
 };

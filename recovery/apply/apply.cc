@@ -1,10 +1,9 @@
-// Carries a plan out: names first, then what goes is kept, then cuts, then derived files, then
-// sync.
+// Executes a recovery plan: finishes renames, saves the bytes to be removed, truncates, syncs, and
+// writes derived files.
 //
-// INVARIANTS
-//   Every step leaves a directory for which the same decision is taken again: bytes are copied
-//   before they go, segments behind a cut go from the highest down and durably before the cut
-//   itself, and derived files are replaced whole.
+// INVARIANTS  After a crash at any step, the next recovery reaches the same decision. Bytes are
+// saved before they are removed. Segments past a truncation point are removed durably, highest
+// first, before the truncation. Derived files are replaced atomically.
 #include <algorithm>
 #include <utility>
 
@@ -17,6 +16,7 @@
 #include "recovery/plan/plan.h"
 #include "recovery/plan/plan_invariants.h"
 #include "recovery/plan/recover.h"
+#include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/io/disk_share.h"
 #include "storage/segment/file_names.h"
@@ -34,14 +34,14 @@ Leftover leftover_kind(const std::string& name) {
   return parsed->kind == FileKind::kLog ? Leftover::kSwapLog : Leftover::kSwapIndex;
 }
 
-class Effects {
+class PlanExecutor {
  public:
-  Effects(FileSystem& files, RecoveryPlan& plan) : files_(files), plan_(plan) {}
+  PlanExecutor(FileSystem& files, RecoveryPlan& plan) : files_(files), plan_(plan) {}
 
   Status run(const RecoveryEffects& effects);
   /// Whether no step needs another one to be durable, so that one sync may follow them all.
   bool is_unordered() const;
-  /// Whether all files of the log are on that file system.
+  /// Whether all files of the log are on this file system.
   Result<bool> is_on(std::uint64_t device) const;
   /// The steps of an unordered plan, without syncing any.
   Status run_unsynced();
@@ -56,7 +56,7 @@ class Effects {
   Status remove(const std::string& name);
   Status drop_segments();
   Status drop_segment(std::size_t i);
-  Status cut_logs(bool sync);
+  Status truncate_segments(bool sync);
   Status write_derived_files();
   Status write_indexes(const SegmentPlan& segment);
   Status remove_snapshots();
@@ -64,7 +64,7 @@ class Effects {
   Status sync_logs();
   Result<std::shared_ptr<File>> repeat_unsynced_changes(const SegmentPlan& segment,
                                                         bool is_unclean_end) const;
-  std::int64_t unproved_from(const SegmentPlan& segment) const;
+  std::int64_t possibly_unsynced_from(const SegmentPlan& segment) const;
   Status rewrite(File& file, std::int64_t begin, std::int64_t end) const;
   Status sync_indexes();
   std::string path_of(const std::string& name) const { return plan_.directory + '/' + name; }
@@ -73,22 +73,22 @@ class Effects {
   RecoveryPlan& plan_;
 };
 
-Status Effects::remove(const std::string& name) {
+Status PlanExecutor::remove(const std::string& name) {
   return name.empty() ? Status{} : remove_if_exists(files_, path_of(name));
 }
 
-Status Effects::remove_leftover(const std::string& name) {
+Status PlanExecutor::remove_leftover(const std::string& name) {
   const std::optional<PartitionFileName> parsed = parse_file_name(name);
   if (!parsed || !plan_.names.set_aside.contains(name)) {
     return remove_gently(files_, path_of(name));  // other logs may be open
   }
   ONCELOG_TRY_ASSIGN(std::string kept,
-                     keep_whole(files_, plan_.directory, name, parsed->base_offset));
+                     set_aside_segment(files_, plan_.directory, name, parsed->base_offset));
   plan_.report.kept_files.push_back(std::move(kept));
   return {};
 }
 
-Status Effects::remove_leftovers() {
+Status PlanExecutor::remove_leftovers() {
   for (const Leftover kind : {Leftover::kSwapIndex, Leftover::kSwapLog, Leftover::kOther}) {
     bool removed = false;
     for (const std::string& name : plan_.names.removals) {
@@ -101,8 +101,9 @@ Status Effects::remove_leftovers() {
   return {};
 }
 
-/// Logs first: an index that got its name before its log would be taken for the original's.
-Status Effects::install_swaps() {
+/// Renames .log files first: an index renamed before its segment would be mistaken for the
+/// original's.
+Status PlanExecutor::install_swaps() {
   for (const Leftover kind : {Leftover::kSwapLog, Leftover::kSwapIndex}) {
     bool renamed = false;
     for (const FileRename& rename : plan_.names.renames) {
@@ -115,13 +116,13 @@ Status Effects::install_swaps() {
   return {};
 }
 
-Status Effects::remove_sidecar() {
+Status PlanExecutor::remove_sidecar() {
   if (!plan_.removes_sidecar) return {};
   ONCELOG_TRY(remove(std::string(kSidecarFile)));
   return files_.sync_directory(plan_.directory);
 }
 
-Status Effects::split_segments() {
+Status PlanExecutor::split_segments() {
   if (plan_.splits.empty()) return {};
   // With the sidecar, the next recovery would take the gap between two pieces for lost batches.
   ONCELOG_TRY(remove_sidecar());
@@ -135,8 +136,8 @@ Status Effects::split_segments() {
   return {};
 }
 
-/// Interrupted replacements and deletions. From here on files have their final names.
-Status Effects::finish_names() {
+/// Finishes interrupted replacements and deletions. Afterwards all files have their final names.
+Status PlanExecutor::finish_names() {
   const DirectoryPlan& names = plan_.names;
   // The plan relies on renames and deletions that a dead process may not have synced.
   const auto is_temp = [](const std::string& name) { return name.starts_with(kTempPrefix); };
@@ -157,8 +158,9 @@ Status Effects::finish_names() {
   return {};
 }
 
-/// From the highest base down, so that what is left at any moment still ends in the bad spot.
-Status Effects::drop_segments() {
+/// Removes the highest segment first, so that the invalid batch remains until all later ones are
+/// gone.
+Status PlanExecutor::drop_segments() {
   if (plan_.segments_kept == plan_.segments.size()) return {};
   for (std::size_t i = plan_.segments.size(); i-- > plan_.segments_kept;) {
     ONCELOG_TRY(drop_segment(i));
@@ -166,9 +168,9 @@ Status Effects::drop_segments() {
   return files_.sync_directory(plan_.directory);
 }
 
-Status Effects::drop_segment(std::size_t i) {
+Status PlanExecutor::drop_segment(std::size_t i) {
   const SegmentPlan& segment = plan_.segments[i];
-  // A file at the cut's own segment keeps only what lies behind the cut; whole ones get a new name.
+  // A whole segment is preserved by renaming it. Only a truncated segment's tail is copied.
   const bool whole = plan_.sets_aside(i);
   ONCELOG_TRY(remove(segment.files.offset_index));
   ONCELOG_TRY(remove(segment.files.time_index));
@@ -176,7 +178,7 @@ Status Effects::drop_segment(std::size_t i) {
   if (whole) {
     ONCELOG_TRY_ASSIGN(
         const std::string name,
-        keep_whole(files_, plan_.directory, segment.files.log, segment.open.base_offset));
+        set_aside_segment(files_, plan_.directory, segment.files.log, segment.open.base_offset));
     plan_.report.kept_files.push_back(name);
   } else {
     ONCELOG_TRY(remove(segment.files.log));
@@ -184,15 +186,15 @@ Status Effects::drop_segment(std::size_t i) {
   return files_.sync_directory(plan_.directory);
 }
 
-Status Effects::cut_logs(bool sync) {
+Status PlanExecutor::truncate_segments(bool sync) {
   // A killed recovery may have removed later segments without syncing. If a power loss brought one
   // back after the truncation, only a sidecar would distinguish the gap from compaction.
   bool removals_in_doubt = !plan_.sidecar.sidecar || plan_.sidecar.foreign_writer;
   for (std::size_t i = 0; i < plan_.segments_kept; ++i) {
     SegmentPlan& segment = plan_.segments[i];
-    const bool at_cut = plan_.cut && plan_.cut->segment == i;
-    if (!at_cut && segment.zero_tail_bytes == 0) continue;
-    const std::int64_t size = at_cut ? plan_.cut->position : segment.facts.size;
+    const bool at_truncation = plan_.cut && plan_.cut->segment == i;
+    if (!at_truncation && segment.zero_tail_bytes == 0) continue;
+    const std::int64_t size = at_truncation ? plan_.cut->position : segment.facts.size;
     if (size >= segment.open.size) continue;
     if (std::exchange(removals_in_doubt, false))
       ONCELOG_TRY(files_.sync_directory(plan_.directory));
@@ -206,7 +208,7 @@ Status Effects::cut_logs(bool sync) {
   return {};
 }
 
-Status Effects::write_indexes(const SegmentPlan& segment) {
+Status PlanExecutor::write_indexes(const SegmentPlan& segment) {
   const Offset base = segment.open.base_offset;
   const auto write = [&](FileKind kind, const std::vector<std::byte>& bytes) {
     return replace_file(files_, plan_.directory, file_name(kind, base), bytes, false);
@@ -223,7 +225,7 @@ Status Effects::write_indexes(const SegmentPlan& segment) {
   return {};
 }
 
-Status Effects::write_derived_files() {
+Status PlanExecutor::write_derived_files() {
   for (std::size_t i = 0; i < plan_.segments_kept; ++i) {
     ONCELOG_TRY(write_indexes(plan_.segments[i]));
   }
@@ -241,7 +243,7 @@ Status Effects::write_derived_files() {
                       encode_producer_snapshot(plan_.producers), false);
 }
 
-Status Effects::remove_snapshots() {
+Status PlanExecutor::remove_snapshots() {
   for (const Offset offset : plan_.snapshot_removals) {
     ONCELOG_TRY(remove(file_name(FileKind::kSnapshot, offset)));
   }
@@ -249,7 +251,7 @@ Status Effects::remove_snapshots() {
 }
 
 /// A log has at least one segment.
-Status Effects::start_empty_segment() {
+Status PlanExecutor::start_empty_segment() {
   if (plan_.segments_kept > 0) return {};
   // A killed process may have removed an earlier segment without syncing. If a power loss brought
   // it back and kept the new one, the two could overlap.
@@ -270,10 +272,10 @@ Status Effects::start_empty_segment() {
   return {};
 }
 
-/// Where the bytes of a log begin that read well and may all the same not be on the disk: after a
-/// failed sync the kernel shows pages that it will never write again, so syncing is not enough.
-/// Only a sidecar narrows the range. Signs of another writer do not, because they can be wrong.
-std::int64_t Effects::unproved_from(const SegmentPlan& segment) const {
+/// The position from which a segment's bytes may be readable without being on the disk. After a
+/// failed sync the kernel keeps pages that it will never write, so another sync is not enough. Only
+/// a sidecar narrows the range. Signs of another writer do not, because they can be wrong.
+std::int64_t PlanExecutor::possibly_unsynced_from(const SegmentPlan& segment) const {
   const std::int64_t size = segment.facts.size;
   const SidecarFindings& findings = plan_.sidecar;
   if (!findings.sidecar) return 0;
@@ -286,8 +288,9 @@ std::int64_t Effects::unproved_from(const SegmentPlan& segment) const {
   return std::clamp<std::int64_t>(from, 0, size);
 }
 
-/// Writes bytes as they are read, so that a sync has something to write.
-Status Effects::rewrite(File& file, std::int64_t begin, std::int64_t end) const {
+/// Writes the bytes back unchanged, so that their pages are dirty for the next sync.
+Status PlanExecutor::rewrite(File& file, std::int64_t begin, std::int64_t end) const {
+  ONCELOG_ASSERT(begin >= 0 && begin < end);
   constexpr std::int64_t kPieceBytes = 1 << 20;
   std::vector<std::byte> piece(static_cast<std::size_t>(std::min(kPieceBytes, end - begin)));
   for (std::int64_t at = begin; at < end;) {
@@ -303,10 +306,10 @@ Status Effects::rewrite(File& file, std::int64_t begin, std::int64_t end) const 
 
 /// Repeats the writes and the truncation that a failed sync may have dropped. Returns the file for
 /// the caller to sync, or null if there was nothing to repeat.
-Result<std::shared_ptr<File>> Effects::repeat_unsynced_changes(const SegmentPlan& segment,
-                                                               bool is_unclean_end) const {
+Result<std::shared_ptr<File>> PlanExecutor::repeat_unsynced_changes(const SegmentPlan& segment,
+                                                                    bool is_unclean_end) const {
   const std::int64_t end = std::min(segment.facts.size, segment.on_disk_from);
-  const std::int64_t from = segment.needs_sync ? unproved_from(segment) : end;
+  const std::int64_t from = segment.needs_sync ? possibly_unsynced_from(segment) : end;
   if (from >= end && !is_unclean_end) return std::shared_ptr<File>();
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
                      open_writable_segment(files_, path_of(segment.files.log)));
@@ -315,8 +318,9 @@ Result<std::shared_ptr<File>> Effects::repeat_unsynced_changes(const SegmentPlan
   return file;
 }
 
-/// All that will be shown must survive the next power cut (a reader may act on it at once).
-Status Effects::sync_logs() {
+/// Everything that the log will serve must survive a power loss, because a reader may act on it at
+/// once.
+Status PlanExecutor::sync_logs() {
   for (std::size_t i = 0; i < plan_.segments_kept; ++i) {
     const SegmentPlan& segment = plan_.segments[i];
     // A truncation of the last segment may be visible without being durable.
@@ -331,8 +335,8 @@ Status Effects::sync_logs() {
   return {};
 }
 
-/// Index files that stay as they are were never synced either.
-Status Effects::sync_indexes() {
+/// The index files that are kept may not have been synced either.
+Status PlanExecutor::sync_indexes() {
   for (std::size_t i = 0; i < plan_.segments_kept; ++i) {
     const SegmentPlan& segment = plan_.segments[i];
     if (!segment.needs_sync) continue;
@@ -347,7 +351,7 @@ Status Effects::sync_indexes() {
   return {};
 }
 
-bool Effects::is_unordered() const {
+bool PlanExecutor::is_unordered() const {
   const bool writes =
       std::any_of(plan_.segments.begin(), plan_.segments.end(), [](const SegmentPlan& segment) {
         return segment.write_offset_index || segment.write_time_index || segment.write_txn_index;
@@ -360,16 +364,16 @@ bool Effects::is_unordered() const {
          !plan_.write_epochs && !plan_.write_snapshot && !plan_.write_topic_id;
 }
 
-Result<bool> Effects::is_on(std::uint64_t device) const {
+Result<bool> PlanExecutor::is_on(std::uint64_t device) const {
   ONCELOG_TRY_ASSIGN(const FileStat directory, files_.stat(plan_.directory));
   return directory.device == device &&
          std::all_of(plan_.segments.begin(), plan_.segments.end(),
                      [&](const SegmentPlan& segment) { return segment.device == device; });
 }
 
-Status Effects::run_unsynced() {
+Status PlanExecutor::run_unsynced() {
   ONCELOG_TRY(remove_snapshots());
-  ONCELOG_TRY(cut_logs(false));
+  ONCELOG_TRY(truncate_segments(false));
   for (const SegmentPlan& segment : plan_.segments) {
     const bool unclean_end = !plan_.root.clean && &segment == &plan_.segments.back();
     ONCELOG_TRY(repeat_unsynced_changes(segment, unclean_end).status());
@@ -377,31 +381,32 @@ Status Effects::run_unsynced() {
   return {};
 }
 
-Status Effects::run(const RecoveryEffects& effects) {
+Status PlanExecutor::run(const RecoveryEffects& effects) {
   ONCELOG_TRY(finish_names());
   ONCELOG_TRY(split_segments());
-  // Nothing else is touched in a log that is only to be read.
+  // A read-only log gets no other changes.
   if (plan_.read_only) return {};
   if (plan_.cut && plan_.cut->keep_bytes) {
     const SegmentPlan& segment = plan_.segments[plan_.cut->segment];
     if (plan_.cut->segment < plan_.segments_kept) {
       ONCELOG_TRY_ASSIGN(const std::string name,
-                         keep_tail(files_, plan_.directory, segment.files.log,
+                         save_tail(files_, plan_.directory, segment.files.log,
                                    segment.open.base_offset, plan_.cut->position));
       if (!name.empty()) plan_.report.kept_files.push_back(name);
     }
   }
-  // Only now: with a lower floor the next opening takes the same bytes for a tail that may go.
+  // Only after saving the bytes: with a lower floor, the next recovery could discard them as a torn
+  // tail.
   if (plan_.lowers_floor && effects.before_cut) {
     ONCELOG_TRY(effects.before_cut(plan_.log_end));
   }
   ONCELOG_TRY(remove_sidecar());
   ONCELOG_TRY(remove_snapshots());
   ONCELOG_TRY(drop_segments());
-  ONCELOG_TRY(cut_logs(true));
+  ONCELOG_TRY(truncate_segments(true));
   ONCELOG_TRY(start_empty_segment());
-  // Before the derived files: a broker's preallocated indexes are the only sign of a foreign writer
-  // whose rolls prove nothing, and they may go when nothing of it is unsynced any more.
+  // Sync before writing derived files. Preallocated indexes are the only sign that Kafka, which
+  // rolls without syncing, wrote the log, so they must remain until all its data is durable.
   ONCELOG_TRY(sync_logs());
   ONCELOG_TRY(files_.sync_directory(plan_.directory));
   ONCELOG_TRY(write_derived_files());
@@ -416,26 +421,27 @@ void RecoveryPlanDeleter::operator()(RecoveryPlan* plan) const noexcept {
 }
 
 Result<RecoveryPlanPtr> analyse(FileSystem& files, const std::string& directory,
-                                const RootFacts& root, const RecoverOptions& options) {
-  Analysis analysis(files, directory, root, options, AnalysisMode::kRecover);
+                                const RootFacts& checkpointed, const RecoverOptions& options) {
+  Analysis analysis(files, directory, checkpointed, options, AnalysisMode::kRecover);
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analysis.run());
   const RecoveryReport& report = plan->report;
   if (report.verdict != Verdict::kDamage || !report.sidecar_used) return plan;
-  // Something durable is bad, and what the sidecar vouches for was not read: what becomes of the
-  // log is decided once, knowing all of it.
-  Analysis complete(files, directory, root, options, AnalysisMode::kRecover);
+  // Durable data is corrupt, and the segments that the sidecar covers were not read. Scan the whole
+  // log, so that one decision accounts for all corruption.
+  Analysis complete(files, directory, checkpointed, options, AnalysisMode::kRecover);
   complete.read_everything();
   return complete.run();
 }
 
 Result<LoadedLog> apply(FileSystem& files, RecoveryPlanPtr plan, const RecoveryEffects& effects) {
+  ONCELOG_ASSERT(plan != nullptr);
   if (plan->refusal) return *std::move(plan->refusal);
   assert_plan_invariants(*plan);
   const auto now = [&] {
     return plan->options.clock != nullptr ? plan->options.clock->monotonic_ns() : 0;
   };
   const std::int64_t begin_ns = now();
-  Effects steps(files, *plan);
+  PlanExecutor steps(files, *plan);
   bool unsynced = effects.synced_later && steps.is_unordered();
   if (unsynced) {
     ONCELOG_TRY_ASSIGN(unsynced, steps.is_on(*effects.synced_later));
@@ -448,9 +454,10 @@ Result<LoadedLog> apply(FileSystem& files, RecoveryPlanPtr plan, const RecoveryE
 }
 
 Result<LoadedLog> load_read_only(FileSystem& files, const std::string& directory,
-                                 const RootFacts& root, const RecoverOptions& options) {
-  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
-                     Analysis(files, directory, root, options, AnalysisMode::kLook).run());
+                                 const RootFacts& checkpointed, const RecoverOptions& options) {
+  ONCELOG_TRY_ASSIGN(
+      RecoveryPlanPtr plan,
+      Analysis(files, directory, checkpointed, options, AnalysisMode::kInspect).run());
   if (!plan->splits.empty()) {
     const std::vector<SplitPiece>& pieces = plan->splits.front().pieces;
     return make_error(ErrorCode::kUnsupportedFormat,

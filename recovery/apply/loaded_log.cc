@@ -1,8 +1,9 @@
-// From a plan to the value that a log is opened with, and what a plan would do in words.
+// Converts a recovery plan to a LoadedLog, or to a list of actions.
 #include <utility>
 
 #include "index/text_files.h"
 #include "recovery/plan/plan.h"
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -34,9 +35,9 @@ LoadedSegment to_loaded_segment(SegmentPlan&& plan, const RecoverOptions& option
   return out;
 }
 
-/// The active segment was made where the sidecar ends, and the sidecar does not tell: with its
-/// first batch it would pass for another writer's.
-bool begins_unlisted(const Sidecar& sidecar, const LoadedSegment& active) {
+/// Whether the active segment starts at the sidecar's end but is not listed in it. Once it has a
+/// batch, recovery would attribute it to another writer.
+bool is_active_unlisted(const Sidecar& sidecar, const LoadedSegment& active) {
   return active.facts.base_offset == sidecar.active.offset &&
          active.facts.base_offset != sidecar.active.segment.base_offset;
 }
@@ -48,6 +49,7 @@ std::string removal_text(const std::string& name, bool keeps_bytes) {
 }  // namespace
 
 LoadedLog to_loaded_log(RecoveryPlan&& plan) {
+  ONCELOG_ASSERT(plan.segments_kept <= plan.segments.size());
   LoadedLog out;
   out.directory = plan.directory;
   for (std::size_t i = 0; i < plan.segments_kept; ++i) {
@@ -72,7 +74,7 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
   out.snapshots = std::move(plan.snapshots);
   out.sidecar_covers = plan.sidecar.covers && !plan.sidecar.foreign_writer &&
                        !plan.removes_sidecar &&
-                       !begins_unlisted(*plan.sidecar.sidecar, out.segments.back());
+                       !is_active_unlisted(*plan.sidecar.sidecar, out.segments.back());
   out.unsynced_bytes_max = plan.sidecar.window_bytes();
   out.read_only = plan.read_only;
   out.damaged = std::move(plan.damaged);
@@ -117,10 +119,10 @@ std::vector<std::string> actions_of(const RecoveryPlan& plan) {
   }
   for (std::size_t i = 0; i < plan.segments_kept; ++i) {
     const SegmentPlan& segment = plan.segments[i];
-    const bool at_cut = plan.cut && plan.cut->segment == i;
-    const std::int64_t size = at_cut ? plan.cut->position : segment.facts.size;
-    if ((at_cut || segment.zero_tail_bytes > 0) && size < segment.open.size) {
-      const bool keep = at_cut && plan.cut->keep_bytes;
+    const bool at_truncation = plan.cut && plan.cut->segment == i;
+    const std::int64_t size = at_truncation ? plan.cut->position : segment.facts.size;
+    if ((at_truncation || segment.zero_tail_bytes > 0) && size < segment.open.size) {
+      const bool keep = at_truncation && plan.cut->keep_bytes;
       out.push_back("truncate " + segment.files.log + " from " + std::to_string(segment.open.size) +
                     " to " + std::to_string(size) +
                     (keep ? " bytes, saving the rest in oncelog-damaged-*" : " bytes"));

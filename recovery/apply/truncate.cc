@@ -25,17 +25,17 @@ Result<bool> is_copy(FileSystem& files, const std::string& path, File& source, s
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   if (stat.size != end - from) return false;
-  std::vector<std::byte> ours(kCopyBytes);
-  std::vector<std::byte> theirs(kCopyBytes);
+  std::vector<std::byte> expected(kCopyBytes);
+  std::vector<std::byte> actual(kCopyBytes);
   for (std::int64_t at = from; at < end;) {
-    ONCELOG_TRY_ASSIGN(const std::size_t got, source.read_at(at, ours));
+    ONCELOG_TRY_ASSIGN(const std::size_t got, source.read_at(at, expected));
     const std::size_t count =
         std::min(got, static_cast<std::size_t>(std::min<std::int64_t>(end - at, kCopyBytes)));
     ONCELOG_TRY_ASSIGN(const std::size_t other,
-                       file->read_at(at - from, std::span(theirs).first(count)));
+                       file->read_at(at - from, std::span(actual).first(count)));
     if (count == 0 || other != count ||
-        !std::equal(ours.begin(), ours.begin() + static_cast<std::ptrdiff_t>(count),
-                    theirs.begin())) {
+        !std::equal(expected.begin(), expected.begin() + static_cast<std::ptrdiff_t>(count),
+                    actual.begin())) {
       return false;
     }
     at += static_cast<std::int64_t>(count);
@@ -50,7 +50,7 @@ Result<bool> exists(FileSystem& files, const std::string& path) {
   return stat.error();
 }
 
-Error no_name(const std::string& directory) {
+Error no_free_name(const std::string& directory) {
   return make_error(ErrorCode::kAlreadyExists,
                     "1000 oncelog-damaged-* files exist for this position; move some away")
       .at(directory);
@@ -58,7 +58,7 @@ Error no_name(const std::string& directory) {
 
 }  // namespace
 
-Result<std::string> keep_tail(FileSystem& files, const std::string& directory,
+Result<std::string> save_tail(FileSystem& files, const std::string& directory,
                               const std::string& log, Offset base_offset, std::int64_t position) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> source,
                      files.open(path_in(directory, log), OpenMode::kRead));
@@ -84,11 +84,11 @@ Result<std::string> keep_tail(FileSystem& files, const std::string& directory,
     ONCELOG_TRY(files.sync_directory(directory));
     return name;
   }
-  return no_name(directory);
+  return no_free_name(directory);
 }
 
-Result<std::string> keep_whole(FileSystem& files, const std::string& directory,
-                               const std::string& log, Offset base_offset) {
+Result<std::string> set_aside_segment(FileSystem& files, const std::string& directory,
+                                      const std::string& log, Offset base_offset) {
   for (int n = 0; n < kNamesMax; ++n) {
     const std::string name = damaged_file_name(base_offset, 0, n);
     ONCELOG_TRY_ASSIGN(const bool taken, exists(files, path_in(directory, name)));
@@ -100,11 +100,12 @@ Result<std::string> keep_whole(FileSystem& files, const std::string& directory,
     ONCELOG_TRY(files.rename(path_in(directory, log), path_in(directory, name)));
     return name;
   }
-  return no_name(directory);
+  return no_free_name(directory);
 }
 
-Result<std::string> keep_file(FileSystem& files, const std::string& directory,
-                              const std::string& temp, Offset base_offset, std::int64_t position) {
+Result<std::string> set_aside_file(FileSystem& files, const std::string& directory,
+                                   const std::string& temp, Offset base_offset,
+                                   std::int64_t position) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> source,
                      files.open(path_in(directory, temp), OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const FileStat stat, source->stat());
@@ -120,7 +121,7 @@ Result<std::string> keep_file(FileSystem& files, const std::string& directory,
     ONCELOG_TRY(files.sync_directory(directory));
     return name;
   }
-  return no_name(directory);
+  return no_free_name(directory);
 }
 
 Status repeat_truncation(File& file) {

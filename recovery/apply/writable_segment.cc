@@ -23,8 +23,8 @@ Status write_copy(FileSystem& files, File& source, std::int64_t size, const std:
 /// Replaces `path`, which `source` has open, with a copy of its first `size` bytes.
 ///
 /// The copy of a hard-linked file keeps a second name until the rename is durable. A process that
-/// is killed in between thus leaves a hard-linked file, which the next one copies again. Otherwise
-/// that one could write to an inode that a power loss takes out of the directory.
+/// is killed in between thus leaves a hard-linked file, which the next process copies again.
+/// Otherwise that process could write to an inode that a power loss removes from the directory.
 Status replace_with_copy(FileSystem& files, const std::string& path, File& source,
                          std::int64_t size) {
   const std::size_t slash = path.rfind('/');
@@ -42,7 +42,7 @@ Status replace_with_copy(FileSystem& files, const std::string& path, File& sourc
   if (status.ok() && stat.link_count > 1) status = files.link(copy, second_name);
   if (status.ok()) status = files.rename(copy, path);
   if (!status.ok()) {
-    static_cast<void>(files.unlink(copy));  // or by the next recovery
+    static_cast<void>(files.unlink(copy));  // if this fails, the next recovery removes it
     static_cast<void>(files.unlink(second_name));
     return status;
   }
@@ -70,7 +70,8 @@ Status truncate_segment(FileSystem& files, const std::string& path,
   if (truncation.readers == TailReaders::kSockets) {
     Status copied = replace_with_copy(files, path, *file, truncation.size);
     if (copied.ok() || copied.error().code != ErrorCode::kDiskFull) return copied;
-    // Waiting for space could take for ever. A page that the kernel can evict is in no socket.
+    // Waiting for space could take forever. A page that the kernel can evict is not in use by a
+    // socket.
     ONCELOG_TRY_ASSIGN(const bool evicted, evict_page(*file, truncation.size));
     if (!evicted) return copied;
     return truncate_segment(files, path, {truncation.size, TailReaders::kNone, truncation.sync});

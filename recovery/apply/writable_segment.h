@@ -19,7 +19,7 @@ namespace oncelog {
 /// Opens an existing segment for writing. The returned file has no other hard link.
 Result<std::shared_ptr<File>> open_writable_segment(FileSystem& files, const std::string& path);
 
-/// Who may still read the bytes that a truncation removes.
+/// The readers that may still access the bytes that a truncation removes.
 enum class TailReaders : std::uint8_t {
   kNone,
   /// They were fetched as a FileRange. `sendfile` lends pages to the socket until the peer has read

@@ -1,5 +1,5 @@
-// Headers behind the first open transaction say what it holds back; markers before it say how it
-// came to be.
+// Explains a last stable offset. Batch headers after the first open transaction show which records
+// it blocks, and earlier markers show how it began.
 #include "recovery/inspect/explain_lso.h"
 
 #include <algorithm>
@@ -9,12 +9,13 @@
 #include <utility>
 
 #include "recovery/analysis/replay.h"
+#include "storage/base/assert.h"
 #include "storage/segment/log_walk.h"
 
 namespace oncelog {
 namespace {
 
-/// Reads the control batch that was found at a place; nothing when it is no marker.
+/// Reads a control batch that a header-only scan found; nothing if it is not a transaction marker.
 Result<std::optional<TxnMarkerInfo>> read_marker(File& file, const LogFile& segment,
                                                  const ScannedBatch& at) {
   ScanOptions options;
@@ -44,41 +45,41 @@ class Explainer {
 
  private:
   void take_open_transactions(const OngoingTxns& txns);
-  Status look_behind();
+  Status scan_unstable_range();
   void add(const BatchHeader& header);
-  void notice_ended(const BatchHeader& header);
+  void find_blocking_marker(const BatchHeader& header);
   Status find_markers_before();
   Status find_markers_in(const LogFile& segment);
 
   FileSystem& files_;
   const LoadedLog& log_;
   LsoExplanation out_;
-  std::unordered_map<ProducerId, std::size_t> place_of_;    // in out_.open
+  std::unordered_map<ProducerId, std::size_t> index_of_;    // index in out_.open
   std::unordered_map<ProducerId, std::size_t> markerless_;  // the same, until a marker is found
-  ProducerId ended_ = kNoProducerId;  // whose finished transaction holds the last stable offset
+  ProducerId ended_ = kNoProducerId;  // producer of the completed transaction that blocks the LSO
 };
 
 void Explainer::take_open_transactions(const OngoingTxns& txns) {
   for (const OngoingTxn& txn : txns.open()) {
-    OpenTxnDetails facts;
-    facts.producer_id = txn.producer_id;
-    facts.first_offset = txn.first_offset;
+    OpenTxnDetails details;
+    details.producer_id = txn.producer_id;
+    details.first_offset = txn.first_offset;
     if (const auto entry = log_.producers.find(txn.producer_id)) {
-      facts.producer_epoch = entry->epoch;
-      facts.coordinator_epoch = std::max<CoordinatorEpoch>(entry->coordinator_epoch, 0);
-      facts.last_timestamp = entry->last_timestamp;
-      // Who never saw a marker has none in the log either.
+      details.producer_epoch = entry->epoch;
+      details.coordinator_epoch = std::max<CoordinatorEpoch>(entry->coordinator_epoch, 0);
+      details.last_timestamp = entry->last_timestamp;
+      // A producer without a coordinator epoch has no marker in the log.
       if (entry->coordinator_epoch != kNoCoordinatorEpoch)
         markerless_.emplace(txn.producer_id, out_.open.size());
     }
-    place_of_.emplace(txn.producer_id, out_.open.size());
-    out_.open.push_back(std::move(facts));
+    index_of_.emplace(txn.producer_id, out_.open.size());
+    out_.open.push_back(std::move(details));
   }
 }
 
 void Explainer::add(const BatchHeader& header) {
-  const auto place = place_of_.find(header.producer_id);
-  OpenTxnDetails* const txn = place == place_of_.end() ? nullptr : &out_.open[place->second];
+  const auto found = index_of_.find(header.producer_id);
+  OpenTxnDetails* const txn = found == index_of_.end() ? nullptr : &out_.open[found->second];
   const bool is_data = !header.is_control();
   const bool is_of_txn = txn != nullptr && is_data && header.is_transactional() &&
                          header.last_offset() >= txn->first_offset;
@@ -89,7 +90,7 @@ void Explainer::add(const BatchHeader& header) {
     if (!is_of_txn) out_.held_records_of_others += header.record_count;
   }
   if (is_held) out_.held_bytes += header.size_bytes();
-  if (out_.holder == LsoExplanation::Holder::kHighWatermark) notice_ended(header);
+  if (out_.holder == LsoExplanation::Holder::kHighWatermark) find_blocking_marker(header);
   if (!is_of_txn) return;
   if (txn->batches == 0) {
     txn->first_sequence = header.base_sequence;
@@ -102,8 +103,8 @@ void Explainer::add(const BatchHeader& header) {
   txn->last_sequence = header.last_sequence();
 }
 
-/// Of the transaction that begins where the log is stable, which has ended: the marker.
-void Explainer::notice_ended(const BatchHeader& header) {
+/// Finds the marker of the completed transaction that starts at the last stable offset.
+void Explainer::find_blocking_marker(const BatchHeader& header) {
   if (ended_ == kNoProducerId && header.last_offset() >= out_.last_stable) {
     ended_ = header.producer_id;
   } else if (out_.marker == kNoOffset && header.producer_id == ended_ && header.is_control()) {
@@ -111,8 +112,8 @@ void Explainer::notice_ended(const BatchHeader& header) {
   }
 }
 
-/// From the last stable offset on, or the first open transaction where that is lower.
-Status Explainer::look_behind() {
+/// Scans from the last stable offset, or from the first open transaction if that is lower.
+Status Explainer::scan_unstable_range() {
   LogWalk::Options options;
   options.from = out_.last_stable;
   if (!out_.open.empty()) options.from = std::min(options.from, out_.open.front().first_offset);
@@ -140,7 +141,7 @@ Status Explainer::find_markers_in(const LogFile& segment) {
     const auto wanted = markerless_.find(batch->header.producer_id);
     if (wanted == markerless_.end()) continue;
     if (batch->header.base_offset >= out_.open[wanted->second].first_offset) continue;
-    batch->bytes = {};  // gone with the next call
+    batch->bytes = {};  // invalidated by the next call
     last.insert_or_assign(batch->header.producer_id, *batch);
   }
   if (last.empty()) return {};
@@ -153,7 +154,7 @@ Status Explainer::find_markers_in(const LogFile& segment) {
   return {};
 }
 
-/// From the newest segment back, until each producer's last one is found.
+/// Searches from the newest segment backwards, until each producer's previous marker is found.
 Status Explainer::find_markers_before() {
   const std::vector<LogFile> segments = files_of(log_);
   for (std::size_t i = segments.size(); i-- > 0 && !markerless_.empty();) {
@@ -182,7 +183,7 @@ Result<LsoExplanation> Explainer::run() {
     txns.on_high_watermark(marker + 1);
     out_.released_to = txns.last_stable(log_.log_start, marker + 1);
   }
-  ONCELOG_TRY(look_behind());
+  ONCELOG_TRY(scan_unstable_range());
   ONCELOG_TRY(find_markers_before());
   return std::move(out_);
 }
@@ -196,6 +197,8 @@ bool OpenTxnDetails::is_late_write() const {
 
 Result<LsoExplanation> explain_last_stable_offset(FileSystem& files, const LoadedLog& log,
                                                   Offset high_watermark) {
+  ONCELOG_ASSERT(high_watermark >= log.log_start &&
+                 high_watermark <= std::max(log.log_start, log.log_end));
   return Explainer(files, log, high_watermark).run();
 }
 

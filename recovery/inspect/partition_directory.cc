@@ -130,9 +130,10 @@ Result<PartitionDirectory> find_partition(FileSystem& files, const std::string& 
   out.in_use = is_in_use(files, out.data_dir);
   ONCELOG_TRY_ASSIGN(out.has_journal, contains_journal(files, out.data_dir));
   if (!out.name || is_broker_directory(last_component(out.path))) return out;
-  const RootFacts facts =
+  const RootFacts checkpointed =
       read_root_facts(files, out.data_dir, *out.name, out.notes, &out.read_errors);
-  out.checkpoints = {facts.log_start, facts.high_watermark, facts.recovery_point, facts.clean};
+  out.checkpoints = {checkpointed.log_start, checkpointed.high_watermark,
+                     checkpointed.recovery_point, checkpointed.clean};
   return out;
 }
 
@@ -187,12 +188,12 @@ Status refuse_partition_as_data_dir(FileSystem& files, const std::string& path) 
 }
 
 RootFacts root_facts_of(const PartitionDirectory& directory) {
-  RootFacts facts;
-  facts.clean = directory.checkpoints.clean_shutdown;
-  facts.recovery_point = directory.checkpoints.recovery_point;
-  facts.log_start = directory.checkpoints.log_start;
-  facts.high_watermark = directory.checkpoints.high_watermark;
-  return facts;
+  RootFacts checkpointed;
+  checkpointed.clean = directory.checkpoints.clean_shutdown;
+  checkpointed.recovery_point = directory.checkpoints.recovery_point;
+  checkpointed.log_start = directory.checkpoints.log_start;
+  checkpointed.high_watermark = directory.checkpoints.high_watermark;
+  return checkpointed;
 }
 
 Status require_checkpoints(const PartitionDirectory& directory) {

@@ -1,4 +1,5 @@
-// Verifies, plans, and compares the two: what is wrong and not in the plan is left.
+// Verifies a log and plans its recovery. Errors that the plan does not fix are reported as
+// remaining.
 #include "recovery/inspect/repair.h"
 
 #include <algorithm>
@@ -15,7 +16,7 @@
 namespace oncelog {
 namespace {
 
-/// Derived files with errors: what they say is not to be used.
+/// The derived files in which verification found errors.
 DistrustedFiles distrusted_files(const VerifyReport& report) {
   DistrustedFiles out;
   for (const VerifyFinding& finding : report.findings) {
@@ -27,7 +28,7 @@ DistrustedFiles distrusted_files(const VerifyReport& report) {
   return out;
 }
 
-/// A broker takes a clean log without any snapshot for one without producers.
+/// After a clean shutdown, Kafka assumes that a log without a snapshot has no producers.
 bool lacks_snapshot(const RecoveryPlan& plan) {
   const bool has_one = std::any_of(plan.snapshots.begin(), plan.snapshots.end(),
                                    [&](Offset offset) { return offset > plan.log_start; });
@@ -47,10 +48,10 @@ void complete_active_indexes(RecoveryPlan& plan) {
                                   active.facts.largest_timestamp_offset, true);
 }
 
-/// What the plan replaces or removes; of logs that are cut, from which byte on.
-class ChangedPlaces {
+/// The files that the plan replaces or removes, and the bytes that it truncates.
+class PlannedChanges {
  public:
-  explicit ChangedPlaces(const RecoveryPlan& plan) : plan_(plan) {
+  explicit PlannedChanges(const RecoveryPlan& plan) : plan_(plan) {
     names_.insert(plan.names.removals.begin(), plan.names.removals.end());
     for (const Offset offset : plan.snapshot_removals)
       names_.insert(file_name(FileKind::kSnapshot, offset));
@@ -68,41 +69,42 @@ class ChangedPlaces {
   }
 
  private:
-  void add_segment(const SegmentPlan& segment, bool goes) {
+  void add_segment(const SegmentPlan& segment, bool removed) {
     const Offset base = segment.open.base_offset;
-    if (goes) names_.insert(segment.files.log);
-    if (goes || segment.write_offset_index) names_.insert(file_name(FileKind::kOffsetIndex, base));
-    if (goes || segment.write_time_index) names_.insert(file_name(FileKind::kTimeIndex, base));
-    if (goes || segment.write_txn_index) names_.insert(file_name(FileKind::kTxnIndex, base));
+    if (removed) names_.insert(segment.files.log);
+    if (removed || segment.write_offset_index)
+      names_.insert(file_name(FileKind::kOffsetIndex, base));
+    if (removed || segment.write_time_index) names_.insert(file_name(FileKind::kTimeIndex, base));
+    if (removed || segment.write_txn_index) names_.insert(file_name(FileKind::kTxnIndex, base));
   }
 
   const RecoveryPlan& plan_;
   std::set<std::string> names_;
 };
 
-/// Damage that a plan which was not refused takes out, or no longer expects to be there.
-bool is_taken_out(const VerifyFinding& finding, const RecoveryPlan& plan) {
+/// Whether the finding is corruption that the plan truncates, or a loss that it accepts.
+bool is_resolved_corruption(const VerifyFinding& finding, const RecoveryPlan& plan) {
   const std::vector<DamageFinding>& damage = plan.report.damage;
   return std::any_of(damage.begin(), damage.end(), [&](const DamageFinding& one) {
     return one.file == finding.file && one.position == finding.position;
   });
 }
 
-/// The log ends where the root's files will say that it does.
-bool is_about_the_end(const VerifyFinding& finding, const RecoveryPlan& plan) {
+/// Whether the finding is resolved by checkpointing the new log end.
+bool is_resolved_log_end(const VerifyFinding& finding, const RecoveryPlan& plan) {
   if (parse_loss_file_name(finding.file)) return false;
   if (plan.lowers_floor && finding.offset >= plan.log_end) return true;
   return finding.position >= 0 && finding.offset == plan.log_end && plan.root.clean;
 }
 
-Result<Repair> plan_recovery(FileSystem& files, const std::string& directory, const RootFacts& root,
-                             const LogRepairOptions& options) {
+Result<Repair> plan_recovery(FileSystem& files, const std::string& directory,
+                             const RootFacts& checkpointed, const LogRepairOptions& options) {
   Repair repair;
-  ONCELOG_TRY_ASSIGN(repair.found, verify_partition(files, directory, root));
+  ONCELOG_TRY_ASSIGN(repair.found, verify_partition(files, directory, checkpointed));
   RecoverOptions recover;
   recover.on_damage = options.cut ? OnDamage::kCut : OnDamage::kFail;
   recover.on_holed_tail = options.cut ? OnHoledTail::kCut : OnHoledTail::kFail;
-  RootFacts protective = root;
+  RootFacts protective = checkpointed;
   protective.protects_high_watermark = true;
   Analysis analysis(files, directory, protective, recover, AnalysisMode::kRecover);
   analysis.read_everything();
@@ -131,12 +133,12 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory, co
     repair.plan->write_topic_id = true;
   }
   repair.actions = actions_of(*repair.plan);
-  const ChangedPlaces changed(*repair.plan);
+  const PlannedChanges changed(*repair.plan);
   std::copy_if(findings.begin(), findings.end(), std::back_inserter(repair.left),
                [&](const VerifyFinding& finding) {
                  return is_error(finding) && !changed.contains(finding) &&
-                        !is_taken_out(finding, *repair.plan) &&
-                        !is_about_the_end(finding, *repair.plan);
+                        !is_resolved_corruption(finding, *repair.plan) &&
+                        !is_resolved_log_end(finding, *repair.plan);
                });
   return repair;
 }
@@ -144,8 +146,8 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory, co
 }  // namespace
 
 Result<Repair> plan_log_repair(FileSystem& files, const std::string& directory,
-                               const RootFacts& root, const LogRepairOptions& options) {
-  ONCELOG_TRY_ASSIGN(Repair repair, plan_recovery(files, directory, root, options));
+                               const RootFacts& checkpointed, const LogRepairOptions& options) {
+  ONCELOG_TRY_ASSIGN(Repair repair, plan_recovery(files, directory, checkpointed, options));
   if (repair.actions.empty()) repair.plan.reset();
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
   std::vector<std::string> renames;

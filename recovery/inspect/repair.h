@@ -1,8 +1,8 @@
-// Repairing a partition directory: a plan, which says what would be done, and its execution.
+// Plans the repair of a partition directory.
 //
-// The plan is that of recovery, made from every byte of the log whatever vouches for it, with all
-// derived files that contradict the log taken as damaged. `apply` (recover.h) carries it out, so
-// what a plan says and what is done cannot differ.
+// The plan is a recovery plan built from a scan of every byte, including those that the sidecar
+// covers. Derived files that contradict the log are treated as corrupt. `apply` (recover.h)
+// executes it, so the listed actions are exactly those performed.
 #pragma once
 
 #include <optional>
@@ -20,23 +20,23 @@
 namespace oncelog {
 
 struct LogRepairOptions {
-  /// Take bad durable bytes out, with all that follows them; they are kept in oncelog-damaged-*.
-  /// Without it a log that has some is left as it is.
+  /// Truncate the log at corrupt durable data, saving the removed bytes in oncelog-damaged-*.
+  /// Otherwise a corrupt log is not modified.
   bool cut = false;
-  std::optional<Uuid> topic_id = {};  ///< for partition.metadata, when it says otherwise
+  std::optional<Uuid> topic_id = {};  ///< written to partition.metadata if that differs
 };
 
 struct Repair {
-  VerifyReport found;                  ///< the directory as it is
+  VerifyReport found;                  ///< the findings before the repair
   std::vector<FileRename> name_fixes;  ///< for `apply_name_fixes`, before `plan`
   RecoveryPlanPtr plan;                ///< for `apply`; null if the log is not to be modified
   std::vector<std::string> actions;    ///< what both would do, in order
-  std::vector<VerifyFinding> left;     ///< errors that no action concerns
-  bool needs_cut = false;              ///< `LogRepairOptions::cut` would do more
+  std::vector<VerifyFinding> left;     ///< errors that no action fixes
+  bool needs_cut = false;              ///< the plan was refused, and `cut` would allow it
 };
 
-/// Reads only. Errors are those of reading.
+/// Changes no file. Fails only on read errors.
 Result<Repair> plan_log_repair(FileSystem& files, const std::string& directory,
-                               const RootFacts& root, const LogRepairOptions& options);
+                               const RootFacts& checkpointed, const LogRepairOptions& options);
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// Compares a snapshot with what the log alone tells of its producers.
+// Compares a snapshot with the producer state replayed from the log alone.
 #include "recovery/inspect/snapshot_check.h"
 
 #include <optional>
@@ -34,40 +34,40 @@ Result<std::vector<SnapshotFault>> SnapshotCheck::contradictions(
   std::unordered_set<ProducerId> saved_ids;
   for (const auto& [producer_id, saved] : snapshot) {
     saved_ids.insert(producer_id);
-    const auto complain = [&out, id = producer_id](const std::string& what, Offset offset) {
+    const auto report = [&out, id = producer_id](const std::string& what, Offset offset) {
       out.push_back({"producer " + std::to_string(id) + ": " + what, offset});
     };
     const std::optional<ProducerEntry> seen = replay_.state().find(producer_id);
     const std::optional<ProducerBatch> saved_last = last_batch(saved);
     const std::optional<ProducerBatch> seen_last = seen ? last_batch(*seen) : std::nullopt;
     if (seen && seen->epoch > saved.epoch) {
-      complain("the log has epoch " + std::to_string(seen->epoch) + ", not " +
-                   std::to_string(saved.epoch),
-               seen_last ? seen_last->last_offset : kNoOffset);
+      report("the log has epoch " + std::to_string(seen->epoch) + ", not " +
+                 std::to_string(saved.epoch),
+             seen_last ? seen_last->last_offset : kNoOffset);
     }
     if (seen_last && (!saved_last || seen_last->last_offset > saved_last->last_offset) &&
         seen->epoch == saved.epoch) {
-      complain("the log has a batch that ends at offset " + std::to_string(seen_last->last_offset) +
-                   ", later than the snapshot's last one",
-               seen_last->last_offset);
+      report("the log has a batch that ends at offset " + std::to_string(seen_last->last_offset) +
+                 ", later than the snapshot's last one",
+             seen_last->last_offset);
     } else if (seen_last && saved_last && seen_last->last_offset == saved_last->last_offset) {
       const std::string what = compare_batches(*saved_last, *seen_last);
-      if (!what.empty()) complain(what, seen_last->last_offset);
+      if (!what.empty()) report(what, seen_last->last_offset);
     } else if (saved_last) {
-      ONCELOG_TRY_ASSIGN(const bool there, is_covered(saved_last->last_offset));
-      if (there) {
-        complain("its last batch does not end at offset " + std::to_string(saved_last->last_offset),
-                 saved_last->last_offset);
+      ONCELOG_TRY_ASSIGN(const bool covered, is_covered(saved_last->last_offset));
+      if (covered) {
+        report("its last batch does not end at offset " + std::to_string(saved_last->last_offset),
+               saved_last->last_offset);
       }
     }
     const Offset seen_txn = seen ? seen->txn_first_offset : kNoOffset;
     if (seen_txn == saved.txn_first_offset) continue;
     const Offset claimed = saved.has_open_txn() ? saved.txn_first_offset : seen_txn;
-    ONCELOG_TRY_ASSIGN(const bool there, is_covered(claimed));
-    if (there) {
-      complain("its open transaction begins at " + std::to_string(seen_txn) + ", not at " +
-                   std::to_string(saved.txn_first_offset) + " (-1: none)",
-               claimed);
+    ONCELOG_TRY_ASSIGN(const bool covered, is_covered(claimed));
+    if (covered) {
+      report("its open transaction begins at " + std::to_string(seen_txn) + ", not at " +
+                 std::to_string(saved.txn_first_offset) + " (-1: none)",
+             claimed);
     }
   }
   for (const OngoingTxn& txn : replay_.state().txns().open()) {

@@ -1,7 +1,7 @@
-// Whether producer snapshots say what the batches below them say.
+// Checks producer snapshots against the batches below them.
 //
-// The log may know less than a snapshot: retention and compaction remove batches and never rewrite
-// snapshots. So a snapshot is wrong only where batches that are still there contradict it.
+// A snapshot may have more state than the log, because retention and compaction remove batches
+// without rewriting snapshots. It is wrong only if a remaining batch contradicts it.
 // THREADS  a value; one thread.
 #pragma once
 
@@ -14,7 +14,7 @@
 
 namespace oncelog {
 
-/// Why a snapshot is wrong, and an offset whose segment says so.
+/// Why a snapshot is wrong, and the offset of the batch that contradicts it.
 struct SnapshotFault {
   std::string what;
   Offset offset = kNoOffset;
@@ -28,8 +28,8 @@ class SnapshotCheck {
   explicit SnapshotCheck(const ReplayOptions& options) : replay_(options) {}
 
   void add(const ScannedBatch& batch);
-  /// What is wrong with a snapshot at the offset that was reached; empty when nothing is. One that
-  /// cannot be told (a whole segment is missing) must not be asked about.
+  /// The errors in a snapshot taken at the offset that the replay has reached. Do not call it if a
+  /// segment is missing, because the log then cannot confirm the snapshot.
   Result<std::vector<SnapshotFault>> contradictions(const ProducerList& snapshot,
                                                     const IsCovered& is_covered) const;
 

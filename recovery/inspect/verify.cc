@@ -1,4 +1,4 @@
-// Verifies one partition directory: the pass that opening makes, with every check looked at.
+// Verifies one partition directory: runs recovery's analysis and reports the result of every check.
 #include "recovery/inspect/verify.h"
 
 #include <algorithm>
@@ -22,8 +22,8 @@
 namespace oncelog {
 namespace {
 
-/// Which of the reasons for removing a snapshot is this one's.
-std::string why_snapshot_goes(const RecoveryPlan& plan, Offset offset) {
+/// The reason why recovery deletes a snapshot.
+std::string snapshot_removal_reason(const RecoveryPlan& plan, Offset offset) {
   if (offset > plan.log_end) return "above the log end";
   if (!plan.is_state_snapshot(offset)) return "neither the newest nor at a segment's base";
   if (offset <= plan.log_start) return "at or below the log start";
@@ -32,29 +32,29 @@ std::string why_snapshot_goes(const RecoveryPlan& plan, Offset offset) {
 
 class Verifier {
  public:
-  Verifier(FileSystem& files, const std::string& directory, const RootFacts& root,
+  Verifier(FileSystem& files, const std::string& directory, const RootFacts& checkpointed,
            const VerifyOptions& options)
       : files_(files),
         directory_(directory),
-        root_(root),
+        checkpointed_(checkpointed),
         options_(options),
         snapshot_check_(ReplayOptions{}) {}
 
   Result<VerifyReport> run();
 
  private:
-  Status read_what_is_compared();
+  Status list_files();
   Status on_batch(const SegmentPlan& segment, const ScannedBatch& batch);
   void on_segment(const SegmentPlan& segment, const SegmentPass& pass, bool sealed);
   void check_epoch(const SegmentPlan& segment, const ScannedBatch& batch);
   Status check_snapshots_up_to(Offset offset);
   Status check_snapshot(Offset offset);
-  std::string log_with(Offset offset) const;
+  std::string segment_name_for(Offset offset) const;
   void report_index(const SegmentPlan& segment, FileKind kind, const std::string& name,
-                    const std::optional<IndexFault>& fault, bool vouched);
+                    const std::optional<IndexFault>& fault, bool checkpoint_covers);
   void finish(const RecoveryPlan& plan);
   void finish_names(const RecoveryPlan& plan);
-  bool is_in_the_way(const RecoveryPlan& plan, const std::string& entry) const;
+  bool blocks_derived_file(const RecoveryPlan& plan, const std::string& entry) const;
   void report_losses(const RecoveryPlan& plan);
   void report_recorded(const RecordedLoss& loss);
   void count_affected(Offset first, Offset last);
@@ -63,14 +63,15 @@ class Verifier {
   }
   Status check_metadata_snapshots(const RecoveryPlan& plan);
   void add(VerifyFinding finding) { recorder_.add(std::move(finding)); }
-  /// Whether derived files up to `end` were vouched for: then a contradiction is no crash's work.
-  bool is_vouched(Offset end, bool sealed) const {
-    return root_.clean || (sealed && end <= root_.recovery_point.value_or(0));
+  /// Whether a clean shutdown or the recovery point covers the derived files up to `end`, so that a
+  /// crash cannot explain an error in them.
+  bool is_checkpointed(Offset end, bool sealed) const {
+    return checkpointed_.clean || (sealed && end <= checkpointed_.recovery_point.value_or(0));
   }
 
   FileSystem& files_;
   const std::string& directory_;
-  const RootFacts& root_;
+  const RootFacts& checkpointed_;
   const VerifyOptions& options_;
   VerifyReport out_;
   VerifyRecorder recorder_{out_, options_};
@@ -78,12 +79,12 @@ class Verifier {
   std::size_t next_snapshot_ = 0;
   SnapshotCheck snapshot_check_;
   const RecoveryPlan* plan_ = nullptr;
-  std::string last_log_;  // with the last batch
+  std::string last_log_;  // file of the last batch
   std::int64_t last_position_ = 0;
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
 };
 
-Status Verifier::read_what_is_compared() {
+Status Verifier::list_files() {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
   for (const DirEntry& entry : entries) {
     const std::optional<RecordedLoss> loss = parse_loss_file_name(entry.name);
@@ -106,7 +107,8 @@ Status Verifier::read_what_is_compared() {
   return refused ? metadata.status() : Status{};
 }
 
-/// The history file tells the epoch of each offset. It may lag behind batches that no one promised.
+/// Checks a batch's epoch against the leader epoch checkpoint, which may lag behind batches that
+/// are not known to be durable.
 void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch) {
   const BatchHeader& header = batch.header;
   if (header.magic < 2) return;
@@ -126,20 +128,21 @@ void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch
     return;
   }
   if (!plan_->epochs_on_disk) return;
-  const bool promised = root_.clean || header.base_offset < root_.recovery_point.value_or(0);
+  const bool durable =
+      checkpointed_.clean || header.base_offset < checkpointed_.recovery_point.value_or(0);
   if (plan_->epochs_on_disk->entries().empty()) {
-    if (header.leader_epoch == before) return;  // none, or told already
-    if (!promised) finding.severity = Severity::kNote;
+    if (header.leader_epoch == before) return;  // no epoch, or already reported
+    if (!durable) finding.severity = Severity::kNote;
     finding.what = "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
                    std::string(kLeaderEpochFile) + " has no entries";
     add(std::move(finding));
     return;
   }
-  // Below the first entry, which deleted records left behind, no epoch can be above its one.
+  // Record deletion moves the first entry up. A batch below it cannot have a higher epoch.
   const EpochEntry& first = plan_->epochs_on_disk->entries().front();
   std::optional<LeaderEpoch> in_force = plan_->epochs_on_disk->epoch_at(header.base_offset);
   if (!in_force && header.leader_epoch > first.epoch) in_force = first.epoch;
-  // The first entry moves with the log start, which may lie inside a batch.
+  // The first entry moves with the log start, which may be inside a batch.
   const auto at_base = plan_->epochs_on_disk->epoch_at(header.base_offset);
   if (at_base && plan_->epochs_on_disk->epoch_at(header.last_offset()) != at_base) {
     add({std::string(kLeaderEpochFile), -1, header.base_offset, Severity::kError,
@@ -148,7 +151,7 @@ void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch
   }
   if (!in_force || *in_force == header.leader_epoch) return;
   const bool newer = header.leader_epoch > plan_->epochs_on_disk->latest()->epoch;
-  if (newer && !promised) finding.severity = Severity::kNote;
+  if (newer && !durable) finding.severity = Severity::kNote;
   if (finding.severity == Severity::kError) leader_epoch_ = before;
   finding.what = "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
                  std::string(kLeaderEpochFile) + " has " + std::to_string(*in_force);
@@ -166,12 +169,12 @@ Status Verifier::on_batch(const SegmentPlan& segment, const ScannedBatch& batch)
 }
 
 void Verifier::report_index(const SegmentPlan& segment, FileKind kind, const std::string& name,
-                            const std::optional<IndexFault>& fault, bool vouched) {
+                            const std::optional<IndexFault>& fault, bool checkpoint_covers) {
   const bool missing = name.empty();
   if (!fault && !missing) return;
   VerifyFinding finding;
   finding.file = missing ? file_name(kind, segment.open.base_offset) : name;
-  finding.severity = vouched ? Severity::kError : Severity::kNote;
+  finding.severity = checkpoint_covers ? Severity::kError : Severity::kNote;
   finding.position = missing ? -1 : fault->position;
   finding.what = missing ? "missing" : fault->what + " (" + segment.files.log + ")";
   add(std::move(finding));
@@ -179,23 +182,23 @@ void Verifier::report_index(const SegmentPlan& segment, FileKind kind, const std
 
 void Verifier::on_segment(const SegmentPlan& segment, const SegmentPass& pass, bool sealed) {
   ++out_.segments;
-  if (segment.has_hole || !plan_->report.damage.empty()) return;  // told already
+  if (segment.has_hole || !plan_->report.damage.empty()) return;  // already reported
   if (!segment.split_from.empty()) return;  // gets its indexes when recovery splits the file
   const bool empty = segment.facts.last_batch_position < 0;
-  const bool vouched = is_vouched(segment.next_offset, sealed);
+  const bool checkpoint_covers = is_checkpointed(segment.next_offset, sealed);
   if (pass.offset_check) {
     out_.index_entries += static_cast<std::int64_t>(pass.offset_check->entries().size());
     report_index(segment, FileKind::kOffsetIndex, segment.files.offset_index,
-                 pass.offset_check->fault(), vouched);
-  } else if (!empty && (sealed || root_.clean)) {
-    report_index(segment, FileKind::kOffsetIndex, {}, std::nullopt, vouched);
+                 pass.offset_check->fault(), checkpoint_covers);
+  } else if (!empty && (sealed || checkpointed_.clean)) {
+    report_index(segment, FileKind::kOffsetIndex, {}, std::nullopt, checkpoint_covers);
   }
   if (pass.time_check) {
     out_.index_entries += static_cast<std::int64_t>(pass.time_check->entries().size());
     report_index(segment, FileKind::kTimeIndex, segment.files.time_index, pass.time_check->fault(),
-                 vouched);
-  } else if (!empty && (sealed || root_.clean)) {
-    report_index(segment, FileKind::kTimeIndex, {}, std::nullopt, vouched);
+                 checkpoint_covers);
+  } else if (!empty && (sealed || checkpointed_.clean)) {
+    report_index(segment, FileKind::kTimeIndex, {}, std::nullopt, checkpoint_covers);
   }
   out_.index_entries += static_cast<std::int64_t>(segment.txn_index->size());
   if (!segment.write_txn_index) return;
@@ -203,7 +206,8 @@ void Verifier::on_segment(const SegmentPlan& segment, const SegmentPass& pass, b
   const std::string what = missing ? "missing, but transactions were aborted in this segment"
                                    : "does not match " + segment.files.log + ": " + pass.txn_fault;
   add({missing ? file_name(FileKind::kTxnIndex, segment.open.base_offset) : segment.files.txn_index,
-       pass.txn_fault_position, kNoOffset, vouched ? Severity::kError : Severity::kNote, what});
+       pass.txn_fault_position, kNoOffset, checkpoint_covers ? Severity::kError : Severity::kNote,
+       what});
 }
 
 Status Verifier::check_snapshots_up_to(Offset offset) {
@@ -213,8 +217,8 @@ Status Verifier::check_snapshots_up_to(Offset offset) {
   return {};
 }
 
-/// The segment that should hold an offset.
-std::string Verifier::log_with(Offset offset) const {
+/// The file name of the segment that should hold an offset.
+std::string Verifier::segment_name_for(Offset offset) const {
   const auto& segments = plan_->segments;
   const auto after = std::partition_point(
       segments.begin(), segments.end(),
@@ -224,11 +228,11 @@ std::string Verifier::log_with(Offset offset) const {
 
 Status Verifier::check_snapshot(Offset offset) {
   const std::string name = file_name(FileKind::kSnapshot, offset);
-  const Severity severity = offset <= root_.recovery_point.value_or(0) || root_.clean
-                                ? Severity::kError
-                                : Severity::kNote;
+  const Severity severity =
+      offset <= checkpointed_.recovery_point.value_or(0) || checkpointed_.clean ? Severity::kError
+                                                                                : Severity::kNote;
   ++out_.snapshots;
-  // A stray one is the state of nothing, and opening removes it.
+  // A stray snapshot does not describe this log, and recovery deletes it.
   if (!plan_->is_state_snapshot(offset)) return {};
   const Result<ProducerList> list = load_producer_snapshot(files_, directory_ + '/' + name, offset);
   if (!list.ok() && list.error().code != ErrorCode::kDamaged) return list.status();
@@ -236,17 +240,17 @@ Status Verifier::check_snapshot(Offset offset) {
     add({name, list.error().position, kNoOffset, severity, list.error().message});
     return {};
   }
-  // Behind damage or a missing segment the log cannot tell.
+  // After corruption or a missing segment, the replayed state is incomplete.
   if (!plan_->report.damage.empty() || !plan_->report.gaps.empty()) return {};
   const auto covered = [this](Offset at) { return plan_->is_covered_by_a_batch(at); };
   ONCELOG_TRY_ASSIGN(const auto found, snapshot_check_.contradictions(*list, covered));
   for (const SnapshotFault& fault : found)
-    add({name, -1, offset, severity, fault.what + " (" + log_with(fault.offset) + ")"});
+    add({name, -1, offset, severity, fault.what + " (" + segment_name_for(fault.offset) + ")"});
   return {};
 }
 
-/// A directory under the name of a derived file that opening or closing the log will write.
-bool Verifier::is_in_the_way(const RecoveryPlan& plan, const std::string& entry) const {
+/// Whether a directory has the name of a derived file that opening or closing the log will write.
+bool Verifier::blocks_derived_file(const RecoveryPlan& plan, const std::string& entry) const {
   const auto name = parse_file_name(entry);
   if (!name || name->stage != FileStage::kLive || name->kind == FileKind::kLog) return false;
   const auto stat = files_.stat(directory_ + '/' + entry);
@@ -261,7 +265,7 @@ bool Verifier::is_in_the_way(const RecoveryPlan& plan, const std::string& entry)
 void Verifier::finish_names(const RecoveryPlan& plan) {
   for (const std::string& name : plan.names.foreign) {
     if (is_metadata_log() && (name == "quorum-state" || name.ends_with(".checkpoint"))) continue;
-    if (is_in_the_way(plan, name)) {
+    if (blocks_derived_file(plan, name)) {
       add({name, -1, kNoOffset, Severity::kError,
            "a directory occupies the name of a required file"});
     } else {
@@ -276,7 +280,7 @@ void Verifier::finish_names(const RecoveryPlan& plan) {
   }
   for (const Offset offset : plan.snapshot_removals) {
     add({file_name(FileKind::kSnapshot, offset), -1, offset, Severity::kNote,
-         "recovery deletes this snapshot: " + why_snapshot_goes(plan, offset)});
+         "recovery deletes this snapshot: " + snapshot_removal_reason(plan, offset)});
   }
 }
 
@@ -295,11 +299,11 @@ void Verifier::report_losses(const RecoveryPlan& plan) {
   const ReadableLog log = readable_log_of(plan);
   std::vector<DamageFinding> losses = plan.report.damage;
   for (DamageFinding& loss :
-       find_committed_losses(files_, log, plan.report, root_.high_watermark)) {
+       find_committed_losses(files_, log, plan.report, checkpointed_.high_watermark)) {
     if (plan.cut && !loss.file.empty()) loss.what += ": " + plan.cut->why;
     losses.push_back(std::move(loss));
   }
-  Offset counted_from = kNoOffset;  // several invalid places can share one range
+  Offset counted_from = kNoOffset;  // several findings can share one range
   for (DamageFinding& loss : losses) {
     if (loss.last_offset >= loss.first_offset && loss.first_offset != counted_from) {
       counted_from = loss.first_offset;
@@ -309,7 +313,8 @@ void Verifier::report_losses(const RecoveryPlan& plan) {
     add({loss.file, loss.position, loss.first_offset, Severity::kError, loss.what});
   }
   // In a copied partition or the metadata log, nothing shows that the later batches are expendable.
-  const bool has_checkpoint = root_.high_watermark || root_.recovery_point || plan.sidecar.sidecar;
+  const bool has_checkpoint =
+      checkpointed_.high_watermark || checkpointed_.recovery_point || plan.sidecar.sidecar;
   if (plan.cut && plan.report.verdict == Verdict::kHoledTail && !has_checkpoint) {
     add({log.last_file, log.end_position, plan.log_end, Severity::kError,
          plan.cut->why + "; valid batches follow, and recovery would truncate " +
@@ -327,9 +332,11 @@ void Verifier::finish(const RecoveryPlan& plan) {
   for (const SmallFileFault& fault : plan.small_file_faults)
     add({fault.file, -1, kNoOffset, Severity::kError, fault.what});
   for (const std::string& note : plan.report.notes) {
-    const auto told = [&note](const SmallFileFault& fault) { return note.starts_with(fault.file); };
+    const auto reported = [&note](const SmallFileFault& fault) {
+      return note.starts_with(fault.file);
+    };
     const auto& faults = plan.small_file_faults;
-    if (std::any_of(faults.begin(), faults.end(), told)) continue;
+    if (std::any_of(faults.begin(), faults.end(), reported)) continue;
     add({"", -1, kNoOffset, Severity::kNote, note});
   }
   const auto latest = plan.epochs_on_disk ? plan.epochs_on_disk->latest() : std::nullopt;
@@ -338,12 +345,14 @@ void Verifier::finish(const RecoveryPlan& plan) {
          "epoch " + std::to_string(latest->epoch) + " begins above the log end " +
              std::to_string(plan.log_end)});
   }
-  const bool closed_elsewhere = root_.clean && root_.recovery_point && plan.report.damage.empty() &&
-                                *root_.recovery_point != plan.log_end;
+  const bool closed_elsewhere = checkpointed_.clean && checkpointed_.recovery_point &&
+                                plan.report.damage.empty() &&
+                                *checkpointed_.recovery_point != plan.log_end;
   if (closed_elsewhere) {
     add({last_log_, last_position_, plan.log_end, Severity::kError,
          "the log ends at offset " + std::to_string(plan.log_end) +
-             ", but the clean shutdown recorded offset " + std::to_string(*root_.recovery_point)});
+             ", but the clean shutdown recorded offset " +
+             std::to_string(*checkpointed_.recovery_point)});
   }
 }
 
@@ -362,7 +371,7 @@ Status Verifier::check_metadata_snapshots(const RecoveryPlan& plan) {
 }
 
 Result<VerifyReport> Verifier::run() {
-  ONCELOG_TRY(read_what_is_compared());
+  ONCELOG_TRY(list_files());
   RecoverOptions options;
   options.index_interval_bytes = options_.index_interval_bytes;
   options.segment_index_bytes = options_.segment_index_bytes;
@@ -373,7 +382,7 @@ Result<VerifyReport> Verifier::run() {
   hooks.on_segment = [this](const SegmentPlan& segment, const SegmentPass& pass, bool sealed) {
     on_segment(segment, pass, sealed);
   };
-  Analysis analysis(files_, directory_, root_, options, AnalysisMode::kLook);
+  Analysis analysis(files_, directory_, checkpointed_, options, AnalysisMode::kInspect);
   analysis.set_hooks(&hooks);
   plan_ = &analysis.plan();
   Result<RecoveryPlanPtr> plan = analysis.run();
@@ -381,7 +390,8 @@ Result<VerifyReport> Verifier::run() {
     if (plan.error().code != ErrorCode::kDamaged) return std::move(plan).error();
     ONCELOG_TRY_ASSIGN(VerifyReport survey,
                        survey_segments(files_, directory_, plan.error(), options_));
-    survey.log_start = std::clamp(root_.log_start.value_or(0), survey.log_start, survey.log_end);
+    survey.log_start =
+        std::clamp(checkpointed_.log_start.value_or(0), survey.log_start, survey.log_end);
     return survey;
   }
   plan_ = plan->get();
@@ -419,8 +429,8 @@ bool VerifyReport::has_errors() const {
 }
 
 Result<VerifyReport> verify_partition(FileSystem& files, const std::string& directory,
-                                      const RootFacts& root, const VerifyOptions& options) {
-  return Verifier(files, directory, root, options).run();
+                                      const RootFacts& checkpointed, const VerifyOptions& options) {
+  return Verifier(files, directory, checkpointed, options).run();
 }
 
 }  // namespace oncelog

@@ -35,7 +35,7 @@ void check_header(const BatchHeader& header, std::vector<std::string>& out) {
   }
 }
 
-/// Each record whole, offsets rising within the batch, the area filled exactly.
+/// Checks that each record is complete, that offsets increase, and that the records fill the batch.
 Status check_records(const ScannedBatch& batch) {
   if (batch.header.magic < 2) return read_records_of(batch.bytes).status();
   ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes));
@@ -96,7 +96,7 @@ void VerifyRecorder::check_batch(const std::string& file, const ScannedBatch& ba
     }
     faults.push_back(records.error().message);
   }
-  // A broker fails to load the log over a marker that cannot be read.
+  // Kafka fails to load a log with a marker that it cannot decode.
   if (const auto marker = marker_of(batch); faults.empty() && !marker.ok())
     faults.push_back("control record cannot be read: " + marker.error().message);
   if (!faults.empty()) report_.affected_records += header.record_count;

@@ -1,8 +1,9 @@
-// Replay of the journal: one pass finds what counts, if not all does, and another writes it.
+// Replays a journal in two passes. The first finds the void entries, and is skipped if the header
+// says that there are none. The second writes the live entries.
 //
-// The second pass reads one part of the journal, takes the entries of the one before and writes
-// those of the one before that, right from the memory that they were read into: all at once, where
-// there are threads.
+// The second pass is a pipeline: it reads one chunk of the journal, processes the entries of the
+// previous chunk, and writes those of the chunk before that directly from the read buffer. The
+// three stages run concurrently if threads are available.
 #include "recovery/journal/journal_replay.h"
 
 #include <algorithm>
@@ -29,18 +30,18 @@ JournalLogName log_name_of(const JournalEntry& entry) {
 
 struct LogNameHash {
   std::size_t operator()(const JournalLogName& name) const noexcept {
-    std::uint64_t part = 0;  // an id is random
+    std::uint64_t part = 0;  // topic ids are random
     std::memcpy(&part, name.topic_id.data(), sizeof(part));
     return part ^ (static_cast<std::uint64_t>(name.partition.partition) * 0x9e3779b97f4a7c15U);
   }
 };
 
-/// Which entries of a log count. Those after the last barrier, unless a later entry covers them.
-struct Counting {
-  std::uint64_t seen = 0;          // entries of the log so far
-  std::uint64_t void_through = 0;  // all of the first so many are void
+/// Tracks which entries of a log are live, that is, not cancelled by a later void entry.
+struct LiveEntries {
+  std::uint64_t seen = 0;          // number of the log's entries so far
+  std::uint64_t void_through = 0;  // entries up to this number are void
   std::uint64_t synced_through = 0;
-  Offset synced_end = 0;  // of the first `synced_through`, those that end here or below, too
+  Offset synced_end = 0;  // entries up to `synced_through` that end at or below it are void too
   std::unique_ptr<JournalTarget> target;
 
   void on_void(Offset end_offset) {
@@ -49,22 +50,23 @@ struct Counting {
       synced_end = 0;  // later entries may have lower offsets
     } else {
       synced_through = seen;
-      synced_end = std::max(synced_end, end_offset);  // between such entries offsets only rise
+      synced_end =
+          std::max(synced_end, end_offset);  // offsets only rise between two kAllEntries voids
     }
   }
-  bool counts(std::uint64_t number, Offset end_offset) const {
+  bool is_live(std::uint64_t number, Offset end_offset) const {
     return number > void_through && (number > synced_through || end_offset > synced_end);
   }
 };
 
-class Replaying {
+class JournalReplayer {
  public:
-  Replaying(FileSystem& files, const std::string& root,
-            const std::function<RootFacts(const TopicPartition&)>& facts_of,
-            const JournalReplayOptions& options)
+  JournalReplayer(FileSystem& files, const std::string& data_dir,
+                  const std::function<RootFacts(const TopicPartition&)>& checkpointed_of,
+                  const JournalReplayOptions& options)
       : files_(files),
-        root_(root),
-        facts_of_(facts_of),
+        data_dir_(data_dir),
+        checkpointed_of_(checkpointed_of),
         options_(options),
         files_to_hold_(options.unsynced_files_max) {}
 
@@ -75,26 +77,26 @@ class Replaying {
   bool is_wanted(const JournalEntry& entry) const;
   Status find_voids(JournalReader& reader);
   Status apply(JournalReader& reader);
-  Status take_some(JournalReader& reader);
+  Status take_entries(JournalReader& reader);
   Result<JournalTarget*> target_of(const JournalEntry& entry, bool is_plain);
-  Status sync_or_leave();
+  Status sync_or_defer();
 
   FileSystem& files_;
-  const std::string& root_;
-  const std::function<RootFacts(const TopicPartition&)>& facts_of_;
+  const std::string& data_dir_;
+  const std::function<RootFacts(const TopicPartition&)>& checkpointed_of_;
   const JournalReplayOptions& options_;
   std::size_t files_to_hold_;
   bool closed_by_other_ = false;
-  std::unordered_map<JournalLogName, Counting, LogNameHash> logs_;
+  std::unordered_map<JournalLogName, LiveEntries, LogNameHash> logs_;
   std::vector<JournalTarget*> targets_;  // in the order of their first entries
   bool at_end_ = false;
-  bool part_is_over_ = true;
-  std::optional<JournalEntry> entry_;  // the next one, read and not taken yet
-  JournalTarget* target_ = nullptr;    // of that
+  bool chunk_done_ = true;
+  std::optional<JournalEntry> entry_;  // the next entry, read but not yet accepted
+  JournalTarget* target_ = nullptr;    // its log; null if it is skipped
   JournalReplay out_;
 };
 
-bool Replaying::is_wanted(const JournalEntry& entry) const {
+bool JournalReplayer::is_wanted(const JournalEntry& entry) const {
   if (!options_.skipped.empty() &&
       options_.skipped.contains({std::string(entry.topic), entry.partition})) {
     return false;
@@ -102,12 +104,12 @@ bool Replaying::is_wanted(const JournalEntry& entry) const {
   return options_.only == nullptr || *options_.only == log_name_of(entry);
 }
 
-Status Replaying::find_voids(JournalReader& reader) {
+Status JournalReplayer::find_voids(JournalReader& reader) {
   for (;;) {
     ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());
     if (!entry) return {};
     if (!is_wanted(*entry)) continue;
-    Counting& log = logs_[log_name_of(*entry)];
+    LiveEntries& log = logs_[log_name_of(*entry)];
     if (entry->kind == JournalEntry::Kind::kVoid) {
       log.on_void(entry->end_offset);
     } else {
@@ -116,35 +118,35 @@ Status Replaying::find_voids(JournalReader& reader) {
   }
 }
 
-/// Where the entry goes; null when it does not count.
-Result<JournalTarget*> Replaying::target_of(const JournalEntry& entry, bool is_plain) {
+/// The log to replay the entry into, or null if the entry is skipped.
+Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, bool is_plain) {
   if (!is_wanted(entry)) return nullptr;
   if (entry.kind == JournalEntry::Kind::kVoid) {
     if (!is_plain) return nullptr;
     return make_error(ErrorCode::kDamaged,
                       "the journal contains a void entry that its header does not declare");
   }
-  Counting& log = logs_[log_name_of(entry)];
-  if (!log.counts(++log.seen, entry.end_offset)) return nullptr;
+  LiveEntries& log = logs_[log_name_of(entry)];
+  if (!log.is_live(++log.seen, entry.end_offset)) return nullptr;
   if (entry.end_offset > options_.end_offset_max) return nullptr;
   if (!log.target) {
     const TopicPartition name{std::string(entry.topic), entry.partition};
     ONCELOG_TRY(check_topic_name(name.topic));
-    log.target = std::make_unique<JournalTarget>(files_, root_, name, facts_of_(name),
+    log.target = std::make_unique<JournalTarget>(files_, data_dir_, name, checkpointed_of_(name),
                                                  closed_by_other_, files_to_hold_);
     targets_.push_back(log.target.get());
   }
   return log.target.get();
 }
 
-/// Up to the end of a part of the journal, or an entry that has to wait. What is being written
-/// meanwhile is of this part or of the one before, which is as long as the reader keeps it.
-Status Replaying::take_some(JournalReader& reader) {
+/// Processes entries up to the end of the current chunk, or up to one that must wait for a write.
+/// Concurrent writes use this chunk or the previous one, and the reader keeps both in memory.
+Status JournalReplayer::take_entries(JournalReader& reader) {
   for (;;) {
     if (!entry_) {
       ONCELOG_TRY_ASSIGN(entry_, reader.next_of_part());
-      part_is_over_ = !entry_;
-      if (part_is_over_) return {};
+      chunk_done_ = !entry_;
+      if (chunk_done_) return {};
       ONCELOG_TRY_ASSIGN(target_, target_of(*entry_, reader.header().is_plain));
     }
     if (target_ != nullptr) {
@@ -156,63 +158,64 @@ Status Replaying::take_some(JournalReader& reader) {
   return {};
 }
 
-Status Replaying::apply(JournalReader& reader) {
-  const Result<FileStat> marker = files_.stat(root_ + '/' + std::string(kCleanShutdownFile));
+Status JournalReplayer::apply(JournalReader& reader) {
+  const Result<FileStat> marker = files_.stat(data_dir_ + '/' + std::string(kCleanShutdownFile));
   if (!marker.ok() && marker.error().code != ErrorCode::kNotFound) return marker.error();
   closed_by_other_ = marker.ok();
   for (auto& [key, log] : logs_)
     log.seen = 0;
-  std::vector<JournalTarget*> packed;
-  while (!at_end_ || !packed.empty()) {
-    if (!at_end_ && part_is_over_) {
+  std::vector<JournalTarget*> staged;
+  while (!at_end_ || !staged.empty()) {
+    if (!at_end_ && chunk_done_) {
       ONCELOG_TRY_ASSIGN(const bool found, reader.next_part());
       at_end_ = !found;
     }
     std::array<Status, 3> status;
     std::atomic<std::size_t> next{0};
     const auto task = [&](std::size_t i) {
-      if (i == 0 && !at_end_) status[i] = take_some(reader);
+      if (i == 0 && !at_end_) status[i] = take_entries(reader);
       if (i == 1 && !at_end_) reader.read_ahead();
       while (status.at(i).ok()) {
-        const std::size_t parcel = next++;
-        if (parcel >= packed.size()) return;
-        status.at(i) = packed[parcel]->deliver();
+        const std::size_t index = next++;
+        if (index >= staged.size()) return;
+        status.at(i) = staged[index]->write_staged();
       }
     };
-    if (options_.in_parallel && !packed.empty()) {
+    if (options_.in_parallel && !staged.empty()) {
       options_.in_parallel(status.size(), task);
     } else {
       task(0);
     }
     for (Status& one : status)
       ONCELOG_TRY(std::move(one));
-    packed = targets_;
-    std::erase_if(packed, [](JournalTarget* target) { return !target->pack(); });
+    staged = targets_;
+    std::erase_if(staged, [](JournalTarget* target) { return !target->stage(); });
   }
   return {};
 }
 
-/// What was written to files that are held is synced here, or by the caller.
-Status Replaying::sync_or_leave() {
-  const bool leave = std::all_of(targets_.begin(), targets_.end(), [](const JournalTarget* target) {
+/// Syncs the files that are held open, or leaves them to the caller if every log's replay is
+/// repeatable.
+Status JournalReplayer::sync_or_defer() {
+  const bool defer = std::all_of(targets_.begin(), targets_.end(), [](const JournalTarget* target) {
     return target->is_repeatable();
   });
   for (JournalTarget* target : targets_) {
     for (std::shared_ptr<File>& file : target->take_unsynced())
       out_.unsynced.push_back(std::move(file));
   }
-  if (leave) return {};
+  if (defer) return {};
   for (const std::shared_ptr<File>& file : std::exchange(out_.unsynced, {}))
     ONCELOG_TRY(file->sync());
   return {};
 }
 
-Status Replaying::replay(JournalNumber number) {
-  const std::string path = journal_path(root_, number);
+Status JournalReplayer::replay(JournalNumber number) {
+  const std::string path = journal_path(data_dir_, number);
   Result<std::shared_ptr<File>> file = files_.open(path, OpenMode::kReadDirect);
   if (!file.ok()) return file.error().code == ErrorCode::kNotFound ? Status{} : file.status();
-  // What a killed process has written last may be in the page cache only. A void entry that a power
-  // cut takes away after this would have been believed here and not by the next replay.
+  // The last writes of a killed process may be only in the page cache. Without a sync, this replay
+  // could obey a void entry that a power loss then removes before the next replay.
   const bool in_use = options_.sequence_end != std::numeric_limits<std::uint64_t>::max();
   if (!in_use) ONCELOG_TRY((*file)->sync());
   ONCELOG_TRY_ASSIGN(
@@ -226,9 +229,9 @@ Status Replaying::replay(JournalNumber number) {
     reader.rewind();
   }
   if (Status applied = apply(reader); !applied.ok()) {
-    Error why = std::move(applied).error();
-    if (why.path.empty()) why.path = path;
-    return why;
+    Error error = std::move(applied).error();
+    if (error.path.empty()) error.path = path;
+    return error;
   }
   out_.bytes_read += reader.bytes_read();
   if (reader.lost_frames() > 0) {
@@ -238,30 +241,30 @@ Status Replaying::replay(JournalNumber number) {
   return {};
 }
 
-Result<JournalReplay> Replaying::finish() {
+Result<JournalReplay> JournalReplayer::finish() {
   for (JournalTarget* target : targets_) {
     ONCELOG_TRY(target->finish());
     out_.bytes_written += target->bytes_written();
     out_.logs.push_back(target->result());
   }
-  ONCELOG_TRY(sync_or_leave());
+  ONCELOG_TRY(sync_or_defer());
   return std::move(out_);
 }
 
 }  // namespace
 
 Result<JournalReplay> replay_journal(
-    FileSystem& files, const std::string& root,
-    const std::function<RootFacts(const TopicPartition&)>& facts_of,
+    FileSystem& files, const std::string& data_dir,
+    const std::function<RootFacts(const TopicPartition&)>& checkpointed_of,
     const JournalReplayOptions& options) {
   std::vector<JournalNumber> numbers{options.journal.value_or(0)};
   if (!options.journal) {
-    ONCELOG_TRY_ASSIGN(numbers, list_journals(files, root));
+    ONCELOG_TRY_ASSIGN(numbers, list_journals(files, data_dir));
   }
-  Replaying replaying(files, root, facts_of, options);
+  JournalReplayer replayer(files, data_dir, checkpointed_of, options);
   for (const JournalNumber number : numbers)
-    ONCELOG_TRY(replaying.replay(number));
-  return replaying.finish();
+    ONCELOG_TRY(replayer.replay(number));
+  return replayer.finish();
 }
 
 }  // namespace oncelog

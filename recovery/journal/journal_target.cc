@@ -1,6 +1,7 @@
-// Journal target: whose log it is now, whether the chain holds, writing, keeping aside.
+// Replays journal entries into one log: checks that the log is unchanged and that each entry
+// follows the previous batch, then writes the entry or sets it aside.
 //
-// THREADS  `deliver` reads the parcel, which only `pack` changes, and nothing else that does.
+// THREADS  `write_staged` reads only constant members and `staged_`, which only `stage` changes.
 #include "recovery/journal/journal_target.h"
 
 #include <algorithm>
@@ -12,6 +13,7 @@
 #include "recovery/apply/truncate.h"
 #include "recovery/apply/writable_segment.h"
 #include "recovery/plan/sidecar_places.h"
+#include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/file_names.h"
 
@@ -39,11 +41,12 @@ Result<std::optional<Uuid>> read_topic_id(FileSystem& files, const std::string& 
   return id.ok() ? std::optional(*id) : std::nullopt;
 }
 
-JournalTarget::JournalTarget(FileSystem& files, const std::string& root, TopicPartition name,
-                             RootFacts facts, bool closed_by_other, std::size_t& files_to_hold)
+JournalTarget::JournalTarget(FileSystem& files, const std::string& data_dir, TopicPartition name,
+                             RootFacts checkpointed, bool closed_by_other,
+                             std::size_t& files_to_hold)
     : files_(files),
-      directory_(root + '/' + to_string(name)),
-      facts_(std::move(facts)),
+      directory_(data_dir + '/' + to_string(name)),
+      checkpointed_(std::move(checkpointed)),
       closed_by_other_(closed_by_other),
       files_to_hold_(files_to_hold) {
   result_.name = std::move(name);
@@ -53,9 +56,9 @@ std::string JournalTarget::path_of(Offset base) const {
   return directory_ + '/' + file_name(FileKind::kLog, base);
 }
 
-/// Whose the directory is now: told once, by its first entry.
-Status JournalTarget::look(const JournalEntry& entry) {
-  place_ = Place::kGone;
+/// Determines from the log's first entry whether the log still exists and who wrote to it last.
+Status JournalTarget::determine_owner(const JournalEntry& entry) {
+  owner_ = Owner::kDeleted;
   ONCELOG_TRY_ASSIGN(const std::optional<Uuid> id, read_topic_id(files_, directory_));
   if (!id || id->bytes != entry.topic_id) return {};
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
@@ -68,16 +71,17 @@ Status JournalTarget::look(const JournalEntry& entry) {
   }
   if (!first) return {};
   first_base_ = *first;
-  place_ = Place::kOurs;
-  // A truncation of ours is in the journal; one that lowers the recovery point and is not was made
-  // by a broker.
-  const bool lowered = facts_.recovery_point && *facts_.recovery_point < entry.recovery_point;
+  owner_ = Owner::kOncelog;
+  // oncelog records its own truncations in the journal, so any other that lowered the recovery
+  // point was made by a Kafka broker.
+  const bool lowered =
+      checkpointed_.recovery_point && *checkpointed_.recovery_point < entry.recovery_point;
   ONCELOG_TRY_ASSIGN(const bool opened, was_opened_by_other());
-  if (closed_by_other_ || lowered || opened) place_ = Place::kForeign;
+  if (closed_by_other_ || lowered || opened) owner_ = Owner::kForeign;
   return {};
 }
 
-/// A broker preallocates the indexes of the segment that it writes to; we never do.
+/// Kafka preallocates the indexes of the active segment; oncelog never does.
 Result<bool> JournalTarget::was_opened_by_other() const {
   for (const auto& [kind, entry_bytes] : {std::pair{FileKind::kOffsetIndex, kOffsetIndexEntryBytes},
                                           std::pair{FileKind::kTimeIndex, kTimeIndexEntryBytes}}) {
@@ -90,17 +94,17 @@ Result<bool> JournalTarget::was_opened_by_other() const {
   return false;
 }
 
-/// Whether an entry that follows nothing has to do with bytes that are being written. Those of a
-/// journal of ours never have.
-bool JournalTarget::lies_in_parcel(const JournalEntry& entry) const {
-  return parcel_.bytes > 0 && parcel_.segment.base == entry.segment_base &&
-         entry.previous_position < parcel_.end &&
-         entry.position + static_cast<std::int64_t>(entry.batches.size()) > parcel_.begin();
+/// Whether an entry, or the batch before it, overlaps the bytes being written. Called for entries
+/// that do not continue the pending write; in a journal that oncelog wrote, those never overlap.
+bool JournalTarget::overlaps_staged(const JournalEntry& entry) const {
+  return staged_.bytes > 0 && staged_.segment.base == entry.segment_base &&
+         entry.previous_position < staged_.end &&
+         entry.position + static_cast<std::int64_t>(entry.batches.size()) > staged_.begin();
 }
 
 Result<bool> JournalTarget::take(const JournalEntry& entry) {
-  if (place_ == Place::kUnknown) ONCELOG_TRY(look(entry));
-  if (place_ == Place::kGone) return true;
+  if (owner_ == Owner::kUnknown) ONCELOG_TRY(determine_owner(entry));
+  if (owner_ == Owner::kDeleted) return true;
   const auto bytes = static_cast<std::int64_t>(entry.batches.size());
   const bool possible = entry.segment_base >= 0 && entry.position >= 0 && bytes > 0 &&
                         bytes <= kSegmentBytesMax - entry.position &&
@@ -112,38 +116,39 @@ Result<bool> JournalTarget::take(const JournalEntry& entry) {
                                                std::to_string(entry.position) + " of segment " +
                                                std::to_string(entry.segment_base));
   }
-  if (entry.segment_base < first_base_) return true;  // retention took it
-  // Below the log start batches may be missing; those that are not are what others follow.
-  const bool deleted = entry.end_offset <= facts_.log_start.value_or(0);
-  if (place_ == Place::kForeign) {
-    ONCELOG_TRY_ASSIGN(const bool there, is_there(entry));
-    if (!there && !deleted) ONCELOG_TRY(keep_aside(entry));
+  if (entry.segment_base < first_base_) return true;  // retention deleted the segment
+  // Batches below the log start may be missing. They are still replayed where possible, because
+  // later entries follow them.
+  const bool deleted = entry.end_offset <= checkpointed_.log_start.value_or(0);
+  if (owner_ == Owner::kForeign) {
+    ONCELOG_TRY_ASSIGN(const bool present, is_in_segment(entry));
+    if (!present && !deleted) ONCELOG_TRY(set_aside(entry));
     return true;
   }
-  const bool follows = entry.segment_base == waiting_.segment.base &&
-                       entry.position == waiting_.end && entry.previous_crc == last_crc_;
-  if (!follows && lies_in_parcel(entry)) return false;
+  const bool follows = entry.segment_base == pending_.segment.base &&
+                       entry.position == pending_.end && entry.previous_crc == last_crc_;
+  if (!follows && overlaps_staged(entry)) return false;
   if (!deleted) result_.durable_end = std::max(result_.durable_end, entry.end_offset);
   if (!follows) {
-    ONCELOG_TRY(write(waiting_));
-    waiting_.parts.clear();
-    waiting_.bytes = 0;
+    ONCELOG_TRY(write(pending_));
+    pending_.parts.clear();
+    pending_.bytes = 0;
     ONCELOG_TRY_ASSIGN(const bool holds, follows_file(entry));
     if (!holds) {
-      if (!deleted) ONCELOG_TRY(keep_aside(entry));
+      if (!deleted) ONCELOG_TRY(set_aside(entry));
       return true;
     }
-    ONCELOG_TRY_ASSIGN(waiting_.segment, segment_of(entry.segment_base));
+    ONCELOG_TRY_ASSIGN(pending_.segment, segment_of(entry.segment_base));
   }
-  waiting_.parts.push_back(entry.batches);
-  waiting_.bytes += bytes;
-  waiting_.end = entry.position + bytes;
+  pending_.parts.push_back(entry.batches);
+  pending_.bytes += bytes;
+  pending_.end = entry.position + bytes;
   bytes_written_ += bytes;
   ONCELOG_TRY(note_last_batch(entry));
   return true;
 }
 
-/// The CRC that the next entry must name.
+/// Records the CRC of the entry's last batch, which the next entry must have as `previous_crc`.
 Status JournalTarget::note_last_batch(const JournalEntry& entry) {
   std::span<const std::byte> rest = entry.batches;
   while (!rest.empty()) {
@@ -160,7 +165,7 @@ Status JournalTarget::note_last_batch(const JournalEntry& entry) {
   return {};
 }
 
-/// Whether the batch that was written before the entry stands before its place.
+/// Whether the segment has the entry's preceding batch immediately before the entry's position.
 Result<bool> JournalTarget::follows_file(const JournalEntry& entry) const {
   const auto file = files_.open(path_of(entry.segment_base), OpenMode::kRead);
   if (!file.ok()) {
@@ -176,7 +181,7 @@ Result<bool> JournalTarget::follows_file(const JournalEntry& entry) const {
          entry.previous_position + header.size_bytes() == entry.position;
 }
 
-Result<bool> JournalTarget::is_there(const JournalEntry& entry) const {
+Result<bool> JournalTarget::is_in_segment(const JournalEntry& entry) const {
   const auto file = files_.open(path_of(entry.segment_base), OpenMode::kRead);
   if (!file.ok()) {
     if (file.error().code == ErrorCode::kNotFound) return false;
@@ -192,7 +197,7 @@ Result<std::shared_ptr<File>> JournalTarget::open(const Segment& segment) const 
   return open_writable_segment(files_, path_of(segment.base));
 }
 
-/// Among those written to, from now on.
+/// Returns the segment, and on first use adds it to those that must be synced.
 Result<JournalTarget::Segment> JournalTarget::segment_of(Offset base) {
   for (const Segment& segment : segments_) {
     if (segment.base == base) return segment;
@@ -207,19 +212,19 @@ Result<JournalTarget::Segment> JournalTarget::segment_of(Offset base) {
   return segments_.emplace_back(std::move(segment));
 }
 
-bool JournalTarget::pack() {
-  parcel_.segment = waiting_.segment;
-  parcel_.end = waiting_.end;
-  parcel_.bytes = std::exchange(waiting_.bytes, 0);
-  parcel_.parts.swap(waiting_.parts);
-  waiting_.parts.clear();
-  return parcel_.bytes > 0;
+bool JournalTarget::stage() {
+  staged_.segment = pending_.segment;
+  staged_.end = pending_.end;
+  staged_.bytes = std::exchange(pending_.bytes, 0);
+  staged_.parts.swap(pending_.parts);
+  pending_.parts.clear();
+  return staged_.bytes > 0;
 }
 
-Status JournalTarget::write(const Parcel& parcel) const {
-  if (parcel.bytes == 0) return {};
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(parcel.segment));
-  return file->write_parts_at(parcel.begin(), parcel.parts);
+Status JournalTarget::write(const WriteRun& run) const {
+  if (run.bytes == 0) return {};
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(run.segment));
+  return file->write_parts_at(run.begin(), run.parts);
 }
 
 std::vector<std::shared_ptr<File>> JournalTarget::take_unsynced() {
@@ -230,9 +235,9 @@ std::vector<std::shared_ptr<File>> JournalTarget::take_unsynced() {
   return files;
 }
 
-/// What cannot be put in its place is not thrown away either.
-Status JournalTarget::keep_aside(const JournalEntry& entry) {
-  waiting_.segment.base = kNoOffset;  // nothing follows it
+/// Saves the batches of an entry that cannot be written to its segment.
+Status JournalTarget::set_aside(const JournalEntry& entry) {
+  pending_.segment.base = kNoOffset;  // the next entry cannot continue the pending write
   if (!aside_) {
     aside_base_ = entry.segment_base;
     aside_position_ = entry.position;
@@ -246,8 +251,9 @@ Status JournalTarget::keep_aside(const JournalEntry& entry) {
 }
 
 Status JournalTarget::finish() {
-  waiting_ = {};
-  parcel_ = {};
+  ONCELOG_ASSERT(pending_.bytes == 0 && staged_.bytes == 0);
+  pending_ = {};
+  staged_ = {};
   for (const Segment& segment : segments_) {
     if (segment.file) continue;
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(segment));
@@ -261,12 +267,12 @@ Status JournalTarget::finish() {
   if (!aside_) return {};
   ONCELOG_TRY(aside_->sync());
   ONCELOG_TRY(aside_->close());
-  ONCELOG_TRY_ASSIGN(const std::string kept, keep_file(files_, directory_, aside_temp(aside_base_),
-                                                       aside_base_, aside_position_));
+  ONCELOG_TRY_ASSIGN(
+      const std::string kept,
+      set_aside_file(files_, directory_, aside_temp(aside_base_), aside_base_, aside_position_));
   result_.kept_some = true;
   result_.note = std::to_string(aside_bytes_) +
-                 " bytes of the journal do not belong to the log as it is now and are kept in " +
-                 kept;
+                 " bytes of the journal no longer match the log and are kept in " + kept;
   return {};
 }
 

@@ -1,4 +1,4 @@
-// One log during the replay of a journal: decides about its entries and writes them.
+// One log during journal replay: validates its entries and writes them to its segments.
 #pragma once
 
 #include <cstddef>
@@ -26,76 +26,76 @@ Result<std::optional<Uuid>> read_topic_id(FileSystem& files, const std::string& 
 
 class JournalTarget {
  public:
-  /// `closed_by_other`: the root has a clean marker, which no process of ours leaves beside a
-  /// journal.
-  /// `files_to_hold`: so many more files may stay open until the end, of all logs together.
-  JournalTarget(FileSystem& files, const std::string& root, TopicPartition name, RootFacts facts,
-                bool closed_by_other, std::size_t& files_to_hold);
+  /// `closed_by_other`: the data directory has a clean-shutdown marker, which oncelog never leaves
+  /// together with a journal.
+  /// `files_to_hold`: how many more files may stay open until the end; shared by all logs.
+  JournalTarget(FileSystem& files, const std::string& data_dir, TopicPartition name,
+                RootFacts checkpointed, bool closed_by_other, std::size_t& files_to_hold);
 
-  /// The next entry that counts. What is written waits, where the entry has it: its batches have to
-  /// stay there until they are delivered. False: not before the parcel is delivered, because the
-  /// entry lies where that goes.
+  /// Adds the next live entry to the pending write. Its batches are not copied, and must stay valid
+  /// until they are written. Returns false if the entry overlaps the staged write; retry after
+  /// `write_staged`.
   Result<bool> take(const JournalEntry& entry);
-  /// What waits is the parcel now; false when that is nothing. REQUIRES: the last one is delivered.
-  bool pack();
-  /// Writes the parcel; on another thread beside `take`, if need be.
-  Status deliver() const { return write(parcel_); }
-  /// After the last entry: what did not fit its log is kept, durably, and so is what was written to
-  /// files that are not held.
+  /// Stages the pending write; false if it is empty. REQUIRES: the previous staged write is done.
+  bool stage();
+  /// Performs the staged write. May run on another thread, concurrently with `take`.
+  Status write_staged() const { return write(staged_); }
+  /// Durably saves the entries that were set aside, and syncs the written files that are not held
+  /// open. REQUIRES: no write is pending or staged.
   Status finish();
 
-  /// Whether another replay would take the same decisions when the log has been open meanwhile.
-  bool is_repeatable() const { return place_ != Place::kForeign && !result_.kept_some; }
-  /// Files that were written and not synced. Each was opened before that, so that it hears of every
-  /// write that fails.
+  /// Whether another replay would make the same decisions after the log has been opened.
+  bool is_repeatable() const { return owner_ != Owner::kForeign && !result_.kept_some; }
+  /// The files that were written but not synced. Each was opened before it was written, so its sync
+  /// reports every failed write.
   std::vector<std::shared_ptr<File>> take_unsynced();
 
   std::int64_t bytes_written() const { return bytes_written_; }
   const ReplayedLog& result() const { return result_; }
 
  private:
-  enum class Place : std::uint8_t {
+  enum class Owner : std::uint8_t {
     kUnknown,
-    kOurs,
-    kForeign,  ///< another writer was there
-    kGone,     ///< deleted, or deleted and made anew
+    kOncelog,
+    kForeign,  ///< another writer has opened the log
+    kDeleted,  ///< deleted, and possibly recreated
   };
   struct Segment {
     Offset base = kNoOffset;
-    std::shared_ptr<File> file;  // null: opened by its name each time
+    std::shared_ptr<File> file;  // null: reopened for each use
   };
-  /// Bytes that follow each other in one segment.
-  struct Parcel {
+  /// Contiguous bytes to write to one segment.
+  struct WriteRun {
     Segment segment;
     std::int64_t end = 0;
     std::int64_t bytes = 0;
     std::vector<std::span<const std::byte>> parts;
     std::int64_t begin() const { return end - bytes; }
   };
-  Status look(const JournalEntry& entry);
+  Status determine_owner(const JournalEntry& entry);
   Result<bool> was_opened_by_other() const;
   Result<bool> follows_file(const JournalEntry& entry) const;
   Result<Segment> segment_of(Offset base);
-  Result<bool> is_there(const JournalEntry& entry) const;
-  bool lies_in_parcel(const JournalEntry& entry) const;
+  Result<bool> is_in_segment(const JournalEntry& entry) const;
+  bool overlaps_staged(const JournalEntry& entry) const;
   Result<std::shared_ptr<File>> open(const Segment& segment) const;
-  Status write(const Parcel& parcel) const;
+  Status write(const WriteRun& run) const;
   Status note_last_batch(const JournalEntry& entry);
-  Status keep_aside(const JournalEntry& entry);
+  Status set_aside(const JournalEntry& entry);
   std::string path_of(Offset base) const;
 
   FileSystem& files_;
   const std::string directory_;
-  const RootFacts facts_;
+  const RootFacts checkpointed_;
   const bool closed_by_other_;
-  Place place_ = Place::kUnknown;
+  Owner owner_ = Owner::kUnknown;
   Offset first_base_ = 0;
   Offset last_base_ = 0;
 
-  Parcel waiting_;                 // ends where the next entry follows; of no segment: none does
-  std::uint32_t last_crc_ = 0;     // of its last batch
-  Parcel parcel_;                  // being written
-  std::vector<Segment> segments_;  // those written to
+  WriteRun pending_;            // the next entry can continue it, unless its segment is kNoOffset
+  std::uint32_t last_crc_ = 0;  // of its last batch
+  WriteRun staged_;             // being written
+  std::vector<Segment> segments_;  // the segments written to
   std::size_t& files_to_hold_;
   std::shared_ptr<File> aside_;
   Offset aside_base_ = 0;

@@ -1,8 +1,8 @@
-// Sorts the names of a partition directory and resolves interrupted replacements.
+// Classifies the files of a partition directory and resolves interrupted segment replacements.
 //
-// Why a replacement is complete: its files are renamed .cleaned -> .swap from the highest base
-// down, so one .cleaned file left proves that every .swap at or above it is not; none left proves
-// that all are.
+// A replacement renames its files from .cleaned to .swap, highest base offset first. A remaining
+// .cleaned file therefore shows that every .swap file at or above it is from an incomplete
+// replacement. If none remains, all replacements are complete.
 #include "recovery/plan/classify.h"
 
 #include <algorithm>
@@ -99,7 +99,8 @@ std::vector<Offset> bases_of(const Names& names) {
   return bases;
 }
 
-/// Replacements whose bytes do not check go while the original is there: they must not cost it.
+/// Returns the end offset of each replacement, by base offset. A corrupt replacement is set aside
+/// if its original still exists, so that it cannot overwrite the original.
 Result<std::map<Offset, Offset>> usable_swaps(Sorted& names, const SwapScan& scan,
                                               DirectoryPlan& plan) {
   std::map<Offset, Offset> ends;
@@ -118,8 +119,9 @@ Result<std::map<Offset, Offset>> usable_swaps(Sorted& names, const SwapScan& sca
   return ends;
 }
 
-/// Removes the originals that replacements cover. The one of the same base goes by the rename; its
-/// indexes go here, for a replacement without an aborted index must not inherit one.
+/// Removes the originals that replacements cover. The rename overwrites the one with the same base
+/// offset, but its indexes are removed here: a replacement without a .txnindex must not inherit
+/// one.
 void remove_covered(const std::map<Offset, Offset>& ends, Sorted& names, DirectoryPlan& plan) {
   const std::vector<Offset> bases = bases_of(names.live);
   for (const auto& [base, end] : ends) {
@@ -135,7 +137,8 @@ void remove_covered(const std::map<Offset, Offset>& ends, Sorted& names, Directo
   }
 }
 
-/// Index files of a finished replacement, and those whose .log got its final name already.
+/// Plans the final rename of each .swap file whose segment exists, as .log.swap or already as .log,
+/// and removes the others.
 void rename_swaps(Sorted& names, DirectoryPlan& plan) {
   for (const auto& [key, name] : names.swap) {
     const bool has_log = names.swap.contains({key.first, FileKind::kLog}) ||
@@ -145,7 +148,7 @@ void rename_swaps(Sorted& names, DirectoryPlan& plan) {
       continue;
     }
     plan.renames.push_back({name, file_name(key.second, key.first)});
-    names.live[key] = name;  // where the bytes are now
+    names.live[key] = name;  // its current name
   }
 }
 

@@ -1,8 +1,8 @@
-// What the files of a partition directory are, and which of them go or get another name first.
+// Classifies the files of a partition directory, and decides which are removed or renamed first.
 //
-// RECOVERY.md 3 with safer choices: a replacement removes only the segments that it covers itself,
-// never a snapshot; one that does not check is dropped while the original is there.
-// THREADS  pure: reads names through its arguments and decides.
+// This is more cautious than Kafka: a replacement removes only the segments that it covers itself,
+// and never a snapshot. A corrupt replacement is set aside if its original still exists.
+// THREADS  any; there is no shared state, and no I/O except through the arguments.
 #pragma once
 
 #include <functional>
@@ -20,8 +20,8 @@
 
 namespace oncelog {
 
-/// The files of one segment under the names that they have now; empty when missing. After the
-/// renames they are those of `file_name`.
+/// The current file names of one segment; empty if the file is missing. After the planned renames
+/// they are the names that `file_name` returns.
 struct SegmentFiles {
   Offset base_offset = 0;
   std::string log;
@@ -39,20 +39,20 @@ struct FileRename {
 };
 
 struct DirectoryPlan {
-  std::vector<SegmentFiles> segments;  ///< ascending by base
+  std::vector<SegmentFiles> segments;  ///< ascending by base offset
   std::vector<Offset> snapshots;       ///< ascending
-  std::vector<std::string> removals;   ///< first, then the directory is synced
+  std::vector<std::string> removals;   ///< applied first, followed by a directory sync
   std::set<std::string> set_aside;     ///< removals that may hold the only copy of a batch
-  std::vector<FileRename> renames;     ///< then these, then the directory is synced again
-  std::vector<std::string> foreign;    ///< left alone
+  std::vector<FileRename> renames;     ///< applied next, followed by a directory sync
+  std::vector<std::string> foreign;    ///< unrecognized entries, which are not changed
   std::vector<std::string> notes;
 };
 
-/// The next offset behind the last batch of a ".log.swap" file; nothing when its bytes do not check
-/// to the end.
+/// Returns the offset after the last batch of a ".log.swap" file, or nothing if any part of the
+/// file is invalid.
 using SwapScan = std::function<Result<std::optional<Offset>>(const PartitionFileName& name)>;
 
-/// Decides on a directory's entries. Errors: only those of `scan`.
+/// Classifies a directory's entries. Errors: only those of `scan`.
 Result<DirectoryPlan> classify(std::span<const DirEntry> entries, const SwapScan& scan);
 
 }  // namespace oncelog

@@ -5,6 +5,8 @@
 #include <span>
 #include <utility>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 namespace {
 
@@ -52,6 +54,7 @@ class FileSlice final : public File {
 
 std::shared_ptr<File> make_file_slice(FileSystem& files, std::string path, std::int64_t begin,
                                       std::int64_t end) {
+  ONCELOG_ASSERT(begin >= 0 && begin <= end);
   return std::make_shared<FileSlice>(files, std::move(path), begin, end);
 }
 

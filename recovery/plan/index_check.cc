@@ -1,10 +1,11 @@
-// Checks index entries against the batches as they go by.
+// Checks index entries against the batches of a scan.
 #include "recovery/plan/index_check.h"
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/format/legacy_batch.h"
 
@@ -13,7 +14,8 @@ namespace {
 
 constexpr Offset kOffsetMax = std::numeric_limits<Offset>::max();
 
-/// The offset that an older broker wrote for a batch: of the first record with its timestamp.
+/// The offset that older brokers indexed for a batch: that of the first record with the batch's
+/// maximum timestamp.
 Offset older_form_of(const ScannedBatch& batch) {
   const bool exact = batch.header.magic == 2 && batch.header.codec_bits() == 0 &&
                      batch.header.timestamp_type() == TimestampType::kCreateTime;
@@ -33,6 +35,7 @@ bool all_zero(std::span<const std::byte> bytes) {
 }  // namespace
 
 IndexSlots slots_of(std::span<const std::byte> bytes, std::size_t entry_bytes) {
+  ONCELOG_ASSERT(entry_bytes > 0);
   IndexSlots out;
   out.count = bytes.size() / entry_bytes;
   if (bytes.size() % entry_bytes != 0) {
@@ -41,7 +44,7 @@ IndexSlots slots_of(std::span<const std::byte> bytes, std::size_t entry_bytes) {
                                std::to_string(entry_bytes)};
     return out;
   }
-  // One entry of zeros alone may be true: the first batch of a segment, at its base offset.
+  // A single all-zero entry can be valid: it describes the first batch, at the base offset.
   if (out.count < 2) return out;
   while (out.count > 0 && all_zero(bytes.subspan((out.count - 1) * entry_bytes, entry_bytes))) {
     --out.count;
@@ -83,7 +86,8 @@ void OffsetIndexCheck::add(const ScannedBatch& batch) {
     open_ = next_++;
   }
   if (!open_) return;
-  // The last offset of this batch, or of a later one of the appended set that began here.
+  // The entry has the last offset of this batch or, in the older form, of a later batch of the same
+  // append.
   const Offset offset = entries_[*open_].offset;
   const Offset last = batch.header.last_offset();
   if (offset > last && accepts_older_form_) return;
@@ -129,8 +133,8 @@ TimeIndexCheck::TimeIndexCheck(std::span<const std::byte> bytes, Offset base_off
 
 void TimeIndexCheck::add(const ScannedBatch& batch) {
   if (fault_) return;
-  // The batch that ends with the entry's offset has its timestamp, and is the first that has it or
-  // a greater one. Entries of magic 0 and 1 tell a record inside what wraps it.
+  // The batch that ends at the entry's offset must have the entry's timestamp, and all earlier
+  // batches a lower one. With magic 0 and 1, an entry can name a record inside a wrapper message.
   while (!fault_ && next_ < entries_.size() &&
          entries_[next_].offset <= batch.header.last_offset()) {
     const TimeIndexEntry& entry = entries_[next_];
@@ -157,7 +161,7 @@ void TimeIndexCheck::finish(bool sealed) {
   const TimestampMs last = entries_.empty() ? kNoTimestamp : entries_.back().timestamp;
   if (sealed && last != largest_) {
     fail(entries_.size(),
-         "the greatest timestamp " + std::to_string(largest_) + " is missing at the end");
+         "the largest timestamp " + std::to_string(largest_) + " is missing at the end");
   }
 }
 

@@ -1,7 +1,7 @@
-// Whether what an offset or time index file says is true of the log, told while the log is scanned.
+// Checks an offset or time index file against the segment during a scan.
 //
-// An entry that is missing costs time, an entry that is wrong hides records: so an index of another
-// broker, with another interval, passes when each entry holds (FORMAT.md 11 and 12).
+// A missing entry only slows lookups, but a wrong one hides records. An index is therefore valid if
+// each of its entries is correct, even if another broker wrote it with a different interval.
 // THREADS  values; one thread.
 #pragma once
 
@@ -19,31 +19,32 @@
 
 namespace oncelog {
 
-/// Why an index file cannot be used, and where in it.
+/// Why an index file is invalid, and at which position.
 struct IndexFault {
   std::int64_t position = 0;  ///< byte position in the index file
   std::string what;
 };
 
-/// A file of fixed-size entries, cut into them. A broker's active index ends in zeros up to its
-/// full size; those are no entries (H-056), wherever they are found.
+/// The layout of a file of fixed-size entries. Kafka preallocates the active segment's indexes with
+/// zeros, and a crash leaves them untrimmed, so trailing zeros are not entries in any index.
 struct IndexSlots {
   std::size_t count = 0;            ///< entries before the zeros
-  bool zero_tail = false;           ///< zeros stood behind them
-  std::optional<IndexFault> fault;  ///< the size is no multiple of an entry
+  bool zero_tail = false;           ///< zeros follow the entries
+  std::optional<IndexFault> fault;  ///< the size is not a multiple of the entry size
 };
 IndexSlots slots_of(std::span<const std::byte> bytes, std::size_t entry_bytes);
 
 class OffsetIndexCheck {
  public:
   OffsetIndexCheck(std::span<const std::byte> bytes, Offset base_offset);
-  /// Of a file that cannot be read as one.
+  /// A check that has already failed, for a file that cannot be read as an index.
   explicit OffsetIndexCheck(IndexFault fault) : fault_(std::move(fault)) {}
-  /// Old brokers told the end of all that was appended at once, not of the batch at the position.
+  /// Also accepts the entries of older brokers, which have the last offset of a whole append rather
+  /// than of the batch at the position.
   void accept_older_form() { accepts_older_form_ = true; }
   /// REQUIRES: batches in file order.
   void add(const ScannedBatch& batch);
-  /// After the last batch.
+  /// Call after the last batch.
   void finish();
 
   const std::optional<IndexFault>& fault() const { return fault_; }
@@ -55,8 +56,8 @@ class OffsetIndexCheck {
 
   std::vector<OffsetIndexEntry> entries_;
   bool zero_tail_ = false;
-  std::size_t next_ = 0;             // entry whose position is waited for
-  std::optional<std::size_t> open_;  // entry whose offset must be a batch's last one from here on
+  std::size_t next_ = 0;             // the next entry whose position the scan must reach
+  std::optional<std::size_t> open_;  // the entry whose position matched, but not yet its offset
   bool accepts_older_form_ = false;
   std::optional<IndexFault> fault_;
 };
@@ -65,10 +66,12 @@ class TimeIndexCheck {
  public:
   TimeIndexCheck(std::span<const std::byte> bytes, Offset base_offset);
   explicit TimeIndexCheck(IndexFault fault) : fault_(std::move(fault)) {}
-  /// Old brokers told the first record that has the timestamp, not the end of its batch.
+  /// Also accepts the entries of older brokers, which have the offset of the first record with the
+  /// timestamp rather than the last offset of its batch.
   void accept_older_form() { accepts_older_form_ = true; }
   void add(const ScannedBatch& batch);
-  /// After the last batch. A `sealed` segment's last entry must be its greatest timestamp.
+  /// Call after the last batch. The last entry of a `sealed` segment must have its largest
+  /// timestamp.
   void finish(bool sealed);
 
   const std::optional<IndexFault>& fault() const { return fault_; }

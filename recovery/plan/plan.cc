@@ -1,4 +1,4 @@
-// Questions that a plan answers about the log as it is.
+// Queries on a recovery plan.
 #include "recovery/plan/plan.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// What `analyse` decided: the plan that `apply` carries out. Internal to recovery.
+// The recovery plan, which `analyse` builds and `apply` executes. Internal to recovery.
 #pragma once
 
 #include <cstddef>
@@ -23,16 +23,15 @@ struct SegmentPlan {
   std::uint64_t device = 0;  ///< FileStat::device of the .log
   SidecarSegment facts;
   Offset next_offset = 0;
-  bool scanned = false;
-  bool has_hole = false;             ///< read-only: bytes in the middle are bad
-  std::int64_t zero_tail_bytes = 0;  ///< behind the last batch, to be cut off
+  bool has_hole = false;             ///< corruption was skipped; only in a read-only log
+  std::int64_t zero_tail_bytes = 0;  ///< after the last batch; they are truncated
   bool needs_sync = false;
-  /// From here on the file was not in the page cache, so what was read is on the disk.
+  /// Bytes from this position on were not in the page cache, so they were read from the disk.
   std::int64_t on_disk_from = std::numeric_limits<std::int64_t>::max();
   std::unique_ptr<OffsetIndex> offset_index;
   std::unique_ptr<TimeIndex> time_index;
   std::unique_ptr<TxnIndex> txn_index;
-  bool released = false;  ///< indexes that nobody needs were dropped
+  bool released = false;  ///< indexes that are no longer needed were freed
   bool write_offset_index = false;
   bool write_time_index = false;
   bool write_txn_index = false;
@@ -52,11 +51,11 @@ struct SplitPlan {
   std::int64_t size = 0;  ///< of the original file
 };
 
-/// Where the log is cut: in `segments[segment]` at `position`; later segments go.
+/// Truncates `segments[segment]` at `position` and removes all later segments.
 struct CutPlan {
   std::size_t segment = 0;
   std::int64_t position = 0;
-  bool keep_bytes = false;  ///< copy what goes to oncelog-damaged-*
+  bool keep_bytes = false;  ///< save the removed bytes in oncelog-damaged-*
   std::string why;
 };
 
@@ -71,32 +70,32 @@ struct RecoveryPlan {
   RootFacts root;
   DirectoryPlan names;
   SidecarFindings sidecar;
-  std::vector<SegmentPlan> segments;  ///< all that are there, those behind a cut too
+  std::vector<SegmentPlan> segments;  ///< all segments, including those that are removed
   std::vector<SplitPlan> splits;      ///< `segments` already lists their pieces
   std::optional<CutPlan> cut;
-  std::size_t segments_kept = 0;    ///< the first so many stay; the others go
-  bool reset_to_log_start = false;  ///< the log ends below its start: an empty segment there
-  bool lowers_floor = false;        ///< the log will end below what was proved durable
-  bool removes_sidecar = false;     ///< it vouches for what goes
-  std::optional<Error> refusal;     ///< the policy forbids to open
+  std::size_t segments_kept = 0;    ///< length of the prefix of `segments` that is kept
+  bool reset_to_log_start = false;  ///< the log ends below its start and restarts empty there
+  bool lowers_floor = false;        ///< the log will end below its durable floor
+  bool removes_sidecar = false;     ///< it would not describe the recovered log
+  std::optional<Error> refusal;     ///< the configured policy forbids opening the log
   bool read_only = false;
   std::vector<DamagedRange> damaged;
 
-  Offset deleted_below = 0;  ///< segments below it were deleted, and a crash brought them back
+  Offset deleted_below = 0;  ///< segments below it were deleted and reappeared after a crash
   Offset log_start = 0;
   Offset log_end = 0;
   ProducerState producers;
   LeaderEpochCache epochs;
-  std::optional<LeaderEpochCache> epochs_on_disk;  ///< nothing: missing or damaged
+  std::optional<LeaderEpochCache> epochs_on_disk;  ///< empty if the file is missing or corrupt
   std::vector<SmallFileFault> small_file_faults;
   bool write_epochs = false;
   std::optional<Uuid> topic_id;
-  bool write_topic_id = false;            ///< asked for by a repair
-  bool write_snapshot = false;            ///< at the log end; asked for by a repair
-  std::vector<Offset> snapshots;          ///< that stay
-  std::vector<Offset> snapshot_removals;  ///< that go
-  /// Snapshots that can be the state of this log: at the base of a segment, and of the others the
-  /// greatest when it lies at or above the last base (a clean close). The rest are stray.
+  bool write_topic_id = false;            ///< set only by a repair
+  bool write_snapshot = false;            ///< at the log end; set only by a repair
+  std::vector<Offset> snapshots;          ///< snapshots to keep
+  std::vector<Offset> snapshot_removals;  ///< snapshots to remove
+  /// Snapshots that can describe this log: those at a segment's base offset, and the highest other
+  /// one if it is in or after the last segment, as a clean close leaves it. The rest are stray.
   std::vector<Offset> state_snapshots;
   RecoveryReport report;
 
@@ -110,7 +109,7 @@ struct RecoveryPlan {
   Result<bool> is_covered_by_a_batch(Offset offset) const;
 };
 
-/// What the loaded log is made of, with the names that files have before `apply`.
+/// Converts a plan to the log that it describes. File names are those currently in the plan.
 LoadedLog to_loaded_log(RecoveryPlan&& plan);
 
 }  // namespace oncelog

@@ -72,6 +72,7 @@ void assert_log_end(const RecoveryPlan& plan) {
 }  // namespace
 
 void assert_plan_invariants(const RecoveryPlan& plan) {
+  ONCELOG_ASSERT(!plan.refusal);
   assert_segment_list(plan);
   for (const SplitPlan& split : plan.splits)
     assert_split(split);

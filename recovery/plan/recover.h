@@ -1,13 +1,14 @@
-// Opening a partition directory: from files to a LoadedLog, a value.
+// Recovers a partition directory and returns it as a LoadedLog.
 //
-// Two steps: `analyse` only reads and decides; `apply` carries the decision out, durably, and gives
-// the loaded log. Offline tools stop after the first. docs/recovery.md#verdicts.
+// `analyse` only reads, and builds a plan. `apply` executes the plan durably and returns the loaded
+// log. Read-only tools stop after the analysis. See docs/recovery.md#opening-a-log.
 //
-// INVARIANTS  I8, I10; a cut is durable before `apply` returns; a crash at any step of `apply`
-// leaves a directory that opens with the same result.
-// The sidecar is taken at its word where nothing else wrote since: before a log takes batches out
-// of the middle (compaction) or off the end (truncation), it must rewrite the sidecar without them.
-// THREADS  none kept; one call per directory at a time.
+// INVARIANTS  I8, I10. A truncation is durable before `apply` returns, unless the caller takes over
+// the sync (RecoveryEffects::synced_later). After a crash at any step of `apply`, the directory
+// opens with the same result.
+// The sidecar is trusted unless another writer has opened the log. Before compaction or truncation
+// removes batches, the log must therefore update or remove the sidecar.
+// THREADS  any; one call per directory at a time.
 #pragma once
 
 #include <cstdint>
@@ -40,17 +41,17 @@ struct RecoverOptions {
   std::int64_t segment_index_bytes = 10485760;
   ProducerStateOptions producers;
   TimestampMs now_ms = 0;  ///< for expiring producers; 0 expires none
-  Clock* clock = nullptr;  ///< for the phases' durations; null: all 0
+  Clock* clock = nullptr;  ///< times the phases; if null, all durations are 0
 };
 
-/// What the data root says about this partition.
+/// What the data directory's checkpoint files and journal record about one partition.
 struct RootFacts {
-  bool clean = false;                    ///< the clean marker was there when the root was opened
-  std::optional<Offset> recovery_point;  ///< nothing: missing or unreadable file or entry
+  bool clean = false;                    ///< the clean-shutdown marker existed at startup
+  std::optional<Offset> recovery_point;  ///< empty if the file or entry is missing or unreadable
   std::optional<Offset> log_start;
   std::optional<Offset> high_watermark;
-  std::optional<Offset> journal_end;  ///< of what the journal's replay found acknowledged
-  std::string journal_note;           ///< what the replay did to the log; empty: nothing
+  std::optional<Offset> journal_end;  ///< end of the acknowledged batches that journal replay found
+  std::string journal_note;           ///< describes what the replay did to the log, if anything
   /// Treat data below `high_watermark` as durable, so that only OnDamage::kCut truncates it.
   bool protects_high_watermark = false;
 };
@@ -58,10 +59,10 @@ struct RootFacts {
 struct LoadedSegment {
   SidecarSegment facts;    ///< base, size, last offset, timestamps, header chain
   Offset next_offset = 0;  ///< last offset + 1, or base when empty
-  std::string log_file;    ///< its name now; a read-only load may find an unfinished ".log.swap"
-  bool dirty = false;      ///< its derived files were rebuilt or it was scanned as unclean
-  /// Always set for the active (last) segment; for sealed ones set when they had to be rebuilt or a
-  /// hole lies in them, else null and read from their files on demand.
+  std::string log_file;  ///< current name; ".log.swap" if a read-only load found an unfinished swap
+  bool dirty = false;  ///< its indexes were rebuilt, or it needed a sync after an unclean shutdown
+  /// Always set for the active (last) segment, and for a sealed one if they were rebuilt or it
+  /// contains skipped corruption. Otherwise null, and read from their files on demand.
   std::unique_ptr<OffsetIndex> offset_index;
   std::unique_ptr<TimeIndex> time_index;
   std::unique_ptr<TxnIndex> txn_index;
@@ -77,57 +78,58 @@ struct LoadedLog {
   ProducerState producers;
   LeaderEpochCache epochs;
   std::optional<Uuid> topic_id;
-  std::vector<Offset> snapshots;                         ///< good snapshot files present, ascending
-  std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< W in the sidecar found, if trusted
-  /// A trusted sidecar without foreign writer was found, it stays, and appends may follow it.
+  std::vector<Offset> snapshots;                         ///< valid snapshot files, ascending
+  std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< the sidecar's window W, if trusted
+  /// The sidecar is trusted and kept, no other writer opened the log, and appends need no new one.
   bool sidecar_covers = false;
   bool unsynced = false;   ///< see RecoveryEffects::synced_later
-  bool read_only = false;  ///< damage with OnDamage::kReadOnly
+  bool read_only = false;  ///< corruption was found with OnDamage::kReadOnly
   std::vector<DamagedRange> damaged;
   RecoveryReport report;
 };
 
-/// The decision: what is there, what is wrong, what would be done. Opaque outside recovery.
+/// The findings of the analysis and the changes that follow from them. Defined in plan.h.
 struct RecoveryPlan;
 struct RecoveryPlanDeleter {
   void operator()(RecoveryPlan* plan) const noexcept;
 };
 using RecoveryPlanPtr = std::unique_ptr<RecoveryPlan, RecoveryPlanDeleter>;
 
-/// Reads only. Errors: I/O errors; kDamaged for overlapping segments (both named).
+/// Changes no file. Errors: I/O errors; kDamaged if segments overlap, naming both.
 Result<RecoveryPlanPtr> analyse(FileSystem& files, const std::string& directory,
-                                const RootFacts& root, const RecoverOptions& options);
-/// What `apply` would report and do, one action per line ("write 00..55.index").
+                                const RootFacts& checkpointed, const RecoverOptions& options);
+/// The report and the actions that `apply` would produce, such as "write 00..55.index".
 const RecoveryReport& report_of(const RecoveryPlan& plan);
 std::vector<std::string> actions_of(const RecoveryPlan& plan);
 
-/// Carries the plan out. kDamaged when the log may not open (damage with kFail, holed tail with
-/// kFail): nothing was changed then. After success everything that the log will serve is synced.
-/// `before_cut`, when set, is called once before anything durable is cut, with the offset to which
-/// the root's recovery point must be lowered durably first.
+/// The caller's part in `apply`.
 struct RecoveryEffects {
+  /// If set, called once before durable data is truncated. It must durably lower the checkpointed
+  /// recovery point to the given offset.
   std::function<Status(Offset recovery_point)> before_cut;
-  /// The file system (FileStat::device) that the caller syncs before it uses the log. Taken up
-  /// where any part of what is to be done may be lost to a crash; the log says so:
+  /// The file system (FileStat::device) that the caller syncs before it uses the log. If the log is
+  /// on it and no step depends on another being durable, `apply` syncs nothing and sets
   /// `LoadedLog::unsynced`.
   std::optional<std::uint64_t> synced_later = {};
 };
+
+/// Executes the plan. On success, everything that the log will serve is synced, except as `effects`
+/// allows. kDamaged, with no file changed, if a kFail policy rejects corruption or a holed tail.
 Result<LoadedLog> apply(FileSystem& files, RecoveryPlanPtr plan,
                         const RecoveryEffects& effects = {});
 
-/// The loaded log as the directory stands, without changing anything: for offline tools. Damage
-/// does not fail it; `damaged` and the report say what is missing. kUnsupportedFormat if a segment
-/// must be split first.
+/// Loads the log without changing any file, for offline tools. Corruption is not an error;
+/// `damaged` and the report describe it. kUnsupportedFormat if a segment must be split first.
 Result<LoadedLog> load_read_only(FileSystem& files, const std::string& directory,
-                                 const RootFacts& root, const RecoverOptions& options);
+                                 const RootFacts& checkpointed, const RecoverOptions& options);
 
-/// Where the batches of a loaded log are.
+/// The segment files of a loaded log, with the size of their valid batches.
 std::vector<LogFile> files_of(const LoadedLog& log);
 
-/// Reads the root's files for one partition. Unreadable files count as missing and are noted;
-/// I/O errors are also added to `read_errors`.
-RootFacts read_root_facts(FileSystem& files, const std::string& root, const TopicPartition& name,
-                          std::vector<std::string>& notes,
+/// Reads one partition's entries in the data directory's checkpoint files. An unreadable file
+/// counts as missing and is added to `notes`; an I/O error is also added to `read_errors`.
+RootFacts read_root_facts(FileSystem& files, const std::string& data_dir,
+                          const TopicPartition& name, std::vector<std::string>& notes,
                           std::vector<Error>* read_errors = nullptr);
 
 }  // namespace oncelog

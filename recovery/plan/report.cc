@@ -1,4 +1,4 @@
-// The recovery report in words.
+// Formats a recovery report as text.
 #include "oncelog/recovery_report.h"
 
 #include "storage/base/message_text.h"

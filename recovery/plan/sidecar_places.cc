@@ -1,4 +1,4 @@
-// Compares the sidecar's places with the log.
+// Compares the positions that the sidecar records with the log.
 #include "recovery/plan/sidecar_places.h"
 
 #include <algorithm>
@@ -21,34 +21,35 @@ const OpenSegment* find(std::span<const OpenSegment> segments, Offset base) {
   return it == segments.end() || it->base_offset != base ? nullptr : &*it;
 }
 
-/// Whether the last batch header stands where the sidecar says; `size` bytes must be there.
-Result<bool> holds(const SidecarSegment& place, const OpenSegment& segment) {
-  if (segment.size < place.size) return false;
-  if (place.last_batch_position < 0) return place.size == 0;
+/// Whether the segment has at least the listed size, and the listed last batch header at its
+/// position.
+Result<bool> matches_segment(const SidecarSegment& entry, const OpenSegment& segment) {
+  if (segment.size < entry.size) return false;
+  if (entry.last_batch_position < 0) return entry.size == 0;
   BatchHeaderBytes header{};
-  const std::int64_t room = place.size - place.last_batch_position;
+  const std::int64_t room = entry.size - entry.last_batch_position;
   if (room <= 0) return false;
   const auto bytes = std::span(header).first(
       static_cast<std::size_t>(std::min<std::int64_t>(room, std::int64_t{kBatchHeaderBytes})));
-  ONCELOG_TRY_ASSIGN(const std::size_t got, segment.log->read_at(place.last_batch_position, bytes));
-  return got == bytes.size() && header == place.last_batch_header;
+  ONCELOG_TRY_ASSIGN(const std::size_t got, segment.log->read_at(entry.last_batch_position, bytes));
+  return got == bytes.size() && header == entry.last_batch_header;
 }
 
-class Weighing {
+class SidecarComparison {
  public:
-  Weighing(FileSystem& files, const std::string& directory, const SidecarQuery& query,
-           SidecarFindings read)
+  SidecarComparison(FileSystem& files, const std::string& directory, const SidecarQuery& query,
+                    SidecarFindings read)
       : files_(files), directory_(directory), query_(query), out_(std::move(read)) {}
 
   Result<SidecarFindings> run();
 
  private:
-  Status find_out_what_was_replaced();
-  bool was_foreign_writer_here();
+  Status resolve_interrupted_swap();
+  bool detect_foreign_writer();
   Result<std::string> preallocated_index() const;
-  Result<SidecarPlace> place_of_checkpoint();
-  bool broker_left_a_trace(Offset log_end) const;
-  Result<bool> all_below_are_equal();
+  Result<SidecarMatch> compare_checkpoint();
+  bool broker_truncated_log(Offset log_end) const;
+  Result<bool> sealed_segments_match();
 
   FileSystem& files_;
   const std::string& directory_;
@@ -56,7 +57,7 @@ class Weighing {
   SidecarFindings out_;
 };
 
-bool Weighing::was_foreign_writer_here() {
+bool SidecarComparison::detect_foreign_writer() {
   const Sidecar& sidecar = *out_.sidecar;
   if (query_.clean && query_.recovery_point && *query_.recovery_point != sidecar.active.offset) {
     out_.notes.emplace_back("another writer closed the log since the sidecar was written");
@@ -70,16 +71,16 @@ bool Weighing::was_foreign_writer_here() {
     live = live.subspan(1);
   for (const OpenSegment& segment : live) {
     if (segment.base_offset > sidecar.active.offset) break;
-    // Made by us just before the sidecar was to list it.
-    const bool just_made = segment.base_offset == sidecar.active.offset && segment.size == 0 &&
-                           &segment == &query_.segments.back();
-    if (just_made) break;
+    // oncelog creates a new segment just before it lists it in the sidecar.
+    const bool just_created = segment.base_offset == sidecar.active.offset && segment.size == 0 &&
+                              &segment == &query_.segments.back();
+    if (just_created) break;
     const bool listed = segment.base_offset == sidecar.active.segment.base_offset ||
                         std::ranges::binary_search(sidecar.sealed, segment.base_offset, {},
                                                    &SidecarSegment::base_offset);
     if (!listed) {
       out_.notes.push_back("segment " + std::to_string(segment.base_offset) +
-                           " was made by another writer: the sidecar does not list it");
+                           " was created by another writer: the sidecar does not list it");
       return true;
     }
   }
@@ -90,8 +91,9 @@ bool Weighing::was_foreign_writer_here() {
   return !out_.preallocated.empty();
 }
 
-/// The name of an index of the last segment that a broker had open, or nothing.
-Result<std::string> Weighing::preallocated_index() const {
+/// The name of a preallocated index of the last segment, which shows that Kafka had it open; or
+/// empty.
+Result<std::string> SidecarComparison::preallocated_index() const {
   if (query_.plan->segments.empty()) return std::string();
   const SegmentFiles& active = query_.plan->segments.back();
   const std::array<std::pair<const std::string*, std::size_t>, 2> indexes{
@@ -105,62 +107,63 @@ Result<std::string> Weighing::preallocated_index() const {
   return std::string();
 }
 
-/// A broker that cut the log below the sidecar's checkpoint wrote a lower recovery point, or took a
-/// snapshot at the new end.
-bool Weighing::broker_left_a_trace(Offset log_end) const {
+/// A Kafka broker that truncated the log below the sidecar's checkpoint wrote a lower recovery
+/// point, or a snapshot at the new log end.
+bool SidecarComparison::broker_truncated_log(Offset log_end) const {
   const Sidecar& sidecar = *out_.sidecar;
   if (query_.recovery_point && query_.clean && *query_.recovery_point < sidecar.active.offset) {
     return true;
   }
   if (query_.recovery_point && *query_.recovery_point < sidecar.active.recovery_point) return true;
-  const auto& ours = sidecar.snapshots;
+  const auto& listed = sidecar.snapshots;
   const auto& present = query_.plan->snapshots;
   return std::find(present.begin(), present.end(), log_end) != present.end() &&
-         std::find(ours.begin(), ours.end(), log_end) == ours.end();
+         std::find(listed.begin(), listed.end(), log_end) == listed.end();
 }
 
-Result<SidecarPlace> Weighing::place_of_checkpoint() {
-  const SidecarSegment& place = out_.sidecar->active.segment;
-  const OpenSegment* const segment = find(query_.segments, place.base_offset);
+Result<SidecarMatch> SidecarComparison::compare_checkpoint() {
+  const SidecarSegment& entry = out_.sidecar->active.segment;
+  const OpenSegment* const segment = find(query_.segments, entry.base_offset);
   if (segment == nullptr) {
-    // Retention took it, a broker cut the log, or it is lost.
+    // Retention deleted the segment, a broker truncated the log, or the segment is lost.
     const bool below =
-        !query_.segments.empty() && place.base_offset < query_.segments.front().base_offset;
-    if (below) return SidecarPlace::kRetired;
+        !query_.segments.empty() && entry.base_offset < query_.segments.front().base_offset;
+    if (below) return SidecarMatch::kRetired;
     const Offset log_end = 0;
-    if (broker_left_a_trace(log_end)) return SidecarPlace::kStale;
-    return SidecarPlace::kNeither;
+    if (broker_truncated_log(log_end)) return SidecarMatch::kStale;
+    return SidecarMatch::kContradicted;
   }
-  ONCELOG_TRY_ASSIGN(const bool equal, holds(place, *segment));
-  if (equal) return SidecarPlace::kEqual;
+  ONCELOG_TRY_ASSIGN(const bool equal, matches_segment(entry, *segment));
+  if (equal) return SidecarMatch::kEqual;
   ScanOptions options;
   options.segment_base = segment->base_offset;
   SegmentScanner scanner(*segment->log, options);
   for (;;) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) break;
-    // Something else that is valid stands there.
-    if (batch->end() > place.last_batch_position) return SidecarPlace::kStale;
+    // A different valid batch is at the recorded position.
+    if (batch->end() > entry.last_batch_position) return SidecarMatch::kStale;
   }
-  const bool at_border = !scanner.bad_spot() || scanner.bad_spot()->kind == BadKind::kZeros;
+  const bool at_boundary = !scanner.bad_spot() || scanner.bad_spot()->kind == BadKind::kZeros;
   const bool last = segment == &query_.segments.back();
-  if (at_border && last && broker_left_a_trace(scanner.next_offset())) return SidecarPlace::kStale;
-  return SidecarPlace::kNeither;
+  if (at_boundary && last && broker_truncated_log(scanner.next_offset()))
+    return SidecarMatch::kStale;
+  return SidecarMatch::kContradicted;
 }
 
-Result<bool> Weighing::all_below_are_equal() {
+Result<bool> SidecarComparison::sealed_segments_match() {
   const Sidecar& sidecar = *out_.sidecar;
   const Offset end = sidecar.active.segment.base_offset;
   auto listed = sidecar.sealed.begin();
   for (const OpenSegment& segment : query_.segments) {
     if (segment.base_offset >= end) break;
-    // Those below the first one that is there went by retention.
+    // Retention deleted the listed segments below the first existing one.
     while (&segment == &query_.segments.front() && listed != sidecar.sealed.end() &&
            listed->base_offset < segment.base_offset) {
       ++listed;
     }
     if (listed == sidecar.sealed.end() || listed->base_offset != segment.base_offset) return false;
-    ONCELOG_TRY_ASSIGN(const bool equal, holds(*listed, segment));
+    ONCELOG_TRY_ASSIGN(const bool equal, matches_segment(*listed, segment));
     if (!equal || segment.size != listed->size) return false;
     ++listed;
   }
@@ -169,53 +172,54 @@ Result<bool> Weighing::all_below_are_equal() {
   return listed == sidecar.sealed.end() || first_is_checkpoint;
 }
 
-/// A crash in the middle of a compaction leaves the old segments or the new one, and of the old
-/// ones those behind its last batch as long as they are not removed. Then the list is that.
-Status Weighing::find_out_what_was_replaced() {
+/// A crash during a compaction swap leaves either the old segments or the new one, and with the new
+/// one possibly old segments past its last batch. Updates the sidecar's list to those that exist.
+Status SidecarComparison::resolve_interrupted_swap() {
   Sidecar& sidecar = *out_.sidecar;
   for (const SidecarSegment& old : std::exchange(sidecar.replaced, {})) {
     const OpenSegment* const segment = find(query_.segments, old.base_offset);
     if (segment == nullptr) continue;
-    const auto place =
+    const auto entry =
         std::lower_bound(sidecar.sealed.begin(), sidecar.sealed.end(), old.base_offset,
                          [](const SidecarSegment& s, Offset base) { return s.base_offset < base; });
-    if (place == sidecar.sealed.end() || place->base_offset != old.base_offset) {
-      sidecar.sealed.insert(place, old);
+    if (entry == sidecar.sealed.end() || entry->base_offset != old.base_offset) {
+      sidecar.sealed.insert(entry, old);
       continue;
     }
-    ONCELOG_TRY_ASSIGN(const bool is_new, holds(*place, *segment));
-    if (!is_new || segment->size != place->size) *place = old;
+    ONCELOG_TRY_ASSIGN(const bool is_new, matches_segment(*entry, *segment));
+    if (!is_new || segment->size != entry->size) *entry = old;
   }
   return {};
 }
 
-Result<SidecarFindings> Weighing::run() {
+Result<SidecarFindings> SidecarComparison::run() {
   ONCELOG_TRY_ASSIGN(out_.preallocated, preallocated_index());
   if (!out_.sidecar) return std::move(out_);
-  ONCELOG_TRY(find_out_what_was_replaced());
-  out_.foreign_writer = was_foreign_writer_here();
-  ONCELOG_TRY_ASSIGN(out_.checkpoint, place_of_checkpoint());
+  ONCELOG_TRY(resolve_interrupted_swap());
+  out_.foreign_writer = detect_foreign_writer();
+  ONCELOG_TRY_ASSIGN(out_.checkpoint, compare_checkpoint());
   switch (out_.checkpoint) {
-    case SidecarPlace::kEqual: {
-      ONCELOG_TRY_ASSIGN(out_.covers, all_below_are_equal());
-      // Its compaction may have taken batches that are listed as present.
-      out_.must_go = out_.foreign_writer && !out_.covers;
+    case SidecarMatch::kEqual: {
+      ONCELOG_TRY_ASSIGN(out_.covers, sealed_segments_match());
+      // The other writer may have compacted away batches that the sidecar lists.
+      out_.must_be_removed = out_.foreign_writer && !out_.covers;
       if (!out_.covers) {
         out_.notes.emplace_back("a sealed segment does not match the sidecar");
       }
       break;
     }
-    case SidecarPlace::kRetired:
-      // All that it still tells is what a crash of the run may leave behind (W). Before another
-      // writer's close hides that it was there, it goes.
-      out_.must_go = out_.foreign_writer;
+    case SidecarMatch::kRetired:
+      // Only the window W still matters. If another writer opened the log, remove the sidecar now,
+      // before a later close erases the signs of that writer.
+      out_.must_be_removed = out_.foreign_writer;
       break;
-    case SidecarPlace::kStale:
-      out_.notes.emplace_back("the sidecar describes another history of this log and is ignored");
+    case SidecarMatch::kStale:
+      out_.notes.emplace_back(
+          "the sidecar is stale and is ignored: the log was truncated or rewritten");
       out_.sidecar.reset();
-      out_.must_go = true;
+      out_.must_be_removed = true;
       break;
-    case SidecarPlace::kNeither: {
+    case SidecarMatch::kContradicted: {
       const bool empty = out_.sidecar->active.segment.last_batch_position < 0;
       out_.notes.push_back((empty ? "the empty segment at offset " : "the batch before offset ") +
                            std::to_string(out_.sidecar->active.offset) +
@@ -243,7 +247,7 @@ Result<bool> is_preallocated_index(FileSystem& files, const std::string& path,
 Offset SidecarFindings::floor() const {
   if (!sidecar) return 0;
   Offset end = sidecar->active.offset;
-  // A segment that is begun and empty may stand behind a gap: nothing in there was durable.
+  // An empty active segment may start after a gap, whose offsets were never durable.
   if (sidecar->active.segment.last_batch_position < 0 && !sidecar->sealed.empty()) {
     const SidecarSegment& last = sidecar->sealed.back();
     end = last.last_batch_position < 0 ? last.base_offset : last.last_offset + 1;
@@ -275,9 +279,9 @@ Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& direc
   return out;
 }
 
-Result<SidecarFindings> weigh_sidecar(FileSystem& files, const std::string& directory,
-                                      const SidecarQuery& query, SidecarFindings read) {
-  return Weighing(files, directory, query, std::move(read)).run();
+Result<SidecarFindings> compare_sidecar(FileSystem& files, const std::string& directory,
+                                        const SidecarQuery& query, SidecarFindings read) {
+  return SidecarComparison(files, directory, query, std::move(read)).run();
 }
 
 }  // namespace oncelog

@@ -1,10 +1,5 @@
-// What the sidecar found in a partition directory is worth (docs/recovery.md).
-//
-// Each place that it names is compared with the log. Equal: trusted. Retired: retention took
-// the segment of its checkpoint; what it says of the writer is trusted. Stale:
-// another valid batch stands there, or a broker cut the log and left a trace of it: ignored.
-// Neither: bytes are bad or missing, and what it says about durability still holds; then the log is
-// damaged.
+// Decides how far a partition's sidecar can be trusted, by comparing each position that it records
+// with the log. See docs/recovery.md#the-sidecar.
 #pragma once
 
 #include <cstddef>
@@ -24,26 +19,27 @@
 
 namespace oncelog {
 
-enum class SidecarPlace : std::uint8_t {
-  kEqual,
-  kRetired,  ///< retention took its segment: there is nothing to compare it with
-  kStale,
-  kNeither,
+enum class SidecarMatch : std::uint8_t {
+  kEqual,    ///< the checkpoint matches the log
+  kRetired,  ///< retention deleted its segment; only what it records about the writer is trusted
+  kStale,    ///< a different valid batch is there, or a broker truncated the log; it is ignored
+  kContradicted,  ///< bytes are invalid or missing; its durable floor holds, so the log is corrupt
 };
 
 struct SidecarFindings {
-  std::optional<Sidecar> sidecar;  ///< nothing: missing, unreadable or stale
-  bool foreign_writer = false;     ///< someone else wrote to the log since
-  std::string preallocated;        ///< an index of the last segment that a broker had open
-  /// It may mislead the next opening: what tells that now (a clean marker) will be gone then.
-  bool must_go = false;
-  SidecarPlace checkpoint = SidecarPlace::kStale;
-  /// Every segment below the checkpoint's is listed and equal, so a scan may begin at the
+  std::optional<Sidecar> sidecar;  ///< empty if missing, unreadable or stale
+  bool foreign_writer = false;     ///< another writer has opened the log since
+  std::string preallocated;        ///< name of a preallocated index of the last segment, if any
+  /// The sidecar could mislead the next recovery, which will lack the current evidence against it,
+  /// such as the clean-shutdown marker.
+  bool must_be_removed = false;
+  SidecarMatch checkpoint = SidecarMatch::kStale;
+  /// Every segment below the checkpoint's is listed and matches, so the scan can start at the
   /// checkpoint.
   bool covers = false;
   std::vector<std::string> notes;
 
-  /// The offset below which it proves everything durable; 0 without one that is believed.
+  /// The offset below which the sidecar proves all data durable; 0 without a trusted sidecar.
   Offset floor() const;
   std::int64_t window_bytes() const;
 };
@@ -52,18 +48,20 @@ struct SidecarQuery {
   const DirectoryPlan* plan = nullptr;
   std::span<const OpenSegment> segments;
   bool clean = false;
-  std::optional<Offset> recovery_point;  ///< of the root
-  Offset log_start = 0;                  ///< in the data directory's checkpoint file
+  std::optional<Offset> recovery_point;  ///< in the data directory's checkpoint file
+  Offset log_start = 0;                  ///< likewise
 };
 
-/// Whether an index file ends in zeros, as only that of a segment does which a broker writes to.
+/// Whether an index file ends in zeros, as the active segment's indexes do while Kafka has them
+/// open.
 Result<bool> is_preallocated_index(FileSystem& files, const std::string& path,
                                    std::size_t entry_bytes);
 
-/// Reads `directory`/oncelog.sidecar. Only its errors of reading fail.
+/// Reads `directory`/oncelog.sidecar. Fails only on I/O errors; a corrupt file is noted and
+/// ignored.
 Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& directory);
-/// Compares what was read with the log. Errors are those of reading.
-Result<SidecarFindings> weigh_sidecar(FileSystem& files, const std::string& directory,
-                                      const SidecarQuery& query, SidecarFindings read);
+/// Compares the result of `read_sidecar` with the log. Fails only on I/O errors.
+Result<SidecarFindings> compare_sidecar(FileSystem& files, const std::string& directory,
+                                        const SidecarQuery& query, SidecarFindings read);
 
 }  // namespace oncelog

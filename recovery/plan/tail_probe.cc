@@ -1,28 +1,31 @@
-// Measures what stands behind a bad spot.
+// Searches for valid batches after an invalid one.
 #include "recovery/plan/tail_probe.h"
 
 #include <algorithm>
 #include <array>
 #include <vector>
 
+#include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/segment/batch_probe.h"
 
 namespace oncelog {
 namespace {
 
-/// End of the batch that the header at the bad spot claims, when it can be one; else the spot.
-Result<std::int64_t> claimed_end(File& file, const BadSpot& spot) {
-  // A length that was itself refused says nothing.
-  if (spot.kind != BadKind::kCrc && spot.kind != BadKind::kTruncated &&
-      spot.kind != BadKind::kHeader) {
-    return spot.position;
+/// The end position that the invalid batch's length field claims, or its start if the length is
+/// unusable.
+Result<std::int64_t> claimed_end(File& file, const BadSpot& invalid) {
+  // For the other kinds, the length field is itself invalid or unchecked.
+  if (invalid.kind != BadKind::kCrc && invalid.kind != BadKind::kTruncated &&
+      invalid.kind != BadKind::kHeader) {
+    return invalid.position;
   }
   std::array<std::byte, kBatchLogOverheadBytes> head{};
-  ONCELOG_TRY_ASSIGN(const std::size_t got, file.read_at(spot.position, head));
-  if (got < head.size()) return spot.position;
+  ONCELOG_TRY_ASSIGN(const std::size_t got, file.read_at(invalid.position, head));
+  if (got < head.size()) return invalid.position;
   const auto length = load_be<std::int32_t>(head, 8);
-  return spot.position + std::max<std::int64_t>(length, 0) + std::int64_t{kBatchLogOverheadBytes};
+  return invalid.position + std::max<std::int64_t>(length, 0) +
+         std::int64_t{kBatchLogOverheadBytes};
 }
 
 /// The position after the last byte that is not zero. Zero-fill does not count against the window.
@@ -47,36 +50,36 @@ struct Found {
   std::int64_t end = 0;  // of the last valid batch, in the file
 };
 
-Result<Found> look_in_file(const OpenSegment& segment, const BehindQuery& query, Behind& out) {
-  if (query.spot.kind == BadKind::kZeros) return Found{};
+Result<Found> search_after_invalid(const OpenSegment& segment, const TailQuery& query,
+                                   Behind& out) {
+  if (query.invalid.kind == BadKind::kZeros) return Found{};
   ProbeLimits limits;
-  limits.expected_offset_min = query.spot.expected_offset;
+  limits.expected_offset_min = query.invalid.expected_offset;
   limits.segment_base = segment.base_offset;
   limits.leader_epoch_min = query.leader_epoch_min;
   limits.end = segment.size;
   // A crash can leave the invalid batch and a whole window without any valid batch.
-  ONCELOG_TRY_ASSIGN(const std::int64_t claimed, claimed_end(*segment.log, query.spot));
-  limits.search_bytes_max +=
-      claimed - query.spot.position + std::clamp<std::int64_t>(query.window_bytes, 0, segment.size);
+  ONCELOG_TRY_ASSIGN(const std::int64_t claimed, claimed_end(*segment.log, query.invalid));
+  limits.search_bytes_max += claimed - query.invalid.position +
+                             std::clamp<std::int64_t>(query.window_bytes, 0, segment.size);
   ONCELOG_TRY_ASSIGN(const ProbeResult probe,
-                     find_valid_batch_after(*segment.log, query.spot.position, limits));
+                     find_valid_batch_after(*segment.log, query.invalid.position, limits));
   if (probe.outcome == ProbeOutcome::kFound) {
     out.resume_position = probe.position;
-    out.resume_offset = probe.offset;
     return Found{true, false, probe.chain_end};
   }
   if (probe.outcome == ProbeOutcome::kLimitReached) return Found{true, true, segment.size};
   if (probe.unchained_batches == 0) return Found{};
-  // Good batches before another bad spot. Those inside the extent of the bad batch itself may be
-  // the value of one of its records; others are the log's.
+  // Valid batches were found, followed by more invalid bytes. Those within the first invalid batch
+  // may be the value of one of its records; any others belong to the log.
   if (probe.unchained_position < claimed) return Found{};
   out.resume_position = probe.unchained_position;
   ONCELOG_TRY_ASSIGN(const std::int64_t end, end_without_zero_fill(segment));
   return Found{true, false, end};
 }
 
-/// The same for a later segment, from its beginning.
-Result<Found> look_in_later(const OpenSegment& segment, const BehindQuery& query) {
+/// Searches a later segment from its first byte.
+Result<Found> search_later_segment(const OpenSegment& segment, const TailQuery& query) {
   ScanOptions options;
   options.segment_base = segment.base_offset;
   SegmentScanner scanner(*segment.log, options);
@@ -89,26 +92,27 @@ Result<Found> look_in_later(const OpenSegment& segment, const BehindQuery& query
     if (query.window_bytes < 0 || out.end > query.window_bytes) return out;
   }
   if (!scanner.bad_spot() || scanner.bad_spot()->kind == BadKind::kZeros) return out;
-  BehindQuery inner = query;
-  inner.spot = *scanner.bad_spot();
+  TailQuery inner = query;
+  inner.invalid = *scanner.bad_spot();
   Behind ignored;
-  ONCELOG_TRY_ASSIGN(const Found found, look_in_file(segment, inner, ignored));
+  ONCELOG_TRY_ASSIGN(const Found found, search_after_invalid(segment, inner, ignored));
   return found.valid ? found : out;
 }
 
 }  // namespace
 
-Result<Behind> look_behind(std::span<const OpenSegment> segments, const BehindQuery& query) {
+Result<Behind> look_behind(std::span<const OpenSegment> segments, const TailQuery& query) {
+  ONCELOG_ASSERT(!segments.empty());
   Behind out;
-  ONCELOG_TRY_ASSIGN(const Found here, look_in_file(segments.front(), query, out));
-  std::int64_t distance = here.end - query.spot.position;  // to the end of the last valid batch
+  ONCELOG_TRY_ASSIGN(const Found here, search_after_invalid(segments.front(), query, out));
+  std::int64_t distance = here.end - query.invalid.position;  // to the end of the last valid batch
   bool limit_reached = here.limit_reached;
   out.valid = here.valid;
-  std::int64_t before = segments.front().size - query.spot.position;
+  std::int64_t before = segments.front().size - query.invalid.position;
   for (const OpenSegment& segment : segments.subspan(1)) {
     const bool decided = out.valid && (query.window_bytes < 0 || distance > query.window_bytes);
     if (decided || limit_reached) break;
-    ONCELOG_TRY_ASSIGN(const Found found, look_in_later(segment, query));
+    ONCELOG_TRY_ASSIGN(const Found found, search_later_segment(segment, query));
     if (found.valid) {
       out.valid = true;
       distance = before + found.end;

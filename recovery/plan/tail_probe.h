@@ -1,4 +1,5 @@
-// What stands behind a bad spot: the two facts of the verdict that need a search.
+// Searches past an invalid batch, to find out whether valid batches follow and end within the
+// window.
 #pragma once
 
 #include <cstddef>
@@ -22,20 +23,20 @@ struct OpenSegment {
 };
 
 struct Behind {
-  bool valid = false;                 ///< a valid batch stands behind
-  bool within_window = false;         ///< and all that do end within W bytes of the spot
-  std::int64_t resume_position = -1;  ///< in the same segment: where valid batches go on, or -1
-  Offset resume_offset = kNoOffset;
+  bool valid = false;          ///< a valid batch follows
+  bool within_window = false;  ///< and all such batches end within W bytes of the invalid one
+  std::int64_t resume_position = -1;  ///< where valid batches resume in the same segment, or -1
 };
 
-struct BehindQuery {
-  BadSpot spot;
-  LeaderEpoch leader_epoch_min = kNoLeaderEpoch;  ///< of the last good batch
+struct TailQuery {
+  BadSpot invalid;
+  LeaderEpoch leader_epoch_min = kNoLeaderEpoch;  ///< of the last valid batch
   std::int64_t window_bytes = -1;                 ///< W; -1: unlimited
 };
 
-/// Looks behind the spot in `segments.front()`, then in the later segments. Beyond the search limit
-/// the answer is "valid, and not within the window".
-Result<Behind> look_behind(std::span<const OpenSegment> segments, const BehindQuery& query);
+/// Searches after the invalid batch in `segments.front()`, then in the later segments. If the
+/// search reaches its limit, the result is valid but not within the window. REQUIRES: `segments` is
+/// not empty.
+Result<Behind> look_behind(std::span<const OpenSegment> segments, const TailQuery& query);
 
 }  // namespace oncelog

@@ -1,12 +1,10 @@
-// The verdict on the place where a segment's chain of valid batches ends: a pure decision table.
+// The decision table that classifies the end of a segment's chain of valid batches.
 //
-// Used by recovery and by the read-only tools alike. The facts are measured elsewhere; what they
-// mean is decided here and nowhere else (docs/recovery.md).
+// Recovery and the read-only tools share it. TailClassifier gathers the evidence, and only this
+// table interprets it. See docs/recovery.md#verdicts.
 //
-//   D  the durable floor: the highest offset below which everything was proved durable by something
-//      that was synced later.
-//   W  the window: the most bytes that the run which wrote this tail may have had submitted and not
-//      yet synced.
+// D, the durable floor, is the offset below which all data is known to have been synced.
+// W, the window, is the most bytes that the writer of this tail could have left unsynced.
 #pragma once
 
 #include <array>
@@ -17,44 +15,44 @@
 
 namespace oncelog {
 
-/// What stands where the chain of valid batches of a segment ends.
+/// What follows a segment's chain of valid batches.
 enum class ChainEnd : std::uint8_t {
-  kLogEnd,     ///< the last segment, nothing or only zeros behind
-  kContinued,  ///< an earlier segment, nothing or only zeros behind; its successor goes on exactly
-  kGap,        ///< an earlier segment, nothing behind; its successor begins later
-  kBadSpot,    ///< bytes that are no batch; or zeros where batches are missing; or a loss known
+  kLogEnd,     ///< nothing or only zeros, in the last segment
+  kContinued,  ///< nothing or only zeros, and the next segment starts at the next offset
+  kGap,        ///< nothing, and the next segment starts at a higher offset
+  kBadSpot,    ///< invalid bytes, zeros in place of missing batches, or a known loss
 };
 
-struct ChainEndFacts {
+struct ChainEndEvidence {
   bool garbage_behind = false;       ///< bytes that are neither a valid batch nor all zero
   bool zeros_behind = false;         ///< at least one byte, all zero
   bool last_segment = true;          ///< no later segment
   bool successor_continues = false;  ///< the next segment's base is the next offset
-  bool loss_is_known = false;        ///< by a trusted sidecar, batches are missing here
+  bool loss_is_known = false;        ///< a trusted sidecar shows that batches are missing here
 };
 
-constexpr ChainEnd chain_end_of(const ChainEndFacts& facts) {
-  if (facts.garbage_behind || (facts.loss_is_known && !facts.last_segment)) {
+constexpr ChainEnd chain_end_of(const ChainEndEvidence& evidence) {
+  if (evidence.garbage_behind || (evidence.loss_is_known && !evidence.last_segment)) {
     return ChainEnd::kBadSpot;
   }
-  if (facts.last_segment) return ChainEnd::kLogEnd;
-  if (facts.successor_continues) return ChainEnd::kContinued;
-  return facts.zeros_behind ? ChainEnd::kBadSpot : ChainEnd::kGap;
+  if (evidence.last_segment) return ChainEnd::kLogEnd;
+  if (evidence.successor_continues) return ChainEnd::kContinued;
+  return evidence.zeros_behind ? ChainEnd::kBadSpot : ChainEnd::kGap;
 }
 
 struct VerdictFacts {
   ChainEnd end = ChainEnd::kLogEnd;
   bool below_floor = false;    ///< the next offset expected there is below D
-  bool valid_behind = false;   ///< a valid batch stands behind, here or in a later segment
-  bool within_window = false;  ///< all of those end within W bytes of the spot
+  bool valid_follows = false;  ///< a valid batch follows, here or in a later segment
+  bool within_window = false;  ///< all such batches end within W bytes of the invalid one
 };
 
 enum class Ruling : std::uint8_t {
   kSound,        ///< nothing is wrong here
-  kTorn,         ///< cut
-  kHoled,        ///< cut, the bytes kept
-  kDamageBad,    ///< durable bytes do not check
-  kDamageShort,  ///< the log ends below what was proved durable
+  kTorn,         ///< truncate
+  kHoled,        ///< save the bytes, then truncate
+  kDamageBad,    ///< durable bytes are invalid
+  kDamageShort,  ///< the log ends below the durable floor
 };
 
 struct VerdictRule {
@@ -63,18 +61,19 @@ struct VerdictRule {
   char label = '-';  ///< named in reports and test names
   ChainEnd end = ChainEnd::kLogEnd;
   Is below_floor = Is::kAny;
-  Is valid_behind = Is::kAny;
+  Is valid_follows = Is::kAny;
   Is within_window = Is::kAny;
   Ruling ruling = Ruling::kSound;
 
-  constexpr bool matches(const VerdictFacts& facts) const {
-    return end == facts.end && holds(below_floor, facts.below_floor) &&
-           holds(valid_behind, facts.valid_behind) && holds(within_window, facts.within_window);
+  constexpr bool matches(const VerdictFacts& evidence) const {
+    return end == evidence.end && holds(below_floor, evidence.below_floor) &&
+           holds(valid_follows, evidence.valid_follows) &&
+           holds(within_window, evidence.within_window);
   }
 
  private:
-  static constexpr bool holds(Is want, bool have) {
-    return want == Is::kAny || (want == Is::kYes) == have;
+  static constexpr bool holds(Is expected, bool actual) {
+    return expected == Is::kAny || (expected == Is::kYes) == actual;
   }
 };
 
@@ -85,7 +84,7 @@ inline constexpr VerdictRule::Is kX = VerdictRule::Is::kAny;
 }  // namespace verdict_internal
 
 inline constexpr std::array<VerdictRule, 8> kVerdictRules{{
-    // label  where                 below D                valid behind           within W
+    // label  chain end             below D                valid batch follows    within W
     {'1', ChainEnd::kBadSpot, verdict_internal::kY, verdict_internal::kX, verdict_internal::kX,
      Ruling::kDamageBad},
     {'2', ChainEnd::kLogEnd, verdict_internal::kY, verdict_internal::kX, verdict_internal::kX,
@@ -104,10 +103,10 @@ inline constexpr std::array<VerdictRule, 8> kVerdictRules{{
      Ruling::kSound},
 }};
 
-constexpr std::size_t matching_rules(const VerdictFacts& facts) {
+constexpr std::size_t matching_rules(const VerdictFacts& evidence) {
   std::size_t count = 0;
   for (const VerdictRule& rule : kVerdictRules) {
-    if (rule.matches(facts)) ++count;
+    if (rule.matches(evidence)) ++count;
   }
   return count;
 }
@@ -123,12 +122,12 @@ constexpr bool verdict_table_is_exact() {
   }
   return true;
 }
-static_assert(verdict_table_is_exact(), "every combination of facts must match exactly one rule");
+static_assert(verdict_table_is_exact(), "all possible evidence must match exactly one rule");
 
 /// The one rule that matches.
-constexpr const VerdictRule& rule_for(const VerdictFacts& facts) {
+constexpr const VerdictRule& rule_for(const VerdictFacts& evidence) {
   for (const VerdictRule& rule : kVerdictRules) {
-    if (rule.matches(facts)) return rule;
+    if (rule.matches(evidence)) return rule;
   }
   return kVerdictRules.front();  // not reached: the table is exact
 }

@@ -1,4 +1,4 @@
-// What the data root says about one partition.
+// Reads one partition's entries in the data directory's checkpoint files.
 #include <algorithm>
 
 #include "index/derived_file.h"
@@ -7,7 +7,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kRootFileBytesMax = std::int64_t{1} << 30;
+constexpr std::int64_t kCheckpointFileBytesMax = std::int64_t{1} << 30;
 
 void note_unreadable(const Error& error, std::vector<std::string>& notes,
                      std::vector<Error>* read_errors) {
@@ -16,11 +16,11 @@ void note_unreadable(const Error& error, std::vector<std::string>& notes,
   if (read_errors != nullptr && error.code != ErrorCode::kDamaged) read_errors->push_back(error);
 }
 
-std::optional<Offset> read_entry(FileSystem& files, const std::string& root, std::string_view name,
-                                 const TopicPartition& partition, std::vector<std::string>& notes,
-                                 std::vector<Error>* read_errors) {
-  const std::string path = root + '/' + std::string(name);
-  const auto bytes = read_whole_file(files, path, kRootFileBytesMax);
+std::optional<Offset> read_entry(FileSystem& files, const std::string& data_dir,
+                                 std::string_view name, const TopicPartition& partition,
+                                 std::vector<std::string>& notes, std::vector<Error>* read_errors) {
+  const std::string path = data_dir + '/' + std::string(name);
+  const auto bytes = read_whole_file(files, path, kCheckpointFileBytesMax);
   if (!bytes.ok()) {
     note_unreadable(bytes.error(), notes, read_errors);
     return std::nullopt;
@@ -44,16 +44,19 @@ std::optional<Offset> read_entry(FileSystem& files, const std::string& root, std
 
 }  // namespace
 
-RootFacts read_root_facts(FileSystem& files, const std::string& root, const TopicPartition& name,
-                          std::vector<std::string>& notes, std::vector<Error>* read_errors) {
-  RootFacts facts;
-  const auto marker = files.stat(root + '/' + std::string(kCleanShutdownFile));
-  facts.clean = marker.ok();
+RootFacts read_root_facts(FileSystem& files, const std::string& data_dir,
+                          const TopicPartition& name, std::vector<std::string>& notes,
+                          std::vector<Error>* read_errors) {
+  RootFacts checkpointed;
+  const auto marker = files.stat(data_dir + '/' + std::string(kCleanShutdownFile));
+  checkpointed.clean = marker.ok();
   if (!marker.ok()) note_unreadable(marker.error(), notes, read_errors);
-  facts.recovery_point = read_entry(files, root, kRecoveryPointFile, name, notes, read_errors);
-  facts.log_start = read_entry(files, root, kLogStartFile, name, notes, read_errors);
-  facts.high_watermark = read_entry(files, root, kHighWatermarkFile, name, notes, read_errors);
-  return facts;
+  checkpointed.recovery_point =
+      read_entry(files, data_dir, kRecoveryPointFile, name, notes, read_errors);
+  checkpointed.log_start = read_entry(files, data_dir, kLogStartFile, name, notes, read_errors);
+  checkpointed.high_watermark =
+      read_entry(files, data_dir, kHighWatermarkFile, name, notes, read_errors);
+  return checkpointed;
 }
 
 }  // namespace oncelog
