@@ -7,16 +7,17 @@
 #include <vector>
 
 #include "index/derived_file.h"
+#include "storage/base/assert.h"
 #include "storage/segment/segment_scanner.h"
 
 namespace oncelog {
 namespace {
 
-Offset next_offset_of(const SidecarSegment& facts) {
-  return facts.last_offset == kNoOffset ? facts.base_offset : facts.last_offset + 1;
+Offset next_offset_of(const SidecarSegment& summary) {
+  return summary.last_offset == kNoOffset ? summary.base_offset : summary.last_offset + 1;
 }
 
-/// Offset and time index from the log itself: what a missing or wrong file is replaced by.
+/// Rebuilds the offset and time indexes from the .log file, in place of missing or invalid files.
 Status rebuild_from_log(const LogSegment& segment, File& file, SegmentIndexes& indexes) {
   constexpr std::int64_t kIntervalBytes = 4096;
   ScanOptions options;
@@ -64,12 +65,13 @@ Result<std::shared_ptr<const SegmentIndexes>> load_indexes(FileSystem& files,
       indexes->time = std::move(time).value();
     }
   }
-  if (!good) {  // never trusted over the log: H-050, H-052
+  if (!good) {  // the log is the source of truth
     indexes->offset = std::make_unique<OffsetIndex>(base, segment.index_bytes());
     indexes->time = std::make_unique<TimeIndex>(base, segment.index_bytes());
     ONCELOG_TRY(rebuild_from_log(segment, log_file, *indexes));
   }
-  // Without aborted transactions there is no file; a lost one cannot be told from one segment.
+  // A segment without aborted transactions has no .txnindex file. A lost one cannot be rebuilt from
+  // this segment alone.
   indexes->txn = std::make_unique<TxnIndex>(base);
   if (segment.aborted_count() == 0) return std::shared_ptr<const SegmentIndexes>(indexes);
   ONCELOG_TRY_ASSIGN(
@@ -93,12 +95,12 @@ Result<std::shared_ptr<const SegmentIndexes>> load_indexes(FileSystem& files,
 
 Result<ReadableSegmentPtr> SegmentCache::open(const LogSegment& segment, bool with_indexes) {
   ReadableSegment open;
-  if (const ReadableSegmentPtr shown = segment.open_.get()) open = *shown;
+  if (const ReadableSegmentPtr published = segment.open_.get()) open = *published;
   if (!open.file) {
     ONCELOG_TRY_ASSIGN(open.file, files_.open(segment.path(".log"), OpenMode::kRead));
   }
   if (with_indexes && !open.indexes) {
-    // Two readers may load at the same time; both get equal values and one is kept (H-110).
+    // Two readers may load the indexes concurrently. Their results are equal, and one is kept.
     ONCELOG_TRY_ASSIGN(open.indexes, load_indexes(files_, segment, *open.file));
   }
   return keep(segment, std::move(open));
@@ -127,10 +129,10 @@ bool SegmentCache::shrink() {
 
 std::vector<ReadableSegmentPtr> SegmentCache::evict_down_to(std::size_t count) {
   std::vector<ReadableSegmentPtr> closed;
-  std::size_t spared_max = entries_.size();  // they may all be read all the time
+  std::size_t spared_max = entries_.size();  // bounds the loop if all segments are being read
   while (entries_.size() > count) {
     const LogSegment* const oldest = entries_.back();
-    if (spared_max > 0 && oldest->read_.exchange(false, std::memory_order_relaxed)) {
+    if (spared_max > 0 && oldest->recently_read_.exchange(false, std::memory_order_relaxed)) {
       --spared_max;
       entries_.splice(entries_.begin(), entries_, std::prev(entries_.end()));
       continue;
@@ -152,17 +154,17 @@ void SegmentCache::forget(const LogSegment& segment) {
   by_segment_.erase(found);
 }
 
-LogSegment::LogSegment(SegmentCache& cache, std::string stem, const SidecarSegment& facts,
+LogSegment::LogSegment(SegmentCache& cache, std::string stem, const SidecarSegment& summary,
                        std::int64_t index_bytes)
     : cache_(cache),
-      base_offset_(facts.base_offset),
+      base_offset_(summary.base_offset),
       stem_(std::move(stem)),
       index_bytes_(index_bytes),
-      facts_(facts),
-      size_(facts.size),
-      largest_timestamp_(facts.largest_timestamp),
-      next_offset_(next_offset_of(facts)),
-      aborted_count_(facts.aborted_count) {}
+      summary_(summary),
+      size_(summary.size),
+      largest_timestamp_(summary.largest_timestamp),
+      next_offset_(next_offset_of(summary)),
+      aborted_count_(summary.aborted_count) {}
 
 LogSegment::~LogSegment() {
   cache_.forget(*this);
@@ -178,16 +180,17 @@ void LogSegment::set_suffix(std::string suffix) {
   suffix_ = std::move(suffix);
 }
 
-void LogSegment::grow(const SidecarSegment& facts) {
-  facts_ = facts;
-  largest_timestamp_.store(facts.largest_timestamp, std::memory_order_release);
-  next_offset_.store(next_offset_of(facts), std::memory_order_release);
-  aborted_count_.store(facts.aborted_count, std::memory_order_release);
-  size_.store(facts.size, std::memory_order_release);
+void LogSegment::grow(const SidecarSegment& summary) {
+  summary_ = summary;
+  largest_timestamp_.store(summary.largest_timestamp, std::memory_order_release);
+  next_offset_.store(next_offset_of(summary), std::memory_order_release);
+  aborted_count_.store(summary.aborted_count, std::memory_order_release);
+  size_.store(summary.size, std::memory_order_release);
 }
 
 Result<ReadableSegmentPtr> LogSegment::open(bool with_indexes) const {
-  if (!read_.load(std::memory_order_relaxed)) read_.store(true, std::memory_order_relaxed);
+  if (!recently_read_.load(std::memory_order_relaxed))
+    recently_read_.store(true, std::memory_order_relaxed);
   ReadableSegmentPtr open = open_.get();
   if (open && open->file && (open->indexes || !with_indexes)) return open;
   return cache_.open(*this, with_indexes);
@@ -217,6 +220,7 @@ Result<std::shared_ptr<File>> LogSegment::file_for_page(Offset end) const {
 }
 
 void LogSegment::inherit_pages(const LogSegment& previous) {
+  ONCELOG_ASSERT(previous.base_offset_ == base_offset_);
   page_end_ = std::min(previous.page_end_.load(), next_offset());
   page_token_ = previous.page_token_;
 }
@@ -226,7 +230,7 @@ void LogSegment::pin(std::shared_ptr<File> file, std::shared_ptr<SegmentIndexes>
   const std::lock_guard lock(mutex_);
   pinned_file_ = std::move(file);
   pinned_indexes_ = std::move(indexes);
-  before = show();
+  before = publish();
 }
 
 void LogSegment::unpin() {
@@ -236,11 +240,12 @@ void LogSegment::unpin() {
 ReadableSegmentPtr LogSegment::set_cached(ReadableSegment cached) const {
   const std::lock_guard lock(mutex_);
   cached_ = std::move(cached);
-  return show();
+  return publish();
 }
 
+/// Publishes the pinned or cached file and indexes, and returns the previous value.
 /// REQUIRES: mutex_ is held.
-ReadableSegmentPtr LogSegment::show() const {
+ReadableSegmentPtr LogSegment::publish() const {
   ReadableSegmentPtr before = open_.get();
   ReadableSegment now = cached_;
   if (pinned_file_) now.file = pinned_file_;

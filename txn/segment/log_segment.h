@@ -1,8 +1,8 @@
-// One segment of an open log: its file, its size as readers may see it, and its indexes.
+// One segment of an open log: its file, its readable size and its indexes.
 //
-// The active segment keeps file and indexes itself, a sealed one whose derived files are not yet on
-// the disk its indexes; the rest comes on demand from a cache with a bound (H-098). Readers take
-// both from a slot of the segment, whoever put them there.
+// The active segment pins its file and indexes, and a sealed segment pins its indexes until they
+// are saved. Everything else is loaded on demand through the bounded SegmentCache. In both cases
+// readers get the file and indexes from the segment's SharedSlot.
 //
 // THREADS  any thread reads; `grow` and `pin`/`unpin` by the shard's driver.
 #pragma once
@@ -36,7 +36,7 @@ struct SegmentIndexes {
   std::unique_ptr<TxnIndex> txn;
 };
 
-/// What it takes to read a segment. Replaced as a whole, never changed.
+/// The file and indexes that a reader needs. Immutable; replaced as a whole.
 struct ReadableSegment {
   std::shared_ptr<File> file;                     ///< null: not open
   std::shared_ptr<const SegmentIndexes> indexes;  ///< null: not loaded
@@ -45,10 +45,10 @@ using ReadableSegmentPtr = std::shared_ptr<const ReadableSegment>;
 
 class LogSegment;
 
-/// Keeps files and indexes of sealed segments open, a bounded number of them. Readers that find
-/// theirs open do not come here; they leave a mark on the segment, and one that was not marked
-/// since the last look is closed first. The cache uses at most a quarter of the current descriptor
-/// limit; active segments and the application need the rest.
+/// Keeps the files and indexes of a bounded number of sealed segments open, with second-chance
+/// eviction. A reader that finds its segment open bypasses the cache and only sets the segment's
+/// `recently_read_` flag. The cache uses at most a quarter of the current descriptor limit; active
+/// segments and the application need the rest.
 ///
 /// THREADS  any thread.
 class SegmentCache {
@@ -56,7 +56,7 @@ class SegmentCache {
   SegmentCache(FileSystem& files, std::size_t segments_max)
       : files_(files), segments_max_(segments_max) {}
 
-  /// Opens the file, and loads the indexes if asked for, as far as that is not done.
+  /// Opens the file and, with `with_indexes`, loads the indexes, unless that is already done.
   Result<ReadableSegmentPtr> open(const LogSegment& segment, bool with_indexes);
   void forget(const LogSegment& segment);
   /// Evicts half of the segments to free descriptors. Returns false if the cache was empty.
@@ -79,7 +79,7 @@ class SegmentCache {
 class LogSegment {
  public:
   /// `stem`: path without extension ("dir/00000000000000000000").
-  LogSegment(SegmentCache& cache, std::string stem, const SidecarSegment& facts,
+  LogSegment(SegmentCache& cache, std::string stem, const SidecarSegment& summary,
              std::int64_t index_bytes);
   LogSegment(const LogSegment&) = delete;
   LogSegment& operator=(const LogSegment&) = delete;
@@ -88,30 +88,32 @@ class LogSegment {
   Offset base_offset() const { return base_offset_; }
   /// Path of one of its files: extension ".log", ".index", ".timeindex" or ".txnindex".
   std::string path(std::string_view extension) const;
-  /// After the files were renamed: what they are called now ("" or ".deleted" behind the name).
+  /// Sets the suffix that `path` appends, such as ".deleted", when the files are renamed.
   void set_suffix(std::string suffix);
   std::int64_t index_bytes() const { return index_bytes_; }
 
-  /// Bytes that hold whole written batches.
+  /// The size of the completely written batches.
   std::int64_t size() const { return size_.load(std::memory_order_acquire); }
   TimestampMs largest_timestamp() const {
     return largest_timestamp_.load(std::memory_order_acquire);
   }
-  /// Offset after the last batch, base when empty.
+  /// The offset after the last batch, or the base offset if the segment is empty.
   Offset next_offset() const { return next_offset_.load(std::memory_order_acquire); }
-  /// Entries of its aborted-transaction index.
+  /// The number of entries in the transaction index.
   std::uint32_t aborted_count() const { return aborted_count_.load(std::memory_order_acquire); }
-  /// Driver only: a batch was written. The facts describe the segment including it.
-  void grow(const SidecarSegment& facts);
+  /// Updates the summary after a batch was written. Driver only.
+  void grow(const SidecarSegment& summary);
   /// Driver only.
-  const SidecarSegment& facts() const { return facts_; }
+  const SidecarSegment& facts() const { return summary_; }
 
-  /// The file, with `with_indexes` the indexes too. No other reader is waited for when they are
-  /// open. I/O errors; kDamaged for an aborted-transaction index that does not fit the log.
+  /// Returns the file and, with `with_indexes`, the indexes. Does not wait for other readers if
+  /// they are already open. Errors: I/O errors; kDamaged if the transaction index does not match
+  /// the log.
   Result<ReadableSegmentPtr> open(bool with_indexes) const;
   Result<std::shared_ptr<File>> file() const;
   Result<std::shared_ptr<const SegmentIndexes>> indexes() const;
-  /// The file for a page that may live long and holds batches below `end` only.
+  /// Returns the file for a fetch page of file ranges, which may be long-lived and holds only
+  /// batches below `end`.
   Result<std::shared_ptr<File>> file_for_page(Offset end) const;
   /// Whether any such page, even a destroyed one, may have had a batch at or after `offset`.
   bool was_in_page(Offset offset) const { return page_end_ > offset; }
@@ -119,39 +121,41 @@ class LogSegment {
   bool pinned_by_page(Offset offset = 0) const {
     return page_token_.use_count() > 1 && was_in_page(offset);
   }
-  /// Takes over the pages of the same segment before a reload. REQUIRES: no reader has this one.
+  /// Takes over the page tracking of the object that represented this segment before a reload.
+  /// REQUIRES: this object is not published to readers yet.
   void inherit_pages(const LogSegment& previous);
 
-  /// Keeps indexes, and unless it is null the file, here (active, or sealed and not yet saved).
+  /// Holds `indexes`, and `file` unless it is null, outside the cache. Used for the active segment,
+  /// and for a sealed segment whose indexes are not saved yet.
   void pin(std::shared_ptr<File> file, std::shared_ptr<SegmentIndexes> indexes);
-  /// Leaves them to the cache.
+  /// Releases the pinned file and indexes. Later reads use the cache.
   void unpin();
   /// The pinned indexes, null when not pinned. Driver only.
   const std::shared_ptr<SegmentIndexes>& pinned_indexes() const { return pinned_indexes_; }
 
  private:
   friend class SegmentCache;
-  /// For the cache: what it keeps of this segment, empty for nothing. Returns what readers got
-  /// until now, to be let go of without a lock: closing a file may take its time.
+  /// Sets the cached file and indexes; an empty value evicts them. Returns the previous value,
+  /// which the caller destroys without holding a lock, because closing a file can be slow.
   ReadableSegmentPtr set_cached(ReadableSegment cached) const;
-  ReadableSegmentPtr show() const;
+  ReadableSegmentPtr publish() const;
 
   SegmentCache& cache_;
   const Offset base_offset_;
   const std::string stem_;
   const std::int64_t index_bytes_;
-  SidecarSegment facts_;
+  SidecarSegment summary_;
   std::atomic<std::int64_t> size_;
   std::atomic<TimestampMs> largest_timestamp_;
   std::atomic<Offset> next_offset_;
   std::atomic<std::uint32_t> aborted_count_;
-  mutable std::atomic<bool> read_{false};    // since the cache last looked
-  mutable std::atomic<Offset> page_end_{0};  // of all pages so far
+  mutable std::atomic<bool> recently_read_{false};  // cleared by the cache's eviction scan
+  mutable std::atomic<Offset> page_end_{0};         // the highest end offset of any page so far
   std::shared_ptr<const char> page_token_ = std::make_shared<const char>('p');
   mutable std::mutex mutex_;
   std::string suffix_;                              // guarded by mutex_
   std::shared_ptr<File> pinned_file_;               // guarded by mutex_
-  std::shared_ptr<SegmentIndexes> pinned_indexes_;  // guarded by mutex_, but for the driver
+  std::shared_ptr<SegmentIndexes> pinned_indexes_;  // guarded by mutex_; the driver reads freely
   mutable ReadableSegment cached_;                  // guarded by mutex_
   mutable SharedSlot<const ReadableSegment> open_;  // set with mutex_ held
 };

@@ -19,6 +19,7 @@ std::size_t SegmentList::floor(Offset offset) const {
 }
 
 std::size_t SegmentList::next_with_aborted(std::size_t first, Offset to) const {
+  ONCELOG_ASSERT(first <= aborted_from_.size());
   const std::size_t sealed = aborted_from_onwards_.size();
   if (first < sealed && aborted_from_onwards_[first] >= to) first = sealed;
   const auto begin = aborted_from_.begin() + static_cast<std::ptrdiff_t>(first);
@@ -39,10 +40,10 @@ Offset limit_of(Isolation isolation, const Marks& marks) {
   return marks.last_stable;
 }
 
-Error told_apart_from_cut(const Marks& marks, Error error) {
-  const bool of_bytes = error.code == ErrorCode::kNotFound || error.code == ErrorCode::kDamaged ||
-                        error.code == ErrorCode::kIo;
-  if (!marks.reloading || !of_bytes) return error;
+Error busy_if_reloading(const Marks& marks, Error error) {
+  const bool is_file_error = error.code == ErrorCode::kNotFound ||
+                             error.code == ErrorCode::kDamaged || error.code == ErrorCode::kIo;
+  if (!marks.reloading || !is_file_error) return error;
   return make_error(ErrorCode::kBusy, "the log is being truncated; retry")
       .at(std::move(error.path));
 }
@@ -88,13 +89,14 @@ void ReadView::publish(const Marks& marks) {
 }
 
 void ReadView::publish_segments(const std::shared_ptr<SegmentList>& list) {
+  ONCELOG_ASSERT(!list->segments.empty());
   constexpr Offset kNever = std::numeric_limits<Offset>::max();
   list->aborted_from_.clear();
   for (const std::shared_ptr<LogSegment>& segment : list->segments) {
-    const SidecarSegment& facts = segment->facts();
-    list->aborted_from_.push_back(facts.aborted_count == 0 ? kNever : facts.aborted_from);
+    const SidecarSegment& summary = segment->facts();
+    list->aborted_from_.push_back(summary.aborted_count == 0 ? kNever : summary.aborted_from);
   }
-  // The active one still grows: it is always asked.
+  // The active segment can still gain entries, so it is always searched.
   if (!list->aborted_from_.empty()) list->aborted_from_.back() = 0;
   std::vector<Offset>& onwards = list->aborted_from_onwards_;
   onwards = list->aborted_from_;

@@ -1,8 +1,8 @@
-// What readers see of a log: watermarks in a sequence lock, and the list of segments.
+// The state of a log that readers see: offsets under a sequence lock, and the segment list.
 //
-// A reader takes the marks, then the list, reads, and compares the generation again: it moves with
-// every removal (truncate, delete, recovery in place), before the list is replaced and after. Gap
-// and range errors are answered only with an unchanged one.
+// A reader takes the offset snapshot, then the list, reads, and then rechecks the generation. Every
+// removal (truncation, deletion or reload) increments the generation before and after it replaces
+// the list. Gap and range errors are returned only if the generation is unchanged.
 //
 // INVARIANTS  I3  last_stable <= high_watermark <= written end, asserted in `publish`.
 // THREADS  `publish*` by the shard's driver; reading from any thread, without waiting for appends.
@@ -29,16 +29,16 @@ struct Marks {
   Offset written_end = 0;
   std::uint64_t generation = 0;
   bool open = false;       ///< false: closed, deleted, failed or not loaded
-  bool reloading = false;  ///< files are being cut: what cannot be read now may have been
+  bool reloading = false;  ///< files may be truncated, so read errors are not conclusive
   friend bool operator==(const Marks&, const Marks&) = default;
 };
 
-/// The exclusive upper bound of what `isolation` may read.
+/// The exclusive upper bound of the offsets that `isolation` may read.
 Offset limit_of(Isolation isolation, const Marks& marks);
 
-/// The error of a read with these marks: missing or bad bytes of a file that is just being cut say
-/// nothing, that is kBusy.
-Error told_apart_from_cut(const Marks& marks, Error error);
+/// Returns kBusy in place of a missing-file, corruption or I/O error during a reload, because a
+/// truncation may have caused it. Returns any other error unchanged.
+Error busy_if_reloading(const Marks& marks, Error error);
 
 struct SegmentList {
   std::vector<std::shared_ptr<LogSegment>> segments;  ///< ascending, at least one; last is active
@@ -47,14 +47,14 @@ struct SegmentList {
 
   /// Index of the last segment with base <= offset; segments.size() when there is none.
   std::size_t floor(Offset offset) const;
-  /// Index of the first segment from `first` on that may hold the end of an aborted transaction
-  /// which began below `to`; segments.size() when there is none. Loads nothing.
+  /// Index of the first segment at or after `first` that may hold the marker of an aborted
+  /// transaction that began below `to`; segments.size() when there is none. Performs no I/O.
   std::size_t next_with_aborted(std::size_t first, Offset to) const;
 
  private:
   friend class ReadView;
-  /// Smallest first offset of the aborted transactions that ended in a segment. In one row: a fetch
-  /// may have to pass thousands of segments.
+  /// For each segment, the smallest first offset of the aborted transactions that ended in it.
+  /// Stored contiguously, because a fetch may have to skip thousands of segments.
   std::vector<Offset> aborted_from_;
   /// For each sealed segment, the minimum of `aborted_from_` over it and all later sealed segments.
   std::vector<Offset> aborted_from_onwards_;
@@ -65,18 +65,18 @@ class ReadView {
   ReadView();
 
   Marks marks() const;
-  /// That of the marks.
+  /// The generation of the current offset snapshot.
   std::uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
   std::shared_ptr<const SegmentList> segments() const { return list_.get(); }
-  /// Differs from that of every other view of this process.
+  /// Unique among the views of this process.
   std::uint64_t id() const { return id_; }
 
   void publish(const Marks& marks);
   void publish_segments(const std::shared_ptr<SegmentList>& list);
 
  private:
-  // Odd while a writer is inside. Every field is an atomic stored with release and loaded with
-  // acquire, so a reader that sees a new field also sees the odd number before it.
+  // Odd during an update. Every field is an atomic stored with release and loaded with acquire, so
+  // a reader that sees a new field also sees the odd number stored before it.
   std::atomic<std::uint64_t> sequence_{0};
   std::atomic<Offset> log_start_{0};
   std::atomic<Offset> last_stable_{0};

@@ -1,4 +1,4 @@
-// Segment files: create, cut, restart.
+// Creating, truncating and removing segment files.
 #include "txn/segment/segment_files.h"
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 namespace oncelog {
 namespace {
 
-/// The live files of a directory, by kind.
+/// The partition files that have no stage suffix such as ".deleted".
 struct LiveFiles {
   std::vector<PartitionFileName> files;
   std::vector<Offset> bases;  // of .log files, ascending
@@ -40,8 +40,9 @@ Status remove_segment(FileSystem& files, const std::string& directory, Offset ba
   return {};
 }
 
-/// Position of the first batch that reaches `offset`, i.e. where the file is to end.
-Result<std::int64_t> cut_position(File& file, Offset base_offset, Offset offset) {
+/// Returns the size of the truncated file: the position of the first batch that ends at or after
+/// `offset`.
+Result<std::int64_t> truncation_position(File& file, Offset base_offset, Offset offset) {
   ScanOptions options;
   options.segment_base = base_offset;
   options.headers_only = true;
@@ -53,20 +54,22 @@ Result<std::int64_t> cut_position(File& file, Offset base_offset, Offset offset)
   }
 }
 
-Status cut_file(FileSystem& files, const std::string& directory, Offset base_offset,
-                const CutOptions& options) {
+Status truncate_file(FileSystem& files, const std::string& directory, Offset base_offset,
+                     const CutOptions& options) {
   const std::string path = directory + '/' + file_name(FileKind::kLog, base_offset);
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
-  ONCELOG_TRY_ASSIGN(const std::int64_t position, cut_position(*file, base_offset, options.offset));
+  ONCELOG_TRY_ASSIGN(const std::int64_t position,
+                     truncation_position(*file, base_offset, options.offset));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   file.reset();
   if (stat.size > position) {
     ONCELOG_TRY(truncate_segment(files, path, {position, options.readers}));
   } else {
-    // It becomes the active segment. Copying it only when that is opened would block the shard.
+    // This becomes the active segment. Copy a hard-linked file now; doing so on open would block
+    // the shard.
     ONCELOG_TRY(open_writable_segment(files, path).status());
   }
-  // Its indexes may point past the cut; they are made again from the log.
+  // The indexes may point past the new end, so recovery rebuilds them from the log.
   for (const FileKind kind : {FileKind::kOffsetIndex, FileKind::kTimeIndex, FileKind::kTxnIndex}) {
     ONCELOG_TRY(remove_if_exists(files, directory + '/' + file_name(kind, base_offset)));
   }
@@ -100,26 +103,26 @@ Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::
           .at(path);
     }
   }
-  // The name is durable before the first acknowledgement that depends on it (H-076).
+  // The directory entry must be durable before any append to the segment is acknowledged.
   ONCELOG_TRY(files.sync_directory(directory));
   return file;
 }
 
-Status cut_segment_files(FileSystem& files, const std::string& directory,
-                         const CutOptions& options) {
+Status truncate_segment_files(FileSystem& files, const std::string& directory,
+                              const CutOptions& options) {
   ONCELOG_TRY_ASSIGN(const LiveFiles live, list_live(files, directory));
   for (const PartitionFileName& name : live.files) {
     if (name.kind != FileKind::kSnapshot || name.base_offset <= options.offset) continue;
     ONCELOG_TRY(remove_if_exists(files, directory + '/' + file_name(name.kind, name.base_offset)));
   }
-  // From the end backwards, so that a crash leaves a log without a hole.
+  // Remove the newest segment first, so that a crash leaves no gap in the log.
   std::vector<Offset> bases = live.bases;
   while (bases.size() > 1 && bases.back() > options.offset) {
     ONCELOG_TRY(remove_segment(files, directory, bases.back()));
     ONCELOG_TRY(files.sync_directory(directory));
     bases.pop_back();
   }
-  if (!bases.empty()) ONCELOG_TRY(cut_file(files, directory, bases.back(), options));
+  if (!bases.empty()) ONCELOG_TRY(truncate_file(files, directory, bases.back(), options));
   return files.sync_directory(directory);
 }
 

@@ -1,6 +1,7 @@
-// Creating and cutting segment files: the blocking steps of roll and truncate.
+// The blocking file operations of roll, truncation and segment deletion.
 //
-// INVARIANTS  Every step is durable before it returns.
+// INVARIANTS  Creation and truncation are durable on return. `mark_deleted` and
+// `remove_cleaned_files` do not sync the directory.
 // THREADS  any; one call per directory at a time.
 #pragma once
 
@@ -19,35 +20,35 @@
 
 namespace oncelog {
 
-/// The files of a segment. The log comes first: an index without its log is a leftover, and a log
-/// without its index gets a new one.
+/// The files of a segment. The .log comes first: recovery removes an index that has no .log, and
+/// rebuilds a missing index.
 inline constexpr std::array kSegmentFileKinds{FileKind::kLog, FileKind::kOffsetIndex,
                                               FileKind::kTimeIndex, FileKind::kTxnIndex};
 
-/// The path of a segment's files without extension, below its directory: 20 digits.
+/// The name of a segment's files without the extension: the base offset in 20 digits.
 std::string file_stem(Offset base_offset);
 
-/// Creates an empty .log durably and removes leftovers of its indexes. An empty file that is there
-/// already (a roll that failed half-way) is taken over; one with content is kAlreadyExists.
+/// Creates an empty .log durably and removes stale index files. An existing empty file, left by a
+/// failed roll, is reused. A non-empty one is kAlreadyExists.
 Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::string& directory,
                                                   Offset base_offset);
 
 struct CutOptions {
-  Offset offset = 0;  ///< first offset to go; a batch that reaches it goes whole
+  Offset offset = 0;  ///< first offset to remove; a batch that contains it is removed entirely
   TailReaders readers = TailReaders::kNone;
 };
-/// Removes everything at or above `offset` from the segment files of a directory, snapshots above
-/// it included, from the end backwards. The segment that holds `offset` stays, perhaps empty, and
-/// has no other hard link afterwards.
-Status cut_segment_files(FileSystem& files, const std::string& directory,
-                         const CutOptions& options);
+/// Removes all batches at or above `offset`, newest segment first, and the snapshots above it. The
+/// segment that contains `offset` is kept, even if it becomes empty, and has no other hard link
+/// afterwards.
+Status truncate_segment_files(FileSystem& files, const std::string& directory,
+                              const CutOptions& options);
 
-/// Gives files of one base the names that mark them as deleted, as far as they are there, and adds
-/// those to `renamed`.
+/// Renames the existing files of the given kinds to ".deleted", and adds the new paths to
+/// `renamed`.
 Status mark_deleted(FileSystem& files, const std::string& directory, Offset base_offset,
                     std::span<const FileKind> kinds, std::vector<std::string>& renamed);
 
-/// Removes the ".cleaned" files of a base, as far as they are there.
+/// Removes the ".cleaned" files with this base offset, if there are any.
 Status remove_cleaned_files(FileSystem& files, const std::string& directory, Offset base_offset);
 
 /// Removes all segments and snapshots and creates an empty segment at `offset`.

@@ -1,4 +1,4 @@
-// The segment set: list changes and marks.
+// Changes the segment list and builds the offset snapshot.
 #include "txn/segment/segment_set.h"
 
 #include <algorithm>

@@ -26,7 +26,8 @@ class SegmentSet {
   const std::shared_ptr<LogSegment>& active() const { return list_->segments.back(); }
   /// The offset after the last stored batch. Below the log end after a truncation inside a batch.
   Offset data_end() const { return active()->next_offset(); }
-  /// Who may still read the batches at or after `offset`, in the segment that contains it.
+  /// The kind of reader that may still use the batches at or after `offset`, in the segment that
+  /// contains it.
   TailReaders readers_from(Offset offset) const;
 
   /// Starts from a recovered log.
@@ -34,7 +35,9 @@ class SegmentSet {
   /// Publishes a new list. If it lacks a segment, publish a new generation before and after.
   void replace(const std::shared_ptr<SegmentList>& list);
   /// As `replace`, but for readers only: `list()` keeps the segments that are being truncated.
-  void show_only(const std::shared_ptr<SegmentList>& list) { view_.publish_segments(list); }
+  void publish_for_readers(const std::shared_ptr<SegmentList>& list) {
+    view_.publish_segments(list);
+  }
 
   // Readers see the following changes with the next `publish`.
   Offset log_start() const { return log_start_; }

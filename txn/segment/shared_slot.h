@@ -1,8 +1,8 @@
-// A pointer that many threads take at once and that is rarely replaced.
+// A shared pointer that many threads read concurrently and that is rarely replaced.
 //
-// Taking a std::shared_ptr counts in its control block, so threads that take the same one wait for
-// each other's cache line. Here the threads are parted into groups, and each group has a copy with
-// a lock and a count of its own.
+// Copying a std::shared_ptr updates its control block, so threads that copy the same pointer
+// contend for one cache line. Here threads are divided into groups, and each group has a copy with
+// its own lock and reference count.
 //
 // THREADS  `get` from any thread; `set` by one thread at a time.
 #pragma once
@@ -18,7 +18,7 @@ namespace oncelog {
 
 inline constexpr std::size_t kThreadGroups = 8;
 
-/// The group of the calling thread; threads are dealt out in turns, for good.
+/// The group of the calling thread. Threads are assigned round-robin and never change groups.
 inline std::size_t thread_group() {
   static std::atomic<std::size_t> threads{0};
   thread_local const std::size_t group =
@@ -35,7 +35,7 @@ class SharedSlot {
     return copy.value;
   }
 
-  /// When it returns every thread gets `value`; until then some get the one before.
+  /// After this returns, all threads get `value`. Until then, some may get the previous value.
   void set(const std::shared_ptr<T>& value) {
     for (Copy& copy : copies_) {
       std::shared_ptr<T> own;
@@ -44,7 +44,7 @@ class SharedSlot {
         own = std::shared_ptr<T>(owner, value.get());
       }
       const std::lock_guard lock(copy.mutex);
-      copy.value.swap(own);  // what was there goes after the lock
+      copy.value.swap(own);  // the old value is destroyed after the unlock
     }
   }
 
