@@ -13,8 +13,9 @@ void DamageMonitor::on_read_error(const char* operation, const Error& error) {
   bool is_last = false;
   {
     const MutexLock lock(mutex_);
-    if (places_.size() == kPlacesMax || !places_.emplace(error.path, error.position).second) return;
-    is_last = places_.size() == kPlacesMax;
+    if (reported_.size() == kPlacesMax || !reported_.emplace(error.path, error.position).second)
+      return;
+    is_last = reported_.size() == kPlacesMax;
   }
   notify_(std::string("a ") + operation + " found corruption: " + to_string(error) +
           (is_last ? "; further corruption in this log is only counted" : ""));

@@ -1,7 +1,7 @@
 // The corruption and losses known in one open log, for events and metrics.
 //
-// Consumers retry a failed fetch indefinitely, so each place is reported once, and only the first
-// `kPlacesMax` places are. All failed reads are counted.
+// Consumers retry a failed fetch indefinitely, so each file position is reported once, up to
+// `kPlacesMax` positions. All failed reads are counted.
 //
 // THREADS  any thread.
 #pragma once
@@ -40,7 +40,7 @@ class DamageMonitor {
   std::atomic<std::int64_t> corrupt_reads_{0};
   std::atomic<std::int64_t> lost_offsets_{0};
   Mutex mutex_;
-  std::set<std::pair<std::string, std::int64_t>> places_ ONCELOG_GUARDED_BY(mutex_);
+  std::set<std::pair<std::string, std::int64_t>> reported_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 }  // namespace oncelog

@@ -11,10 +11,10 @@
 namespace oncelog {
 namespace {
 
-/// What a buffer grows by without asking for more than is needed now.
+/// A buffer may grow to this size in anticipation of later reads.
 constexpr std::size_t kMemoryStepBytes = std::size_t{4} << 20;
 
-/// From the first aligned address on.
+/// Returns the part of `bytes` that starts at the first aligned address.
 std::span<std::byte> aligned_part(std::vector<std::byte>& bytes) {
   void* begin = bytes.data();
   std::size_t size = bytes.size();
@@ -40,15 +40,16 @@ const BatchHeader& FetchPageBuilder::header(std::size_t i) const {
 std::span<std::byte> FetchPageBuilder::memory(std::size_t bytes, std::size_t bytes_wanted) {
   const std::span<std::byte> memory = aligned_part(buffer_.bytes_);
   if (memory.size() >= bytes) return memory;
-  const std::size_t much = std::max(kMemoryStepBytes, 2 * memory.size());
+  const std::size_t step_max = std::max(kMemoryStepBytes, 2 * memory.size());
   // Geometric growth: a page over many small segments asks for a little more for each one.
   const std::size_t least = std::max(bytes, memory.size() + memory.size() / 2);
-  std::vector<std::byte> larger(std::max(least, std::min(bytes_wanted, much)) + kMemoryAlignment);
+  std::vector<std::byte> larger(std::max(least, std::min(bytes_wanted, step_max)) +
+                                kMemoryAlignment);
   const std::span<std::byte> larger_memory = aligned_part(larger);
   std::copy(memory.begin(), memory.end(), larger_memory.begin());
   for (RecordBatchView& batch : buffer_.batches_) {
     const std::byte* const begin = batch.bytes().data();
-    const std::less<> before;  // rebuilt batches lie elsewhere
+    const std::less<> before;  // copied batches are in other allocations
     if (before(begin, memory.data()) || !before(begin, memory.data() + memory.size())) continue;
     const auto at = static_cast<std::size_t>(begin - memory.data());
     batch = RecordBatchView::parse(larger_memory.subspan(at, batch.bytes().size())).value();
@@ -57,14 +58,14 @@ std::span<std::byte> FetchPageBuilder::memory(std::size_t bytes, std::size_t byt
   return larger_memory;
 }
 
-void FetchPageBuilder::count_in(const BatchHeader& header) {
+void FetchPageBuilder::count_batch(const BatchHeader& header) {
   ++count_;
   stored_bytes_ += header.size_bytes();
   next_offset_ = header.next_offset();
 }
 
 void FetchPageBuilder::add(const RecordBatchView& batch) {
-  count_in(batch.header());
+  count_batch(batch.header());
   memory_used_ =
       static_cast<std::size_t>(batch.bytes().data() - buffer_.bytes_.data()) + batch.bytes().size();
   buffer_.batches_.push_back(batch);
@@ -89,10 +90,10 @@ Status FetchPageBuilder::add(const ScannedBatch& batch, const std::shared_ptr<Fi
       copy = Buffer::copy_of(batch.bytes);
     }
     ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(copy.bytes()));
-    buffer_.rebuilt_.push_back(std::move(copy));  // its bytes stay where they are
+    buffer_.rebuilt_.push_back(std::move(copy));  // moving does not relocate its bytes
     buffer_.batches_.push_back(view);
   }
-  count_in(batch.header);
+  count_batch(batch.header);
   return {};
 }
 

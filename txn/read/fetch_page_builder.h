@@ -1,7 +1,7 @@
 // Builds a page in the memory of a reader's FetchBuffer.
 //
-// Batches are read into `memory` and stay where they are: the page's views point at them. What a
-// view cannot show, batches of older formats, is made anew beside it.
+// Batches are read directly into `memory`, and the page's views point there. Batches from the
+// scanner are copied into separate buffers, and legacy ones are converted to v2.
 #pragma once
 
 #include <cstddef>
@@ -13,6 +13,7 @@
 
 #include "oncelog/fetch.h"
 
+#include "storage/base/assert.h"
 #include "storage/segment/segment_scanner.h"
 
 namespace oncelog {
@@ -23,44 +24,47 @@ class FetchPageBuilder {
   /// Each file range holds a descriptor that the segment cache cannot reclaim.
   static constexpr std::size_t kFileRangesMax = 8;
 
-  /// Ends the buffer's last page.
+  /// Invalidates the buffer's previous page.
   FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request);
 
   std::size_t count() const { return count_; }
   std::int64_t stored_bytes() const { return stored_bytes_; }
   bool has_room_for_file() const { return ranges_.size() < kFileRangesMax; }
-  /// Behind the last batch taken. REQUIRES: count() > 0.
-  Offset next_offset() const { return next_offset_; }
+  /// The offset after the last added batch. REQUIRES: count() > 0.
+  Offset next_offset() const {
+    ONCELOG_ASSERT(count_ > 0);
+    return next_offset_;
+  }
   /// REQUIRES: i < count(), and the request asks for verdicts when it wants file ranges only.
   const BatchHeader& header(std::size_t i) const;
 
-  /// The buffer's memory, `bytes` of it at least, from an address that is a multiple of
-  /// kMemoryAlignment. When it has to grow it grows to `bytes_wanted` if that is not much; views of
-  /// batches taken move with their bytes.
+  /// Returns at least `bytes` of the buffer's memory, aligned to kMemoryAlignment. If the buffer
+  /// must grow, it grows towards `bytes_wanted` by a bounded step, and the views of added batches
+  /// are updated.
   std::span<std::byte> memory(std::size_t bytes, std::size_t bytes_wanted);
-  /// Behind the last batch in `memory`.
+  /// The position after the last added batch in `memory`.
   std::size_t memory_used() const { return memory_used_; }
-  /// Takes a batch that lies in `memory` behind the ones before.
+  /// Adds a batch that is stored in `memory` after the previous ones.
   void add(const RecordBatchView& batch);
 
-  /// Takes a batch that a scanner shows, as a copy or, with `file_ranges_only`, as a range of
-  /// `file`. A legacy one is rebuilt as v2: kInvalidRecord, kCorruptBatch when its records cannot
-  /// be read.
+  /// Adds a scanned batch, as a copy or, with `file_ranges_only`, as a range of `file`. A copied
+  /// legacy batch is converted to v2: kInvalidRecord or kCorruptBatch if its records cannot be
+  /// read.
   Status add(const ScannedBatch& batch, const std::shared_ptr<File>& file);
 
   std::vector<AbortedRange>& aborted() { return buffer_.aborted_; }
   std::vector<BatchVerdict>& verdicts() { return buffer_.verdicts_; }
 
-  /// The position in a segment's file behind which `offset` is found, if the last page into this
-  /// buffer ended there and nothing was removed since.
   using Place = FetchBuffer::Place;
+  /// Returns the file position at which to read `wanted.offset`, if the buffer's previous page
+  /// ended there and the generation is unchanged.
   std::optional<std::int64_t> position_of(const Place& wanted) const;
   void set_end(const Place& end) { buffer_.end_ = end; }
 
   FetchPage finish();
 
  private:
-  void count_in(const BatchHeader& header);
+  void count_batch(const BatchHeader& header);
 
   FetchBuffer& buffer_;
   const FetchRequest& request_;

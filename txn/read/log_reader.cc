@@ -1,8 +1,8 @@
-// Reading by offset: which segments, which batches, which aborted transactions.
+// Fetch by offset: selects the segments, batches and aborted transactions.
 //
-// A reader holds no lock of the appends: it takes the marks, then the segment list, reads, and
-// takes the marks again; when something was removed meanwhile it starts over. Whole batches only:
-// one that reaches over the isolation's bound is withheld.
+// A reader takes no lock of the append path. It takes the offset snapshot, then the segment list,
+// reads, and starts over if the generation has changed. Only whole batches are returned: a batch
+// that extends past the isolation level's limit is withheld.
 #include "txn/read/log_reader.h"
 
 #include <algorithm>
@@ -17,7 +17,7 @@
 namespace oncelog {
 namespace {
 
-constexpr int kTriesMax = 1000;  // removals are rare; this many in a row is no accident
+constexpr int kTriesMax = 1000;  // removals are rare, so this only prevents a livelock
 
 Error out_of_range(const Marks& marks, Offset offset, const std::string& directory) {
   return make_error(ErrorCode::kOffsetOutOfRange,
@@ -27,7 +27,7 @@ Error out_of_range(const Marks& marks, Offset offset, const std::string& directo
       .with_offset(offset);
 }
 
-/// Where reading has to stop although the log goes on: damage and gaps.
+/// A corrupt range or a gap, at which a fetch must stop before the log end.
 struct Barrier {
   Offset first = 0;
   Offset last = 0;
@@ -62,14 +62,14 @@ Error barrier_error(const Barrier& barrier, Offset offset, const std::string& di
       .with_offset(barrier.last + 1);
 }
 
-/// How far a page reaches.
+/// The end of a page, and the size of a first batch that did not fit.
 struct Gathered {
   Offset next_offset = 0;
   std::int64_t bytes_needed = 0;
 };
 
-/// Takes whole batches, segment by segment, until `stop` or until the page is full. `place` is that
-/// of the request's offset.
+/// Adds whole batches, segment by segment, until `stop` or until the page is full. `place`
+/// identifies the requested offset.
 Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchRequest& request,
                         Offset stop, FetchPageBuilder::Place place, FetchPageBuilder& page) {
   Gathered gathered{request.offset, 0};
@@ -93,16 +93,17 @@ Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchR
       }
       if (read.full || read.stopped) break;
     }
-    // Nothing of this segment is left, so a reader need not stay below the next one (H-103).
+    // This segment is exhausted, so the reader can continue at the next one even if the page is
+    // empty.
     const bool last = i + 1 == list.segments.size();
-    const Offset behind = last ? stop : std::min(list.segments[i + 1]->base_offset(), stop);
-    gathered.next_offset = std::max(gathered.next_offset, behind);
+    const Offset segment_end = last ? stop : std::min(list.segments[i + 1]->base_offset(), stop);
+    gathered.next_offset = std::max(gathered.next_offset, segment_end);
   }
   return gathered;
 }
 
-/// Adds the aborted transactions that overlap the page, by first offset. A marker, and with it the
-/// entry, may lie in any later segment (H-016).
+/// Adds the aborted transactions that overlap the page, sorted by first offset. An index entry is
+/// stored with its marker, which may be in any later segment.
 Status collect_aborted(const SegmentList& list, std::size_t first_segment, Offset from,
                        FetchPageBuilder& page) {
   const Offset to = page.next_offset();
@@ -154,7 +155,7 @@ void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder&
 }  // namespace
 
 Error LogReader::report_failure(const char* operation, const Marks& marks, Error error) const {
-  Error failure = told_apart_from_cut(marks, std::move(error));
+  Error failure = busy_if_reloading(marks, std::move(error));
   damage_.on_read_error(operation, failure);
   return failure;
 }
@@ -210,8 +211,8 @@ Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer
 }
 
 Status LogReader::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const {
-  // Undecided transactions first: one that is aborted between the two questions is then in the
-  // answer to the second. Its marker may lie in a segment that was begun since the page was read.
+  // Query the undecided transactions first, so that one that aborts between the two queries appears
+  // in the second. Its marker may be in a segment that was created after the page was read.
   std::vector<OngoingTxn> undecided;
   if (page.next_offset() > marks.last_stable) {
     ONCELOG_TRY_ASSIGN(undecided, undecided_txns_());
@@ -252,12 +253,12 @@ Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
                                       ? find_maximum(*list, marks.log_start, limits)
                                       : find_at_or_after(*list, timestamp, marks.log_start, limits);
   if (!found.ok()) {
-    // A segment may have gone while it was read; the remaining ones are asked again.
+    // A segment may have been removed during the read. Search the remaining ones.
     if (view_.marks().generation != marks.generation)
       return offset_for_timestamp(timestamp, isolation);
     return report_failure("timestamp lookup", marks, std::move(found).error());
   }
-  if (found->offset >= limit) return TimestampOffset{};  // not visible yet (H-015)
+  if (found->offset >= limit) return TimestampOffset{};  // not visible at this isolation level
   return found;
 }
 

@@ -1,9 +1,10 @@
-// Reading a segment's batches in place, and the ways around what is not normal.
+// The fast path that parses a segment's batches in place, and the fallback to the scanner.
 #include "txn/read/segment_reader.h"
 
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
 
@@ -11,18 +12,19 @@ namespace oncelog {
 namespace {
 
 constexpr std::int64_t kHeaderBytes = kBatchHeaderBytes;
-/// Reading less than this costs as much.
+/// A smaller read would be no faster.
 constexpr std::int64_t kReadBytesMin = 2048;
-/// Up to here it is cheaper to read what lies before the wanted batch than to go from header to
-/// header.
+/// Up to this distance, reading all bytes before the wanted batch is cheaper than reading only
+/// their headers.
 constexpr std::int64_t kLeadBytesMax = 16 << 10;
-/// One read: a page of the usual size. Smaller ones are slower, and of larger ones the processor's
-/// caches would have lost the beginning when CRCs are checked.
-constexpr std::int64_t kPieceBytes = (1 << 20) + kLeadBytesMax;
+/// The size of one read: a typical page. Smaller reads are slower, and larger ones no longer fit in
+/// the CPU cache when their CRCs are checked.
+constexpr std::int64_t kReadBytesMax = (1 << 20) + kLeadBytesMax;
 constexpr std::int64_t kHeaderChunkBytes = 4096;
 
-/// REQUIRES: a header's bytes.
+/// REQUIRES: `batch` holds at least a header.
 std::int64_t size_of(std::span<const std::byte> batch) {
+  ONCELOG_ASSERT(std::ssize(batch) >= kHeaderBytes);
   const auto length = load_be<std::int32_t>(batch, batch_field::kBatchLength.offset);
   return std::int64_t{length} + std::int64_t{kBatchLogOverheadBytes};
 }
@@ -68,12 +70,13 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
   return scan(*begin);
 }
 
-/// Takes what is normal. False when something else stands at `position_`. Where to begin may be a
-/// hint: when it proves wrong the answer is false, too, and nothing was taken.
+/// The fast path: adds valid v2 batches. Returns false if the slow path must continue at
+/// `position_`. With `is_hint`, `begin` comes from the index; if it proves wrong, this returns
+/// false and has added nothing.
 Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_hint) {
   position_ = begin;
   near_ = near;
-  take_memory();
+  restart_buffer();
   while (position_ < size_) {
     if (page_.count() > 0 && room() < kHeaderBytes) {
       result_.full = true;
@@ -91,38 +94,38 @@ Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_
     }
     const BatchHeader& header = batch ? batch->header() : partial;
     // Before the wanted offset, a gap may also come from a corrupt header that was skipped.
-    const bool is_astray = is_hint && page_.count() == 0 && position_ > 0 &&
-                           (position_ == begin || verifies()) &&
-                           header.base_offset > request_.offset;
-    switch (is_astray ? Judgement::kUnusual : judge(header)) {
-      case Judgement::kUnusual:
+    const bool is_bad_hint = is_hint && page_.count() == 0 && position_ > 0 &&
+                             (position_ == begin || verifies()) &&
+                             header.base_offset > request_.offset;
+    switch (is_bad_hint ? Action::kFallBack : classify(header)) {
+      case Action::kFallBack:
         return false;
-      case Judgement::kStop:
+      case Action::kStop:
         if (verifies() && page_.count() == 0) return false;  // the header may be corrupt
         result_.withheld_from = header.base_offset;
         result_.stopped = true;
         return true;
-      case Judgement::kFull:
+      case Action::kFull:
         result_.full = true;
         if (page_.count() == 0) result_.bytes_needed = size;
         return true;
-      case Judgement::kSkip:
-        pass(header);
+      case Action::kSkip:
+        advance_past(header);
         continue;
-      case Judgement::kTake:
+      case Action::kAdd:
         break;
     }
     near_ = position_;
     if (!batch) {
-      ONCELOG_TRY_ASSIGN(const bool is_there, fill(size));
-      if (!is_there) return false;
+      ONCELOG_TRY_ASSIGN(const bool is_filled, fill(size));
+      if (!is_filled) return false;
       continue;
     }
     if (verifies() && !is_intact(*batch)) return false;
     page_.add(*batch);
-    pass(header);
+    advance_past(header);
     result_.position = position_;
-    if (room() < 0) {  // larger than asked for
+    if (room() < 0) {  // the batch exceeded `bytes_max`
       result_.full = true;
       return true;
     }
@@ -143,22 +146,22 @@ bool SegmentReader::is_intact(const RecordBatchView& batch) const {
   return successor.ok() && !is_displaced(header, expected_, *successor);
 }
 
-/// What is in memory of the batch at `position_`, its header at least. Empty when no batch v2 can
-/// be there.
+/// Returns the buffered bytes from `position_` on, at least a header. Empty if they cannot be a v2
+/// batch.
 Result<std::span<const std::byte>> SegmentReader::next_bytes() {
   const std::span<const std::byte> nothing;
   const std::int64_t rest = size_ - position_;
   if (rest < kHeaderBytes) return nothing;
-  ONCELOG_TRY_ASSIGN(const bool is_there, fill(kHeaderBytes));
-  if (!is_there) return nothing;
+  ONCELOG_TRY_ASSIGN(const bool is_filled, fill(kHeaderBytes));
+  if (!is_filled) return nothing;
   const std::span<const std::byte> bytes = memory_.subspan(memory_at_, memory_end_ - memory_at_);
   const auto length = load_be<std::int32_t>(bytes, batch_field::kBatchLength.offset);
   const bool is_v2 = load_be<std::int8_t>(bytes, batch_field::kMagic.offset) == 2;
   return is_v2 && length >= kBatchLengthMin && size_of(bytes) <= rest ? bytes : nothing;
 }
 
-/// Brings `bytes` from `position_` on into memory, and with them what the page has room for. False
-/// when the file ends before.
+/// Buffers at least `bytes` from `position_` on, and reads ahead as far as the page has room.
+/// Returns false if the file ends first.
 Result<bool> SegmentReader::fill(std::int64_t bytes) {
   const auto have = [this] { return static_cast<std::int64_t>(memory_end_ - memory_at_); };
   if (have() >= bytes) return true;
@@ -168,7 +171,7 @@ Result<bool> SegmentReader::fill(std::int64_t bytes) {
       lead > kLeadBytesMax ? kHeaderChunkBytes : lead + std::clamp<std::int64_t>(room(), 0, rest);
   const std::int64_t goal = std::min(rest, std::max({bytes, wanted, kReadBytesMin}));
   while (have() < bytes) {
-    const std::int64_t piece = std::max(bytes, std::min(goal, have() + kPieceBytes)) - have();
+    const std::int64_t piece = std::max(bytes, std::min(goal, have() + kReadBytesMax)) - have();
     const std::size_t end = memory_end_ + static_cast<std::size_t>(piece);
     memory_ = page_.memory(end, memory_at_ + static_cast<std::size_t>(goal));
     ONCELOG_TRY_ASSIGN(
@@ -180,34 +183,34 @@ Result<bool> SegmentReader::fill(std::int64_t bytes) {
   return true;
 }
 
-SegmentReader::Judgement SegmentReader::judge(const BatchHeader& header) const {
+SegmentReader::Action SegmentReader::classify(const BatchHeader& header) const {
   if (fault_of(header, segment_.base_offset(), expected_) != HeaderFault::kNone) {
-    return Judgement::kUnusual;
+    return Action::kFallBack;
   }
-  if (header.last_offset() < request_.offset) return Judgement::kSkip;
-  if (header.last_offset() >= stop_) return Judgement::kStop;
-  const bool goes_anyway = page_.count() == 0 && request_.at_least_one;
-  return header.size_bytes() <= room() || goes_anyway ? Judgement::kTake : Judgement::kFull;
+  if (header.last_offset() < request_.offset) return Action::kSkip;
+  if (header.last_offset() >= stop_) return Action::kStop;
+  const bool is_forced = page_.count() == 0 && request_.at_least_one;
+  return header.size_bytes() <= room() || is_forced ? Action::kAdd : Action::kFull;
 }
 
-/// Goes on behind a batch. One that was not taken need not be in memory as a whole.
-void SegmentReader::pass(const BatchHeader& header) {
+/// Advances past a batch. A skipped batch need not be completely buffered.
+void SegmentReader::advance_past(const BatchHeader& header) {
   expected_ = header.next_offset();
   position_ += header.size_bytes();
   memory_at_ += static_cast<std::size_t>(header.size_bytes());
-  if (memory_at_ > memory_end_) take_memory();
+  if (memory_at_ > memory_end_) restart_buffer();
 }
 
-/// Goes on reading behind the page's batches. The kernel copies from its pages in two
-/// thirds of the time when both sides are aligned alike.
-void SegmentReader::take_memory() {
+/// Restarts buffering after the page's batches, with the alignment of the file position. The
+/// kernel's copy is a third faster when source and destination are aligned alike.
+void SegmentReader::restart_buffer() {
   constexpr std::size_t kAlignment = FetchPageBuilder::kMemoryAlignment;
   const std::size_t used = page_.memory_used();
   memory_at_ = used + (static_cast<std::size_t>(position_) - used) % kAlignment;
   memory_end_ = memory_at_;
 }
 
-/// Takes whatever the scanner can make of the bytes, from a batch border on.
+/// The slow path: adds batches through the scanner, starting at the batch boundary `begin`.
 Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
   std::shared_ptr<File> file = open_->file;
   ScanOptions options;
@@ -229,7 +232,7 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
     const std::optional<ScannedBatch>& batch = step.batch;
     if (!batch) {
       if (!step.corruption) return result_;
-      if (page_.count() > 0) {  // what lies before it is good; the next fetch meets it first
+      if (page_.count() > 0) {  // return the valid batches; the next fetch reports the error
         result_.stopped = true;
         return result_;
       }

@@ -1,9 +1,8 @@
 // Reads the batches of one segment into a page.
 //
-// What is normal goes the short way: the offset index says near which byte to begin, one read
-// brings what the page has room for into the reader's memory, and the batches are told apart there,
-// each header looked at once. Whatever else is met (a batch of an older format, an index that leads
-// astray, damage) is left to the scanner that every reader of log files uses.
+// On the fast path, the offset index gives a start position, one read fills the reader's buffer
+// with as much as the page can hold, and the batches are parsed in place, each header once. Legacy
+// batches, wrong index entries and corruption are handled by BatchLocator and SegmentScanner.
 #pragma once
 
 #include <cstddef>
@@ -19,39 +18,39 @@
 
 namespace oncelog {
 
-/// How the reading of a segment ended: at its end, unless one of the flags is set.
+/// The outcome of reading a segment. If neither flag is set, the read reached the segment's end.
 struct SegmentRead {
   bool full = false;                 ///< the page has no room for the next batch
-  bool stopped = false;              ///< at the stop offset, or at damage behind what was taken
+  bool stopped = false;              ///< at the stop offset, or at corruption after a batch
   std::int64_t bytes_needed = 0;     ///< size of a first batch that does not fit
-  std::int64_t position = -1;        ///< in the file, behind the last batch taken; -1: none was
+  std::int64_t position = -1;        ///< file position after the last added batch, or -1
   Offset withheld_from = kNoOffset;  ///< base offset of the batch that reached the stop offset
 };
 
-/// For one `read`. LIFETIME  borrows what it is given.
+/// Performs a single `read`. LIFETIME  borrows its arguments.
 class SegmentReader {
  public:
-  /// Batches that reach `stop` are not taken.
+  /// Batches that end at or after `stop` are not added.
   SegmentReader(const LogSegment& segment, const FetchRequest& request, Offset stop,
                 FetchPageBuilder& page);
 
-  /// Takes batches from the first on that reaches the request's offset. `begin` is the position
-  /// of that batch, if it starts at or after the offset; without one the index is asked. kDamaged
-  /// when bytes are bad and the page holds nothing from before them; I/O errors.
+  /// Adds batches, starting with the first that ends at or after the requested offset. `begin` is
+  /// the position of that batch, if it starts at or after the offset; without it the index is
+  /// searched. Errors: I/O errors; kDamaged for corruption while the page is still empty.
   Result<SegmentRead> read(std::optional<std::int64_t> begin);
 
  private:
-  enum class Judgement : std::uint8_t { kTake, kSkip, kStop, kFull, kUnusual };
+  enum class Action : std::uint8_t { kAdd, kSkip, kStop, kFull, kFallBack };
 
   Result<bool> walk(std::int64_t begin, std::int64_t near, bool is_hint);
   Result<std::span<const std::byte>> next_bytes();
   Result<bool> fill(std::int64_t bytes);
-  Judgement judge(const BatchHeader& header) const;
+  Action classify(const BatchHeader& header) const;
   bool verifies() const { return request_.verify_crc && !request_.file_ranges_only; }
   bool is_intact(const RecordBatchView& batch) const;
   BatchLocator locator() const { return {segment_, *open_->file, size_, verifies()}; }
-  void pass(const BatchHeader& header);
-  void take_memory();
+  void advance_past(const BatchHeader& header);
+  void restart_buffer();
   std::int64_t room() const { return request_.bytes_max - page_.stored_bytes(); }
   Result<SegmentRead> scan(std::int64_t begin);
 
@@ -62,10 +61,10 @@ class SegmentReader {
   const std::int64_t size_;
   ReadableSegmentPtr open_;
   SegmentRead result_;
-  // Of the walk: the batch that is looked at, and what was read from there on.
+  // The state of `walk`: the current batch, and the bytes buffered from there on.
   std::int64_t position_ = 0;  // in the file
-  std::int64_t near_ = 0;      // the wanted batch begins there at the latest
-  Offset expected_;            // the smallest that may come next
+  std::int64_t near_ = 0;      // the wanted batch starts at or before this position
+  Offset expected_;            // the lowest valid base offset of the next batch
   std::span<std::byte> memory_;
   std::size_t memory_at_ = 0;
   std::size_t memory_end_ = 0;

@@ -11,7 +11,7 @@
 namespace oncelog {
 namespace {
 
-/// The first record of a segment, at or behind `from`, for which `wanted` holds.
+/// Returns the first record of a segment, at or after `from`, that both predicates accept.
 template <class WantBatch, class WantRecord>
 Result<TimestampOffset> find_record(const LogSegment& segment, std::int64_t begin, Offset from,
                                     const DecompressLimits& limits, WantBatch want_batch,
@@ -21,7 +21,7 @@ Result<TimestampOffset> find_record(const LogSegment& segment, std::int64_t begi
   options.begin = begin;
   options.end = segment.size();
   options.segment_base = segment.base_offset();
-  options.check_crc = false;  // only of the batches that are decoded
+  options.check_crc = false;  // checked below, only for the batches that are decoded
   options.limits = limits;
   options.chunk_bytes = 64 << 10;
   SegmentScanner scanner(*file, options);
@@ -52,7 +52,8 @@ Result<TimestampOffset> find_record(const LogSegment& segment, std::int64_t begi
   }
 }
 
-/// Where to start looking for `offset`; 0 when the index is no help.
+/// Returns the position at which to start scanning for `offset`; 0 if the index has no earlier
+/// entry.
 Result<std::int64_t> start_near(const LogSegment& segment, Offset offset) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<const SegmentIndexes> indexes, segment.indexes());
   return indexes->offset->lookup(offset).position;
@@ -73,7 +74,7 @@ Result<TimestampOffset> find_at_or_after(const SegmentList& list, TimestampMs ti
             *segment, begin, log_start, limits,
             [&](const BatchHeader& header) { return header.max_timestamp >= timestamp; },
             [&](const RecordView& record) { return record.timestamp >= timestamp; }));
-    // The log start may lie behind the record that gave the segment its timestamp (H-057).
+    // The segment's matching records may all be below the log start. Then try the next segment.
     if (found.offset != kNoOffset) return found;
   }
   return TimestampOffset{};
