@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/format/batch_header.h"
 #include "storage/format/codec.h"
@@ -17,7 +18,7 @@ bool by_id(const ProducerIdentity& a, const ProducerIdentity& b) {
   return a.id < b.id;
 }
 
-/// A record that stays, as it is stored.
+/// A retained record, in its stored encoding.
 struct Survivor {
   std::span<const std::byte> stored;
   std::int64_t timestamp_delta = 0;
@@ -30,20 +31,20 @@ struct Survivors {
   std::int64_t without_key = 0;
 };
 
-/// `deletes`: whether records that delete a key stay.
-bool stays(const BatchHeader& header, Offset offset, const ParsedRecord& record, bool deletes,
-           const FilterRules& rules) {
+/// Whether compaction retains the record.
+bool should_retain(const BatchHeader& header, Offset offset, const ParsedRecord& record,
+                   bool keep_tombstones, const FilterRules& rules) {
   if (header.is_control() || offset >= rules.mapped_end) return true;
   if (!record.key || offset < rules.newest->find(xxh3_128(*record.key))) return false;
   if (ONCELOG_MUTANT(kNewestTaken)) return false;
-  return record.value.has_value() || deletes;
+  return record.value.has_value() || keep_tombstones;
 }
 
-Result<Survivors> choose(const BatchHeader& header, std::span<const std::byte> records,
-                         const BatchFate& fate, const FilterRules& rules) {
+Result<Survivors> select_records(const BatchHeader& header, std::span<const std::byte> records,
+                                 const BatchFate& fate, const FilterRules& rules) {
   const bool expired = header.has_delete_horizon() && header.base_timestamp <= rules.now_ms;
-  const bool deletes = !expired || fate.keep_deletes;
-  const auto broken = [&](std::int32_t index, const std::string& what) {
+  const bool keep_tombstones = !expired || fate.keep_deletes;
+  const auto invalid_record = [&](std::int32_t index, const std::string& what) {
     return make_error(ErrorCode::kInvalidRecord, "record " + std::to_string(index) + ": " + what)
         .with_offset(header.base_offset);
   };
@@ -53,13 +54,13 @@ Result<Survivors> choose(const BatchHeader& header, std::span<const std::byte> r
   for (std::int32_t i = 0; i < header.record_count; ++i) {
     const std::span<const std::byte> rest = cursor.rest();
     const Result<ParsedRecord> record = take_record(cursor, RecordRules::kAsStored, nullptr);
-    if (!record.ok()) return broken(i, record.error().message);
+    if (!record.ok()) return invalid_record(i, record.error().message);
     if (record->offset_delta <= last_delta || record->offset_delta > header.last_offset_delta) {
-      return broken(i, "offset delta is " + std::to_string(record->offset_delta));
+      return invalid_record(i, "offset delta is " + std::to_string(record->offset_delta));
     }
     last_delta = record->offset_delta;
     const Offset offset = header.base_offset + record->offset_delta;
-    if (!stays(header, offset, *record, deletes, rules)) {
+    if (!should_retain(header, offset, *record, keep_tombstones, rules)) {
       if (!record->key) ++out.without_key;
       continue;
     }
@@ -68,23 +69,24 @@ Result<Survivors> choose(const BatchHeader& header, std::span<const std::byte> r
     if (!record->value) out.tombstone = true;
   }
   if (cursor.left() != 0)
-    return broken(header.record_count, "trailing bytes after the last record");
+    return invalid_record(header.record_count, "trailing bytes after the last record");
   return out;
 }
 
-/// The batch of the records that stay. With a horizon the base timestamp holds it, and the records
-/// keep their times by other deltas.
-Buffer rebuild(const BatchHeader& header, const Survivors& kept, bool stamp,
+/// Builds a batch of the retained records. With `set_horizon`, the base timestamp holds the delete
+/// horizon, and the timestamp deltas are rewritten so that the records keep their timestamps.
+Buffer rebuild(const BatchHeader& header, const Survivors& kept, bool set_horizon,
                const FilterRules& rules) {
+  ONCELOG_ASSERT(!kept.records.empty());
   const auto time_of = [&](const Survivor& record) {
     return static_cast<TimestampMs>(static_cast<std::uint64_t>(header.base_timestamp) +
                                     static_cast<std::uint64_t>(record.timestamp_delta));
   };
   BatchHeader out = header;
-  const int horizon_bit = stamp ? batch_attribute::kDeleteHorizon : 0;
+  const int horizon_bit = set_horizon ? batch_attribute::kDeleteHorizon : 0;
   out.attributes =
       static_cast<std::int16_t>((header.attributes & batch_attribute::kKnownMask) | horizon_bit);
-  if (stamp) {
+  if (set_horizon) {
     out.base_timestamp =
         rules.now_ms + std::min(rules.delete_retention_ms, INT64_MAX - rules.now_ms);
   } else if (!header.has_delete_horizon()) {
@@ -146,17 +148,17 @@ Result<FilteredBatch> filter_batch(const RecordBatchView& batch, const BatchFate
   out.records_read = header.record_count;
   if (fate.discard) return without_records(header, fate, std::move(out));
   ONCELOG_TRY_ASSIGN(const PlainRecords plain, plain_records(batch, rules.limits));
-  ONCELOG_TRY_ASSIGN(const Survivors kept, choose(header, plain.bytes, fate, rules));
+  ONCELOG_TRY_ASSIGN(const Survivors kept, select_records(header, plain.bytes, fate, rules));
   out.without_key = kept.without_key;
   if (kept.records.empty()) return without_records(header, fate, std::move(out));
   out.records_kept = static_cast<std::int64_t>(kept.records.size());
-  const bool stamp = (kept.tombstone || fate.dead) && !header.has_delete_horizon();
-  if (out.records_kept == header.record_count && !stamp) {
+  const bool set_horizon = (kept.tombstone || fate.dead) && !header.has_delete_horizon();
+  if (out.records_kept == header.record_count && !set_horizon) {
     out.kind = FilteredBatch::Kind::kSame;
     return out;
   }
   out.kind = FilteredBatch::Kind::kChanged;
-  out.bytes = rebuild(header, kept, stamp, rules);
+  out.bytes = rebuild(header, kept, set_horizon, rules);
   return out;
 }
 

@@ -1,8 +1,7 @@
-// What compaction leaves of one batch: a pure function of the batch and of what is known of the log
-// (RETENTION_COMPACTION.md 5, FORMAT.md 7).
+// Compacts one batch. A pure function of the batch, the offset map and the transaction state.
 //
-// INVARIANTS  Offsets, sequences, producer and epochs of a batch never change, whatever goes of its
-// records. What does not change at all keeps its bytes.
+// INVARIANTS  Removing records never changes a batch's offsets, sequences, producer id or epochs.
+// An unchanged batch keeps its exact bytes.
 #pragma once
 
 #include <cstdint>
@@ -17,35 +16,36 @@
 
 namespace oncelog {
 
-/// Producers that the log still knows, as far as their last batch can lie in what is cleaned: that
-/// batch stays, empty if need be, so that the sequence goes on behind it (H-034).
+/// The unexpired producers whose last batch may be in the cleaned range. That batch is retained,
+/// even if it becomes empty, so that the producer's sequence can be recovered from the log.
 class LiveProducers {
  public:
   void add_last_batch(Offset last_offset) { last_offsets_.push_back(last_offset); }
-  /// One that is known from a marker only.
+  /// Adds a producer that is known only from a transaction marker.
   void add_without_data(const ProducerIdentity& producer) { without_data_.push_back(producer); }
-  /// After the last `add_*`, before the first question.
+  /// Call after the last `add_*` and before the first query.
   void sort();
 
-  /// Whether the batch is all that the log has of its producer.
+  /// Whether this is the last data batch of a live producer, or a marker in the current epoch of
+  /// one that has no data batch.
   bool end_with(const BatchHeader& header) const;
 
  private:
-  std::vector<Offset> last_offsets_;  // no two batches have the same
+  std::vector<Offset> last_offsets_;  // each identifies one batch
   std::vector<ProducerIdentity> without_data_;
 };
 
 struct BatchFate {
-  bool discard = false;     ///< no record stays, whatever its key
-  bool keep_empty = false;  ///< without records it stays as a header
-  bool dead = false;        ///< a marker without a transaction: it gets a delete horizon
-  /// Some older records could not be read: one that deletes a key stays whatever its age.
+  bool discard = false;     ///< remove all records, regardless of their keys
+  bool keep_empty = false;  ///< keep the header if no record is retained
+  bool dead = false;        ///< a marker whose data was removed; it gets a delete horizon
+  /// Retain even expired tombstones, because some older records could not be read.
   bool keep_deletes = false;
 };
 
 struct FilterRules {
   const OffsetMap* newest = nullptr;
-  Offset mapped_end = 0;  ///< records from here on are not in the map and stay
+  Offset mapped_end = 0;  ///< records from here on are not in the map, and are retained
   TimestampMs now_ms = 0;
   std::int64_t delete_retention_ms = 0;
   DecompressLimits limits = {};
@@ -57,10 +57,11 @@ struct FilteredBatch {
   Buffer bytes;  ///< kChanged: the new batch
   std::int64_t records_read = 0;
   std::int64_t records_kept = 0;
-  std::int64_t without_key = 0;  ///< that went because of it
+  std::int64_t without_key = 0;  ///< records removed because they have no key
 };
 
-/// kCorruptBatch, kInvalidRecord when the records cannot be read: nothing of the batch may go then.
+/// Returns kCorruptBatch or kInvalidRecord if the records cannot be read. The caller must then keep
+/// the whole batch.
 Result<FilteredBatch> filter_batch(const RecordBatchView& batch, const BatchFate& fate,
                                    const FilterRules& rules);
 

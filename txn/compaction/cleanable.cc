@@ -1,4 +1,4 @@
-// The bounds of a pass. Sums of sizes are 64 bits: a log is larger than any of its files (H-108).
+// Computes the cleanable range. Sizes are summed in 64 bits, because a log can exceed 2 GiB.
 #include "txn/compaction/cleanable.h"
 
 #include <algorithm>
@@ -8,7 +8,7 @@
 namespace oncelog {
 namespace {
 
-/// The base of the segment that holds an offset; the first one's when it lies below all.
+/// The base offset of the segment that holds `offset`, or of the first segment if it is below all.
 Offset base_of(std::span<const CleanableSegment> segments, Offset offset) {
   const auto above = std::upper_bound(
       segments.begin(), segments.end(), offset,
@@ -27,7 +27,7 @@ Cleanable find_cleanable(std::span<const CleanableSegment> segments, const Clean
   ONCELOG_ASSERT(!segments.empty());
   const std::span<const CleanableSegment> sealed = segments.first(segments.size() - 1);
   Cleanable out;
-  // A checkpoint that makes no sense any more says nothing (H-043).
+  // Ignore a cleaner checkpoint that is outside the log's offset range.
   const Offset checkpoint = limits.cleaned_to.value_or(limits.log_start);
   const bool possible = checkpoint >= limits.log_start && checkpoint <= limits.log_end;
   out.first_dirty = possible ? checkpoint : limits.log_start;

@@ -1,9 +1,8 @@
-// Which part of a log a compaction pass works on, and whether it is worth one: the decision alone
-// (RETENTION_COMPACTION.md 3).
+// Computes the range that a compaction pass cleans, and its dirty ratio. Performs no I/O.
 //
-//   .. first_dirty      was cleaned by earlier passes: rewritten again, its keys are known
-//   first_dirty .. end  the keys in it are read, and older records with them go
-//   end ..              left alone: whole segments, at or above all that bounds a pass
+//   .. first_dirty      clean: rewritten again, but its keys are not read into the offset map
+//   first_dirty .. end  dirty: its keys are mapped, and older records with those keys are removed
+//   end ..              uncleanable: whole segments, which the pass does not change
 #pragma once
 
 #include <cstdint>
@@ -24,9 +23,9 @@ struct CleanableSegment {
 struct CleaningLimits {
   Offset log_start = 0;
   Offset log_end = 0;
-  std::optional<Offset> cleaned_to;  ///< the cleaner's checkpoint; nothing: never cleaned
-  /// Nothing at or above it is cleaned: the least of the last stable offset, the high watermark and
-  /// the recovery point.
+  std::optional<Offset> cleaned_to;  ///< the cleaner checkpoint; empty if never cleaned
+  /// Nothing at or above it is cleaned: the minimum of the last stable offset, the high watermark
+  /// and the recovery point.
   Offset safe_end = 0;
   TimestampMs now_ms = 0;
   std::int64_t lag_min_ms = 0;  ///< min.compaction.lag.ms
@@ -35,16 +34,16 @@ struct CleaningLimits {
 
 struct Cleanable {
   Offset first_dirty = 0;
-  Offset end = 0;  ///< a segment's base; at or below `first_dirty` when nothing is dirty
+  Offset end = 0;  ///< a segment's base offset; at or below `first_dirty` if nothing is dirty
   std::int64_t clean_bytes = 0;
   std::int64_t dirty_bytes = 0;
-  bool overdue = false;  ///< something dirty is older than the longest lag
+  bool overdue = false;  ///< a dirty segment is older than max.compaction.lag.ms
 
-  /// 0..1; what min.cleanable.dirty.ratio is compared with.
+  /// Between 0 and 1; compared with min.cleanable.dirty.ratio.
   double dirty_ratio() const;
 };
 
-/// `segments` are all of the log, ascending; the last one is active and never cleaned.
+/// `segments` lists the whole log in ascending order. The last one is active and never cleaned.
 Cleanable find_cleanable(std::span<const CleanableSegment> segments, const CleaningLimits& limits);
 
 }  // namespace oncelog

@@ -4,10 +4,10 @@
 namespace oncelog {
 
 void CleanedTxns::begin_up_to(Offset offset) {
-  while (!coming_.empty() && coming_.begin()->first <= offset) {
-    const AbortedTxn& txn = coming_.begin()->second;
+  while (!upcoming_.empty() && upcoming_.begin()->first <= offset) {
+    const AbortedTxn& txn = upcoming_.begin()->second;
     aborted_.insert_or_assign(txn.producer_id, Aborted{txn, false});
-    coming_.erase(coming_.begin());
+    upcoming_.erase(upcoming_.begin());
   }
 }
 
@@ -19,7 +19,7 @@ bool CleanedTxns::add_data(const BatchHeader& header) {
     committed_.insert(header.producer_id);
     return false;
   }
-  aborted->second.met = true;
+  aborted->second.has_data = true;
   return true;
 }
 
@@ -31,10 +31,10 @@ CleanedTxns::Marker CleanedTxns::add_control(const BatchHeader& header,
     out.dead = true;
   } else if (*type == ControlType::kAbort) {
     const auto aborted = aborted_.find(header.producer_id);
-    const bool stays = aborted != aborted_.end() && (aborted->second.met || unread_);
-    if (stays) out.entry = aborted->second.txn;
+    const bool is_retained = aborted != aborted_.end() && (aborted->second.has_data || unread_);
+    if (is_retained) out.entry = aborted->second.txn;
     if (aborted != aborted_.end()) aborted_.erase(aborted);
-    out.dead = !stays && !unread_;
+    out.dead = !is_retained && !unread_;
   } else if (*type == ControlType::kCommit) {
     out.dead = committed_.erase(header.producer_id) == 0 && !unread_;
   }

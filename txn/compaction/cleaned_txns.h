@@ -1,11 +1,11 @@
-// What the transactions of a log make of its batches while they are compacted, in log order.
+// Tracks transactions in log order during compaction, to find aborted data and obsolete markers.
 //
 // INVARIANTS
-//   Data of an aborted transaction goes at once. Its marker stays as long as a batch of it was met
-//   in this pass, and with it the entry of the aborted index; so does the marker of a committed one
-//   (H-036). A marker without any batch is dead, and goes when its delete horizon has passed.
-//   Behind bytes that could not be read no marker is dead: what it ends may lie there.
-// THREADS  a value; a copy goes back to an earlier place of the log.
+//   Aborted data is removed at once. A commit or abort marker, and its transaction index entry, is
+//   retained if this pass saw a batch of its transaction. Otherwise the marker is "dead", and is
+//   removed once its delete horizon has passed. After unreadable data no marker with a record is
+//   dead, because its transaction may be in that data.
+// THREADS  a value type. A copy saves the state at one position in the log.
 #pragma once
 
 #include <map>
@@ -23,29 +23,29 @@ namespace oncelog {
 
 class CleanedTxns {
  public:
-  /// An aborted transaction that what comes next belongs to. Each once, before its first batch.
-  void add_aborted(const AbortedTxn& txn) { coming_.emplace(txn.first_offset, txn); }
-  /// Some batches are left as they are without having been looked at.
+  /// Registers an aborted transaction. Call once for each, before its first batch.
+  void add_aborted(const AbortedTxn& txn) { upcoming_.emplace(txn.first_offset, txn); }
+  /// Records that some batches were kept without being read.
   void pass_unread() { unread_ = true; }
 
-  /// The next data batch: whether it belongs to an aborted transaction.
+  /// Processes the next data batch, and returns whether it belongs to an aborted transaction.
   bool add_data(const BatchHeader& header);
 
   struct Marker {
     bool dead = false;
-    std::optional<AbortedTxn> entry;  ///< stays in the aborted index
+    std::optional<AbortedTxn> entry;  ///< to be kept in the transaction index
   };
-  /// The next control batch; `type`: of its marker, nothing when it has no record.
+  /// Processes the next control batch. `type` is its marker type, or empty if it has no record.
   Marker add_control(const BatchHeader& header, std::optional<ControlType> type);
 
  private:
   struct Aborted {
     AbortedTxn txn;
-    bool met = false;
+    bool has_data = false;
   };
   void begin_up_to(Offset offset);
 
-  std::multimap<Offset, AbortedTxn> coming_;  // by first offset
+  std::multimap<Offset, AbortedTxn> upcoming_;  // by first offset
   std::unordered_map<ProducerId, Aborted> aborted_;
   std::unordered_set<ProducerId> committed_;
   bool unread_ = false;

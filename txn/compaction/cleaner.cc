@@ -1,10 +1,11 @@
-// The order of a compaction pass.
+// The phases of a compaction pass.
 #include "txn/compaction/cleaner.h"
 
 #include <algorithm>
 #include <limits>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "txn/segment/segment_files.h"
 
 namespace oncelog {
@@ -36,7 +37,7 @@ Result<Cleaner::Next> Cleaner::step() {
 
 Result<Cleaner::Next> Cleaner::read_keys() {
   if (!keys_) {
-    for (const Offset base : task_.left_bases) {
+    for (const Offset base : task_.leftover_bases) {
       ONCELOG_TRY(remove_cleaned_files(*task_.files, task_.directory, base));
     }
     DecompressLimits limits;
@@ -49,7 +50,8 @@ Result<Cleaner::Next> Cleaner::read_keys() {
   return Next::kStep;
 }
 
-/// The keys are known: now all segments up to there are written anew, from the first one on.
+/// Starts the second phase, which rewrites the segments from the first to the end of the mapped
+/// range.
 Status Cleaner::begin_groups() {
   const std::vector<std::shared_ptr<LogSegment>>& segments = task_.list->segments;
   result_.cleaned_to = std::min(std::max(keys_->mapped_end(), result_.cleaned_from), task_.end);
@@ -68,12 +70,13 @@ Status Cleaner::begin_groups() {
   rules_.producers = std::move(task_.producers);
   rules_.end = task_.end;
   rules_.build = {task_.options.index_interval_bytes, task_.options.segment_index_bytes};
-  rules_.pace = task_.pace ? &*task_.pace : nullptr;
+  rules_.throttle = task_.throttle ? &*task_.throttle : nullptr;
   walk_ = std::make_unique<SegmentWalk>(task_.list, 0);
   return {};
 }
 
 void Cleaner::begin_group() {
+  ONCELOG_ASSERT(!group_ && next_ < extents_.size());
   const std::span<const SegmentExtent> rest = std::span(extents_).subspan(next_);
   const GroupLimits limits{task_.options.segment_bytes, task_.options.segment_index_bytes};
   const std::size_t count = std::min(group_size(rest, limits), sources_max_);
@@ -95,7 +98,7 @@ Result<Cleaner::Next> Cleaner::write_group() {
   ONCELOG_TRY_ASSIGN(const GroupWriter::Progress progress, group_->step(kStepBytes, result_));
   const std::size_t read = group_->sources_read();
   switch (progress) {
-    case GroupWriter::Progress::kGoesOn:
+    case GroupWriter::Progress::kInProgress:
       return Next::kStep;
     case GroupWriter::Progress::kWritten:
       written_ = group_->take();
@@ -108,9 +111,9 @@ Result<Cleaner::Next> Cleaner::write_group() {
       group_.reset();
       if (read == 0) {
         skip_source();
-      } else {  // again, with those before it only
+      } else {  // retry with only the segments before the corrupt one
         walk_->return_to(std::move(place_before_));
-        forget_counts();
+        roll_back_counts();
         sources_max_ = read;
       }
       return Next::kStep;
@@ -122,8 +125,8 @@ Result<Cleaner::Next> Cleaner::write_group() {
   return progress == GroupWriter::Progress::kWritten ? Next::kSwap : Next::kStep;
 }
 
-/// What was read and written since the group began counts only as work.
-void Cleaner::forget_counts() {
+/// Resets the result to the start of the group. The discarded bytes still count for the rate limit.
+void Cleaner::roll_back_counts() {
   const std::int64_t moved = bytes_moved();
   result_.skipped.resize(skipped_before_);
   result_before_.skipped = std::move(result_.skipped);
@@ -131,14 +134,14 @@ void Cleaner::forget_counts() {
   bytes_discarded_ += moved - bytes_moved();
 }
 
-/// A segment with a bad spot stays as it is: it may be repaired, or copied from a replica.
+/// Leaves a corrupt segment unchanged, so that it can be repaired or copied from a replica.
 void Cleaner::skip_source() {
-  const BadSpot spot = *walk_->bad_spot();
-  forget_counts();
+  const BadSpot invalid = *walk_->bad_spot();
+  roll_back_counts();
   const std::string& path = task_.list->segments[next_]->path(".log");
   result_.skipped.push_back(
-      {spot.expected_offset,
-       path + " at byte " + std::to_string(spot.position) + ": " + spot.what});
+      {invalid.expected_offset,
+       path + " at byte " + std::to_string(invalid.position) + ": " + invalid.what});
   walk_->pass_unread();
   walk_->enter_next_segment();
   ++next_;

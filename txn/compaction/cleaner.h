@@ -1,11 +1,11 @@
 // One compaction pass over a log, in steps of a few megabytes for a background thread.
 //
-//   keys      the newest offset of each key in the dirty part goes into a map     key_reader.h
-//   groups    consecutive segments are written anew as one, without the rest      group_writer.h
-//   between   the owner puts each new segment in the place of the old ones        log_compaction.cc
+//   keys     map each key in the dirty range to its newest offset             key_reader.h
+//   groups   rewrite consecutive segments as one, without obsolete records    group_writer.h
+//   swap     the caller replaces each group with its new segment              segment_swap.h
 //
-// INVARIANTS  A pass reads sealed segments only, as the list had them when it began; it writes only
-// files that end in ".cleaned". What it cannot read it leaves, and goes on behind it.
+// INVARIANTS  A pass reads only the sealed segments of the list that it started with, and writes
+// only ".cleaned" files. It keeps unreadable data unchanged and continues after it.
 // THREADS  one at a time; I/O blocks.
 #pragma once
 
@@ -17,6 +17,7 @@
 
 #include "oncelog/compaction.h"
 
+#include "storage/base/assert.h"
 #include "txn/compaction/group_writer.h"
 #include "txn/compaction/key_reader.h"
 #include "txn/compaction/segment_groups.h"
@@ -28,15 +29,15 @@ struct CleaningTask {
   std::string directory;
   std::shared_ptr<const SegmentList> list;
   Offset first_dirty = 0;
-  Offset end = 0;  ///< a segment's base
+  Offset end = 0;  ///< a segment's base offset
   LiveProducers producers;
   LogOptions options;
   TimestampMs now_ms = 0;
-  /// The bases whose ".cleaned" files earlier passes have left. A loader that met them
-  /// beside a later swap would take that for unfinished.
-  std::vector<Offset> left_bases;
-  /// Where the pass has a thread of its own.
-  std::optional<UpkeepPace> pace = {};
+  /// The base offsets of ".cleaned" files that earlier passes left. They are removed first, because
+  /// recovery would take them as a sign that a later swap was not committed.
+  std::vector<Offset> leftover_bases;
+  /// Set if the pass runs on a background thread.
+  std::optional<UpkeepPace> throttle = {};
 };
 
 class Cleaner {
@@ -47,20 +48,21 @@ class Cleaner {
   ~Cleaner() = default;
 
   enum class Next : std::uint8_t { kStep, kSwap, kDone };
-  /// Does the next few megabytes. After kSwap `take_segment` has a segment to save and put in
-  /// place; the pass may go on meanwhile, one segment ahead. I/O errors, after which it cannot.
+  /// Processes the next few megabytes. After kSwap, `take_segment` returns a segment to save and
+  /// swap; meanwhile the pass may continue, one segment ahead. An I/O error ends the pass.
   Result<Next> step();
   CleanedSegment take_segment() {
+    ONCELOG_ASSERT(written_.has_value());
     CleanedSegment taken = std::move(*written_);
     written_.reset();
     return taken;
   }
-  /// The base whose ".cleaned" files a pass that is given up now would leave; -1: none.
+  /// The base offset of the ".cleaned" files that aborting the pass now would leave; -1 if none.
   Offset writing_base() const {
-    if (written_) return written_->facts.base_offset;
+    if (written_) return written_->summary.base_offset;
     return group_ ? extents_[next_].base_offset : kNoOffset;
   }
-  /// Bytes read and written so far, for who limits the rate.
+  /// Bytes read and written so far, for rate limiting.
   std::int64_t bytes_moved() const;
   const CompactionResult& result() const { return result_; }
 
@@ -70,22 +72,22 @@ class Cleaner {
   void begin_group();
   Result<Next> write_group();
   void skip_source();
-  void forget_counts();
+  void roll_back_counts();
 
   CleaningTask task_;
   std::unique_ptr<KeyReader> keys_;
   CleaningRules rules_;
-  std::unique_ptr<SegmentWalk> walk_;   // null: keys are being read
-  std::vector<SegmentExtent> extents_;  // of the segments that are cleaned: the first ones
-  std::size_t next_ = 0;                // of them, the first that no group had yet
-  std::size_t sources_max_;             // of the next group: it ends before a bad segment
-  std::vector<std::byte> buffer_;       // of what is written
+  std::unique_ptr<SegmentWalk> walk_;   // null while keys are being read
+  std::vector<SegmentExtent> extents_;  // of the segments to clean, a prefix of the list
+  std::size_t next_ = 0;                // the first extent that is not cleaned yet
+  std::size_t sources_max_;             // ends the next group before a corrupt segment
+  std::vector<std::byte> buffer_;       // the write buffer, shared by all groups
   std::optional<GroupWriter> group_;
-  SegmentWalk::Place place_before_;  // where the group began, and what was counted there
+  SegmentWalk::Place place_before_;  // the state at the start of the current group
   CompactionResult result_before_;   // without `skipped`
   std::size_t skipped_before_ = 0;
   std::optional<CleanedSegment> written_;
-  std::int64_t bytes_discarded_ = 0;  // read and written for nothing
+  std::int64_t bytes_discarded_ = 0;  // read and written by abandoned groups
   CompactionResult result_;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/io/disk_share.h"
 #include "storage/segment/file_names.h"
@@ -13,15 +14,16 @@
 namespace oncelog {
 namespace {
 
-/// So much is on its way to the disk at a time, and a commit may have to wait for it.
+/// The largest write in flight. A commit's sync may have to wait for it.
 constexpr std::size_t kBufferBytes = std::size_t{128} << 10;
-constexpr std::size_t kBytesBesideAppends = kBufferBytes / 2;
+constexpr std::size_t kWriteBytesUnderLoad = kBufferBytes / 2;
 
 Offset base_of(const std::vector<std::shared_ptr<LogSegment>>& sources) {
+  ONCELOG_ASSERT(!sources.empty());
   return sources.front()->base_offset();
 }
 
-/// What becomes of a batch as a whole.
+/// Makes the decisions that apply to a whole batch.
 BatchFate fate_of(const WalkedBatch& walked, bool unread, const CleaningRules& rules) {
   const BatchHeader& header = walked.batch.header;
   BatchFate fate;
@@ -29,7 +31,7 @@ BatchFate fate_of(const WalkedBatch& walked, bool unread, const CleaningRules& r
   fate.keep_deletes = unread;
   fate.discard = walked.aborted || (walked.dead && header.has_delete_horizon() &&
                                     header.base_timestamp <= rules.filter.now_ms);
-  // The last batch of what is cleaned says where the log goes on.
+  // Keep the last batch of the cleaned range, so that readers still advance to its end offset.
   fate.keep_empty = rules.producers.end_with(header) || header.next_offset() == rules.end;
   return fate;
 }
@@ -55,22 +57,22 @@ std::string GroupWriter::path(FileKind kind) const {
 
 Result<GroupWriter::Progress> GroupWriter::step(std::int64_t bytes_max, CompactionResult& counts) {
   if (!file_) {
-    ONCELOG_TRY(discard());  // an earlier pass may have been given up
+    ONCELOG_TRY(discard());  // an aborted pass may have left files
     ONCELOG_TRY_ASSIGN(file_, rules_.files->open(path(FileKind::kLog), OpenMode::kCreateExclusive));
   }
-  Result<Progress> progress = walk_on(bytes_max, counts);
-  const bool gone =
+  Result<Progress> progress = process_batches(bytes_max, counts);
+  const bool is_unused =
       progress.ok() && (*progress == Progress::kSame || *progress == Progress::kBadSource);
   if (!progress.ok()) {
     static_cast<void>(discard());  // the first error is the one that matters
-  } else if (gone) {
+  } else if (is_unused) {
     ONCELOG_TRY(discard());
   }
   return progress;
 }
 
-Result<GroupWriter::Progress> GroupWriter::walk_on(std::int64_t bytes_max,
-                                                   CompactionResult& counts) {
+Result<GroupWriter::Progress> GroupWriter::process_batches(std::int64_t bytes_max,
+                                                           CompactionResult& counts) {
   for (std::int64_t bytes = 0; bytes < bytes_max;) {
     ONCELOG_TRY_ASSIGN(const std::optional<WalkedBatch> walked, walk_.next());
     if (walked) {
@@ -86,7 +88,7 @@ Result<GroupWriter::Progress> GroupWriter::walk_on(std::int64_t bytes_max,
     ONCELOG_TRY(finish());
     return Progress::kWritten;
   }
-  return Progress::kGoesOn;
+  return Progress::kInProgress;
 }
 
 Status GroupWriter::add(const WalkedBatch& walked, CompactionResult& counts) {
@@ -102,7 +104,7 @@ Status GroupWriter::add(const WalkedBatch& walked, CompactionResult& counts) {
     filtered = view.error();
   }
   if (!filtered.ok()) {
-    // One bad batch costs nothing but itself: it stays as it is.
+    // Copy an unreadable batch unchanged, and continue with the next one.
     counts.skipped.push_back({batch.header.base_offset, to_string(filtered.error())});
     walk_.pass_unread();
     return append(batch.bytes, batch.header, counts);
@@ -132,8 +134,9 @@ Status GroupWriter::append(std::span<const std::byte> batch, const BatchHeader& 
   return buffer_.size() >= kBufferBytes ? flush() : Status{};
 }
 
-/// The first change: what was passed until here stays as it is.
+/// Called at the first change: copies the unchanged prefix of the source segment.
 Status GroupWriter::begin_to_write() {
+  ONCELOG_ASSERT(out_.sources.size() == 1 && buffer_.empty());
   changed_ = true;
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> source, out_.sources.front()->file());
   const std::int64_t end = std::exchange(written_, 0);
@@ -159,8 +162,9 @@ Status GroupWriter::flush() {
         .at(path(FileKind::kLog));
   }
   for (std::span<const std::byte> rest = buffer_; !rest.empty();) {
-    const bool felt = rules_.pace != nullptr && rules_.pace->is_beside_appends();
-    const auto piece = rest.first(std::min(rest.size(), felt ? kBytesBesideAppends : rest.size()));
+    const bool is_under_load = rules_.throttle != nullptr && rules_.throttle->is_beside_appends();
+    const auto piece =
+        rest.first(std::min(rest.size(), is_under_load ? kWriteBytesUnderLoad : rest.size()));
     ONCELOG_TRY(write_now(piece));
     rest = rest.subspan(piece.size());
   }
@@ -171,11 +175,11 @@ Status GroupWriter::flush() {
 Status GroupWriter::write_now(std::span<const std::byte> bytes) {
   const auto size = static_cast<std::int64_t>(bytes.size());
   ONCELOG_TRY(file_->write_at(written_, bytes));
-  // Else all of it would wait for the sync at the end. To begin it is only a hint.
+  // Write back now, so that the final sync has little to do. Starting the writeback is only a hint.
   static_cast<void>(file_->start_writeback(written_, size));
   ONCELOG_TRY(wait_for_writeback(*file_, written_, size));
   written_ += size;
-  if (rules_.pace != nullptr) rules_.pace->rest(size);
+  if (rules_.throttle != nullptr) rules_.throttle->rest(size);
   return {};
 }
 
@@ -183,9 +187,9 @@ Status GroupWriter::finish() {
   ONCELOG_TRY(flush());
   build_.close_time_index();
   out_.file = std::move(file_);
-  out_.facts = build_.facts();
-  out_.facts.aborted_count = static_cast<std::uint32_t>(aborted_->size());
-  out_.facts.aborted_from = aborted_->smallest_first_offset();
+  out_.summary = build_.facts();
+  out_.summary.aborted_count = static_cast<std::uint32_t>(aborted_->size());
+  out_.summary.aborted_from = aborted_->smallest_first_offset();
   out_.indexes = std::make_shared<SegmentIndexes>();
   out_.indexes->offset = build_.take_offset_index();
   out_.indexes->time = build_.take_time_index();
@@ -199,10 +203,11 @@ Status GroupWriter::discard() {
 
 Status save_cleaned(FileSystem& files, const std::string& directory, CleanedSegment& cleaned) {
   const auto path = [&](FileKind kind) {
-    return directory + '/' + file_name(kind, cleaned.facts.base_offset, FileStage::kCleaned);
+    return directory + '/' + file_name(kind, cleaned.summary.base_offset, FileStage::kCleaned);
   };
   if (!cleaned.is_synced) {
-    // As old as what it holds: retention goes by that where records have no usable time.
+    // Keep the sources' modification time, which retention uses if records have no usable
+    // timestamp.
     ONCELOG_TRY_ASSIGN(const FileStat last, files.stat(cleaned.sources.back()->path(".log")));
     ONCELOG_TRY(cleaned.file->set_modified_ms(last.modified_ms));
     ONCELOG_TRY(cleaned.file->sync());

@@ -1,7 +1,7 @@
-// The second half of a compaction pass, for one group: what stays of some consecutive segments,
-// written as a single one under names that end in ".cleaned".
+// The second phase of a compaction pass, for one group: writes the retained records of consecutive
+// segments as a single segment of ".cleaned" files.
 //
-// Nothing of the log changes here; whoever finds the files after a crash throws them away.
+// The log itself does not change here. After a crash, recovery removes the ".cleaned" files.
 // THREADS  one at a time; I/O blocks.
 #pragma once
 
@@ -26,54 +26,54 @@
 
 namespace oncelog {
 
-/// What all groups of a pass have in common.
+/// The settings shared by all groups of a pass.
 struct CleaningRules {
   FileSystem* files = nullptr;
   std::string directory;
   FilterRules filter;
   LiveProducers producers;
-  Offset end = 0;  ///< what the pass could reach; the batch that ends there keeps its header
+  Offset end = 0;  ///< end of the cleanable range; the batch that ends there keeps its header
   SegmentBuildOptions build;
-  UpkeepPace* pace = nullptr;  ///< null: no pauses
+  UpkeepPace* throttle = nullptr;  ///< null: no pauses
 };
 
-/// One segment in place of others.
+/// A compacted segment and the segments that it replaces.
 struct CleanedSegment {
   std::vector<std::shared_ptr<LogSegment>> sources;
-  SidecarSegment facts;
+  SidecarSegment summary;
   std::shared_ptr<SegmentIndexes> indexes;
-  std::shared_ptr<File> file;  ///< whatever names it gets; until it is saved, for writing
+  std::shared_ptr<File> file;  ///< valid across renames; writable until it is saved
   bool is_synced = false;
 };
 
-/// Makes the log durable, and its indexes with it. Blocks. May be repeated after a shortage.
+/// Makes the .log and index files durable. Blocks. May be repeated after a shortage.
 Status save_cleaned(FileSystem& files, const std::string& directory, CleanedSegment& cleaned);
 
 class GroupWriter {
  public:
-  /// Writes what `walk` finds in `sources`, from its present segment on. `buffer` is kept from
-  /// group to group for its memory.
+  /// Compacts `sources`, starting at the current segment of `walk`. `buffer` is passed in so that
+  /// all groups reuse its memory.
   GroupWriter(const CleaningRules& rules, SegmentWalk& walk, std::vector<std::byte>& buffer,
               std::vector<std::shared_ptr<LogSegment>> sources);
 
   enum class Progress : std::uint8_t {
-    kGoesOn,
+    kInProgress,
     kWritten,
-    kSame,       ///< nothing changed: the one source stays
+    kSame,       ///< the only source is unchanged, and is kept
     kBadSource,  ///< a segment cannot be read to its end; see `sources_read`
   };
-  /// Reads about `bytes_max` bytes. After kWritten the segment is to be saved. Nothing is left of
-  /// its file unless it says kGoesOn or kWritten. I/O errors.
+  /// Reads about `bytes_max` bytes. After kWritten, the caller saves the segment. Any other result
+  /// except kInProgress, including an I/O error, removes the output file.
   Result<Progress> step(std::int64_t bytes_max, CompactionResult& counts);
   /// How many of the sources were read to their end.
   std::size_t sources_read() const { return sources_read_; }
-  /// After kWritten.
+  /// Call after `step` has returned kWritten.
   CleanedSegment take() { return std::move(out_); }
-  /// Removes what was written.
+  /// Removes the output files.
   Status discard();
 
  private:
-  Result<Progress> walk_on(std::int64_t bytes_max, CompactionResult& counts);
+  Result<Progress> process_batches(std::int64_t bytes_max, CompactionResult& counts);
   Status add(const WalkedBatch& walked, CompactionResult& counts);
   Status append(std::span<const std::byte> batch, const BatchHeader& header,
                 CompactionResult& counts);
@@ -90,10 +90,10 @@ class GroupWriter {
   SegmentBuild build_;
   std::unique_ptr<TxnIndex> aborted_;
   std::shared_ptr<File> file_;
-  std::vector<std::byte>& buffer_;  // behind `written_`
+  std::vector<std::byte>& buffer_;  // the bytes that follow `written_`
   std::int64_t written_ = 0;
-  /// False as long as the one source would come out as it is: then nothing is written, and what
-  /// was passed is copied when the first change comes.
+  /// False while the output equals the only source. Nothing is written until the first change,
+  /// which copies the preceding bytes.
   bool changed_ = false;
 };
 

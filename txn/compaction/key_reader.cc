@@ -1,4 +1,4 @@
-// Reading keys.
+// Builds the offset map.
 #include "txn/compaction/key_reader.h"
 
 #include <algorithm>
@@ -23,7 +23,8 @@ Result<bool> KeyReader::step(std::int64_t bytes_max) {
     if (list_->segments[walk_.segment()]->base_offset() >= end_) return true;
     ONCELOG_TRY_ASSIGN(const std::optional<WalkedBatch> walked, walk_.next());
     if (!walked) {
-      // What stands behind a bad spot stays, so its keys make nothing else go.
+      // End of the segment, or corruption. Keys after corruption are not mapped, so they remove no
+      // older record.
       walk_.enter_next_segment();
       mapped_end_ = std::max(mapped_end_, list_->segments[walk_.segment()]->base_offset());
       continue;
@@ -35,15 +36,16 @@ Result<bool> KeyReader::step(std::int64_t bytes_max) {
   return false;
 }
 
-/// False when the map is full: then it holds all below `mapped_end_`, maybe within the batch.
+/// Maps the keys of a batch. Returns false if the map is full; it then holds all keys below
+/// `mapped_end_`, which may be inside the batch.
 bool KeyReader::take(const WalkedBatch& walked) {
   const BatchHeader& header = walked.batch.header;
   if (header.is_control() || walked.aborted || header.last_offset() < first_dirty_) return true;
   const Result<RecordBatchView> batch = walk_.view(walked.batch);
-  if (!batch.ok()) return true;  // it stays as it is
+  if (!batch.ok()) return true;  // the batch will be kept unchanged
   const Result<PlainRecords> plain = plain_records(*batch, limits_);
   if (!plain.ok()) return true;
-  // All of them or none: a batch that nobody can read makes no other record go.
+  // Parse all keys before mapping any, so that an unreadable batch removes no other record.
   keys_.clear();
   ByteCursor cursor(plain->bytes);
   for (std::int32_t i = 0; i < batch->header().record_count; ++i) {

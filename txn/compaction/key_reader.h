@@ -1,5 +1,4 @@
-// The first half of a compaction pass: which offset each key was last seen at, in the part of the
-// log that was not cleaned before.
+// The first phase of a compaction pass: maps each key in the dirty range to its newest offset.
 //
 // THREADS  one at a time; I/O blocks.
 #pragma once
@@ -19,16 +18,16 @@ namespace oncelog {
 
 class KeyReader {
  public:
-  /// Reads [first_dirty, end); `end` is a segment's base.
+  /// Reads [first_dirty, end); `end` is a segment's base offset.
   KeyReader(std::shared_ptr<const SegmentList> list, Offset first_dirty, Offset end,
             std::int64_t memory_bytes_max, const DecompressLimits& limits);
 
-  /// Reads about `bytes_max` bytes; true when all is in the map, or the map is full.
+  /// Reads about `bytes_max` bytes. Returns true when the whole range is mapped or the map is full.
   Result<bool> step(std::int64_t bytes_max);
 
   std::int64_t bytes_read() const { return bytes_read_; }
   const OffsetMap& map() const { return map_; }
-  /// All keys between the beginning and this offset are in the map. Below the end when it is full.
+  /// All keys from `first_dirty` to this offset are mapped. It is below `end` if the map is full.
   Offset mapped_end() const { return mapped_end_; }
 
  private:
@@ -40,7 +39,7 @@ class KeyReader {
   const DecompressLimits limits_;
   OffsetMap map_;
   SegmentWalk walk_;
-  std::vector<std::pair<Hash128, Offset>> keys_;  // of one batch; kept for its memory
+  std::vector<std::pair<Hash128, Offset>> keys_;  // of one batch; a member to reuse its memory
   Offset mapped_end_;
   std::int64_t bytes_read_ = 0;
 };

@@ -1,4 +1,4 @@
-// An open-addressed table; what does not fit is left to the next pass.
+// A hash table with linear probing. Keys that do not fit are left to the next pass.
 #include "txn/compaction/offset_map.h"
 
 #include <algorithm>
@@ -6,7 +6,7 @@
 namespace oncelog {
 namespace {
 
-/// Four of five slots: a search for what is not there looks at a few cache lines then.
+/// With a load factor of 0.8, a search for a missing key touches only a few cache lines.
 constexpr std::size_t slots_for(std::size_t keys) {
   return keys + (keys + 3) / 4 + 1;
 }
@@ -26,16 +26,16 @@ OffsetMap::OffsetMap(std::int64_t bytes_max, std::int64_t keys) {
   capacity_ = keys_in(slots_.size());
 }
 
-/// Where the key is or would be. At least one slot is free, so the search ends.
-std::size_t OffsetMap::place_of(const Hash128& key) const {
-  std::size_t place = key.low % slots_.size();
-  while (slots_[place].end != 0 && !(slots_[place].key == key))
-    place = place + 1 == slots_.size() ? 0 : place + 1;
-  return place;
+/// Returns the key's slot, or the free slot for it. One slot is always free, so the search ends.
+std::size_t OffsetMap::slot_of(const Hash128& key) const {
+  std::size_t index = key.low % slots_.size();
+  while (slots_[index].end != 0 && !(slots_[index].key == key))
+    index = index + 1 == slots_.size() ? 0 : index + 1;
+  return index;
 }
 
 bool OffsetMap::put(const Hash128& key, Offset offset) {
-  Slot& slot = slots_[place_of(key)];
+  Slot& slot = slots_[slot_of(key)];
   if (slot.end == 0) {
     if (size_ == capacity_) return false;
     ++size_;
@@ -46,7 +46,7 @@ bool OffsetMap::put(const Hash128& key, Offset offset) {
 }
 
 Offset OffsetMap::find(const Hash128& key) const {
-  return slots_[place_of(key)].end - 1;
+  return slots_[slot_of(key)].end - 1;
 }
 
 }  // namespace oncelog

@@ -1,8 +1,8 @@
-// From a key to the newest offset that has it, within a budget of memory.
+// Maps each key to its newest offset, within a memory budget.
 //
-// Keys are kept as their XXH3-128 and never compared: two keys with one hash count as one, and the
-// older record goes although it is another key's. By accident that takes 2^64 keys. Who makes two
-// such keys on purpose gains nothing, since who may append may as well overwrite the other key.
+// Only the XXH3-128 hash of a key is stored. Two keys with the same hash count as one, so the older
+// record is removed. An accidental collision takes about 2^64 keys. A deliberate one gains nothing,
+// because a client that may append can overwrite the other key anyway.
 // THREADS  a value; one thread.
 #pragma once
 
@@ -21,14 +21,15 @@ class OffsetMap {
  public:
   static constexpr std::size_t kSlotBytes = 24;
 
-  /// Takes `bytes_max` at most, and no more than `keys` keys need. It has room for one in any case.
+  /// Allocates at most `bytes_max`, and no more than `keys` keys need, but always room for one key.
   OffsetMap(std::int64_t bytes_max, std::int64_t keys);
 
-  /// The key is at `offset` now. False when it is a new one and there is no room: nothing changed.
+  /// Sets the key's offset. Returns false and changes nothing if the key is new and the map is
+  /// full.
   bool put(const Hash128& key, Offset offset);
-  /// kNoOffset when the key is not there.
+  /// Returns kNoOffset if the key is not in the map.
   Offset find(const Hash128& key) const;
-  /// A hint that the key will be asked for soon: its place is somewhere in a lot of memory.
+  /// Prefetches the key's slot, because the table is usually larger than the CPU cache.
   void prefetch(const Hash128& key) const { __builtin_prefetch(&slots_[key.low % slots_.size()]); }
 
   std::size_t size() const { return size_; }
@@ -40,10 +41,10 @@ class OffsetMap {
  private:
   struct Slot {
     Hash128 key;
-    Offset end = 0;  // offset + 1; 0: free, as memory comes from the system
+    Offset end = 0;  // offset + 1, so that zeroed memory is a free slot
   };
   static_assert(sizeof(Slot) == kSlotBytes);
-  std::size_t place_of(const Hash128& key) const;
+  std::size_t slot_of(const Hash128& key) const;
 
   std::vector<Slot, HugePageAllocator<Slot>> slots_;
   std::size_t capacity_ = 0;

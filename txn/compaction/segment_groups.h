@@ -1,5 +1,4 @@
-// Which consecutive segments a compaction pass makes one of: the decision alone
-// (RETENTION_COMPACTION.md 5).
+// Decides which consecutive segments a compaction pass merges into one. Performs no I/O.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +11,7 @@ namespace oncelog {
 
 struct SegmentExtent {
   Offset base_offset = 0;
-  Offset next_base = 0;  ///< of the segment behind it
+  Offset next_base = 0;  ///< base offset of the next segment
   std::int64_t bytes = 0;
   std::int64_t offset_index_bytes = 0;
   std::int64_t time_index_bytes = 0;
@@ -23,9 +22,9 @@ struct GroupLimits {
   std::int64_t index_bytes = 0;    ///< segment.index.bytes, for each index
 };
 
-/// How many segments from the first on become one: as many as stay within the limits and within the
-/// offsets that a segment can hold, at least one. An empty segment joins whatever offsets it spans,
-/// so that none stays for ever (H-039). REQUIRES: segments is not empty.
+/// Returns how many leading segments to merge: as many as fit the size limits and the offset range
+/// of one segment, and at least one. The offset range of an empty segment is ignored, so that empty
+/// segments are eventually removed. REQUIRES: segments is not empty.
 std::size_t group_size(std::span<const SegmentExtent> segments, const GroupLimits& limits);
 
 }  // namespace oncelog

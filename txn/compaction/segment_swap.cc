@@ -4,14 +4,14 @@
 #include <array>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "txn/segment/segment_files.h"
 
 namespace oncelog {
 namespace {
 
-/// Renames the files of a base from one stage to the next. A segment need not have an aborted
-/// index.
+/// Renames one file of a segment to the next stage. The transaction index may be missing.
 Status advance(FileSystem& files, const std::string& directory, Offset base_offset, FileKind kind,
                FileStage from, FileStage to) {
   Status renamed = files.rename(directory + '/' + file_name(kind, base_offset, from),
@@ -36,7 +36,7 @@ Status delete_old_segments(FileSystem& files, const std::string& directory,
       ONCELOG_TRY(files.sync_directory(directory));
     }
     ONCELOG_TRY(mark_deleted(files, directory, old_base, kSegmentFileKinds, deleted));
-    // State at a base that no segment has any more.
+    // No segment starts at this offset any more, so its producer snapshot is obsolete.
     if (old_base != base) {
       ONCELOG_TRY(mark_deleted(files, directory, old_base, kSnapshotOnly, deleted));
     }
@@ -58,13 +58,15 @@ Status commit_swap(FileSystem& files, const std::string& directory, Offset base_
 Status finish_swap(FileSystem& files, const std::string& directory,
                    const std::vector<std::shared_ptr<LogSegment>>& old_segments, Offset next_offset,
                    SwapProgress& progress) {
+  ONCELOG_ASSERT(!old_segments.empty());
   if (!progress.old_deleted) {
     ONCELOG_TRY(delete_old_segments(files, directory, old_segments, next_offset, progress.deleted));
     progress.old_deleted = true;
   }
   static_assert(kSegmentFileKinds.front() == FileKind::kLog);
   for (; progress.live < kSegmentFileKinds.size(); ++progress.live) {
-    // An index that has its name before the log would be taken for the old one's.
+    // Make the rename of the .log durable first, or a new index could be taken for the old
+    // segment's.
     if (progress.live == 1) ONCELOG_TRY(files.sync_directory(directory));
     ONCELOG_TRY(advance(files, directory, old_segments.front()->base_offset(),
                         kSegmentFileKinds[progress.live], FileStage::kSwap, FileStage::kLive));

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/format/codec.h"
 #include "storage/format/legacy_batch.h"
 #include "storage/io/background_thread.h"
@@ -11,13 +12,13 @@
 namespace oncelog {
 namespace {
 
-/// Each segment gets new memory to be read into, and its first use costs more than the reading.
+/// Small, because each segment gets a new buffer, and its page faults cost more than the read.
 constexpr std::size_t kChunkBytes = 128 << 10;
 
-/// Handled in some ten microseconds.
-constexpr std::int64_t kTurnBytes = 32 << 10;
+/// The bytes to process between yields of the CPU: some tens of microseconds of work.
+constexpr std::int64_t kYieldBytes = 32 << 10;
 
-/// Of a control batch: nothing without a record; one that cannot be read is of an unknown type.
+/// Returns the type of a control batch: empty if it has no record, kUnknown if it cannot be read.
 std::optional<ControlType> type_of(const ScannedBatch& batch) {
   if (batch.header.record_count == 0) return std::nullopt;
   const Result<Records> records = read_records_of(batch.bytes);
@@ -48,6 +49,7 @@ void SegmentWalk::return_to(Place place) {
 }
 
 Status SegmentWalk::open() {
+  ONCELOG_ASSERT(segment_ < list_->segments.size());
   const LogSegment& segment = *list_->segments[segment_];
   ScanOptions options;
   if (from_ > segment.base_offset()) {
@@ -63,8 +65,8 @@ Status SegmentWalk::open() {
   return {};
 }
 
-/// The aborted transactions that begin in the segment; for the first one also those that began
-/// before. Their markers, and with them the entries, may lie in any later segment (H-016).
+/// Registers the aborted transactions that begin in the current segment or, for the first segment,
+/// before it. An index entry is stored with its marker, which may be in any later segment.
 Status SegmentWalk::add_aborted() {
   const std::vector<std::shared_ptr<LogSegment>>& segments = list_->segments;
   const Offset base = segments[segment_]->base_offset();
@@ -84,10 +86,10 @@ Result<std::optional<WalkedBatch>> SegmentWalk::next() {
   if (!scanner_) ONCELOG_TRY(open());
   ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner_->next());
   if (!batch) return std::optional<WalkedBatch>{};
-  turn_bytes_ += batch->header.size_bytes();
-  if (turn_bytes_ >= kTurnBytes) {
+  bytes_since_yield_ += batch->header.size_bytes();
+  if (bytes_since_yield_ >= kYieldBytes) {
     give_way();
-    turn_bytes_ = 0;
+    bytes_since_yield_ = 0;
   }
   WalkedBatch out{*batch};
   if (batch->header.is_control()) {

@@ -1,5 +1,5 @@
-// The batches of consecutive segments, each with what its transaction makes of it. Both halves of a
-// compaction pass read the log through it.
+// Iterates over the batches of consecutive segments, with the transaction state of each. Both
+// phases of a compaction pass read the log through it.
 #pragma once
 
 #include <cstddef>
@@ -11,6 +11,7 @@
 #include "oncelog/buffer.h"
 #include "oncelog/result.h"
 
+#include "storage/base/assert.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/compaction/cleaned_txns.h"
 #include "txn/segment/read_view.h"
@@ -20,43 +21,46 @@ namespace oncelog {
 struct WalkedBatch {
   ScannedBatch batch;
   bool aborted = false;  ///< data of an aborted transaction
-  bool dead = false;     ///< a marker without a transaction
+  bool dead = false;     ///< a marker whose transaction has no data left
 };
 
 /// THREADS  one at a time; I/O blocks.
 class SegmentWalk {
  public:
-  /// Begins with segment `first` of the list, at the batch that holds `from` or at its start.
+  /// Starts in segment `first` of the list, at or before the batch that holds `from`.
   SegmentWalk(std::shared_ptr<const SegmentList> list, std::size_t first, Offset from = 0);
 
-  /// The next batch of the present segment, or nothing at its end and at a bad spot. Valid until
-  /// the next call.
+  /// Returns the next batch of the current segment, or nothing at its end or at an invalid batch.
+  /// Valid until the next call.
   Result<std::optional<WalkedBatch>> next();
-  /// Where the present segment could not be read on.
+  /// The invalid batch at which the current segment's scan stopped, if any.
   const std::optional<BadSpot>& bad_spot() const { return scanner_->bad_spot(); }
-  /// The batch as one of magic 2. Valid until the next call of `next` or `view`.
+  /// Returns the batch in the v2 format. Valid until the next call of `next` or `view`.
   Result<RecordBatchView> view(const ScannedBatch& batch);
 
-  /// The beginning of a segment, to be returned to.
+  /// The state at the start of a segment, for `return_to`.
   struct Place {
     std::size_t segment = 0;
     bool first = true;
     bool unread = false;
     CleanedTxns txns;
   };
-  /// REQUIRES: nothing of the present segment was read.
-  Place place() const { return {segment_, first_, unread_, txns_}; }
+  /// REQUIRES: nothing of the current segment was read.
+  Place place() const {
+    ONCELOG_ASSERT(!scanner_);
+    return {segment_, first_, unread_, txns_};
+  }
   void return_to(Place place);
 
   std::size_t segment() const { return segment_; }
   void enter_next_segment();
-  /// Some of what was walked over stays as it is, without having been read.
+  /// Records that some batches were kept without being read.
   void pass_unread() {
     unread_ = true;
     txns_.pass_unread();
   }
   bool has_unread() const { return unread_; }
-  /// Entries of the aborted index whose markers were met since the last call.
+  /// Returns the transaction index entries of the abort markers retained since the last call.
   std::vector<AbortedTxn> take_entries() { return std::exchange(entries_, {}); }
 
  private:
@@ -69,10 +73,10 @@ class SegmentWalk {
   bool first_ = true;
   bool unread_ = false;
   std::shared_ptr<File> file_;
-  std::optional<SegmentScanner> scanner_;  // nothing: the segment is not open yet
+  std::optional<SegmentScanner> scanner_;  // empty until the segment is opened
   CleanedTxns txns_;
   std::vector<AbortedTxn> entries_;
-  std::int64_t turn_bytes_ = 0;  // read since others had the processor
+  std::int64_t bytes_since_yield_ = 0;  // read since the last yield
   Buffer converted_;
 };
 
