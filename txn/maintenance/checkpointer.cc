@@ -9,18 +9,19 @@
 #include "oncelog/types.h"
 
 #include "index/producer_snapshot.h"
+#include "storage/base/assert.h"
 #include "storage/segment/watermarks.h"
 
 namespace oncelog {
 namespace {
 
 constexpr std::int64_t kMs = 1'000'000;
-constexpr std::int64_t kIdleNs = 100 * kMs;            // then the durable floor follows
-constexpr std::int64_t kTrimIdleNs = 1'000 * kMs;      // then zeros written ahead are given back
-constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then the sidecar is brought up to date
+constexpr std::int64_t kIdleNs = 100 * kMs;            // then sync, and advance the recovery point
+constexpr std::int64_t kTrimIdleNs = 1'000 * kMs;      // then trim the zero-fill
+constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then save a stale sidecar
 constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
 constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
-constexpr std::int64_t kProducerBytes = 200;  // about what the sidecar takes for one
+constexpr std::int64_t kProducerBytes = 200;  // approximate size of a producer in the sidecar
 
 }  // namespace
 
@@ -37,9 +38,9 @@ Checkpointer::Checkpointer(const LogContext& log, LogCheckpoints& checkpoints,
 std::int64_t Checkpointer::tick(std::int64_t last_append_ns) {
   checkpoints_.retry_after_shortage();
   const std::int64_t now = env_.clock->monotonic_ns();
-  const Watermarks& marks = tail_.ends();
+  const Watermarks& ends = tail_.ends();
   const std::int64_t idle_ns = now - last_append_ns;
-  if (marks.durable_end() == marks.accepted_end()) {
+  if (ends.durable_end() == ends.accepted_end()) {
     unsynced_since_ns_.reset();
   } else {
     // A write wakes the timer, so the first unsynced one came after the previous tick.
@@ -53,17 +54,18 @@ std::int64_t Checkpointer::tick(std::int64_t last_append_ns) {
     tail_.writer().request_trim();
     tail_.writer().pump();
   }
-  // Below the end: a segment that begins there later must not find its predecessor passed before
-  // that one's indexes are in place. A broker would not notice a missing .txnindex.
+  // Keep the recovery point below the log end. If the log rolls there, the recovery point must not
+  // cover the sealed segment before its indexes are saved: Kafka would not notice a missing
+  // .txnindex.
   const Offset below_end = std::max(segments_.active()->base_offset(),
-                                    std::min(marks.durable_end(), segments_.data_end()) - 1);
+                                    std::min(ends.durable_end(), segments_.data_end()) - 1);
   if (idle_ns >= kIdleNs && checkpoints_.advance_recovery_point(below_end)) {
     sidecar_.mark_stale();  // DirectoryWatch writes the recovery points of all logs together
   }
   const auto producers = static_cast<std::int64_t>(tail_.producers().producers().size());
   const std::int64_t sidecar_bytes = std::max(kSidecarBytesMin, 8 * kProducerBytes * producers);
-  const bool much = sidecar_.bytes_since_save() >= sidecar_bytes;
-  if (much || (sidecar_.is_stale() && idle_ns >= kSidecarIdleNs)) save_sidecar({});
+  const bool is_due = sidecar_.bytes_since_save() >= sidecar_bytes;
+  if (is_due || (sidecar_.is_stale() && idle_ns >= kSidecarIdleNs)) save_sidecar({});
 
   const std::int64_t next_ns = checkpoint_high_watermark(now);
   if (idle_ns < kIdleNs || unsynced_since_ns_) return kNextTick;
@@ -91,8 +93,8 @@ void Checkpointer::save_sidecar(Done done) {
     if (failed_by_shortage(saved)) sidecar_.mark_stale();
     if (then) then(saved);
   };
-  // State is that of the accepted end, now; segments are those of the same place, later: when
-  // everything accepted so far is written. It goes to the disk when all of that is durable.
+  // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
+  // once everything accepted so far is written. Save the sidecar once that data is durable.
   auto producers = std::make_shared<Sidecar>();
   tail_.fill_producers(*producers);
   const Offset end = tail_.ends().accepted_end();
@@ -126,6 +128,7 @@ FinalFiles Checkpointer::final_files(bool left_deleted) {
   const std::shared_ptr<LogSegment>& active = segments_.active();
   out.active_base = active->base_offset();
   out.indexes = active->pinned_indexes();
+  ONCELOG_ASSERT(out.indexes != nullptr);  // the active segment pins its indexes
   out.indexes->time->maybe_append(active->facts().largest_timestamp,
                                   active->facts().largest_timestamp_offset, true);
   tail_.producers().set_map_end(out.end);

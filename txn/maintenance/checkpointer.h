@@ -1,5 +1,5 @@
-// Decides when a log syncs and saves its recovery point, sidecar and high watermark. LogCheckpoints
-// writes the files.
+// Decides when a log syncs and saves its recovery point, sidecar and high watermark. The files are
+// written in txn/checkpoint.
 //
 // THREADS  the shard's driver.
 #pragma once

@@ -12,7 +12,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::size_t kSkipsTold = 10;  // of one pass, as events
+constexpr std::size_t kSkipEventsMax = 10;  // events per pass
 
 std::string describe_compaction(const CompactionResult& pass) {
   std::string text = "compaction removed ";
@@ -88,7 +88,7 @@ Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) co
         .at(metadata_.directory());
   }
   if (!lifecycle_.is_open() || run->is_outdated()) {
-    return changed_meanwhile(metadata_.directory());
+    return concurrent_change_error(metadata_.directory());
   }
   if (run->claim.is_acquired()) return {};
   const std::optional<SegmentUse> blocker = claims_.blocker(SegmentUse::kCompaction);
@@ -131,8 +131,8 @@ void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDon
   }
 }
 
-/// Segments that were rolled away from just now have their indexes saved, so that the pass can
-/// have them too.
+/// Waits until the indexes of recently rolled segments are saved, so that the pass can include
+/// them.
 void Compactor::seal_first(std::function<void(Status)> then) {
   const Offset active_base = segments_.active()->base_offset();
   if (compactable_end() >= active_base) {
@@ -156,13 +156,13 @@ void Compactor::seal_first(std::function<void(Status)> then) {
 }
 
 void Compactor::choose(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
-  if (const Status allowed = check_compaction(run); !allowed.ok()) {  // some time has passed
+  if (const Status allowed = check_compaction(run); !allowed.ok()) {  // the state may have changed
     done(allowed.error());
     return;
   }
   run->range = cleanable();
   if (!run->options.only_if_due || is_due(run->range)) {
-    ask_producers(run, done);
+    collect_producers(run, done);
     return;
   }
   CompactionStep nothing;
@@ -173,23 +173,24 @@ void Compactor::choose(const std::shared_ptr<CompactionRun>& run, const StepDone
   done(nothing);
 }
 
-/// A piece of the table per message, so that no append waits for all of it. Who moves on meanwhile
-/// keeps one empty batch more than needed.
-void Compactor::ask_producers(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
+/// Collects the live producers, one bucket of the table per message, so that appends are not
+/// delayed. A producer that appends meanwhile keeps one unnecessary empty batch.
+void Compactor::collect_producers(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
   if (const Status allowed = check_compaction(run); !allowed.ok()) {
     done(allowed.error());
     return;
   }
   const ProducerTable& table = tail_.producers().producers();
-  if (run->pieces_asked < table.pieces()) {
-    table.visit_sample(run->pieces_asked++, [&](const KnownProducer& producer) {
+  if (run->buckets_visited < table.pieces()) {
+    table.visit_sample(run->buckets_visited++, [&](const KnownProducer& producer) {
       if (!producer.has_batches()) {
         run->producers.add_without_data({producer.id, producer.epoch});
       } else if (producer.last_offset() < run->range.end) {
         run->producers.add_last_batch(producer.last_offset());
       }
     });
-    env_.route->post([this, self = tasks_.keep_alive(), run, done] { ask_producers(run, done); });
+    env_.route->post(
+        [this, self = tasks_.keep_alive(), run, done] { collect_producers(run, done); });
     return;
   }
   run->producers.sort();
@@ -202,16 +203,17 @@ void Compactor::ask_producers(const std::shared_ptr<CompactionRun>& run, const S
   task.producers = std::move(run->producers);
   task.options = metadata_.options();
   task.now_ms = env_.clock->wall_ms();
-  left_bases_.merge(swapper_.take_unswapped_bases());
-  if (unfinished_base_ != kNoOffset) left_bases_.insert(std::exchange(unfinished_base_, kNoOffset));
-  task.left_bases.assign(left_bases_.begin(), left_bases_.end());
-  if (env_.shard->io().has_threads()) task.pace.emplace(env_.shard->metrics());
+  leftover_bases_.merge(swapper_.take_unswapped_bases());
+  if (unfinished_base_ != kNoOffset)
+    leftover_bases_.insert(std::exchange(unfinished_base_, kNoOffset));
+  task.leftover_bases.assign(leftover_bases_.begin(), leftover_bases_.end());
+  if (env_.shard->io().has_threads()) task.throttle.emplace(env_.shard->metrics());
   run->cleaner = std::make_unique<Cleaner>(std::move(task));
   run->begun_ns = env_.clock->monotonic_ns();
   step(run, done);
 }
 
-/// When the rate that is allowed lets the pass go on.
+/// Returns the time until the rate limit allows the next step.
 std::int64_t Compactor::due_in_ns(const CompactionRun& run) const {
   const std::int64_t passed_ns = env_.clock->monotonic_ns() - run.begun_ns;
   const auto rate = static_cast<double>(metadata_.options().cleaner_bytes_per_second_max);
@@ -235,13 +237,13 @@ void Compactor::step(const std::shared_ptr<CompactionRun>& run, const StepDone& 
   }
   auto next = std::make_shared<std::optional<Result<Cleaner::Next>>>();
   tasks_.run(
-      [run, next, root = env_.root, name = metadata_.name()]() -> Status {
+      [run, next, data_dir = env_.root, name = metadata_.name()]() -> Status {
         *next = run->cleaner->step();
         const Result<Cleaner::Next>& stepped = **next;
         if (!stepped.ok() || *stepped != Cleaner::Next::kSwap) return {};
-        // A replay of what a crash has left would write to the old segments' places.
-        const Status settled = root->left_journal().settle(name);
-        if (!settled.ok()) *next = settled.error();
+        // A replay of the journal left by a crash would write at positions of the old segments.
+        const Status synced = data_dir->left_journal().settle(name);
+        if (!synced.ok()) *next = synced.error();
         return {};
       },
       [this, run, next, done](const Status&) { end_step(run, **next, done); },
@@ -252,12 +254,12 @@ void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
                          const Result<Cleaner::Next>& next, const StepDone& done) {
   unfinished_base_ = run->cleaner->writing_base();
   if (!next.ok()) {
-    // Only a deletion takes a segment's file away.
+    // A segment file can be missing only because the segment was deleted.
     const bool deleted = next.error().code == ErrorCode::kNotFound;
-    fail_pass(run, deleted ? changed_meanwhile(metadata_.directory()) : next.error(), done);
+    fail_pass(run, deleted ? concurrent_change_error(metadata_.directory()) : next.error(), done);
     return;
   }
-  left_bases_.clear();  // the first step has removed their files
+  leftover_bases_.clear();  // the first step has removed their files
   switch (*next) {
     case Cleaner::Next::kStep:
       done(CompactionStep{});
@@ -291,20 +293,20 @@ void Compactor::fail_pass(const std::shared_ptr<CompactionRun>& run, const Error
                    [run, done](const Status& why) { done(why.error()); });
 }
 
-/// The disk has to do with the segment that was written, and the processor with the next one.
+/// Swaps the finished segment, which is I/O-bound, concurrently with the next cleaning step.
 void Compactor::swap_and_step(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
   struct Both {
-    int under_way = 1;
+    int running = 1;
     Result<CompactionStep> swapped = CompactionStep{};
   };
   auto both = std::make_shared<Both>();
   const auto end_one = [both, done] {
-    if (--both->under_way == 0) done(both->swapped);
+    if (--both->running == 0) done(both->swapped);
   };
   CleanedSegment cleaned = run->cleaner->take_segment();
   unfinished_base_ = kNoOffset;  // from here on the swapper removes it
   if (due_in_ns(*run) <= 0) {
-    ++both->under_way;
+    ++both->running;
     tasks_.run(
         [run]() -> Status {
           run->ahead = run->cleaner->step();
@@ -324,6 +326,7 @@ void Compactor::swap_and_step(const std::shared_ptr<CompactionRun>& run, const S
 }
 
 void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
+  ONCELOG_ASSERT(run.cleaner != nullptr && run.pending->copies.empty());
   CompactionStep last;
   last.done = true;
   last.result = run.cleaner->result();
@@ -331,11 +334,11 @@ void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
   if (last.result.records_written < last.result.records_read) {
     env_.notify(StoreEvent::Kind::kCompacted, metadata_.name(), describe_compaction(last.result));
   }
-  for (std::size_t i = 0; i < std::min(last.result.skipped.size(), kSkipsTold); ++i) {
+  for (std::size_t i = 0; i < std::min(last.result.skipped.size(), kSkipEventsMax); ++i) {
     env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(),
                 "compaction skipped unreadable data: " + last.result.skipped[i].what);
   }
-  // The checkpoint last: without it the same is cleaned again.
+  // Write the cleaner checkpoint last. If it is lost, the range is only cleaned again.
   env_.root->set_cleaned_to(metadata_.name(),
                             std::max(run.range.first_dirty, last.result.cleaned_to));
   checkpoints_.write_root([this, self = tasks_.keep_alive(), last, done](const Status& written) {
@@ -354,7 +357,7 @@ void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
 
 std::vector<std::string> Compactor::unfinished_files() const {
   std::set<Offset> bases = swapper_.unswapped_bases();
-  bases.insert(left_bases_.begin(), left_bases_.end());
+  bases.insert(leftover_bases_.begin(), leftover_bases_.end());
   if (unfinished_base_ != kNoOffset) bases.insert(unfinished_base_);
   std::vector<std::string> paths;
   paths.reserve(bases.size() * kSegmentFileKinds.size());

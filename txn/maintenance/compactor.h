@@ -1,7 +1,7 @@
 // Runs a compaction pass over an open log, one step at a time.
 //
 //   choose   the cleanable range                                   compaction/cleanable.h
-//   ask      which producers' last batches must be kept
+//   collect  the producers whose last batches must be kept
 //   step     clean a few megabytes                                 compaction/cleaner.h
 //   swap     a finished segment, concurrently with the next step   segment_swapper.h
 //   finish   the cleaner checkpoint, then a sidecar with the new segments only
@@ -43,18 +43,18 @@ namespace oncelog {
 /// A compaction pass in progress. The caller keeps it until the last step, or destroys it to cancel
 /// the pass.
 struct CompactionRun {
-  explicit CompactionRun(const CompactionOptions& asked) : options(asked) {}
+  explicit CompactionRun(const CompactionOptions& requested) : options(requested) {}
 
   const CompactionOptions options;
   Cleanable range;
-  std::size_t pieces_asked = 0;  ///< of the producer table
+  std::size_t buckets_visited = 0;  ///< of the producer table
   LiveProducers producers;
-  std::unique_ptr<Cleaner> cleaner;  ///< null: not begun
-  /// Of a step that was made while a segment was put in place.
+  std::unique_ptr<Cleaner> cleaner;  ///< null until cleaning starts
+  /// The result of a step that ran concurrently with a swap.
   std::optional<Result<Cleaner::Next>> ahead;
   std::shared_ptr<PendingSwaps> pending = std::make_shared<PendingSwaps>();
   std::int64_t begun_ns = 0;
-  bool has_discarded = false;  ///< its pending copies, so later ones must not be swapped
+  bool has_discarded = false;  ///< pending copies were discarded; swap no later ones
   SegmentClaim claim;          ///< from the first step on; a reload revokes it
 
   bool is_outdated() const { return has_discarded || claim.is_revoked(); }
@@ -62,8 +62,8 @@ struct CompactionRun {
 
 struct CompactionStep {
   bool done = false;
-  std::int64_t wait_ns = 0;      ///< the rate is reached: the next step may come so much later
-  CompactionResult result = {};  ///< when it is done
+  std::int64_t wait_ns = 0;      ///< how long the rate limit delays the next step
+  CompactionResult result = {};  ///< set if `done`
 };
 
 using CompactionStepDone = std::function<void(Result<CompactionStep>)>;
@@ -92,7 +92,7 @@ class Compactor {
   Status check_compaction(const std::shared_ptr<CompactionRun>& run) const;
   void seal_first(std::function<void(Status)> then);
   void choose(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
-  void ask_producers(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  void collect_producers(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
   std::int64_t due_in_ns(const CompactionRun& run) const;
   void step(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
   void end_step(const std::shared_ptr<CompactionRun>& run, const Result<Cleaner::Next>& next,
@@ -114,7 +114,7 @@ class Compactor {
   SegmentSwapper& swapper_;
 
   Offset unfinished_base_ = kNoOffset;  // of the group whose files are being written
-  std::set<Offset> left_bases_;         // of earlier passes' files, until a pass has removed them
+  std::set<Offset> leftover_bases_;     // of earlier passes' files, until a pass has removed them
 };
 
 }  // namespace oncelog

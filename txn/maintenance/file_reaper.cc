@@ -12,9 +12,9 @@
 namespace oncelog {
 namespace {
 
-/// Taken over at once, so that the list is not held up by few.
+/// The number of due files to queue for removal at a time.
 constexpr std::size_t kFilesTaken = 64;
-/// What a close may free: no commit is held up longer than by a slow flush.
+/// The most that a close removes, so that it delays commits no longer than a slow flush would.
 constexpr std::int64_t kClosingBytesMax = 8 << 20;
 
 }  // namespace
@@ -51,20 +51,20 @@ std::int64_t FileReaper::tick() {
 void FileReaper::begin_removal() {
   if (removing_ || !take_due_files()) return;
   removing_ = true;
-  ask_to_remove();
+  request_removal_step();
 }
 
-void FileReaper::ask_to_remove() {
+void FileReaper::request_removal_step() {
   env_.lane->ask_for_turn([this, weak = std::weak_ptr<void>(tasks_.keep_alive())] {
     const std::shared_ptr<void> self = weak.lock();
     if (self == nullptr) return false;
     if (env_.route->is_here()) return remove_some();
-    env_.route->post([this, self] { ask_to_remove(); });  // the log has moved
+    env_.route->post([this, self] { request_removal_step(); });  // the log has moved
     return false;
   });
 }
 
-/// One piece; false when the log has other things to do.
+/// Starts one removal step. Returns false if the log is not open.
 bool FileReaper::remove_some() {
   if (!lifecycle_.is_open()) {
     end_removal({});
@@ -87,7 +87,7 @@ bool FileReaper::remove_some() {
         const bool hurry = env_.root->reserve().is_full();
         env_.lane->end_turn(removed->bytes, removed->took_ns, hurry);
         if (status.ok() && (!removal_.empty() || take_due_files())) {
-          ask_to_remove();
+          request_removal_step();
         } else {
           end_removal(status);
         }

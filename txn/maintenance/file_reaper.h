@@ -1,4 +1,4 @@
-// Removes the ".deleted" files of a log after file.delete.delay.ms, a piece at a time.
+// Removes the ".deleted" files of a log after file.delete.delay.ms, in small steps.
 //
 // THREADS  the shard's driver; removal runs on the executor.
 #pragma once
@@ -11,6 +11,7 @@
 
 #include "oncelog/result.h"
 
+#include "storage/base/assert.h"
 #include "txn/datadir/deleted_files.h"
 #include "txn/datadir/file_removal.h"
 #include "txn/state/log_context.h"
@@ -34,7 +35,10 @@ class FileReaper {
   std::int64_t tick();
   bool is_removing() const { return removing_; }
   /// REQUIRES: is_removing().
-  void when_removed(Done done) { removal_waiters_.push_back(std::move(done)); }
+  void when_removed(Done done) {
+    ONCELOG_ASSERT(removing_);
+    removal_waiters_.push_back(std::move(done));
+  }
   /// On close: removes small files, including `others`. The next open removes the rest.
   void remove_last_files(const std::vector<std::string>& others, Done done);
   /// Recovery has removed the files.
@@ -42,7 +46,7 @@ class FileReaper {
 
  private:
   bool take_due_files();
-  void ask_to_remove();
+  void request_removal_step();
   bool remove_some();
   void end_removal(const Status& status);
 

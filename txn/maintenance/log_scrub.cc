@@ -1,8 +1,8 @@
-// Scrubbing: what was written is read again, with its CRCs, and compared with what is known of it.
+// Rereads sealed segments, checks their CRCs, and compares them with their summaries.
 //
-// The sidecar's facts cover the 17 bytes of a header that no CRC does. Derived files are compared
-// with the batches; those that are wrong are written again by the shard, which knows whether the
-// segment is still there.
+// The summary covers the 17 bytes of each batch header that the CRC does not. Indexes are compared
+// with the batches. Wrong ones are rewritten by the shard, which knows whether the segment still
+// exists.
 #include "txn/maintenance/log_scrub.h"
 
 #include <algorithm>
@@ -14,6 +14,7 @@
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
 #include "recovery/plan/index_check.h"
+#include "storage/base/assert.h"
 #include "storage/io/shortage.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
@@ -22,8 +23,8 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kFindingsMax = 1000;
-constexpr std::int64_t kPieceBytes = 1 << 20;
-/// Each segment gets new memory to be read into, and its first use costs more than the reading.
+constexpr std::int64_t kProgressBytes = 1 << 20;
+/// Small, because each segment gets a new buffer, and its page faults cost more than the read.
 constexpr std::size_t kScrubChunkBytes = 128 << 10;
 
 class SegmentScrub {
@@ -33,26 +34,26 @@ class SegmentScrub {
       : files_(log.files),
         directory_(log.directory),
         sealed_(sealed),
-        base_(sealed.facts.base_offset),
+        base_(sealed.summary.base_offset),
         options_(options),
         report_(report),
         build_(base_, log.build) {}
 
-  /// False when no more is wanted.
+  /// Returns false if `on_read` stopped the scrub.
   Result<bool> run();
-  /// All derived files, right, when one is wrong and could be made again; else null.
+  /// Returns a correct set of indexes if one was wrong and could be rebuilt; otherwise null.
   std::shared_ptr<SegmentIndexes> take_indexes() { return std::move(indexes_); }
 
  private:
   template <class Check>
   Status load(FileKind kind, std::optional<Check>& check) const;
   Result<bool> read_batches(File& log);
-  bool told_of(std::int64_t position);
-  bool check_facts(std::int64_t position);
+  bool report_progress(std::int64_t position);
+  bool check_summary(std::int64_t position);
   template <class Check>
   bool is_wrong(const std::optional<Check>& check, FileKind kind);
   Result<bool> is_txn_index_wrong();
-  Result<bool> names_others(File& log);
+  Result<bool> has_wrong_txn_entry(File& log);
   Result<std::unique_ptr<TxnIndex>> derive_txn_index(File& log) const;
   void add(FileKind kind, std::int64_t position, Offset offset, std::string what);
 
@@ -65,9 +66,9 @@ class SegmentScrub {
   SegmentBuild build_;
   std::optional<OffsetIndexCheck> offsets_;
   std::optional<TimeIndexCheck> times_;
-  std::unique_ptr<TxnIndex> txns_;  // as the file has them, when that is right
+  std::unique_ptr<TxnIndex> txns_;  // from the file, or rebuilt if that is wrong
   std::shared_ptr<SegmentIndexes> indexes_;
-  std::int64_t told_ = 0;  // bytes that `on_read` knows of
+  std::int64_t reported_bytes_ = 0;  // bytes reported to `on_read`
 };
 
 void SegmentScrub::add(FileKind kind, std::int64_t position, Offset offset, std::string what) {
@@ -92,10 +93,10 @@ Status SegmentScrub::load(FileKind kind, std::optional<Check>& check) const {
   return {};
 }
 
-bool SegmentScrub::told_of(std::int64_t position) {
-  const std::int64_t more = position - told_;
+bool SegmentScrub::report_progress(std::int64_t position) {
+  const std::int64_t more = position - reported_bytes_;
   report_.bytes += more;
-  told_ = position;
+  reported_bytes_ = position;
   return !options_.on_read || options_.on_read(more);
 }
 
@@ -111,17 +112,19 @@ Result<bool> SegmentScrub::read_batches(File& log) {
     if (offsets_) offsets_->add(*batch);
     if (times_) times_->add(*batch);
     ++report_.batches;
-    if (scanner.position() - told_ >= kPieceBytes && !told_of(scanner.position())) return false;
+    if (scanner.position() - reported_bytes_ >= kProgressBytes &&
+        !report_progress(scanner.position()))
+      return false;
   }
   if (const std::optional<BadSpot>& bad = scanner.bad_spot())
     add(FileKind::kLog, bad->position, bad->expected_offset, bad->what);
-  return told_of(scanner.position());
+  return report_progress(scanner.position());
 }
 
-/// The chain over all headers tells also what the CRCs do not cover.
-bool SegmentScrub::check_facts(std::int64_t position) {
+/// Compares the batches with the summary. Its hash of all headers detects changes outside the CRCs.
+bool SegmentScrub::check_summary(std::int64_t position) {
   const SidecarSegment& now = build_.facts();
-  const SidecarSegment& known = sealed_.facts;
+  const SidecarSegment& known = sealed_.summary;
   const bool same = now.size == known.size && now.last_offset == known.last_offset &&
                     now.headers_hash == known.headers_hash;
   if (!same) {
@@ -141,13 +144,14 @@ bool SegmentScrub::is_wrong(const std::optional<Check>& check, FileKind kind) {
   return true;
 }
 
-/// Of the entries their number and their smallest offset are known; see also `names_others`.
+/// Checks the entry count and smallest first offset, which the summary records. See also
+/// `has_wrong_txn_entry`.
 Result<bool> SegmentScrub::is_txn_index_wrong() {
   const auto bytes = read_whole_file(
       files_, directory_ + '/' + file_name(FileKind::kTxnIndex, base_), kSegmentBytesMax);
   if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) {
     txns_ = std::make_unique<TxnIndex>(base_);
-    if (sealed_.facts.aborted_count == 0) return false;
+    if (sealed_.summary.aborted_count == 0) return false;
     add(FileKind::kTxnIndex, -1, kNoOffset, "missing");
     return true;
   }
@@ -158,15 +162,15 @@ Result<bool> SegmentScrub::is_txn_index_wrong() {
     add(FileKind::kTxnIndex, index.error().position, kNoOffset, index.error().message);
     return true;
   }
-  const bool same = (*index)->size() == sealed_.facts.aborted_count &&
-                    (*index)->smallest_first_offset() == sealed_.facts.aborted_from;
+  const bool same = (*index)->size() == sealed_.summary.aborted_count &&
+                    (*index)->smallest_first_offset() == sealed_.summary.aborted_from;
   txns_ = std::move(index).value();
   if (!same) add(FileKind::kTxnIndex, -1, kNoOffset, "entries changed after they were written");
   return !same;
 }
 
-/// From the producers at the segment's base. Null when nobody saved them, or when the result is not
-/// what is known.
+/// Rebuilds the transaction index from the producer snapshot at the segment's base offset. Returns
+/// null if there is no usable snapshot, or if the result does not match the summary.
 Result<std::unique_ptr<TxnIndex>> SegmentScrub::derive_txn_index(File& log) const {
   Replay replay(ReplayOptions{});
   if (base_ > 0) {
@@ -188,14 +192,15 @@ Result<std::unique_ptr<TxnIndex>> SegmentScrub::derive_txn_index(File& log) cons
   auto index = std::make_unique<TxnIndex>(base_);
   for (const AbortedTxn& txn : aborted)
     index->append(txn);
-  const bool same = index->size() == sealed_.facts.aborted_count &&
-                    index->smallest_first_offset() == sealed_.facts.aborted_from;
+  const bool same = index->size() == sealed_.summary.aborted_count &&
+                    index->smallest_first_offset() == sealed_.summary.aborted_from;
   return same ? std::move(index) : nullptr;
 }
 
-/// Whether the file names other transactions than the log does, where that can be told.
-Result<bool> SegmentScrub::names_others(File& log) {
-  if (sealed_.facts.aborted_count == 0) return false;
+/// Whether an entry of the file differs from the rebuilt index. False if that cannot be rebuilt.
+Result<bool> SegmentScrub::has_wrong_txn_entry(File& log) {
+  ONCELOG_ASSERT(txns_ != nullptr);
+  if (sealed_.summary.aborted_count == 0) return false;
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<TxnIndex> derived, derive_txn_index(log));
   for (std::size_t i = 0; derived != nullptr && i < derived->size(); ++i) {
     const AbortedTxn right = derived->entry(i);
@@ -222,15 +227,15 @@ Result<bool> SegmentScrub::run() {
   ONCELOG_TRY_ASSIGN(const bool wants_more, read_batches(*log));
   if (!wants_more) return false;
   ++report_.segments;
-  const bool sound = report_.findings.size() == findings && check_facts(told_);
-  if (!sound || !sealed_.is_saved) return true;
+  const bool is_intact = report_.findings.size() == findings && check_summary(reported_bytes_);
+  if (!is_intact || !sealed_.is_saved) return true;
   offsets_->finish();
   times_->finish(true);
   const bool offsets_wrong = is_wrong(offsets_, FileKind::kOffsetIndex);
   const bool times_wrong = is_wrong(times_, FileKind::kTimeIndex);
   ONCELOG_TRY_ASSIGN(bool txns_wrong, is_txn_index_wrong());
   if (!txns_wrong) {
-    ONCELOG_TRY_ASSIGN(txns_wrong, names_others(*log));
+    ONCELOG_TRY_ASSIGN(txns_wrong, has_wrong_txn_entry(*log));
   }
   if (!offsets_wrong && !times_wrong && !txns_wrong) return true;
   if (txns_wrong) {
@@ -258,7 +263,7 @@ Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<SealedSegm
                             const ScrubOptions& options, ScrubReport& report) {
   const std::uint64_t generation = log.generation();
   for (const SealedSegment& sealed : segments) {
-    const Offset end = std::max(sealed.facts.last_offset + 1, sealed.facts.base_offset);
+    const Offset end = std::max(sealed.summary.last_offset + 1, sealed.summary.base_offset);
     if (end <= report.next_offset) continue;
     const ScrubReport before = report;
     SegmentScrub scrub(log, sealed, options, report);
@@ -270,7 +275,7 @@ Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<SealedSegm
     }
     if (!wants_more.ok()) return wants_more;
     if (!*wants_more) {
-      report.next_offset = std::max(report.next_offset, sealed.facts.base_offset);
+      report.next_offset = std::max(report.next_offset, sealed.summary.base_offset);
       report.finished = false;
       return true;
     }

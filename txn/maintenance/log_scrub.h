@@ -1,4 +1,4 @@
-// Reads sealed segments and their derived files again: the work behind `Log::scrub`.
+// Implements `Log::scrub`: rereads sealed segments and checks their indexes.
 #pragma once
 
 #include <cstdint>
@@ -17,27 +17,27 @@
 
 namespace oncelog {
 
-/// A segment that nothing is appended to, as the shard knows it.
+/// A sealed segment, with a copy of its state taken on the shard.
 struct SealedSegment {
   std::shared_ptr<LogSegment> segment;
-  SidecarSegment facts;
-  bool is_saved = false;  ///< its derived files are on the disk
+  SidecarSegment summary;
+  bool is_saved = false;  ///< its derived files have been written
 };
 
-/// The log that is scrubbed, from outside its shard.
+/// Access to the scrubbed log from outside its shard.
 struct ScrubbedLog {
   FileSystem& files;
   std::string directory;
   SegmentBuildOptions build;
-  /// Changes with every removal: what was found wrong before and after may just have been cut.
+  /// Changes with every removal. A finding across a change may be caused by a truncation.
   std::function<std::uint64_t()> generation;
-  /// Writes a segment's derived files, unless it is gone.
+  /// Writes a segment's indexes, unless the segment was removed.
   std::function<Status(const SealedSegment&, std::shared_ptr<SegmentIndexes>)> save_indexes;
 };
 
-/// Adds to `report` what is wrong in segments that reach beyond its `next_offset`, and moves that.
-/// False when something was removed meanwhile: call again with the segments there are now. Errors
-/// are those of reading.
+/// Scrubs the segments that end after `report.next_offset`, adds the findings to `report`, and
+/// advances that offset. Returns false after a concurrent removal: call again with the current
+/// segments. Errors: read errors.
 Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<SealedSegment>& segments,
                             const ScrubOptions& options, ScrubReport& report);
 

@@ -16,26 +16,28 @@
 namespace oncelog {
 namespace {
 
-/// What one background task renames: others wait for its thread.
+/// Limits the renames of one background task, because other tasks wait for its thread.
 constexpr std::size_t kSegmentsPerTask = 64;
 
-std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& gone, Offset end,
+std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& deleted, Offset end,
                               Offset log_start, const LogOptions& options) {
+  ONCELOG_ASSERT(!deleted.empty());
   std::int64_t bytes = 0;
-  for (const std::shared_ptr<LogSegment>& segment : gone)
+  for (const std::shared_ptr<LogSegment>& segment : deleted)
     bytes += segment->size();
-  return "deleted " + std::to_string(gone.size()) + (gone.size() == 1 ? " segment" : " segments") +
-         " (offsets " + std::to_string(gone.front()->base_offset()) + " to " +
-         std::to_string(end - 1) + ", " + std::to_string(bytes) + " bytes); log start offset is " +
-         std::to_string(log_start) + ", retention.ms=" + std::to_string(options.retention_ms) +
+  return "deleted " + std::to_string(deleted.size()) +
+         (deleted.size() == 1 ? " segment" : " segments") + " (offsets " +
+         std::to_string(deleted.front()->base_offset()) + " to " + std::to_string(end - 1) + ", " +
+         std::to_string(bytes) + " bytes); log start offset is " + std::to_string(log_start) +
+         ", retention.ms=" + std::to_string(options.retention_ms) +
          ", retention.bytes=" + std::to_string(options.retention_bytes);
 }
 
 Status mark_segments_deleted(FileSystem& files, const std::string& directory,
-                             const std::vector<std::shared_ptr<LogSegment>>& gone,
+                             const std::vector<std::shared_ptr<LogSegment>>& deleted,
                              std::vector<std::string>& renamed) {
   constexpr std::array kSnapshotOnly{FileKind::kSnapshot};
-  for (const std::shared_ptr<LogSegment>& segment : gone) {
+  for (const std::shared_ptr<LogSegment>& segment : deleted) {
     segment->set_suffix(std::string(suffix_of(FileStage::kDeleted)));
     const Offset base = segment->base_offset();
     ONCELOG_TRY(mark_deleted(files, directory, base, kSegmentFileKinds, renamed));
@@ -64,7 +66,8 @@ bool Retention::is_expired(const LogSegment& segment, TimestampMs now_ms) const 
   if (!metadata_.options().cleanup_delete || metadata_.options().retention_ms < 0) return false;
   TimestampMs newest = segment.largest_timestamp();
   if (newest < 0 || newest > now_ms) {
-    // No timestamp, or one in the future: the time of the last append decides (H-054).
+    // No timestamp, or one in the future: use the file's modification time, so that the segment
+    // still expires.
     env_.shard->metrics().count_untimed_segment();
     const Result<FileStat> stat = env_.files->stat(segment.path(".log"));
     if (!stat.ok()) return false;
@@ -99,7 +102,7 @@ void Retention::apply_retention(SegmentsDone done) {
     done(open.error());
     return;
   }
-  if (lifecycle_.is(LogPhase::kSuspended)) {  // what may go would make space
+  if (lifecycle_.is(LogPhase::kSuspended)) {  // reload first: deleting may free space
     lifecycle_.defer([this, done = std::move(done)] { apply_retention(done); });
     return;
   }
@@ -112,16 +115,16 @@ void Retention::apply_retention(SegmentsDone done) {
   const TimestampMs now_ms = env_.clock->wall_ms();
   reaper_.begin_removal();
   if (reaper_.is_removing()) {
-    reaper_.when_removed([this, done](const Status& gone) {
-      if (gone.ok()) {
+    reaper_.when_removed([this, done](const Status& removed) {
+      if (removed.ok()) {
         apply_retention(done);
       } else {
-        done(Error(gone.error()));
+        done(Error(removed.error()));
       }
     });
     return;
   }
-  // Old enough as a whole: the active segment is rolled away from first, so that it can go too.
+  // If all segments have expired, roll first, so that the active one can be deleted too.
   const std::size_t deletable = deletable_segments();
   const LogSegment& active = *segments_.active();
   const bool all_old =
@@ -136,9 +139,9 @@ void Retention::apply_retention(SegmentsDone done) {
       done(rolled.error());
       return;
     }
-    // Its derived files are saved first; the recovery point passes it then.
+    // Wait until its derived files are saved and the recovery point has passed it.
     tasks_.when_idle([this, self, done] {
-      const bool open = lifecycle_.is_open();  // not closed or being cut meanwhile
+      const bool open = lifecycle_.is_open();  // not closed or being truncated meanwhile
       drop_segments(open ? deletable_segments() : 0, done);
     });
   });
@@ -173,7 +176,7 @@ void Retention::drop_segments_below(Offset start, std::size_t dropped, const Seg
                            });
     return;
   }
-  const bool open = lifecycle_.is_open();  // not closed or being cut meanwhile
+  const bool open = lifecycle_.is_open();  // not closed or being truncated meanwhile
   auto list = std::make_shared<SegmentList>(*segments_.list());
   const Offset end = std::min(start, deletable_end());
   std::size_t count = 0;
@@ -181,29 +184,30 @@ void Retention::drop_segments_below(Offset start, std::size_t dropped, const Seg
          list->segments[count + 1]->base_offset() <= end) {
     ++count;
   }
-  if (count == 0) {  // or another pass was faster
+  if (count == 0) {  // finished, possibly by a concurrent pass
     env_.shard->metrics().count_deleted_segments(dropped);
     done(dropped);
     return;
   }
   const auto first = list->segments.begin();
-  std::vector<std::shared_ptr<LogSegment>> gone(first, first + static_cast<std::ptrdiff_t>(count));
+  std::vector<std::shared_ptr<LogSegment>> deleted(first,
+                                                   first + static_cast<std::ptrdiff_t>(count));
   const auto claim = std::make_shared<SegmentClaim>(claims_.acquire(
-      SegmentUse::kDeletion, {gone.front()->base_offset(), gone.back()->base_offset()}));
+      SegmentUse::kDeletion, {deleted.front()->base_offset(), deleted.back()->base_offset()}));
   list->segments.erase(first, first + static_cast<std::ptrdiff_t>(count));
   tail_.publish_list(list);
   env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
-              describe_deletion(gone, list->segments.front()->base_offset(), segments_.log_start(),
-                                metadata_.options()));
+              describe_deletion(deleted, list->segments.front()->base_offset(),
+                                segments_.log_start(), metadata_.options()));
   auto renamed = std::make_shared<std::vector<std::string>>();
   tasks_.run_retrying(
-      [&files = *env_.files, directory = metadata_.directory(), gone, renamed] {
-        return mark_segments_deleted(files, directory, gone, *renamed);
+      [&files = *env_.files, directory = metadata_.directory(), deleted, renamed] {
+        return mark_segments_deleted(files, directory, deleted, *renamed);
       },
-      [this, claim, gone, renamed, start, total = dropped + count, done](const Status& status) {
+      [this, claim, deleted, renamed, start, total = dropped + count, done](const Status& status) {
         const SegmentClaim held = std::move(*claim);
         reaper_.add_deleted(*renamed);
-        for (const std::shared_ptr<LogSegment>& segment : gone)
+        for (const std::shared_ptr<LogSegment>& segment : deleted)
           checkpoints_.forget_snapshot_file(segment->base_offset());
         if (status.ok()) {
           drop_segments_below(start, total, done);
@@ -253,7 +257,7 @@ void Retention::delete_records(Offset offset, std::function<void(Result<Offset>)
       });
 }
 
-/// REQUIRES: `start` is durable, so that what readers see from now on cannot come back.
+/// REQUIRES: `start` is durable, so that the records hidden from readers cannot reappear.
 void Retention::raise_log_start(Offset start) {
   if (start <= segments_.log_start() || lifecycle_.is(LogPhase::kClosed)) return;
   segments_.set_log_start(start);

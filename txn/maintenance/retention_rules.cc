@@ -1,4 +1,4 @@
-// The retention decision. Sums of sizes are 64 bits: a log is larger than any of its files (H-108).
+// The retention decision. Sizes are summed in 64 bits, because a log can exceed 2 GiB.
 #include "txn/maintenance/retention_rules.h"
 
 namespace oncelog {

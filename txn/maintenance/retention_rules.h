@@ -1,5 +1,4 @@
-// Which sealed segments a retention pass may delete: the decision alone (RETENTION_COMPACTION.md
-// 1).
+// Decides which sealed segments a retention pass may delete. Performs no I/O.
 #pragma once
 
 #include <cstddef>
@@ -12,20 +11,21 @@
 namespace oncelog {
 
 struct RetentionSegment {
-  Offset next_base = 0;  ///< base offset of the segment behind it
+  Offset next_base = 0;  ///< base offset of the next segment
   std::int64_t bytes = 0;
 };
 
 struct RetentionLimits {
   Offset log_start = 0;
-  /// Nothing at or above it goes: the least of the high watermark and the recovery point (H-046).
+  /// Nothing at or above it is deleted: the minimum of the high watermark and the recovery point.
   Offset safe_end = 0;
-  std::int64_t bytes_max = -1;  ///< of the whole log; -1: any size
+  std::int64_t bytes_max = -1;  ///< of the whole log; -1: unlimited
 };
 
-/// How many of the oldest segments go: each lies below the log start, or is more than `bytes_max`
-/// without it still holds, or is expired; the first that stays ends the pass. `segments` are the
-/// sealed ones in offset order; `active_bytes` counts, but the active segment never goes.
+/// Returns how many of the oldest segments to delete. A segment is deleted if it is below the log
+/// start, if the log holds at least `bytes_max` without it, or if it has expired. The first
+/// retained segment ends the search. `segments` lists the sealed segments in offset order.
+/// `active_bytes` counts towards the size, but the active segment is never deleted.
 std::size_t count_deletable(const std::vector<RetentionSegment>& segments,
                             std::int64_t active_bytes, const RetentionLimits& limits,
                             const std::function<bool(std::size_t)>& is_expired);

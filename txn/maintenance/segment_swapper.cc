@@ -37,7 +37,7 @@ SegmentSwapper::SegmentSwapper(const LogContext& log, const Parts& parts)
       checkpointer_(parts.checkpointer),
       reaper_(parts.reaper) {}
 
-Error changed_meanwhile(const std::string& directory) {
+Error concurrent_change_error(const std::string& directory) {
   return make_error(ErrorCode::kBusy,
                     "compaction aborted by a concurrent truncation or segment deletion; retry")
       .at(directory);
@@ -51,8 +51,8 @@ bool SegmentSwapper::is_enough(const PendingSwaps& pending) const {
 
 void SegmentSwapper::add(const std::shared_ptr<PendingSwaps>& pending, CleanedSegment cleaned,
                          const Done& done) {
-  unswapped_bases_.insert(cleaned.facts.base_offset);
-  pending->bytes += cleaned.facts.size;
+  unswapped_bases_.insert(cleaned.summary.base_offset);
+  pending->bytes += cleaned.summary.size;
   for (const std::shared_ptr<LogSegment>& source : cleaned.sources)
     pending->bytes += source->size();
   pending->copies.push_back(std::move(cleaned));
@@ -62,7 +62,7 @@ void SegmentSwapper::add(const std::shared_ptr<PendingSwaps>& pending, CleanedSe
                         if (!status.ok()) {
                           const bool deleted = status.error().code == ErrorCode::kNotFound;
                           discard(std::exchange(*pending, {}),
-                                  deleted ? changed_meanwhile(metadata_.directory()) : status,
+                                  deleted ? concurrent_change_error(metadata_.directory()) : status,
                                   done);
                         } else if (is_enough(*pending)) {
                           swap_all(std::exchange(*pending, {}), done);
@@ -73,17 +73,18 @@ void SegmentSwapper::add(const std::shared_ptr<PendingSwaps>& pending, CleanedSe
                       });
 }
 
-/// Where the segments that the cleaned one was made of stand in the list, if they all do.
-std::optional<std::size_t> SegmentSwapper::place_of_sources() const {
+/// Returns the list index of the cleaned segment's first source, if all sources are still in the
+/// list.
+std::optional<std::size_t> SegmentSwapper::index_of_sources() const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
   const std::vector<std::shared_ptr<LogSegment>>& sources = swap_->pending.copies.front().sources;
-  const std::size_t place = segments_.list()->floor(sources.front()->base_offset());
-  if (place + sources.size() > segments.size() ||
+  const std::size_t first = segments_.list()->floor(sources.front()->base_offset());
+  if (first + sources.size() > segments.size() ||
       !std::equal(sources.begin(), sources.end(),
-                  segments.begin() + static_cast<std::ptrdiff_t>(place))) {
+                  segments.begin() + static_cast<std::ptrdiff_t>(first))) {
     return std::nullopt;
   }
-  return place;
+  return first;
 }
 
 SegmentRange SegmentSwapper::range_of_sources() const {
@@ -92,12 +93,12 @@ SegmentRange SegmentSwapper::range_of_sources() const {
 }
 
 bool SegmentSwapper::can_commit() const {
-  return lifecycle_.is_open() && place_of_sources().has_value() &&
+  return lifecycle_.is_open() && index_of_sources().has_value() &&
          !claims_.blocker(SegmentUse::kSwap, range_of_sources());
 }
 
-/// Entries of a shared journal name places in the old segments, which are synced: a replay would
-/// write there after a power cut.
+/// First voids the shared journal's entries for the old segments, which are synced. After a power
+/// loss, a replay would otherwise write at their positions.
 void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
   ONCELOG_ASSERT(!pending.copies.empty());
   JournalWriter* const journal = env_.journal;
@@ -110,7 +111,7 @@ void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
   const auto voided = [this, self = tasks_.keep_alive(),
                        kept = std::make_shared<PendingSwaps>(std::move(pending)),
                        done](const Status& status) {
-    if (lifecycle_.is(LogPhase::kClosed)) {  // its files may be another's by now
+    if (lifecycle_.is(LogPhase::kClosed)) {  // its files may now belong to another log
       done(lifecycle_.check_open().error());
       return;
     }
@@ -125,13 +126,14 @@ void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
   });
 }
 
-/// The sidecar first: an opening in the middle of the swap would miss batches else.
+/// Saves the sidecar first. Otherwise recovery in the middle of the swap would report missing
+/// batches.
 void SegmentSwapper::begin_swap(PendingSwaps pending, const Done& done) {
   forget_swap();
   swap_.emplace();
   swap_->pending = std::move(pending);
   if (!can_commit()) {
-    give_up(changed_meanwhile(metadata_.directory()), done);
+    abort_swap(concurrent_change_error(metadata_.directory()), done);
     return;
   }
   for (const CleanedSegment& cleaned : swap_->pending.copies) {
@@ -139,29 +141,29 @@ void SegmentSwapper::begin_swap(PendingSwaps pending, const Done& done) {
     replaced.reserve(cleaned.sources.size());
     for (const std::shared_ptr<LogSegment>& source : cleaned.sources)
       replaced.push_back(source->facts());
-    sidecar_.begin_swap(std::move(replaced), cleaned.facts);
+    sidecar_.begin_swap(std::move(replaced), cleaned.summary);
   }
   checkpointer_.save_sidecar([this, self = tasks_.keep_alive(), done](const Status& saved) {
-    if (!swap_) {  // loaded anew
-      done(changed_meanwhile(metadata_.directory()));
+    if (!swap_) {  // the log was reloaded
+      done(concurrent_change_error(metadata_.directory()));
     } else if (saved.ok() && can_commit()) {
       commit(done);
     } else {
-      give_up(saved.ok() ? changed_meanwhile(metadata_.directory()) : saved, done);
+      abort_swap(saved.ok() ? concurrent_change_error(metadata_.directory()) : saved, done);
     }
   });
   tail_.start_sync();
 }
 
-/// From here to the end the tasks follow each other without a gap, so whoever waits for the log to
-/// be idle, to cut or to close it, finds the swap done.
+/// The remaining tasks of the swap run back to back, so a truncation or close that waits for the
+/// log to be idle finds the swap complete.
 void SegmentSwapper::commit(const Done& done) {
   ONCELOG_ASSERT(swap_.has_value() && swap_->segment == nullptr);
   const auto claim =
       std::make_shared<SegmentClaim>(claims_.acquire(SegmentUse::kSwap, range_of_sources()));
   auto progress = std::make_shared<SwapProgress>();
   auto file = std::make_shared<std::shared_ptr<File>>(std::move(swap_->cleaned().file));
-  const Offset base = swap_->cleaned().facts.base_offset;
+  const Offset base = swap_->cleaned().summary.base_offset;
   tasks_.run_retrying(
       [&files = *env_.files, directory = metadata_.directory(), base, file, progress]() -> Status {
         if (!*file) {
@@ -176,34 +178,35 @@ void SegmentSwapper::commit(const Done& done) {
         // Recovery recognizes a partial commit by its remaining .cleaned files, so they are kept.
         if (progress->committed > 0) unswapped_bases_.erase(base);
         if (status.ok() && !lifecycle_.is(LogPhase::kClosed)) {
-          show_cleaned();
+          publish_cleaned();
           finish(std::move(held), done);
         } else if (status.ok()) {
           done(lifecycle_.check_open().error());  // abandoned: the next open completes the swap
         } else if (progress->committed > 0) {
           stop_log(status.error(), done);
         } else {
-          give_up(status, done);
+          abort_swap(status, done);
         }
       });
 }
 
 /// Readers get the new segment, and keep its file and indexes open until it has its final name.
-void SegmentSwapper::show_cleaned() {
+void SegmentSwapper::publish_cleaned() {
+  ONCELOG_ASSERT(swap_.has_value() && swap_->segment == nullptr);
   const CleanedSegment& cleaned = swap_->cleaned();
   auto list = std::make_shared<SegmentList>(*segments_.list());
-  const auto place =
+  const auto first =
       list->segments.begin() +
-      static_cast<std::ptrdiff_t>(place_of_sources().value_or(list->segments.size()));
-  ONCELOG_ASSERT(place != list->segments.end());  // nothing else removes segments meanwhile
-  const Offset base = cleaned.facts.base_offset;
+      static_cast<std::ptrdiff_t>(index_of_sources().value_or(list->segments.size()));
+  ONCELOG_ASSERT(first != list->segments.end());  // nothing else removes segments meanwhile
+  const Offset base = cleaned.summary.base_offset;
   swap_->segment =
       std::make_shared<LogSegment>(*env_.cache, metadata_.directory() + '/' + file_stem(base),
-                                   cleaned.facts, metadata_.options().segment_index_bytes);
+                                   cleaned.summary, metadata_.options().segment_index_bytes);
   swap_->segment->set_suffix(std::string(suffix_of(FileStage::kSwap)));
   swap_->segment->pin(cleaned.file, cleaned.indexes);
-  *place = swap_->segment;
-  list->segments.erase(place + 1, place + static_cast<std::ptrdiff_t>(cleaned.sources.size()));
+  *first = swap_->segment;
+  list->segments.erase(first + 1, first + static_cast<std::ptrdiff_t>(cleaned.sources.size()));
   sidecar_.on_swap_visible();
   tail_.publish_list(list);
 }
@@ -254,12 +257,13 @@ void SegmentSwapper::swap_next(const Done& done) {
   } else if (can_commit()) {
     commit(done);
   } else {
-    give_up(changed_meanwhile(metadata_.directory()), done);
+    abort_swap(concurrent_change_error(metadata_.directory()), done);
   }
 }
 
 /// REQUIRES: no file of the remaining copies was renamed.
-void SegmentSwapper::give_up(const Status& why, const Done& done) {
+void SegmentSwapper::abort_swap(const Status& why, const Done& done) {
+  ONCELOG_ASSERT(swap_.has_value() && swap_->segment == nullptr);
   const PendingSwaps rest = std::move(swap_->pending);
   forget_swap();
   discard(rest, why, done);
@@ -269,7 +273,7 @@ void SegmentSwapper::discard(const PendingSwaps& pending, const Status& why, con
   std::vector<Offset> bases;
   bases.reserve(pending.copies.size());
   for (const CleanedSegment& cleaned : pending.copies)
-    bases.push_back(cleaned.facts.base_offset);
+    bases.push_back(cleaned.summary.base_offset);
   tasks_.run_retrying(
       [&files = *env_.files, directory = metadata_.directory(), bases]() -> Status {
         for (const Offset base : bases)
@@ -285,7 +289,7 @@ void SegmentSwapper::discard(const PendingSwaps& pending, const Status& why, con
       });
 }
 
-/// Which segments hold is for a recovery to find out, as after any write that was not finished.
+/// Stops the writer. As after any incomplete write, recovery determines which segments are valid.
 void SegmentSwapper::stop_log(const Error& error, const Done& done) {
   appender_.stop(error);
   done(error);

@@ -39,7 +39,7 @@
 namespace oncelog {
 
 /// The kBusy error of a compaction whose segments are no longer in the log.
-Error changed_meanwhile(const std::string& directory);
+Error concurrent_change_error(const std::string& directory);
 
 /// Compacted copies that are saved as ".cleaned" files and wait for their swap.
 struct PendingSwaps {
@@ -86,16 +86,16 @@ class SegmentSwapper {
   };
 
   bool is_enough(const PendingSwaps& pending) const;
-  std::optional<std::size_t> place_of_sources() const;
+  std::optional<std::size_t> index_of_sources() const;
   SegmentRange range_of_sources() const;
   bool can_commit() const;
   void begin_swap(PendingSwaps pending, const Done& done);
   void commit(const Done& done);
-  void show_cleaned();
+  void publish_cleaned();
   void finish(SegmentClaim claim, const Done& done);
   void end_swap(SegmentClaim claim);
   void swap_next(const Done& done);
-  void give_up(const Status& why, const Done& done);
+  void abort_swap(const Status& why, const Done& done);
   void stop_log(const Error& error, const Done& done);
   void forget_swap();
 
