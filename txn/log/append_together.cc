@@ -8,10 +8,10 @@
 namespace oncelog {
 namespace {
 
-class OneOfSeveral final : public AppendOp {
+class GroupedAppend final : public AppendOp {
  public:
-  OneOfSeveral(std::shared_ptr<LogCore> log, const std::function<void()>& answered)
-      : log_(std::move(log)), answered_(answered) {
+  GroupedAppend(std::shared_ptr<LogCore> log, const std::function<void()>& on_complete)
+      : log_(std::move(log)), on_complete_(on_complete) {
     may_wait = true;
   }
   void start() {
@@ -20,33 +20,33 @@ class OneOfSeveral final : public AppendOp {
   void answer(Result<AppendResult> outcome) override {
     timer.skip();
     result_ = std::move(outcome);
-    answered_();
+    on_complete_();
   }
   Result<AppendResult> take() { return std::move(result_); }
 
  private:
   const std::shared_ptr<LogCore> log_;
-  const std::function<void()>& answered_;
+  const std::function<void()>& on_complete_;
   Result<AppendResult> result_ = make_error(ErrorCode::kNotOpen, "not appended");
 };
 
 }  // namespace
 
 std::vector<Result<AppendResult>> append_together(std::vector<LogAppend> appends) {
-  std::size_t waiting = 1;  // for the loop that starts them
+  std::size_t waiting = 1;  // one for the loop that starts the appends
   Shard::Waiter* waiter = nullptr;
-  Shard* shard = nullptr;  // counts the answers
-  const std::function<void()> answered = [&] {
+  Shard* shard = nullptr;  // counts the completions
+  const std::function<void()> on_complete = [&] {
     shard->dispatch([&] {
       if (--waiting == 0) waiter->finish();
     });
   };
-  std::vector<std::unique_ptr<OneOfSeveral>> started;
+  std::vector<std::unique_ptr<GroupedAppend>> started;
   std::vector<Result<AppendResult>> out;
   out.reserve(appends.size());
   started.reserve(appends.size());
   for (LogAppend& append : appends) {
-    started.push_back(std::make_unique<OneOfSeveral>(append.log, answered));
+    started.push_back(std::make_unique<GroupedAppend>(append.log, on_complete));
     Result<ValidatedAppend> input = make_error(ErrorCode::kNotOpen, "the log is not open");
     if (append.log) input = append.log->validate(std::move(append.bytes), append.options);
     out.push_back(input.ok() ? Result<AppendResult>(AppendResult{}) : input.error());
@@ -63,7 +63,7 @@ std::vector<Result<AppendResult>> append_together(std::vector<LogAppend> appends
     for (std::size_t i = 0; i < started.size(); ++i) {
       if (out[i].ok()) started[i]->start();
     }
-    answered();
+    on_complete();
   });
   for (std::size_t i = 0; i < started.size(); ++i) {
     if (!out[i].ok()) continue;

@@ -1,5 +1,4 @@
-// Appends to several logs whose caller waits for all of them, so that one group of writes and syncs
-// serves them.
+// Appends to several logs and waits for all results, so that the appends share writes and syncs.
 #pragma once
 
 #include <memory>
@@ -14,13 +13,13 @@
 namespace oncelog {
 
 struct LogAppend {
-  std::shared_ptr<LogCore> log;  ///< null: answered kNotOpen
+  std::shared_ptr<LogCore> log;  ///< if null, the result is kNotOpen
   Buffer bytes;
   AppendOptions options;
   bool defer_sync = false;  ///< see AppendOp
 };
 
-/// The answers, in the order of the appends. Each is as that of a blocking `Log::append`.
+/// Returns one result per append, in order, each as a blocking `Log::append` would.
 /// REQUIRES: the logs belong to one store.
 std::vector<Result<AppendResult>> append_together(std::vector<LogAppend> appends);
 

@@ -1,4 +1,4 @@
-// The public log: hands calls to the shard and waits, or reads.
+// The public Log API. Reads run on the calling thread; other calls are passed to the log's shard.
 #include "oncelog/log.h"
 
 #include <algorithm>
@@ -21,7 +21,7 @@
 namespace oncelog {
 namespace {
 
-/// An append whose caller waits, on its stack.
+/// A blocking append. It lives on the caller's stack.
 class BlockingAppend final : public AppendOp {
  public:
   Result<AppendResult> run(LogCore& log) {
@@ -30,21 +30,22 @@ class BlockingAppend final : public AppendOp {
       log.append(*this);
     }));
     timer.end(log.shard().metrics().wake_up);
-    return std::move(*answer_);
+    return std::move(*result_);
   }
   void answer(Result<AppendResult> outcome) override {
     timer.skip();
-    answer_ = std::move(outcome);
+    result_ = std::move(outcome);
     waiter_->finish();
   }
 
  private:
   Shard::Waiter* waiter_ = nullptr;
-  std::optional<Result<AppendResult>> answer_;
+  std::optional<Result<AppendResult>> result_;
 };
 
-/// An append with a callback. When it is answered it goes to where callbacks run, and ends there:
-/// the callback may own the last reference to the store, which a driver must not end.
+/// An append with a callback. On completion it is queued as a callback and destroyed after it has
+/// run: the callback may own the last reference to the store, which a shard's driver must not
+/// destroy.
 class CallbackAppend final : public AppendOp, public Shard::Callback {
  public:
   CallbackAppend(std::shared_ptr<LogCore> log, AppendCallback done)
@@ -59,22 +60,22 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   }
   void answer(Result<AppendResult> outcome) override {
     timer.skip();
-    answer_ = std::move(outcome);
+    result_ = std::move(outcome);
     shard_.call_back(std::unique_ptr<Shard::Callback>(this));
   }
   void run() override {
     timer.end(shard_.metrics().wake_up);
-    if (done_) done_(std::move(*answer_));  // without one nobody wants the answer
+    if (done_) done_(std::move(*result_));  // the callback is optional
   }
 
  private:
   Shard& shard_;
-  std::shared_ptr<LogCore> log_;  // until it has the append
+  std::shared_ptr<LogCore> log_;  // held until the log receives the append
   AppendCallback done_;
-  std::optional<Result<AppendResult>> answer_;
+  std::optional<Result<AppendResult>> result_;
 };
 
-Result<ScrubReport> scrub_here(LogCore& core, const ScrubOptions& options) {
+Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
   const LogOptions log = core.options();
   const ScrubbedLog scrubbed{
       core.shard().io().files(),
@@ -96,28 +97,29 @@ Result<ScrubReport> scrub_here(LogCore& core, const ScrubOptions& options) {
   }
 }
 
-/// What `ScrubOptions::on_read` is asked by the thread that reads, and answers on the caller's.
-class ReadQuestions {
+/// Forwards calls of `ScrubOptions::on_read` from the scrub thread to the thread that called
+/// `scrub`.
+class ProgressRelay {
  public:
-  bool ask(std::int64_t bytes) {
+  bool forward(std::int64_t bytes) {
     std::unique_lock lock(mutex_);
     bytes_ = bytes;
     changed_.notify_all();
     changed_.wait(lock, [this] { return !bytes_; });
-    return goes_on_;
+    return should_continue_;
   }
   void end() {
     const std::lock_guard lock(mutex_);
     ended_ = true;
     changed_.notify_all();
   }
-  /// Until `end`.
-  void answer_all(const std::function<bool(std::int64_t)>& on_read) {
+  /// Runs `on_read` for each forwarded call, until `end` is called.
+  void serve(const std::function<bool(std::int64_t)>& on_read) {
     std::unique_lock lock(mutex_);
     for (;;) {
       changed_.wait(lock, [this] { return bytes_ || ended_; });
       if (!bytes_) return;
-      goes_on_ = on_read(*bytes_);
+      should_continue_ = on_read(*bytes_);
       bytes_.reset();
       changed_.notify_all();
     }
@@ -126,31 +128,31 @@ class ReadQuestions {
  private:
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::optional<std::int64_t> bytes_;  // asked, and not answered
-  bool goes_on_ = true;
+  std::optional<std::int64_t> bytes_;  // the argument of the pending call
+  bool should_continue_ = true;
   bool ended_ = false;
 };
 
-/// On a thread that gives way: checking a gigabyte takes a core for a while, and appends need one.
-/// They have most of the time.
-Result<ScrubReport> scrub_aside(LogCore& core, const ScrubOptions& options) {
-  ReadQuestions questions;
-  ScrubOptions aside = options;
-  UpkeepPace pace(core.shard().metrics());
-  aside.on_read = [&](std::int64_t bytes) {
-    pace.rest(bytes);
-    return !options.on_read || questions.ask(bytes);
+/// Scrubs on a throttled, idle-priority thread, so that computing checksums does not take the CPU
+/// from appends.
+Result<ScrubReport> scrub_in_background(LogCore& core, const ScrubOptions& options) {
+  ProgressRelay relay;
+  ScrubOptions relayed = options;
+  UpkeepPace throttle(core.shard().metrics());
+  relayed.on_read = [&](std::int64_t bytes) {
+    throttle.rest(bytes);
+    return !options.on_read || relay.forward(bytes);
   };
   std::optional<Result<ScrubReport>> report;
   Result<std::thread> thread = start_background_thread(
       "oncelog-scrub",
       [&] {
-        report.emplace(scrub_here(core, aside));
-        questions.end();
+        report.emplace(scrub_on_this_thread(core, relayed));
+        relay.end();
       },
       ThreadPriority::kIdle);
-  if (!thread.ok()) return scrub_here(core, options);
-  questions.answer_all(options.on_read);
+  if (!thread.ok()) return scrub_on_this_thread(core, options);
+  relay.serve(options.on_read);
   thread->join();
   return *std::move(report);
 }
@@ -197,9 +199,9 @@ Result<TimestampOffset> Log::offset_for_timestamp(TimestampMs timestamp,
 
 void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> ready) {
   Shard& shard = core_->shard();
-  const Done answer = answer_once<Status>(shard, std::move(ready));
+  const Done reply = answer_once<Status>(shard, std::move(ready));
   core_->route().post(
-      [core = core_, offset, isolation, answer] { core->when(offset, isolation, answer); });
+      [core = core_, offset, isolation, reply] { core->when(offset, isolation, reply); });
 }
 
 LogOffsets Log::offsets() const {
@@ -214,8 +216,8 @@ Result<Offset> Log::set_high_watermark(Offset offset) {
 
 void Log::set_high_watermark(Offset offset, std::function<void(Result<Offset>)> done) {
   Shard& shard = core_->shard();
-  core_->route().post([core = core_, offset, answer = answer_once(shard, std::move(done))] {
-    answer(core->set_high_watermark(offset));
+  core_->route().post([core = core_, offset, reply = answer_once(shard, std::move(done))] {
+    reply(core->set_high_watermark(offset));
   });
 }
 
@@ -274,8 +276,8 @@ void Log::start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequen
                              std::function<void(Result<VerificationToken>)> done) {
   Shard& shard = core_->shard();
   core_->route().post([core = core_, producer_id, epoch, sequence, transaction_version,
-                       answer = answer_once(shard, std::move(done))] {
-    answer(core->start_verification(producer_id, epoch, sequence, transaction_version));
+                       reply = answer_once(shard, std::move(done))] {
+    reply(core->start_verification(producer_id, epoch, sequence, transaction_version));
   });
 }
 
@@ -298,8 +300,8 @@ Result<Offset> Log::checkpoint_to(const std::string& data_dir) {
 
 Result<ScrubReport> Log::scrub(const ScrubOptions& options) {
   const bool may_wait = core_->shard().io().has_threads() && !Shard::in_callback();
-  ONCELOG_TRY_ASSIGN(ScrubReport report,
-                     may_wait ? scrub_aside(*core_, options) : scrub_here(*core_, options));
+  ONCELOG_TRY_ASSIGN(ScrubReport report, may_wait ? scrub_in_background(*core_, options)
+                                                  : scrub_on_this_thread(*core_, options));
   for (const ScrubFinding& finding : report.findings) {
     if (finding.repaired) continue;
     const Error corruption = make_error(ErrorCode::kDamaged, finding.what)
@@ -311,7 +313,7 @@ Result<ScrubReport> Log::scrub(const ScrubOptions& options) {
 }
 
 Result<CompactionResult> Log::compact(const CompactionOptions& options) {
-  constexpr std::int64_t kWaitMaxNs = 100'000'000;  // then it looks whether the log is still open
+  constexpr std::int64_t kWaitMaxNs = 100'000'000;  // so that a close is noticed promptly
   const auto run = std::make_shared<CompactionRun>(options);
   while (true) {
     ONCELOG_TRY_ASSIGN(

@@ -159,11 +159,11 @@ void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentI
     done(open);
     return;
   }
-  const auto end = segments_.all().end() - 1;  // the active one
-  const bool is_there = std::find(segments_.all().begin(), end, sealed.segment) != end;
+  const auto end = segments_.all().end() - 1;  // the active segment
+  const bool is_present = std::find(segments_.all().begin(), end, sealed.segment) != end;
   const bool is_open = lifecycle_.is_open() && !lifecycle_.read_only();
-  const Offset base = sealed.facts.base_offset;
-  if (!is_there || !is_open || claims_.blocker(SegmentUse::kIndexRepair, {base, base})) {
+  const Offset base = sealed.summary.base_offset;
+  if (!is_present || !is_open || claims_.blocker(SegmentUse::kIndexRepair, {base, base})) {
     done(make_error(ErrorCode::kBusy,
                     "cannot rewrite indexes during a truncation, deletion, compaction or other "
                     "repair; retry")
@@ -198,7 +198,7 @@ void LogCore::set_options(const LogOptions& options, Done done) {
                       (options.durability == Durability::kWritten ||
                        options.unsynced_bytes_max > metadata_.options().unsynced_bytes_max);
   if (weaker && !lifecycle_.read_only() && !lifecycle_.is_open()) {
-    // A sidecar written now would tell of bytes that are being cut.
+    // A sidecar written now would describe data that is being truncated.
     lifecycle_.defer([this, options, done = std::move(done)] { set_options(options, done); });
     return;
   }
@@ -207,7 +207,7 @@ void LogCore::set_options(const LogOptions& options, Done done) {
     done({});
     return;
   }
-  // What a crash may leave behind is recorded before it can happen.
+  // Record the larger limit on unsynced data before a crash can leave that much.
   const bool unlimited = options.durability == Durability::kWritten;
   sidecar_.raise_unsynced_bytes_max(unlimited ? kUnsyncedUnlimited : options.unsynced_bytes_max);
   checkpointer_.save_sidecar(
@@ -220,9 +220,9 @@ void LogCore::set_options(const LogOptions& options, Done done) {
 void LogCore::apply_options(const LogOptions& options) {
   timer_.wake();
   if (metadata_.options().effective_visibility() == Visibility::kEmbedder)
-    segments_.stop_embedder_moving();  // unless the new options ask for it too
+    segments_.stop_embedder_moving();  // enabled again below if the new options also use it
   metadata_.set_options(options);
-  // Compaction leaves gaps. A log that is being loaded anew will know it by itself.
+  // Gaps are normal in a compacted log. During a reload, `install` clears them instead.
   if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&
       lifecycle_.is_open()) {
     auto list = std::make_shared<SegmentList>(*segments_.list());
@@ -236,7 +236,8 @@ void LogCore::apply_options(const LogOptions& options) {
   tail_.update_high_watermark();
   tail_.publish();
   if (metadata_.options().durability != Durability::kDurable || !lifecycle_.is_open()) return;
-  // In a durable log a sync is under way for all that it took: retries and sidecars wait for it.
+  // A durable log must have a sync pending for all accepted data, because retried appends and
+  // sidecar saves wait for it.
   tail_.start_sync();
 }
 
@@ -262,7 +263,7 @@ Status LogCore::close_and_wait() {
         },
         std::make_shared<CloseGroup>());
   }));
-  // No completion runs after this call has returned.
+  // No callback of the log runs after this call has returned.
   const Status drained = shard().drain_callbacks();
   return closed.ok() ? drained : closed;
 }
@@ -297,7 +298,8 @@ void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
         [this, self = tasks_.keep_alive()] { tasks_.when_idle([this] { write_final_files(); }); });
   };
   tasks_.when_idle([this, join_group] {
-    // Segments that were rolled away from come first. One try: what fails is the close's error.
+    // First save the derived files of rolled segments. There is one attempt, and its error becomes
+    // the result of the close.
     if (lifecycle_.is(LogPhase::kClosing)) checkpoints_.on_durable(tail_.ends().durable_end());
     tasks_.when_idle(join_group);
   });
@@ -313,10 +315,11 @@ void LogCore::write_final_files() {
         make_error(ErrorCode::kIo, "cannot save the indexes of a sealed segment").at(directory())));
     return;
   }
-  segments_.stop_reads();  // a reader that meets the closed file finds the log closed, too
+  segments_.stop_reads();  // so that a read of the closed file reports a closed log
   tail_.publish();
   const auto last = std::make_shared<const FinalFiles>(final_files());
-  // Everything is synced. A page that outlives the log keeps its file, which then goes unasked.
+  // All data is synced. If a fetch page still uses the file, it is closed with that page, and the
+  // result is ignored.
   const bool is_pinned = segments_.active()->pinned_by_page();
   const std::shared_ptr<File> file = is_pinned ? nullptr : tail_.writer().file();
   const auto close_file = [file] {
@@ -335,7 +338,7 @@ void LogCore::write_final_files() {
         if (status.ok() && lifecycle_.is(LogPhase::kClosing)) {
           checkpoints_.advance_recovery_point(last->end);
           last->tell(*env_.root, metadata_.name(),
-                     checkpoints_.recovery_point());  // 0 too, as Kafka
+                     checkpoints_.recovery_point());  // even if it is 0, as Kafka does
           closed_clean_ = true;
         }
         finish_close(status);
@@ -351,7 +354,7 @@ void LogCore::finish_close(const Status& status) {
     segment->unpin();
     env_.cache->forget(*segment);
   }
-  // A closed log stays known to its store, and there may be thousands.
+  // The store keeps its closed logs, possibly thousands, so release their descriptors.
   tail_.writer().release_files();
   const Done finish = [this, status](const Status& removed) {
     checkpoints_.write_root([this, status, removed](const Status& saved) {

@@ -1,7 +1,8 @@
-// A log as its shard sees it. Owns the parts of the log, routes calls to them, and coordinates the
-// operations that involve all of them: load, option changes and close.
+// The internal implementation of a Log. Owns the parts of the log, routes calls to them, and
+// coordinates the operations that involve all of them: load, option changes and close.
 //
-// Each part refers only to parts declared before it.
+// Each part holds references only to parts declared before it. It reaches a later part, or LogCore
+// itself, through a callback that the constructor passes to it.
 //
 // THREADS  the shard's driver, except where marked.
 #pragma once
@@ -62,7 +63,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   // ---- any thread
   const TopicPartition& name() const { return metadata_.name(); }
   const std::string& directory() const { return metadata_.directory(); }
-  /// The way to call the functions that only the driver may.
+  /// Sends calls to the log's shard. Use it for the functions that only the driver may call.
   ShardRoute& route() const { return *env_.route; }
   Shard& shard() const { return route_.shard(); }
   const ReadView& view() const { return segments_.view(); }
@@ -80,20 +81,21 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const {
     return reader_.offset_for_timestamp(timestamp, isolation);
   }
-  /// Returns after the last callback that was queued until then.
+  /// Closes the log, and returns once the callbacks queued so far have run.
   Status close_and_wait();
   /// Closes the log without writing anything, and waits for its running I/O.
   Status abandon_and_wait(const std::string& reason);
   /// The log is offline until it is reopened.
   bool has_failed() const { return lifecycle_.has_failed(); }
   bool is_closed() const { return lifecycle_.has_ended(); }  ///< or abandoned
-  bool closed_clean() const { return closed_clean_; }        ///< REQUIRES: is_closed().
+  bool closed_clean() const { return closed_clean_; }        ///< false until a close has ended
 
   // ---- opening; the first call may come from any thread
   /// Takes the recovered state and opens the active segment. An I/O error changes nothing.
   Status install(LoadedLog loaded);
   void set_recorded_unsynced_bytes(std::int64_t bytes) { sidecar_.set_unsynced_bytes_max(bytes); }
-  /// The log was loaded as a clean shutdown left it, so its derived files are current and durable.
+  /// Records that the log was loaded after a clean shutdown, so its derived files are current and
+  /// durable.
   void set_loaded_clean();
   Sidecar make_sidecar() const { return checkpointer_.make_sidecar(); }
 
@@ -123,7 +125,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::vector<OngoingTxn> undecided_txns() const;
   Result<VerificationToken> start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                Sequence sequence, int transaction_version);
-  /// The store has a transaction coordinator. Also for the opening thread.
+  /// Called if the store has a transaction coordinator. The opening thread may call it too.
   void require_verification();
   Result<std::size_t> expire_producers();
 
@@ -141,7 +143,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   }
   double compaction_wanted() const { return compactor_.compaction_wanted(); }
   std::vector<SealedSegment> sealed_segments() const;
-  /// Rewrites a sealed segment's indexes. kBusy if it is gone or the log is being changed.
+  /// Rewrites a sealed segment's indexes. kBusy if the segment was removed or the log is being
+  /// changed.
   void save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
                     Done done);
   void set_options(const LogOptions& options, Done done);
@@ -158,7 +161,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
 
   // ---- closing
   void close(Done done, const std::shared_ptr<CloseGroup>& group);
-  /// Ends the log without writing anything: it is deleted, or the store is destroyed.
+  /// Closes the log without writing anything, because it is deleted or the store is destroyed.
   void abandon(const Error& why);
 
  private:

@@ -39,7 +39,7 @@ Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& seg
         {segment->base_offset(), segment->size(), segment->largest_timestamp()});
     if (segment->aborted_count() == 0) continue;
     const Result<std::shared_ptr<const SegmentIndexes>> indexes = segment->indexes();
-    if (!indexes.ok()) return told_apart_from_cut(tail.current_marks(), indexes.error());
+    if (!indexes.ok()) return busy_if_reloading(tail.current_marks(), indexes.error());
     for (std::size_t i = 0; i < (*indexes)->txn->size(); ++i) {
       const AbortedTxn txn = (*indexes)->txn->entry(i);
       state.aborted_txns.push_back(

@@ -7,7 +7,7 @@
 
 namespace oncelog {
 
-/// One log in numbers, as it is now.
+/// The current values for one log.
 struct LogGauges {
   TopicPartition name;
   Offset log_start = 0;
@@ -18,13 +18,13 @@ struct LogGauges {
   std::int64_t segments = 0;
   std::int64_t bytes = 0;  ///< of its .log files
   std::int64_t producers = 0;
-  std::uint64_t producers_evicted = 0;  ///< forgotten before their time, since it was loaded
+  std::uint64_t producers_evicted = 0;  ///< before they expired, since the last load
   std::int64_t open_txns = 0;
-  /// Last write of the producer whose transaction holds the last stable offset; -1 for none.
+  /// Last write time of the producer of the oldest open transaction; -1 if there is none.
   TimestampMs oldest_txn_ms = kNoTimestamp;
   std::int64_t compaction_debt_bytes = 0;  ///< in segments that the next pass would clean
-  bool is_damaged = false;                 ///< open read-only, since durable bytes are bad
-  bool is_failed = false;                  ///< takes nothing until it is opened again
+  bool is_damaged = false;                 ///< read-only because durable data is corrupt
+  bool is_failed = false;                  ///< offline until it is reopened
   std::int64_t corrupt_reads = 0;          ///< since it was opened
   std::int64_t lost_offsets = 0;           ///< in recorded losses
 };

@@ -11,6 +11,7 @@
 #include "oncelog/log_options.h"
 
 #include "index/derived_file.h"
+#include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/io/shortage.h"
 #include "txn/append/log_journal.h"
@@ -29,13 +30,14 @@ RecoverOptions reload_options_of(const LogOptions& options, TimestampMs now_ms) 
   return recover;
 }
 
-Result<LoadedLog> load_again(FileSystem& files, const std::string& directory, const RootFacts& root,
-                             const RecoverOptions& options) {
-  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, directory, root, options));
+Result<LoadedLog> recover_log(FileSystem& files, const std::string& directory,
+                              const RootFacts& checkpointed, const RecoverOptions& options) {
+  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, directory, checkpointed, options));
   return apply(files, std::move(plan));
 }
 
-/// For readers: without the segments whose files are about to go.
+/// Returns the segment list for readers during a truncation: the segments that start below
+/// `offset`, or one empty segment if there are none.
 std::shared_ptr<SegmentList> list_below(Offset offset, const SegmentList& all, SegmentCache& cache,
                                         const std::string& directory) {
   auto list = std::make_shared<SegmentList>(all);
@@ -43,25 +45,26 @@ std::shared_ptr<SegmentList> list_below(Offset offset, const SegmentList& all, S
   while (!segments.empty() && segments.back()->base_offset() >= offset)
     segments.pop_back();
   if (!segments.empty()) return list;
-  SidecarSegment nothing;
-  nothing.base_offset = offset;
+  SidecarSegment empty;
+  empty.base_offset = offset;
   segments.push_back(
-      std::make_shared<LogSegment>(cache, directory + '/' + file_stem(offset), nothing, 0));
+      std::make_shared<LogSegment>(cache, directory + '/' + file_stem(offset), empty, 0));
   return list;
 }
 
-/// An offset below which batches stay when the log is cut. One that reaches over the cut goes
-/// whole, so nothing of its segment is sure to, and compaction may have left the one before it to
-/// end below its base, or empty.
-Offset sure_to_stay(const SegmentList& list, Offset cut) {
-  std::size_t i = list.floor(cut);
+/// Returns an offset below which a truncation to `offset` is certain to keep all batches. A batch
+/// that spans `offset` is removed entirely, so no batch of that segment is certain to be kept.
+/// After compaction, the preceding segment may be empty or end below that segment's base offset.
+Offset retained_end(const SegmentList& list, Offset offset) {
+  std::size_t i = list.floor(offset);
+  ONCELOG_ASSERT(i < list.segments.size());
   while (i > 0 && list.segments[i - 1]->size() == 0)
     --i;
   const Offset base = list.segments[i]->base_offset();
   return i == 0 ? base : std::min(base, list.segments[i - 1]->next_offset());
 }
 
-Status forget_sidecar(FileSystem& files, const std::string& directory) {
+Status remove_sidecar(FileSystem& files, const std::string& directory) {
   ONCELOG_TRY(remove_if_exists(files, directory + '/' + std::string(kSidecarFile)));
   return files.sync_directory(directory);
 }
@@ -108,13 +111,14 @@ void LogReloader::truncate(Offset offset, bool fully, Done done) {
   }
   lifecycle_.transition(LogPhase::kReloading);
   tasks_.expedite_saves();
-  // The sidecar goes, and with it what tells of batches that a power cut took.
+  // Truncation removes the sidecar, which is needed to detect batches lost in a power loss, so sync
+  // first.
   tail_.start_sync();
   tasks_.when_idle(
-      [this, offset, fully, done = std::move(done)] { cut_and_reload(offset, fully, done); });
+      [this, offset, fully, done = std::move(done)] { truncate_and_reload(offset, fully, done); });
 }
 
-void LogReloader::cut_and_reload(Offset offset, bool fully, const Done& done) {
+void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& done) {
   if (!lifecycle_.is(LogPhase::kReloading)) {
     done(lifecycle_.is(LogPhase::kFailed) ? Status(lifecycle_.failure()) : lifecycle_.check_open());
     return;
@@ -123,63 +127,66 @@ void LogReloader::cut_and_reload(Offset offset, bool fully, const Done& done) {
     lifecycle_.defer([this, offset, fully, done] { truncate(offset, fully, done); });
     return;
   }
-  if (env_.root->left_journal().holds(metadata_.name())) {  // its replay would bring back what goes
-    tasks_.run_retrying(
-        [root = env_.root, name = metadata_.name()] { return root->left_journal().settle(name); },
-        [this, offset, fully, done](const Status& settled) {
-          if (settled.ok() || !lifecycle_.is(LogPhase::kReloading))
-            return cut_and_reload(offset, fully, done);
-          // Nothing has changed, so the log resumes.
-          end_reload({}, [settled, done](const Status&) { done(settled); });
-        });
+  if (env_.root->left_journal().holds(metadata_.name())) {  // a replay would undo the truncation
+    tasks_.run_retrying([data_dir = env_.root,
+                         name = metadata_.name()] { return data_dir->left_journal().settle(name); },
+                        [this, offset, fully, done](const Status& synced) {
+                          if (synced.ok() || !lifecycle_.is(LogPhase::kReloading))
+                            return truncate_and_reload(offset, fully, done);
+                          // Nothing has changed, so the log resumes.
+                          end_reload({}, [synced, done](const Status&) { done(synced); });
+                        });
     return;
   }
-  unfinished_cut_ = [this, offset, fully] { cut_and_reload(offset, fully, [](const Status&) {}); };
+  unfinished_truncation_ = [this, offset, fully] {
+    truncate_and_reload(offset, fully, [](const Status&) {});
+  };
   const bool restart = fully || offset < segments_.all().front()->base_offset();
   checkpoints_.drop_seals();
   segments_.limit_reads(restart ? segments_.log_start() : std::max(offset, segments_.log_start()));
   hide_segments_from(restart ? segments_.log_start() : offset);
 
-  RootFacts root;
-  // Never higher than it was: until the files are cut, this vouches for them.
-  root.recovery_point = std::min(checkpoints_.recovery_point(),
-                                 restart ? offset : sure_to_stay(*segments_.list(), offset));
-  root.log_start = restart ? offset : std::min(segments_.log_start(), offset);
+  RootFacts checkpointed;
+  // Never raise the recovery point here: until the truncation, it applies to the old files.
+  checkpointed.recovery_point = std::min(
+      checkpoints_.recovery_point(), restart ? offset : retained_end(*segments_.list(), offset));
+  checkpointed.log_start = restart ? offset : std::min(segments_.log_start(), offset);
   if (!ONCELOG_MUTANT(kFloorNotLowered)) {
-    env_.root->set_recovery_point(metadata_.name(), *root.recovery_point);
+    env_.root->set_recovery_point(metadata_.name(), *checkpointed.recovery_point);
   }
-  // Lowered only when the files are cut: a crash before would bring deleted records back. Raised at
-  // once, so that the end may lie anywhere below it.
+  // Lower the log start only after the files are truncated, or a crash would restore deleted
+  // records. Raise it now, so that the log may end anywhere below it after a crash.
   if (restart) env_.root->set_log_start(metadata_.name(), std::max(segments_.log_start(), offset));
   env_.root->lower_high_watermark(metadata_.name(), std::min(segments_.high_watermark(), offset));
   env_.root->lower_cleaned_to(metadata_.name(), offset);
-  CutOptions cut;
-  cut.offset = offset;
-  cut.readers = segments_.readers_from(cut.offset);
+  CutOptions truncation;
+  truncation.offset = offset;
+  truncation.readers = segments_.readers_from(truncation.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
-      [&files = *env_.files, root_dir = env_.root, name = metadata_.name(),
-       directory = metadata_.directory(), cut, restart, root, options]() -> Result<LoadedLog> {
+      [&files = *env_.files, data_dir = env_.root, name = metadata_.name(),
+       directory = metadata_.directory(), truncation, restart, checkpointed,
+       options]() -> Result<LoadedLog> {
         // The log may end below the requested offset, which must not look like a loss.
-        const Offset high_watermark = root_dir->facts_of(name).high_watermark.value_or(0);
-        const bool may_exceed_end = !restart && high_watermark > *root.recovery_point;
-        if (may_exceed_end) root_dir->set_high_watermark(name, *root.recovery_point);
-        ONCELOG_TRY(root_dir->write());
-        ONCELOG_TRY(forget_sidecar(files, directory));
+        const Offset high_watermark = data_dir->facts_of(name).high_watermark.value_or(0);
+        const bool may_exceed_end = !restart && high_watermark > *checkpointed.recovery_point;
+        if (may_exceed_end) data_dir->set_high_watermark(name, *checkpointed.recovery_point);
+        ONCELOG_TRY(data_dir->write());
+        ONCELOG_TRY(remove_sidecar(files, directory));
         if (restart) {
           const std::string no_epochs = LeaderEpochCache().encode();
           ONCELOG_TRY(replace_file(files, directory, std::string(kLeaderEpochFile),
                                    std::as_bytes(std::span(no_epochs))));
-          ONCELOG_TRY(restart_segment_files(files, directory, cut.offset));
+          ONCELOG_TRY(restart_segment_files(files, directory, truncation.offset));
         } else {
-          ONCELOG_TRY(cut_segment_files(files, directory, cut));
+          ONCELOG_TRY(truncate_segment_files(files, directory, truncation));
         }
-        root_dir->set_log_start(name, *root.log_start);
-        ONCELOG_TRY(root_dir->write());
-        ONCELOG_TRY_ASSIGN(LoadedLog loaded, load_again(files, directory, root, options));
+        data_dir->set_log_start(name, *checkpointed.log_start);
+        ONCELOG_TRY(data_dir->write());
+        ONCELOG_TRY_ASSIGN(LoadedLog loaded, recover_log(files, directory, checkpointed, options));
         if (may_exceed_end) {
-          root_dir->set_high_watermark(name, std::min(high_watermark, loaded.log_end));
-          ONCELOG_TRY(root_dir->write());
+          data_dir->set_high_watermark(name, std::min(high_watermark, loaded.log_end));
+          ONCELOG_TRY(data_dir->write());
         }
         return loaded;
       },
@@ -199,26 +206,26 @@ void LogReloader::recover() {
   if (lifecycle_.is(LogPhase::kClosed) || lifecycle_.is(LogPhase::kFailed)) return;
   lifecycle_.transition(LogPhase::kReloading);
   if (tasks_.busy()) return tasks_.when_idle([this] { recover(); });
-  // Some of the files may be cut and others not: there is no way back, only on.
-  if (const std::function<void()> cut = unfinished_cut_) return cut();
-  // The acknowledged end: what was answered with success or what readers could see, never lower.
+  // An interrupted truncation cannot be undone, because some files may already be truncated.
+  if (const std::function<void()> truncation = unfinished_truncation_) return truncation();
+  // Keep everything that was acknowledged, visible to readers or durable.
   const Offset end =
       std::max({tail_.acks().acked_end(), segments_.high_watermark(), tail_.ends().durable_end()});
   segments_.limit_reads(end);
   hide_segments_from(end);
-  RootFacts root;
-  root.recovery_point = checkpoints_.recovery_point();
-  root.log_start = segments_.log_start();
-  CutOptions cut;
-  cut.offset = end;
-  cut.readers = segments_.readers_from(cut.offset);
+  RootFacts checkpointed;
+  checkpointed.recovery_point = checkpoints_.recovery_point();
+  checkpointed.log_start = segments_.log_start();
+  CutOptions truncation;
+  truncation.offset = end;
+  truncation.readers = segments_.readers_from(truncation.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
-      [&files = *env_.files, directory = metadata_.directory(), cut, root, options,
+      [&files = *env_.files, directory = metadata_.directory(), truncation, checkpointed, options,
        confirm_move = confirm_move_]() -> Result<LoadedLog> {
         if (confirm_move) ONCELOG_TRY(confirm_move());
-        ONCELOG_TRY(cut_segment_files(files, directory, cut));
-        return load_again(files, directory, root, options);
+        ONCELOG_TRY(truncate_segment_files(files, directory, truncation));
+        return recover_log(files, directory, checkpointed, options);
       },
       end, [](const Status&) {});
 }
@@ -253,33 +260,34 @@ void LogReloader::hand_over(const LogDestination& move,
 
 void LogReloader::hand_over_idle(const LogDestination& move, FinalFiles final_files,
                                  const Done& done) {
+  ONCELOG_ASSERT(lifecycle_.is(LogPhase::kReloading));
   const auto last = std::make_shared<const FinalFiles>(std::move(final_files));
-  RootFacts here;
-  here.recovery_point = checkpoints_.recovery_point();
-  here.log_start = segments_.log_start();
-  RootFacts there = here;
-  there.recovery_point = last->end;
+  RootFacts at_source;
+  at_source.recovery_point = checkpoints_.recovery_point();
+  at_source.log_start = segments_.log_start();
+  RootFacts at_destination = at_source;
+  at_destination.recovery_point = last->end;
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
-  const auto next = std::make_shared<NextPlace>();
+  const auto next = std::make_shared<MoveTarget>();
   next->placement = move.placement;
   next->path = move.directory;
-  next_place_ = next;
-  checkpoints_.drop_seals();  // `place` saves what they would have saved
+  move_target_ = next;
+  checkpoints_.drop_seals();  // `place` saves the derived files of those segments
   const auto placed = std::make_shared<std::optional<Status>>();
   reload(
       [&files = *env_.files, from = metadata_.directory(), place = move.place,
-       confirm = move.confirm, segments = segments_.list(), last, here, there, options, next,
-       placed]() -> Result<LoadedLog> {
-        if (!*placed) *placed = place(*last, *segments);  // once, if loading has to be tried again
-        next->is_taken = (*placed)->ok();
+       confirm = move.confirm, segments = segments_.list(), last, at_source, at_destination,
+       options, next, placed]() -> Result<LoadedLog> {
+        if (!*placed) *placed = place(*last, *segments);  // only once, even if the load is retried
+        next->is_committed = (*placed)->ok();
         ONCELOG_TRY(confirm());
-        if (next->is_taken) return load_again(files, next->path, there, options);
-        return load_again(files, from, here, options);
+        if (next->is_committed) return recover_log(files, next->path, at_destination, options);
+        return recover_log(files, from, at_source, options);
       },
       tail_.ends().accepted_end(),
       [this, placed, confirm = move.confirm, done](const Status& loaded) {
         if (*placed && !loaded.ok()) confirm_move_ = confirm;
-        // Without a try `loaded` says why.
+        // If `place` never ran, `loaded` holds the reason.
         const bool has_moved = !*placed || (*placed)->ok();
         done(has_moved ? loaded : **placed);
       });
@@ -287,7 +295,7 @@ void LogReloader::hand_over_idle(const LogDestination& move, FinalFiles final_fi
 
 void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end,
                          const Done& done) {
-  // The cache may hold files and indexes of what is cut.
+  // The cache may hold files and indexes of the segments that will be truncated.
   for (const std::shared_ptr<LogSegment>& segment : segments_.all())
     env_.cache->forget(*segment);
   tail_.writer().release_files();
@@ -298,17 +306,17 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
   const auto finish = [this, self = tasks_.keep_alive(), loaded, log_end,
                        done](const Status& status) {
     if (!status.ok()) *loaded = status.error();
-    // `background` still counts this task; the log is swapped in the next message.
+    // This task still counts as running, so install the new state in the next message.
     env_.shard->post([this, self, loaded, log_end, done] {
-      arrive([this, self, loaded, log_end, done] {
+      switch_shard([this, self, loaded, log_end, done] {
         finish_reload(std::move(**loaded), log_end, done);
       });
     });
   };
   const auto load_files = [this, background, finish, loaded,
-                           load = std::move(load)](const Status& settled) {
-    // Once it was given up its files may be another's.
-    const Status status = settled.ok() ? lifecycle_.check_open() : settled;
+                           load = std::move(load)](const Status& synced) {
+    // If the log was abandoned, its files may now belong to another log.
+    const Status status = synced.ok() ? lifecycle_.check_open() : synced;
     if (!status.ok()) return finish(status);
     background(
         [load, loaded] {
@@ -317,13 +325,13 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
         },
         finish);
   };
-  const auto settle = [this, background, load_files](const Status& saved) {
+  const auto sync_journal = [this, background, load_files](const Status& saved) {
     if (!saved.ok() || lifecycle_.is(LogPhase::kClosed)) return load_files(saved);
     settle_journal(*env_.files, *env_.root, env_.journal, metadata_.name(), background, load_files);
   };
   // Recovery reads the epoch file, and does not scan every batch.
-  if (!failed_by_shortage(checkpoints_.epochs_status())) return settle({});
-  checkpoints_.ensure_epochs_saved(settle);
+  if (!failed_by_shortage(checkpoints_.epochs_status())) return sync_journal({});
+  checkpoints_.ensure_epochs_saved(sync_journal);
 }
 
 void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done) {
@@ -333,8 +341,8 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
   }
   Status status = loaded.status();
   if (loaded.ok()) {
-    // A batch that reached over the cut went whole: the next offset is the one asked for all the
-    // same, as in Kafka.
+    // A batch that spanned the truncation offset was removed entirely. As in Kafka, the log end
+    // offset is still the requested one.
     const bool inside_batch = loaded->log_end < log_end && !loaded->read_only;
     if (inside_batch) {
       loaded->log_end = log_end;
@@ -346,7 +354,7 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     status = install_(std::move(loaded).value());
     if (status.ok() && (inside_batch || restored)) checkpoints_.save_epochs(metadata_.epochs());
     if (status.ok() && !covered) {
-      // I11: without a sidecar the next opening takes the log for a broker's.
+      // I11: without a sidecar, the next open would treat the log as written by Kafka.
       checkpoints_.save_sidecar(checkpointer_.make_sidecar(), nullptr,
                                 [this, done](const Status& saved) { end_reload(saved, done); });
       checkpoints_.expedite_sidecar();
@@ -360,26 +368,27 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
 /// it still appends in that epoch. Returns whether the epoch had been dropped.
 bool LogReloader::restore_assigned_epoch(LoadedLog& loaded) const {
   const std::optional<EpochEntry> latest = metadata_.epochs().latest();
-  if (unfinished_cut_ || !latest || latest->epoch != appender_.assigned_epoch()) return false;
+  if (unfinished_truncation_ || !latest || latest->epoch != appender_.assigned_epoch())
+    return false;
   return loaded.epochs.assign(latest->epoch, loaded.log_end);
 }
 
 /// After a move, continues on the new directory's shard. `then` keeps the log alive.
-void LogReloader::arrive(const std::function<void()>& then) {
-  if (next_place_ == nullptr || !next_place_->is_taken) {
-    next_place_ = nullptr;
+void LogReloader::switch_shard(const std::function<void()>& then) {
+  if (move_target_ == nullptr || !move_target_->is_committed) {
+    move_target_ = nullptr;
     return then();
   }
   const auto leave = [this] {
     if (tasks_.busy()) return env_.shard;  // a task's result would return to this shard
-    const std::shared_ptr<NextPlace> next = std::exchange(next_place_, nullptr);
+    const std::shared_ptr<MoveTarget> next = std::exchange(move_target_, nullptr);
     env_.place(next->placement);
     metadata_.set_directory(next->path);
     return env_.shard;
   };
   env_.route->transfer(leave, [this, then] {
-    if (next_place_ == nullptr) return then();
-    tasks_.when_idle([this, then] { arrive(then); });
+    if (move_target_ == nullptr) return then();
+    tasks_.when_idle([this, then] { switch_shard(then); });
   });
 }
 
@@ -389,7 +398,7 @@ void LogReloader::end_reload(const Status& status, const Done& done) {
     return;
   }
   if (status.ok()) {
-    unfinished_cut_ = nullptr;
+    unfinished_truncation_ = nullptr;
     confirm_move_ = nullptr;
     lifecycle_.transition(LogPhase::kOpen);
     tail_.publish();
@@ -415,7 +424,8 @@ void LogReloader::end_reload(const Status& status, const Done& done) {
 
 void LogReloader::hide_segments_from(Offset offset) {
   tail_.publish_generation();
-  segments_.show_only(list_below(offset, *segments_.list(), *env_.cache, metadata_.directory()));
+  segments_.publish_for_readers(
+      list_below(offset, *segments_.list(), *env_.cache, metadata_.directory()));
   tail_.publish_generation();
 }
 

@@ -2,7 +2,7 @@
 //
 // The files are changed first. Recovery then rebuilds the state, as it does on open, while appends
 // wait. A truncation first lowers the recovery point durably and removes the sidecar, so that after
-// a crash the directory claims no more than it holds.
+// a crash neither refers to data that was removed.
 //
 // INVARIANTS
 //   An interrupted truncation is completed before the log resumes.
@@ -55,18 +55,18 @@ class LogReloader {
                  const Done& done);
 
  private:
-  struct NextPlace {
+  struct MoveTarget {
     LogPlacement placement;
     std::string path;
-    bool is_taken = false;  // set by the executor before the load ends
+    bool is_committed = false;  // set by the executor before the load ends
   };
 
-  void cut_and_reload(Offset offset, bool fully, const Done& done);
+  void truncate_and_reload(Offset offset, bool fully, const Done& done);
   void hand_over_idle(const LogDestination& move, FinalFiles final_files, const Done& done);
   void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done);
   void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
   bool restore_assigned_epoch(LoadedLog& loaded) const;
-  void arrive(const std::function<void()>& then);
+  void switch_shard(const std::function<void()>& then);
   void end_reload(const Status& status, const Done& done);
   void hide_segments_from(Offset offset);
 
@@ -81,9 +81,9 @@ class LogReloader {
   Checkpointer& checkpointer_;
 
   const Install install_;
-  std::function<void()> unfinished_cut_;   // an interrupted truncation
-  std::shared_ptr<NextPlace> next_place_;  // during a move
-  std::function<Status()> confirm_move_;   // see LogDestination::confirm
+  std::function<void()> unfinished_truncation_;  // an interrupted truncation
+  std::shared_ptr<MoveTarget> move_target_;      // during a move
+  std::function<Status()> confirm_move_;         // see LogDestination::confirm
   std::int64_t retry_at_ns_ = 0;
 };
 

@@ -21,7 +21,8 @@ SourceFiles describe_segments(FileSystem& files, const LogCore& log, const Segme
     described.bytes = segment->facts().size;
     described.fingerprint = segment->facts().headers_hash;
     described.object = segment;
-    // A file of its own: a reload closes the log's, and a copy should not evict readers' files.
+    // Open the file separately: a reload closes the log's descriptor, and a copy should not evict
+    // readers' files from the cache.
     described.open = [&files, segment] {
       return files.open(segment->path(".log"), OpenMode::kRead);
     };

@@ -1,4 +1,4 @@
-// Appends of the shard's own.
+// Coordinator appends that start on the log's shard.
 #include "txn/log/shard_append.h"
 
 namespace oncelog {
@@ -15,7 +15,7 @@ void ShardAppend::start(LogCore& log, Buffer bytes, Then then, AppendSync sync) 
     return;
   }
   append->input = std::move(input).value();
-  log.append(*append.release());  // has it back in `answer`
+  log.append(*append.release());  // `answer` takes ownership back
 }
 
 void ShardAppend::answer(Result<AppendResult> outcome) {

@@ -1,4 +1,4 @@
-// An append that something on the shard makes: no caller waits for it and none is called back.
+// An append that starts on the log's shard, with no blocked caller and no user callback.
 #pragma once
 
 #include <cstdint>
@@ -23,8 +23,8 @@ class ShardAppend final : public AppendOp {
  public:
   using Then = std::function<void(const Status&)>;
 
-  /// Appends as a coordinator and waits for room. `then` runs on the log's shard, inside the log's
-  /// acknowledgement. The driver of the log's shard only.
+  /// Appends with coordinator origin, and waits if the append queue is full. `then` runs on the
+  /// log's shard, during the acknowledgement. Only the driver of that shard may call this.
   static void start(LogCore& log, Buffer bytes, Then then, AppendSync sync);
 
   explicit ShardAppend(Then then) : then_(std::move(then)) {}

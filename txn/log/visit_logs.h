@@ -13,7 +13,7 @@ namespace oncelog {
 
 /// Calls `visit` with each log and its index on that log's shard, possibly concurrently, and then
 /// `then` on `origin`. If `origin` owns all the logs, that happens before this function returns.
-/// The driver of `origin` only.
+/// Only the driver of `origin` may call this.
 void visit_logs(Shard& origin, const std::vector<std::shared_ptr<LogCore>>& logs,
                 std::function<void(LogCore&, std::size_t)> visit, Shard::Message then);
 
