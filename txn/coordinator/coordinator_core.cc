@@ -227,7 +227,8 @@ void CoordinatorCore::save_producer_ids(ProducerId end, const Then& then) {
 
 bool CoordinatorCore::is_deleted(const TopicPartition& name) const {
   if (store_.find(name).exists) return false;
-  if (store_.has_unlisted_directory()) return deleted_logs_.contains(name);
+  // An unavailable directory may hold unknown logs, so only an observed deletion counts.
+  if (store_.has_unavailable_directory()) return deleted_logs_.contains(name);
   return !absent_logs_.contains(name);
 }
 
@@ -238,7 +239,7 @@ void CoordinatorCore::forget_absent(const std::string& topic) {
 
 void CoordinatorCore::on_log_deleted(const TopicPartition& name) {
   absent_logs_.erase(name);
-  if (store_.has_unlisted_directory()) deleted_logs_.insert(name);
+  if (store_.has_unavailable_directory()) deleted_logs_.insert(name);
   if (!store_.find(name).exists) seen_logs_.erase(name);
   try_blocked([&](const Change& change) {
     return std::find(change.unmarked.begin(), change.unmarked.end(), name) != change.unmarked.end();

@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 
 Status CallGate::enter() {
@@ -14,6 +16,7 @@ Status CallGate::enter() {
 
 void CallGate::leave() {
   const MutexLock lock(mutex_);
+  ONCELOG_ASSERT(calls_ > 0);
   if (--calls_ == 0) idle_.notify_all();
 }
 

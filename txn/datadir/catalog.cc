@@ -123,8 +123,10 @@ Status Catalog::retire(const std::set<DirectoryId>& ids) {
   Changes changes;
   const auto set_retired = [&](bool is_retired) {
     const MutexLock lock(mutex_);
-    for (const DirectoryId& id : ids)
+    for (const DirectoryId& id : ids) {
+      ONCELOG_ASSERT(find_directory(id) == nullptr);
       contents_.members.at(id).is_retired = is_retired;
+    }
   };
   {
     const MutexLock lock(mutex_);
@@ -212,7 +214,7 @@ void Catalog::write_outdated() {
     if (is_outdated(*data_dir) && !write(*data_dir).ok()) is_everywhere = false;
   }
   if (!is_everywhere) return;
-  // No file has an older entry any more that the record of a deletion would have to override.
+  // Every file is current, so the records of deletions have no older entries left to override.
   const MutexLock lock(mutex_);
   std::erase_if(contents_.entries, [](const auto& entry) { return has_no_copies(entry.second); });
 }

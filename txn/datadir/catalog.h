@@ -6,7 +6,7 @@
 // INVARIANTS
 //   I13  A change is durable in the directory that loses or first gets the log before anything else
 //        acts on it. A directory therefore never serves a log that has left it.
-//   A log accepts writes only while its directory's own file does not call it obsolete.
+//   A log accepts writes only while its directory's own file does not list it as obsolete.
 // THREADS  any thread, after `load`. The caller has claimed the names that it reads or changes.
 // Functions that return a Status block.
 #pragma once
@@ -71,7 +71,7 @@ class Catalog {
  private:
   struct Saved {
     std::optional<std::uint64_t> generation;  // of the file; empty if missing or outdated
-    std::set<TopicPartition> disowned;        // logs that the file may call obsolete here
+    std::set<TopicPartition> disowned;        // logs that the file may list as obsolete here
   };
   Status commit_locked(const Changes& changes, DataDir* first) ONCELOG_REQUIRES(write_mutex_);
   Changes exchange_entries(const Changes& changes) ONCELOG_EXCLUDES(mutex_);

@@ -72,7 +72,7 @@ CatalogContents CatalogRecovery::merge_files() const {
     if (!source.file) continue;
     CatalogContents contents = source.file->contents;
     if (source.data_dir->has_failed()) {
-      // The file may be unsynced, so its word that a log has left this directory does not count.
+      // The file may be unsynced, so ignore its entries for logs that have left this directory.
       std::erase_if(contents.entries, [&](const auto& entry) {
         return entry.second.obsolete_in(source.id) != nullptr;
       });

@@ -1,4 +1,4 @@
-// A data root: lock, checkpoints, clean-shutdown marker, meta.properties.
+// A data directory: lock, checkpoints, clean-shutdown marker, meta.properties.
 #include "txn/datadir/data_dir.h"
 
 #include <algorithm>
@@ -10,6 +10,7 @@
 
 #include "index/derived_file.h"
 #include "recovery/inspect/partition_directory.h"
+#include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/base/xxh3.h"
 #include "storage/journal/journal_file.h"
@@ -32,14 +33,14 @@ std::span<const std::byte> bytes_of(const std::string& text) {
   return std::as_bytes(std::span(text));
 }
 
-/// A directory that is not ours to sync is not of our making either.
-bool is_foreign(const Error& error) {
+/// Whether a sync error shows that the directory is not writable, so oncelog did not change it.
+bool is_unwritable(const Error& error) {
   return error.sys_errno == EACCES || error.sys_errno == EPERM || error.sys_errno == EINVAL ||
          error.sys_errno == EROFS;
 }
 
-/// Makes what is missing of a path, and all names on it durable: those that are there may be of an
-/// earlier process that died before it synced them.
+/// Creates the missing components of a path and makes all components durable. Existing ones may be
+/// left by a process that crashed before it synced them.
 Status make_directories(FileSystem& files, const std::string& path) {
   const Result<FileStat> stat = files.stat(path);
   if (stat.ok() && stat->type != FileType::kDirectory)
@@ -57,7 +58,7 @@ Status make_directories(FileSystem& files, const std::string& path) {
     if (!made.ok() && made.error().code != ErrorCode::kAlreadyExists) return made;
   }
   Status synced = files.sync_directory(parent);
-  if (!synced.ok() && stat.ok() && is_foreign(synced.error())) return {};
+  if (!synced.ok() && stat.ok() && is_unwritable(synced.error())) return {};
   return synced;
 }
 
@@ -85,7 +86,7 @@ Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options&
   Result<std::shared_ptr<File>> lock = files.open(lock_path, OpenMode::kReadWrite);
   const bool is_missing = !lock.ok() && lock.error().code == ErrorCode::kNotFound;
   if (!lock.ok()) {
-    // The lock file is made last: where it is, the directory has a durable name.
+    // The lock file is created last, so its presence proves that the directory's name is durable.
     ONCELOG_TRY(make_directories(files, options.path));
     ONCELOG_TRY(refuse_partition_as_data_dir(files, options.path));
     lock = files.open(lock_path, OpenMode::kCreate);
@@ -205,22 +206,22 @@ Status DataDir::begin(const MetaProperties& identity) {
 
 Status DataDir::mark_unclean() {
   ONCELOG_TRY(remove_clean_marker());
-  // Also for the checkpoints: a process that died may have renamed what was read here and not
-  // synced the name, and a log start that was served once must not go back.
+  // This also makes the checkpoint files durable. A process may have crashed between renaming one
+  // and syncing the directory, and a log start offset that has been served must never decrease.
   return files_.sync_directory(options_.path);
 }
 
 Status DataDir::replay_journal(const JournalReplayOptions& options,
                                std::vector<std::string>& notes) {
-  const auto facts = [this](const TopicPartition& name) { return facts_of(name); };
-  ONCELOG_TRY_ASSIGN(const JournalReplay replay, left_journal_->replay(facts, options));
+  const auto checkpointed = [this](const TopicPartition& name) { return facts_of(name); };
+  ONCELOG_TRY_ASSIGN(const JournalReplay replay, left_journal_->replay(checkpointed, options));
   if (!replay.found) return {};
   for (const std::string& note : replay.notes)
     notes.push_back(options_.path + ": " + note);
   const std::lock_guard lock(mutex_);
   for (const ReplayedLog& log : replay.logs) {
     replayed_[log.name] = log;
-    // The log may not be opened before the journal is forgotten.
+    // Reported now, because the journal may be removed before the log is ever opened.
     if (log.kept_some) {
       notes.push_back(options_.path + '/' + std::string(kJournalFile) + ": " + to_string(log.name) +
                       ": " + log.note);
@@ -241,17 +242,17 @@ RootFacts DataDir::facts_of(const TopicPartition& name) const {
     if (entry == checkpoint.offsets.end()) return std::nullopt;
     return entry->second;
   };
-  RootFacts facts;
-  facts.clean = was_clean();
-  facts.recovery_point = find(recovery_points_);
-  facts.log_start = find(log_starts_);
-  facts.high_watermark = find(high_watermarks_);
-  facts.protects_high_watermark = options_.maintenance;
+  RootFacts checkpointed;
+  checkpointed.clean = was_clean();
+  checkpointed.recovery_point = find(recovery_points_);
+  checkpointed.log_start = find(log_starts_);
+  checkpointed.high_watermark = find(high_watermarks_);
+  checkpointed.protects_high_watermark = options_.maintenance;
   if (const auto replayed = replayed_.find(name); replayed != replayed_.end()) {
-    facts.journal_end = replayed->second.durable_end;
-    facts.journal_note = replayed->second.note;
+    checkpointed.journal_end = replayed->second.durable_end;
+    checkpointed.journal_note = replayed->second.note;
   }
-  return facts;
+  return checkpointed;
 }
 
 void DataDir::set(Checkpoint& checkpoint, const TopicPartition& name, Offset offset) {
@@ -345,7 +346,7 @@ Status DataDir::write() {
   const std::lock_guard writing(write_mutex_);
   ONCELOG_TRY(failure());
   Status written = reserve_.run(Reserve::Use::kDirectory, [this] { return write_files(); });
-  is_doubtful_ = !written.ok() && written.error().code != ErrorCode::kDiskFull;
+  last_write_failed_ = !written.ok() && written.error().code != ErrorCode::kDiskFull;
   return written;
 }
 
@@ -357,9 +358,9 @@ Status DataDir::probe() {
   return write();
 }
 
-void DataDir::fail(const Error& why) {
+void DataDir::fail(const Error& cause) {
   const std::lock_guard lock(mutex_);
-  failure_ = why;
+  failure_ = cause;
   has_failed_ = true;
 }
 
@@ -393,6 +394,7 @@ Status DataDir::write(Checkpoint& checkpoint) {
   const std::string text = encode_offset_checkpoint(offsets);
   ONCELOG_TRY(replace_file(files_, options_.path, std::string(checkpoint.file), bytes_of(text)));
   const std::lock_guard lock(mutex_);
+  ONCELOG_ASSERT(checkpoint.saved_version < version);
   checkpoint.saved_version = version;
   checkpoint.saved = std::move(offsets);
   return {};

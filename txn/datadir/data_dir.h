@@ -1,7 +1,7 @@
-// A data root: its lock and its checkpoint files, shared by all logs of the directory.
+// A data directory: its lock and the offset checkpoint files that all of its logs share.
 //
-// INVARIANTS  I8. The recovery point of a log passes a segment only when the log says so: its data,
-// indexes, aborted-transaction index and the snapshot at its end are durable then.
+// INVARIANTS  I8. Only the log advances its recovery point past a segment, once the segment's data,
+// indexes, transaction index and the snapshot at its end are durable.
 // THREADS  any thread; `write` blocks.
 #pragma once
 
@@ -25,10 +25,10 @@
 
 namespace oncelog {
 
-/// An id that no other call gives: hashed from names, both clocks and a counter of the process.
+/// Returns a unique id, hashed from `seed`, both clocks and a process-wide counter.
 Uuid make_uuid(std::string_view seed, std::int64_t wall_ms, std::int64_t monotonic_ns);
 
-/// 32 hexadecimal digits, as directories that wait for something have them in their name.
+/// 32 hexadecimal digits, as in the names of `-delete`, `-future` and `-stray` directories.
 std::string hex_of(const Uuid& id);
 
 class DataDir {
@@ -38,12 +38,12 @@ class DataDir {
     std::int64_t broker_epoch = -1;
     bool maintenance = false;  ///< see StoreOptions::maintenance
   };
-  /// Creates the directory when missing, takes the lock and reads the files; changes none of them.
-  /// kLocked when someone else has it, kDamaged for a meta.properties that is none.
+  /// Creates the directory if it is missing, locks it and reads its files without changing them.
+  /// Errors: kLocked if it is already locked, kDamaged for an invalid meta.properties.
   static Result<std::unique_ptr<DataDir>> open(FileSystem& files, const Options& options,
                                                std::vector<std::string>& notes);
-  /// Once, before anything else is changed: makes meta.properties when missing, and removes the
-  /// clean marker durably, so that a crash from here on counts as unclean (H-071).
+  /// Creates meta.properties if it is missing, and durably removes the clean-shutdown marker, so
+  /// that a later crash counts as an unclean shutdown. Call it once, before any log is opened.
   Status begin(const std::string& cluster_id, std::int32_t node_id);
   /// The same, with the complete contents for a missing meta.properties.
   Status begin(const MetaProperties& identity);
@@ -57,59 +57,59 @@ class DataDir {
   const std::string& path() const { return options_.path; }
   /// FileStat::device of the directory.
   std::uint64_t device() const { return device_; }
-  /// The clean marker was there when the directory was opened.
+  /// Whether the clean-shutdown marker existed at startup.
   bool was_clean() const { return found_marker_.has_value(); }
   bool is_maintenance() const { return options_.maintenance; }
-  /// As found; nothing when the file was not there.
+  /// The contents of meta.properties; empty if the file does not exist.
   const std::optional<MetaProperties>& meta() const { return meta_; }
   RootFacts facts_of(const TopicPartition& name) const;
-  /// Brings the logs' files up to what a journal holds that a crash has left. It is removed when
-  /// all that is durable: see `left_journal`. Before `begin`. Errors of reading and writing;
-  /// kDamaged for a journal without a header. Success does not cover `left_journal().failures()`.
+  /// Writes the entries of a journal left by a crash to the segments. The journal is removed once
+  /// they are durable; see `left_journal`. Call it before `begin`. Errors: I/O errors, and kDamaged
+  /// for a journal without a header. Success does not cover `left_journal().failures()`.
   Status replay_journal(const JournalReplayOptions& options, std::vector<std::string>& notes);
-  /// To be settled before files of a log are cut or replaced.
+  /// A log's entries must be released from it before its files are truncated or replaced.
   LeftJournal& left_journal() const { return *left_journal_; }
-  /// The log is open: what the replay said of it holds no more.
+  /// Discards the replay's result for a log, which is outdated once the log has been recovered.
   void forget_replay(const TopicPartition& name);
 
-  /// What the recovery-point file holds now for a log.
+  /// The log's recovery point as it is stored in the checkpoint file.
   std::optional<Offset> saved_recovery_point(const TopicPartition& name) const;
   void set_recovery_point(const TopicPartition& name, Offset offset);
-  /// Offset 0 or the first segment's base is not written, as Kafka does: give kNoOffset.
+  /// Pass kNoOffset for 0 or the first segment's base offset, which Kafka does not store either.
   void set_log_start(const TopicPartition& name, Offset offset);
-  /// kNoOffset: the log moves its high watermark itself; no entry.
+  /// Pass kNoOffset for a log that advances its own high watermark. That removes the entry, except
+  /// in maintenance.
   void set_high_watermark(const TopicPartition& name, Offset offset);
-  /// Takes a higher one back, lest it lets through what comes where the log was cut; false when
-  /// there was none.
+  /// Lowers the high watermark to `offset`, so that it cannot expose records appended after a
+  /// truncation. Returns whether the checkpoint file has to be written.
   bool lower_high_watermark(const TopicPartition& name, Offset offset);
-  /// Up to where compaction has cleaned a log; nothing: never, or the file said nothing.
+  /// The offset up to which the log has been compacted; empty if none is recorded.
   std::optional<Offset> cleaned_to(const TopicPartition& name) const;
   void set_cleaned_to(const TopicPartition& name, Offset offset);
-  /// Behind a cut the offsets are given again, to records that were never cleaned (H-107).
+  /// Call after a truncation, because new records that are not compacted reuse the offsets.
   void lower_cleaned_to(const TopicPartition& name, Offset offset);
   /// Removes a log from the checkpoints in memory; `write` makes that durable.
   void erase(const TopicPartition& name);
-  /// Takes a log out of the files, durably when it was in one.
+  /// Removes a log from the checkpoints and writes the files that have changed.
   Status forget(const TopicPartition& name);
 
-  /// Writes the checkpoint files that changed; durable when it returns. On a full disk the reserve
-  /// has space for them.
+  /// Durably writes the checkpoint files that have changed. Uses the reserve if the disk is full.
   Status write();
   bool dirty() const;
   Reserve& reserve() { return reserve_; }
   const Reserve& reserve() const { return reserve_; }
-  /// Writes a checkpoint file whether it has changed or not, to find out whether that is possible.
+  /// Tests the disk by writing a checkpoint file, even if it is unchanged.
   Status probe();
   /// A log has failed, so the whole disk may have.
   void request_probe() { wants_probe_ = true; }
   bool take_probe_request() { return wants_probe_.exchange(false); }
-  /// The directory's own files cannot be written any more: nothing is tried from now on.
-  void fail(const Error& why);
+  /// Takes the directory offline because its own files cannot be written. Later writes fail.
+  void fail(const Error& cause);
   bool has_failed() const { return has_failed_; }
-  /// Success until it has failed.
+  /// The cause that was passed to `fail`, or success.
   Status failure() const;
-  /// The last `write` met something else than a full disk.
-  bool is_doubtful() const { return is_doubtful_; }
+  /// Whether the last `write` failed with an error other than kDiskFull.
+  bool last_write_failed() const { return last_write_failed_; }
   /// Records were removed that the previous broker may have acknowledged, so its epoch must not be
   /// written to the marker again. `lower_high_watermark` detects this for truncations.
   void note_data_loss() { has_lost_data_ = true; }
@@ -119,15 +119,15 @@ class DataDir {
   /// Kafka deletes its lock file at shutdown. In maintenance, this restores that state. Nothing may
   /// be modified afterwards.
   Status remove_borrowed_lock_file();
-  /// Gives the lock back.
+  /// Releases the lock.
   Status unlock();
 
  private:
   struct Checkpoint {
     std::string_view file;
     OffsetCheckpoint offsets;
-    OffsetCheckpoint saved;               // what the file holds
-    std::uint64_t version = 0;            // raised by every change
+    OffsetCheckpoint saved;               // the file's contents
+    std::uint64_t version = 0;            // incremented by every change
     std::uint64_t saved_version = 0;      // of `saved`
     std::vector<std::byte> invalid = {};  // unparsable contents, to save before the next write
   };
@@ -153,12 +153,12 @@ class DataDir {
   const std::unique_ptr<LeftJournal> left_journal_;
   Reserve reserve_;
   std::atomic<bool> has_failed_{false};
-  std::atomic<bool> is_doubtful_{false};
+  std::atomic<bool> last_write_failed_{false};
   std::atomic<bool> wants_probe_{false};
   Status failure_;                                  // guarded by mutex_
-  mutable std::mutex mutex_;                        // the maps
-  std::map<TopicPartition, ReplayedLog> replayed_;  // by the journal, and not opened since
-  std::mutex write_mutex_;  // one writer of files at a time; taken before mutex_
+  mutable std::mutex mutex_;                        // guards the checkpoints and replayed_
+  std::map<TopicPartition, ReplayedLog> replayed_;  // logs not opened since the replay
+  std::mutex write_mutex_;                          // serialises file writes; taken before mutex_
   Checkpoint recovery_points_{kRecoveryPointFile, {}, {}, 0, 0};
   Checkpoint log_starts_{kLogStartFile, {}, {}, 0, 0};
   Checkpoint high_watermarks_{kHighWatermarkFile, {}, {}, 0, 0};

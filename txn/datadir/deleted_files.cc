@@ -1,4 +1,4 @@
-// Deleted files: who is due.
+// Tracks when deleted files are due for removal.
 #include "txn/datadir/deleted_files.h"
 
 #include <iterator>

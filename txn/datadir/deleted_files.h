@@ -1,7 +1,9 @@
-// Files that were renamed away and wait for their deletion, so that slow readers can finish.
+// Renamed files whose removal is delayed so that slow readers can finish.
 //
-// The list holds the renamed path of every file, so that a delayed deletion can never hit a new
-// file of the old name (H-017). THREADS  the shard's driver.
+// The list holds each file's renamed path, so a delayed removal cannot affect a new file that has
+// the original name.
+//
+// THREADS  the shard's driver.
 #pragma once
 
 #include <cstddef>
@@ -14,15 +16,15 @@ namespace oncelog {
 
 class DeletedFiles {
  public:
-  /// A path that waits already waits until `due_ms` now: the file there is another one.
+  /// A path that is already listed gets the new deadline, because it now names a different file.
   void add(std::string path, std::int64_t due_ms);
-  /// Takes out paths whose time has come, `count_max` at most.
+  /// Removes and returns at most `count_max` paths that are due.
   std::vector<std::string> take_due(std::int64_t now_ms, std::size_t count_max);
-  /// Takes out all: the log is being closed.
+  /// Removes and returns all paths, for closing the log.
   std::vector<std::string> take_all();
 
  private:
-  std::map<std::string, std::int64_t> files_;  // retention adds thousands beside appends
+  std::map<std::string, std::int64_t> files_;  // retention may add thousands under load
 };
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// Removing files piece by piece.
+// Removes files incrementally.
 #include "txn/datadir/file_removal.h"
 
 #include <iterator>
@@ -14,7 +14,7 @@ namespace {
 constexpr int kFilesPerStep = 64;
 
 /// Gives the file a temporary name, unless it has one.
-Status make_private(FileSystem& files, std::string& path) {
+Status rename_to_temporary(FileSystem& files, std::string& path) {
   const std::size_t begin = path.rfind('/') + 1;
   if (path.compare(begin, kTempPrefix.size(), kTempPrefix) == 0) return {};
   std::string other = path;
@@ -32,7 +32,7 @@ Result<RemovedPiece> rename_and_remove_piece(FileSystem& files, std::string& pat
   const Result<FileStat> found = files.stat(path);
   if (!found.ok() && found.error().code == ErrorCode::kNotFound) return RemovedPiece{0, true};
   ONCELOG_TRY(found.status());
-  if (found->size > removal_piece_bytes()) ONCELOG_TRY(make_private(files, path));
+  if (found->size > removal_piece_bytes()) ONCELOG_TRY(rename_to_temporary(files, path));
   return remove_piece(files, path);
 }
 

@@ -1,7 +1,7 @@
 // Removes deleted files a piece at a time (storage/io/disk_share.h); the caller pauses in between.
 //
-// A large file is first given a temporary name, which no reader asks for and which the next open
-// removes, also by Kafka.
+// A large file is first given a temporary name, which no reader opens and which both oncelog and
+// Kafka remove at startup.
 //
 // THREADS  one at a time; `step` blocks.
 #pragma once

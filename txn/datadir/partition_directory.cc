@@ -17,13 +17,14 @@ Status initialise_partition_directory(Io& io, const LogLocation& location) {
   ONCELOG_TRY(replace_file(io.files(), location.directory, std::string(kPartitionMetadataFile),
                            std::as_bytes(std::span(metadata)), false));
   ONCELOG_TRY(replace_file(io.files(), location.directory, std::string(kLeaderEpochFile), {}));
-  return io.files().sync_directory(location.root->path());
+  return io.files().sync_directory(location.data_dir->path());
 }
 
 Result<std::string> mark_partition_directory(Io& io, const LogLocation& location,
                                              const TopicPartition& name, DirectoryState state) {
   const Uuid id = make_uuid(location.directory, io.clock().wall_ms(), io.clock().monotonic_ns());
-  std::string marked = location.root->path() + '/' + marked_directory_name(name, state, hex_of(id));
+  std::string marked =
+      location.data_dir->path() + '/' + marked_directory_name(name, state, hex_of(id));
   ONCELOG_TRY(io.files().rename(location.directory, marked));
   return marked;
 }

@@ -13,8 +13,8 @@
 namespace oncelog {
 
 struct LogLocation {
-  DataDir* root = nullptr;  ///< null: the log does not exist, or its data directory is absent
-  std::string directory;    ///< empty: the log does not exist
+  DataDir* data_dir = nullptr;  ///< null: the log does not exist, or its data directory is absent
+  std::string directory;        ///< empty: the log does not exist
 };
 
 /// Where the data directory stores the log of that name.

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "index/text_files.h"
+#include "storage/base/assert.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"
 #include "storage/journal/journal_filter.h"
@@ -47,6 +48,7 @@ bool LeftJournal::can_isolate(const Error& error) const {
 
 Result<JournalReplay> LeftJournal::replay(
     const std::function<RootFacts(const TopicPartition&)>& facts_of, JournalReplayOptions options) {
+  ONCELOG_ASSERT(!exists_);
   std::map<TopicPartition, Status> held;
   Result<JournalReplay> replayed = replay_journal(files_, directory_, facts_of, options);
   for (std::size_t i = 0; !replayed.ok() && i < kSkippedLogsMax; ++i) {
@@ -66,10 +68,10 @@ Result<JournalReplay> LeftJournal::replay(
     unsynced_.swap(replayed->unsynced);
     journals_ = replayed->journals;
     held_ = std::move(held);
-    is_there_ = true;
+    exists_ = true;
   }
   // A replay that must not be repeated has synced everything, and its entries are removed now.
-  if (is_durable) ONCELOG_TRY(settle_healthy_logs());
+  if (is_durable) ONCELOG_TRY(sync_and_release_healthy_logs());
   return replayed;
 }
 
@@ -88,7 +90,7 @@ std::map<TopicPartition, Error> LeftJournal::failures() const {
 }
 
 Status LeftJournal::failure(const TopicPartition& name) const {
-  if (!is_there_) return {};
+  if (!exists_) return {};
   const MutexLock lock(logs_mutex_);
   const auto found = held_.find(name);
   return found == held_.end() ? Status{} : found->second;
@@ -104,9 +106,9 @@ void LeftJournal::sync_segment(File& segment) {
   }
 }
 
-Status LeftJournal::settle_healthy_logs() {
+Status LeftJournal::sync_and_release_healthy_logs() {
   const MutexLock io_lock(io_mutex_);
-  if (!is_there_) return {};
+  if (!exists_) return {};
   for (; !unsynced_.empty() && !is_abandoned_; unsynced_.pop_back())
     sync_segment(*unsynced_.back());
   if (is_abandoned_) return make_error(ErrorCode::kNotOpen, "the store is closed").at(directory_);
@@ -125,20 +127,21 @@ Status LeftJournal::settle_healthy_logs() {
                                : filter_journal(files_, directory_, failed, number));
   }
   const MutexLock lock(logs_mutex_);
+  ONCELOG_ASSERT(deleted <= deleted_logs_);
   deleted_logs_ -= deleted;
   std::erase_if(held_, [](const auto& log) { return log.second.ok(); });
-  is_there_ = !failed.empty();
+  exists_ = !failed.empty();
   return {};
 }
 
 Status LeftJournal::settle(const TopicPartition& name) {
   if (!holds(name)) return {};
-  ONCELOG_TRY(settle_healthy_logs());
+  ONCELOG_TRY(sync_and_release_healthy_logs());
   return failure(name);
 }
 
-Status LeftJournal::settle_all() {
-  ONCELOG_TRY(settle_healthy_logs());
+Status LeftJournal::sync_and_release_all() {
+  ONCELOG_TRY(sync_and_release_healthy_logs());
   const MutexLock lock(logs_mutex_);
   return held_.empty() ? Status{} : held_.begin()->second;
 }

@@ -9,7 +9,7 @@
 //
 // INVARIANTS  J5, J7: entries are removed only when they are durable in their segments. While the
 // journal holds entries of a log, that log is not truncated and none of its segments is replaced.
-// THREADS  any thread. `replay`, `abandon` and the `settle` functions block.
+// THREADS  any thread. `replay`, `abandon` and the functions that sync segments block.
 #pragma once
 
 #include <atomic>
@@ -40,7 +40,7 @@ class LeftJournal {
   /// logs in `failures`.
   Result<JournalReplay> replay(const std::function<RootFacts(const TopicPartition&)>& facts_of,
                                JournalReplayOptions options);
-  bool is_there() const { return is_there_; }
+  bool exists() const { return exists_; }
   /// Whether another replay would write to the log.
   bool holds(const TopicPartition& name) const;
   /// The logs that could not be restored.
@@ -49,14 +49,14 @@ class LeftJournal {
 
   /// Syncs the segments and removes the entries of all logs that have not failed. Returns only
   /// errors of the journal file, after which it can be repeated.
-  Status settle_healthy_logs();
+  Status sync_and_release_healthy_logs();
   /// Succeeds when the journal no longer holds this log.
   Status settle(const TopicPartition& name);
   /// Succeeds when the journal has been removed.
-  Status settle_all();
+  Status sync_and_release_all();
   /// REQUIRES: the log has been durably deleted.
   void forget(const TopicPartition& name);
-  /// Stops settling and keeps the journal for the next startup.
+  /// Stops syncing segments and keeps the journal for the next startup.
   void abandon();
 
  private:
@@ -66,7 +66,7 @@ class LeftJournal {
 
   FileSystem& files_;
   const std::string directory_;
-  std::atomic<bool> is_there_{false};
+  std::atomic<bool> exists_{false};
   std::atomic<bool> is_abandoned_{false};
   Mutex io_mutex_;  // held across I/O; taken before logs_mutex_
   std::vector<std::shared_ptr<File>> unsynced_ ONCELOG_GUARDED_BY(io_mutex_);

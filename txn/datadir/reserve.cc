@@ -1,4 +1,4 @@
-// The reserve: its file shrinks and grows.
+// Shrinks and grows the reserve file.
 #include "txn/datadir/reserve.h"
 
 #include <algorithm>
@@ -10,16 +10,17 @@
 #include <vector>
 
 #include "index/derived_file.h"
+#include "storage/base/assert.h"
 #include "storage/base/endian.h"
 
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kPieces = 16;  // in which it is given back
-constexpr std::int64_t kTakenBytesMax = 1 << 20;
+constexpr std::int64_t kPieces = 16;  // the reserve is released in this many steps
+constexpr std::int64_t kRefillBytesMax = 1 << 20;
 constexpr std::int64_t kPageBytes = 4096;
 
-/// Bytes that no file system packs into less space.
+/// Returns bytes that a file system cannot compress.
 std::vector<std::byte> incompressible(std::int64_t bytes) {
   std::vector<std::byte> out(static_cast<std::size_t>(bytes));
   std::uint64_t state = 0x9e3779b97f4a7c15;
@@ -33,8 +34,8 @@ std::vector<std::byte> incompressible(std::int64_t bytes) {
   return out;
 }
 
-std::int64_t piece_of(std::int64_t whole) {
-  return std::max(kPageBytes, whole / kPieces / kPageBytes * kPageBytes);
+std::int64_t piece_of(std::int64_t total_bytes) {
+  return std::max(kPageBytes, total_bytes / kPieces / kPageBytes * kPageBytes);
 }
 
 }  // namespace
@@ -48,20 +49,21 @@ Status Reserve::open() {
   const Result<FileStat> stat = files_.stat(path_);
   if (!stat.ok()) return stat.error().code == ErrorCode::kNotFound ? Status{} : stat.status();
   const std::lock_guard lock(mutex_);
-  was_there_ = true;
+  existed_ = true;
   held_ = stat->size;
   wanted_ = std::max<std::int64_t>(wanted_, stat->size);
   return {};
 }
 
 Status Reserve::watch(std::int64_t bytes) {
+  ONCELOG_ASSERT(bytes >= 0);
   bool was_full = false;
   {
     const std::lock_guard lock(mutex_);
     wanted_ = bytes;
     is_watched_ = true;
-    was_full = was_there_ && held_ < bytes;
-    if (bytes == 0 && was_there_) {
+    was_full = existed_ && held_ < bytes;
+    if (bytes == 0 && existed_) {
       ONCELOG_TRY(remove_if_exists(files_, path_));
       held_ = 0;
     }
@@ -72,7 +74,8 @@ Status Reserve::watch(std::int64_t bytes) {
   return {};
 }
 
-/// For what is missing, and a quarter more: appends are not to fill the disk again at once.
+/// Whether the missing part fits, plus a quarter of the reserve so that appends do not fill the
+/// disk again at once.
 Result<bool> Reserve::has_space() const {
   ONCELOG_TRY_ASSIGN(const std::int64_t free, files_.free_bytes(directory_));
   return free >= wanted_ - held_ + wanted_ / 4;
@@ -87,18 +90,18 @@ bool Reserve::give(Use use) {
   const Result<std::shared_ptr<File>> file = files_.open(path_, OpenMode::kReadWrite);
   if (!file.ok() || !(*file)->truncate(left).ok()) return false;
   held_ = left;
-  // Until the truncation is on the disk the file system may keep the space for itself. An error of
-  // that changes nothing: whoever asked finds out.
+  // The file system may not free the space until the truncation is durable. An error is ignored,
+  // because the caller's retry shows whether there is space.
   static_cast<void>((*file)->sync());
   return true;
 }
 
-Status Reserve::take() {
+Status Reserve::refill() {
   ONCELOG_TRY_ASSIGN(const bool has_space, this->has_space());
   if (!has_space) return {};
   const std::lock_guard lock(mutex_);
   if (held_ < wanted_) {
-    Status written = write_piece(std::min(kTakenBytesMax, wanted_ - held_));
+    Status written = write_piece(std::min(kRefillBytesMax, wanted_ - held_));
     if (!written.ok()) return written.error().code == ErrorCode::kDiskFull ? Status{} : written;
   }
   if (held_ >= wanted_) is_full_ = false;
@@ -107,14 +110,15 @@ Status Reserve::take() {
 
 /// REQUIRES: mutex_ is held.
 Status Reserve::write_piece(std::int64_t bytes) {
+  ONCELOG_ASSERT(bytes > 0 && bytes <= kRefillBytesMax);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path_, OpenMode::kCreate));
   Status written = file->write_at(held_, incompressible(bytes));
   if (written.ok()) written = file->sync();
   if (written.ok()) {
     held_ += bytes;
   } else {
-    static_cast<void>(
-        file->truncate(held_));  // what stays of the piece is given back with the next
+    // If this fails, the partial piece is freed when the next one is released.
+    static_cast<void>(file->truncate(held_));
   }
   return written;
 }

@@ -1,16 +1,15 @@
-// Space kept for what has to work on a full disk: a written file of each data directory that is
-// given back a piece at a time.
+// Disk space reserved for the operations that must work on a full disk. Each data directory has one
+// fully written file, which is released a piece at a time.
 //
-//   usable   appends are taken
-//   full     something found no space: pieces go to markers, checkpoints and derived files, and
-//            other appends are refused at once
-//   usable   again, when the whole reserve is held again with some space beside it. Whether
-//            there is space is asked by taking it: a quota is not in what a file system
-//            says of itself.
+// The directory becomes full when a write finds no space. Pieces are then released for transaction
+// markers, checkpoints and derived files, and other appends are rejected at once. It becomes usable
+// again when the whole reserve has been rewritten and some space remains. Only writing proves that
+// there is space, because the free space that a file system reports ignores quotas.
 //
-// The file may be deleted while the store is closed. What a crash on a full disk left of it serves
-// the next opening, which begins full when the rest cannot be taken.
-// THREADS  any thread. `open`, `give` and `take` block.
+// The file may be deleted while the store is closed. After a crash on a full disk, startup uses the
+// rest of the file, and the directory starts as full if the missing part does not fit.
+//
+// THREADS  any thread. All functions that access the file block.
 #pragma once
 
 #include <atomic>
@@ -28,19 +27,19 @@ inline constexpr std::string_view kReserveFile = "oncelog.reserve";
 
 class Reserve {
  public:
-  /// Who asks. The last quarter is for the files of the data directory itself: without them nothing
-  /// could be deleted any more.
+  /// The purpose of a request. The last quarter is kept for the data directory's own files, without
+  /// which nothing could be deleted.
   enum class Use : std::uint8_t { kLog, kDirectory };
 
   Reserve(FileSystem& files, std::string directory);
 
-  /// Looks at what an earlier process has left. Without a call there is nothing to give.
+  /// Reads the size of an existing file. Until then, no space can be released.
   Status open();
-  /// Somebody calls `take` by the clock until `bytes` are held. Only then the directory is ever
-  /// said to be full; else each append finds out for itself.
+  /// Sets the target size; the caller then calls `refill` periodically. Without this call the
+  /// directory is never marked full, and each append discovers a full disk by itself.
   Status watch(std::int64_t bytes);
 
-  /// Does `work`, and again each time that it finds the disk full and a piece can be given for it.
+  /// Runs `work`, and retries it after each kDiskFull for which a piece can be released.
   template <class Work>
   auto run(Use use, const Work& work) {
     auto result = work();
@@ -48,21 +47,21 @@ class Reserve {
       result = work();
     return result;
   }
-  /// The disk is full. Whether a piece was given back.
+  /// Marks the directory full and releases a piece. Returns false if none could be released.
   bool give(Use use);
-  /// Takes a piece if there is space for all that is missing and some more.
-  Status take();
+  /// Writes one piece if there is space for the whole missing part and a margin.
+  Status refill();
 
   bool is_full() const { return is_full_.load(std::memory_order_relaxed); }
-  /// Something found no space.
+  /// Records that a write found no space.
   void set_full() {
     if (is_watched_ && !is_full_.exchange(true)) ++times_full_;
   }
   /// Reveals a full period that began and ended between two calls of `is_full`.
   std::uint64_t times_full() const { return times_full_; }
-  bool is_whole() const { return held_ >= wanted_; }
-  /// The directory had one, whole or not, when it was opened.
-  bool was_there() const { return was_there_; }
+  bool is_complete() const { return held_ >= wanted_; }
+  /// Whether the file existed at startup, with any size.
+  bool existed() const { return existed_; }
   std::int64_t held_bytes() const { return held_; }
 
  private:
@@ -72,8 +71,8 @@ class Reserve {
   FileSystem& files_;
   const std::string directory_;
   const std::string path_;
-  std::mutex mutex_;        // of the file
-  bool was_there_ = false;  // when the store was opened
+  std::mutex mutex_;  // serialises changes to the file
+  bool existed_ = false;
   std::atomic<std::int64_t> held_{0};
   std::atomic<std::int64_t> wanted_{0};
   std::atomic<bool> is_watched_{false};

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/base/message_text.h"
 #include "storage/io/shortage.h"
 #include "txn/datadir/node_identity.h"
@@ -47,27 +48,28 @@ DataDirSet::DataDirSet(const StoreOptions& options, StoreIo& io, const EventSink
 
 Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup& group,
                                                                SharedSync& shared_sync) {
+  ONCELOG_ASSERT(data_dirs_.empty() && shards_.empty());
   StartupScan scan(io_, notes_);
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
-  for (const std::unique_ptr<DataDir>& root : roots_)
-    ONCELOG_TRY(isolate_failure(*root, prepare(*root, identity)));
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
+    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity)));
   scan.remove_leftovers();
-  for (const std::unique_ptr<DataDir>& root : roots_) {
-    if (options_.background && !root->has_failed()) {
-      ONCELOG_TRY(isolate_failure(*root, root->reserve().watch(options_.reserve_bytes)));
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
+    if (options_.background && !data_dir->has_failed()) {
+      ONCELOG_TRY(isolate_failure(*data_dir, data_dir->reserve().watch(options_.reserve_bytes)));
     }
-    if (!root->has_failed()) started_.push_back(root.get());
+    if (!data_dir->has_failed()) started_.push_back(data_dir.get());
   }
-  if (started_.empty()) return roots_.front()->failure().error();
+  if (started_.empty()) return data_dirs_.front()->failure().error();
   ONCELOG_TRY_ASSIGN(auto logs, recovery.finish(catalog_, notes_));
   apply_catalog();
-  for (DataDir* const root : started_) {
+  for (DataDir* const data_dir : started_) {
     for (JournalNumber number = 0; number < options_.shards_per_directory; ++number) {
       Shard& shard = group.data_shard(shards_.size());
       shards_.push_back(
-          std::make_unique<DataShard>(options_, *root, number, shard, shared_sync, events_));
-      assignments_[root].add(*shards_.back());
+          std::make_unique<DataShard>(options_, *data_dir, number, shard, shared_sync, events_));
+      assignments_[data_dir].add(*shards_.back());
     }
   }
   return logs;
@@ -87,7 +89,7 @@ Result<std::optional<MetaProperties>> DataDirSet::lock_and_check(StartupScan& sc
     }
   }
   ONCELOG_TRY_ASSIGN(std::optional<MetaProperties> identity,
-                     find_node_identity(roots_, options_.node_id, notes_));
+                     find_node_identity(data_dirs_, options_.node_id, notes_));
   ONCELOG_TRY(recovery.check());
   if (!identity && unavailable_.empty()) {
     const Uuid generated =
@@ -105,9 +107,9 @@ Result<std::optional<MetaProperties>> DataDirSet::lock_and_check(StartupScan& sc
       ONCELOG_TRY(lock_and_scan(path, scan, recovery));
     }
   }
-  if (roots_.empty()) return unavailable_.all().front().error;
-  std::ranges::sort(roots_, {}, [this](const std::unique_ptr<DataDir>& root) {
-    return std::ranges::find(options_.data_dirs, root->path());
+  if (data_dirs_.empty()) return unavailable_.all().front().error;
+  std::ranges::sort(data_dirs_, {}, [this](const std::unique_ptr<DataDir>& data_dir) {
+    return std::ranges::find(options_.data_dirs, data_dir->path());
   });
   return identity;
 }
@@ -117,14 +119,14 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
   const auto leave_out = [&](const Error& error) {
     return is_disk_failure(error) ? mark_unavailable(path, error) : Status(error);
   };
-  Result<std::unique_ptr<DataDir>> root =
+  Result<std::unique_ptr<DataDir>> data_dir =
       DataDir::open(io_.files(), {path, options_.broker_epoch, options_.maintenance}, notes_);
-  if (!root.ok()) return leave_out(root.error());
+  if (!data_dir.ok()) return leave_out(data_dir.error());
   const Result<std::vector<DirEntry>> entries = io_.files().list(path);
   if (!entries.ok()) return leave_out(entries.error());
-  if (const Status added = recovery.add(**root); !added.ok()) return leave_out(added.error());
-  roots_.push_back(std::move(*root));
-  scan.add(*roots_.back(), *entries);
+  if (const Status added = recovery.add(**data_dir); !added.ok()) return leave_out(added.error());
+  data_dirs_.push_back(std::move(*data_dir));
+  scan.add(*data_dirs_.back(), *entries);
   return {};
 }
 
@@ -177,34 +179,34 @@ Status DataDirSet::set_aside_obsolete_copies(const TopicPartition& name) {
   return status;
 }
 
-Status DataDirSet::prepare(DataDir& root, const std::optional<MetaProperties>& identity) {
+Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity) {
   JournalReplayOptions replay;
   // The segment cache is still empty, so the replays can share its descriptor budget.
   replay.unsynced_files_max =
-      std::min(options_.open_files_max / 2, io_.files().descriptor_limit() / 4 / roots_.size());
+      std::min(options_.open_files_max / 2, io_.files().descriptor_limit() / 4 / data_dirs_.size());
   replay.in_parallel = [this](std::size_t count, const std::function<void(std::size_t)>& task) {
     parallel_for(io_, options_.recovery_threads + 1, count, task);  // read-ahead needs little CPU
   };
   // An earlier process may have created, renamed or deleted a log and died before syncing that. The
   // replay discards the entries of a deleted log, so a power loss must not bring the log back.
-  ONCELOG_TRY(io_.files().sync_directory(root.path()));
+  ONCELOG_TRY(io_.files().sync_directory(data_dir.path()));
   // The replay consults the clean-shutdown marker, which `begin` removes.
-  ONCELOG_TRY(root.replay_journal(replay, notes_));
-  if (root.meta() || !identity) return root.mark_unclean();
+  ONCELOG_TRY(data_dir.replay_journal(replay, notes_));
+  if (data_dir.meta() || !identity) return data_dir.mark_unclean();
   MetaProperties meta = *identity;
   if (meta.version == 1) {
     meta.directory_id =
-        to_string(make_uuid(root.path(), io_.clock().wall_ms(), io_.clock().monotonic_ns()));
+        to_string(make_uuid(data_dir.path(), io_.clock().wall_ms(), io_.clock().monotonic_ns()));
   }
-  return root.begin(meta);
+  return data_dir.begin(meta);
 }
 
 /// Takes the directory offline if a startup step failed. A shortage fails the startup instead.
-Status DataDirSet::isolate_failure(DataDir& root, Status status) {
+Status DataDirSet::isolate_failure(DataDir& data_dir, Status status) {
   if (status.ok() || is_shortage(status.error())) return status;
-  root.fail(status.error());
-  root.left_journal().abandon();
-  report_failure(root.path(), status.error());
+  data_dir.fail(status.error());
+  data_dir.left_journal().abandon();
+  report_failure(data_dir.path(), status.error());
   return {};
 }
 
@@ -214,10 +216,10 @@ void DataDirSet::report_failure(const std::string& path, const Error& error) con
 }
 
 Result<DataDir*> DataDirSet::find_online(const std::string& path) const {
-  for (const std::unique_ptr<DataDir>& root : roots_) {
-    if (root->path() != path) continue;
-    ONCELOG_TRY(root->failure());
-    return root.get();
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
+    if (data_dir->path() != path) continue;
+    ONCELOG_TRY(data_dir->failure());
+    return data_dir.get();
   }
   for (const UnavailableDirectories::Directory& directory : unavailable_.all()) {
     if (directory.path == path) return directory.error;
@@ -228,8 +230,9 @@ Result<DataDir*> DataDirSet::find_online(const std::string& path) const {
 Result<DataDir*> DataDirSet::choose_for_new_log(
     std::map<const DataDir*, std::size_t> log_counts) const {
   ONCELOG_TRY(unavailable_.check_may_create_logs());
-  const auto rank = [&](const DataDir* root) {
-    return std::tuple(root->has_failed(), root->reserve().is_full(), log_counts[root]);
+  ONCELOG_ASSERT(!started_.empty());
+  const auto rank = [&](const DataDir* data_dir) {
+    return std::tuple(data_dir->has_failed(), data_dir->reserve().is_full(), log_counts[data_dir]);
   };
   DataDir* const best = *std::min_element(
       started_.begin(), started_.end(),
@@ -241,14 +244,14 @@ Result<DataDir*> DataDirSet::choose_for_new_log(
 
 std::vector<DataDirSummary> DataDirSet::summaries() const {
   std::vector<DataDirSummary> all;
-  for (const std::unique_ptr<DataDir>& root : roots_) {
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     DataDirSummary& summary = all.emplace_back();
-    summary.path = root->path();
-    if (root->reserve().is_full()) summary.state = DataDirSummary::State::kFull;
-    if (root->has_failed()) summary.state = DataDirSummary::State::kFailed;
-    const Result<std::int64_t> free_bytes = io_.files().free_bytes(root->path());
+    summary.path = data_dir->path();
+    if (data_dir->reserve().is_full()) summary.state = DataDirSummary::State::kFull;
+    if (data_dir->has_failed()) summary.state = DataDirSummary::State::kFailed;
+    const Result<std::int64_t> free_bytes = io_.files().free_bytes(data_dir->path());
     if (free_bytes.ok()) summary.free_bytes = *free_bytes;
-    summary.reserve_bytes = root->reserve().held_bytes();
+    summary.reserve_bytes = data_dir->reserve().held_bytes();
   }
   for (const UnavailableDirectories::Directory& directory : unavailable_.all())
     all.push_back({directory.path, DataDirSummary::State::kFailed});
@@ -260,8 +263,8 @@ std::vector<DataDirSummary> DataDirSet::summaries() const {
 Status DataDirSet::write_checkpoints() {
   if (!options_.maintenance) catalog_.propagate();
   Status first;
-  for (DataDir* const root : started_)
-    keep_first_error(first, root->write());
+  for (DataDir* const data_dir : started_)
+    keep_first_error(first, data_dir->write());
   return first;
 }
 
@@ -273,14 +276,15 @@ Status DataDirSet::close(std::set<const DataDir*> unclean) {
       unclean.insert(catalog_.find_directory(copy.directory));
   }
   Status first;
-  // Journals go first: a replay treats a journal next to a clean-shutdown marker as outdated.
+  // Journals are closed first: a replay treats a journal next to a clean-shutdown marker as
+  // outdated.
   for (const std::unique_ptr<DataShard>& shard : shards_)
     keep_first_error(first, shard->journal().close());
   stop_background_work();
-  for (DataDir* const root : started_) {
-    const bool is_clean = !unclean.contains(root) && !root->left_journal().is_there();
-    Status written = root->write();
-    if (written.ok() && is_clean) written = root->write_clean_marker();
+  for (DataDir* const data_dir : started_) {
+    const bool is_clean = !unclean.contains(data_dir) && !data_dir->left_journal().exists();
+    Status written = data_dir->write();
+    if (written.ok() && is_clean) written = data_dir->write_clean_marker();
     keep_first_error(first, std::move(written));
   }
   keep_first_error(first, unlock());
@@ -288,8 +292,8 @@ Status DataDirSet::close(std::set<const DataDir*> unclean) {
 }
 
 void DataDirSet::abandon_replays() {
-  for (const DataDir* const root : started_)
-    root->left_journal().abandon();
+  for (const DataDir* const data_dir : started_)
+    data_dir->left_journal().abandon();
 }
 
 void DataDirSet::abandon() {
@@ -304,11 +308,11 @@ void DataDirSet::stop_background_work() {
 
 Status DataDirSet::unlock() {
   Status first;
-  for (const std::unique_ptr<DataDir>& root : roots_)
-    keep_first_error(first, root->remove_borrowed_lock_file());
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
+    keep_first_error(first, data_dir->remove_borrowed_lock_file());
   io_.fence();
-  for (const std::unique_ptr<DataDir>& root : roots_)
-    keep_first_error(first, root->unlock());
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
+    keep_first_error(first, data_dir->unlock());
   return first;
 }
 

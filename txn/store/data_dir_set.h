@@ -16,6 +16,7 @@
 
 #include "oncelog/store.h"
 
+#include "storage/base/assert.h"
 #include "txn/datadir/catalog.h"
 #include "txn/datadir/catalog_recovery.h"
 #include "txn/datadir/data_dir.h"
@@ -41,14 +42,16 @@ class DataDirSet {
                                                      SharedSync& shared_sync);
 
   /// The directories that could be read, whether or not they have failed since.
-  const std::vector<std::unique_ptr<DataDir>>& roots() const { return roots_; }
+  const std::vector<std::unique_ptr<DataDir>>& data_dirs() const { return data_dirs_; }
   /// kInvalidArgument for an unknown path; the cause if the directory has failed.
   Result<DataDir*> find_online(const std::string& path) const;
   /// The usable directory with the fewest logs. kIo if a listed directory is unavailable.
   Result<DataDir*> choose_for_new_log(std::map<const DataDir*, std::size_t> log_counts) const;
-  /// REQUIRES: `root` did not fail during `open`.
-  DataShard& shard_of(const DataDir& root, const TopicPartition& name) {
-    return assignments_.at(&root).shard_of(name);
+  /// REQUIRES: `data_dir` did not fail during `open`.
+  DataShard& shard_of(const DataDir& data_dir, const TopicPartition& name) {
+    const auto found = assignments_.find(&data_dir);
+    ONCELOG_ASSERT(found != assignments_.end());
+    return found->second.shard_of(name);
   }
   const std::vector<std::unique_ptr<DataShard>>& shards() const { return shards_; }
   std::vector<DataDirSummary> summaries() const;
@@ -74,10 +77,10 @@ class DataDirSet {
                                                        CatalogRecovery& recovery);
   Status lock_and_scan(const std::string& path, StartupScan& scan, CatalogRecovery& recovery);
   Status mark_unavailable(const std::string& path, const Error& error);
-  Status prepare(DataDir& root, const std::optional<MetaProperties>& identity);
+  Status prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity);
   void apply_catalog();
   std::map<std::string, std::size_t> count_logs_in_omitted() const;
-  Status isolate_failure(DataDir& root, Status status);
+  Status isolate_failure(DataDir& data_dir, Status status);
   void report_failure(const std::string& path, const Error& error) const;
   void stop_background_work();
   Status unlock();
@@ -85,8 +88,8 @@ class DataDirSet {
   const StoreOptions& options_;
   StoreIo& io_;
   const EventSink& events_;
-  std::vector<std::unique_ptr<DataDir>> roots_;
-  std::vector<DataDir*> started_;  // the roots that did not fail during `open`
+  std::vector<std::unique_ptr<DataDir>> data_dirs_;
+  std::vector<DataDir*> started_;  // those that did not fail during `open`
   UnavailableDirectories unavailable_;
   Catalog catalog_;
   std::vector<std::unique_ptr<DataShard>> shards_;

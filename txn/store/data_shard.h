@@ -1,5 +1,5 @@
-// What a shard keeps for its share of the logs in a data directory: their journal, checkpoint
-// queue, deadlines and background maintenance.
+// The per-shard state for the logs of one data directory: their journal, checkpoint queue,
+// deadlines and background maintenance.
 //
 // THREADS  `tick` runs on the shard's driver. The other functions may be called from any thread.
 #pragma once
@@ -26,9 +26,9 @@ namespace oncelog {
 
 class DataShard {
  public:
-  /// Borrows the references, and starts the journal. `number` counts the shards of `root` from 0.
+  /// Borrows the references, and starts the journal. `number` counts the directory's shards from 0.
   /// REQUIRES: nothing drives `shard` yet.
-  DataShard(const StoreOptions& options, DataDir& root, JournalNumber number, Shard& shard,
+  DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumber number, Shard& shard,
             SharedSync& shared_sync, const EventSink& events);
 
   Shard& shard() const { return *placement_.shard; }
@@ -43,7 +43,7 @@ class DataShard {
   void notify_of_space(const LogRegistry& logs);
   void check_failures(const LogRegistry& logs);
 
-  DataDir& root_;
+  DataDir& data_dir_;
   const EventSink& events_;
   DirectoryJournal journal_;
   Housekeeping housekeeping_;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/io/shortage.h"
 #include "txn/append/ack_queue.h"
 #include "txn/append/log_journal.h"
@@ -13,7 +14,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kSettleRetryNs = 500'000'000;
+constexpr std::int64_t kReleaseRetryNs = 500'000'000;
 
 JournalWriter::Options journal_options(Clock& clock, const std::string& directory,
                                        JournalNumber number, const StoreOptions& store) {
@@ -35,13 +36,14 @@ Error journal_stopped() {
 }  // namespace
 
 void DirectoryJournal::start(const StoreOptions& options) {
+  ONCELOG_ASSERT(writer_ == nullptr && state_ == State::kRunning);
   if (options.commit == CommitStrategy::kSharedJournal) {
     Io& io = shard_.io();
     writer_ = std::make_unique<JournalWriter>(
-        io.files(), make_driver(), journal_options(io.clock(), root_.path(), number_, options));
+        io.files(), make_driver(), journal_options(io.clock(), data_dir_.path(), number_, options));
   }
-  if (root_.left_journal().is_there()) {
-    settle_left_journal();
+  if (data_dir_.left_journal().exists()) {
+    release_replayed_journal();
   } else if (writer_ != nullptr) {
     writer_->start();
   }
@@ -50,27 +52,28 @@ void DirectoryJournal::start(const StoreOptions& options) {
 void DirectoryJournal::tick() {
   if (state_ != State::kRunning) return;
   if (writer_ != nullptr) writer_->tick();
-  if (retry_at_ns_ && shard_.io().clock().monotonic_ns() >= *retry_at_ns_) settle_left_journal();
+  if (retry_at_ns_ && shard_.io().clock().monotonic_ns() >= *retry_at_ns_)
+    release_replayed_journal();
 }
 
-void DirectoryJournal::settle_left_journal() {
+void DirectoryJournal::release_replayed_journal() {
   retry_at_ns_.reset();
-  background()([this] { return root_.left_journal().settle_healthy_logs(); },
-               [this](const Status& settled) { on_left_journal_settled(settled); });
+  background()([this] { return data_dir_.left_journal().sync_and_release_healthy_logs(); },
+               [this](const Status& released) { on_replayed_journal_released(released); });
 }
 
-void DirectoryJournal::on_left_journal_settled(const Status& settled) {
-  const bool is_abandoned = !settled.ok() && settled.error().code == ErrorCode::kNotOpen;
+void DirectoryJournal::on_replayed_journal_released(const Status& released) {
+  const bool is_abandoned = !released.ok() && released.error().code == ErrorCode::kNotOpen;
   if (state_ != State::kRunning || is_abandoned) return;
   if (number_ == 0 && !std::exchange(has_reported_logs_, true)) {
-    for (const auto& [name, error] : root_.left_journal().failures())
+    for (const auto& [name, error] : data_dir_.left_journal().failures())
       events_.emit(StoreEvent::Kind::kFailed, name, "the log is offline: " + to_string(error));
   }
-  if (!settled.ok() && is_shortage(settled.error())) {
-    retry_at_ns_ = shard_.io().clock().monotonic_ns() + kSettleRetryNs;
-  } else if (!settled.ok()) {
-    report_failure(settled.error());
-  } else if (root_.left_journal().is_there()) {
+  if (!released.ok() && is_shortage(released.error())) {
+    retry_at_ns_ = shard_.io().clock().monotonic_ns() + kReleaseRetryNs;
+  } else if (!released.ok()) {
+    report_failure(released.error());
+  } else if (data_dir_.left_journal().exists()) {
     report_failure(make_error(ErrorCode::kIo, "it is kept for logs that could not be restored"));
   } else if (writer_ != nullptr) {
     writer_->start();
@@ -80,7 +83,7 @@ void DirectoryJournal::on_left_journal_settled(const Status& settled) {
 void DirectoryJournal::report_failure(const Error& error) const {
   if (state_ == State::kStopped) return;
   events_.emit(StoreEvent::Kind::kJournalFailed, {},
-               root_.path() +
+               data_dir_.path() +
                    ": the journal is disabled until the store is reopened, and each log " +
                    "syncs its own segment: " + to_string(error));
 }
@@ -122,10 +125,11 @@ void DirectoryJournal::submit(IoRequest request, Shard::IoDone done) {
     return;
   }
   ++pending_;
-  shard_.submit(std::move(request), nullptr, [this, then = std::move(done)](IoCompletion&& ended) {
-    then(std::move(ended));
-    finish_operation();
-  });
+  shard_.submit(std::move(request), nullptr,
+                [this, then = std::move(done)](IoCompletion&& completion) {
+                  then(std::move(completion));
+                  finish_operation();
+                });
 }
 
 /// Posts first, so that the callers that a frame has just acknowledged get their next appends into
@@ -141,21 +145,22 @@ void DirectoryJournal::run_after_round(std::function<void()> task) {
 }
 
 void DirectoryJournal::finish_operation() {
+  ONCELOG_ASSERT(pending_ > 0);
   if (--pending_ > 0 || !on_stopped_) return;
   state_ = State::kStopped;
   std::exchange(on_stopped_, nullptr)();
 }
 
-Status DirectoryJournal::settle(const TopicPartition& name) {
-  ONCELOG_TRY(root_.left_journal().settle(name));
+Status DirectoryJournal::restore_entries(const TopicPartition& name) {
+  ONCELOG_TRY(data_dir_.left_journal().settle(name));
   if (writer_ == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
-    settle_journal(shard_.io().files(), root_, writer(), name, background(), done);
+    settle_journal(shard_.io().files(), data_dir_, writer(), name, background(), done);
   });
 }
 
 Status DirectoryJournal::void_entries(const TopicPartition& name) {
-  ONCELOG_TRY(root_.left_journal().settle(name));
+  ONCELOG_TRY(data_dir_.left_journal().settle(name));
   JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
@@ -168,7 +173,7 @@ Status DirectoryJournal::void_entries(const TopicPartition& name) {
 }
 
 Status DirectoryJournal::forget(const TopicPartition& name) {
-  root_.left_journal().forget(name);
+  data_dir_.left_journal().forget(name);
   JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
@@ -178,7 +183,7 @@ Status DirectoryJournal::forget(const TopicPartition& name) {
 }
 
 Status DirectoryJournal::void_deleted(const JournalLogName& name) {
-  ONCELOG_TRY(root_.left_journal().settle_healthy_logs());
+  ONCELOG_TRY(data_dir_.left_journal().sync_and_release_healthy_logs());
   if (writer_ == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
     JournalLog* const log = writer_->find_deleted(name);
@@ -188,7 +193,7 @@ Status DirectoryJournal::void_deleted(const JournalLogName& name) {
 }
 
 Status DirectoryJournal::close() {
-  ONCELOG_TRY(root_.left_journal().settle_all());
+  ONCELOG_TRY(data_dir_.left_journal().sync_and_release_all());
   JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {

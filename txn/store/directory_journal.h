@@ -1,4 +1,4 @@
-// Runs the journal of one shard: settles the one left by a crash, then starts a new one.
+// Runs the journal of one shard: syncs and releases the one left by a crash, then starts a new one.
 //
 // INVARIANTS  All journal I/O is counted in `pending_`, and none starts after `stop` has returned.
 // THREADS  `start` runs before the shard is driven and `tick` on its driver, which owns all fields.
@@ -23,8 +23,8 @@ namespace oncelog {
 class DirectoryJournal {
  public:
   /// Borrows all arguments.
-  DirectoryJournal(DataDir& root, JournalNumber number, Shard& shard, const EventSink& events)
-      : root_(root), number_(number), shard_(shard), events_(events) {}
+  DirectoryJournal(DataDir& data_dir, JournalNumber number, Shard& shard, const EventSink& events)
+      : data_dir_(data_dir), number_(number), shard_(shard), events_(events) {}
   DirectoryJournal(const DirectoryJournal&) = delete;
   DirectoryJournal& operator=(const DirectoryJournal&) = delete;
   ~DirectoryJournal() = default;
@@ -35,7 +35,7 @@ class DirectoryJournal {
   JournalWriter* writer() const { return writer_.get(); }
 
   /// Restores a closed log's entries to its segments and voids them, so that it can be recovered.
-  Status settle(const TopicPartition& name);
+  Status restore_entries(const TopicPartition& name);
   /// Voids the entries of a log that is stored in another data directory. It keeps its topic id, so
   /// a replay would apply them if the log moved back.
   Status void_entries(const TopicPartition& name);
@@ -57,11 +57,11 @@ class DirectoryJournal {
   void submit(IoRequest request, Shard::IoDone done);
   void run_after_round(std::function<void()> task);
   void finish_operation();
-  void settle_left_journal();
-  void on_left_journal_settled(const Status& settled);
+  void release_replayed_journal();
+  void on_replayed_journal_released(const Status& released);
   void report_failure(const Error& error) const;
 
-  DataDir& root_;
+  DataDir& data_dir_;
   const JournalNumber number_;
   Shard& shard_;
   const EventSink& events_;

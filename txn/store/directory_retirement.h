@@ -1,4 +1,4 @@
-// Gives up a data directory that is lost.
+// Permanently removes a lost data directory from the store.
 //
 // THREADS  any thread outside a callback; blocks.
 #pragma once

@@ -1,40 +1,41 @@
-// Reserves, full disks and failed ones.
+// Refills the reserve, writes checkpoints and probes for disk failure.
 #include "txn/store/directory_watch.h"
 
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/io/shortage.h"
 
 namespace oncelog {
 namespace {
 
 constexpr std::int64_t kMs = 1'000'000;
-constexpr std::int64_t kFirstNs = 2'000 * kMs;   // a store that lives shorter writes no reserve
-constexpr std::int64_t kFullNs = 200 * kMs;      // between two looks at a full disk
-constexpr std::int64_t kPauseNs = 10'000 * kMs;  // when there is no space for a reserve
+constexpr std::int64_t kFirstRefillNs = 2'000 * kMs;   // a short-lived store writes no reserve
+constexpr std::int64_t kFullRetryNs = 200 * kMs;       // between checks of a full disk
+constexpr std::int64_t kRefillRetryNs = 10'000 * kMs;  // when there is no space for a reserve
 constexpr std::int64_t kProbeNs = 1'000 * kMs;
 constexpr std::int64_t kCheckpointIntervalNs = 1'000 * kMs;
 constexpr std::size_t kProbesMax = 3;
 
 }  // namespace
 
-DirectoryWatch::DirectoryWatch(DataDir& root, Shard& shard, const EventSink& events)
-    : root_(root),
+DirectoryWatch::DirectoryWatch(DataDir& data_dir, Shard& shard, const EventSink& events)
+    : data_dir_(data_dir),
       shard_(shard),
       clock_(shard.io().clock()),
       events_(events),
-      next_ns_(clock_.monotonic_ns() + (root.reserve().was_there() ? 0 : kFirstNs)) {}
+      next_ns_(clock_.monotonic_ns() + (data_dir.reserve().existed() ? 0 : kFirstRefillNs)) {}
 
 void DirectoryWatch::tick() {
   if (is_stopped_) return;
   report_space();
-  if ((root_.take_probe_request() || root_.is_doubtful()) && !is_suspect_) {
+  if ((data_dir_.take_probe_request() || data_dir_.last_write_failed()) && !is_suspect_) {
     is_suspect_ = true;
     next_ns_ = clock_.monotonic_ns();
   }
   write_checkpoints();
-  if (!is_busy_ && clock_.monotonic_ns() >= next_ns_) look_after();
+  if (!is_busy_ && clock_.monotonic_ns() >= next_ns_) probe_or_refill();
 }
 
 void DirectoryWatch::stop(std::function<void()> then) {
@@ -44,41 +45,41 @@ void DirectoryWatch::stop(std::function<void()> then) {
 }
 
 void DirectoryWatch::report_space() {
-  const bool is_full = root_.reserve().is_full();
+  const bool is_full = data_dir_.reserve().is_full();
   if (is_full == is_full_) return;
   is_full_ = is_full;
-  next_ns_ = std::min(next_ns_, clock_.monotonic_ns() + kFullNs);
+  next_ns_ = std::min(next_ns_, clock_.monotonic_ns() + kFullRetryNs);
   events_.emit(is_full ? StoreEvent::Kind::kDiskFull : StoreEvent::Kind::kSpaceReturned, {},
-               root_.path() + (is_full ? ": the disk is full; appends are rejected"
-                                       : ": space is available; appends are accepted"));
+               data_dir_.path() + (is_full ? ": the disk is full; appends are rejected"
+                                           : ": space is available; appends are accepted"));
 }
 
-/// A failure makes the directory doubtful, and the probe that follows repeats the write.
+/// A failure triggers a probe, which repeats the write.
 void DirectoryWatch::write_checkpoints() {
-  if (is_busy_ || is_suspect_ || root_.has_failed()) return;
-  if (clock_.monotonic_ns() < next_checkpoint_ns_ || !root_.dirty()) return;
-  run([&root = root_] { return root.write(); },
+  if (is_busy_ || is_suspect_ || data_dir_.has_failed()) return;
+  if (clock_.monotonic_ns() < next_checkpoint_ns_ || !data_dir_.dirty()) return;
+  run([&data_dir = data_dir_] { return data_dir.write(); },
       [this](const Status&) {
         next_checkpoint_ns_ = clock_.monotonic_ns() + kCheckpointIntervalNs;
       });
 }
 
-void DirectoryWatch::look_after() {
-  if (root_.has_failed()) return;
+void DirectoryWatch::probe_or_refill() {
+  if (data_dir_.has_failed()) return;
   const std::int64_t now_ns = clock_.monotonic_ns();
   if (is_suspect_) {
     next_ns_ = now_ns + kProbeNs;
-    run([&root = root_] { return root.probe(); },
+    run([&data_dir = data_dir_] { return data_dir.probe(); },
         [this](const Status& probed) { end_probe(probed); });
     return;
   }
-  Reserve& reserve = root_.reserve();
-  if (reserve.is_whole() && !is_full_) return;
+  Reserve& reserve = data_dir_.reserve();
+  if (reserve.is_complete() && !is_full_) return;
   const std::int64_t held = reserve.held_bytes();
-  run([&reserve] { return reserve.take(); },
+  run([&reserve] { return reserve.refill(); },
       [this, &reserve, held](const Status&) {
         const bool has_grown = reserve.held_bytes() > held;
-        const std::int64_t pause_ns = has_grown ? 0 : is_full_ ? kFullNs : kPauseNs;
+        const std::int64_t pause_ns = has_grown ? 0 : is_full_ ? kFullRetryNs : kRefillRetryNs;
         next_ns_ = clock_.monotonic_ns() + pause_ns;
       });
 }
@@ -91,12 +92,13 @@ void DirectoryWatch::end_probe(const Status& probed) {
   }
   if (is_shortage(probed.error())) return;  // inconclusive: the directory is probed again
   if (++failed_probes_ < kProbesMax) return;
-  root_.fail(probed.error());
+  data_dir_.fail(probed.error());
   events_.emit(StoreEvent::Kind::kDirectoryFailed, {},
-               root_.path() + ": the data directory is offline: " + to_string(probed.error()));
+               data_dir_.path() + ": the data directory is offline: " + to_string(probed.error()));
 }
 
 void DirectoryWatch::run(std::function<Status()> work, std::function<void(Status)> then) {
+  ONCELOG_ASSERT(!is_busy_ && !is_stopped_);
   is_busy_ = true;
   const auto status = std::make_shared<Status>();
   shard_.background([status, work = std::move(work)] { *status = work(); },

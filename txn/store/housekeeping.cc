@@ -1,8 +1,10 @@
-// Timers of a store.
+// Schedules retention, producer expiry and compaction.
 #include "txn/store/housekeeping.h"
 
 #include <algorithm>
 #include <utility>
+
+#include "storage/base/assert.h"
 
 namespace oncelog {
 namespace {
@@ -35,7 +37,7 @@ void Housekeeping::tick(const LogRegistry& logs) {
   if (run_ && !stepping_ && clock_.monotonic_ns() >= next_step_ns_) step();
 }
 
-void Housekeeping::hurry() {
+void Housekeeping::expedite_retention() {
   retention_.is_urgent = true;
 }
 
@@ -68,26 +70,27 @@ void Housekeeping::compact_next() {
 }
 
 void Housekeeping::step() {
+  ONCELOG_ASSERT(log_ != nullptr && run_ != nullptr && !stepping_);
   if (!log_->route().is_here()) return compact_next();  // it has moved
   stepping_ = true;
   // The callback may replace both before the call returns.
   const std::shared_ptr<LogCore> log = log_;
   const std::shared_ptr<CompactionRun> run = run_;
-  log->compact(run, [this](const Result<CompactionStep>& ended) {
-    shard_.dispatch([this, ended] { end_step(ended); });
+  log->compact(run, [this](const Result<CompactionStep>& outcome) {
+    shard_.dispatch([this, outcome] { end_step(outcome); });
   });
 }
 
-void Housekeeping::end_step(const Result<CompactionStep>& ended) {
+void Housekeeping::end_step(const Result<CompactionStep>& outcome) {
   stepping_ = false;
-  const std::int64_t wait_ns = ended.ok() ? ended->wait_ns : 0;
+  const std::int64_t wait_ns = outcome.ok() ? outcome->wait_ns : 0;
   next_step_ns_ = clock_.monotonic_ns() + wait_ns;
   // A pass may not have covered the whole log, and other logs may have become due meanwhile.
-  if (ended.ok() && ended->result.cleaned_to > ended->result.cleaned_from)
+  if (outcome.ok() && outcome->result.cleaned_to > outcome->result.cleaned_from)
     compaction_.is_urgent = true;
-  if (!ended.ok() || ended->done) compact_next();
+  if (!outcome.ok() || outcome->done) compact_next();
   if (!run_ || wait_ns > 0) return;
-  // Behind whoever waits for the log to be idle: a pass must not keep it busy for ever.
+  // Posts twice, so that operations waiting for the log to be idle run first and are not starved.
   shard_.post([this] {
     shard_.post([this] {
       if (run_ && !stepping_) step();

@@ -1,4 +1,4 @@
-// What a shard does on timers when it is asked to: retention, expiry of producers, compaction.
+// A shard's optional periodic maintenance: retention, producer expiry and compaction.
 //
 // A round over all logs is spread over many ticks, a few logs at a time. One round queues all
 // logs that are due for compaction. They are compacted one at a time, the dirtiest first.
@@ -25,12 +25,12 @@ class Housekeeping {
  public:
   Housekeeping(const StoreOptions& options, Clock& clock, Shard& shard);
   void tick(const LogRegistry& logs);
-  /// A disk is full: what deletes comes next.
-  void hurry();
+  /// Starts the next retention round without waiting for its interval, because the disk is full.
+  void expedite_retention();
   UpkeepLane& lane() { return lane_; }
 
  private:
-  /// A task for each log, all of them once per interval.
+  /// Runs a task on every log once per interval.
   struct Round {
     std::int64_t interval_ms = 0;  // 0: never
     std::size_t logs_per_tick = 0;
@@ -43,7 +43,7 @@ class Housekeeping {
                const std::function<void(LogCore&)>& task) const;
   void compact_next();
   void step();
-  void end_step(const Result<CompactionStep>& ended);
+  void end_step(const Result<CompactionStep>& outcome);
 
   Clock& clock_;
   Shard& shard_;

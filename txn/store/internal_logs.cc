@@ -18,7 +18,7 @@ Status set_internal_options(LogCore& log) {
   options.segment_index_bytes = log.options().segment_index_bytes;
   const Status set =
       wait_for_status(log.route(), [&](Done done) { log.set_options(options, std::move(done)); });
-  if (!set.ok()) static_cast<void>(log.close_and_wait());  // why it failed was told when it did
+  if (!set.ok()) static_cast<void>(log.close_and_wait());  // the failure was already reported
   return {};
 }
 
@@ -65,7 +65,7 @@ std::int32_t resolve_partition_count(const Store& store, std::string_view topic,
   if (requested != kPartitionsFromDirectory) return requested;
   const std::int32_t stored =
       stored_partition_count(store.logs(), topic, kDefaultInternalPartitions);
-  if (!StoreCore::of(store)->has_unlisted_directory()) return stored;
+  if (!StoreCore::of(store)->has_unavailable_directory()) return stored;
   // The highest partitions may be stored there. No log can be created meanwhile.
   return std::max(stored, kDefaultInternalPartitions);
 }

@@ -1,4 +1,4 @@
-// The logs of Kafka's internal topics, which a store's own parts write.
+// The logs of Kafka's internal topics, which the coordinator and the offset store write.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 namespace oncelog {
 
-/// Most partitions that an internal topic may have here.
+/// The maximum partition count of an internal topic.
 inline constexpr std::int32_t kInternalPartitionsMax = 1000;
 
 /// kInvalidArgument, naming `option`, unless `partitions` is in range or kPartitionsFromDirectory.
@@ -32,14 +32,14 @@ std::int32_t stored_partition_count(const std::vector<LogSummary>& logs, std::st
 std::int32_t resolve_partition_count(const Store& store, std::string_view topic,
                                      std::int32_t requested);
 
-/// As Kafka creates these topics: compacted, never compressed, each record durable before it
-/// counts.
+/// Kafka's settings for these topics: compacted and uncompressed. A record is acknowledged only
+/// when it is durable.
 LogOptions internal_log_options();
 
 /// Opens or creates the partitions 0 to `partitions` - 1 of a topic and calls `load` with each.
-/// Those that exist come first: when `load` finds that they were made for another number of
-/// partitions, none is created. Logs that are open already, as after `Store::open_logs`, get the
-/// options they need; one that has failed is opened anew. kInvalidArgument when the topic has more
+/// Existing partitions are loaded first, so none is created if `load` finds that they were written
+/// for a different partition count. Logs that are already open, as after `Store::open_logs`, get
+/// the required options, and a failed one is reopened. kInvalidArgument if the topic has more
 /// partitions.
 Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t partitions,
                           const std::function<Status(const std::shared_ptr<LogCore>&)>& load);

@@ -22,13 +22,13 @@ namespace oncelog {
 struct NewDirectory {
   TopicPartition name;
   Uuid topic_id;
-  std::string path = {};   ///< where it was last; empty if it was never made
+  std::string path = {};   ///< its latest path; empty if it was never created
   bool is_placed = false;  ///< it has its final name, durably only if `status` is ok
   Status status = {};
 };
 
 /// Sets the last three fields of each entry. REQUIRES: no log has any of the names.
-void create_partition_directories(Io& io, SharedSync& shared, DataDir& root,
+void create_partition_directories(Io& io, SharedSync& shared, DataDir& data_dir,
                                   std::vector<NewDirectory>& directories);
 
 }  // namespace oncelog

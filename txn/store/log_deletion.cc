@@ -30,7 +30,7 @@ Status commit_deletion_to_catalog(Catalog& catalog, const TopicPartition& name, 
 }
 
 Status rename_to_deleting(Io& io, const TopicPartition& name, LogLocation& location) {
-  if (location.directory != partition_path(*location.root, name)) return {};
+  if (location.directory != partition_path(*location.data_dir, name)) return {};
   ONCELOG_TRY_ASSIGN(location.directory,
                      mark_partition_directory(io, location, name, DirectoryState::kDeleting));
   return {};
@@ -46,7 +46,7 @@ Status begin_deletion(Io& io, DataDirSet& directories, const TopicPartition& nam
     static_cast<void>(directories.set_aside_obsolete_copies(name));
     return {};
   }
-  DataDir& home = *log.location.root;
+  DataDir& home = *log.location.data_dir;
   ONCELOG_TRY(home.failure());
   log.is_unclean = true;
   home.note_data_loss();
@@ -93,12 +93,12 @@ void commit_deletions(FileSystem& files, DataDirSet& directories, DataDir& data_
                       std::vector<LogDeletion>& deletions) {
   std::vector<TopicPartition> names;
   for (const LogDeletion& deletion : deletions) {
-    if (deletion.renamed.root == &data_dir) names.push_back(deletion.name);
+    if (deletion.renamed.data_dir == &data_dir) names.push_back(deletion.name);
   }
   if (names.empty()) return;
   const Status committed = commit_deleted_names(files, data_dir, directories, names);
   for (LogDeletion& deletion : deletions) {
-    if (deletion.renamed.root != &data_dir) continue;
+    if (deletion.renamed.data_dir != &data_dir) continue;
     deletion.status = committed;
     if (committed.ok()) deletion.claimed = RegisteredLog{};
   }
@@ -109,9 +109,9 @@ void commit_deletions(FileSystem& files, DataDirSet& directories, DataDir& data_
 Status resume_deletion(Io& io, DataDirSet& directories, const TopicPartition& name,
                        RegisteredLog& log) {
   if (!log.is_deleting) return {};
-  ONCELOG_ASSERT(log.location.root != nullptr);
+  ONCELOG_ASSERT(log.location.data_dir != nullptr);
   ONCELOG_TRY(rename_to_deleting(io, name, log.location));
-  ONCELOG_TRY(commit_deleted_names(io.files(), *log.location.root, directories, {name}));
+  ONCELOG_TRY(commit_deleted_names(io.files(), *log.location.data_dir, directories, {name}));
   const LogLocation renamed = std::exchange(log, {}).location;
   static_cast<void>(remove_partition_directory(io.files(), renamed.directory));  // or at startup
   return {};
@@ -126,7 +126,7 @@ std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry
     LogDeletion& deletion = deletions.emplace_back(LogDeletion{name});
     deletion.status = claim_and_rename(io, directories, registry, deletion);
   }
-  for (const std::unique_ptr<DataDir>& data_dir : directories.roots())
+  for (const std::unique_ptr<DataDir>& data_dir : directories.data_dirs())
     commit_deletions(files, directories, *data_dir, deletions);
   for (const LogDeletion& deletion : deletions) {
     if (deletion.claimed) registry.end_delete(deletion.name, *deletion.claimed);
@@ -137,11 +137,11 @@ std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry
   results.reserve(names.size());
   std::vector<Shard*> shards;
   for (const LogDeletion& deletion : deletions) {
-    const bool has_files = deletion.status.ok() && deletion.renamed.root != nullptr;
+    const bool has_files = deletion.status.ok() && deletion.renamed.data_dir != nullptr;
     results.push_back(has_files ? remove_partition_directory(files, deletion.renamed.directory)
                                 : deletion.status);
     if (!has_files) continue;
-    Shard* const shard = &directories.shard_of(*deletion.renamed.root, deletion.name).shard();
+    Shard* const shard = &directories.shard_of(*deletion.renamed.data_dir, deletion.name).shard();
     if (std::ranges::find(shards, shard) == shards.end()) shards.push_back(shard);
   }
   for (Shard* const shard : shards)

@@ -38,6 +38,7 @@ LogMove::LogMove(Io& io, Catalog& catalog, LogCore& log, DataDir& from, const Lo
       to_(*to.root),
       staging_(move_staging_path(to_, log.name())),
       target_(partition_path(to_, log.name())) {
+  ONCELOG_ASSERT(&from_ != &to_);
   ONCELOG_ASSERT(catalog_.find(log.name()).obsolete_in(catalog_.id_of(to_)) == nullptr);
 }
 
@@ -91,6 +92,7 @@ Status LogMove::announce() {
 
 /// The log does not change while this runs.
 Status LogMove::place(MoveCopy& copy, const FinalFiles& last, const SegmentList& list) {
+  ONCELOG_ASSERT(!is_committed_);
   const TopicPartition& name = log_.name();
   ONCELOG_TRY(copy.complete(last, list));
   last.tell(to_, name, last.end);

@@ -1,14 +1,15 @@
 // Moves a log to another data directory while it is in use.
 //
-//   copy     into a staging directory with a `-delete` name, while appends continue
-//   announce the catalog records the destination's copy as obsolete
-//   place    appends wait: copy the rest, give the copy the log's name, and sync
-//   commit   the source's catalog file records the destination as the log and the source as
-//   obsolete finish   delete the obsolete copy: the source, or the destination if the move failed
+// 1. Copy the log into a staging directory with a `-delete` name, while appends continue.
+// 2. Announce: the catalog records the destination's copy as obsolete.
+// 3. Place: pause appends, copy the rest, give the copy the log's name, and sync.
+// 4. Commit: the source's catalog file records the destination as the log, the source as obsolete.
+// 5. Delete the obsolete copy: the source, or the destination if the move failed.
 //
-// INVARIANTS  I13. While two directories have the log's name, the catalog calls one of them
-// obsolete, and Kafka refuses to start. THREADS  the caller's, except that `place` runs on the
-// log's executor.
+// INVARIANTS  I13. While two directories have the log's name, the catalog lists one of them as
+// obsolete, and Kafka refuses to start.
+//
+// THREADS  the caller's, except that `place` runs on the log's executor.
 #pragma once
 
 #include <functional>

@@ -11,6 +11,7 @@
 #include "index/derived_file.h"
 #include "recovery/journal/journal_target.h"
 #include "recovery/plan/plan.h"
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/legacy_move_markers.h"
 #include "txn/store/log_creation.h"
@@ -81,7 +82,7 @@ LogOpener::Opened LogOpener::open(const TopicPartition& name, const LogOptions& 
   ONCELOG_TRY_ASSIGN(Opening opening, begin({name, options}, Mode::kOpenOrCreate));
   opening.status = finish_earlier_operations(opening);
   if (opening.status.ok() && !opening.log.exists()) opening.status = create(opening);
-  if (opening.status.ok()) record_new_logs(*opening.log.location.root, {&opening, 1});
+  if (opening.status.ok()) record_new_logs(*opening.log.location.data_dir, {&opening, 1});
   if (opening.status.ok()) opening.status = check_and_load(opening);
   return finish(opening);
 }
@@ -98,16 +99,16 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<NewLog>& wa
   std::map<const DataDir*, std::size_t> log_counts = registry_.count_by_directory();
   for (Opening& opening : openings)
     opening.status = choose_directory(opening, mode, log_counts);
-  for (const std::unique_ptr<DataDir>& root : directories_.roots()) {
-    create_all_in(*root, openings);
-    record_new_logs(*root, openings);
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    create_all_in(*data_dir, openings);
+    record_new_logs(*data_dir, openings);
   }
 
   // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
   const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
   const SyncBatches batches = shares_syncs ? begin_sync_batches(openings) : SyncBatches();
   parallel_for(io_, threads_, openings.size(), [&](std::size_t i) {
-    openings[i].defers_syncs = batches.contains(openings[i].log.location.root);
+    openings[i].defers_syncs = batches.contains(openings[i].log.location.data_dir);
     if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
   });
   sync_file_systems(openings, &Opening::is_unsynced, batches);
@@ -144,7 +145,7 @@ Result<LogOpener::Opening> LogOpener::begin(const NewLog& wanted, Mode mode) con
   return Opening{wanted.name, wanted.options, std::move(log), topic_id};
 }
 
-/// Completes what a failed deletion, creation or move of this name has left.
+/// Completes or cleans up a failed deletion, creation or move of this name.
 Status LogOpener::finish_earlier_operations(Opening& opening) const {
   RegisteredLog& log = opening.log;
   if (log.is_offline()) return offline_log_error(log.location.directory);
@@ -156,15 +157,15 @@ Status LogOpener::finish_earlier_operations(Opening& opening) const {
   }
   if (directories_.catalog().find(opening.name).current)
     return directories_.catalog().confirm(opening.name);
-  return environment_.files->sync_directory(log.location.root->path());  // see record_new_logs
+  return environment_.files->sync_directory(log.location.data_dir->path());  // see record_new_logs
 }
 
-/// Adds the logs in `data_dir` to the catalog that it lacks. Their directories are durable by now.
+/// Adds the new logs in `data_dir` to the catalog. Their directories are durable by now.
 void LogOpener::record_new_logs(DataDir& data_dir, std::span<Opening> openings) const {
   Catalog& catalog = directories_.catalog();
   Catalog::Changes changes;
   for (Opening& opening : openings) {
-    if (!opening.status.ok() || opening.log.location.root != &data_dir) continue;
+    if (!opening.status.ok() || opening.log.location.data_dir != &data_dir) continue;
     CatalogEntry entry = catalog.find(opening.name);
     if (entry.current) continue;
     Result<std::optional<Uuid>> id = std::optional<Uuid>();
@@ -191,56 +192,58 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
     return make_error(ErrorCode::kNotFound, "the log was deleted concurrently")
         .at(to_string(opening.name));
   }
-  ONCELOG_TRY_ASSIGN(DataDir* const root, directories_.choose_for_new_log(log_counts));
-  const std::string path = root->path() + '/' + to_string(opening.name);
+  ONCELOG_TRY_ASSIGN(DataDir* const data_dir, directories_.choose_for_new_log(log_counts));
+  const std::string path = data_dir->path() + '/' + to_string(opening.name);
   const Result<FileStat> found = environment_.files->stat(path);
   if (found.ok()) return appeared_after_startup(path);
   if (found.error().code != ErrorCode::kNotFound) return found.error();
-  DirectoryJournal& journal = directories_.shard_of(*root, opening.name).journal();
+  DirectoryJournal& journal = directories_.shard_of(*data_dir, opening.name).journal();
   if (opening.topic_id) ONCELOG_TRY(journal.void_deleted({opening.topic_id->bytes, opening.name}));
-  ++log_counts[root];
-  opening.create_in = root;
+  ++log_counts[data_dir];
+  opening.create_in = data_dir;
   return {};
 }
 
-void LogOpener::create_all_in(DataDir& root, std::vector<Opening>& openings) const {
+void LogOpener::create_all_in(DataDir& data_dir, std::vector<Opening>& openings) const {
   Clock& clock = *environment_.clock;
   std::vector<NewDirectory> created;
   for (const Opening& opening : openings) {
-    if (opening.create_in != &root) continue;
-    const Uuid generated = make_uuid(root.path(), clock.wall_ms(), clock.monotonic_ns());
+    if (opening.create_in != &data_dir) continue;
+    const Uuid generated = make_uuid(data_dir.path(), clock.wall_ms(), clock.monotonic_ns());
     created.push_back({opening.name, opening.topic_id.value_or(generated)});
   }
   if (created.empty()) return;
-  create_partition_directories(io_, *environment_.shared_sync, root, created);
+  create_partition_directories(io_, *environment_.shared_sync, data_dir, created);
   std::size_t next = 0;
   for (Opening& opening : openings) {
-    if (opening.create_in != &root) continue;
+    if (opening.create_in != &data_dir) continue;
     const NewDirectory& directory = created.at(next++);
     opening.status = directory.status;
-    if (directory.is_placed) opening.log.location = {&root, directory.path};
+    if (directory.is_placed) opening.log.location = {&data_dir, directory.path};
   }
 }
 
 Status LogOpener::check_and_load(Opening& opening) const {
-  DataDir& root = *opening.log.location.root;
+  ONCELOG_ASSERT(opening.log.is_stored());
+  DataDir& data_dir = *opening.log.location.data_dir;
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
-  ONCELOG_TRY(root.failure());
-  ONCELOG_TRY(root.left_journal().failure(opening.name));
+  ONCELOG_TRY(data_dir.failure());
+  ONCELOG_TRY(data_dir.left_journal().failure(opening.name));
   ONCELOG_TRY(resolve_legacy_move_source(
       *environment_.files, opening.log.location.directory,
       [this](const std::string& path) { return directories_.find_online(path).ok(); }));
   // Recovery is restartable at every step, so it can be repeated with space from the reserve.
-  return root.reserve().run(Reserve::Use::kLog, [&] { return load(opening); });
+  return data_dir.reserve().run(Reserve::Use::kLog, [&] { return load(opening); });
 }
 
 Status LogOpener::create(Opening& opening) const {
   std::map<const DataDir*, std::size_t> log_counts;
-  if (directories_.roots().size() > 1) log_counts = registry_.count_by_directory();
-  ONCELOG_TRY_ASSIGN(DataDir* const root, directories_.choose_for_new_log(std::move(log_counts)));
+  if (directories_.data_dirs().size() > 1) log_counts = registry_.count_by_directory();
+  ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
+                     directories_.choose_for_new_log(std::move(log_counts)));
   // Checkpoints may remain of an earlier log of this name that was not deleted completely.
-  ONCELOG_TRY(root->forget(opening.name));
-  const LogLocation location{root, root->path() + '/' + to_string(opening.name)};
+  ONCELOG_TRY(data_dir->forget(opening.name));
+  const LogLocation location{data_dir, data_dir->path() + '/' + to_string(opening.name)};
   const Status made = environment_.files->make_directory(location.directory);
   if (!made.ok() && made.error().code != ErrorCode::kAlreadyExists) return made.error();
   bool is_adopted = false;
@@ -251,10 +254,10 @@ Status LogOpener::create(Opening& opening) const {
     opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
     // It may be the backup of a log that was deleted here, whose entries are still in the journal.
     ONCELOG_TRY_ASSIGN(const auto id, read_topic_id(*environment_.files, location.directory));
-    DirectoryJournal& journal = directories_.shard_of(*root, opening.name).journal();
+    DirectoryJournal& journal = directories_.shard_of(*data_dir, opening.name).journal();
     if (id) ONCELOG_TRY(journal.void_deleted({id->bytes, opening.name}));
   }
-  Status initialised = is_adopted ? environment_.files->sync_directory(root->path())
+  Status initialised = is_adopted ? environment_.files->sync_directory(data_dir->path())
                                   : initialise_partition_directory(io_, location);
   if (initialised.ok() || made.ok()) opening.log.location = location;
   opening.log.is_deleting = !initialised.ok() && made.ok();
@@ -265,15 +268,17 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   FileSystem& files = *environment_.files;
   const TopicPartition& name = opening.name;
   RegisteredLog& log = opening.log;
-  DataDir& root = *log.location.root;
+  DataDir& data_dir = *log.location.data_dir;
   RecoverOptions options = recover_options_of(opening.options);
   options.now_ms = environment_.clock->wall_ms();
   options.clock = environment_.clock;
-  RootFacts facts = root.facts_of(name);
-  facts.clean = facts.clean && !log.is_modified;
-  opening.was_clean = facts.clean;
-  if (log.is_modified) ONCELOG_TRY(directories_.shard_of(root, name).journal().settle(name));
-  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, log.location.directory, facts, options));
+  RootFacts checkpointed = data_dir.facts_of(name);
+  checkpointed.clean = checkpointed.clean && !log.is_modified;
+  opening.was_clean = checkpointed.clean;
+  if (log.is_modified)
+    ONCELOG_TRY(directories_.shard_of(data_dir, name).journal().restore_entries(name));
+  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
+                     analyse(files, log.location.directory, checkpointed, options));
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
   if (plan->refusal) return *plan->refusal;
   ONCELOG_TRY_ASSIGN(opening.lost_offsets,
@@ -282,23 +287,23 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   const bool was_unclean = std::exchange(log.is_unclean, true);
   RecoveryEffects effects;
   effects.before_cut = [&](Offset recovery_point) -> Status {
-    ONCELOG_TRY(root.left_journal().settle(name));  // a replay must not undo the truncation
-    root.set_recovery_point(name, recovery_point);
-    return root.write();
+    ONCELOG_TRY(data_dir.left_journal().settle(name));  // a replay must not undo the truncation
+    data_dir.set_recovery_point(name, recovery_point);
+    return data_dir.write();
   };
-  if (opening.defers_syncs) effects.synced_later = root.device();
+  if (opening.defers_syncs) effects.synced_later = data_dir.device();
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));
   log.is_damaged = loaded.read_only;  // otherwise the corruption has been truncated
   if (loaded.read_only) {             // it stays as clean as it was
     log.is_modified = was_modified;
     log.is_unclean = was_unclean;
   } else {
-    if (loaded.report.verdict != Verdict::kNone) root.note_data_loss();
-    root.lower_cleaned_to(name, loaded.log_end);
+    if (loaded.report.verdict != Verdict::kNone) data_dir.note_data_loss();
+    data_dir.lower_cleaned_to(name, loaded.log_end);
     // A stale high watermark would expose the records that reuse the truncated offsets.
-    if (root.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(root.write());
+    if (data_dir.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(data_dir.write());
   }
-  root.forget_replay(name);
+  data_dir.forget_replay(name);
   return loaded;
 }
 
@@ -320,7 +325,8 @@ Status LogOpener::load(Opening& opening) const {
   const bool is_read_only = loaded.read_only;
 
   LogEnvironment environment = environment_;
-  environment.place(directories_.shard_of(*opening.log.location.root, opening.name).placement());
+  environment.place(
+      directories_.shard_of(*opening.log.location.data_dir, opening.name).placement());
   const std::string& directory = opening.log.location.directory;
   opening.log.core =
       std::make_shared<LogCore>(environment, opening.name, directory, opening.options);
@@ -342,11 +348,13 @@ Status LogOpener::load(Opening& opening) const {
 
 LogOpener::SyncBatches LogOpener::begin_sync_batches(const std::vector<Opening>& openings) const {
   SyncBatches batches;
-  for (const std::unique_ptr<DataDir>& root : directories_.roots()) {
-    const auto is_here = [&](const Opening& one) { return one.log.location.root == root.get(); };
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    const auto is_here = [&](const Opening& one) {
+      return one.log.location.data_dir == data_dir.get();
+    };
     if (std::ranges::none_of(openings, is_here)) continue;
-    auto batch = environment_.shared_sync->begin(root->path(), root->device());
-    if (batch) batches.emplace(root.get(), std::move(*batch));
+    auto batch = environment_.shared_sync->begin(data_dir->path(), data_dir->device());
+    if (batch) batches.emplace(data_dir.get(), std::move(*batch));
   }
   return batches;
 }
@@ -354,12 +362,13 @@ LogOpener::SyncBatches LogOpener::begin_sync_batches(const std::vector<Opening>&
 /// Syncs each data directory in which a log has the flag `needs_sync`.
 void LogOpener::sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
                                   const SyncBatches& batches) const {
-  for (const std::unique_ptr<DataDir>& root : directories_.roots()) {
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
     const auto is_waiting = [&](const Opening& opening) {
-      return opening.log.location.root == root.get() && opening.status.ok() && opening.*needs_sync;
+      return opening.log.location.data_dir == data_dir.get() && opening.status.ok() &&
+             opening.*needs_sync;
     };
     if (std::none_of(openings.begin(), openings.end(), is_waiting)) continue;
-    const Status synced = environment_.shared_sync->sync(batches.at(root.get()));
+    const Status synced = environment_.shared_sync->sync(batches.at(data_dir.get()));
     for (Opening& opening : openings) {
       if (is_waiting(opening)) opening.status = synced;
     }
@@ -378,7 +387,7 @@ LogOpener::Opened LogOpener::finish(Opening& opening) const {
   }
   registry_.end_open(opening.name, opening.log);
   ONCELOG_TRY(opening.status);
-  if (directories_.shard_of(*opening.log.location.root, opening.name).placement().deadlines !=
+  if (directories_.shard_of(*opening.log.location.data_dir, opening.name).placement().deadlines !=
       nullptr) {
     opening.log.core->route().post([core = opening.log.core] { core->start_timer(); });
   }

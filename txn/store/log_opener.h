@@ -50,7 +50,7 @@ class LogOpener {
   void record_new_logs(DataDir& data_dir, std::span<Opening> openings) const;
   Status choose_directory(Opening& opening, Mode mode,
                           std::map<const DataDir*, std::size_t>& log_counts) const;
-  void create_all_in(DataDir& root, std::vector<Opening>& openings) const;
+  void create_all_in(DataDir& data_dir, std::vector<Opening>& openings) const;
   Status check_and_load(Opening& opening) const;
   Status create(Opening& opening) const;
   Result<LoadedLog> recover(Opening& opening) const;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "txn/log/visit_logs.h"
 
 namespace oncelog {
@@ -47,6 +48,7 @@ Result<LogRegistry::Entry*> LogRegistry::find_unclaimed(const TopicPartition& na
 void LogRegistry::release(const TopicPartition& name, const RegisteredLog& log) {
   Entry replaced{log, Claim::kNone};  // destroyed after the lock is released
   const MutexLock lock(mutex_);
+  ONCELOG_ASSERT(entries_.at(name).claim != Claim::kNone);
   std::swap(entries_.at(name), replaced);
   if (!log.may_exist()) entries_.erase(name);
   const bool is_gone = replaced.log.is_deleting ? !log.is_deleting : !log.may_exist();
@@ -79,6 +81,7 @@ Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name, bool m
 void LogRegistry::end_open(const TopicPartition& name, const RegisteredLog& log) {
   if (!log.core) return release(name, log);
   const MutexLock lock(mutex_);
+  ONCELOG_ASSERT(entries_.at(name).claim == Claim::kOpen && log.is_stored());
   if (entries_.at(name).log.is_deleting) notify_deleted(name);
   entries_.at(name) = {log, Claim::kNone};
   // Under the lock, so that it precedes the calls of any thread that finds the log.
@@ -154,7 +157,7 @@ std::map<const DataDir*, std::size_t> LogRegistry::count_by_directory() const {
   std::map<const DataDir*, std::size_t> counts;
   const MutexLock lock(mutex_);
   for (const auto& [name, entry] : entries_)
-    ++counts[entry.log.location.root];
+    ++counts[entry.log.location.data_dir];
   return counts;
 }
 
@@ -178,11 +181,11 @@ std::set<const DataDir*> LogRegistry::unclean_directories() const {
   const MutexLock lock(mutex_);
   for (const auto& [name, entry] : entries_) {
     const RegisteredLog& log = entry.log;
-    if (log.location.root == nullptr) continue;
+    if (log.location.data_dir == nullptr) continue;
     // A log that was never opened for writing is as clean as its directory was at startup.
     const bool is_clean = (log.core && log.core->closed_clean()) ||
-                          (!log.is_unclean && log.location.root->was_clean());
-    if (!is_clean) unclean.insert(log.location.root);
+                          (!log.is_unclean && log.location.data_dir->was_clean());
+    if (!is_clean) unclean.insert(log.location.data_dir);
   }
   return unclean;
 }

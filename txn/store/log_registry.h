@@ -1,5 +1,4 @@
-// The logs of a store: where each is stored, whether it is open, and which operation has claimed
-// it.
+// The logs of a store: where each is stored, whether it is open, and which operation claims it.
 //
 // INVARIANTS  A name is claimed by at most one open, move or deletion, from `begin_*` to `end_*`.
 // THREADS  any thread. The mutex is never held across I/O.
@@ -34,9 +33,9 @@ struct RegisteredLog {
   bool is_deleting = false;
 
   /// It is in a data directory that could be read, and can be opened.
-  bool is_stored() const { return location.root != nullptr && !is_deleting; }
+  bool is_stored() const { return location.data_dir != nullptr && !is_deleting; }
   /// It is in an absent data directory.
-  bool is_offline() const { return location.root == nullptr && !location.directory.empty(); }
+  bool is_offline() const { return location.data_dir == nullptr && !location.directory.empty(); }
   bool exists() const { return is_stored() || is_offline(); }
   /// False only if no crash and no returning disk can bring the log back.
   bool may_exist() const { return !location.directory.empty(); }

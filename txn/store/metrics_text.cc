@@ -1,4 +1,4 @@
-// One group of lines per metric, as the format demands: name, help, type, samples.
+// One group of lines per metric, as the format requires: name, help, type, samples.
 #include "txn/store/metrics_text.h"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, kStoreEventKinds> kEventNames{
 constexpr int kFirstBound = 10;
 constexpr int kLastBound = 34;
 
-/// name="value", with what the format wants escaped.
+/// name="value", with newlines, quotes and backslashes escaped.
 std::string label(std::string_view name, std::string_view value) {
   std::string out(name);
   out += "=\"";

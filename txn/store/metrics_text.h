@@ -21,7 +21,7 @@ struct MetricsPage {
   std::array<std::uint64_t, kStoreEventKinds> events{};
   std::vector<LogGauges> logs;
   std::vector<DataDirSummary> directories;
-  std::int64_t damaged_logs = 0;  ///< that did not open for it, or are read-only
+  std::int64_t damaged_logs = 0;  ///< logs that corruption keeps closed or read-only
   TimestampMs now_ms = 0;
 };
 

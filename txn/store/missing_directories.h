@@ -1,10 +1,10 @@
-// The data directories that a store could not open: their errors, and what they forbid.
+// The data directories that a store could not open, their errors, and the resulting restrictions.
 //
-//   unavailable  listed in `data_dirs`, but unreadable or an empty mount point. It may hold logs
-//   that
-//                the others have not recorded, so no log can be created
-//   omitted      a member of the catalog that is not listed. Only the logs recorded for it are
-//   offline
+// An unavailable directory is listed in `data_dirs`, but is unreadable or an empty mount point. It
+// may hold logs that the others have not recorded, so no log can be created.
+//
+// An omitted directory is a member of the catalog that is not listed. Only the logs recorded for it
+// are offline.
 //
 // THREADS  any thread. The mutex is never held across I/O.
 #pragma once

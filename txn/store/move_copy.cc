@@ -21,8 +21,8 @@ constexpr int kMovePassesMax = 8;
 /// Once a pass copies no more than this, the next one is short enough to pause appends for.
 constexpr std::int64_t kPausedBytesMax = 4 << 20;
 
-/// A move takes every file along, except segments and indexes, which the copier handles, those that
-/// `FinalFiles` replaces, and the markers of an earlier move.
+/// A move copies every file whole, except segments and indexes, which the copier handles, those
+/// that `FinalFiles` replaces, and the markers of an earlier move.
 bool is_moved_whole(const DirEntry& entry) {
   if (entry.type != FileType::kRegular || entry.name.starts_with(kTempPrefix)) return false;
   if (const auto name = parse_file_name(entry.name))

@@ -1,4 +1,4 @@
-// Assigns the logs of a data directory to its shards in turn.
+// Assigns the logs of a data directory to its shards, round-robin.
 //
 // INVARIANTS  J8: a name keeps its shard while the store is open, even if its log is closed, moved
 // away or deleted. So only one journal of the directory can have entries for it.

@@ -11,7 +11,7 @@ Store::Store(std::shared_ptr<StoreCore> core) : core_(std::move(core)) {}
 
 Store::~Store() {
   if (Shard::in_callback()) {
-    // The last reference went inside a callback: the thread that runs it cannot wait for itself.
+    // A callback dropped the last reference, and its thread cannot wait for itself.
     core_->run_detached([core = core_] { core->shut_down(); });
   } else {
     core_->shut_down();

@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "storage/io/background_thread.h"
 #include "storage/io/shortage.h"
 #include "txn/datadir/obsolete_copies.h"
@@ -206,7 +207,8 @@ Status StoreCore::move_log(const TopicPartition& name, const std::string& data_d
 }
 
 Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to) {
-  DataDir& from = *log.location.root;
+  ONCELOG_ASSERT(log.is_stored() && log.core != nullptr);
+  DataDir& from = *log.location.data_dir;
   if (&from == &to) return {};
   Catalog& catalog = directories_.catalog();
   const Status set_aside = directories_.set_aside_obsolete_copies(name);
@@ -328,7 +330,8 @@ Status StoreCore::close() {
   ONCELOG_TRY(check_not_in_callback());
   const MutexLock lock(close_mutex_);
   if (!calls_.close()) return {};
-  // One that fails again only keeps its data directory from getting the clean-shutdown marker.
+  // A deletion that fails again only keeps its data directory from getting the clean-shutdown
+  // marker.
   static_cast<void>(
       delete_together(*io_, directories_, registry_, registry_.unfinished_deletions()));
   const Status logs_closed = close_logs();

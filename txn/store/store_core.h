@@ -48,7 +48,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   std::vector<OpenOutcome> open_logs(const LogOpener::OptionsOf& options_of);
   std::vector<LogSummary> logs() const { return registry_.summaries(); }
   /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
-  bool has_unlisted_directory() const { return !directories_.unavailable().empty(); }
+  bool has_unavailable_directory() const { return !directories_.unavailable().empty(); }
   std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   Status retire_data_dir(const std::string& path);
@@ -99,8 +99,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   const LogOpener opener_;
   CallGate calls_;     // the calls that use the directories
   Mutex close_mutex_;  // held for a whole shutdown, so that a second one waits
-  const std::unique_ptr<ShardGroup>
-      shards_;  // destroyed first, because its tasks use the other members
+  // Destroyed first, because its tasks use the other members.
+  const std::unique_ptr<ShardGroup> shards_;
 };
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// Who is told of a store's logs: the transaction coordinator.
+// The interface through which the transaction coordinator observes a store's logs.
 //
 // THREADS  the control shard's driver.
 #pragma once
@@ -31,7 +31,7 @@ class StoreWatcher {
   virtual void on_log_opened(WatchedLog opened) = 0;
   virtual void on_log_deleted(const TopicPartition& name) = 0;
   virtual void on_tick() = 0;
-  /// Calls `done` when it has ended, if it is ending, else at once.
+  /// If the watcher is stopping, calls `done` once it has stopped. Otherwise calls it at once.
   virtual void wait_for_end(Done done) = 0;
 };
 
