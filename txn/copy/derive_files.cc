@@ -58,7 +58,8 @@ std::shared_ptr<SegmentIndexes> take_closed_indexes(LoadedSegment& segment) {
   return indexes;
 }
 
-/// Puts back the empty segment at the source's end, which only a sidecar can tell from a leftover.
+/// Restores the empty segment at the source's end, which only a sidecar distinguishes from a
+/// leftover.
 Status roll_to_source_end(FileSystem& files, LoadedLog& log, const SourceLog& source) {
   LoadedSegment& sealed = log.segments.back();
   ONCELOG_TRY(write_index_files(files, log.directory, sealed.facts.base_offset,

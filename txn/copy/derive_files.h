@@ -1,4 +1,4 @@
-// Builds the derived files of a copy from its batches, for a source whose state is not at hand.
+// Builds the derived files of a copy from its batches, for a source whose state is not in memory.
 #pragma once
 
 #include <string>

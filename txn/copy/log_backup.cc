@@ -134,7 +134,7 @@ class LogBackup {
     if (!pass.skipped) return {};
     const Offset skipped = pass.skipped->base_offset;
     if (skipped >= source_first_base_ || skipped == log.files.segments.back().base_offset) {
-      // A segment is briefly unreadable while it is renamed, and for good if it is corrupt.
+      // A segment is briefly unreadable while it is renamed, and permanently if it is corrupt.
       unexplained_ = pass.skipped->reason;
       ++unexplained_count_;
       return source_changed(unexplained_->path);

@@ -32,7 +32,7 @@ LeaderEpochCache read_source_epochs(FileSystem& files, const std::string& direct
 Status check_against_sidecar(FileSystem& files, const PartitionDirectory& partition) {
   if (partition.in_use || !files.stat(partition.path + '/' + std::string(kSidecarFile)).ok())
     return {};
-  // Copying the segments runs into any error that this does.
+  // A load error is ignored here, because copying the segments reports it.
   const Result<LoadedLog> log = load_read_only(files, partition.path, root_facts_of(partition), {});
   if (!log.ok() || log->report.damage.empty()) return {};
   const DamageFinding& first = log->report.damage.front();

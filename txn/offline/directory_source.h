@@ -23,7 +23,7 @@ class DirectorySource final : public CopySource {
   DirectorySource(FileSystem& files, std::string directory, bool hard_links)
       : files_(files), directory_(std::move(directory)), hard_links_(hard_links) {}
 
-  /// Sealed segments whole, and the valid batches that the active one has by now.
+  /// Covers the whole of each sealed segment, and the active segment's valid batches so far.
   Result<SourceLog> describe() override;
   Result<Offset> confirm(const SourceFiles& described) override;
 
@@ -46,7 +46,7 @@ class DirectorySource final : public CopySource {
   FileSystem& files_;
   const std::string directory_;
   const bool hard_links_;
-  std::shared_ptr<File> active_;  // held open, so that retention cannot take it
+  std::shared_ptr<File> active_;  // held open, so that it stays readable after retention
   LastBatch last_batch_;
   std::uint64_t descriptions_ = 0;
   std::uint64_t truncations_ = 0;  // suspected; each one invalidates all fingerprints

@@ -1,4 +1,4 @@
-// Reading records from files, filtered as read_committed wants it.
+// Reads records from segment files and applies the isolation level.
 #include "txn/offline/offline_reader.h"
 
 #include <algorithm>
@@ -12,10 +12,10 @@
 namespace oncelog {
 namespace {
 
-/// A batch border at or before the batch that holds `offset`: from the offset index when it is
-/// good, else the start of the file.
-std::int64_t border_before(FileSystem& files, const std::string& directory,
-                           const LoadedSegment& segment, Offset offset) {
+/// The position of a batch at or before the one that holds `offset`. It comes from the offset index
+/// if that is valid, and is 0 otherwise.
+std::int64_t batch_position_before(FileSystem& files, const std::string& directory,
+                                   const LoadedSegment& segment, Offset offset) {
   const Offset base = segment.facts.base_offset;
   // The index next to a .log.swap file belongs to the segment that it replaces.
   if (offset <= base || segment.log_file != file_name(FileKind::kLog, base)) return 0;
@@ -56,7 +56,7 @@ Result<Offset> OfflineReader::read(Offset from, const Visit& visit) {
     if (next < segment.facts.base_offset)
       ONCELOG_TRY(check_nothing_lost(next, segment.facts.base_offset));
     ONCELOG_TRY_ASSIGN(const Stop stop, read_segment(segment, next, visit));
-    if (stop == Stop::kWanted) return next;
+    if (stop == Stop::kVisitor) return next;
     withheld = stop == Stop::kBound;
     if (withheld) break;
   }
@@ -82,8 +82,9 @@ Result<Offset> OfflineReader::offset_of_last(std::int64_t count) {
   return read(from, [&](const RecordView&) { return --found > count; });
 }
 
-/// Durable records from `next` on that are gone. What lies at or above a known high watermark was
-/// never shown to anyone; the bound itself says nothing, for a log that lost its end has a low one.
+/// Fails with kDamaged if durable records in [`next`, `end`) are missing. Except for kLogEnd, it
+/// ignores losses at or above a known high watermark, which no consumer has seen. `bound_` cannot
+/// serve as that limit, because losing the end of the log lowers it too.
 Status OfflineReader::check_nothing_lost(Offset next, Offset end) const {
   for (const DamageFinding& finding : loaded_.log.report.damage) {
     if (finding.first_offset >= end) continue;
@@ -108,17 +109,17 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
   ONCELOG_TRY_ASSIGN(const auto file, files_.open(path, OpenMode::kRead));
   ScanOptions options;
   options.segment_base = segment.facts.base_offset;
-  options.begin = border_before(files_, directory, segment, next);
+  options.begin = batch_position_before(files_, directory, segment, next);
   options.end = segment.facts.size;
   SegmentScanner scanner(*file, options);
   while (true) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) break;
     if (batch->header.last_offset() < next) continue;
-    // A batch that reaches beyond the bound is withheld as a whole.
+    // A batch that extends past the bound is withheld as a whole.
     if (batch->header.next_offset() > bound_) return Stop::kBound;
     ONCELOG_TRY_ASSIGN(const bool more, read_batch(*batch, next, visit));
-    if (!more) return Stop::kWanted;
+    if (!more) return Stop::kVisitor;
   }
   if (const auto& bad = scanner.bad_spot(); bad && bad->expected_offset < bound_)
     return make_error(ErrorCode::kDamaged, bad->what)

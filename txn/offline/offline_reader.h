@@ -22,9 +22,9 @@ class OfflineReader {
 
  private:
   enum class Stop : std::uint8_t {
-    kEnd,     ///< of the segment
-    kBound,   ///< before a batch that reaches beyond it
-    kWanted,  ///< by the visitor
+    kEnd,      ///< the segment ended
+    kBound,    ///< the next batch extends past `bound_`
+    kVisitor,  ///< the visitor returned false
   };
   Result<Stop> read_segment(const LoadedSegment& segment, Offset& next, const Visit& visit);
   Status check_nothing_lost(Offset next, Offset end = INT64_MAX) const;

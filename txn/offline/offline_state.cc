@@ -67,7 +67,7 @@ void add_producers(LogState& state, const ProducerState& producers) {
   state.first_unstable_offset = txns.first_unstable(state.log_start).value_or(kNoOffset);
 }
 
-/// The newest good snapshot at or below `at` put into `producers`; where to replay from.
+/// Loads the newest valid snapshot at or below `at`, and returns the offset to replay from.
 Result<Offset> restore_snapshot(FileSystem& files, const OfflineLog& loaded, Offset at,
                                 ProducerState& producers) {
   const auto& snapshots = loaded.log.snapshots;

@@ -6,6 +6,7 @@
 
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/repair.h"
+#include "storage/base/assert.h"
 #include "txn/offline/repair_session.h"
 #include "txn/offline/truncation_survey.h"
 
@@ -92,6 +93,7 @@ Result<std::vector<PartitionDirectory>> find_locked(FileSystem& files,
 /// `approved` is null, or has one entry for each listed partition.
 Result<RepairReport> lock_and_repair(FileSystem& files, const PartitionListing& listing,
                                      const RepairOptions& options, const RepairReport* approved) {
+  ONCELOG_ASSERT(approved == nullptr || approved->partitions.size() == listing.partitions.size());
   ONCELOG_TRY_ASSIGN(const auto parsed, parse_repair_options(options, listing.partitions.size()));
   RepairReport report{listing.data_dir, {}};
   if (listing.partitions.empty()) return report;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -21,6 +22,7 @@ Result<RepairSession> RepairSession::lock(FileSystem& files, const std::string& 
 }
 
 Status RepairSession::execute(const PartitionDirectory& partition, Repair repair) {
+  ONCELOG_ASSERT(partition.name.has_value());
   ONCELOG_TRY(apply_name_fixes(*files_, partition.path, repair.name_fixes));
   if (repair.plan == nullptr) return {};
   const TopicPartition& name = *partition.name;

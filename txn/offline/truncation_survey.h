@@ -9,7 +9,7 @@
 
 namespace oncelog {
 
-/// Reads the data after the truncation point. Nothing if the plan removes no data.
+/// Reads the data after the truncation point. Empty if the plan removes no data.
 Result<std::optional<RepairTruncation>> survey_truncation(FileSystem& files,
                                                           const RecoveryPlan& plan);
 

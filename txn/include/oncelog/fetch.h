@@ -66,16 +66,16 @@ class FetchBuffer {
 
  private:
   friend class FetchPageBuilder;
-  /// A batch border: behind it the next batch holds `offset` or begins above it.
+  /// A batch boundary. The batch that starts there holds `offset` or begins above it.
   struct Place {
-    std::uint64_t view = 0;  // of which log, in which opening; 0: none
+    std::uint64_t view = 0;  // identifies the log and its opening; 0: none
     std::uint64_t generation = 0;
     Offset offset = 0;
     Offset segment_base = 0;
     std::int64_t position = 0;  // in the segment's file
   };
   std::vector<std::byte> bytes_;  // as read from the files
-  std::vector<Buffer> rebuilt_;   // batches that had to be made anew
+  std::vector<Buffer> rebuilt_;   // batches that had to be re-encoded
   std::vector<RecordBatchView> batches_;
   std::vector<BatchVerdict> verdicts_;
   std::vector<AbortedRange> aborted_;

@@ -206,7 +206,7 @@ class Log {
   Status close();
 
  private:
-  std::shared_ptr<StoreCore> store_;  // what the log runs on; gone or closed, calls still answer
+  std::shared_ptr<StoreCore> store_;  // kept alive, so calls can fail safely after a close
   std::shared_ptr<LogCore> core_;
 };
 

@@ -204,7 +204,7 @@ class TransactionCoordinator {
 
  private:
   friend class CoordinatorCore;       // gives Producer access to `core_`
-  std::shared_ptr<StoreCore> store_;  // what it runs on
+  std::shared_ptr<StoreCore> store_;  // owns the shard that runs `core_`
   std::shared_ptr<CoordinatorCore> core_;
 };
 
