@@ -129,7 +129,7 @@ void LiveProducers::sort() {
   std::sort(without_data_.begin(), without_data_.end(), by_id);
 }
 
-bool LiveProducers::end_with(const BatchHeader& header) const {
+bool LiveProducers::is_last_batch(const BatchHeader& header) const {
   if (!header.has_producer()) return false;
   if (std::binary_search(last_offsets_.begin(), last_offsets_.end(), header.last_offset())) {
     return true;

@@ -28,7 +28,7 @@ class LiveProducers {
 
   /// Whether this is the last data batch of a live producer, or a marker in the current epoch of
   /// one that has no data batch.
-  bool end_with(const BatchHeader& header) const;
+  bool is_last_batch(const BatchHeader& header) const;
 
  private:
   std::vector<Offset> last_offsets_;  // each identifies one batch

@@ -32,7 +32,7 @@ BatchFate fate_of(const WalkedBatch& walked, bool unread, const CleaningRules& r
   fate.discard = walked.aborted || (walked.dead && header.has_delete_horizon() &&
                                     header.base_timestamp <= rules.filter.now_ms);
   // Keep the last batch of the cleaned range, so that readers still advance to its end offset.
-  fate.keep_empty = rules.producers.end_with(header) || header.next_offset() == rules.end;
+  fate.keep_empty = rules.producers.is_last_batch(header) || header.next_offset() == rules.end;
   return fate;
 }
 
