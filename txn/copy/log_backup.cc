@@ -16,6 +16,7 @@
 #include "storage/segment/file_names.h"
 #include "txn/copy/derive_files.h"
 #include "txn/copy/log_copier.h"
+#include "txn/datadir/catalog_file.h"
 #include "txn/datadir/data_dir.h"
 #include "txn/datadir/partition_directory.h"
 
@@ -42,6 +43,16 @@ Status require_unused_name(FileSystem& files, const std::string& data_dir,
                       "an unfinished move of an earlier " + to_string(name) +
                           " could replace the copy; finish the move or remove this directory")
         .at(path);
+  }
+  // The next startup would take the copy for the obsolete directory, and set it aside.
+  ONCELOG_TRY_ASSIGN(const std::optional<CatalogFile> catalog, load_catalog(files, data_dir));
+  if (catalog && catalog->contents.entries.contains(name) &&
+      catalog->contents.entries.at(name).obsolete_in(catalog->self) != nullptr) {
+    return make_error(ErrorCode::kAlreadyExists,
+                      "the move or deletion of an earlier " + to_string(name) +
+                          " is unfinished; open the store with all its data directories, close it "
+                          "and retry")
+        .at(data_dir + '/' + std::string(kCatalogFile));
   }
   // A copy keeps its topic id, so a replay would write a deleted original's records into it.
   ONCELOG_TRY_ASSIGN(const auto journal, find_journal_with(files, data_dir, name));

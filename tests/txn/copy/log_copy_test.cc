@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,7 +13,9 @@
 #include "oncelog/partition_copy.h"
 #include "oncelog/verify.h"
 
+#include "index/derived_file.h"
 #include "tests/txn/log_support.h"
+#include "txn/datadir/catalog_file.h"
 
 namespace oncelog::testing {
 namespace {
@@ -351,6 +354,22 @@ TEST(LogCopy, ARestoreRefusesAFutureReplicaOfTheSameName) {
   ASSERT_FALSE(copied.ok());
   EXPECT_EQ(copied.error().code, ErrorCode::kAlreadyExists);
   EXPECT_EQ(copied.error().path, future);
+}
+
+TEST(LogCopy, ARestoreRefusesADirectoryWhoseCatalogCallsTheNameObsolete) {
+  CopyMachine machine;
+  const DirectoryId self(22, 'A');
+  CatalogContents contents{.generation = 1, .members = {{self, {1, "backup"}}}};
+  contents.entries[{"t", 0}] = {.generation = 1, .obsolete = {{self}}};
+  const std::string text = encode_catalog(self, contents);
+  FileSystem& files = machine.io->files();
+  ASSERT_TRUE(files.make_directory("backup").ok());
+  ASSERT_TRUE(write_file(files, "backup/oncelog.catalog", std::as_bytes(std::span(text))).ok());
+
+  const Status copied = machine.copy(CopyKind::kDirectory);
+
+  ASSERT_FALSE(copied.ok());
+  EXPECT_EQ(copied.error().code, ErrorCode::kAlreadyExists) << to_string(copied.error());
 }
 
 std::string missing_names(const DataDirectoryCopy& copy) {
