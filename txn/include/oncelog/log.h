@@ -165,12 +165,14 @@ class Log {
 
   /// Durably copies the log to `data_dir`/<topic>-<partition> while appends continue, and returns
   /// the copy's end offset. Rolls first. The copy is independent of the log, and uses reflinks
-  /// where possible.
+  /// where possible. It may lack segments that retention deletes meanwhile. Corrupt batches are
+  /// copied unchanged; `copy_partition_directory` also reports them.
   ///
   /// Errors:
-  /// - kAlreadyExists: `data_dir` already has the partition, or a journal with its records.
+  /// - kAlreadyExists: `data_dir` has the partition, or leftovers of it that could change the copy.
   /// - kLocked: `data_dir` is in use.
-  /// - kBusy: concurrent truncations or deletions interrupted every attempt.
+  /// - kBusy: a truncation or compaction interrupted every attempt.
+  /// - kDamaged: a segment file is shorter than what was written to it.
   Result<Offset> checkpoint_to(const std::string& data_dir);
   /// Verifies the CRCs and metadata of sealed segments and rebuilds wrong derived files. Blocks
   /// only the caller. Corruption is returned in the report, not as an error.
