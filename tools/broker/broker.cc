@@ -82,13 +82,16 @@ Status Broker::start() {
   ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> strays,
                      set_strays_aside(topic_options(options_)));
   ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_)));
-  // The store may remember their names. It finds no directory to delete.
-  for (const Status& forgotten : store_->delete_logs(strays)) {
-    if (!forgotten.ok() && forgotten.error().code != ErrorCode::kNotFound) return forgotten;
-  }
   cluster_id_ = read_meta_property(options_.io->files(), options_.data_dir, "cluster.id");
   topics_ = std::make_unique<Topics>(loop_, store_, topic_options(options_));
   ONCELOG_TRY(topics_->load());
+  // The store may remember a stray's name, which would prevent extending the topic. It finds no
+  // directory to delete. A partition of the topic stays known, because it may be on another disk.
+  for (const TopicPartition& name : strays) {
+    if (topics_->find(name.topic, name.partition) != nullptr) continue;
+    Status forgotten = store_->delete_log(name);
+    if (!forgotten.ok() && forgotten.error().code != ErrorCode::kNotFound) return forgotten;
+  }
 
   OffsetStoreOptions offsets;
   offsets.partitions = partitions_of(kOffsetsTopic);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "index/text_files.h"
+#include "recovery/inspect/recorded_loss.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -23,7 +24,8 @@ Result<std::vector<std::string>> list_backup_files(FileSystem& files, const std:
     const auto name = parse_file_name(entry.name);
     const bool is_snapshot = name && name->kind == FileKind::kSnapshot &&
                              name->stage == FileStage::kLive && name->base_offset <= log_end;
-    if (is_snapshot || entry.name == kPartitionMetadataFile) names.push_back(entry.name);
+    if (is_snapshot || entry.name == kPartitionMetadataFile || parse_loss_file_name(entry.name))
+      names.push_back(entry.name);
   }
   std::ranges::reverse(names);  // the newest snapshot first, before the writer can delete it
   return names;

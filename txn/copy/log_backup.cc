@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "index/derived_file.h"
+#include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/verify.h"
 #include "storage/base/assert.h"
 #include "storage/io/pause.h"
@@ -198,8 +199,9 @@ class LogBackup {
       checkpoints.log_start = log.log_start;
       checkpoints.recovery_point = copy.log_end;
       ONCELOG_TRY_ASSIGN(const auto report, verify_partition(files_, staging_, checkpoints));
-      const auto error =
-          std::ranges::find(report.findings, Severity::kError, &VerifyFinding::severity);
+      const auto error = std::ranges::find_if(report.findings, [](const VerifyFinding& finding) {
+        return finding.severity == Severity::kError && !parse_loss_file_name(finding.file);
+      });
       if (error == report.findings.end()) return {};
       copy.corruption = make_error(ErrorCode::kDamaged, error->what)
                             .at(copy.path + '/' + error->file, error->position);

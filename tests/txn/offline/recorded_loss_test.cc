@@ -110,6 +110,11 @@ TEST_F(KafkaLoss, IsReportedUntilItIsAccepted) {
   EXPECT_FALSE(verified().has_errors());
 }
 
+TEST_F(KafkaLoss, IsCopiedToABackup) {
+  ASSERT_TRUE(open_kafka_log({0, 1}, 4)->checkpoint_to("backup").ok());
+  EXPECT_EQ(verify_partition(sim_.io().files(), "backup/t-0").value().affected_records, 2);
+}
+
 TEST_F(KafkaLoss, IncludesMissingSegments) {
   open_kafka_log({0, 3}, 6);
   EXPECT_EQ(recorded(), (Ranges{{1, 2}, {4, 5}}));
