@@ -108,7 +108,7 @@ Result<std::vector<Timing>> measure(const Workload& workload, int count, const s
     return {};
   };
   const auto verify = [&] {
-    return verify_partition(io->files(), log->directory(), RootFacts{}).status();
+    return verify_partition(io->files(), log->directory(), CheckpointedState{}).status();
   };
   ONCELOG_TRY(open());
   for (int i = 0; i < count; ++i)

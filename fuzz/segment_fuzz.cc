@@ -46,9 +46,9 @@ void scan(oncelog::File& file, const oncelog::ScanOptions& options) {
     offset = (*batch)->header.next_offset();
   }
   require(scanner.position() == position && position <= scanner.end());
-  require(scanner.bad_spot().has_value() == (position < scanner.end()));
-  if (!scanner.bad_spot() || options.headers_only) return;
-  require(scanner.bad_spot()->position == position);
+  require(scanner.invalid_batch().has_value() == (position < scanner.end()));
+  if (!scanner.invalid_batch() || options.headers_only) return;
+  require(scanner.invalid_batch()->position == position);
 
   const auto probe = oncelog::find_valid_batch_after(
       file, position, {.expected_offset_min = offset, .segment_base = options.segment_base});

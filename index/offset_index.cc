@@ -30,7 +30,7 @@ std::optional<OffsetIndexEntry> OffsetIndex::last() const {
   return count == 0 ? std::nullopt : std::optional(entry(count - 1));
 }
 
-std::int64_t OffsetIndex::bytes_behind(std::int64_t log_size) const {
+std::int64_t OffsetIndex::bytes_since_last_entry(std::int64_t log_size) const {
   const std::optional<OffsetIndexEntry> entry = last();
   return log_size - (entry ? entry->position : 0);
 }

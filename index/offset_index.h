@@ -43,7 +43,7 @@ class OffsetIndex {
   std::optional<OffsetIndexEntry> last() const;
   /// The bytes from the last entry's position to the end of a segment of `log_size` bytes. The
   /// count towards index.interval.bytes resumes from this value.
-  std::int64_t bytes_behind(std::int64_t log_size) const;
+  std::int64_t bytes_since_last_entry(std::int64_t log_size) const;
 
   /// REQUIRES: the index is not full, `offset` is in [base, base + 2^31-1], `position` is in [0,
   /// 2^31-1], and both are greater than in the last entry.

@@ -39,7 +39,7 @@ void OngoingTxns::on_log_start(Offset log_start) {
   remove_completed_below(log_start);
 }
 
-void OngoingTxns::inherit_finished(const OngoingTxns& before, Offset log_end) {
+void OngoingTxns::inherit_completed(const OngoingTxns& before, Offset log_end) {
   unreplicated_.clear();
   unreplicated_by_end_.clear();
   for (const auto& [marker_offset, first_offset] : before.unreplicated_by_end_) {

@@ -43,7 +43,7 @@ class OngoingTxns {
   void on_log_start(Offset log_start);
   /// Replaces the completed transactions with those of `before` whose marker is below `log_end`.
   /// Snapshots do not store them, so the set that a replay finds depends on where it starts.
-  void inherit_finished(const OngoingTxns& before, Offset log_end);
+  void inherit_completed(const OngoingTxns& before, Offset log_end);
 
   /// The lowest first offset of an open or unreplicated transaction, raised to at least
   /// `log_start`.

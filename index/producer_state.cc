@@ -43,7 +43,7 @@ ProducerState::Applied ProducerState::apply(const ProducerUpdate& update) {
   }
   for (const ProducerUpdate::CacheChange& change : update.batches) {
     KnownProducer& stored = producers_.insert(change.producer_id);
-    if (change.clears_cache() || ONCELOG_MUTANT(kDuplicateWindowLost)) stored.forget_batches();
+    if (change.clears_cache() || ONCELOG_MUTANT(kDuplicateWindowLost)) stored.clear_batches();
     if (!change.clears_cache()) stored.add(change.batch);
   }
   for (const OngoingTxn& txn : update.started)

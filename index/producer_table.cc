@@ -103,7 +103,7 @@ void KnownProducer::set(const ProducerEntry& entry) {
 }
 
 void KnownProducer::set_batches(const ProducerEntry& entry) {
-  forget_batches();
+  clear_batches();
   for (const ProducerBatch& batch : entry.cached())
     add(batch);
 }

@@ -41,7 +41,7 @@ class alignas(64) KnownProducer {
   void set(const ProducerEntry& entry);
   void set_batches(const ProducerEntry& entry);
   void add(const ProducerBatch& batch);  ///< evicts the oldest batch if the cache is full
-  void forget_batches() { batch_count_ = 0; }
+  void clear_batches() { batch_count_ = 0; }
 
  private:
   struct Batch {
@@ -84,7 +84,7 @@ class ProducerTable {
   void visit_sample(std::size_t turn, Visit visit) const;
   /// Visiting this many buckets in order finds every producer that was present throughout, because
   /// a split moves producers only to a new last bucket.
-  std::size_t pieces() const { return buckets_.size(); }
+  std::size_t bucket_count() const { return buckets_.size(); }
 
   /// Yields (id, ProducerEntry) pairs by value, in unspecified order.
   Iterator begin() const;

@@ -45,7 +45,7 @@ Result<DirectoryPlan> classify_directory(FileSystem& files, const std::string& d
       ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
       if (!batch) break;
     }
-    if (scanner.bad_spot()) return std::optional<Offset>();
+    if (scanner.invalid_batch()) return std::optional<Offset>();
     return std::optional<Offset>(scanner.next_offset());
   };
   return classify(entries, scan);

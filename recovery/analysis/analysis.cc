@@ -19,11 +19,11 @@ constexpr std::size_t held_segments_max(AnalysisMode mode) {
   return mode == AnalysisMode::kInspect ? 256 : 8;
 }
 
-RecoveryPlanPtr empty_plan(const std::string& directory, const RootFacts& checkpointed,
+RecoveryPlanPtr empty_plan(const std::string& directory, const CheckpointedState& checkpointed,
                            const RecoverOptions& options) {
   RecoveryPlanPtr plan(new RecoveryPlan);
   plan->directory = directory;
-  plan->root = checkpointed;
+  plan->checkpointed = checkpointed;
   plan->options = options;
   plan->producers = ProducerState(options.producers);
   plan->report.clean = checkpointed.clean;
@@ -32,8 +32,9 @@ RecoveryPlanPtr empty_plan(const std::string& directory, const RootFacts& checkp
 
 }  // namespace
 
-Analysis::Analysis(FileSystem& files, const std::string& directory, const RootFacts& checkpointed,
-                   const RecoverOptions& options, AnalysisMode mode)
+Analysis::Analysis(FileSystem& files, const std::string& directory,
+                   const CheckpointedState& checkpointed, const RecoverOptions& options,
+                   AnalysisMode mode)
     : files_(files),
       mode_(mode),
       plan_(empty_plan(directory, checkpointed, options)),
@@ -58,11 +59,12 @@ Result<RecoveryPlanPtr> Analysis::run() {
   ONCELOG_TRY_ASSIGN(plan_->sidecar, read_sidecar(files_, plan_->directory));
   ONCELOG_TRY(find_uncached_tails());  // before reading any segment fills the page cache
   const std::vector<OpenSegment> opened = opened_segments(*plan_);
-  ONCELOG_TRY_ASSIGN(plan_->sidecar, compare_sidecar(files_, plan_->directory,
-                                                     {&plan_->names, opened, plan_->root.clean,
-                                                      plan_->root.recovery_point,
-                                                      plan_->root.log_start.value_or(0)},
-                                                     std::move(plan_->sidecar)));
+  ONCELOG_TRY_ASSIGN(plan_->sidecar,
+                     compare_sidecar(files_, plan_->directory,
+                                     {&plan_->names, opened, plan_->checkpointed.clean,
+                                      plan_->checkpointed.recovery_point,
+                                      plan_->checkpointed.log_start.value_or(0)},
+                                     std::move(plan_->sidecar)));
   ONCELOG_TRY(tail_.set_floor());
   end_phase("list", static_cast<std::int64_t>(plan_->names.segments.size()), 0);
   ONCELOG_TRY(scan());
@@ -108,7 +110,7 @@ Status Analysis::open_segments() {
     }
     segment.open.size = stat.size;
     segment.device = stat.device;
-    segment.facts.base_offset = names.base_offset;
+    segment.summary.base_offset = names.base_offset;
     segment.next_offset = names.base_offset;
     plan_->segments.push_back(std::move(segment));
   }
@@ -131,7 +133,7 @@ Status Analysis::read_topic_id() {
 /// Records which segment tails are not in the page cache. Those are read from the disk, so `apply`
 /// need not rewrite them.
 Status Analysis::find_uncached_tails() {
-  if (mode_ == AnalysisMode::kInspect || plan_->root.clean) return {};
+  if (mode_ == AnalysisMode::kInspect || plan_->checkpointed.clean) return {};
   for (SegmentPlan& segment : plan_->segments) {
     std::int64_t begin = 0;
     if (plan_->sidecar.sidecar) {
@@ -162,7 +164,7 @@ Result<bool> Analysis::take_covered_segments() {
     SegmentPlan& segment = plan_->segments[i];
     while (listed->base_offset < segment.open.base_offset)
       ++listed;
-    segment.facts = *listed;
+    segment.summary = *listed;
     segment.next_offset =
         listed->last_offset == kNoOffset ? listed->base_offset : listed->last_offset + 1;
     ONCELOG_TRY_ASSIGN(const bool usable, indexes_.check_covered_indexes(i));
@@ -195,7 +197,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   producers_.enter_segment(i);
   ONCELOG_TRY_ASSIGN(SegmentPass pass,
                      at_checkpoint ? indexes_.begin_pass_at_checkpoint(i) : indexes_.begin_pass(i));
-  TailClassifier::Resume resume{Next::kResume, pass.build.facts().size};
+  TailClassifier::Resume resume{Next::kResume, pass.build.summary().size};
   while (resume.next == Next::kResume) {
     SegmentPlan& segment = plan_->segments[i];
     ScanOptions options;
@@ -207,9 +209,10 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
     ONCELOG_TRY(read_batches(i, scanner, pass));
     plan_->report.bytes_scanned += scanner.position() - options.begin;
     plan_->log_end = scanner.next_offset();
-    segment.facts = pass.build.facts();
+    segment.summary = pass.build.summary();
     segment.next_offset = pass.build.next_offset();
-    ONCELOG_TRY_ASSIGN(const auto overflow, find_offset_overflow(*plan_, i, scanner.bad_spot()));
+    ONCELOG_TRY_ASSIGN(const auto overflow,
+                       find_offset_overflow(*plan_, i, scanner.invalid_batch()));
     if (overflow) {
       resume.position = overflow->position;
       plan_split(files_, *plan_, i, *overflow);  // invalidates `segment` and `scanner`
@@ -261,16 +264,17 @@ Status Analysis::check_overlap(std::size_t i, const ScannedBatch& batch) const {
 Status Analysis::finish_segment(std::size_t i, SegmentPass& pass, bool sealed) {
   ONCELOG_TRY(indexes_.finish_pass(i, pass, sealed));
   SegmentPlan& segment = plan_->segments[i];
-  const Offset durable = plan_->root.recovery_point.value_or(0);
-  segment.needs_sync = !plan_->root.clean && segment.next_offset > durable;
+  const Offset durable = plan_->checkpointed.recovery_point.value_or(0);
+  segment.needs_sync = !plan_->checkpointed.clean && segment.next_offset > durable;
   if (hooks_ != nullptr) hooks_->on_segment(segment, pass, sealed);
-  if (segment.facts.last_batch_position >= 0) indexes_.release_indexes_below(i);
+  if (segment.summary.last_batch_position >= 0) indexes_.release_indexes_below(i);
   return {};
 }
 
 void Analysis::finish_report() {
   RecoveryReport& report = plan_->report;
-  if (!plan_->root.journal_note.empty()) report.notes.push_back(plan_->root.journal_note);
+  if (!plan_->checkpointed.journal_note.empty())
+    report.notes.push_back(plan_->checkpointed.journal_note);
   const std::vector<std::string>& from_sidecar = plan_->sidecar.notes;
   report.notes.insert(report.notes.end(), from_sidecar.begin(), from_sidecar.end());
   const std::vector<std::string>& from_replay = producers_.notes();

@@ -30,7 +30,7 @@ struct DistrustedFiles {
 
 class Analysis {
  public:
-  Analysis(FileSystem& files, const std::string& directory, const RootFacts& checkpointed,
+  Analysis(FileSystem& files, const std::string& directory, const CheckpointedState& checkpointed,
            const RecoverOptions& options, AnalysisMode mode);
 
   /// Call before `run`, which borrows the hooks until it returns. Implies `read_everything`.

@@ -47,8 +47,9 @@ bool EpochRecovery::confirm_up_to(const Sidecar& sidecar) {
   for (std::size_t i = sidecar.sealed.size(); i-- > 0 && last < 0;)
     last = last_epoch_of(sidecar.sealed[i]);
   // Later entries say nothing about the covered batches, and `finish` may drop them.
-  const Offset covered = std::max({sidecar.active.offset - 1, plan_.root.log_start.value_or(0),
-                                   plan_.segments.front().open.base_offset});
+  const Offset covered =
+      std::max({sidecar.active.offset - 1, plan_.checkpointed.log_start.value_or(0),
+                plan_.segments.front().open.base_offset});
   if (last > on_disk_.epoch_at(covered).value_or(kNoLeaderEpoch)) trusted_ = false;
   return trusted_;
 }

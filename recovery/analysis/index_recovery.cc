@@ -116,7 +116,8 @@ Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
       if (entry.offset > summary.largest_timestamp_offset) break;
       times->maybe_append(entry.timestamp, entry.offset, true);
     }
-    const std::int64_t unindexed_bytes = offsets->bytes_behind(summary.last_batch_position);
+    const std::int64_t unindexed_bytes =
+        offsets->bytes_since_last_entry(summary.last_batch_position);
     const bool older = unindexed_bytes > plan_.options.index_interval_bytes && !offsets->is_full();
     if (older) offsets = nullptr;
   }
@@ -140,7 +141,7 @@ Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
 Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed) {
   SegmentPlan& segment = plan_.segments[i];
   const auto name = [&](FileKind kind) { return file_name(kind, segment.open.base_offset); };
-  const bool empty = segment.facts.last_batch_position < 0;
+  const bool empty = segment.summary.last_batch_position < 0;
   open_records_.swap(pass.open_records);
   skipped_batches_ |= segment.has_hole;
   if (sealed) pass.build.close_time_index();
@@ -180,8 +181,8 @@ Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed)
   segment.offset_index = pass.build.take_offset_index();
   segment.time_index = pass.build.take_time_index();
   ONCELOG_TRY(finish_txn_index(i, pass));
-  segment.facts.aborted_count = static_cast<std::uint32_t>(segment.txn_index->size());
-  segment.facts.aborted_from = segment.txn_index->smallest_first_offset();
+  segment.summary.aborted_count = static_cast<std::uint32_t>(segment.txn_index->size());
+  segment.summary.aborted_from = segment.txn_index->smallest_first_offset();
   if (!segment.split_from.empty()) {  // the split deletes the original's indexes
     segment.write_offset_index = true;
     segment.write_time_index = true;
@@ -293,7 +294,7 @@ Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebui
                                      SegmentPass& pass) {
   // The cleaner never touches the active segment. Recovery restores the entries of oncelog's logs.
   const bool may_omit_entries =
-      pass.build.facts().base_offset < plan_.segments.back().open.base_offset &&
+      pass.build.summary().base_offset < plan_.segments.back().open.base_offset &&
       (mode_ == AnalysisMode::kInspect || !plan_.sidecar.sidecar);
   for (std::size_t i = 0; i < rebuilt.size(); ++i) {
     const AbortedTxn entry = rebuilt.entry(i);
@@ -376,8 +377,8 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
     return stat.error();
   };
   ONCELOG_TRY_ASSIGN(const std::int64_t txn_bytes, size_of(segment.files.txn_index));
-  if (std::max<std::int64_t>(txn_bytes, 0) !=
-      std::int64_t{segment.facts.aborted_count} * static_cast<std::int64_t>(kTxnIndexEntryBytes)) {
+  if (std::max<std::int64_t>(txn_bytes, 0) != std::int64_t{segment.summary.aborted_count} *
+                                                  static_cast<std::int64_t>(kTxnIndexEntryBytes)) {
     plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
                                  ": size does not match the sidecar; scanning the whole log");
     return false;
@@ -385,14 +386,14 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
   ONCELOG_TRY_ASSIGN(const std::int64_t offset_bytes, size_of(segment.files.offset_index));
   ONCELOG_TRY_ASSIGN(const std::int64_t time_bytes, size_of(segment.files.time_index));
   const auto fits = [&](std::int64_t bytes, std::size_t entry_bytes) {
-    if (bytes < 0) return segment.facts.last_batch_position < 0;  // an empty segment needs none
+    if (bytes < 0) return segment.summary.last_batch_position < 0;  // an empty segment needs none
     return bytes <= kDerivedFileBytesMax && bytes % static_cast<std::int64_t>(entry_bytes) == 0;
   };
   const bool offsets_fit = fits(offset_bytes, kOffsetIndexEntryBytes);
   bool times_fit = fits(time_bytes, kTimeIndexEntryBytes);
-  if (times_fit && time_bytes >= 0 && segment.facts.largest_timestamp >= 0) {
+  if (times_fit && time_bytes >= 0 && segment.summary.largest_timestamp >= 0) {
     ONCELOG_TRY_ASSIGN(const auto last, last_timestamp_in(segment.files.time_index));
-    times_fit = last == segment.facts.largest_timestamp;
+    times_fit = last == segment.summary.largest_timestamp;
   }
   if (offsets_fit && times_fit) return true;
   SegmentBuild build(segment.open.base_offset, build_options(plan_.options));
@@ -406,7 +407,7 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
     ++plan_.report.batches_scanned;
   }
   plan_.report.bytes_scanned += scanner.position();
-  if (scanner.bad_spot() || scanner.position() != segment.facts.size) {
+  if (scanner.invalid_batch() || scanner.position() != segment.summary.size) {
     return false;
   }
   build.close_time_index();

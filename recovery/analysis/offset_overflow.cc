@@ -21,7 +21,7 @@ bool is_credible_alone(const RecoveryPlan& plan, std::size_t i, const BatchHeade
   if (jump == 0) return true;
   if (plan.sidecar.sidecar && !plan.sidecar.foreign_writer) return false;  // oncelog rolls first
   if (i + 1 < plan.segments.size()) return true;  // bounded by the next segment
-  const Offset recovery_point = plan.root.recovery_point.value_or(0);
+  const Offset recovery_point = plan.checkpointed.recovery_point.value_or(0);
   if (recovery_point > expected) return recovery_point >= header.next_offset();
   const bool only_high_bits_differ = (jump & kRelativeOffsetMax) == 0;
   return !only_high_bits_differ && jump < kUnconfirmedJumpMax;
@@ -30,9 +30,9 @@ bool is_credible_alone(const RecoveryPlan& plan, std::size_t i, const BatchHeade
 }  // namespace
 
 Result<std::optional<SplitPiece>> find_offset_overflow(const RecoveryPlan& plan, std::size_t i,
-                                                       const std::optional<BadSpot>& invalid) {
+                                                       const std::optional<InvalidBatch>& invalid) {
   using Found = std::optional<SplitPiece>;
-  if (!invalid || invalid->kind != BadKind::kOffsetOrder) return Found();
+  if (!invalid || invalid->kind != InvalidReason::kOffsetOrder) return Found();
   // A split deletes the sidecar, which here is the evidence of corruption.
   if (plan.sidecar.sidecar && (plan.read_only || invalid->expected_offset < plan.sidecar.floor())) {
     return Found();
@@ -50,7 +50,8 @@ Result<std::optional<SplitPiece>> find_offset_overflow(const RecoveryPlan& plan,
     return Found();
   }
   ONCELOG_TRY_ASSIGN(const auto second, scanner.next());
-  if (scanner.bad_spot() && scanner.bad_spot()->kind == BadKind::kOffsetOrder) return Found();
+  if (scanner.invalid_batch() && scanner.invalid_batch()->kind == InvalidReason::kOffsetOrder)
+    return Found();
   if (!second && !is_credible_alone(plan, i, header, invalid->expected_offset)) return Found();
   return Found({header.base_offset, invalid->position});
 }
@@ -74,7 +75,7 @@ void plan_split(FileSystem& files, RecoveryPlan& plan, std::size_t i, const Spli
   rest.open = {piece.base_offset, make_file_slice(files, path, boundary, begin + head.open.size),
                head.open.size - piece.position};
   rest.device = head.device;
-  rest.facts.base_offset = piece.base_offset;
+  rest.summary.base_offset = piece.base_offset;
   rest.next_offset = piece.base_offset;
   head.open.log = make_file_slice(files, path, begin, boundary);
   head.open.size = piece.position;

@@ -13,14 +13,14 @@ namespace {
 
 constexpr std::size_t kSnapshotsKeptMin = 2;
 
-ReplayOptions replay_options(const RootFacts& checkpointed, const RecoverOptions& options) {
+ReplayOptions replay_options(const CheckpointedState& checkpointed, const RecoverOptions& options) {
   return {options.producers, options.now_ms, checkpointed.high_watermark.value_or(0)};
 }
 
 }  // namespace
 
 ProducerRecovery::ProducerRecovery(FileSystem& files, RecoveryPlan& plan)
-    : files_(files), plan_(plan), replay_(replay_options(plan.root, plan.options)) {}
+    : files_(files), plan_(plan), replay_(replay_options(plan.checkpointed, plan.options)) {}
 
 void ProducerRecovery::distrust(const std::vector<Offset>& snapshots) {
   bad_snapshots_.insert(snapshots.begin(), snapshots.end());
@@ -59,7 +59,7 @@ void ProducerRecovery::choose_state_snapshots() {
   for (const SegmentPlan& segment : plan_.segments)
     bases.push_back(segment.open.base_offset);
   // A log without segments gets one at its start offset.
-  const Offset last_base = bases.empty() ? plan_.root.log_start.value_or(0) : bases.back();
+  const Offset last_base = bases.empty() ? plan_.checkpointed.log_start.value_or(0) : bases.back();
   std::optional<Offset> greatest;
   for (const Offset offset : plan_.names.snapshots) {
     if (std::binary_search(bases.begin(), bases.end(), offset)) {

@@ -23,7 +23,7 @@ SegmentBuild::SegmentBuild(const SidecarSegment& prefix, std::unique_ptr<OffsetI
       options_(options),
       offset_index_(std::move(offset_index)),
       time_index_(std::move(time_index)),
-      bytes_since_entry_(offset_index_->bytes_behind(prefix.size)) {}
+      bytes_since_entry_(offset_index_->bytes_since_last_entry(prefix.size)) {}
 
 Offset SegmentBuild::next_offset() const {
   return summary_.last_offset == kNoOffset ? summary_.base_offset : summary_.last_offset + 1;

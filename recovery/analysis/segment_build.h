@@ -35,7 +35,7 @@ class SegmentBuild {
   /// scan.
   void index_next() { index_next_ = true; }
 
-  const SidecarSegment& facts() const { return summary_; }
+  const SidecarSegment& summary() const { return summary_; }
   Offset next_offset() const;
   const OffsetIndex& offset_index() const { return *offset_index_; }
   const TimeIndex& time_index() const { return *time_index_; }

@@ -22,10 +22,10 @@ constexpr std::size_t kFirstBatchBytes = 16 << 10;  // a larger one takes a seco
 /// with a bounded window. Otherwise a segment may be started before its predecessor is synced.
 Status TailClassifier::set_floor() {
   window_bytes_ = plan_.sidecar.window_bytes();
-  floor_ = std::max({plan_.root.recovery_point.value_or(0), plan_.sidecar.floor(),
-                     plan_.root.journal_end.value_or(0)});
-  if (plan_.root.protects_high_watermark)
-    floor_ = std::max(floor_, plan_.root.high_watermark.value_or(0));
+  floor_ = std::max({plan_.checkpointed.recovery_point.value_or(0), plan_.sidecar.floor(),
+                     plan_.checkpointed.journal_end.value_or(0)});
+  if (plan_.checkpointed.protects_high_watermark)
+    floor_ = std::max(floor_, plan_.checkpointed.high_watermark.value_or(0));
   if (plan_.sidecar.sidecar && !plan_.sidecar.foreign_writer && window_bytes_ >= 0) {
     for (std::size_t i = plan_.segments.size(); i-- > 1;) {
       const OpenSegment& segment = plan_.segments[i].open;
@@ -61,12 +61,12 @@ bool TailClassifier::loss_is_known(std::size_t i, Offset next_offset) const {
   const Offset successor = plan_.segments[i + 1].open.base_offset;
   // Segments below the log start are deleted in any order, so one can reappear after a crash
   // without its successor.
-  const Offset from = std::max(next_offset, plan_.root.log_start.value_or(0));
+  const Offset from = std::max(next_offset, plan_.checkpointed.log_start.value_or(0));
   // oncelog lists a segment that starts after a gap before writing to it (I11), so a gap above the
   // sidecar's end means lost batches. Nothing below the recovery point was lost, whichever program
   // wrote it.
   const Offset accounted_end =
-      std::max(findings.sidecar->active.offset, plan_.root.recovery_point.value_or(0));
+      std::max(findings.sidecar->active.offset, plan_.checkpointed.recovery_point.value_or(0));
   const auto following = plan_.segments.begin() + static_cast<std::ptrdiff_t>(i) + 1;
   const auto has_data = [](const SegmentPlan& later) { return later.open.size > 0; };
   if (successor > std::max(from, accounted_end) &&
@@ -91,15 +91,16 @@ Result<TailClassifier::Resume> TailClassifier::classify_chain_end(std::size_t i,
   SegmentPlan& segment = plan_.segments[i];
   const bool last = i + 1 == plan_.segments.size();
   ChainEndEvidence evidence;
-  evidence.zeros_behind = scanner.bad_spot() && scanner.bad_spot()->kind == BadKind::kZeros;
-  evidence.garbage_behind = scanner.bad_spot() && !evidence.zeros_behind;
+  evidence.zeros_follow =
+      scanner.invalid_batch() && scanner.invalid_batch()->kind == InvalidReason::kZeros;
+  evidence.garbage_follows = scanner.invalid_batch() && !evidence.zeros_follow;
   evidence.last_segment = last;
   evidence.loss_is_known = loss_is_known(i, scanner.next_offset());
   const Offset successor = last ? kNoOffset : plan_.segments[i + 1].open.base_offset;
   evidence.successor_continues = successor == scanner.next_offset();
   const ChainEnd end = chain_end_of(evidence);
-  if (end == ChainEnd::kBadSpot) return classify_invalid_batch(i, scanner, epoch_min);
-  if (evidence.zeros_behind) {
+  if (end == ChainEnd::kInvalidBatch) return classify_invalid_batch(i, scanner, epoch_min);
+  if (evidence.zeros_follow) {
     segment.zero_tail_bytes = segment.open.size - scanner.position();
     plan_.report.notes.push_back(
         segment.files.log + ": " + std::to_string(segment.zero_tail_bytes) +
@@ -113,7 +114,7 @@ Result<TailClassifier::Resume> TailClassifier::classify_chain_end(std::size_t i,
         successor > findings.sidecar->active.offset) {
       plan_.sidecar.must_be_removed = true;
     }
-    if (successor <= plan_.root.log_start.value_or(0)) {
+    if (successor <= plan_.checkpointed.log_start.value_or(0)) {
       plan_.deleted_below = successor;
       return Resume{Next::kAfterDeletedGap, 0};
     }
@@ -125,11 +126,11 @@ Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(std::size_
                                                                       const SegmentScanner& scanner,
                                                                       LeaderEpoch epoch_min) {
   const SegmentPlan& segment = plan_.segments[i];
-  BadSpot invalid;
-  if (scanner.bad_spot()) {
-    invalid = *scanner.bad_spot();
+  InvalidBatch invalid;
+  if (scanner.invalid_batch()) {
+    invalid = *scanner.invalid_batch();
   } else {
-    invalid = {BadKind::kZeros, scanner.position(), scanner.next_offset(),
+    invalid = {InvalidReason::kZeros, scanner.position(), scanner.next_offset(),
                "batches are missing according to the sidecar"};
   }
   if (opened_.size() != plan_.segments.size()) opened_ = opened_segments(plan_);
@@ -138,9 +139,9 @@ Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(std::size_
   query.invalid = invalid;
   query.leader_epoch_min = epoch_min;
   query.window_bytes = window_bytes_;
-  ONCELOG_TRY_ASSIGN(const Behind probe, look_behind(rest, query));
-  VerdictFacts evidence;
-  evidence.end = ChainEnd::kBadSpot;
+  ONCELOG_TRY_ASSIGN(const TailProbe probe, probe_tail(rest, query));
+  VerdictEvidence evidence;
+  evidence.end = ChainEnd::kInvalidBatch;
   evidence.below_floor = invalid.expected_offset < floor_;
   evidence.valid_follows = probe.valid;
   evidence.within_window = probe.within_window;
@@ -148,12 +149,12 @@ Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(std::size_
   RecoveryReport& report = plan_.report;
   const std::string where = segment.files.log + " at byte " + std::to_string(invalid.position) +
                             ", offset " + std::to_string(invalid.expected_offset);
-  switch (rule.ruling) {
-    case Ruling::kTorn:
-    case Ruling::kHoled: {
-      const bool holed = rule.ruling == Ruling::kHoled;
+  switch (rule.outcome) {
+    case RuleOutcome::kTorn:
+    case RuleOutcome::kHoled: {
+      const bool holed = rule.outcome == RuleOutcome::kHoled;
       if (report.verdict != Verdict::kDamage) {
-        report.verdict = verdict_of(rule.ruling);
+        report.verdict = verdict_of(rule.outcome);
         report.rule = rule.label;
       }
       report.notes.push_back(std::string(holed ? "holed" : "torn") + " tail: " + where + ": " +
@@ -171,16 +172,16 @@ Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(std::size_
       plan_truncation(i, invalid, keep_bytes);
       return Resume{Next::kStop, 0};
     }
-    case Ruling::kSound:
-    case Ruling::kDamageBad:
-    case Ruling::kDamageShort:
+    case RuleOutcome::kSound:
+    case RuleOutcome::kDamageBad:
+    case RuleOutcome::kDamageShort:
       break;
   }
   return on_damage(i, invalid, probe, rule.label);
 }
 
-Result<TailClassifier::Resume> TailClassifier::on_damage(std::size_t i, const BadSpot& invalid,
-                                                         const Behind& probe, char rule) {
+Result<TailClassifier::Resume> TailClassifier::on_damage(std::size_t i, const InvalidBatch& invalid,
+                                                         const TailProbe& probe, char rule) {
   const SegmentPlan& segment = plan_.segments[i];
   RecoveryReport& report = plan_.report;
   if (report.verdict != Verdict::kDamage) report.rule = rule;
@@ -211,9 +212,9 @@ Result<TailClassifier::Resume> TailClassifier::on_damage(std::size_t i, const Ba
   return Resume{Next::kSegment, 0};
 }
 
-void TailClassifier::plan_truncation(std::size_t i, const BadSpot& invalid, bool keep_bytes) {
-  ONCELOG_ASSERT(!plan_.cut);
-  plan_.cut = CutPlan{i, invalid.position, keep_bytes, invalid.what};
+void TailClassifier::plan_truncation(std::size_t i, const InvalidBatch& invalid, bool keep_bytes) {
+  ONCELOG_ASSERT(!plan_.truncation);
+  plan_.truncation = TruncationPlan{i, invalid.position, keep_bytes, invalid.what};
   plan_.segments_kept = i + 1;
   plan_.log_end = invalid.expected_offset;
   std::int64_t bytes = plan_.segments[i].open.size - invalid.position;
@@ -251,7 +252,7 @@ void TailClassifier::drop_compaction_gaps() {
     const SegmentPlan& after = plan_.segments[next];
     const bool splitting =
         !after.split_from.empty() && after.split_from == plan_.segments[next - 1].split_from;
-    const bool overflow = after.facts.last_offset - base > kRelativeOffsetMax;
+    const bool overflow = after.summary.last_offset - base > kRelativeOffsetMax;
     const bool began = base != gap.first_offset &&
                        std::ranges::binary_search(plan_.names.snapshots, gap.first_offset);
     return splitting || ((compacted_ || overflow) && !began);
@@ -266,7 +267,7 @@ void TailClassifier::drop_empty_segments_after_gap() {
   while (plan_.segments_kept > 1 && !plan_.read_only) {
     SegmentPlan& last = segments[plan_.segments_kept - 1];
     const SegmentPlan& before = segments[plan_.segments_kept - 2];
-    const bool empty = last.facts.last_batch_position < 0 && !last.has_hole;
+    const bool empty = last.summary.last_batch_position < 0 && !last.has_hole;
     if (!empty || last.open.base_offset <= before.next_offset) return;
     if (plan_.sidecar.covers && last.open.base_offset <= plan_.sidecar.sidecar->active.offset) {
       return;
@@ -276,7 +277,7 @@ void TailClassifier::drop_empty_segments_after_gap() {
     std::vector<GapFinding>& gaps = plan_.report.gaps;
     if (!gaps.empty() && gaps.back().last_offset < last.open.base_offset) gaps.pop_back();
     plan_.report.notes.push_back(last.files.log + ": empty segment above the log end, removed");
-    if (!plan_.cut) plan_.report.truncated_bytes += last.open.size;
+    if (!plan_.truncation) plan_.report.truncated_bytes += last.open.size;
     last.zero_tail_bytes = 0;
   }
 }
@@ -291,7 +292,7 @@ void TailClassifier::on_short_log(Offset lost_from, char rule) {
   if (!plan_.segments.empty()) {
     const SegmentPlan& last = plan_.segments[plan_.segments_kept - 1];
     finding.file = last.files.log;
-    finding.position = last.facts.size;
+    finding.position = last.summary.size;
   }
   finding.first_offset = lost_from;
   finding.last_offset = floor_ - 1;
@@ -318,14 +319,14 @@ void TailClassifier::on_short_log(Offset lost_from, char rule) {
 /// Rule 2, and a log that ends below its start.
 void TailClassifier::end_of_log() {
   RecoveryReport& report = plan_.report;
-  const Offset start = plan_.root.log_start.value_or(0);
+  const Offset start = plan_.checkpointed.log_start.value_or(0);
   if (plan_.segments.empty()) plan_.log_end = start;
   // Offsets below the log start were deleted, so they do not count as lost.
   const Offset lost_from = std::max(plan_.log_end, start);
-  const VerdictFacts evidence{ChainEnd::kLogEnd, lost_from < floor_, false, false};
+  const VerdictEvidence evidence{ChainEnd::kLogEnd, lost_from < floor_, false, false};
   const VerdictRule& rule = rule_for(evidence);
-  const bool reported = plan_.cut && report.verdict == Verdict::kDamage;
-  if (rule.ruling == Ruling::kDamageShort && !reported && !hole_first_) {
+  const bool reported = plan_.truncation && report.verdict == Verdict::kDamage;
+  if (rule.outcome == RuleOutcome::kDamageShort && !reported && !hole_first_) {
     on_short_log(lost_from, rule.label);
   }
   // Dropping an empty segment can move the end of a truncated log below the floor.

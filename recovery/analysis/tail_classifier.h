@@ -46,9 +46,10 @@ class TailClassifier {
   bool loss_is_known(std::size_t i, Offset next_offset) const;
   Result<Resume> classify_invalid_batch(std::size_t i, const SegmentScanner& scanner,
                                         LeaderEpoch epoch_min);
-  Result<Resume> on_damage(std::size_t i, const BadSpot& invalid, const Behind& probe, char rule);
+  Result<Resume> on_damage(std::size_t i, const InvalidBatch& invalid, const TailProbe& probe,
+                           char rule);
   void on_short_log(Offset lost_from, char rule);
-  void plan_truncation(std::size_t i, const BadSpot& invalid, bool keep_bytes);
+  void plan_truncation(std::size_t i, const InvalidBatch& invalid, bool keep_bytes);
   void close_hole(Offset before);
   void drop_empty_segments_after_gap();
   void drop_compaction_gaps();

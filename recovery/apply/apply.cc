@@ -80,7 +80,7 @@ Status PlanExecutor::remove(const std::string& name) {
 Status PlanExecutor::remove_leftover(const std::string& name) {
   const std::optional<PartitionFileName> parsed = parse_file_name(name);
   if (!parsed || !plan_.names.set_aside.contains(name)) {
-    return remove_gently(files_, path_of(name));  // other logs may be open
+    return remove_throttled(files_, path_of(name));  // other logs may be open
   }
   ONCELOG_TRY_ASSIGN(std::string kept,
                      set_aside_segment(files_, plan_.directory, name, parsed->base_offset));
@@ -192,9 +192,9 @@ Status PlanExecutor::truncate_segments(bool sync) {
   bool removals_in_doubt = !plan_.sidecar.sidecar || plan_.sidecar.foreign_writer;
   for (std::size_t i = 0; i < plan_.segments_kept; ++i) {
     SegmentPlan& segment = plan_.segments[i];
-    const bool at_truncation = plan_.cut && plan_.cut->segment == i;
+    const bool at_truncation = plan_.truncation && plan_.truncation->segment == i;
     if (!at_truncation && segment.zero_tail_bytes == 0) continue;
-    const std::int64_t size = at_truncation ? plan_.cut->position : segment.facts.size;
+    const std::int64_t size = at_truncation ? plan_.truncation->position : segment.summary.size;
     if (size >= segment.open.size) continue;
     if (std::exchange(removals_in_doubt, false))
       ONCELOG_TRY(files_.sync_directory(plan_.directory));
@@ -259,12 +259,13 @@ Status PlanExecutor::start_empty_segment() {
   const std::string name = file_name(FileKind::kLog, plan_.log_end);
   ONCELOG_TRY(files_.open(path_of(name), OpenMode::kCreate).status());
   // After an unclean shutdown `sync_logs` syncs it.
-  ONCELOG_TRY(truncate_segment(files_, path_of(name), {.size = 0, .sync = plan_.root.clean}));
+  ONCELOG_TRY(
+      truncate_segment(files_, path_of(name), {.size = 0, .sync = plan_.checkpointed.clean}));
   SegmentPlan segment;
   segment.files.base_offset = plan_.log_end;
   segment.files.log = name;
   segment.open.base_offset = plan_.log_end;
-  segment.facts.base_offset = plan_.log_end;
+  segment.summary.base_offset = plan_.log_end;
   segment.next_offset = plan_.log_end;
   plan_.segments.clear();
   plan_.segments.push_back(std::move(segment));
@@ -276,7 +277,7 @@ Status PlanExecutor::start_empty_segment() {
 /// failed sync the kernel keeps pages that it will never write, so another sync is not enough. Only
 /// a sidecar narrows the range. Signs of another writer do not, because they can be wrong.
 std::int64_t PlanExecutor::possibly_unsynced_from(const SegmentPlan& segment) const {
-  const std::int64_t size = segment.facts.size;
+  const std::int64_t size = segment.summary.size;
   const SidecarFindings& findings = plan_.sidecar;
   if (!findings.sidecar) return 0;
   const SidecarSegment& checkpoint = findings.sidecar->active.segment;
@@ -308,7 +309,7 @@ Status PlanExecutor::rewrite(File& file, std::int64_t begin, std::int64_t end) c
 /// the caller to sync, or null if there was nothing to repeat.
 Result<std::shared_ptr<File>> PlanExecutor::repeat_unsynced_changes(const SegmentPlan& segment,
                                                                     bool is_unclean_end) const {
-  const std::int64_t end = std::min(segment.facts.size, segment.on_disk_from);
+  const std::int64_t end = std::min(segment.summary.size, segment.on_disk_from);
   const std::int64_t from = segment.needs_sync ? possibly_unsynced_from(segment) : end;
   if (from >= end && !is_unclean_end) return std::shared_ptr<File>();
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
@@ -324,7 +325,7 @@ Status PlanExecutor::sync_logs() {
   for (std::size_t i = 0; i < plan_.segments_kept; ++i) {
     const SegmentPlan& segment = plan_.segments[i];
     // A truncation of the last segment may be visible without being durable.
-    const bool unclean_end = !plan_.root.clean && i + 1 == plan_.segments_kept;
+    const bool unclean_end = !plan_.checkpointed.clean && i + 1 == plan_.segments_kept;
     if (!(segment.needs_sync || unclean_end) || ONCELOG_MUTANT(kTailServedUnsynced)) continue;
     ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, repeat_unsynced_changes(segment, unclean_end));
     if (!file) {  // only synced, so a hard link is kept
@@ -357,7 +358,7 @@ bool PlanExecutor::is_unordered() const {
         return segment.write_offset_index || segment.write_time_index || segment.write_txn_index;
       });
   const bool names = !plan_.names.removals.empty() || !plan_.names.renames.empty();
-  const bool keeps_bytes = plan_.cut && plan_.cut->keep_bytes;
+  const bool keeps_bytes = plan_.truncation && plan_.truncation->keep_bytes;
   return !names && plan_.splits.empty() && !plan_.read_only && !keeps_bytes &&
          !plan_.lowers_floor && !plan_.removes_sidecar &&
          plan_.segments_kept == plan_.segments.size() && plan_.segments_kept > 0 && !writes &&
@@ -375,7 +376,7 @@ Status PlanExecutor::run_unsynced() {
   ONCELOG_TRY(remove_snapshots());
   ONCELOG_TRY(truncate_segments(false));
   for (const SegmentPlan& segment : plan_.segments) {
-    const bool unclean_end = !plan_.root.clean && &segment == &plan_.segments.back();
+    const bool unclean_end = !plan_.checkpointed.clean && &segment == &plan_.segments.back();
     ONCELOG_TRY(repeat_unsynced_changes(segment, unclean_end).status());
   }
   return {};
@@ -386,19 +387,19 @@ Status PlanExecutor::run(const RecoveryEffects& effects) {
   ONCELOG_TRY(split_segments());
   // A read-only log gets no other changes.
   if (plan_.read_only) return {};
-  if (plan_.cut && plan_.cut->keep_bytes) {
-    const SegmentPlan& segment = plan_.segments[plan_.cut->segment];
-    if (plan_.cut->segment < plan_.segments_kept) {
+  if (plan_.truncation && plan_.truncation->keep_bytes) {
+    const SegmentPlan& segment = plan_.segments[plan_.truncation->segment];
+    if (plan_.truncation->segment < plan_.segments_kept) {
       ONCELOG_TRY_ASSIGN(const std::string name,
                          save_tail(files_, plan_.directory, segment.files.log,
-                                   segment.open.base_offset, plan_.cut->position));
+                                   segment.open.base_offset, plan_.truncation->position));
       if (!name.empty()) plan_.report.kept_files.push_back(name);
     }
   }
   // Only after saving the bytes: with a lower floor, the next recovery could discard them as a torn
   // tail.
-  if (plan_.lowers_floor && effects.before_cut) {
-    ONCELOG_TRY(effects.before_cut(plan_.log_end));
+  if (plan_.lowers_floor && effects.before_truncation) {
+    ONCELOG_TRY(effects.before_truncation(plan_.log_end));
   }
   ONCELOG_TRY(remove_sidecar());
   ONCELOG_TRY(remove_snapshots());
@@ -421,7 +422,8 @@ void RecoveryPlanDeleter::operator()(RecoveryPlan* plan) const noexcept {
 }
 
 Result<RecoveryPlanPtr> analyse(FileSystem& files, const std::string& directory,
-                                const RootFacts& checkpointed, const RecoverOptions& options) {
+                                const CheckpointedState& checkpointed,
+                                const RecoverOptions& options) {
   Analysis analysis(files, directory, checkpointed, options, AnalysisMode::kRecover);
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analysis.run());
   const RecoveryReport& report = plan->report;
@@ -454,7 +456,8 @@ Result<LoadedLog> apply(FileSystem& files, RecoveryPlanPtr plan, const RecoveryE
 }
 
 Result<LoadedLog> load_read_only(FileSystem& files, const std::string& directory,
-                                 const RootFacts& checkpointed, const RecoverOptions& options) {
+                                 const CheckpointedState& checkpointed,
+                                 const RecoverOptions& options) {
   ONCELOG_TRY_ASSIGN(
       RecoveryPlanPtr plan,
       Analysis(files, directory, checkpointed, options, AnalysisMode::kInspect).run());

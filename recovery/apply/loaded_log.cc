@@ -11,7 +11,7 @@ namespace {
 
 LoadedSegment to_loaded_segment(SegmentPlan&& plan, const RecoverOptions& options, bool active) {
   LoadedSegment out;
-  out.facts = plan.facts;
+  out.summary = plan.summary;
   out.next_offset = plan.next_offset;
   out.log_file = plan.files.log;
   const bool rebuilt = plan.write_offset_index || plan.write_time_index || plan.write_txn_index;
@@ -38,8 +38,8 @@ LoadedSegment to_loaded_segment(SegmentPlan&& plan, const RecoverOptions& option
 /// Whether the active segment starts at the sidecar's end but is not listed in it. Once it has a
 /// batch, recovery would attribute it to another writer.
 bool is_active_unlisted(const Sidecar& sidecar, const LoadedSegment& active) {
-  return active.facts.base_offset == sidecar.active.offset &&
-         active.facts.base_offset != sidecar.active.segment.base_offset;
+  return active.summary.base_offset == sidecar.active.offset &&
+         active.summary.base_offset != sidecar.active.segment.base_offset;
 }
 
 std::string removal_text(const std::string& name, bool keeps_bytes) {
@@ -59,14 +59,15 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
   if (out.segments.empty()) {
     SegmentPlan empty;
     empty.open.base_offset = plan.log_end;
-    empty.facts.base_offset = plan.log_end;
+    empty.summary.base_offset = plan.log_end;
     empty.next_offset = plan.log_end;
     out.segments.push_back(to_loaded_segment(std::move(empty), plan.options, true));
   }
   out.log_start = plan.log_start;
   out.log_end = plan.log_end;
-  out.recovery_point =
-      plan.root.clean ? plan.log_end : std::min(plan.root.recovery_point.value_or(0), plan.log_end);
+  out.recovery_point = plan.checkpointed.clean
+                           ? plan.log_end
+                           : std::min(plan.checkpointed.recovery_point.value_or(0), plan.log_end);
   out.producers = std::move(plan.producers);
   out.last_stable_floor = out.producers.txns().last_stable(plan.log_start, plan.log_end);
   out.epochs = std::move(plan.epochs);
@@ -87,8 +88,8 @@ std::vector<LogFile> files_of(const LoadedLog& log) {
   out.reserve(log.segments.size());
   for (const LoadedSegment& segment : log.segments) {
     if (segment.log_file.empty()) continue;  // an empty log that has no file yet
-    out.push_back(
-        {segment.facts.base_offset, log.directory + '/' + segment.log_file, segment.facts.size});
+    out.push_back({segment.summary.base_offset, log.directory + '/' + segment.log_file,
+                   segment.summary.size});
   }
   return out;
 }
@@ -119,10 +120,10 @@ std::vector<std::string> actions_of(const RecoveryPlan& plan) {
   }
   for (std::size_t i = 0; i < plan.segments_kept; ++i) {
     const SegmentPlan& segment = plan.segments[i];
-    const bool at_truncation = plan.cut && plan.cut->segment == i;
-    const std::int64_t size = at_truncation ? plan.cut->position : segment.facts.size;
+    const bool at_truncation = plan.truncation && plan.truncation->segment == i;
+    const std::int64_t size = at_truncation ? plan.truncation->position : segment.summary.size;
     if ((at_truncation || segment.zero_tail_bytes > 0) && size < segment.open.size) {
-      const bool keep = at_truncation && plan.cut->keep_bytes;
+      const bool keep = at_truncation && plan.truncation->keep_bytes;
       out.push_back("truncate " + segment.files.log + " from " + std::to_string(segment.open.size) +
                     " to " + std::to_string(size) +
                     (keep ? " bytes, saving the rest in oncelog-damaged-*" : " bytes"));

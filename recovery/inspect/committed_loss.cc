@@ -34,12 +34,12 @@ Offset cleaner_checkpoint_of(FileSystem& files, const std::string& directory) {
 ReadableLog readable_log_of(const RecoveryPlan& plan) {
   ReadableLog log{plan.directory, plan.log_start, plan.log_end,
                   plan.sidecar.covers && !plan.sidecar.foreign_writer};
-  if (plan.cut) {
-    log.last_file = plan.segments[plan.cut->segment].files.log;
-    log.end_position = plan.cut->position;
+  if (plan.truncation) {
+    log.last_file = plan.segments[plan.truncation->segment].files.log;
+    log.end_position = plan.truncation->position;
   } else if (plan.segments_kept > 0) {
     log.last_file = plan.segments[plan.segments_kept - 1].files.log;
-    log.end_position = plan.segments[plan.segments_kept - 1].facts.size;
+    log.end_position = plan.segments[plan.segments_kept - 1].summary.size;
   }
   return log;
 }

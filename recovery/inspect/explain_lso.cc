@@ -123,7 +123,7 @@ Status Explainer::scan_unstable_range() {
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, walk.next());
     if (batch) {
       add(batch->header);
-    } else if (!walk.bad_spot()) {
+    } else if (!walk.invalid_batch()) {
       return {};
     }
   }

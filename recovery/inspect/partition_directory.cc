@@ -130,8 +130,8 @@ Result<PartitionDirectory> find_partition(FileSystem& files, const std::string& 
   out.in_use = is_in_use(files, out.data_dir);
   ONCELOG_TRY_ASSIGN(out.has_journal, contains_journal(files, out.data_dir));
   if (!out.name || is_broker_directory(last_component(out.path))) return out;
-  const RootFacts checkpointed =
-      read_root_facts(files, out.data_dir, *out.name, out.notes, &out.read_errors);
+  const CheckpointedState checkpointed =
+      read_checkpointed_state(files, out.data_dir, *out.name, out.notes, &out.read_errors);
   out.checkpoints = {checkpointed.log_start, checkpointed.high_watermark,
                      checkpointed.recovery_point, checkpointed.clean};
   return out;
@@ -187,8 +187,8 @@ Status refuse_partition_as_data_dir(FileSystem& files, const std::string& path) 
       .at(path);
 }
 
-RootFacts root_facts_of(const PartitionDirectory& directory) {
-  RootFacts checkpointed;
+CheckpointedState checkpointed_state_of(const PartitionDirectory& directory) {
+  CheckpointedState checkpointed;
   checkpointed.clean = directory.checkpoints.clean_shutdown;
   checkpointed.recovery_point = directory.checkpoints.recovery_point;
   checkpointed.log_start = directory.checkpoints.log_start;

@@ -12,7 +12,7 @@ namespace oncelog {
 /// kInvalidArgument if the directory has the files of a partition and none of a data directory.
 Status refuse_partition_as_data_dir(FileSystem& files, const std::string& path);
 
-RootFacts root_facts_of(const PartitionDirectory& directory);
+CheckpointedState checkpointed_state_of(const PartitionDirectory& directory);
 
 /// Fails with the first I/O error on a checkpoint file. Without the recovery point, corrupt durable
 /// data would be taken for a torn write.

@@ -39,13 +39,13 @@ bool lacks_snapshot(const RecoveryPlan& plan) {
 void complete_active_indexes(RecoveryPlan& plan) {
   if (plan.segments_kept == 0) return;
   SegmentPlan& active = plan.segments[plan.segments_kept - 1];
-  if (active.facts.last_batch_position < 0 || !active.offset_index || !active.time_index) return;
+  if (active.summary.last_batch_position < 0 || !active.offset_index || !active.time_index) return;
   active.write_offset_index |= active.files.offset_index.empty();
   active.write_time_index |= active.files.time_index.empty();
   if (!active.write_time_index) return;
   // After a clean shutdown, Kafka takes the largest timestamp from the last entry.
-  active.time_index->maybe_append(active.facts.largest_timestamp,
-                                  active.facts.largest_timestamp_offset, true);
+  active.time_index->maybe_append(active.summary.largest_timestamp,
+                                  active.summary.largest_timestamp_offset, true);
 }
 
 /// The files that the plan replaces or removes, and the bytes that it truncates.
@@ -63,9 +63,9 @@ class PlannedChanges {
 
   bool contains(const VerifyFinding& finding) const {
     if (names_.contains(finding.file)) return true;
-    if (!plan_.cut || plan_.cut->segment >= plan_.segments.size()) return false;
-    return finding.file == plan_.segments[plan_.cut->segment].files.log &&
-           finding.position >= plan_.cut->position;
+    if (!plan_.truncation || plan_.truncation->segment >= plan_.segments.size()) return false;
+    return finding.file == plan_.segments[plan_.truncation->segment].files.log &&
+           finding.position >= plan_.truncation->position;
   }
 
  private:
@@ -94,17 +94,18 @@ bool is_resolved_corruption(const VerifyFinding& finding, const RecoveryPlan& pl
 bool is_resolved_log_end(const VerifyFinding& finding, const RecoveryPlan& plan) {
   if (parse_loss_file_name(finding.file)) return false;
   if (plan.lowers_floor && finding.offset >= plan.log_end) return true;
-  return finding.position >= 0 && finding.offset == plan.log_end && plan.root.clean;
+  return finding.position >= 0 && finding.offset == plan.log_end && plan.checkpointed.clean;
 }
 
 Result<Repair> plan_recovery(FileSystem& files, const std::string& directory,
-                             const RootFacts& checkpointed, const LogRepairOptions& options) {
+                             const CheckpointedState& checkpointed,
+                             const LogRepairOptions& options) {
   Repair repair;
   ONCELOG_TRY_ASSIGN(repair.found, verify_partition(files, directory, checkpointed));
   RecoverOptions recover;
-  recover.on_damage = options.cut ? OnDamage::kCut : OnDamage::kFail;
-  recover.on_holed_tail = options.cut ? OnHoledTail::kCut : OnHoledTail::kFail;
-  RootFacts protective = checkpointed;
+  recover.on_damage = options.truncate ? OnDamage::kCut : OnDamage::kFail;
+  recover.on_holed_tail = options.truncate ? OnHoledTail::kCut : OnHoledTail::kFail;
+  CheckpointedState protective = checkpointed;
   protective.protects_high_watermark = true;
   Analysis analysis(files, directory, protective, recover, AnalysisMode::kRecover);
   analysis.read_everything();
@@ -116,11 +117,11 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory,
   };
   const auto& findings = repair.found.findings;
   if (!plan.ok() || (*plan)->refusal) {
-    std::copy_if(findings.begin(), findings.end(), std::back_inserter(repair.left), is_error);
-    repair.needs_cut = plan.ok();
-    if (!plan.ok() || !repair.left.empty()) return repair;
+    std::copy_if(findings.begin(), findings.end(), std::back_inserter(repair.remaining), is_error);
+    repair.needs_truncation = plan.ok();
+    if (!plan.ok() || !repair.remaining.empty()) return repair;
     for (const DamageFinding& damage : (*plan)->report.damage) {
-      repair.left.push_back(
+      repair.remaining.push_back(
           {damage.file, damage.position, damage.first_offset, Severity::kError, damage.what});
     }
     return repair;
@@ -134,7 +135,7 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory,
   }
   repair.actions = actions_of(*repair.plan);
   const PlannedChanges changed(*repair.plan);
-  std::copy_if(findings.begin(), findings.end(), std::back_inserter(repair.left),
+  std::copy_if(findings.begin(), findings.end(), std::back_inserter(repair.remaining),
                [&](const VerifyFinding& finding) {
                  return is_error(finding) && !changed.contains(finding) &&
                         !is_resolved_corruption(finding, *repair.plan) &&
@@ -146,7 +147,8 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory,
 }  // namespace
 
 Result<Repair> plan_log_repair(FileSystem& files, const std::string& directory,
-                               const RootFacts& checkpointed, const LogRepairOptions& options) {
+                               const CheckpointedState& checkpointed,
+                               const LogRepairOptions& options) {
   ONCELOG_TRY_ASSIGN(Repair repair, plan_recovery(files, directory, checkpointed, options));
   if (repair.actions.empty()) repair.plan.reset();
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
@@ -154,7 +156,8 @@ Result<Repair> plan_log_repair(FileSystem& files, const std::string& directory,
   for (const FileRename& fix : plan_name_fixes(entries)) {
     // Recovery deletes temporary files, if it runs.
     if (repair.plan != nullptr && fix.from.starts_with(kTempPrefix)) continue;
-    std::erase_if(repair.left, [&](const VerifyFinding& left) { return left.file == fix.from; });
+    std::erase_if(repair.remaining,
+                  [&](const VerifyFinding& finding) { return finding.file == fix.from; });
     renames.push_back("rename " + fix.from + " to " + fix.to);
     repair.name_fixes.push_back(fix);
   }

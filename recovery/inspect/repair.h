@@ -22,21 +22,22 @@ namespace oncelog {
 struct LogRepairOptions {
   /// Truncate the log at corrupt durable data, saving the removed bytes in oncelog-damaged-*.
   /// Otherwise a corrupt log is not modified.
-  bool cut = false;
+  bool truncate = false;
   std::optional<Uuid> topic_id = {};  ///< written to partition.metadata if that differs
 };
 
 struct Repair {
-  VerifyReport found;                  ///< the findings before the repair
-  std::vector<FileRename> name_fixes;  ///< for `apply_name_fixes`, before `plan`
-  RecoveryPlanPtr plan;                ///< for `apply`; null if the log is not to be modified
-  std::vector<std::string> actions;    ///< what both would do, in order
-  std::vector<VerifyFinding> left;     ///< errors that no action fixes
-  bool needs_cut = false;              ///< the plan was refused, and `cut` would allow it
+  VerifyReport found;                    ///< the findings before the repair
+  std::vector<FileRename> name_fixes;    ///< for `apply_name_fixes`, before `plan`
+  RecoveryPlanPtr plan;                  ///< for `apply`; null if the log is not to be modified
+  std::vector<std::string> actions;      ///< what both would do, in order
+  std::vector<VerifyFinding> remaining;  ///< errors that no action fixes
+  bool needs_truncation = false;         ///< the plan was refused, and `truncate` would allow it
 };
 
 /// Changes no file. Fails only on read errors.
 Result<Repair> plan_log_repair(FileSystem& files, const std::string& directory,
-                               const RootFacts& checkpointed, const LogRepairOptions& options);
+                               const CheckpointedState& checkpointed,
+                               const LogRepairOptions& options);
 
 }  // namespace oncelog

@@ -34,8 +34,10 @@ Status scan_surveyed(File& file, Offset next_base, SurveyedSegment& segment,
     if (segment.overlap_position < 0 && next_base != kNoOffset && segment.end_offset > next_base)
       segment.overlap_position = batch->position;
   }
-  if (const auto& bad = scanner.bad_spot(); bad && bad->kind != BadKind::kZeros)
-    recorder.add({segment.name, bad->position, bad->expected_offset, Severity::kError, bad->what});
+  if (const auto& invalid = scanner.invalid_batch();
+      invalid && invalid->kind != InvalidReason::kZeros)
+    recorder.add({segment.name, invalid->position, invalid->expected_offset, Severity::kError,
+                  invalid->what});
   return {};
 }
 

@@ -32,7 +32,7 @@ std::string snapshot_removal_reason(const RecoveryPlan& plan, Offset offset) {
 
 class Verifier {
  public:
-  Verifier(FileSystem& files, const std::string& directory, const RootFacts& checkpointed,
+  Verifier(FileSystem& files, const std::string& directory, const CheckpointedState& checkpointed,
            const VerifyOptions& options)
       : files_(files),
         directory_(directory),
@@ -71,7 +71,7 @@ class Verifier {
 
   FileSystem& files_;
   const std::string& directory_;
-  const RootFacts& checkpointed_;
+  const CheckpointedState& checkpointed_;
   const VerifyOptions& options_;
   VerifyReport out_;
   VerifyRecorder recorder_{out_, options_};
@@ -184,7 +184,7 @@ void Verifier::on_segment(const SegmentPlan& segment, const SegmentPass& pass, b
   ++out_.segments;
   if (segment.has_hole || !plan_->report.damage.empty()) return;  // already reported
   if (!segment.split_from.empty()) return;  // gets its indexes when recovery splits the file
-  const bool empty = segment.facts.last_batch_position < 0;
+  const bool empty = segment.summary.last_batch_position < 0;
   const bool checkpoint_covers = is_checkpointed(segment.next_offset, sealed);
   if (pass.offset_check) {
     out_.index_entries += static_cast<std::int64_t>(pass.offset_check->entries().size());
@@ -300,7 +300,7 @@ void Verifier::report_losses(const RecoveryPlan& plan) {
   std::vector<DamageFinding> losses = plan.report.damage;
   for (DamageFinding& loss :
        find_committed_losses(files_, log, plan.report, checkpointed_.high_watermark)) {
-    if (plan.cut && !loss.file.empty()) loss.what += ": " + plan.cut->why;
+    if (plan.truncation && !loss.file.empty()) loss.what += ": " + plan.truncation->why;
     losses.push_back(std::move(loss));
   }
   Offset counted_from = kNoOffset;  // several findings can share one range
@@ -315,9 +315,9 @@ void Verifier::report_losses(const RecoveryPlan& plan) {
   // In a copied partition or the metadata log, nothing shows that the later batches are expendable.
   const bool has_checkpoint =
       checkpointed_.high_watermark || checkpointed_.recovery_point || plan.sidecar.sidecar;
-  if (plan.cut && plan.report.verdict == Verdict::kHoledTail && !has_checkpoint) {
+  if (plan.truncation && plan.report.verdict == Verdict::kHoledTail && !has_checkpoint) {
     add({log.last_file, log.end_position, plan.log_end, Severity::kError,
-         plan.cut->why + "; valid batches follow, and recovery would truncate " +
+         plan.truncation->why + "; valid batches follow, and recovery would truncate " +
              count_text(plan.report.truncated_bytes, "byte")});
   }
   for (const GapFinding& gap : plan.report.gaps) {
@@ -429,7 +429,8 @@ bool VerifyReport::has_errors() const {
 }
 
 Result<VerifyReport> verify_partition(FileSystem& files, const std::string& directory,
-                                      const RootFacts& checkpointed, const VerifyOptions& options) {
+                                      const CheckpointedState& checkpointed,
+                                      const VerifyOptions& options) {
   return Verifier(files, directory, checkpointed, options).run();
 }
 

@@ -11,7 +11,7 @@ namespace oncelog {
 
 /// Leaves VerifyReport::directory empty. Fails only on read errors.
 Result<VerifyReport> verify_partition(FileSystem& files, const std::string& directory,
-                                      const RootFacts& checkpointed,
+                                      const CheckpointedState& checkpointed,
                                       const VerifyOptions& options = {});
 
 }  // namespace oncelog

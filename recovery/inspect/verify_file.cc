@@ -82,14 +82,15 @@ class FileVerifier {
         has_footer = is_snapshot_footer(*batch);
       }
       out_.log_end = scanner.next_offset();
-      const std::optional<BadSpot>& bad = scanner.bad_spot();
-      if (!bad) break;
-      ONCELOG_TRY_ASSIGN(const Behind after, look_behind(segment, {*bad}));
-      const bool unwritten = bad->kind == BadKind::kZeros ||
-                             (file_.growing && bad->kind == BadKind::kTruncated && !after.valid);
-      recorder_.add({name_, bad->position, bad->expected_offset,
-                     unwritten ? Severity::kNote : Severity::kError, bad->what});
-      if (after.resume_position <= bad->position) break;
+      const std::optional<InvalidBatch>& invalid = scanner.invalid_batch();
+      if (!invalid) break;
+      ONCELOG_TRY_ASSIGN(const TailProbe after, probe_tail(segment, {*invalid}));
+      const bool unwritten =
+          invalid->kind == InvalidReason::kZeros ||
+          (file_.growing && invalid->kind == InvalidReason::kTruncated && !after.valid);
+      recorder_.add({name_, invalid->position, invalid->expected_offset,
+                     unwritten ? Severity::kNote : Severity::kError, invalid->what});
+      if (after.resume_position <= invalid->position) break;
       begin = after.resume_position;
     }
     if (name_.ends_with(".checkpoint") && !has_footer)
@@ -116,10 +117,12 @@ class FileVerifier {
       if (!batch) break;
       visit(*batch);
     }
-    const std::optional<BadSpot>& bad = scanner.bad_spot();
-    if (!bad || bad->kind == BadKind::kZeros || bad->kind == BadKind::kTruncated) return true;
-    recorder_.add({path.substr(path.rfind('/') + 1), bad->position, bad->expected_offset,
-                   Severity::kError, bad->what});
+    const std::optional<InvalidBatch>& invalid = scanner.invalid_batch();
+    if (!invalid || invalid->kind == InvalidReason::kZeros ||
+        invalid->kind == InvalidReason::kTruncated)
+      return true;
+    recorder_.add({path.substr(path.rfind('/') + 1), invalid->position, invalid->expected_offset,
+                   Severity::kError, invalid->what});
     return false;
   }
 

@@ -21,7 +21,8 @@ Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path
   }
   const auto verify = [&](const PartitionDirectory& directory) -> Result<VerifyReport> {
     ONCELOG_TRY(require_checkpoints(directory));
-    auto report = verify_partition(files, directory.path, root_facts_of(directory), options);
+    auto report =
+        verify_partition(files, directory.path, checkpointed_state_of(directory), options);
     if (report.ok()) report->directory = directory;
     return report;
   };

@@ -62,7 +62,7 @@ struct LiveEntries {
 class JournalReplayer {
  public:
   JournalReplayer(FileSystem& files, const std::string& data_dir,
-                  const std::function<RootFacts(const TopicPartition&)>& checkpointed_of,
+                  const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_of,
                   const JournalReplayOptions& options)
       : files_(files),
         data_dir_(data_dir),
@@ -78,12 +78,12 @@ class JournalReplayer {
   Status find_voids(JournalReader& reader);
   Status apply(JournalReader& reader);
   Status take_entries(JournalReader& reader);
-  Result<JournalTarget*> target_of(const JournalEntry& entry, bool is_plain);
+  Result<JournalTarget*> target_of(const JournalEntry& entry, bool has_no_voids);
   Status sync_or_defer();
 
   FileSystem& files_;
   const std::string& data_dir_;
-  const std::function<RootFacts(const TopicPartition&)>& checkpointed_of_;
+  const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_of_;
   const JournalReplayOptions& options_;
   std::size_t files_to_hold_;
   bool closed_by_other_ = false;
@@ -119,10 +119,10 @@ Status JournalReplayer::find_voids(JournalReader& reader) {
 }
 
 /// The log to replay the entry into, or null if the entry is skipped.
-Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, bool is_plain) {
+Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, bool has_no_voids) {
   if (!is_wanted(entry)) return nullptr;
   if (entry.kind == JournalEntry::Kind::kVoid) {
-    if (!is_plain) return nullptr;
+    if (!has_no_voids) return nullptr;
     return make_error(ErrorCode::kDamaged,
                       "the journal contains a void entry that its header does not declare");
   }
@@ -144,10 +144,10 @@ Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, boo
 Status JournalReplayer::take_entries(JournalReader& reader) {
   for (;;) {
     if (!entry_) {
-      ONCELOG_TRY_ASSIGN(entry_, reader.next_of_part());
+      ONCELOG_TRY_ASSIGN(entry_, reader.next_in_chunk());
       chunk_done_ = !entry_;
       if (chunk_done_) return {};
-      ONCELOG_TRY_ASSIGN(target_, target_of(*entry_, reader.header().is_plain));
+      ONCELOG_TRY_ASSIGN(target_, target_of(*entry_, reader.header().has_no_voids));
     }
     if (target_ != nullptr) {
       ONCELOG_TRY_ASSIGN(const bool taken, target_->take(*entry_));
@@ -167,7 +167,7 @@ Status JournalReplayer::apply(JournalReader& reader) {
   std::vector<JournalTarget*> staged;
   while (!at_end_ || !staged.empty()) {
     if (!at_end_ && chunk_done_) {
-      ONCELOG_TRY_ASSIGN(const bool found, reader.next_part());
+      ONCELOG_TRY_ASSIGN(const bool found, reader.next_chunk());
       at_end_ = !found;
     }
     std::array<Status, 3> status;
@@ -224,7 +224,7 @@ Status JournalReplayer::replay(JournalNumber number) {
   out_.found = true;
   out_.journals.push_back(number);
   at_end_ = false;
-  if (!reader.header().is_plain) {
+  if (!reader.header().has_no_voids) {
     ONCELOG_TRY(find_voids(reader));
     reader.rewind();
   }
@@ -255,7 +255,7 @@ Result<JournalReplay> JournalReplayer::finish() {
 
 Result<JournalReplay> replay_journal(
     FileSystem& files, const std::string& data_dir,
-    const std::function<RootFacts(const TopicPartition&)>& checkpointed_of,
+    const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_of,
     const JournalReplayOptions& options) {
   std::vector<JournalNumber> numbers{options.journal.value_or(0)};
   if (!options.journal) {

@@ -38,7 +38,7 @@ struct ReplayedLog {
   /// All offsets below it were acknowledged or synced, so it raises the durable floor D.
   Offset durable_end = 0;
   std::string note;  ///< for the recovery report; may be empty
-  bool kept_some =
+  bool has_set_aside_entries =
       false;  ///< some entries no longer fit the log and were saved in oncelog-damaged-*
 };
 
@@ -77,7 +77,7 @@ struct JournalReplayOptions {
 /// entries in two of them (J8). Errors: kDamaged for an invalid header or entry; I/O errors.
 Result<JournalReplay> replay_journal(
     FileSystem& files, const std::string& data_dir,
-    const std::function<RootFacts(const TopicPartition&)>& checkpointed_of,
+    const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_of,
     const JournalReplayOptions& options = {});
 
 }  // namespace oncelog

@@ -12,7 +12,7 @@
 #include "index/text_files.h"
 #include "recovery/apply/truncate.h"
 #include "recovery/apply/writable_segment.h"
-#include "recovery/plan/sidecar_places.h"
+#include "recovery/plan/sidecar_match.h"
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/file_names.h"
@@ -42,7 +42,7 @@ Result<std::optional<Uuid>> read_topic_id(FileSystem& files, const std::string& 
 }
 
 JournalTarget::JournalTarget(FileSystem& files, const std::string& data_dir, TopicPartition name,
-                             RootFacts checkpointed, bool closed_by_other,
+                             CheckpointedState checkpointed, bool closed_by_other,
                              std::size_t& files_to_hold)
     : files_(files),
       directory_(data_dir + '/' + to_string(name)),
@@ -270,7 +270,7 @@ Status JournalTarget::finish() {
   ONCELOG_TRY_ASSIGN(
       const std::string kept,
       set_aside_file(files_, directory_, aside_temp(aside_base_), aside_base_, aside_position_));
-  result_.kept_some = true;
+  result_.has_set_aside_entries = true;
   result_.note = std::to_string(aside_bytes_) +
                  " bytes of the journal no longer match the log and are kept in " + kept;
   return {};

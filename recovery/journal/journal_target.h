@@ -30,7 +30,7 @@ class JournalTarget {
   /// together with a journal.
   /// `files_to_hold`: how many more files may stay open until the end; shared by all logs.
   JournalTarget(FileSystem& files, const std::string& data_dir, TopicPartition name,
-                RootFacts checkpointed, bool closed_by_other, std::size_t& files_to_hold);
+                CheckpointedState checkpointed, bool closed_by_other, std::size_t& files_to_hold);
 
   /// Adds the next live entry to the pending write. Its batches are not copied, and must stay valid
   /// until they are written. Returns false if the entry overlaps the staged write; retry after
@@ -45,7 +45,7 @@ class JournalTarget {
   Status finish();
 
   /// Whether another replay would make the same decisions after the log has been opened.
-  bool is_repeatable() const { return owner_ != Owner::kForeign && !result_.kept_some; }
+  bool is_repeatable() const { return owner_ != Owner::kForeign && !result_.has_set_aside_entries; }
   /// The files that were written but not synced. Each was opened before it was written, so its sync
   /// reports every failed write.
   std::vector<std::shared_ptr<File>> take_unsynced();
@@ -86,7 +86,7 @@ class JournalTarget {
 
   FileSystem& files_;
   const std::string directory_;
-  const RootFacts checkpointed_;
+  const CheckpointedState checkpointed_;
   const bool closed_by_other_;
   Owner owner_ = Owner::kUnknown;
   Offset first_base_ = 0;

@@ -44,10 +44,11 @@ std::optional<Offset> read_entry(FileSystem& files, const std::string& data_dir,
 
 }  // namespace
 
-RootFacts read_root_facts(FileSystem& files, const std::string& data_dir,
-                          const TopicPartition& name, std::vector<std::string>& notes,
-                          std::vector<Error>* read_errors) {
-  RootFacts checkpointed;
+CheckpointedState read_checkpointed_state(FileSystem& files, const std::string& data_dir,
+                                          const TopicPartition& name,
+                                          std::vector<std::string>& notes,
+                                          std::vector<Error>* read_errors) {
+  CheckpointedState checkpointed;
   const auto marker = files.stat(data_dir + '/' + std::string(kCleanShutdownFile));
   checkpointed.clean = marker.ok();
   if (!marker.ok()) note_unreadable(marker.error(), notes, read_errors);

@@ -66,7 +66,7 @@ Result<bool> search_segment_tail(const OpenSegment& segment, std::int64_t positi
   if (segment.size - position > kIntactTailBytesMax) {
     SegmentScanner scanner(*segment.log, {.begin = position, .end = segment.size});
     ONCELOG_TRY(scanner.next().status());
-    return !scanner.bad_spot() || scanner.bad_spot()->kind != BadKind::kZeros;
+    return !scanner.invalid_batch() || scanner.invalid_batch()->kind != InvalidReason::kZeros;
   }
   std::vector<std::byte> bytes(static_cast<std::size_t>(segment.size - position));
   ONCELOG_TRY_ASSIGN(const std::size_t got, segment.log->read_at(position, bytes));

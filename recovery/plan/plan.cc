@@ -40,8 +40,8 @@ std::size_t RecoveryPlan::segments_up_to(Offset offset) const {
 bool RecoveryPlan::sets_aside(std::size_t i) const {
   if (segments[i].open.size == 0) return false;
   // The log start comes from a file without a checksum, which must not be able to erase a log.
-  return (cut && cut->keep_bytes) ||
-         (reset_to_log_start && segments[i].facts.last_batch_position >= 0);
+  return (truncation && truncation->keep_bytes) ||
+         (reset_to_log_start && segments[i].summary.last_batch_position >= 0);
 }
 
 Result<bool> RecoveryPlan::is_covered_by_a_batch(Offset offset) const {

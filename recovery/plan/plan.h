@@ -12,7 +12,7 @@
 
 #include "recovery/plan/classify.h"
 #include "recovery/plan/recover.h"
-#include "recovery/plan/sidecar_places.h"
+#include "recovery/plan/sidecar_match.h"
 #include "recovery/plan/tail_probe.h"
 
 namespace oncelog {
@@ -21,7 +21,7 @@ struct SegmentPlan {
   SegmentFiles files;  ///< names as they are before `apply`
   OpenSegment open;
   std::uint64_t device = 0;  ///< FileStat::device of the .log
-  SidecarSegment facts;
+  SidecarSegment summary;
   Offset next_offset = 0;
   bool has_hole = false;             ///< corruption was skipped; only in a read-only log
   std::int64_t zero_tail_bytes = 0;  ///< after the last batch; they are truncated
@@ -52,7 +52,7 @@ struct SplitPlan {
 };
 
 /// Truncates `segments[segment]` at `position` and removes all later segments.
-struct CutPlan {
+struct TruncationPlan {
   std::size_t segment = 0;
   std::int64_t position = 0;
   bool keep_bytes = false;  ///< save the removed bytes in oncelog-damaged-*
@@ -67,12 +67,12 @@ struct SmallFileFault {
 struct RecoveryPlan {
   std::string directory;
   RecoverOptions options;
-  RootFacts root;
+  CheckpointedState checkpointed;
   DirectoryPlan names;
   SidecarFindings sidecar;
   std::vector<SegmentPlan> segments;  ///< all segments, including those that are removed
   std::vector<SplitPlan> splits;      ///< `segments` already lists their pieces
-  std::optional<CutPlan> cut;
+  std::optional<TruncationPlan> truncation;
   std::size_t segments_kept = 0;    ///< length of the prefix of `segments` that is kept
   bool reset_to_log_start = false;  ///< the log ends below its start and restarts empty there
   bool lowers_floor = false;        ///< the log will end below its durable floor

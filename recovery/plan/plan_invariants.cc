@@ -33,25 +33,25 @@ void assert_split(const SplitPlan& split) {
 }
 
 /// A truncation starts after the last valid batch and preserves anything that was durable.
-void assert_truncation(const RecoveryPlan& plan, const CutPlan& cut) {
-  ONCELOG_ASSERT(cut.segment < plan.segments.size());
-  ONCELOG_ASSERT(plan.segments_kept <= cut.segment + 1);
-  const SegmentPlan& segment = plan.segments[cut.segment];
-  ONCELOG_ASSERT(cut.position == segment.facts.size);
-  ONCELOG_ASSERT(cut.position <= segment.open.size);
-  ONCELOG_ASSERT(cut.keep_bytes || plan.report.verdict != Verdict::kHoledTail);
-  ONCELOG_ASSERT(cut.keep_bytes || segment.next_offset >= plan.report.durable_floor);
+void assert_truncation(const RecoveryPlan& plan, const TruncationPlan& truncation) {
+  ONCELOG_ASSERT(truncation.segment < plan.segments.size());
+  ONCELOG_ASSERT(plan.segments_kept <= truncation.segment + 1);
+  const SegmentPlan& segment = plan.segments[truncation.segment];
+  ONCELOG_ASSERT(truncation.position == segment.summary.size);
+  ONCELOG_ASSERT(truncation.position <= segment.open.size);
+  ONCELOG_ASSERT(truncation.keep_bytes || plan.report.verdict != Verdict::kHoledTail);
+  ONCELOG_ASSERT(truncation.keep_bytes || segment.next_offset >= plan.report.durable_floor);
 }
 
 void assert_segment_changes(const RecoveryPlan& plan, std::size_t i) {
   const SegmentPlan& segment = plan.segments[i];
   if (i >= plan.segments_kept) {
-    const bool in_tail = plan.cut && i > plan.cut->segment;
-    ONCELOG_ASSERT(in_tail || segment.facts.last_batch_position < 0 || plan.sets_aside(i));
+    const bool in_tail = plan.truncation && i > plan.truncation->segment;
+    ONCELOG_ASSERT(in_tail || segment.summary.last_batch_position < 0 || plan.sets_aside(i));
     return;
   }
   ONCELOG_ASSERT(segment.zero_tail_bytes == 0 ||
-                 segment.facts.size + segment.zero_tail_bytes == segment.open.size);
+                 segment.summary.size + segment.zero_tail_bytes == segment.open.size);
   ONCELOG_ASSERT(!segment.write_offset_index || segment.offset_index != nullptr);
   ONCELOG_ASSERT(!segment.write_time_index || segment.time_index != nullptr);
   ONCELOG_ASSERT(!segment.write_txn_index || segment.txn_index != nullptr);
@@ -77,7 +77,7 @@ void assert_plan_invariants(const RecoveryPlan& plan) {
   for (const SplitPlan& split : plan.splits)
     assert_split(split);
   if (plan.read_only) return;  // nothing below is applied
-  if (plan.cut) assert_truncation(plan, *plan.cut);
+  if (plan.truncation) assert_truncation(plan, *plan.truncation);
   for (std::size_t i = 0; i < plan.segments.size(); ++i)
     assert_segment_changes(plan, i);
   assert_log_end(plan);

@@ -45,7 +45,7 @@ struct RecoverOptions {
 };
 
 /// What the data directory's checkpoint files and journal record about one partition.
-struct RootFacts {
+struct CheckpointedState {
   bool clean = false;                    ///< the clean-shutdown marker existed at startup
   std::optional<Offset> recovery_point;  ///< empty if the file or entry is missing or unreadable
   std::optional<Offset> log_start;
@@ -57,7 +57,7 @@ struct RootFacts {
 };
 
 struct LoadedSegment {
-  SidecarSegment facts;    ///< base, size, last offset, timestamps, header chain
+  SidecarSegment summary;  ///< base, size, last offset, timestamps, header chain
   Offset next_offset = 0;  ///< last offset + 1, or base when empty
   std::string log_file;  ///< current name; ".log.swap" if a read-only load found an unfinished swap
   bool dirty = false;  ///< its indexes were rebuilt, or it needed a sync after an unclean shutdown
@@ -97,7 +97,8 @@ using RecoveryPlanPtr = std::unique_ptr<RecoveryPlan, RecoveryPlanDeleter>;
 
 /// Changes no file. Errors: I/O errors; kDamaged if segments overlap, naming both.
 Result<RecoveryPlanPtr> analyse(FileSystem& files, const std::string& directory,
-                                const RootFacts& checkpointed, const RecoverOptions& options);
+                                const CheckpointedState& checkpointed,
+                                const RecoverOptions& options);
 /// The report and the actions that `apply` would produce, such as "write 00..55.index".
 const RecoveryReport& report_of(const RecoveryPlan& plan);
 std::vector<std::string> actions_of(const RecoveryPlan& plan);
@@ -106,7 +107,7 @@ std::vector<std::string> actions_of(const RecoveryPlan& plan);
 struct RecoveryEffects {
   /// If set, called once before durable data is truncated. It must durably lower the checkpointed
   /// recovery point to the given offset.
-  std::function<Status(Offset recovery_point)> before_cut;
+  std::function<Status(Offset recovery_point)> before_truncation;
   /// The file system (FileStat::device) that the caller syncs before it uses the log. If the log is
   /// on it and no step depends on another being durable, `apply` syncs nothing and sets
   /// `LoadedLog::unsynced`.
@@ -121,15 +122,17 @@ Result<LoadedLog> apply(FileSystem& files, RecoveryPlanPtr plan,
 /// Loads the log without changing any file, for offline tools. Corruption is not an error;
 /// `damaged` and the report describe it. kUnsupportedFormat if a segment must be split first.
 Result<LoadedLog> load_read_only(FileSystem& files, const std::string& directory,
-                                 const RootFacts& checkpointed, const RecoverOptions& options);
+                                 const CheckpointedState& checkpointed,
+                                 const RecoverOptions& options);
 
 /// The segment files of a loaded log, with the size of their valid batches.
 std::vector<LogFile> files_of(const LoadedLog& log);
 
 /// Reads one partition's entries in the data directory's checkpoint files. An unreadable file
 /// counts as missing and is added to `notes`; an I/O error is also added to `read_errors`.
-RootFacts read_root_facts(FileSystem& files, const std::string& data_dir,
-                          const TopicPartition& name, std::vector<std::string>& notes,
-                          std::vector<Error>* read_errors = nullptr);
+CheckpointedState read_checkpointed_state(FileSystem& files, const std::string& data_dir,
+                                          const TopicPartition& name,
+                                          std::vector<std::string>& notes,
+                                          std::vector<Error>* read_errors = nullptr);
 
 }  // namespace oncelog

@@ -14,10 +14,10 @@ namespace {
 
 /// The end position that the invalid batch's length field claims, or its start if the length is
 /// unusable.
-Result<std::int64_t> claimed_end(File& file, const BadSpot& invalid) {
+Result<std::int64_t> claimed_end(File& file, const InvalidBatch& invalid) {
   // For the other kinds, the length field is itself invalid or unchecked.
-  if (invalid.kind != BadKind::kCrc && invalid.kind != BadKind::kTruncated &&
-      invalid.kind != BadKind::kHeader) {
+  if (invalid.kind != InvalidReason::kCrc && invalid.kind != InvalidReason::kTruncated &&
+      invalid.kind != InvalidReason::kHeader) {
     return invalid.position;
   }
   std::array<std::byte, kBatchLogOverheadBytes> head{};
@@ -51,8 +51,8 @@ struct Found {
 };
 
 Result<Found> search_after_invalid(const OpenSegment& segment, const TailQuery& query,
-                                   Behind& out) {
-  if (query.invalid.kind == BadKind::kZeros) return Found{};
+                                   TailProbe& out) {
+  if (query.invalid.kind == InvalidReason::kZeros) return Found{};
   ProbeLimits limits;
   limits.expected_offset_min = query.invalid.expected_offset;
   limits.segment_base = segment.base_offset;
@@ -91,19 +91,20 @@ Result<Found> search_later_segment(const OpenSegment& segment, const TailQuery& 
     out.end = batch->end();
     if (query.window_bytes < 0 || out.end > query.window_bytes) return out;
   }
-  if (!scanner.bad_spot() || scanner.bad_spot()->kind == BadKind::kZeros) return out;
+  if (!scanner.invalid_batch() || scanner.invalid_batch()->kind == InvalidReason::kZeros)
+    return out;
   TailQuery inner = query;
-  inner.invalid = *scanner.bad_spot();
-  Behind ignored;
+  inner.invalid = *scanner.invalid_batch();
+  TailProbe ignored;
   ONCELOG_TRY_ASSIGN(const Found found, search_after_invalid(segment, inner, ignored));
   return found.valid ? found : out;
 }
 
 }  // namespace
 
-Result<Behind> look_behind(std::span<const OpenSegment> segments, const TailQuery& query) {
+Result<TailProbe> probe_tail(std::span<const OpenSegment> segments, const TailQuery& query) {
   ONCELOG_ASSERT(!segments.empty());
-  Behind out;
+  TailProbe out;
   ONCELOG_TRY_ASSIGN(const Found here, search_after_invalid(segments.front(), query, out));
   std::int64_t distance = here.end - query.invalid.position;  // to the end of the last valid batch
   bool limit_reached = here.limit_reached;

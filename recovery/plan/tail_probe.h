@@ -22,14 +22,14 @@ struct OpenSegment {
   std::int64_t size = 0;
 };
 
-struct Behind {
+struct TailProbe {
   bool valid = false;          ///< a valid batch follows
   bool within_window = false;  ///< and all such batches end within W bytes of the invalid one
   std::int64_t resume_position = -1;  ///< where valid batches resume in the same segment, or -1
 };
 
 struct TailQuery {
-  BadSpot invalid;
+  InvalidBatch invalid;
   LeaderEpoch leader_epoch_min = kNoLeaderEpoch;  ///< of the last valid batch
   std::int64_t window_bytes = -1;                 ///< W; -1: unlimited
 };
@@ -37,6 +37,6 @@ struct TailQuery {
 /// Searches after the invalid batch in `segments.front()`, then in the later segments. If the
 /// search reaches its limit, the result is valid but not within the window. REQUIRES: `segments` is
 /// not empty.
-Result<Behind> look_behind(std::span<const OpenSegment> segments, const TailQuery& query);
+Result<TailProbe> probe_tail(std::span<const OpenSegment> segments, const TailQuery& query);
 
 }  // namespace oncelog

@@ -86,7 +86,7 @@ bool has_lowered_priority() {
   return is_priority_lowered;
 }
 
-void give_way() {
+void yield_cpu() {
   std::this_thread::yield();
 }
 

@@ -33,6 +33,6 @@ bool has_lowered_priority();
 
 /// Yields the CPU. Background work calls this between steps of about 0.1 ms, so that other threads
 /// need not wait milliseconds for its time slice to end.
-void give_way();
+void yield_cpu();
 
 }  // namespace oncelog

@@ -60,7 +60,7 @@ Result<RemovedPiece> remove_piece(FileSystem& files, const std::string& path) {
   return RemovedPiece{bytes, true};
 }
 
-Status remove_gently(FileSystem& files, const std::string& path) {
+Status remove_throttled(FileSystem& files, const std::string& path) {
   while (true) {
     ONCELOG_TRY_ASSIGN(const RemovedPiece piece, remove_piece(files, path));
     if (piece.is_unlinked) return {};

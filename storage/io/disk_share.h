@@ -31,7 +31,7 @@ struct RemovedPiece {
 Result<RemovedPiece> remove_piece(FileSystem& files, const std::string& path);
 
 /// Calls `remove_piece` until the file is unlinked.
-Status remove_gently(FileSystem& files, const std::string& path);
+Status remove_throttled(FileSystem& files, const std::string& path);
 
 /// Syncs the file and tries to evict the page at `position` from the page cache. True proves that a
 /// truncation there cannot change a page that was lent to a socket or pipe.

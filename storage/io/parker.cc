@@ -40,12 +40,12 @@ void Parker::unpark() {
   if (sleeps) futex(word, FUTEX_WAKE_PRIVATE, 1);
 }
 
-void Bell::wait(std::uint32_t seen_count, std::uint32_t wake_bits) {
+void BitsetFutex::wait(std::uint32_t seen_count, std::uint32_t wake_bits) {
   ONCELOG_ASSERT(wake_bits != 0);
   futex(&wake_count_, FUTEX_WAIT_BITSET_PRIVATE, seen_count, wake_bits);
 }
 
-void Bell::ring(std::uint32_t wake_bits) {
+void BitsetFutex::wake(std::uint32_t wake_bits) {
   wake_count_.fetch_add(1, std::memory_order_acq_rel);
   futex(&wake_count_, FUTEX_WAKE_BITSET_PRIVATE, std::numeric_limits<int>::max(), wake_bits);
 }

@@ -27,18 +27,18 @@ class Parker {
 
 /// Blocks many threads, which one system call can wake. Each waiter rechecks its own condition:
 ///
-///   for (auto seen = futex.strokes(); !ready; seen = futex.strokes()) futex.wait(seen, bit);
+///   for (auto seen = futex.wake_count(); !ready; seen = futex.wake_count()) futex.wait(seen, bit);
 ///
-/// To wake a waiter, make its condition true and then pass its bit to `ring`.
+/// To wake a waiter, make its condition true and then pass its bit to `wake`.
 ///
 /// THREADS  any.
-class Bell {
+class BitsetFutex {
  public:
-  std::uint32_t strokes() const { return wake_count_.load(std::memory_order_acquire); }
+  std::uint32_t wake_count() const { return wake_count_.load(std::memory_order_acquire); }
   /// Blocks until one of `wake_bits` is woken, unless the wake count differs from `seen_count`. May
   /// return spuriously. REQUIRES: wake_bits != 0.
   void wait(std::uint32_t seen_count, std::uint32_t wake_bits);
-  void ring(std::uint32_t wake_bits);
+  void wake(std::uint32_t wake_bits);
 
  private:
   std::atomic<std::uint32_t> wake_count_{0};

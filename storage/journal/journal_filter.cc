@@ -48,7 +48,7 @@ Status write_filtered_journal(FileSystem& files, JournalReader& reader, const st
   JournalHeader header;
   // The new generation lets a concurrent JournalReader detect that the frames have moved.
   header.generation = reader.header().generation + 1;
-  header.is_plain = reader.header().is_plain;
+  header.has_no_voids = reader.header().has_no_voids;
   for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes)
     ONCELOG_TRY(target->write_at(at, encode_journal_header(header)));
   ONCELOG_TRY(copy_journal_entries(reader, kept, header, *target));

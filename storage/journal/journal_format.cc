@@ -71,7 +71,7 @@ std::vector<std::byte> encode_journal_header(const JournalHeader& header) {
   store_be(out, kHeaderVersion.offset, header.version);
   store_be(out, kStartPosition.offset, header.start_position);
   store_be(out, kStartSequence.offset, header.start_sequence);
-  store_be(out, kPlain.offset, static_cast<std::uint8_t>(header.is_plain ? 1 : 0));
+  store_be(out, kPlain.offset, static_cast<std::uint8_t>(header.has_no_voids ? 1 : 0));
   store_be(out, kChecksum.offset, hash_after(block, kChecksum));
   return block;
 }
@@ -94,7 +94,7 @@ Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
   header.version = load_be<std::uint64_t>(block, kHeaderVersion.offset);
   header.start_position = load_be<std::int64_t>(block, kStartPosition.offset);
   header.start_sequence = load_be<std::uint64_t>(block, kStartSequence.offset);
-  header.is_plain = load_be<std::uint8_t>(block, kPlain.offset) == 1;
+  header.has_no_voids = load_be<std::uint8_t>(block, kPlain.offset) == 1;
   const bool is_valid =
       header.start_position >= kJournalDataBegin && header.start_position % kJournalBlockBytes == 0;
   if (!is_valid) return damaged_journal("invalid start position in the journal header");
@@ -113,7 +113,7 @@ JournalFrameHeader decode_journal_frame_header(std::span<const std::byte> bytes)
   return header;
 }
 
-bool journal_frame_is_whole(std::span<const std::byte> frame) {
+bool journal_frame_checksum_matches(std::span<const std::byte> frame) {
   using frame_field::kChecksum;
   ONCELOG_ASSERT(frame.size() >= kJournalFrameHeaderBytes);
   return load_be<std::uint64_t>(frame, kChecksum.offset) == hash_after(frame, kChecksum);

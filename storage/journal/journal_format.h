@@ -40,7 +40,7 @@ struct JournalHeader {
   std::int64_t start_position = kJournalDataBegin;
   std::uint64_t start_sequence = 1;  ///< sequence number of the first live frame
   /// True if no live frame has a void entry, so that replay can skip the pass that collects them.
-  bool is_plain = false;
+  bool has_no_voids = false;
   friend bool operator==(const JournalHeader&, const JournalHeader&) = default;
 };
 
@@ -93,7 +93,7 @@ inline constexpr std::size_t kJournalFrameHeaderBytes = 32;
 /// REQUIRES: bytes.size() >= kJournalFrameHeaderBytes.
 JournalFrameHeader decode_journal_frame_header(std::span<const std::byte> bytes);
 /// Whether the frame's checksum matches. REQUIRES: frame.size() >= kJournalFrameHeaderBytes.
-bool journal_frame_is_whole(std::span<const std::byte> frame);
+bool journal_frame_checksum_matches(std::span<const std::byte> frame);
 
 /// The padded size of a frame with `content` bytes of entries.
 constexpr std::int64_t journal_frame_bytes(std::int64_t content) {
@@ -115,7 +115,7 @@ void seal_journal_frame(std::span<std::byte> frame, std::uint64_t generation,
 class JournalEntryCursor {
  public:
   JournalEntryCursor() = default;
-  /// `frame` must outlive the entries. REQUIRES: journal_frame_is_whole(frame).
+  /// `frame` must outlive the entries. REQUIRES: journal_frame_checksum_matches(frame).
   explicit JournalEntryCursor(std::span<const std::byte> frame);
   std::uint32_t left() const { return left_; }
   /// REQUIRES: left() > 0.

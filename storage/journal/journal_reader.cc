@@ -67,14 +67,14 @@ void JournalReader::rewind() {
 
 Result<std::optional<JournalEntry>> JournalReader::next() {
   for (;;) {
-    ONCELOG_TRY_ASSIGN(std::optional<JournalEntry> entry, next_of_part());
+    ONCELOG_TRY_ASSIGN(std::optional<JournalEntry> entry, next_in_chunk());
     if (entry) return entry;
-    ONCELOG_TRY_ASSIGN(const bool found, next_part());
+    ONCELOG_TRY_ASSIGN(const bool found, next_chunk());
     if (!found) return entry;
   }
 }
 
-Result<std::optional<JournalEntry>> JournalReader::next_of_part() {
+Result<std::optional<JournalEntry>> JournalReader::next_in_chunk() {
   while (entries_.left() == 0) {
     if (!try_enter_frame(position_, sequence_)) return std::optional<JournalEntry>();
   }
@@ -83,7 +83,7 @@ Result<std::optional<JournalEntry>> JournalReader::next_of_part() {
   return std::optional<JournalEntry>(*entry);
 }
 
-Result<bool> JournalReader::next_part() {
+Result<bool> JournalReader::next_chunk() {
   if (sequence_ >= sequence_end_) return false;
   ONCELOG_TRY_ASSIGN(bool found, load_following_chunk());
   if (!found) {  // the next frame may have wrapped to the start of the ring
@@ -141,7 +141,7 @@ bool JournalReader::try_enter_frame(std::int64_t position, std::uint64_t sequenc
                             header.bytes % kJournalBlockBytes == 0;
   if (!is_plausible) return false;
   const std::span<const std::byte> frame = loaded(position, header.bytes);
-  if (frame.empty() || !journal_frame_is_whole(frame)) return false;
+  if (frame.empty() || !journal_frame_checksum_matches(frame)) return false;
   entries_ = JournalEntryCursor(frame);
   position_ = position + header.bytes;
   sequence_ = sequence + 1;

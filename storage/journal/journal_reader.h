@@ -43,13 +43,13 @@ class JournalReader {
 
   /// The next entry, or nullopt at the end. Its views are valid until the next call.
   Result<std::optional<JournalEntry>> next();
-  /// With `next_of_part`, an alternative to `next`. Advances to the next chunk, or returns false at
-  /// the end. Views into the previous chunk stay valid until the next call; older ones do not.
-  Result<bool> next_part();
+  /// With `next_in_chunk`, an alternative to `next`. Advances to the next chunk, or returns false
+  /// at the end. Views into the previous chunk stay valid until the next call; older ones do not.
+  Result<bool> next_chunk();
   /// The next entry of the current chunk, or nullopt if it has no more.
-  Result<std::optional<JournalEntry>> next_of_part();
-  /// Prefetches the next chunk. May run concurrently with `next_of_part`. Errors are ignored here,
-  /// because `next_part` repeats a failed read.
+  Result<std::optional<JournalEntry>> next_in_chunk();
+  /// Prefetches the next chunk. May run concurrently with `next_in_chunk`. Errors are ignored here,
+  /// because `next_chunk` repeats a failed read.
   void read_ahead();
   /// Restarts at the first live frame.
   void rewind();

@@ -24,7 +24,7 @@ void JournalWriter::reclaim_space() {
   const std::int64_t used = ring_.used_bytes();
   const std::int64_t ready = ring_.ready_end() - kJournalDataBegin;
   if (used > ready / 2 && ring_.ready_end() < options_.bytes_max) grow();
-  const bool voids_lack_room = !voids_waiting_.empty() && !header_.is_plain;
+  const bool voids_lack_room = !voids_waiting_.empty() && !header_.has_no_voids;
   if (used > (options_.bytes_max - kJournalDataBegin) / 2 || voids_lack_room) {
     request_syncs(kConcurrentSyncsMax);
   }
@@ -79,7 +79,7 @@ std::int64_t JournalWriter::position_of(std::uint64_t sequence) const {
   return index < frames_.size() ? frames_[index].position : ring_.end();
 }
 
-JournalHeader JournalWriter::begin_of(const JournalLog& log) const {
+JournalHeader JournalWriter::replay_start_of(const JournalLog& log) const {
   ONCELOG_ASSERT(log.holds_entries());
   JournalHeader begin = header_;
   begin.start_sequence = log.first_frame_;
@@ -94,8 +94,8 @@ void JournalWriter::advance_start(bool force) {
   JournalHeader next = header_;
   next.start_sequence = held_.empty() ? next_sequence_ : held_.begin()->first;
   ONCELOG_ASSERT(next.start_sequence >= header_.start_sequence);
-  next.is_plain = voids_waiting_.empty() && last_void_ < next.start_sequence;
-  const bool announces_voids = header_.is_plain && !next.is_plain;
+  next.has_no_voids = voids_waiting_.empty() && last_void_ < next.start_sequence;
+  const bool announces_voids = header_.has_no_voids && !next.has_no_voids;
   if (next.start_sequence == header_.start_sequence && !announces_voids) return;
   next.start_position = position_of(next.start_sequence);
   const std::int64_t freed = ring_.distance(ring_.start(), next.start_position);
@@ -151,7 +151,7 @@ void JournalWriter::start_voids() {
     const auto bytes = static_cast<std::int64_t>(kJournalEntryBytes + entry.topic.size());
     const std::int64_t frame = journal_frame_bytes(building_.frame.content_bytes() + bytes);
     // A header in flight may declare that there are no void entries.
-    const bool header_allows_voids = !header_.is_plain && !header_in_flight_;
+    const bool header_allows_voids = !header_.has_no_voids && !header_in_flight_;
     const bool fits = state_ == State::kOpen && header_allows_voids && frame <= frame_bytes_max_ &&
                       ring_.place(frame, 0);
     if (fits) {
@@ -180,7 +180,7 @@ bool JournalWriter::is_pinned_by_failed_log() const {
     return client == nullptr || client->has_failed();
   };
   if (state_ == State::kFailed) return std::all_of(held_.begin(), held_.end(), has_failed);
-  if (header_.is_plain) return false;  // void entries are waiting for the header, not for space
+  if (header_.has_no_voids) return false;  // void entries are waiting for the header, not for space
   return !held_.empty() && has_failed(*held_.begin()) && !header_in_flight_ &&
          held_.begin()->first == header_.start_sequence;
 }

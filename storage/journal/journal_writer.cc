@@ -31,7 +31,7 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
       options_(options),
       frame_bytes_max_(frame_limit(options.bytes_max)) {
   header_.generation = options.generation;
-  header_.is_plain = true;
+  header_.has_no_voids = true;
   rounds_with_few_logs_ = kRoundsWithFewLogsMax;
 }
 
@@ -266,7 +266,7 @@ void JournalWriter::resume() {
   ++header_.generation;
   header_.start_position = kJournalDataBegin;
   header_.start_sequence = next_sequence_;
-  header_.is_plain = true;
+  header_.has_no_voids = true;
   ring_ = JournalRing(kJournalDataBegin);
   frames_.clear();
   last_void_ = 0;

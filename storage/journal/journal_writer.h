@@ -119,7 +119,7 @@ class JournalWriter {
   static std::uint64_t sequence_end_of(const JournalLog& log) { return log.last_frame_ + 1; }
   /// A header that starts at the log's oldest entry that no segment sync covers. Nothing from there
   /// on is overwritten while the log holds that entry. REQUIRES: log.holds_entries().
-  JournalHeader begin_of(const JournalLog& log) const;
+  JournalHeader replay_start_of(const JournalLog& log) const;
   /// The sequence number of the next frame to be written.
   std::uint64_t next_sequence() const { return next_sequence_; }
   std::int64_t used_bytes() const { return ring_.used_bytes(); }

@@ -93,7 +93,8 @@ Result<Probe::Chain> Probe::follow(std::int64_t position, std::int64_t first_byt
   while (hash_bytes_left_ > 0) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) {
-      out.reaches_end = !scanner.bad_spot() || scanner.bad_spot()->kind == BadKind::kZeros;
+      out.reaches_end =
+          !scanner.invalid_batch() || scanner.invalid_batch()->kind == InvalidReason::kZeros;
       break;
     }
     hash_bytes_left_ -= batch->header.size_bytes();

@@ -20,7 +20,7 @@ bool LogWalk::enter_next_file() {
 }
 
 Result<std::optional<ScannedBatch>> LogWalk::next() {
-  bad_spot_.reset();
+  invalid_batch_.reset();
   for (;;) {
     if (!scanner_) {
       if (!enter_next_file()) return std::optional<ScannedBatch>();
@@ -37,10 +37,10 @@ Result<std::optional<ScannedBatch>> LogWalk::next() {
       if (batch->header.last_offset() < options_.from) continue;
       return batch;
     }
-    const std::optional<BadSpot> invalid = scanner_->bad_spot();
+    const std::optional<InvalidBatch> invalid = scanner_->invalid_batch();
     scanner_.reset();
-    if (!invalid || invalid->kind == BadKind::kZeros) continue;
-    bad_spot_ = invalid;
+    if (!invalid || invalid->kind == InvalidReason::kZeros) continue;
+    invalid_batch_ = invalid;
     return std::optional<ScannedBatch>();
   }
 }

@@ -34,11 +34,11 @@ class LogWalk {
   LogWalk(FileSystem& files, std::vector<LogFile> log, const Options& options);
 
   /// The next batch, valid until the next call. Returns nullopt at the end of the log, or at an
-  /// invalid batch: `bad_spot` then describes it, and the next call continues with the next file.
-  /// Fails only on I/O errors.
+  /// invalid batch: `invalid_batch` then describes it, and the next call continues with the next
+  /// file. Fails only on I/O errors.
   Result<std::optional<ScannedBatch>> next();
   /// The invalid batch at which the last `next` stopped, if any. Trailing zeros do not count.
-  const std::optional<BadSpot>& bad_spot() const { return bad_spot_; }
+  const std::optional<InvalidBatch>& invalid_batch() const { return invalid_batch_; }
   /// The file of the batch, valid or not, that `next` last found. REQUIRES: it found one.
   const LogFile& file() const {
     ONCELOG_ASSERT(index_ < log_.size());
@@ -55,7 +55,7 @@ class LogWalk {
   std::size_t next_index_ = 0;
   std::shared_ptr<File> open_;
   std::optional<SegmentScanner> scanner_;
-  std::optional<BadSpot> bad_spot_;
+  std::optional<InvalidBatch> invalid_batch_;
 };
 
 }  // namespace oncelog

@@ -40,21 +40,21 @@ std::int32_t length_min(int magic) {
 
 }  // namespace
 
-std::string_view to_string(BadKind kind) noexcept {
+std::string_view to_string(InvalidReason kind) noexcept {
   switch (kind) {
-    case BadKind::kTruncated:
+    case InvalidReason::kTruncated:
       return "truncated";
-    case BadKind::kZeros:
+    case InvalidReason::kZeros:
       return "zeros";
-    case BadKind::kLength:
+    case InvalidReason::kLength:
       return "length";
-    case BadKind::kMagic:
+    case InvalidReason::kMagic:
       return "magic";
-    case BadKind::kCrc:
+    case InvalidReason::kCrc:
       return "crc";
-    case BadKind::kOffsetOrder:
+    case InvalidReason::kOffsetOrder:
       return "offset-order";
-    case BadKind::kHeader:
+    case InvalidReason::kHeader:
       return "header";
   }
   return "unknown";
@@ -85,7 +85,7 @@ SegmentScanner::SegmentScanner(File& file, const ScanOptions& options)
 }
 
 Result<std::optional<ScannedBatch>> SegmentScanner::next() {
-  if (bad_spot_) return std::optional<ScannedBatch>{};
+  if (invalid_batch_) return std::optional<ScannedBatch>{};
   if (end_ < 0) {
     ONCELOG_TRY_ASSIGN(const FileStat stat, file_.stat());
     end_ = stat.size;
@@ -136,8 +136,9 @@ Result<std::optional<ScannedBatch>> SegmentScanner::inspect() {
   // A header is unwritten only if all of it is zero. A single field, such as the CRC, may be 0.
   if (all_zero(head)) {
     ONCELOG_TRY_ASSIGN(const bool zeros, is_zero_to_end());
-    if (zeros) return stop(make_invalid(BadKind::kZeros, "zeros up to the end"));
-    return stop(make_invalid(BadKind::kLength, "all-zero batch header followed by nonzero bytes"));
+    if (zeros) return stop(make_invalid(InvalidReason::kZeros, "zeros up to the end"));
+    return stop(
+        make_invalid(InvalidReason::kLength, "all-zero batch header followed by nonzero bytes"));
   }
   if (auto invalid = check_sizes(head)) return stop(*std::move(invalid));
   const auto length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
@@ -150,28 +151,29 @@ Result<std::optional<ScannedBatch>> SegmentScanner::inspect() {
 
 /// Checks the magic and length, which the CRC does not cover. `head` has 61 bytes unless the file
 /// ends first.
-std::optional<BadSpot> SegmentScanner::check_sizes(std::span<const std::byte> head) const {
+std::optional<InvalidBatch> SegmentScanner::check_sizes(std::span<const std::byte> head) const {
   const std::int64_t remaining = end_ - position_;
   if (static_cast<std::int64_t>(head.size()) < kSizeAndMagicBytes) {
-    return make_invalid(BadKind::kTruncated,
+    return make_invalid(InvalidReason::kTruncated,
                         std::to_string(remaining) + " bytes are too few for a batch header");
   }
   const auto magic = load_be<std::int8_t>(head, batch_field::kMagic.offset);
   if (magic < 0 || magic > 2)
-    return make_invalid(BadKind::kMagic, "magic is " + std::to_string(magic));
+    return make_invalid(InvalidReason::kMagic, "magic is " + std::to_string(magic));
   const auto length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
   if (length < length_min(magic)) {
-    return make_invalid(BadKind::kLength,
+    return make_invalid(InvalidReason::kLength,
                         "batch length " + std::to_string(length) + " is too small");
   }
   if (length > remaining - kOverheadBytes) {
-    return make_invalid(BadKind::kTruncated, "batch of " + std::to_string(kOverheadBytes + length) +
-                                                 " bytes ends after " + std::to_string(remaining));
+    return make_invalid(InvalidReason::kTruncated,
+                        "batch of " + std::to_string(kOverheadBytes + length) +
+                            " bytes ends after " + std::to_string(remaining));
   }
   return std::nullopt;
 }
 
-std::optional<BadSpot> SegmentScanner::check_header(const BatchHeader& header) const {
+std::optional<InvalidBatch> SegmentScanner::check_header(const BatchHeader& header) const {
   const Offset segment_base = options_.allow_overflow ? header.base_offset : options_.segment_base;
   const HeaderFault fault = fault_of(header, segment_base, next_offset_);
   if (fault == HeaderFault::kNone) return std::nullopt;
@@ -180,16 +182,16 @@ std::optional<BadSpot> SegmentScanner::check_header(const BatchHeader& header) c
     case HeaderFault::kNone:
       break;
     case HeaderFault::kNegative:
-      return make_invalid(BadKind::kHeader,
+      return make_invalid(InvalidReason::kHeader,
                           "last offset delta is " + std::to_string(header.last_offset_delta) +
                               ", record count is " + std::to_string(header.record_count));
     case HeaderFault::kBelowExpected:
-      return make_invalid(BadKind::kOffsetOrder,
+      return make_invalid(InvalidReason::kOffsetOrder,
                           base + " is below " + std::to_string(next_offset_));
     case HeaderFault::kOutOfSegment:
-      return make_invalid(BadKind::kOffsetOrder, base + " is out of the segment's range");
+      return make_invalid(InvalidReason::kOffsetOrder, base + " is out of the segment's range");
     case HeaderFault::kLast:
-      return make_invalid(BadKind::kOffsetOrder, "no offset can follow the batch");
+      return make_invalid(InvalidReason::kOffsetOrder, "no offset can follow the batch");
   }
   return std::nullopt;
 }
@@ -199,11 +201,11 @@ Result<std::optional<ScannedBatch>> SegmentScanner::finish_v2(BatchHeader header
   const std::int64_t count = options_.headers_only ? kHeaderBytes : header.size_bytes();
   ONCELOG_TRY_ASSIGN(const std::span<const std::byte> bytes, bytes_at_position(count));
   if (static_cast<std::int64_t>(bytes.size()) < count) {
-    return stop(make_invalid(BadKind::kTruncated, "the file became shorter"));
+    return stop(make_invalid(InvalidReason::kTruncated, "the file became shorter"));
   }
   const bool check_crc = options_.check_crc && !ONCELOG_MUTANT(kLengthOnly);
   if (!options_.headers_only && check_crc && batch_crc(bytes) != header.crc) {
-    return stop(make_invalid(BadKind::kCrc, "CRC does not match"));
+    return stop(make_invalid(InvalidReason::kCrc, "CRC does not match"));
   }
   return accept(header, bytes);
 }
@@ -211,12 +213,12 @@ Result<std::optional<ScannedBatch>> SegmentScanner::finish_v2(BatchHeader header
 Result<std::optional<ScannedBatch>> SegmentScanner::finish_legacy(std::int64_t size) {
   ONCELOG_TRY_ASSIGN(const std::span<const std::byte> bytes, bytes_at_position(size));
   if (static_cast<std::int64_t>(bytes.size()) < size) {
-    return stop(make_invalid(BadKind::kTruncated, "the file became shorter"));
+    return stop(make_invalid(InvalidReason::kTruncated, "the file became shorter"));
   }
   const auto entry = LegacyBatchView::parse(bytes);
-  if (!entry.ok()) return stop(make_invalid(BadKind::kHeader, entry.error().message));
+  if (!entry.ok()) return stop(make_invalid(InvalidReason::kHeader, entry.error().message));
   if (options_.check_crc && !entry->crc_matches()) {
-    return stop(make_invalid(BadKind::kCrc, "CRC does not match"));
+    return stop(make_invalid(InvalidReason::kCrc, "CRC does not match"));
   }
   const BatchHeader header = legacy_header(*entry, options_.limits);
   if (auto invalid = check_header(header)) return stop(*std::move(invalid));
@@ -241,12 +243,12 @@ Result<bool> SegmentScanner::is_zero_to_end() {
   return true;
 }
 
-BadSpot SegmentScanner::make_invalid(BadKind kind, std::string what) const {
+InvalidBatch SegmentScanner::make_invalid(InvalidReason kind, std::string what) const {
   return {kind, position_, next_offset_, std::move(what)};
 }
 
-std::optional<ScannedBatch> SegmentScanner::stop(BadSpot invalid) {
-  bad_spot_ = std::move(invalid);
+std::optional<ScannedBatch> SegmentScanner::stop(InvalidBatch invalid) {
+  invalid_batch_ = std::move(invalid);
   return std::nullopt;
 }
 

@@ -33,7 +33,7 @@ struct ScannedBatch {
 };
 
 /// Why there is no valid batch at a position.
-enum class BadKind : std::uint8_t {
+enum class InvalidReason : std::uint8_t {
   kTruncated,    ///< the header or body extends past the end
   kZeros,        ///< everything from here to the end is zero: never written
   kLength,       ///< the length is smaller than any batch of that magic
@@ -42,11 +42,11 @@ enum class BadKind : std::uint8_t {
   kOffsetOrder,  ///< base offset below the expected one, or out of the segment's range
   kHeader,       ///< impossible fields, or a legacy entry whose key and value do not fill it
 };
-std::string_view to_string(BadKind kind) noexcept;
+std::string_view to_string(InvalidReason kind) noexcept;
 
 /// The invalid batch at which a scan stopped.
-struct BadSpot {
-  BadKind kind = BadKind::kTruncated;
+struct InvalidBatch {
+  InvalidReason kind = InvalidReason::kTruncated;
   std::int64_t position = 0;   ///< where the batch should start
   Offset expected_offset = 0;  ///< the lowest offset that is valid here
   std::string what;            ///< a description, without the position
@@ -76,11 +76,11 @@ class SegmentScanner {
  public:
   SegmentScanner(File& file, const ScanOptions& options);
 
-  /// The next batch, or nullopt at the end or at an invalid batch (see `bad_spot`). Fails only on
-  /// read errors, after which the scanner must not be used.
+  /// The next batch, or nullopt at the end or at an invalid batch (see `invalid_batch`). Fails only
+  /// on read errors, after which the scanner must not be used.
   Result<std::optional<ScannedBatch>> next();
   /// Set when the scan stopped before the end.
-  const std::optional<BadSpot>& bad_spot() const { return bad_spot_; }
+  const std::optional<InvalidBatch>& invalid_batch() const { return invalid_batch_; }
   /// The end of the last valid batch, which is also the start of the invalid one, if any.
   std::int64_t position() const { return position_; }
   /// The last valid batch's last offset + 1; initially the expected offset.
@@ -93,11 +93,11 @@ class SegmentScanner {
   Result<std::optional<ScannedBatch>> inspect();
   Result<std::optional<ScannedBatch>> finish_legacy(std::int64_t size);
   Result<std::optional<ScannedBatch>> finish_v2(BatchHeader header);
-  std::optional<BadSpot> check_sizes(std::span<const std::byte> head) const;
-  std::optional<BadSpot> check_header(const BatchHeader& header) const;
+  std::optional<InvalidBatch> check_sizes(std::span<const std::byte> head) const;
+  std::optional<InvalidBatch> check_header(const BatchHeader& header) const;
   Result<bool> is_zero_to_end();
-  BadSpot make_invalid(BadKind kind, std::string what) const;
-  std::optional<ScannedBatch> stop(BadSpot invalid);
+  InvalidBatch make_invalid(InvalidReason kind, std::string what) const;
+  std::optional<ScannedBatch> stop(InvalidBatch invalid);
   std::optional<ScannedBatch> accept(const BatchHeader& header, std::span<const std::byte> bytes);
 
   File& file_;
@@ -105,7 +105,7 @@ class SegmentScanner {
   std::int64_t position_ = 0;
   std::int64_t end_ = 0;
   Offset next_offset_ = 0;
-  std::optional<BadSpot> bad_spot_;
+  std::optional<InvalidBatch> invalid_batch_;
   std::vector<std::byte> buffer_;
   std::size_t buffer_begin_ = 0;      // where the file content starts in buffer_
   std::int64_t buffer_position_ = 0;  // the file position of that content

@@ -65,7 +65,7 @@ void SegmentWriter::enqueue_roll(Offset base, bool synced) {
   queue_.push_back({Item::Kind::kRoll, {}, base, synced, {}});
 }
 
-void SegmentWriter::enqueue_mark(std::function<void(Status)> reached) {
+void SegmentWriter::enqueue_barrier(std::function<void(Status)> reached) {
   queue_.push_back({Item::Kind::kBarrier, {}, 0, false, std::move(reached)});
 }
 
@@ -113,7 +113,8 @@ bool SegmentWriter::start_front() {
 /// Whether a group keeps growing: while a sync is in flight, and until the owner's next round.
 bool SegmentWriter::must_gather() const {
   if (!options_.sync_before_roll || queued_bytes_ >= kLargeGroupBytes) return false;
-  if (lane_.is_shared()) return false;  // the journal gives one turn per round, regardless of syncs
+  if (journal_router_.is_shared())
+    return false;  // the journal gives one turn per round, regardless of syncs
   return gathering_ || syncs_in_flight_ > 0;
 }
 
@@ -138,7 +139,8 @@ bool SegmentWriter::must_split(const Item& item) const {
 
 /// The unsynced bytes are at their limit until a sync or a journal frame completes.
 void SegmentWriter::request_room() {
-  if (!lane_.waits()) sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
+  if (!journal_router_.has_pending_frames())
+    sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
 }
 
 /// Pieces bypass the journal, whose entries hold whole appends.
@@ -154,7 +156,7 @@ void SegmentWriter::start_piece() {
   if (split_->is_done()) {
     std::vector<Buffer> batches;
     batches.push_back(split_->whole());
-    lane_.pass(position_ + bytes - size_of(batches), batches);
+    journal_router_.bypass(position_ + bytes - size_of(batches), batches);
     group_ends_.push_back(queue_.front().end_offset);
     queue_.pop_front();
     split_.reset();
@@ -165,13 +167,13 @@ void SegmentWriter::start_piece() {
 void SegmentWriter::start_group() {
   ONCELOG_ASSERT(!write_in_flight_ && !split_);
   const bool durable = options_.sync_before_roll;  // even if the sync is deferred
-  const JournalLane::Way way = lane_.way_of(queued_bytes_, durable);
-  if (way == JournalLane::Way::kNotYet) return;
-  if (way == JournalLane::Way::kSyncFirst) {
+  const JournalRouter::Route route = journal_router_.choose_route(queued_bytes_, durable);
+  if (route == JournalRouter::Route::kNotYet) return;
+  if (route == JournalRouter::Route::kSyncFirst) {
     sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
     return;
   }
-  const bool shared = way == JournalLane::Way::kShared;
+  const bool shared = route == JournalRouter::Route::kShared;
   IoRequest request;
   request.buffers = std::move(group_buffers_);
   group_ends_.clear();
@@ -191,9 +193,9 @@ void SegmentWriter::start_group() {
     return request_room();
   }
   if (shared) {
-    lane_.add(position_, request.buffers, group_ends_.back(), submitted_bytes_ + bytes);
+    journal_router_.add(position_, request.buffers, group_ends_.back(), submitted_bytes_ + bytes);
   } else {
-    lane_.pass(position_, request.buffers);
+    journal_router_.bypass(position_, request.buffers);
   }
   submit_batches(std::move(request), durable && !shared);
 }
@@ -343,7 +345,7 @@ void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file) {
   position_ = 0;
   current_dirty_ = false;
   zeros_.restart(0);
-  lane_.on_roll(queue_.front().end_offset);
+  journal_router_.on_roll(queue_.front().end_offset);
   queue_.pop_front();
   notify_and_submit();
 }
@@ -358,7 +360,7 @@ bool SegmentWriter::sync_wanted() const {
 void SegmentWriter::start_sync() {
   sync_covers_end_ = watermarks_.written_end();
   sync_covers_bytes_ = submitted_bytes_;
-  lane_.on_sync_begun();
+  journal_router_.on_sync_begun();
   sync_files_ = std::move(unsynced_files_);
   unsynced_files_.clear();
   if (current_dirty_) sync_files_.push_back(file_);
@@ -397,23 +399,23 @@ void SegmentWriter::finish_sync(IoCompletion&& completion) {
   // If the journal already made the data durable, no commit waits for this sync or needs zero-fill.
   const bool is_commit = options_.sync_before_roll && commit_bytes > 0;
   if (is_commit) zeros_.on_commit(commit_bytes);
-  lane_.on_synced();
+  journal_router_.on_synced();
   notify_and_submit();
 }
 
-void SegmentWriter::use_journal(JournalPlace binding) {
+void SegmentWriter::use_journal(JournalBinding binding) {
   ONCELOG_ASSERT(quiet());
-  lane_ = JournalLane(std::move(binding), *this);
+  journal_router_ = JournalRouter(std::move(binding), *this);
 }
 
 void SegmentWriter::take_turn(bool shared) {
-  lane_.begin_turn(shared);
+  journal_router_.begin_turn(shared);
   pump();
-  lane_.end_turn();
+  journal_router_.end_turn();
 }
 
 void SegmentWriter::on_frame_done(Offset end_offset, std::int64_t submitted_bytes, bool durable) {
-  lane_.on_frame_done();
+  journal_router_.on_frame_done();
   if (failed_) {
     owner_.on_progress();  // this may have been the last I/O in flight
     return;
@@ -446,7 +448,7 @@ void SegmentWriter::fail(const Error& error) {
 
 void SegmentWriter::abandon(const Error& why) {
   failed_ = true;
-  lane_.on_failed();
+  journal_router_.on_failed();
   RingQueue<Item> dropped = std::exchange(queue_, {});
   split_.reset();
   queued_bytes_ = 0;
@@ -457,7 +459,7 @@ void SegmentWriter::abandon(const Error& why) {
 
 void SegmentWriter::release_files() {
   ONCELOG_ASSERT(quiet());
-  lane_.leave(watermarks_.durable_end());
+  journal_router_.leave(watermarks_.durable_end());
   file_.reset();
   unsynced_files_.clear();
   sync_files_.clear();

@@ -33,7 +33,7 @@
 #include "oncelog/types.h"
 
 #include "storage/base/ring_queue.h"
-#include "storage/journal/journal_lane.h"
+#include "storage/journal/journal_router.h"
 #include "storage/segment/submit_io.h"
 #include "storage/segment/watermarks.h"
 #include "storage/writer/split_append.h"
@@ -92,7 +92,7 @@ class SegmentWriter final : public JournalClient {
   /// without `sync_before_roll`.
   void enqueue_roll(Offset base, bool synced = false);
   /// Calls `reached` once all earlier items are written, or with the error that stopped the writer.
-  void enqueue_mark(std::function<void(Status)> reached);
+  void enqueue_barrier(std::function<void(Status)> reached);
   /// Requests a sync of the segment files that covers everything accepted so far.
   void request_sync();
   /// Removes the zero-fill once the queue is empty and no write or sync is in flight.
@@ -105,7 +105,7 @@ class SegmentWriter final : public JournalClient {
   bool is_gathering() const { return gathering_; }
 
   /// Small groups go through the shared journal (docs/journal.md). REQUIRES: quiet().
-  void use_journal(JournalPlace binding);
+  void use_journal(JournalBinding binding);
   void take_turn(bool shared) override;
   void on_frame_done(Offset end_offset, std::int64_t submitted_bytes, bool durable) override;
   void sync_file() override;
@@ -127,7 +127,9 @@ class SegmentWriter final : public JournalClient {
   /// Nothing queued, nothing in flight.
   bool idle() const { return queue_.empty() && quiet() && !sync_wanted() && !must_trim(); }
   /// No I/O is in flight, although items may be queued. Other code may change the files now.
-  bool quiet() const { return !writing_blocked() && syncs_in_flight_ == 0 && !lane_.waits(); }
+  bool quiet() const {
+    return !writing_blocked() && syncs_in_flight_ == 0 && !journal_router_.has_pending_frames();
+  }
   const std::shared_ptr<File>& file() const { return file_; }
 
  private:
@@ -192,7 +194,7 @@ class SegmentWriter final : public JournalClient {
   std::vector<Buffer> group_buffers_;  // empty; the next write reuses its capacity
   std::size_t group_zeros_at_ = 0;     // index of the first zero-fill buffer in that write
   ZeroAhead zeros_;
-  JournalLane lane_;
+  JournalRouter journal_router_;
   Offset journal_end_ = 0;  // end of the data in durable journal frames
   std::size_t syncs_in_flight_ = 0;
   bool write_in_flight_ = false;

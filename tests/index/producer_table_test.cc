@@ -82,7 +82,7 @@ TEST(ProducerTable, FindsACachedBatchByItsSequencesOnly) {
   EXPECT_EQ(producer.find_batch(2, 2), batch_at(2));
   EXPECT_EQ(producer.find_batch(6, 6), batch_at(6));
   EXPECT_FALSE(producer.find_batch(5, 6));
-  producer.forget_batches();
+  producer.clear_batches();
   EXPECT_FALSE(producer.find_batch(6, 6));
 }
 

@@ -70,11 +70,11 @@ std::shared_ptr<SimDisk> LogImage::disk() const {
 Sidecar LogImage::sidecar(std::int64_t window_bytes, Offset recovery_point) const {
   SimIo io(disk());
   const Result<LoadedLog> log =
-      load_read_only(io.files(), kDirectory, RootFacts{}, small_options());
+      load_read_only(io.files(), kDirectory, CheckpointedState{}, small_options());
   if (!log.ok()) throw std::runtime_error(to_string(log.error()));
   Sidecar out;
   for (const LoadedSegment& segment : log->segments)
-    out.sealed.push_back(segment.facts);
+    out.sealed.push_back(segment.summary);
   out.active.segment = out.sealed.back();
   out.sealed.pop_back();
   out.active.offset = log->log_end;
@@ -95,7 +95,7 @@ void LogImage::checkpoint(std::int64_t window_bytes, Offset recovery_point) {
 void LogImage::write_indexes() {
   const std::shared_ptr<SimDisk> built = disk();
   SimIo io(built);
-  auto plan = analyse(io.files(), kDirectory, RootFacts{}, small_options());
+  auto plan = analyse(io.files(), kDirectory, CheckpointedState{}, small_options());
   if (!plan.ok() || !apply(io.files(), std::move(plan).value()).ok()) {
     throw std::runtime_error("an image must open to get its indexes");
   }
@@ -115,7 +115,8 @@ RecoverOptions small_options() {
   return options;
 }
 
-Result<LoadedLog> recover_on(SimDisk& disk, RootFacts& root, const RecoverOptions& options) {
+Result<LoadedLog> recover_on(SimDisk& disk, CheckpointedState& root,
+                             const RecoverOptions& options) {
   SimIo io(disk.clone());
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(io.files(), LogImage::kDirectory, root, options));
@@ -125,7 +126,8 @@ Result<LoadedLog> recover_on(SimDisk& disk, RootFacts& root, const RecoverOption
                }});
 }
 
-Result<LoadedLog> recover_on(const LogImage& image, RootFacts root, const RecoverOptions& options) {
+Result<LoadedLog> recover_on(const LogImage& image, CheckpointedState root,
+                             const RecoverOptions& options) {
   return recover_on(*image.disk(), root, options);
 }
 

@@ -79,13 +79,13 @@ std::string log_name(Offset base);
 /// Options with small limits and a fixed clock.
 RecoverOptions small_options();
 /// analyse and apply on a disk, lowering `root` as a store would.
-Result<LoadedLog> recover_on(SimDisk& disk, RootFacts& root, const RecoverOptions& options);
-Result<LoadedLog> recover_on(const LogImage& image, RootFacts root,
+Result<LoadedLog> recover_on(SimDisk& disk, CheckpointedState& root, const RecoverOptions& options);
+Result<LoadedLog> recover_on(const LogImage& image, CheckpointedState root,
                              const RecoverOptions& options = small_options());
 
 /// What the root says of a log whose everything below `recovery_point` was flushed.
-inline RootFacts root_at(Offset recovery_point, bool clean = false) {
-  RootFacts root;
+inline CheckpointedState root_at(Offset recovery_point, bool clean = false) {
+  CheckpointedState root;
   root.recovery_point = recovery_point;
   root.clean = clean;
   return root;

@@ -27,7 +27,7 @@ std::vector<std::byte> file_bytes(FileSystem& files, const LoadedLog& log, FileK
 }
 
 json aborted_of(FileSystem& files, const LoadedLog& log, const LoadedSegment& segment) {
-  const Offset base = segment.facts.base_offset;
+  const Offset base = segment.summary.base_offset;
   std::unique_ptr<TxnIndex> read;
   const TxnIndex* index = segment.txn_index.get();
   if (index == nullptr) {
@@ -55,8 +55,8 @@ void compare_segments(FileSystem& files, const LoadedLog& log, const json& expec
   json theirs = json::array();
   json aborted = json::array();
   for (const LoadedSegment& segment : log.segments) {
-    ours.push_back({segment.facts.base_offset, segment.facts.size, segment.next_offset,
-                    segment.facts.largest_timestamp, segment.facts.aborted_count});
+    ours.push_back({segment.summary.base_offset, segment.summary.size, segment.next_offset,
+                    segment.summary.largest_timestamp, segment.summary.aborted_count});
     for (const json& txn : aborted_of(files, log, segment))
       aborted.push_back(txn);
   }
@@ -106,8 +106,8 @@ GoldenCopy::GoldenCopy(const GoldenCase& golden)
   const std::string& name = golden.partition_directory;
   const std::size_t dash = name.rfind('-');
   std::vector<std::string> notes;
-  root = read_root_facts(real_files(), root_directory,
-                         {name.substr(0, dash), std::stoi(name.substr(dash + 1))}, notes);
+  root = read_checkpointed_state(real_files(), root_directory,
+                                 {name.substr(0, dash), std::stoi(name.substr(dash + 1))}, notes);
 }
 
 RecoverOptions recover_options_of(const GoldenCase& golden) {
@@ -121,7 +121,7 @@ RecoverOptions recover_options_of(const GoldenCase& golden) {
 }
 
 Result<LoadedLog> recover_directory(FileSystem& files, const std::string& directory,
-                                    const RootFacts& root, const RecoverOptions& options) {
+                                    const CheckpointedState& root, const RecoverOptions& options) {
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, directory, root, options));
   return apply(files, std::move(plan));
 }

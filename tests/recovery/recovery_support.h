@@ -23,7 +23,7 @@ struct GoldenCopy {
   TempDirectory temp;
   std::string root_directory;
   std::string directory;  ///< of the partition
-  RootFacts root;
+  CheckpointedState root;
 };
 
 /// Options as the golden case's `config` and clock say.
@@ -31,7 +31,7 @@ RecoverOptions recover_options_of(const GoldenCase& golden);
 
 /// analyse and apply.
 Result<LoadedLog> recover_directory(FileSystem& files, const std::string& directory,
-                                    const RootFacts& root, const RecoverOptions& options);
+                                    const CheckpointedState& root, const RecoverOptions& options);
 
 /// What the loaded log says otherwise than a golden expect.json: "field: ours, not theirs". Files
 /// are read through `files` where the log left indexes on the disk.

@@ -36,10 +36,10 @@ void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offse
   acked_end_ = std::max(acked_end_, append.end);
   append.result.durable = append.end <= watermarks.durable_end() || ONCELOG_MUTANT(kAckBeforeSync);
   append.result.log_start = log_start;
-  append.answer(append.result);
+  append.complete(append.result);
 }
 
-void AckQueue::advance(const Watermarks& watermarks, const Marks& offsets) {
+void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offsets) {
   while (!appends_.empty() && satisfied(*appends_.front(), watermarks)) {
     AppendOp& append = *appends_.front();
     appends_.pop_front();
@@ -81,9 +81,9 @@ void AckQueue::fail(const Error& error) {
   const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
   const std::vector<std::pair<Offset, Done>> flushes = std::exchange(flushes_, {});
   for (; !appends.empty(); appends.pop_front())
-    appends.front()->answer(error);
+    appends.front()->complete(error);
   for (const auto& [end, duplicate] : duplicates)
-    duplicate->answer(error);
+    duplicate->complete(error);
   for (const auto& [end, done] : flushes)
     done(error);
 }

@@ -40,7 +40,7 @@ class AckQueue {
   static constexpr std::size_t kPollsMax = 10'000;
 
   /// Completes every call that `watermarks` and `offsets` satisfy.
-  void advance(const Watermarks& watermarks, const Marks& offsets);
+  void advance(const Watermarks& watermarks, const OffsetSnapshot& offsets);
   /// Fails all appends, retries and flushes.
   void fail(const Error& error);
   /// Fails all long polls.

@@ -24,7 +24,7 @@ class AppendOp {
   virtual ~AppendOp() = default;
 
   /// Completes the append, and may destroy this object. Called exactly once.
-  virtual void answer(Result<AppendResult> outcome) = 0;
+  virtual void complete(Result<AppendResult> outcome) = 0;
 
   // Set by the calling thread.
   ValidatedAppend input;

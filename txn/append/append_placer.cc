@@ -23,7 +23,7 @@ AppendPlacer::AppendPlacer(const SidecarSegment& summary, const SegmentIndexes& 
                            TimestampMs opened_ms)
     : base_offset_(summary.base_offset),
       size_(summary.size),
-      bytes_since_index_(indexes.offset->bytes_behind(summary.size)),
+      bytes_since_index_(indexes.offset->bytes_since_last_entry(summary.size)),
       max_timestamp_(summary.largest_timestamp),
       time_last_(indexes.time->last().timestamp),
       first_timestamp_(summary.first_batch_timestamp),

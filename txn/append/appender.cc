@@ -73,19 +73,19 @@ void add_written(const AppendOp& op, SegmentIndexes& indexes, SidecarSegment& su
 
 }  // namespace
 
-Appender::Appender(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
+Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
                    LogTail& tail, SegmentRoller& roller)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
-      checkpoints_(checkpoints),
+      derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail),
       roller_(roller) {}
 
-void Appender::load(SegmentWriter::End end, JournalPlace journal, ProducerState producers) {
+void Appender::load(SegmentWriter::End end, JournalBinding journal, ProducerState producers) {
   const auto submit = [this](IoRequest request, Shard::IoDone done) {
     const bool has_markers_only = request.kind == IoRequest::Kind::kWrite && unwritten_data_ == 0;
     if (has_markers_only) return write_markers(std::move(request), done);
@@ -94,7 +94,7 @@ void Appender::load(SegmentWriter::End end, JournalPlace journal, ProducerState 
   const auto run_in_background = [this](std::function<void()> work, std::function<void()> then) {
     env_.shard->background(
         std::move(work), [self = tasks_.keep_alive(), then = std::move(then)] { then(); },
-        &env_.lane->flush_executor());
+        &env_.maintenance->flush_executor());
   };
   auto writer = std::make_unique<SegmentWriter>(*this, submit, run_in_background, writer_options(),
                                                 std::move(end));
@@ -110,7 +110,7 @@ SegmentWriter::Options Appender::writer_options() const {
   options.group_bytes_max = std::min<std::int64_t>(1 << 20, metadata_.options().unsynced_bytes_max);
   options.sync_before_roll = metadata_.options().durability == Durability::kDurable;
   // Zeros would take the space that markers need.
-  const bool is_full = env_.root->reserve().is_full();
+  const bool is_full = env_.data_dir->reserve().is_full();
   options.zeros.commits_before = is_full ? kUnlimited : metadata_.options().zero_ahead_commits;
   options.zeros.file_bytes_max = metadata_.options().segment_bytes;
   return options;
@@ -135,7 +135,7 @@ Result<ValidatedAppend> Appender::validate(Buffer bytes, const AppendOptions& ap
 
 void Appender::append(AppendOp& op) {
   if (const Status open = lifecycle_.check_writable(); !open.ok()) {
-    op.answer(open.error());
+    op.complete(open.error());
     return;
   }
   if (refuse_on_full_disk(op)) return;
@@ -145,10 +145,11 @@ void Appender::append(AppendOp& op) {
   const std::int64_t queued = is_deferred ? deferred_bytes_ : tail_.writer().queued_bytes();
   const bool full = queued > 0 && queued + bytes > metadata_.options().queue_bytes_max;
   if (full && !op.may_wait) {
-    op.answer(make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued) +
-                                               " bytes queued, queue.bytes.max is " +
-                                               std::to_string(metadata_.options().queue_bytes_max))
-                  .at(metadata_.directory()));
+    op.complete(
+        make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued) +
+                                         " bytes queued, queue.bytes.max is " +
+                                         std::to_string(metadata_.options().queue_bytes_max))
+            .at(metadata_.directory()));
   } else if (is_deferred) {
     deferred_bytes_ += bytes;
     lifecycle_.defer([this, &op, bytes] {
@@ -164,10 +165,10 @@ void Appender::append(AppendOp& op) {
 
 bool Appender::refuse_on_full_disk(AppendOp& op) const {
   const bool is_needed = op.options.origin == AppendOrigin::kCoordinator;
-  if (is_needed || !env_.root->reserve().is_full()) return false;
-  op.answer(
+  if (is_needed || !env_.data_dir->reserve().is_full()) return false;
+  op.complete(
       make_error(ErrorCode::kDiskFull, "the disk is full: appends resume when space is available")
-          .at(env_.root->path()));
+          .at(env_.data_dir->path()));
   return true;
 }
 
@@ -217,13 +218,13 @@ Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
 void Appender::accept(AppendOp& op) {
   const Result<std::int64_t> bytes = assign_offsets(op);
   if (!bytes.ok()) {
-    op.answer(bytes.error());
+    op.complete(bytes.error());
     return;
   }
   if (op.batches.empty()) {  // the input was empty, or its first batch has too new a leader epoch
     AppendResult nothing;
     nothing.log_start = segments_.log_start();
-    op.answer(nothing);
+    op.complete(nothing);
     return;
   }
   CheckContext context;
@@ -232,7 +233,7 @@ void Appender::accept(AppendOp& op) {
   context.transaction_version = op.options.transaction_version;
   Result<ProducerDecision> decision = tail_.producers().check(op.batches, context);
   if (!decision.ok()) {
-    op.answer(std::move(decision).error());
+    op.complete(std::move(decision).error());
     return;
   }
   op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
@@ -277,7 +278,7 @@ void Appender::add_epochs(const AppendOp& op) {
     epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
   }
   metadata_.set_epochs(epochs);
-  checkpoints_.save_epochs(epochs);
+  derived_files_.save_epochs(epochs);
 }
 
 void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
@@ -303,11 +304,11 @@ void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
   assigned_epoch_ = epoch;
   LeaderEpochCache epochs = metadata_.epochs();
   if (!epochs.assign(epoch, tail_.ends().accepted_end())) {
-    checkpoints_.ensure_epochs_saved(std::move(done));
+    derived_files_.ensure_epochs_saved(std::move(done));
     return;
   }
   metadata_.set_epochs(epochs);
-  checkpoints_.save_epochs(epochs, std::move(done));
+  derived_files_.save_epochs(epochs, std::move(done));
 }
 
 void Appender::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update) {
@@ -360,8 +361,8 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done) {
     const auto failed = std::make_shared<IoCompletion>(std::move(ended));
     const auto has_space = std::make_shared<bool>(false);
     env_.shard->background(
-        [data_dir = env_.root, has_space] {
-          *has_space = data_dir->reserve().give(Reserve::Use::kLog);
+        [data_dir = env_.data_dir, has_space] {
+          *has_space = data_dir->reserve().release_piece(Reserve::Use::kLog);
         },
         [self, again, done, failed, has_space] {
           if (*has_space) {
@@ -379,7 +380,7 @@ void Appender::on_writes_done(std::size_t count) {
   const std::int64_t begin_ns = metrics.now_ns();
   last_append_ns_ = begin_ns;
   LogSegment& segment = *segments_.active();
-  SidecarSegment summary = segment.facts();
+  SidecarSegment summary = segment.summary();
   const std::int64_t bytes_before = summary.size;
   for (std::size_t i = 0; i < count; ++i) {
     AppendOp& op = *unwritten_.front();
@@ -398,7 +399,7 @@ void Appender::on_progress() {
   if (!lifecycle_.is(LogPhase::kFailed) && !tail_.writer().failed()) {
     tail_.update_high_watermark();
     tail_.publish();
-    checkpoints_.on_durable(tail_.ends().durable_end());
+    derived_files_.on_durable(tail_.ends().durable_end());
     resume();
   }
   if (tail_.writer().is_gathering()) {
@@ -420,10 +421,10 @@ void Appender::resume() {
 }
 
 /// Fails the appends that wait for room in the queue.
-void Appender::refuse_waiting(const Error& why) {
+void Appender::fail_waiting(const Error& why) {
   RingQueue<AppendOp*> waiting = std::exchange(waiting_, {});
   for (; !waiting.empty(); waiting.pop_front())
-    waiting.front()->answer(why);
+    waiting.front()->complete(why);
 }
 
 void Appender::on_writer_failed(const Error& error) {
@@ -432,7 +433,7 @@ void Appender::on_writer_failed(const Error& error) {
   if (reason.path.empty()) reason.path = metadata_.directory();
   RingQueue<AppendOp*> unwritten = std::exchange(unwritten_, {});
   RingQueue<SegmentRoller::RolledSegment> rolled = roller_.take_pending();
-  checkpoints_.drop_seals();
+  derived_files_.drop_seals();
   const bool is_full = error.code == ErrorCode::kDiskFull;
   const bool reloads = (is_full || is_shortage(error)) &&
                        (lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading));
@@ -440,7 +441,7 @@ void Appender::on_writer_failed(const Error& error) {
   if (reloads) {
     lifecycle_.transition(LogPhase::kReloading);
     if (is_full) {
-      env_.root->reserve().set_full();
+      env_.data_dir->reserve().set_full();
       env_.notify(StoreEvent::Kind::kDiskFull, metadata_.name(), to_string(reason));
     }
   } else if (reason.code == ErrorCode::kNotOpen || is_shortage(reason)) {
@@ -455,8 +456,8 @@ void Appender::on_writer_failed(const Error& error) {
   }
   tail_.acks().fail(reason);
   for (; !unwritten.empty(); unwritten.pop_front())
-    unwritten.front()->answer(reason);
-  refuse_waiting(reason);
+    unwritten.front()->complete(reason);
+  fail_waiting(reason);
   for (; !rolled.empty(); rolled.pop_front()) {
     if (rolled.front().done) rolled.front().done(reason);
   }

@@ -18,7 +18,7 @@
 #include "txn/append/append_op.h"
 #include "txn/append/log_tail.h"
 #include "txn/append/segment_roller.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/sidecar_builder.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
@@ -31,11 +31,11 @@ namespace oncelog {
 
 class Appender final : public SegmentWriter::Owner {
  public:
-  Appender(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
+  Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
            LogTail& tail, SegmentRoller& roller);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
-  void load(SegmentWriter::End end, JournalPlace journal, ProducerState producers);
+  void load(SegmentWriter::End end, JournalBinding journal, ProducerState producers);
   /// Call when the log's options change, or the disk becomes full or has space again.
   void update_writer_options() { tail_.writer().set_options(writer_options()); }
 
@@ -49,7 +49,7 @@ class Appender final : public SegmentWriter::Owner {
 
   /// Accepts blocked appends while the queue has room.
   void resume();
-  void refuse_waiting(const Error& why);
+  void fail_waiting(const Error& why);
   /// Stops the writer as if a write had failed with `why`.
   void stop(const Error& why);
 
@@ -73,7 +73,7 @@ class Appender final : public SegmentWriter::Owner {
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   const SegmentSet& segments_;
-  LogCheckpoints& checkpoints_;
+  DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;
   SegmentRoller& roller_;

@@ -8,11 +8,11 @@
 
 namespace oncelog {
 
-JournalPlace journal_place(const DataDir& data_dir, JournalWriter* journal,
-                           const TopicPartition& name, const LoadedLog& loaded) {
+JournalBinding journal_binding(const DataDir& data_dir, JournalWriter* journal,
+                               const TopicPartition& name, const LoadedLog& loaded) {
   if (journal == nullptr || !loaded.topic_id || loaded.read_only) return {};
-  const SidecarSegment& active = loaded.segments.back().facts;
-  JournalPlace binding;
+  const SidecarSegment& active = loaded.segments.back().summary;
+  JournalBinding binding;
   if (active.last_batch_position >= 0) {
     const Result<BatchHeader> last = decode_header(active.last_batch_header);
     if (!last.ok() || last->magic != 2) return {};
@@ -26,9 +26,10 @@ JournalPlace journal_place(const DataDir& data_dir, JournalWriter* journal,
   return binding;
 }
 
-void settle_journal(FileSystem& files, const DataDir& data_dir, JournalWriter* journal,
-                    const TopicPartition& name, const JournalWriter::Background& background,
-                    std::function<void(Status)> done) {
+void release_journal_entries(FileSystem& files, const DataDir& data_dir, JournalWriter* journal,
+                             const TopicPartition& name,
+                             const JournalWriter::Background& background,
+                             std::function<void(Status)> done) {
   JournalLog* const log = journal == nullptr ? nullptr : journal->find_log(name);
   if (log == nullptr) {
     done({});
@@ -48,13 +49,13 @@ void settle_journal(FileSystem& files, const DataDir& data_dir, JournalWriter* j
   JournalReplayOptions options;
   options.journal = journal->number();
   options.only = &log->name();
-  options.from = journal->begin_of(*log);
+  options.from = journal->replay_start_of(*log);
   options.sequence_end = JournalWriter::sequence_end_of(*log);
   options.end_offset_max = log->acknowledged_end();
   background(
       [&files, &data_dir, options]() -> Status {
         const auto checkpointed = [&data_dir](const TopicPartition& one) {
-          return data_dir.facts_of(one);
+          return data_dir.checkpointed_state_of(one);
         };
         return replay_journal(files, data_dir.path(), checkpointed, options).status();
       },

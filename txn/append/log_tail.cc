@@ -44,7 +44,7 @@ void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producer
   if (reloading) {
     keep_cached_batches(producers_, producers);
     producers.inherit_guards(producers_);
-    producers.txns().inherit_finished(producers_.txns(), ends().accepted_end());
+    producers.txns().inherit_completed(producers_.txns(), ends().accepted_end());
   }
   producers_ = std::move(producers);
   // The options may have changed during the load.
@@ -53,8 +53,8 @@ void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producer
   acks_.restart(ends().accepted_end());
 }
 
-Marks LogTail::current_marks() const {
-  Marks offsets = segments_.marks(ends(), producers_.txns());
+OffsetSnapshot LogTail::current_offsets() const {
+  OffsetSnapshot offsets = segments_.offsets(ends(), producers_.txns());
   offsets.open = offsets.open && !lifecycle_.is(LogPhase::kClosed);
   offsets.reloading = lifecycle_.is(LogPhase::kReloading);
   return offsets;
@@ -71,7 +71,7 @@ void LogTail::start_sync() {
 }
 
 void LogTail::publish() {
-  const Marks offsets = current_marks();
+  const OffsetSnapshot offsets = current_offsets();
   segments_.publish(offsets);
   acks_.advance(ends(), offsets);
 }
@@ -84,7 +84,7 @@ void LogTail::publish_list(const std::shared_ptr<SegmentList>& list) {
 }
 
 void LogTail::update_high_watermark() {
-  if (segments_.embedder_moves()) return;
+  if (segments_.embedder_sets_high_watermark()) return;
   const Watermarks& watermarks = ends();
   const Offset end = metadata_.options().effective_visibility() == Visibility::kDurable
                          ? watermarks.durable_end()
@@ -96,10 +96,10 @@ void LogTail::update_high_watermark() {
 
 Result<Offset> LogTail::set_high_watermark(Offset offset) {
   ONCELOG_TRY(lifecycle_.check_open());
-  segments_.let_embedder_move();
+  segments_.enable_embedder_high_watermark();
   // Never lowered, because readers may have seen the offsets below it.
   segments_.set_high_watermark(
-      std::max(segments_.high_watermark(), std::min(offset, current_marks().written_end)));
+      std::max(segments_.high_watermark(), std::min(offset, current_offsets().written_end)));
   producers_.txns().on_high_watermark(segments_.high_watermark());
   publish();
   return segments_.high_watermark();

@@ -38,7 +38,7 @@ class LogTail {
   const Watermarks& ends() const { return writer_->watermarks(); }
   bool is_idle() const { return writer_->failed() ? writer_->quiet() : writer_->idle(); }
 
-  Marks current_marks() const;
+  OffsetSnapshot current_offsets() const;
   /// Publishes the current offsets to readers, and completes the calls that waited for them.
   void publish();
   /// As `publish`, and reads in progress start over.

@@ -10,20 +10,20 @@
 
 namespace oncelog {
 
-SegmentRoller::SegmentRoller(const LogContext& log, LogCheckpoints& checkpoints,
+SegmentRoller::SegmentRoller(const LogContext& log, DerivedFileWriter& derived_files,
                              SidecarBuilder& sidecar, LogTail& tail)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
-      checkpoints_(checkpoints),
+      derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail) {}
 
 void SegmentRoller::load() {
   accept_indexes_ = segments_.active()->pinned_indexes();
-  placer_ = AppendPlacer(segments_.active()->facts(), *accept_indexes_, env_.clock->wall_ms());
+  placer_ = AppendPlacer(segments_.active()->summary(), *accept_indexes_, env_.clock->wall_ms());
 }
 
 void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
@@ -39,7 +39,7 @@ void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
     done(placer_.base_offset());
     return;
   }
-  start_segment(checkpoints_.base_for(tail_.ends().accepted_end()));
+  start_segment(derived_files_.base_for(tail_.ends().accepted_end()));
   rolled_to_.back().done = std::move(done);
   tail_.writer().pump();
 }
@@ -52,7 +52,7 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
   incoming.last_offset = op.batches.back().header.last_offset();
   incoming.max_timestamp = op.input.max_timestamp;
   const Offset first = op.batches.front().header.base_offset;
-  Offset new_base = checkpoints_.base_for(std::max(first, tail_.ends().accepted_end()));
+  Offset new_base = derived_files_.base_for(std::max(first, tail_.ends().accepted_end()));
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;
   // Reuse an empty segment that has this base offset, because a roll would create the same file.
   const bool is_reusable = placer_.empty() && placer_.base_offset() == new_base;
@@ -65,7 +65,7 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
 /// recovery. Recovery takes an unlisted segment after a gap for a sign of lost batches, and one at
 /// or below the sidecar's end for the work of another writer.
 bool SegmentRoller::must_be_listed(Offset base) const {
-  const Offset data_end = checkpoints_.base_for(tail_.ends().accepted_end());
+  const Offset data_end = derived_files_.base_for(tail_.ends().accepted_end());
   return base > data_end || base == sidecar_.end_offset();
 }
 
@@ -82,9 +82,9 @@ void SegmentRoller::start_segment(Offset base) {
   rolled.indexes->time = std::make_unique<TimeIndex>(base, metadata_.options().segment_index_bytes);
   rolled.indexes->txn = std::make_unique<TxnIndex>(base);
   tail_.producers().set_map_end(base);
-  if (checkpoints_.wants_snapshot(base)) {
+  if (derived_files_.wants_snapshot(base)) {
     rolled.snapshot = encode_producer_snapshot(tail_.producers());
-    checkpoints_.take_snapshot(base);
+    derived_files_.take_snapshot(base);
   }
   const bool listed = must_be_listed(base);
   tail_.writer().enqueue_roll(base, listed);
@@ -110,7 +110,7 @@ void SegmentRoller::on_roll_needed(Offset base) {
         if (!created.ok()) return finish_roll(created.error());
         finish_roll(std::move(*file));
       },
-      &env_.lane->flush_executor());
+      &env_.maintenance->flush_executor());
 }
 
 /// Called once the new file is created and still empty. If the sidecar must list the segment, all
@@ -127,14 +127,15 @@ void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
   sidecar.sealed.push_back(std::exchange(sidecar.active.segment, {}));
   sidecar.active.segment.base_offset = rolled.segment->base_offset();
   sidecar.active.offset = rolled.segment->base_offset();
-  checkpoints_.save_sidecar(sidecar, nullptr, [this, file = std::move(file)](const Status& saved) {
-    if (saved.ok()) {
-      enter_segment(file);
-    } else {
-      enter_segment(saved.error());
-    }
-  });
-  checkpoints_.expedite_sidecar();
+  derived_files_.save_sidecar(sidecar, nullptr,
+                              [this, file = std::move(file)](const Status& saved) {
+                                if (saved.ok()) {
+                                  enter_segment(file);
+                                } else {
+                                  enter_segment(saved.error());
+                                }
+                              });
+  derived_files_.expedite_sidecar();
 }
 
 /// Seals the active segment and makes the new one active.
@@ -147,15 +148,15 @@ void SegmentRoller::enter_segment(Result<std::shared_ptr<File>> file) {
   RolledSegment rolled = std::move(rolled_to_.front());
   rolled_to_.pop_front();
   const std::shared_ptr<LogSegment>& old = segments_.active();
-  const SidecarSegment& summary = old->facts();
-  LogCheckpoints::Seal seal;
+  const SidecarSegment& summary = old->summary();
+  DerivedFileWriter::Seal seal;
   seal.segment = old;
   seal.indexes = old->pinned_indexes();
   seal.indexes->time->maybe_append(summary.largest_timestamp, summary.largest_timestamp_offset,
                                    true);
   seal.end = rolled.segment->base_offset();
   seal.snapshot = std::move(rolled.snapshot);
-  checkpoints_.add_seal(std::move(seal));
+  derived_files_.add_seal(std::move(seal));
   // The bounded descriptor cache manages the sealed segment's file from now on.
   old->pin(nullptr, old->pinned_indexes());
 

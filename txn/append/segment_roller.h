@@ -22,7 +22,7 @@
 #include "txn/append/append_op.h"
 #include "txn/append/append_placer.h"
 #include "txn/append/log_tail.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/sidecar_builder.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
@@ -45,7 +45,7 @@ class SegmentRoller {
     std::unique_ptr<Sidecar> sidecar_state;
   };
 
-  SegmentRoller(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
+  SegmentRoller(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
                 LogTail& tail);
 
   /// Continues in the active segment of a recovered log.
@@ -75,7 +75,7 @@ class SegmentRoller {
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   SegmentSet& segments_;
-  LogCheckpoints& checkpoints_;
+  DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;
 

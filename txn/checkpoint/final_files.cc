@@ -9,7 +9,7 @@
 #include "index/sidecar.h"
 #include "index/text_files.h"
 #include "storage/segment/file_names.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 
 namespace oncelog {
 
@@ -61,7 +61,8 @@ Status FinalFiles::write(FileSystem& files, const std::string& directory) const 
   return apply_update(files, plan(directory));
 }
 
-void FinalFiles::tell(DataDir& data_dir, const TopicPartition& name, Offset recovery_point) const {
+void FinalFiles::record_offsets(DataDir& data_dir, const TopicPartition& name,
+                                Offset recovery_point) const {
   data_dir.set_recovery_point(name, recovery_point);
   data_dir.set_log_start(name, log_start);
   data_dir.set_high_watermark(name, high_watermark);

@@ -34,7 +34,7 @@ struct FinalFiles {
   /// Writes the files and syncs the directory. Blocks.
   Status write(FileSystem& files, const std::string& directory) const;
   /// Records the log's offsets in the data directory, which checkpoints them later.
-  void tell(DataDir& data_dir, const TopicPartition& name, Offset recovery_point) const;
+  void record_offsets(DataDir& data_dir, const TopicPartition& name, Offset recovery_point) const;
 };
 
 }  // namespace oncelog

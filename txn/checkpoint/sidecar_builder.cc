@@ -10,15 +10,18 @@
 
 namespace oncelog {
 
-SidecarBuilder::SidecarBuilder(const LogContext& log, const LogCheckpoints& checkpoints)
-    : env_(log.env), metadata_(log.metadata), segments_(log.segments), checkpoints_(checkpoints) {}
+SidecarBuilder::SidecarBuilder(const LogContext& log, const DerivedFileWriter& derived_files)
+    : env_(log.env),
+      metadata_(log.metadata),
+      segments_(log.segments),
+      derived_files_(derived_files) {}
 
 Sidecar SidecarBuilder::build() const {
   ONCELOG_ASSERT(!segments_.all().empty());
   Sidecar sidecar;
   sidecar.log_start = segments_.log_start();
   for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
-    sidecar.sealed.push_back(segment->facts());
+    sidecar.sealed.push_back(segment->summary());
   }
   sidecar.active.segment = sidecar.sealed.back();
   sidecar.sealed.pop_back();
@@ -26,9 +29,9 @@ Sidecar SidecarBuilder::build() const {
   sidecar.active.offset =
       active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
   sidecar.active.unsynced_bytes_max = unsynced_bytes_max_;
-  sidecar.active.recovery_point =
-      env_.root->saved_recovery_point(metadata_.name()).value_or(checkpoints_.recovery_point());
-  sidecar.snapshots = checkpoints_.snapshots();
+  sidecar.active.recovery_point = env_.data_dir->saved_recovery_point(metadata_.name())
+                                      .value_or(derived_files_.recovery_point());
+  sidecar.snapshots = derived_files_.snapshots();
   list_replaced(sidecar);
   return sidecar;
 }

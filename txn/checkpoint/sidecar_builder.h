@@ -11,7 +11,7 @@
 #include "oncelog/types.h"
 
 #include "index/sidecar.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
@@ -21,7 +21,7 @@ namespace oncelog {
 
 class SidecarBuilder {
  public:
-  SidecarBuilder(const LogContext& log, const LogCheckpoints& checkpoints);
+  SidecarBuilder(const LogContext& log, const DerivedFileWriter& derived_files);
 
   /// The sidecar of the written segments, without producer state.
   Sidecar build() const;
@@ -62,7 +62,7 @@ class SidecarBuilder {
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   const SegmentSet& segments_;
-  const LogCheckpoints& checkpoints_;
+  const DerivedFileWriter& derived_files_;
 
   std::int64_t unsynced_bytes_max_ = kUnsyncedUnlimited;
   Offset end_offset_ = 0;

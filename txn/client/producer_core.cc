@@ -294,7 +294,7 @@ Status ProducerCore::join_transaction(std::vector<PendingBatch>& batches) {
 }
 
 Result<VerificationToken> ProducerCore::guard_for(LogCore& log, Sequence sequence) const {
-  return ask<VerificationToken>(log.route(), [&] {
+  return run_and_wait<VerificationToken>(log.route(), [&] {
     return log.start_verification(identity_.id, identity_.epoch, sequence, 2);
   });
 }
@@ -303,7 +303,7 @@ Result<VerificationToken> ProducerCore::guard_for(LogCore& log, Sequence sequenc
 Status ProducerCore::resend_lost(const Partition& partition) {
   const std::shared_ptr<LogCore> log = store().find(partition.name).open;
   if (partition.unsynced.empty() || log == nullptr || log == partition.written_to.lock()) return {};
-  ONCELOG_TRY_ASSIGN(const Sequence expected, ask<Sequence>(log->route(), [&] {
+  ONCELOG_TRY_ASSIGN(const Sequence expected, run_and_wait<Sequence>(log->route(), [&] {
                        return expected_sequence(*log, identity_);
                      }));
   ONCELOG_TRY(wait_for_status(store().shard(), [&](const Done& done) {

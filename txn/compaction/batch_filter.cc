@@ -43,7 +43,7 @@ bool should_retain(const BatchHeader& header, Offset offset, const ParsedRecord&
 Result<Survivors> select_records(const BatchHeader& header, std::span<const std::byte> records,
                                  const BatchFate& fate, const FilterRules& rules) {
   const bool expired = header.has_delete_horizon() && header.base_timestamp <= rules.now_ms;
-  const bool keep_tombstones = !expired || fate.keep_deletes;
+  const bool keep_tombstones = !expired || fate.keep_expired_tombstones;
   const auto invalid_record = [&](std::int32_t index, const std::string& what) {
     return make_error(ErrorCode::kInvalidRecord, "record " + std::to_string(index) + ": " + what)
         .with_offset(header.base_offset);

@@ -40,7 +40,7 @@ struct BatchFate {
   bool keep_empty = false;  ///< keep the header if no record is retained
   bool dead = false;        ///< a marker whose data was removed; it gets a delete horizon
   /// Retain even expired tombstones, because some older records could not be read.
-  bool keep_deletes = false;
+  bool keep_expired_tombstones = false;
 };
 
 struct FilterRules {
@@ -52,8 +52,8 @@ struct FilterRules {
 };
 
 struct FilteredBatch {
-  enum class Kind : std::uint8_t { kGone, kSame, kChanged };
-  Kind kind = Kind::kGone;
+  enum class Kind : std::uint8_t { kRemoved, kSame, kChanged };
+  Kind kind = Kind::kRemoved;
   Buffer bytes;  ///< kChanged: the new batch
   std::int64_t records_read = 0;
   std::int64_t records_kept = 0;

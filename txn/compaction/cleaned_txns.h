@@ -26,7 +26,7 @@ class CleanedTxns {
   /// Registers an aborted transaction. Call once for each, before its first batch.
   void add_aborted(const AbortedTxn& txn) { upcoming_.emplace(txn.first_offset, txn); }
   /// Records that some batches were kept without being read.
-  void pass_unread() { unread_ = true; }
+  void mark_unread() { unread_ = true; }
 
   /// Processes the next data batch, and returns whether it belongs to an aborted transaction.
   bool add_data(const BatchHeader& header);

@@ -136,13 +136,13 @@ void Cleaner::roll_back_counts() {
 
 /// Leaves a corrupt segment unchanged, so that it can be repaired or copied from a replica.
 void Cleaner::skip_source() {
-  const BadSpot invalid = *walk_->bad_spot();
+  const InvalidBatch invalid = *walk_->invalid_batch();
   roll_back_counts();
   const std::string& path = task_.list->segments[next_]->path(".log");
   result_.skipped.push_back(
       {invalid.expected_offset,
        path + " at byte " + std::to_string(invalid.position) + ": " + invalid.what});
-  walk_->pass_unread();
+  walk_->mark_unread();
   walk_->enter_next_segment();
   ++next_;
   sources_max_ = kNoLimit;

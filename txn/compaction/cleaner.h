@@ -37,7 +37,7 @@ struct CleaningTask {
   /// recovery would take them as a sign that a later swap was not committed.
   std::vector<Offset> leftover_bases;
   /// Set if the pass runs on a background thread.
-  std::optional<UpkeepPace> throttle = {};
+  std::optional<MaintenanceThrottle> throttle = {};
 };
 
 class Cleaner {

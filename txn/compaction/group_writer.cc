@@ -28,7 +28,7 @@ BatchFate fate_of(const WalkedBatch& walked, bool unread, const CleaningRules& r
   const BatchHeader& header = walked.batch.header;
   BatchFate fate;
   fate.dead = walked.dead;
-  fate.keep_deletes = unread;
+  fate.keep_expired_tombstones = unread;
   fate.discard = walked.aborted || (walked.dead && header.has_delete_horizon() &&
                                     header.base_timestamp <= rules.filter.now_ms);
   // Keep the last batch of the cleaned range, so that readers still advance to its end offset.
@@ -80,7 +80,7 @@ Result<GroupWriter::Progress> GroupWriter::process_batches(std::int64_t bytes_ma
       ONCELOG_TRY(add(*walked, counts));
       continue;
     }
-    if (walk_.bad_spot()) return Progress::kBadSource;
+    if (walk_.invalid_batch()) return Progress::kBadSource;
     ++sources_read_;
     walk_.enter_next_segment();
     if (sources_read_ < out_.sources.size()) continue;
@@ -106,7 +106,7 @@ Status GroupWriter::add(const WalkedBatch& walked, CompactionResult& counts) {
   if (!filtered.ok()) {
     // Copy an unreadable batch unchanged, and continue with the next one.
     counts.skipped.push_back({batch.header.base_offset, to_string(filtered.error())});
-    walk_.pass_unread();
+    walk_.mark_unread();
     return append(batch.bytes, batch.header, counts);
   }
   counts.records_read += filtered->records_read;
@@ -116,7 +116,7 @@ Status GroupWriter::add(const WalkedBatch& walked, CompactionResult& counts) {
     return append(batch.bytes, batch.header, counts);
   }
   if (!changed_) ONCELOG_TRY(begin_to_write());
-  if (filtered->kind == FilteredBatch::Kind::kGone) return {};
+  if (filtered->kind == FilteredBatch::Kind::kRemoved) return {};
   ONCELOG_TRY_ASSIGN(const BatchHeader header, decode_header(filtered->bytes.bytes()));
   return append(filtered->bytes.bytes(), header, counts);
 }
@@ -162,7 +162,7 @@ Status GroupWriter::flush() {
         .at(path(FileKind::kLog));
   }
   for (std::span<const std::byte> rest = buffer_; !rest.empty();) {
-    const bool is_under_load = rules_.throttle != nullptr && rules_.throttle->is_beside_appends();
+    const bool is_under_load = rules_.throttle != nullptr && rules_.throttle->has_recent_appends();
     const auto piece =
         rest.first(std::min(rest.size(), is_under_load ? kWriteBytesUnderLoad : rest.size()));
     ONCELOG_TRY(write_now(piece));
@@ -179,7 +179,7 @@ Status GroupWriter::write_now(std::span<const std::byte> bytes) {
   static_cast<void>(file_->start_writeback(written_, size));
   ONCELOG_TRY(wait_for_writeback(*file_, written_, size));
   written_ += size;
-  if (rules_.throttle != nullptr) rules_.throttle->rest(size);
+  if (rules_.throttle != nullptr) rules_.throttle->pause(size);
   return {};
 }
 
@@ -187,7 +187,7 @@ Status GroupWriter::finish() {
   ONCELOG_TRY(flush());
   build_.close_time_index();
   out_.file = std::move(file_);
-  out_.summary = build_.facts();
+  out_.summary = build_.summary();
   out_.summary.aborted_count = static_cast<std::uint32_t>(aborted_->size());
   out_.summary.aborted_from = aborted_->smallest_first_offset();
   out_.indexes = std::make_shared<SegmentIndexes>();

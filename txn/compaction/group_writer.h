@@ -34,7 +34,7 @@ struct CleaningRules {
   LiveProducers producers;
   Offset end = 0;  ///< end of the cleanable range; the batch that ends there keeps its header
   SegmentBuildOptions build;
-  UpkeepPace* throttle = nullptr;  ///< null: no pauses
+  MaintenanceThrottle* throttle = nullptr;  ///< null: no pauses
 };
 
 /// A compacted segment and the segments that it replaces.

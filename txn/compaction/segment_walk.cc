@@ -88,7 +88,7 @@ Result<std::optional<WalkedBatch>> SegmentWalk::next() {
   if (!batch) return std::optional<WalkedBatch>{};
   bytes_since_yield_ += batch->header.size_bytes();
   if (bytes_since_yield_ >= kYieldBytes) {
-    give_way();
+    yield_cpu();
     bytes_since_yield_ = 0;
   }
   WalkedBatch out{*batch};

@@ -34,7 +34,7 @@ class SegmentWalk {
   /// Valid until the next call.
   Result<std::optional<WalkedBatch>> next();
   /// The invalid batch at which the current segment's scan stopped, if any.
-  const std::optional<BadSpot>& bad_spot() const { return scanner_->bad_spot(); }
+  const std::optional<InvalidBatch>& invalid_batch() const { return scanner_->invalid_batch(); }
   /// Returns the batch in the v2 format. Valid until the next call of `next` or `view`.
   Result<RecordBatchView> view(const ScannedBatch& batch);
 
@@ -55,9 +55,9 @@ class SegmentWalk {
   std::size_t segment() const { return segment_; }
   void enter_next_segment();
   /// Records that some batches were kept without being read.
-  void pass_unread() {
+  void mark_unread() {
     unread_ = true;
-    txns_.pass_unread();
+    txns_.mark_unread();
   }
   bool has_unread() const { return unread_; }
   /// Returns the transaction index entries of the abort markers retained since the last call.

@@ -35,8 +35,8 @@ class StateReader {
     request.verify_crc = true;
     FetchBuffer buffer;
     std::vector<Records> storage;
-    const Offset end = log.view().marks().written_end;
-    request.offset = log.view().marks().log_start;
+    const Offset end = log.view().offsets().written_end;
+    request.offset = log.view().offsets().log_start;
     while (request.offset < end) {
       ONCELOG_TRY_ASSIGN(const FetchPage page, log.fetch(request, buffer));
       ONCELOG_TRY_ASSIGN(

@@ -19,7 +19,7 @@ bool is_stale_marker(const Error& error) {
 /// Whether a flushed log has a transaction of the producer without a durable marker.
 bool awaits_marker(const LogCore& log, ProducerId producer_id) {
   const std::vector<OngoingTxn> undecided =
-      log.producers().txns().undecided(log.view().marks().durable_end);
+      log.producers().txns().undecided(log.view().offsets().durable_end);
   return std::ranges::find(undecided, producer_id, &OngoingTxn::producer_id) != undecided.end();
 }
 

@@ -21,9 +21,9 @@ constexpr ProducerId kNearbyIds = ProducerId{1} << 32;
 void ProducerIds::start(ProducerId last_stored, std::uint64_t random) {
   skip_ = static_cast<ProducerId>(random % kSkipRange);
   if (last_stored < kFirstId) {
-    pass(kFirstId + static_cast<ProducerId>(random % kFirstIdRange));
+    skip_past(kFirstId + static_cast<ProducerId>(random % kFirstIdRange));
   } else {
-    pass(std::min(last_stored, kLastId - skip_) + skip_);
+    skip_past(std::min(last_stored, kLastId - skip_) + skip_);
   }
 }
 
@@ -32,7 +32,7 @@ void ProducerIds::skip_past_nearby(std::span<const ProducerId> producers) {
   for (const ProducerId id : producers) {
     if (id >= next_ && id - next_ < kNearbyIds) highest = std::max(highest, id);
   }
-  if (highest != kNoProducerId) pass(std::min(highest, kLastId - skip_) + skip_);
+  if (highest != kNoProducerId) skip_past(std::min(highest, kLastId - skip_) + skip_);
 }
 
 void ProducerIds::next(Callback done) {
@@ -46,7 +46,7 @@ void ProducerIds::next(Callback done) {
   done(id);
 }
 
-void ProducerIds::pass(ProducerId seen) {
+void ProducerIds::skip_past(ProducerId seen) {
   if (seen >= next_) next_ = seen == kLastId ? seen : seen + 1;
 }
 

@@ -33,7 +33,7 @@ class ProducerIds {
   /// Fails with kCoordinatorLoading if no block can be reserved now.
   void next(Callback done);
   /// Ensures that no id up to and including `seen` is issued from now on.
-  void pass(ProducerId seen);
+  void skip_past(ProducerId seen);
   /// Skips those of a partition's ids that the counter could reach. Distant ids belong to another
   /// directory, and continuing after them would collide with its next ids.
   void skip_past_nearby(std::span<const ProducerId> producers);

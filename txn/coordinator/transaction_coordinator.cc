@@ -59,7 +59,7 @@ TransactionCoordinator::~TransactionCoordinator() {
 
 void TransactionCoordinator::init_producer(const InitProducer& request,
                                            std::function<void(Result<ProducerIdentity>)> done) {
-  const auto reply = answer_once<Result<ProducerIdentity>>(store_->shard(), std::move(done));
+  const auto reply = make_reply<Result<ProducerIdentity>>(store_->shard(), std::move(done));
   store_->shard().post([core = core_, request, reply] { core->init_producer(request, reply); });
 }
 
@@ -73,7 +73,7 @@ Result<ProducerIdentity> TransactionCoordinator::init_producer(const InitProduce
 void TransactionCoordinator::add_partitions(const TransactionalProducer& producer,
                                             const std::vector<TopicPartition>& partitions,
                                             std::function<void(Status)> done) {
-  const Done reply = answer_once<Status>(store_->shard(), std::move(done));
+  const Done reply = make_reply<Status>(store_->shard(), std::move(done));
   store_->shard().post([core = core_, producer, partitions, reply] {
     core->add_partitions(producer, partitions, reply);
   });
@@ -89,7 +89,7 @@ Status TransactionCoordinator::add_partitions(const TransactionalProducer& produ
 void TransactionCoordinator::add_offsets(const TransactionalProducer& producer,
                                          const std::string& group,
                                          std::function<void(Result<TopicPartition>)> done) {
-  const auto reply = answer_once<Result<TopicPartition>>(store_->shard(), std::move(done));
+  const auto reply = make_reply<Result<TopicPartition>>(store_->shard(), std::move(done));
   store_->shard().post(
       [core = core_, producer, group, reply] { core->add_offsets(producer, group, reply); });
 }
@@ -105,7 +105,7 @@ Result<TopicPartition> TransactionCoordinator::add_offsets(const TransactionalPr
 void TransactionCoordinator::begin_write(const TransactionalProducer& producer,
                                          const TopicPartition& partition, Sequence first_sequence,
                                          std::function<void(Result<VerificationToken>)> done) {
-  const auto reply = answer_once<Result<VerificationToken>>(store_->shard(), std::move(done));
+  const auto reply = make_reply<Result<VerificationToken>>(store_->shard(), std::move(done));
   store_->shard().post([core = core_, producer, partition, first_sequence, reply] {
     core->begin_write(producer, partition, first_sequence, reply);
   });
@@ -123,7 +123,7 @@ Result<VerificationToken> TransactionCoordinator::begin_write(const Transactiona
 void TransactionCoordinator::verify(const TransactionalProducer& producer,
                                     const std::vector<TopicPartition>& partitions,
                                     std::function<void(Status)> done) {
-  const Done reply = answer_once<Status>(store_->shard(), std::move(done));
+  const Done reply = make_reply<Status>(store_->shard(), std::move(done));
   store_->shard().post(
       [core = core_, producer, partitions, reply] { reply(core->verify(producer, partitions)); });
 }
@@ -136,7 +136,7 @@ Status TransactionCoordinator::verify(const TransactionalProducer& producer,
 
 void TransactionCoordinator::end(const TransactionalProducer& producer, const EndTransaction& how,
                                  std::function<void(Result<TransactionEnd>)> done) {
-  const auto reply = answer_once<Result<TransactionEnd>>(store_->shard(), std::move(done));
+  const auto reply = make_reply<Result<TransactionEnd>>(store_->shard(), std::move(done));
   store_->shard().post([core = core_, producer, how, reply] { core->end(producer, how, reply); });
 }
 
@@ -150,7 +150,7 @@ Result<TransactionEnd> TransactionCoordinator::end(const TransactionalProducer& 
 
 void TransactionCoordinator::force_abort(const std::string& transactional_id,
                                          std::function<void(Status)> done) {
-  const Done reply = answer_once<Status>(store_->shard(), std::move(done));
+  const Done reply = make_reply<Status>(store_->shard(), std::move(done));
   store_->shard().post(
       [core = core_, transactional_id, reply] { core->force_abort(transactional_id, reply); });
 }
@@ -166,23 +166,24 @@ void TransactionCoordinator::forget_absent(const std::string& topic) {
 
 void TransactionCoordinator::describe(const std::string& transactional_id,
                                       std::function<void(Result<TransactionInfo>)> done) {
-  const auto reply = answer_once<Result<TransactionInfo>>(store_->shard(), std::move(done));
+  const auto reply = make_reply<Result<TransactionInfo>>(store_->shard(), std::move(done));
   store_->shard().post(
       [core = core_, transactional_id, reply] { reply(core->describe(transactional_id)); });
 }
 
 Result<TransactionInfo> TransactionCoordinator::describe(const std::string& transactional_id) {
-  return ask<TransactionInfo>(store_->shard(), [&] { return core_->describe(transactional_id); });
+  return run_and_wait<TransactionInfo>(store_->shard(),
+                                       [&] { return core_->describe(transactional_id); });
 }
 
 void TransactionCoordinator::list(std::function<void(Result<std::vector<TransactionInfo>>)> done) {
   const auto reply =
-      answer_once<Result<std::vector<TransactionInfo>>>(store_->shard(), std::move(done));
+      make_reply<Result<std::vector<TransactionInfo>>>(store_->shard(), std::move(done));
   store_->shard().post([core = core_, reply] { reply(core->list()); });
 }
 
 Result<std::vector<TransactionInfo>> TransactionCoordinator::list() {
-  return ask<std::vector<TransactionInfo>>(store_->shard(), [&] { return core_->list(); });
+  return run_and_wait<std::vector<TransactionInfo>>(store_->shard(), [&] { return core_->list(); });
 }
 
 Result<std::size_t> TransactionCoordinator::abort_timed_out() {

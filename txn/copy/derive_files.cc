@@ -9,14 +9,14 @@
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/segment/segment_files.h"
 
 namespace oncelog {
 namespace {
 
-RootFacts checkpoints_of_copy(const SourceLog& source) {
-  RootFacts checkpoints;
+CheckpointedState checkpoints_of_copy(const SourceLog& source) {
+  CheckpointedState checkpoints;
   checkpoints.clean = true;  // the segments are synced, and hard links must not be rewritten
   checkpoints.recovery_point = source.durable_end;
   checkpoints.log_start = source.log_start;
@@ -33,14 +33,15 @@ RootFacts checkpoints_of_copy(const SourceLog& source) {
 /// A new sidecar would hide corruption from later opens, and truncating would lose the evidence.
 Status require_intact(const RecoveryPlan& plan, const SourceFiles& source) {
   if (plan.refusal) return *plan.refusal;
-  if (plan.cut) {
-    return make_error(ErrorCode::kDamaged, plan.cut->why)
-        .at(plan.path_of(plan.segments.at(plan.cut->segment).files.log), plan.cut->position);
+  if (plan.truncation) {
+    return make_error(ErrorCode::kDamaged, plan.truncation->why)
+        .at(plan.path_of(plan.segments.at(plan.truncation->segment).files.log),
+            plan.truncation->position);
   }
   for (const SourceSegment& segment : source.segments) {
     if (segment.object == nullptr || segment.bytes == 0) continue;
     const SegmentPlan& copied = plan.segments.at(plan.segments_up_to(segment.base_offset) - 1);
-    if (copied.facts.headers_hash == segment.fingerprint) continue;
+    if (copied.summary.headers_hash == segment.fingerprint) continue;
     return make_error(ErrorCode::kDamaged, "the batch headers differ from those that were written")
         .at(plan.path_of(copied.files.log));
   }
@@ -53,8 +54,8 @@ std::shared_ptr<SegmentIndexes> take_closed_indexes(LoadedSegment& segment) {
   indexes->offset = std::move(segment.offset_index);
   indexes->time = std::move(segment.time_index);
   indexes->txn = std::move(segment.txn_index);
-  indexes->time->maybe_append(segment.facts.largest_timestamp,
-                              segment.facts.largest_timestamp_offset, true);
+  indexes->time->maybe_append(segment.summary.largest_timestamp,
+                              segment.summary.largest_timestamp_offset, true);
   return indexes;
 }
 
@@ -62,13 +63,13 @@ std::shared_ptr<SegmentIndexes> take_closed_indexes(LoadedSegment& segment) {
 /// leftover.
 Status roll_to_source_end(FileSystem& files, LoadedLog& log, const SourceLog& source) {
   LoadedSegment& sealed = log.segments.back();
-  ONCELOG_TRY(write_index_files(files, log.directory, sealed.facts.base_offset,
+  ONCELOG_TRY(write_index_files(files, log.directory, sealed.summary.base_offset,
                                 *take_closed_indexes(sealed)));
   ONCELOG_TRY_ASSIGN(const auto file, create_segment_file(files, log.directory, source.log_end));
   ONCELOG_TRY(file->sync());
   const std::int64_t index_bytes = source.options.segment_index_bytes;
   LoadedSegment& active = log.segments.emplace_back();
-  active.facts.base_offset = source.log_end;
+  active.summary.base_offset = source.log_end;
   active.offset_index = std::make_unique<OffsetIndex>(source.log_end, index_bytes);
   active.time_index = std::make_unique<TimeIndex>(source.log_end, index_bytes);
   active.txn_index = std::make_unique<TxnIndex>(source.log_end);
@@ -81,8 +82,8 @@ Sidecar sidecar_of_copy(const LoadedLog& log) {
   Sidecar sidecar;
   sidecar.log_start = log.log_start;
   for (std::size_t i = 0; i + 1 < log.segments.size(); ++i)
-    sidecar.sealed.push_back(log.segments[i].facts);
-  sidecar.active.segment = log.segments.back().facts;
+    sidecar.sealed.push_back(log.segments[i].summary);
+  sidecar.active.segment = log.segments.back().summary;
   sidecar.active.offset = log.log_end;
   sidecar.active.last_stable_offset =
       log.producers.txns().first_unstable(log.log_start).value_or(log.log_end);
@@ -111,7 +112,7 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
 
   FinalFiles last;
   last.end = log.log_end;
-  last.active_base = log.segments.back().facts.base_offset;
+  last.active_base = log.segments.back().summary.base_offset;
   last.indexes = take_closed_indexes(log.segments.back());
   if (last.end > (log.snapshots.empty() ? 0 : log.snapshots.back())) {
     last.snapshot = encode_producer_snapshot(log.producers);

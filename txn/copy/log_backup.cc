@@ -194,7 +194,7 @@ class LogBackup {
     if (const auto stat = files_.stat(marker); !stat.ok())
       return stat.error().code == ErrorCode::kNotFound ? Status{} : stat.status();
     if (!copy.corruption) {
-      RootFacts checkpoints;
+      CheckpointedState checkpoints;
       checkpoints.clean = true;
       checkpoints.log_start = log.log_start;
       checkpoints.recovery_point = copy.log_end;

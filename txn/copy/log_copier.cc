@@ -10,7 +10,7 @@
 #include "storage/io/clone_file.h"
 #include "storage/segment/copy_bytes.h"
 #include "storage/segment/file_names.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/segment/segment_files.h"
 
 namespace oncelog {
@@ -51,7 +51,7 @@ Result<bool> extend_copy(File& from, std::int64_t begin, std::int64_t end, File&
 /// Why recovery would not open the copy whole; empty if it would.
 std::string fault_of_copy(const RecoveryPlan& plan, Offset end) {
   if (plan.refusal) return to_string(*plan.refusal);
-  if (plan.cut) return plan.cut->why;
+  if (plan.truncation) return plan.truncation->why;
   if (plan.log_end < end) {
     return "it ends at offset " + std::to_string(plan.log_end) + " instead of " +
            std::to_string(end);
@@ -103,7 +103,7 @@ Status LogCopier::finish(const FinalFiles& last, const RecoverOptions& options) 
   ONCELOG_ASSERT(is_complete_ && last.indexes != nullptr);
   ONCELOG_TRY(last.write(files_, directory_));
   // With the sidecar, recovery reads about one batch header per segment.
-  RootFacts checkpoints;
+  CheckpointedState checkpoints;
   checkpoints.recovery_point = last.end;
   if (last.log_start != kNoOffset) checkpoints.log_start = last.log_start;
   RecoverOptions strict = options;

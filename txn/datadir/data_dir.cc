@@ -77,7 +77,7 @@ DataDir::DataDir(FileSystem& files, Options options, std::shared_ptr<File> lock)
     : files_(files),
       options_(std::move(options)),
       lock_(std::move(lock)),
-      left_journal_(std::make_unique<LeftJournal>(files_, options_.path)),
+      replayed_journal_(std::make_unique<ReplayedJournal>(files_, options_.path)),
       reserve_(files_, options_.path) {}
 
 Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options& options,
@@ -213,8 +213,10 @@ Status DataDir::mark_unclean() {
 
 Status DataDir::replay_journal(const JournalReplayOptions& options,
                                std::vector<std::string>& notes) {
-  const auto checkpointed = [this](const TopicPartition& name) { return facts_of(name); };
-  ONCELOG_TRY_ASSIGN(const JournalReplay replay, left_journal_->replay(checkpointed, options));
+  const auto checkpointed = [this](const TopicPartition& name) {
+    return checkpointed_state_of(name);
+  };
+  ONCELOG_TRY_ASSIGN(const JournalReplay replay, replayed_journal_->replay(checkpointed, options));
   if (!replay.found) return {};
   for (const std::string& note : replay.notes)
     notes.push_back(options_.path + ": " + note);
@@ -222,7 +224,7 @@ Status DataDir::replay_journal(const JournalReplayOptions& options,
   for (const ReplayedLog& log : replay.logs) {
     replayed_[log.name] = log;
     // Reported now, because the journal may be removed before the log is ever opened.
-    if (log.kept_some) {
+    if (log.has_set_aside_entries) {
       notes.push_back(options_.path + '/' + std::string(kJournalFile) + ": " + to_string(log.name) +
                       ": " + log.note);
     }
@@ -235,14 +237,14 @@ void DataDir::forget_replay(const TopicPartition& name) {
   replayed_.erase(name);
 }
 
-RootFacts DataDir::facts_of(const TopicPartition& name) const {
+CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) const {
   const std::lock_guard lock(mutex_);
   const auto find = [&](const Checkpoint& checkpoint) -> std::optional<Offset> {
     const auto entry = checkpoint.offsets.find(name);
     if (entry == checkpoint.offsets.end()) return std::nullopt;
     return entry->second;
   };
-  RootFacts checkpointed;
+  CheckpointedState checkpointed;
   checkpointed.clean = was_clean();
   checkpointed.recovery_point = find(recovery_points_);
   checkpointed.log_start = find(log_starts_);
@@ -295,7 +297,7 @@ void DataDir::note_log_end(const TopicPartition& name, Offset end) {
 
 bool DataDir::lower_high_watermark(const TopicPartition& name, Offset offset) {
   note_log_end(name, offset);
-  if (facts_of(name).high_watermark.value_or(offset) > offset) {
+  if (checkpointed_state_of(name).high_watermark.value_or(offset) > offset) {
     set_high_watermark(name, offset);
     return true;
   }

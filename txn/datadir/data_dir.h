@@ -62,13 +62,14 @@ class DataDir {
   bool is_maintenance() const { return options_.maintenance; }
   /// The contents of meta.properties; empty if the file does not exist.
   const std::optional<MetaProperties>& meta() const { return meta_; }
-  RootFacts facts_of(const TopicPartition& name) const;
+  CheckpointedState checkpointed_state_of(const TopicPartition& name) const;
   /// Writes the entries of a journal left by a crash to the segments. The journal is removed once
-  /// they are durable; see `left_journal`. Call it before `begin`. Errors: I/O errors, and kDamaged
-  /// for a journal without a header. Success does not cover `left_journal().failures()`.
+  /// they are durable; see `replayed_journal`. Call it before `begin`. Errors: I/O errors, and
+  /// kDamaged for a journal without a header. Success does not cover
+  /// `replayed_journal().failures()`.
   Status replay_journal(const JournalReplayOptions& options, std::vector<std::string>& notes);
   /// A log's entries must be released from it before its files are truncated or replaced.
-  LeftJournal& left_journal() const { return *left_journal_; }
+  ReplayedJournal& replayed_journal() const { return *replayed_journal_; }
   /// Discards the replay's result for a log, which is outdated once the log has been recovered.
   void forget_replay(const TopicPartition& name);
 
@@ -150,7 +151,7 @@ class DataDir {
   bool created_lock_file_ = false;
   bool is_borrowed_ = false;  // in maintenance, and it had partitions at startup
   std::optional<MetaProperties> meta_;
-  const std::unique_ptr<LeftJournal> left_journal_;
+  const std::unique_ptr<ReplayedJournal> replayed_journal_;
   Reserve reserve_;
   std::atomic<bool> has_failed_{false};
   std::atomic<bool> last_write_failed_{false};

@@ -37,7 +37,7 @@ Status remove_partition_directory(FileSystem& files, const std::string& director
                         "unexpected subdirectory in a deleted partition; not removed")
           .at(directory + '/' + entry.name);
     }
-    ONCELOG_TRY(remove_gently(files, directory + '/' + entry.name));
+    ONCELOG_TRY(remove_throttled(files, directory + '/' + entry.name));
   }
   Status removed = files.remove_directory(directory);
   const bool is_symlink = !removed.ok() && removed.error().sys_errno == ENOTDIR;

@@ -25,7 +25,7 @@ Error restore_failure(Error cause) {
 }  // namespace
 
 /// The log whose directory is, or contains, `path`.
-std::optional<TopicPartition> LeftJournal::owner_of(const std::string& path) const {
+std::optional<TopicPartition> ReplayedJournal::owner_of(const std::string& path) const {
   std::string prefix = directory_ + '/';
   if (!path.starts_with(prefix)) {
     const Result<std::string> absolute = files_.absolute_path(prefix);
@@ -38,7 +38,7 @@ std::optional<TopicPartition> LeftJournal::owner_of(const std::string& path) con
   return name->partition;
 }
 
-bool LeftJournal::can_isolate(const Error& error) const {
+bool ReplayedJournal::can_isolate(const Error& error) const {
   if (error.code != ErrorCode::kIo || is_shortage(error)) return false;
   // A clean-shutdown marker proves that Kafka has used the logs since the crash. Startup removes
   // it, so a postponed replay could overwrite Kafka's data.
@@ -46,17 +46,19 @@ bool LeftJournal::can_isolate(const Error& error) const {
   return !marker.ok() && marker.error().code == ErrorCode::kNotFound;
 }
 
-Result<JournalReplay> LeftJournal::replay(
-    const std::function<RootFacts(const TopicPartition&)>& facts_of, JournalReplayOptions options) {
+Result<JournalReplay> ReplayedJournal::replay(
+    const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_state_of,
+    JournalReplayOptions options) {
   ONCELOG_ASSERT(!exists_);
   std::map<TopicPartition, Status> held;
-  Result<JournalReplay> replayed = replay_journal(files_, directory_, facts_of, options);
+  Result<JournalReplay> replayed =
+      replay_journal(files_, directory_, checkpointed_state_of, options);
   for (std::size_t i = 0; !replayed.ok() && i < kSkippedLogsMax; ++i) {
     const std::optional<TopicPartition> owner = owner_of(replayed.error().path);
     if (!owner || !can_isolate(replayed.error())) break;
     held[*owner] = restore_failure(replayed.error());
     options.skipped.insert(*owner);
-    replayed = replay_journal(files_, directory_, facts_of, options);
+    replayed = replay_journal(files_, directory_, checkpointed_state_of, options);
   }
   if (!replayed.ok() || !replayed->found) return replayed;
   for (const ReplayedLog& log : replayed->logs)
@@ -75,12 +77,12 @@ Result<JournalReplay> LeftJournal::replay(
   return replayed;
 }
 
-bool LeftJournal::holds(const TopicPartition& name) const {
+bool ReplayedJournal::holds(const TopicPartition& name) const {
   const MutexLock lock(logs_mutex_);
   return held_.contains(name);
 }
 
-std::map<TopicPartition, Error> LeftJournal::failures() const {
+std::map<TopicPartition, Error> ReplayedJournal::failures() const {
   std::map<TopicPartition, Error> failed;
   const MutexLock lock(logs_mutex_);
   for (const auto& [name, status] : held_) {
@@ -89,14 +91,14 @@ std::map<TopicPartition, Error> LeftJournal::failures() const {
   return failed;
 }
 
-Status LeftJournal::failure(const TopicPartition& name) const {
+Status ReplayedJournal::failure(const TopicPartition& name) const {
   if (!exists_) return {};
   const MutexLock lock(logs_mutex_);
   const auto found = held_.find(name);
   return found == held_.end() ? Status{} : found->second;
 }
 
-void LeftJournal::sync_segment(File& segment) {
+void ReplayedJournal::sync_segment(File& segment) {
   const Status synced = segment.sync();
   if (synced.ok()) return;
   const std::optional<TopicPartition> owner = owner_of(segment.path());
@@ -106,7 +108,7 @@ void LeftJournal::sync_segment(File& segment) {
   }
 }
 
-Status LeftJournal::sync_and_release_healthy_logs() {
+Status ReplayedJournal::sync_and_release_healthy_logs() {
   const MutexLock io_lock(io_mutex_);
   if (!exists_) return {};
   for (; !unsynced_.empty() && !is_abandoned_; unsynced_.pop_back())
@@ -134,24 +136,24 @@ Status LeftJournal::sync_and_release_healthy_logs() {
   return {};
 }
 
-Status LeftJournal::settle(const TopicPartition& name) {
+Status ReplayedJournal::sync_and_release(const TopicPartition& name) {
   if (!holds(name)) return {};
   ONCELOG_TRY(sync_and_release_healthy_logs());
   return failure(name);
 }
 
-Status LeftJournal::sync_and_release_all() {
+Status ReplayedJournal::sync_and_release_all() {
   ONCELOG_TRY(sync_and_release_healthy_logs());
   const MutexLock lock(logs_mutex_);
   return held_.empty() ? Status{} : held_.begin()->second;
 }
 
-void LeftJournal::forget(const TopicPartition& name) {
+void ReplayedJournal::forget(const TopicPartition& name) {
   const MutexLock lock(logs_mutex_);
   deleted_logs_ += held_.erase(name);
 }
 
-void LeftJournal::abandon() {
+void ReplayedJournal::abandon() {
   is_abandoned_ = true;
   const MutexLock io_lock(io_mutex_);
   unsynced_.clear();

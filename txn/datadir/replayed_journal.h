@@ -31,15 +31,16 @@
 
 namespace oncelog {
 
-class LeftJournal {
+class ReplayedJournal {
  public:
-  LeftJournal(FileSystem& files, std::string directory)
+  ReplayedJournal(FileSystem& files, std::string directory)
       : files_(files), directory_(std::move(directory)) {}
 
   /// Replays the journal, if any. Call it once, before a log is opened. Success does not cover the
   /// logs in `failures`.
-  Result<JournalReplay> replay(const std::function<RootFacts(const TopicPartition&)>& facts_of,
-                               JournalReplayOptions options);
+  Result<JournalReplay> replay(
+      const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_state_of,
+      JournalReplayOptions options);
   bool exists() const { return exists_; }
   /// Whether another replay would write to the log.
   bool holds(const TopicPartition& name) const;
@@ -51,7 +52,7 @@ class LeftJournal {
   /// errors of the journal file, after which it can be repeated.
   Status sync_and_release_healthy_logs();
   /// Succeeds when the journal no longer holds this log.
-  Status settle(const TopicPartition& name);
+  Status sync_and_release(const TopicPartition& name);
   /// Succeeds when the journal has been removed.
   Status sync_and_release_all();
   /// REQUIRES: the log has been durably deleted.

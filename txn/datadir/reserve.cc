@@ -81,7 +81,7 @@ Result<bool> Reserve::has_space() const {
   return free >= wanted_ - held_ + wanted_ / 4;
 }
 
-bool Reserve::give(Use use) {
+bool Reserve::release_piece(Use use) {
   set_full();
   const std::lock_guard lock(mutex_);
   const std::int64_t kept = use == Use::kDirectory ? 0 : wanted_ / 4;

@@ -43,12 +43,12 @@ class Reserve {
   template <class Work>
   auto run(Use use, const Work& work) {
     auto result = work();
-    while (!result.ok() && result.error().code == ErrorCode::kDiskFull && give(use))
+    while (!result.ok() && result.error().code == ErrorCode::kDiskFull && release_piece(use))
       result = work();
     return result;
   }
   /// Marks the directory full and releases a piece. Returns false if none could be released.
-  bool give(Use use);
+  bool release_piece(Use use);
   /// Writes one piece if there is space for the whole missing part and a margin.
   Status refill();
 

@@ -17,7 +17,7 @@ class GroupedAppend final : public AppendOp {
   void start() {
     log_->route().dispatch([this, log = log_] { log->append(*this); });
   }
-  void answer(Result<AppendResult> outcome) override {
+  void complete(Result<AppendResult> outcome) override {
     timer.skip();
     result_ = std::move(outcome);
     on_complete_();

@@ -32,7 +32,7 @@ class BlockingAppend final : public AppendOp {
     timer.end(log.shard().metrics().wake_up);
     return std::move(*result_);
   }
-  void answer(Result<AppendResult> outcome) override {
+  void complete(Result<AppendResult> outcome) override {
     timer.skip();
     result_ = std::move(outcome);
     waiter_->finish();
@@ -58,7 +58,7 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
       log->append(*op);
     });
   }
-  void answer(Result<AppendResult> outcome) override {
+  void complete(Result<AppendResult> outcome) override {
     timer.skip();
     result_ = std::move(outcome);
     shard_.call_back(std::unique_ptr<Shard::Callback>(this));
@@ -81,7 +81,7 @@ Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& opti
       core.shard().io().files(),
       core.directory(),
       {log.index_interval_bytes, log.segment_index_bytes},
-      [&] { return core.view().marks().generation; },
+      [&] { return core.view().offsets().generation; },
       [&](const SealedSegment& sealed, const std::shared_ptr<SegmentIndexes>& indexes) {
         return wait_for_status(
             core.route(), [&](Done done) { core.save_indexes(sealed, indexes, std::move(done)); });
@@ -89,9 +89,9 @@ Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& opti
   ScrubReport report;
   report.next_offset = options.from;
   for (;;) {
-    ONCELOG_TRY_ASSIGN(
-        const std::vector<SealedSegment> segments,
-        ask<std::vector<SealedSegment>>(core.route(), [&] { return core.sealed_segments(); }));
+    ONCELOG_TRY_ASSIGN(const std::vector<SealedSegment> segments,
+                       run_and_wait<std::vector<SealedSegment>>(
+                           core.route(), [&] { return core.sealed_segments(); }));
     ONCELOG_TRY_ASSIGN(const bool done, scrub_segments(scrubbed, segments, options, report));
     if (done) return report;
   }
@@ -138,9 +138,9 @@ class ProgressRelay {
 Result<ScrubReport> scrub_in_background(LogCore& core, const ScrubOptions& options) {
   ProgressRelay relay;
   ScrubOptions relayed = options;
-  UpkeepPace throttle(core.shard().metrics());
+  MaintenanceThrottle throttle(core.shard().metrics());
   relayed.on_read = [&](std::int64_t bytes) {
-    throttle.rest(bytes);
+    throttle.pause(bytes);
     return !options.on_read || relay.forward(bytes);
   };
   std::optional<Result<ScrubReport>> report;
@@ -169,7 +169,7 @@ void Log::append(Buffer bytes, const AppendOptions& options, AppendCallback done
   append->timer.start(core_->shard().metrics());
   Result<ValidatedAppend> input = core_->validate(std::move(bytes), options);
   if (!input.ok()) {
-    append.release()->answer(std::move(input).error());
+    append.release()->complete(std::move(input).error());
     return;
   }
   append->timer.end(core_->shard().metrics().validate);
@@ -199,24 +199,24 @@ Result<TimestampOffset> Log::offset_for_timestamp(TimestampMs timestamp,
 
 void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> ready) {
   Shard& shard = core_->shard();
-  const Done reply = answer_once<Status>(shard, std::move(ready));
+  const Done reply = make_reply<Status>(shard, std::move(ready));
   core_->route().post(
       [core = core_, offset, isolation, reply] { core->when(offset, isolation, reply); });
 }
 
 LogOffsets Log::offsets() const {
-  const Marks marks = core_->view().marks();
-  return {marks.log_start, marks.last_stable, marks.high_watermark, marks.durable_end,
-          marks.written_end};
+  const OffsetSnapshot offsets = core_->view().offsets();
+  return {offsets.log_start, offsets.last_stable, offsets.high_watermark, offsets.durable_end,
+          offsets.written_end};
 }
 
 Result<Offset> Log::set_high_watermark(Offset offset) {
-  return ask<Offset>(core_->route(), [&] { return core_->set_high_watermark(offset); });
+  return run_and_wait<Offset>(core_->route(), [&] { return core_->set_high_watermark(offset); });
 }
 
 void Log::set_high_watermark(Offset offset, std::function<void(Result<Offset>)> done) {
   Shard& shard = core_->shard();
-  core_->route().post([core = core_, offset, reply = answer_once(shard, std::move(done))] {
+  core_->route().post([core = core_, offset, reply = make_reply(shard, std::move(done))] {
     reply(core->set_high_watermark(offset));
   });
 }
@@ -232,9 +232,9 @@ LeaderEpoch Log::leader_epoch() const {
 }
 
 Result<LeaderEpochEnd> Log::end_offset_for_epoch(LeaderEpoch epoch) const {
-  const Marks marks = core_->view().marks();
-  if (!marks.open) return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
-  const EpochEnd end = core_->epochs().end_offset_for(epoch, marks.written_end);
+  const OffsetSnapshot offsets = core_->view().offsets();
+  if (!offsets.open) return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
+  const EpochEnd end = core_->epochs().end_offset_for(epoch, offsets.written_end);
   return LeaderEpochEnd{end.epoch, end.end_offset};
 }
 
@@ -266,7 +266,7 @@ Status Log::flush() {
 
 Result<VerificationToken> Log::start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                   Sequence sequence, int transaction_version) {
-  return ask<VerificationToken>(core_->route(), [&] {
+  return run_and_wait<VerificationToken>(core_->route(), [&] {
     return core_->start_verification(producer_id, epoch, sequence, transaction_version);
   });
 }
@@ -276,13 +276,13 @@ void Log::start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequen
                              std::function<void(Result<VerificationToken>)> done) {
   Shard& shard = core_->shard();
   core_->route().post([core = core_, producer_id, epoch, sequence, transaction_version,
-                       reply = answer_once(shard, std::move(done))] {
+                       reply = make_reply(shard, std::move(done))] {
     reply(core->start_verification(producer_id, epoch, sequence, transaction_version));
   });
 }
 
 Result<std::size_t> Log::expire_producers() {
-  return ask<std::size_t>(core_->route(), [&] { return core_->expire_producers(); });
+  return run_and_wait<std::size_t>(core_->route(), [&] { return core_->expire_producers(); });
 }
 
 Result<std::size_t> Log::apply_retention() {
@@ -327,7 +327,7 @@ Result<CompactionResult> Log::compact(const CompactionOptions& options) {
 }
 
 Result<LogState> Log::state() const {
-  Result<LogState> state = ask<LogState>(core_->route(), [&] { return core_->state(); });
+  Result<LogState> state = run_and_wait<LogState>(core_->route(), [&] { return core_->state(); });
   if (!state.ok()) core_->damage().on_read_error("state query", state.error());
   return state;
 }

@@ -26,19 +26,21 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       }),
       reader_(segments_.view(), metadata_, damage_,
               [this] {
-                return ask<std::vector<OngoingTxn>>(route_, [this] { return undecided_txns(); });
+                return run_and_wait<std::vector<OngoingTxn>>(route_,
+                                                             [this] { return undecided_txns(); });
               }),
-      checkpoints_(context()),
-      sidecar_(context(), checkpoints_),
+      derived_files_(context()),
+      sidecar_(context(), derived_files_),
       tail_(context()),
-      roller_(context(), checkpoints_, sidecar_, tail_),
-      appender_(context(), checkpoints_, sidecar_, tail_, roller_),
-      checkpointer_(context(), checkpoints_, sidecar_, tail_),
+      roller_(context(), derived_files_, sidecar_, tail_),
+      appender_(context(), derived_files_, sidecar_, tail_, roller_),
+      checkpoint_scheduler_(context(), derived_files_, sidecar_, tail_),
       reaper_(context()),
-      retention_(context(), checkpoints_, sidecar_, tail_, roller_, reaper_),
-      swapper_(context(), {checkpoints_, sidecar_, tail_, appender_, checkpointer_, reaper_}),
-      compactor_(context(), checkpoints_, tail_, checkpointer_, swapper_),
-      reloader_(context(), checkpoints_, tail_, appender_, checkpointer_,
+      retention_(context(), derived_files_, sidecar_, tail_, roller_, reaper_),
+      swapper_(context(),
+               {derived_files_, sidecar_, tail_, appender_, checkpoint_scheduler_, reaper_}),
+      compactor_(context(), derived_files_, tail_, checkpoint_scheduler_, swapper_),
+      reloader_(context(), derived_files_, tail_, appender_, checkpoint_scheduler_,
                 [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
   env_.route = &route_;
 }
@@ -49,8 +51,8 @@ Status LogCore::install(LoadedLog loaded) {
   list->damaged = loaded.damaged;
   list->gaps = metadata_.options().cleanup_compact ? std::vector<GapFinding>{} : loaded.report.gaps;
   for (LoadedSegment& segment : loaded.segments) {
-    const std::string stem = directory() + '/' + file_stem(segment.facts.base_offset);
-    list->segments.push_back(std::make_shared<LogSegment>(*env_.cache, stem, segment.facts,
+    const std::string stem = directory() + '/' + file_stem(segment.summary.base_offset);
+    list->segments.push_back(std::make_shared<LogSegment>(*env_.cache, stem, segment.summary,
                                                           metadata_.options().segment_index_bytes));
   }
   LoadedSegment& active = loaded.segments.back();
@@ -65,7 +67,7 @@ Status LogCore::install(LoadedLog loaded) {
                                       : open_writable_segment(*env_.files, path));
   segment->pin(file, indexes);
 
-  JournalPlace journal = journal_place(*env_.root, env_.journal, name(), loaded);
+  JournalBinding journal = journal_binding(*env_.data_dir, env_.journal, name(), loaded);
   Offset high_watermark = segments_.high_watermark();
   if (segments_.list() == nullptr) {  // the first load
     timer_.set_owner(weak_from_this());
@@ -73,19 +75,19 @@ Status LogCore::install(LoadedLog loaded) {
     metadata_.set_recovered(std::move(loaded.report), loaded.topic_id);
     lifecycle_.transition(LogPhase::kOpen);
     if (metadata_.options().effective_visibility() == Visibility::kEmbedder) {
-      segments_.let_embedder_move();
-      high_watermark = env_.root->facts_of(name()).high_watermark.value_or(0);
+      segments_.enable_embedder_high_watermark();
+      high_watermark = env_.data_dir->checkpointed_state_of(name()).high_watermark.value_or(0);
     }
   }
-  if (!segments_.embedder_moves()) high_watermark = loaded.log_end;
+  if (!segments_.embedder_sets_high_watermark()) high_watermark = loaded.log_end;
   reaper_.on_reload();
   compactor_.on_reload();
-  checkpoints_.load(loaded);
+  derived_files_.load(loaded);
   metadata_.set_epochs(loaded.epochs);
   lifecycle_.set_read_only(loaded.read_only);
   segments_.load(list, loaded.log_start,
                  std::clamp(high_watermark, loaded.log_start, loaded.log_end));
-  appender_.load({file, active.facts.size, loaded.log_end}, std::move(journal),
+  appender_.load({file, active.summary.size, loaded.log_end}, std::move(journal),
                  std::move(loaded.producers));
   sidecar_.mark_stale();
   sidecar_.set_end_offset(segments_.data_end());
@@ -102,13 +104,13 @@ std::int64_t LogCore::tick() {
   reloader_.tick();
   if (lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended)) return kNextTick;
   if (!lifecycle_.is_open() || lifecycle_.read_only()) return kNoDeadline;
-  const std::int64_t checkpoint_ns = checkpointer_.tick(appender_.last_append_ns());
+  const std::int64_t checkpoint_ns = checkpoint_scheduler_.tick(appender_.last_append_ns());
   return std::min(checkpoint_ns, reaper_.tick());
 }
 
 Result<LogState> LogCore::state() const {
   ONCELOG_TRY(lifecycle_.check_open());
-  return describe_log(metadata_, segments_, tail_, checkpoints_);
+  return describe_log(metadata_, segments_, tail_, derived_files_);
 }
 
 LogGauges LogCore::gauges() const {
@@ -118,13 +120,13 @@ LogGauges LogCore::gauges() const {
   return gauges;
 }
 
-void LogCore::hand_over(const LogDestination& move, const Done& done) {
-  reloader_.hand_over(
+void LogCore::move_to(const LogDestination& move, const Done& done) {
+  reloader_.move_to(
       move, [this] { return final_files(); }, done);
 }
 
 std::vector<OngoingTxn> LogCore::undecided_txns() const {
-  return tail_.producers().txns().undecided(segments_.view().marks().written_end);
+  return tail_.producers().txns().undecided(segments_.view().offsets().written_end);
 }
 
 Result<VerificationToken> LogCore::start_verification(ProducerId producer_id, ProducerEpoch epoch,
@@ -149,7 +151,7 @@ std::vector<SealedSegment> LogCore::sealed_segments() const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
   out.reserve(segments.size());
   for (std::size_t i = 0; i + 1 < segments.size(); ++i)
-    out.push_back({segments[i], segments[i]->facts(), segments[i]->pinned_indexes() == nullptr});
+    out.push_back({segments[i], segments[i]->summary(), segments[i]->pinned_indexes() == nullptr});
   return out;
 }
 
@@ -210,7 +212,7 @@ void LogCore::set_options(const LogOptions& options, Done done) {
   // Record the larger limit on unsynced data before a crash can leave that much.
   const bool unlimited = options.durability == Durability::kWritten;
   sidecar_.raise_unsynced_bytes_max(unlimited ? kUnsyncedUnlimited : options.unsynced_bytes_max);
-  checkpointer_.save_sidecar(
+  checkpoint_scheduler_.save_sidecar(
       [this, self = tasks_.keep_alive(), options, done = std::move(done)](const Status& saved) {
         if (saved.ok()) apply_options(options);
         done(saved);
@@ -220,7 +222,8 @@ void LogCore::set_options(const LogOptions& options, Done done) {
 void LogCore::apply_options(const LogOptions& options) {
   timer_.wake();
   if (metadata_.options().effective_visibility() == Visibility::kEmbedder)
-    segments_.stop_embedder_moving();  // enabled again below if the new options also use it
+    segments_
+        .disable_embedder_high_watermark();  // enabled again below if the new options also use it
   metadata_.set_options(options);
   // Gaps are normal in a compacted log. During a reload, `install` clears them instead.
   if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&
@@ -230,7 +233,7 @@ void LogCore::apply_options(const LogOptions& options) {
     segments_.replace(list);
   }
   if (metadata_.options().effective_visibility() == Visibility::kEmbedder)
-    segments_.let_embedder_move();
+    segments_.enable_embedder_high_watermark();
   appender_.update_writer_options();
   tail_.producers().set_options(producer_options_of(metadata_.options()));
   tail_.update_high_watermark();
@@ -244,7 +247,7 @@ void LogCore::apply_options(const LogOptions& options) {
 void LogCore::on_space_changed() {
   timer_.wake();
   if (lifecycle_.is_open()) appender_.update_writer_options();
-  const bool is_full = env_.root->reserve().is_full();
+  const bool is_full = env_.data_dir->reserve().is_full();
   if (lifecycle_.is(LogPhase::kSuspended) && !is_full) reloader_.recover();
 }
 
@@ -289,7 +292,7 @@ void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
     return;
   }
   lifecycle_.transition(LogPhase::kClosing);
-  appender_.refuse_waiting(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
+  appender_.fail_waiting(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
   tail_.writer().request_sync();
   tail_.writer().request_trim();
   tail_.writer().pump();
@@ -300,7 +303,7 @@ void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
   tasks_.when_idle([this, join_group] {
     // First save the derived files of rolled segments. There is one attempt, and its error becomes
     // the result of the close.
-    if (lifecycle_.is(LogPhase::kClosing)) checkpoints_.on_durable(tail_.ends().durable_end());
+    if (lifecycle_.is(LogPhase::kClosing)) derived_files_.on_durable(tail_.ends().durable_end());
     tasks_.when_idle(join_group);
   });
 }
@@ -310,8 +313,8 @@ void LogCore::write_final_files() {
     finish_close(lifecycle_.failure());
     return;
   }
-  if (checkpoints_.has_seals()) {
-    finish_close(checkpoints_.last_error().value_or(
+  if (derived_files_.has_seals()) {
+    finish_close(derived_files_.last_error().value_or(
         make_error(ErrorCode::kIo, "cannot save the indexes of a sealed segment").at(directory())));
     return;
   }
@@ -336,9 +339,9 @@ void LogCore::write_final_files() {
       },
       [this, last](const Status& status) {
         if (status.ok() && lifecycle_.is(LogPhase::kClosing)) {
-          checkpoints_.advance_recovery_point(last->end);
-          last->tell(*env_.root, metadata_.name(),
-                     checkpoints_.recovery_point());  // even if it is 0, as Kafka does
+          derived_files_.advance_recovery_point(last->end);
+          last->record_offsets(*env_.data_dir, metadata_.name(),
+                               derived_files_.recovery_point());  // even if it is 0, as Kafka does
           closed_clean_ = true;
         }
         finish_close(status);
@@ -357,7 +360,7 @@ void LogCore::finish_close(const Status& status) {
   // The store keeps its closed logs, possibly thousands, so release their descriptors.
   tail_.writer().release_files();
   const Done finish = [this, status](const Status& removed) {
-    checkpoints_.write_root([this, status, removed](const Status& saved) {
+    derived_files_.write_offset_checkpoints([this, status, removed](const Status& saved) {
       if (!saved.ok()) closed_clean_ = false;
       lifecycle_.end_close(!status.ok() ? status : !saved.ok() ? saved : removed);
     });

@@ -28,14 +28,14 @@
 #include "txn/append/appender.h"
 #include "txn/append/log_tail.h"
 #include "txn/append/segment_roller.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/final_files.h"
-#include "txn/checkpoint/log_checkpoints.h"
 #include "txn/checkpoint/sidecar_builder.h"
 #include "txn/log/close_group.h"
 #include "txn/log/log_destination.h"
 #include "txn/log/log_gauges.h"
 #include "txn/log/log_reloader.h"
-#include "txn/maintenance/checkpointer.h"
+#include "txn/maintenance/checkpoint_scheduler.h"
 #include "txn/maintenance/compactor.h"
 #include "txn/maintenance/file_reaper.h"
 #include "txn/maintenance/log_scrub.h"
@@ -97,7 +97,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Records that the log was loaded after a clean shutdown, so its derived files are current and
   /// durable.
   void set_loaded_clean();
-  Sidecar make_sidecar() const { return checkpointer_.make_sidecar(); }
+  Sidecar make_sidecar() const { return checkpoint_scheduler_.make_sidecar(); }
 
   // ---- appends and replication
   void append(AppendOp& op) { appender_.append(op); }
@@ -157,7 +157,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// The data directory failed: takes the log offline. No effect during a reload, so call again.
   void fail(const Error& why);
   /// Reloads the log from another directory. Appends wait; readers continue with the old files.
-  void hand_over(const LogDestination& move, const Done& done);
+  void move_to(const LogDestination& move, const Done& done);
 
   // ---- closing
   void close(Done done, const std::shared_ptr<CloseGroup>& group);
@@ -166,7 +166,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
 
  private:
   LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_, claims_}; }
-  FinalFiles final_files() { return checkpointer_.final_files(retention_.left_deleted()); }
+  FinalFiles final_files() { return checkpoint_scheduler_.final_files(retention_.left_deleted()); }
   /// Returns the next deadline.
   std::int64_t tick();
   void apply_options(const LogOptions& options);
@@ -183,12 +183,12 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogTasks tasks_;
   DamageMonitor damage_;
   LogReader reader_;
-  LogCheckpoints checkpoints_;
+  DerivedFileWriter derived_files_;
   SidecarBuilder sidecar_;
   LogTail tail_;
   SegmentRoller roller_;
   Appender appender_;
-  Checkpointer checkpointer_;
+  CheckpointScheduler checkpoint_scheduler_;
   FileReaper reaper_;
   Retention retention_;
   SegmentSwapper swapper_;

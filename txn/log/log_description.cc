@@ -13,7 +13,7 @@
 namespace oncelog {
 
 Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& segments,
-                              const LogTail& tail, const LogCheckpoints& checkpoints) {
+                              const LogTail& tail, const DerivedFileWriter& derived_files) {
   LogState state;
   for (const auto& [id, entry] : tail.producers().producers()) {
     ProducerInfo info;
@@ -39,7 +39,7 @@ Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& seg
         {segment->base_offset(), segment->size(), segment->largest_timestamp()});
     if (segment->aborted_count() == 0) continue;
     const Result<std::shared_ptr<const SegmentIndexes>> indexes = segment->indexes();
-    if (!indexes.ok()) return busy_if_reloading(tail.current_marks(), indexes.error());
+    if (!indexes.ok()) return busy_if_reloading(tail.current_offsets(), indexes.error());
     for (std::size_t i = 0; i < (*indexes)->txn->size(); ++i) {
       const AbortedTxn txn = (*indexes)->txn->entry(i);
       state.aborted_txns.push_back(
@@ -49,15 +49,15 @@ Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& seg
   for (const EpochEntry& entry : metadata.epochs().entries()) {
     state.leader_epochs.push_back({entry.epoch, entry.start_offset});
   }
-  const Marks marks = tail.current_marks();
-  state.log_start = marks.log_start;
+  const OffsetSnapshot offsets = tail.current_offsets();
+  state.log_start = offsets.log_start;
   state.log_end = tail.ends().written_end();
-  state.high_watermark = marks.high_watermark;
-  state.last_stable_offset = marks.last_stable;
+  state.high_watermark = offsets.high_watermark;
+  state.last_stable_offset = offsets.last_stable;
   state.first_unstable_offset =
       tail.producers().txns().first_unstable(segments.log_start()).value_or(kNoOffset);
-  state.durable_end = marks.durable_end;
-  state.recovery_point = checkpoints.recovery_point();
+  state.durable_end = offsets.durable_end;
+  state.recovery_point = derived_files.recovery_point();
   return state;
 }
 
@@ -65,12 +65,12 @@ LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle
                       const SegmentSet& segments, const LogTail& tail, const Compactor& compactor) {
   LogGauges out;
   out.name = metadata.name();
-  const Marks marks = tail.current_marks();
-  out.log_start = marks.log_start;
-  out.last_stable = marks.last_stable;
-  out.high_watermark = marks.high_watermark;
-  out.durable_end = marks.durable_end;
-  out.log_end = marks.written_end;
+  const OffsetSnapshot offsets = tail.current_offsets();
+  out.log_start = offsets.log_start;
+  out.last_stable = offsets.last_stable;
+  out.high_watermark = offsets.high_watermark;
+  out.durable_end = offsets.durable_end;
+  out.log_end = offsets.written_end;
   for (const std::shared_ptr<LogSegment>& segment : segments.all())
     out.bytes += segment->size();
   out.segments = static_cast<std::int64_t>(segments.all().size());

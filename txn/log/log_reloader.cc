@@ -31,7 +31,8 @@ RecoverOptions reload_options_of(const LogOptions& options, TimestampMs now_ms) 
 }
 
 Result<LoadedLog> recover_log(FileSystem& files, const std::string& directory,
-                              const RootFacts& checkpointed, const RecoverOptions& options) {
+                              const CheckpointedState& checkpointed,
+                              const RecoverOptions& options) {
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, directory, checkpointed, options));
   return apply(files, std::move(plan));
 }
@@ -71,17 +72,18 @@ Status remove_sidecar(FileSystem& files, const std::string& directory) {
 
 }  // namespace
 
-LogReloader::LogReloader(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail,
-                         Appender& appender, Checkpointer& checkpointer, Install install)
+LogReloader::LogReloader(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+                         Appender& appender, CheckpointScheduler& checkpoint_scheduler,
+                         Install install)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
-      checkpoints_(checkpoints),
+      derived_files_(derived_files),
       tail_(tail),
       appender_(appender),
-      checkpointer_(checkpointer),
+      checkpoint_scheduler_(checkpoint_scheduler),
       install_(std::move(install)) {}
 
 void LogReloader::truncate(Offset offset, bool fully, Done done) {
@@ -102,11 +104,11 @@ void LogReloader::truncate(Offset offset, bool fully, Done done) {
   if (!fully && offset >= tail_.ends().accepted_end()) {
     LeaderEpochCache epochs = metadata_.epochs();
     if (!epochs.truncate_from_end(tail_.ends().accepted_end())) {
-      checkpoints_.ensure_epochs_saved(std::move(done));
+      derived_files_.ensure_epochs_saved(std::move(done));
       return;
     }
     metadata_.set_epochs(epochs);
-    checkpoints_.save_epochs(epochs, std::move(done));
+    derived_files_.save_epochs(epochs, std::move(done));
     return;
   }
   lifecycle_.transition(LogPhase::kReloading);
@@ -127,48 +129,54 @@ void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& don
     lifecycle_.defer([this, offset, fully, done] { truncate(offset, fully, done); });
     return;
   }
-  if (env_.root->left_journal().holds(metadata_.name())) {  // a replay would undo the truncation
-    tasks_.run_retrying([data_dir = env_.root,
-                         name = metadata_.name()] { return data_dir->left_journal().settle(name); },
-                        [this, offset, fully, done](const Status& synced) {
-                          if (synced.ok() || !lifecycle_.is(LogPhase::kReloading))
-                            return truncate_and_reload(offset, fully, done);
-                          // Nothing has changed, so the log resumes.
-                          end_reload({}, [synced, done](const Status&) { done(synced); });
-                        });
+  if (env_.data_dir->replayed_journal().holds(
+          metadata_.name())) {  // a replay would undo the truncation
+    tasks_.run_retrying(
+        [data_dir = env_.data_dir, name = metadata_.name()] {
+          return data_dir->replayed_journal().sync_and_release(name);
+        },
+        [this, offset, fully, done](const Status& synced) {
+          if (synced.ok() || !lifecycle_.is(LogPhase::kReloading))
+            return truncate_and_reload(offset, fully, done);
+          // Nothing has changed, so the log resumes.
+          end_reload({}, [synced, done](const Status&) { done(synced); });
+        });
     return;
   }
   unfinished_truncation_ = [this, offset, fully] {
     truncate_and_reload(offset, fully, [](const Status&) {});
   };
   const bool restart = fully || offset < segments_.all().front()->base_offset();
-  checkpoints_.drop_seals();
+  derived_files_.drop_seals();
   segments_.limit_reads(restart ? segments_.log_start() : std::max(offset, segments_.log_start()));
   hide_segments_from(restart ? segments_.log_start() : offset);
 
-  RootFacts checkpointed;
+  CheckpointedState checkpointed;
   // Never raise the recovery point here: until the truncation, it applies to the old files.
   checkpointed.recovery_point = std::min(
-      checkpoints_.recovery_point(), restart ? offset : retained_end(*segments_.list(), offset));
+      derived_files_.recovery_point(), restart ? offset : retained_end(*segments_.list(), offset));
   checkpointed.log_start = restart ? offset : std::min(segments_.log_start(), offset);
   if (!ONCELOG_MUTANT(kFloorNotLowered)) {
-    env_.root->set_recovery_point(metadata_.name(), *checkpointed.recovery_point);
+    env_.data_dir->set_recovery_point(metadata_.name(), *checkpointed.recovery_point);
   }
   // Lower the log start only after the files are truncated, or a crash would restore deleted
   // records. Raise it now, so that the log may end anywhere below it after a crash.
-  if (restart) env_.root->set_log_start(metadata_.name(), std::max(segments_.log_start(), offset));
-  env_.root->lower_high_watermark(metadata_.name(), std::min(segments_.high_watermark(), offset));
-  env_.root->lower_cleaned_to(metadata_.name(), offset);
-  CutOptions truncation;
+  if (restart)
+    env_.data_dir->set_log_start(metadata_.name(), std::max(segments_.log_start(), offset));
+  env_.data_dir->lower_high_watermark(metadata_.name(),
+                                      std::min(segments_.high_watermark(), offset));
+  env_.data_dir->lower_cleaned_to(metadata_.name(), offset);
+  TruncationOptions truncation;
   truncation.offset = offset;
   truncation.readers = segments_.readers_from(truncation.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
-      [&files = *env_.files, data_dir = env_.root, name = metadata_.name(),
+      [&files = *env_.files, data_dir = env_.data_dir, name = metadata_.name(),
        directory = metadata_.directory(), truncation, restart, checkpointed,
        options]() -> Result<LoadedLog> {
         // The log may end below the requested offset, which must not look like a loss.
-        const Offset high_watermark = data_dir->facts_of(name).high_watermark.value_or(0);
+        const Offset high_watermark =
+            data_dir->checkpointed_state_of(name).high_watermark.value_or(0);
         const bool may_exceed_end = !restart && high_watermark > *checkpointed.recovery_point;
         if (may_exceed_end) data_dir->set_high_watermark(name, *checkpointed.recovery_point);
         ONCELOG_TRY(data_dir->write());
@@ -213,10 +221,10 @@ void LogReloader::recover() {
       std::max({tail_.acks().acked_end(), segments_.high_watermark(), tail_.ends().durable_end()});
   segments_.limit_reads(end);
   hide_segments_from(end);
-  RootFacts checkpointed;
-  checkpointed.recovery_point = checkpoints_.recovery_point();
+  CheckpointedState checkpointed;
+  checkpointed.recovery_point = derived_files_.recovery_point();
   checkpointed.log_start = segments_.log_start();
-  CutOptions truncation;
+  TruncationOptions truncation;
   truncation.offset = end;
   truncation.readers = segments_.readers_from(truncation.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
@@ -230,14 +238,14 @@ void LogReloader::recover() {
       end, [](const Status&) {});
 }
 
-void LogReloader::hand_over(const LogDestination& move,
-                            const std::function<FinalFiles()>& final_files, const Done& done) {
+void LogReloader::move_to(const LogDestination& move,
+                          const std::function<FinalFiles()>& final_files, const Done& done) {
   if (const Status open = lifecycle_.check_writable(); !open.ok()) {
     done(open);
     return;
   }
   const auto again = [this, self = tasks_.keep_alive(), move, final_files, done] {
-    hand_over(move, final_files, done);
+    move_to(move, final_files, done);
   };
   if (!lifecycle_.is_open()) {
     lifecycle_.defer(again);
@@ -253,26 +261,26 @@ void LogReloader::hand_over(const LogDestination& move,
     } else if (tail_.writer().failed()) {  // first reload to the acknowledged end
       lifecycle_.defer(again);
     } else {
-      hand_over_idle(move, final_files(), done);
+      move_when_idle(move, final_files(), done);
     }
   });
 }
 
-void LogReloader::hand_over_idle(const LogDestination& move, FinalFiles final_files,
+void LogReloader::move_when_idle(const LogDestination& move, FinalFiles final_files,
                                  const Done& done) {
   ONCELOG_ASSERT(lifecycle_.is(LogPhase::kReloading));
   const auto last = std::make_shared<const FinalFiles>(std::move(final_files));
-  RootFacts at_source;
-  at_source.recovery_point = checkpoints_.recovery_point();
+  CheckpointedState at_source;
+  at_source.recovery_point = derived_files_.recovery_point();
   at_source.log_start = segments_.log_start();
-  RootFacts at_destination = at_source;
+  CheckpointedState at_destination = at_source;
   at_destination.recovery_point = last->end;
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   const auto next = std::make_shared<MoveTarget>();
   next->placement = move.placement;
   next->path = move.directory;
   move_target_ = next;
-  checkpoints_.drop_seals();  // `place` saves the derived files of those segments
+  derived_files_.drop_seals();  // `place` saves the derived files of those segments
   const auto placed = std::make_shared<std::optional<Status>>();
   reload(
       [&files = *env_.files, from = metadata_.directory(), place = move.place,
@@ -327,11 +335,12 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
   };
   const auto sync_journal = [this, background, load_files](const Status& saved) {
     if (!saved.ok() || lifecycle_.is(LogPhase::kClosed)) return load_files(saved);
-    settle_journal(*env_.files, *env_.root, env_.journal, metadata_.name(), background, load_files);
+    release_journal_entries(*env_.files, *env_.data_dir, env_.journal, metadata_.name(), background,
+                            load_files);
   };
   // Recovery reads the epoch file, and does not scan every batch.
-  if (!failed_by_shortage(checkpoints_.epochs_status())) return sync_journal({});
-  checkpoints_.ensure_epochs_saved(sync_journal);
+  if (!failed_by_shortage(derived_files_.epochs_status())) return sync_journal({});
+  derived_files_.ensure_epochs_saved(sync_journal);
 }
 
 void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done) {
@@ -352,12 +361,12 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     const bool restored = restore_assigned_epoch(*loaded);
     const bool covered = loaded->sidecar_covers;
     status = install_(std::move(loaded).value());
-    if (status.ok() && (inside_batch || restored)) checkpoints_.save_epochs(metadata_.epochs());
+    if (status.ok() && (inside_batch || restored)) derived_files_.save_epochs(metadata_.epochs());
     if (status.ok() && !covered) {
       // I11: without a sidecar, the next open would treat the log as written by Kafka.
-      checkpoints_.save_sidecar(checkpointer_.make_sidecar(), nullptr,
-                                [this, done](const Status& saved) { end_reload(saved, done); });
-      checkpoints_.expedite_sidecar();
+      derived_files_.save_sidecar(checkpoint_scheduler_.make_sidecar(), nullptr,
+                                  [this, done](const Status& saved) { end_reload(saved, done); });
+      derived_files_.expedite_sidecar();
       return;
     }
   }
@@ -408,7 +417,7 @@ void LogReloader::end_reload(const Status& status, const Done& done) {
     return;
   }
   lifecycle_.fail(status.error());
-  appender_.refuse_waiting(lifecycle_.failure());
+  appender_.fail_waiting(lifecycle_.failure());
   lifecycle_.run_deferred();
   if (status.error().code == ErrorCode::kDiskFull || is_shortage(status.error())) {
     // The calls that waited have failed. The next one makes another attempt.

@@ -21,10 +21,10 @@
 #include "recovery/plan/recover.h"
 #include "txn/append/appender.h"
 #include "txn/append/log_tail.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/final_files.h"
-#include "txn/checkpoint/log_checkpoints.h"
 #include "txn/log/log_destination.h"
-#include "txn/maintenance/checkpointer.h"
+#include "txn/maintenance/checkpoint_scheduler.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_environment.h"
@@ -39,8 +39,8 @@ class LogReloader {
   /// Gives the recovered state to all parts of the log.
   using Install = std::function<Status(LoadedLog)>;
 
-  LogReloader(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail, Appender& appender,
-              Checkpointer& checkpointer, Install install);
+  LogReloader(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+              Appender& appender, CheckpointScheduler& checkpoint_scheduler, Install install);
 
   void truncate(Offset offset, bool fully, Done done);
   /// Completes an interrupted truncation, or else discards unacknowledged data, and reloads.
@@ -51,8 +51,8 @@ class LogReloader {
   /// Repeats such a reload periodically.
   void tick();
   /// Reloads from another directory. `final_files` is called once the log is idle.
-  void hand_over(const LogDestination& move, const std::function<FinalFiles()>& final_files,
-                 const Done& done);
+  void move_to(const LogDestination& move, const std::function<FinalFiles()>& final_files,
+               const Done& done);
 
  private:
   struct MoveTarget {
@@ -62,7 +62,7 @@ class LogReloader {
   };
 
   void truncate_and_reload(Offset offset, bool fully, const Done& done);
-  void hand_over_idle(const LogDestination& move, FinalFiles final_files, const Done& done);
+  void move_when_idle(const LogDestination& move, FinalFiles final_files, const Done& done);
   void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done);
   void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
   bool restore_assigned_epoch(LoadedLog& loaded) const;
@@ -75,10 +75,10 @@ class LogReloader {
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   SegmentSet& segments_;
-  LogCheckpoints& checkpoints_;
+  DerivedFileWriter& derived_files_;
   LogTail& tail_;
   Appender& appender_;
-  Checkpointer& checkpointer_;
+  CheckpointScheduler& checkpoint_scheduler_;
 
   const Install install_;
   std::function<void()> unfinished_truncation_;  // an interrupted truncation

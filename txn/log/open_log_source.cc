@@ -18,8 +18,8 @@ SourceFiles describe_segments(FileSystem& files, const LogCore& log, const Segme
   for (const std::shared_ptr<LogSegment>& segment : segments.segments) {
     SourceSegment& described = source.segments.emplace_back();
     described.base_offset = segment->base_offset();
-    described.bytes = segment->facts().size;
-    described.fingerprint = segment->facts().headers_hash;
+    described.bytes = segment->summary().size;
+    described.fingerprint = segment->summary().headers_hash;
     described.object = segment;
     // Open the file separately: a reload closes the log's descriptor, and a copy should not evict
     // readers' files from the cache.
@@ -38,16 +38,16 @@ Result<SourceLog> OpenLogSource::describe() {
   ONCELOG_TRY_ASSIGN(const Offset end,
                      wait_for<Offset>(log_.route(), [this](const auto& done) { log_.roll(done); }));
   ONCELOG_TRY_ASSIGN(SourceLog log,
-                     ask<SourceLog>(log_.route(), [&] { return describe_below(end); }));
+                     run_and_wait<SourceLog>(log_.route(), [&] { return describe_below(end); }));
   ONCELOG_TRY_ASSIGN(log.files.other_files, list_backup_files(files_, log.files.directory, end));
   log.files.other_files_version = ++descriptions_;
   return log;
 }
 
 Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
-  const Marks marks = log_.view().marks();
+  const OffsetSnapshot offsets = log_.view().offsets();
   const std::shared_ptr<const SegmentList> list = log_.view().segments();
-  if (!marks.open || marks.reloading || list->segments.back()->base_offset() < end)
+  if (!offsets.open || offsets.reloading || list->segments.back()->base_offset() < end)
     return source_changed(log_.directory());
   SourceLog log;
   log.files = describe_segments(files_, log_, *list);
@@ -58,28 +58,28 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   }
   if (log.durable_end > end) return source_changed(log_.directory());  // compaction merged past it
   segments.emplace_back().base_offset = end;
-  log.log_start = std::min(marks.log_start, end);
+  log.log_start = std::min(offsets.log_start, end);
   log.log_end = end;
   log.is_end_certain = true;
   // Kafka trusts the indexes below the recovery point, and the copy has those of all its batches.
   log.recovery_point = log.durable_end;
   const LogOptions options = log_.options();
   if (options.effective_visibility() == Visibility::kEmbedder)
-    log.high_watermark = marks.high_watermark;
+    log.high_watermark = offsets.high_watermark;
   log.epochs = log_.epochs();
   log.options = recover_options_of(options);
   return log;
 }
 
 Result<Offset> OpenLogSource::confirm(const SourceFiles& described) {
-  return ask<Offset>(log_.route(), [&]() -> Result<Offset> {
-    const Marks marks = log_.view().marks();
-    if (!marks.open || marks.reloading) return source_changed(described.directory);
+  return run_and_wait<Offset>(log_.route(), [&]() -> Result<Offset> {
+    const OffsetSnapshot offsets = log_.view().offsets();
+    if (!offsets.open || offsets.reloading) return source_changed(described.directory);
     const std::shared_ptr<const SegmentList> list = log_.view().segments();
     const Offset first_base = list->segments.front()->base_offset();
     for (const SourceSegment& segment : described.segments) {
       if (segment.object == nullptr || segment.base_offset < first_base) continue;
-      const SidecarSegment& now = list->segments.at(list->floor(segment.base_offset))->facts();
+      const SidecarSegment& now = list->segments.at(list->floor(segment.base_offset))->summary();
       if (now.base_offset != segment.base_offset || now.size != segment.bytes ||
           now.headers_hash != segment.fingerprint) {
         return source_changed(segment.object->path(".log"));

@@ -11,14 +11,14 @@ void ShardAppend::start(LogCore& log, Buffer bytes, Then then, AppendSync sync) 
   append->defer_sync = sync == AppendSync::kDeferred;
   Result<ValidatedAppend> input = log.validate(std::move(bytes), append->options);
   if (!input.ok()) {
-    append.release()->answer(std::move(input).error());
+    append.release()->complete(std::move(input).error());
     return;
   }
   append->input = std::move(input).value();
-  log.append(*append.release());  // `answer` takes ownership back
+  log.append(*append.release());  // `complete` takes ownership back
 }
 
-void ShardAppend::answer(Result<AppendResult> outcome) {
+void ShardAppend::complete(Result<AppendResult> outcome) {
   const std::unique_ptr<ShardAppend> self(this);
   then_(outcome.status());
 }

@@ -28,7 +28,7 @@ class ShardAppend final : public AppendOp {
   static void start(LogCore& log, Buffer bytes, Then then, AppendSync sync);
 
   explicit ShardAppend(Then then) : then_(std::move(then)) {}
-  void answer(Result<AppendResult> outcome) override;
+  void complete(Result<AppendResult> outcome) override;
 
  private:
   Then then_;

@@ -26,22 +26,23 @@ std::string describe_compaction(const CompactionResult& pass) {
 
 }  // namespace
 
-Compactor::Compactor(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail,
-                     Checkpointer& checkpointer, SegmentSwapper& swapper)
+Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+                     CheckpointScheduler& checkpoint_scheduler, SegmentSwapper& swapper)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
       claims_(log.claims),
-      checkpoints_(checkpoints),
+      derived_files_(derived_files),
       tail_(tail),
-      checkpointer_(checkpointer),
+      checkpoint_scheduler_(checkpoint_scheduler),
       swapper_(swapper) {}
 
 /// Only segments that end at or below this offset may be replaced.
 Offset Compactor::compactable_end() const {
-  return std::min(checkpoints_.recovery_point(), claims_.available_end(SegmentUse::kCompaction, 0));
+  return std::min(derived_files_.recovery_point(),
+                  claims_.available_end(SegmentUse::kCompaction, 0));
 }
 
 Cleanable Compactor::cleanable() const {
@@ -49,14 +50,14 @@ Cleanable Compactor::cleanable() const {
   segments.reserve(segments_.all().size());
   for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
     segments.push_back({segment->base_offset(), segment->size(), segment->largest_timestamp(),
-                        segment->facts().first_batch_timestamp});
+                        segment->summary().first_batch_timestamp});
   }
-  const Marks marks = tail_.current_marks();
+  const OffsetSnapshot offsets = tail_.current_offsets();
   CleaningLimits limits;
   limits.log_start = segments_.log_start();
-  limits.log_end = marks.written_end;
-  limits.cleaned_to = env_.root->cleaned_to(metadata_.name());
-  limits.safe_end = std::min(marks.last_stable, compactable_end());
+  limits.log_end = offsets.written_end;
+  limits.cleaned_to = env_.data_dir->cleaned_to(metadata_.name());
+  limits.safe_end = std::min(offsets.last_stable, compactable_end());
   limits.now_ms = env_.clock->wall_ms();
   limits.lag_min_ms = metadata_.options().min_compaction_lag_ms;
   limits.lag_max_ms = metadata_.options().max_compaction_lag_ms;
@@ -82,7 +83,7 @@ Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) co
     return make_error(ErrorCode::kPolicyViolation, "cleanup.policy does not include \"compact\"")
         .at(metadata_.directory());
   }
-  if (env_.root->reserve().is_full()) {
+  if (env_.data_dir->reserve().is_full()) {
     return make_error(ErrorCode::kDiskFull,
                       "the disk is full, and compaction needs space for the new segments")
         .at(metadata_.directory());
@@ -106,7 +107,7 @@ void Compactor::on_reload() {
 }
 
 void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
-  if (!run->cleaner && lifecycle_.is(LogPhase::kSuspended) && !env_.root->reserve().is_full()) {
+  if (!run->cleaner && lifecycle_.is(LogPhase::kSuspended) && !env_.data_dir->reserve().is_full()) {
     // Like any other write, a new pass makes the log reload.
     lifecycle_.defer([this, run, done] { compact(run, done); });
     return;
@@ -145,10 +146,10 @@ void Compactor::seal_first(std::function<void(Status)> then) {
       then(flushed);
       return;
     }
-    checkpoints_.when_sealed([this, self, active_base, then] {
+    derived_files_.when_sealed([this, self, active_base, then] {
       const bool open = lifecycle_.is_open();
-      if (open && checkpoints_.advance_recovery_point(active_base)) {
-        checkpoints_.write_root();
+      if (open && derived_files_.advance_recovery_point(active_base)) {
+        derived_files_.write_offset_checkpoints();
       }
       then({});
     });
@@ -181,7 +182,7 @@ void Compactor::collect_producers(const std::shared_ptr<CompactionRun>& run, con
     return;
   }
   const ProducerTable& table = tail_.producers().producers();
-  if (run->buckets_visited < table.pieces()) {
+  if (run->buckets_visited < table.bucket_count()) {
     table.visit_sample(run->buckets_visited++, [&](const KnownProducer& producer) {
       if (!producer.has_batches()) {
         run->producers.add_without_data({producer.id, producer.epoch});
@@ -237,17 +238,17 @@ void Compactor::step(const std::shared_ptr<CompactionRun>& run, const StepDone& 
   }
   auto next = std::make_shared<std::optional<Result<Cleaner::Next>>>();
   tasks_.run(
-      [run, next, data_dir = env_.root, name = metadata_.name()]() -> Status {
+      [run, next, data_dir = env_.data_dir, name = metadata_.name()]() -> Status {
         *next = run->cleaner->step();
         const Result<Cleaner::Next>& stepped = **next;
         if (!stepped.ok() || *stepped != Cleaner::Next::kSwap) return {};
         // A replay of the journal left by a crash would write at positions of the old segments.
-        const Status synced = data_dir->left_journal().settle(name);
+        const Status synced = data_dir->replayed_journal().sync_and_release(name);
         if (!synced.ok()) *next = synced.error();
         return {};
       },
       [this, run, next, done](const Status&) { end_step(run, **next, done); },
-      &env_.lane->executor());
+      &env_.maintenance->executor());
 }
 
 void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
@@ -316,7 +317,7 @@ void Compactor::swap_and_step(const std::shared_ptr<CompactionRun>& run, const S
           unfinished_base_ = run->cleaner->writing_base();
           end_one();
         },
-        &env_.lane->executor());
+        &env_.maintenance->executor());
   }
   // The callback keeps `run`, so that the pass holds its claim until the swap has ended.
   swapper_.add(run->pending, std::move(cleaned), [run, both, end_one](const Status& swapped) {
@@ -339,20 +340,21 @@ void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
                 "compaction skipped unreadable data: " + last.result.skipped[i].what);
   }
   // Write the cleaner checkpoint last. If it is lost, the range is only cleaned again.
-  env_.root->set_cleaned_to(metadata_.name(),
-                            std::max(run.range.first_dirty, last.result.cleaned_to));
-  checkpoints_.write_root([this, self = tasks_.keep_alive(), last, done](const Status& written) {
-    if (!written.ok() || !lifecycle_.is_open()) {
-      if (written.ok()) {
-        done(last);
-      } else {
-        done(written.error());
-      }
-      return;
-    }
-    checkpointer_.save_sidecar([last, done](const Status&) { done(last); });
-    tail_.start_sync();
-  });
+  env_.data_dir->set_cleaned_to(metadata_.name(),
+                                std::max(run.range.first_dirty, last.result.cleaned_to));
+  derived_files_.write_offset_checkpoints(
+      [this, self = tasks_.keep_alive(), last, done](const Status& written) {
+        if (!written.ok() || !lifecycle_.is_open()) {
+          if (written.ok()) {
+            done(last);
+          } else {
+            done(written.error());
+          }
+          return;
+        }
+        checkpoint_scheduler_.save_sidecar([last, done](const Status&) { done(last); });
+        tail_.start_sync();
+      });
 }
 
 std::vector<std::string> Compactor::unfinished_files() const {

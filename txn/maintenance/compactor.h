@@ -25,10 +25,10 @@
 #include "oncelog/types.h"
 
 #include "txn/append/log_tail.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/compaction/cleanable.h"
 #include "txn/compaction/cleaner.h"
-#include "txn/maintenance/checkpointer.h"
+#include "txn/maintenance/checkpoint_scheduler.h"
 #include "txn/maintenance/segment_swapper.h"
 #include "txn/segment/segment_claims.h"
 #include "txn/segment/segment_set.h"
@@ -72,8 +72,8 @@ class Compactor {
  public:
   using StepDone = CompactionStepDone;
 
-  Compactor(const LogContext& log, LogCheckpoints& checkpoints, LogTail& tail,
-            Checkpointer& checkpointer, SegmentSwapper& swapper);
+  Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+            CheckpointScheduler& checkpoint_scheduler, SegmentSwapper& swapper);
 
   /// Runs the next step of a pass. kBusy during another pass, or after a truncation or deletion;
   /// kPolicyViolation without "compact" in cleanup.policy.
@@ -108,9 +108,9 @@ class Compactor {
   LogTasks& tasks_;
   const SegmentSet& segments_;
   SegmentClaims& claims_;
-  LogCheckpoints& checkpoints_;
+  DerivedFileWriter& derived_files_;
   LogTail& tail_;
-  Checkpointer& checkpointer_;
+  CheckpointScheduler& checkpoint_scheduler_;
   SegmentSwapper& swapper_;
 
   Offset unfinished_base_ = kNoOffset;  // of the group whose files are being written

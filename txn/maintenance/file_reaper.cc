@@ -32,7 +32,7 @@ void FileReaper::add_deleted(std::vector<std::string>& paths) {
 }
 
 bool FileReaper::take_due_files() {
-  const bool is_full = env_.root->reserve().is_full();
+  const bool is_full = env_.data_dir->reserve().is_full();
   removal_.add(deleted_.take_due(is_full ? kUnlimited : env_.clock->wall_ms(), kFilesTaken));
   return !removal_.empty();
 }
@@ -55,7 +55,7 @@ void FileReaper::begin_removal() {
 }
 
 void FileReaper::request_removal_step() {
-  env_.lane->ask_for_turn([this, weak = std::weak_ptr<void>(tasks_.keep_alive())] {
+  env_.maintenance->request_turn([this, weak = std::weak_ptr<void>(tasks_.keep_alive())] {
     const std::shared_ptr<void> self = weak.lock();
     if (self == nullptr) return false;
     if (env_.route->is_here()) return remove_some();
@@ -84,8 +84,8 @@ bool FileReaper::remove_some() {
         return freed.status();
       },
       [this, removed](const Status& status) {
-        const bool hurry = env_.root->reserve().is_full();
-        env_.lane->end_turn(removed->bytes, removed->took_ns, hurry);
+        const bool hurry = env_.data_dir->reserve().is_full();
+        env_.maintenance->end_turn(removed->bytes, removed->took_ns, hurry);
         if (status.ok() && (!removal_.empty() || take_due_files())) {
           request_removal_step();
         } else {

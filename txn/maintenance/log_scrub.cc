@@ -116,14 +116,14 @@ Result<bool> SegmentScrub::read_batches(File& log) {
         !report_progress(scanner.position()))
       return false;
   }
-  if (const std::optional<BadSpot>& bad = scanner.bad_spot())
-    add(FileKind::kLog, bad->position, bad->expected_offset, bad->what);
+  if (const std::optional<InvalidBatch>& invalid = scanner.invalid_batch())
+    add(FileKind::kLog, invalid->position, invalid->expected_offset, invalid->what);
   return report_progress(scanner.position());
 }
 
 /// Compares the batches with the summary. Its hash of all headers detects changes outside the CRCs.
 bool SegmentScrub::check_summary(std::int64_t position) {
-  const SidecarSegment& now = build_.facts();
+  const SidecarSegment& now = build_.summary();
   const SidecarSegment& known = sealed_.summary;
   const bool same = now.size == known.size && now.last_offset == known.last_offset &&
                     now.headers_hash == known.headers_hash;

@@ -48,15 +48,16 @@ Status mark_segments_deleted(FileSystem& files, const std::string& directory,
 
 }  // namespace
 
-Retention::Retention(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
-                     LogTail& tail, SegmentRoller& roller, FileReaper& reaper)
+Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
+                     SidecarBuilder& sidecar, LogTail& tail, SegmentRoller& roller,
+                     FileReaper& reaper)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
       claims_(log.claims),
-      checkpoints_(checkpoints),
+      derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail),
       roller_(roller),
@@ -79,7 +80,7 @@ bool Retention::is_expired(const LogSegment& segment, TimestampMs now_ms) const 
 /// Only segments that end at or below this offset may be deleted.
 Offset Retention::deletable_end() const {
   return std::min(
-      checkpoints_.recovery_point(),
+      derived_files_.recovery_point(),
       claims_.available_end(SegmentUse::kDeletion, segments_.all().front()->base_offset()));
 }
 
@@ -111,7 +112,7 @@ void Retention::apply_retention(SegmentsDone done) {
     return;
   }
   // A full disk refuses the appends that would retry it, and the segment could never be deleted.
-  checkpoints_.retry_seal();
+  derived_files_.retry_seal();
   const TimestampMs now_ms = env_.clock->wall_ms();
   reaper_.begin_removal();
   if (reaper_.is_removing()) {
@@ -154,7 +155,7 @@ void Retention::drop_segments(std::size_t count, SegmentsDone done) {
   }
   ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
   const Offset start = std::max(segments_.log_start(), segments_.all()[count]->base_offset());
-  checkpoints_.save_log_start(
+  derived_files_.save_log_start(
       segments_.log_start(), start,
       [this, self = tasks_.keep_alive(), start, done = std::move(done)](Status saved) {
         if (!saved.ok()) {
@@ -208,7 +209,7 @@ void Retention::drop_segments_below(Offset start, std::size_t dropped, const Seg
         const SegmentClaim held = std::move(*claim);
         reaper_.add_deleted(*renamed);
         for (const std::shared_ptr<LogSegment>& segment : deleted)
-          checkpoints_.forget_snapshot_file(segment->base_offset());
+          derived_files_.forget_snapshot_file(segment->base_offset());
         if (status.ok()) {
           drop_segments_below(start, total, done);
         } else {
@@ -241,11 +242,11 @@ void Retention::delete_records(Offset offset, std::function<void(Result<Offset>)
     return;
   }
   if (ONCELOG_MUTANT(kDeleteUnsaved)) {
-    env_.root->set_log_start(metadata_.name(), start);
+    env_.data_dir->set_log_start(metadata_.name(), start);
     raise_log_start(start);
     return done(start);
   }
-  checkpoints_.save_log_start(
+  derived_files_.save_log_start(
       segments_.log_start(), start,
       [this, self = tasks_.keep_alive(), start, done = std::move(done)](Status saved) {
         if (saved.ok()) {
@@ -265,7 +266,7 @@ void Retention::raise_log_start(Offset start) {
   LeaderEpochCache epochs = metadata_.epochs();
   if (epochs.truncate_from_start(start)) {
     metadata_.set_epochs(epochs);
-    checkpoints_.save_epochs(epochs);
+    derived_files_.save_epochs(epochs);
   }
   sidecar_.mark_stale();
   tail_.publish();

@@ -15,7 +15,7 @@
 
 #include "txn/append/log_tail.h"
 #include "txn/append/segment_roller.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/sidecar_builder.h"
 #include "txn/maintenance/file_reaper.h"
 #include "txn/segment/segment_claims.h"
@@ -32,7 +32,7 @@ class Retention {
  public:
   using SegmentsDone = std::function<void(Result<std::size_t>)>;
 
-  Retention(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
+  Retention(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
             LogTail& tail, SegmentRoller& roller, FileReaper& reaper);
 
   /// Returns the number of deleted segments.
@@ -56,7 +56,7 @@ class Retention {
   LogTasks& tasks_;
   SegmentSet& segments_;
   SegmentClaims& claims_;
-  LogCheckpoints& checkpoints_;
+  DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;
   SegmentRoller& roller_;

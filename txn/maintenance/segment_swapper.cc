@@ -30,11 +30,11 @@ SegmentSwapper::SegmentSwapper(const LogContext& log, const Parts& parts)
       tasks_(log.tasks),
       segments_(log.segments),
       claims_(log.claims),
-      checkpoints_(parts.checkpoints),
+      derived_files_(parts.derived_files),
       sidecar_(parts.sidecar),
       tail_(parts.tail),
       appender_(parts.appender),
-      checkpointer_(parts.checkpointer),
+      checkpoint_scheduler_(parts.checkpoint_scheduler),
       reaper_(parts.reaper) {}
 
 Error concurrent_change_error(const std::string& directory) {
@@ -140,10 +140,10 @@ void SegmentSwapper::begin_swap(PendingSwaps pending, const Done& done) {
     std::vector<SidecarSegment> replaced;
     replaced.reserve(cleaned.sources.size());
     for (const std::shared_ptr<LogSegment>& source : cleaned.sources)
-      replaced.push_back(source->facts());
+      replaced.push_back(source->summary());
     sidecar_.begin_swap(std::move(replaced), cleaned.summary);
   }
-  checkpointer_.save_sidecar([this, self = tasks_.keep_alive(), done](const Status& saved) {
+  checkpoint_scheduler_.save_sidecar([this, self = tasks_.keep_alive(), done](const Status& saved) {
     if (!swap_) {  // the log was reloaded
       done(concurrent_change_error(metadata_.directory()));
     } else if (saved.ok() && can_commit()) {
@@ -237,7 +237,7 @@ void SegmentSwapper::end_swap(SegmentClaim claim) {
   swap_->segment->unpin();
   for (const std::shared_ptr<LogSegment>& source : swap_->cleaned().sources) {
     const Offset base = source->base_offset();
-    if (base != swap_->segment->base_offset()) checkpoints_.forget_snapshot_file(base);
+    if (base != swap_->segment->base_offset()) derived_files_.forget_snapshot_file(base);
     env_.cache->forget(*source);  // an open file keeps its space
   }
   swap_->segment.reset();

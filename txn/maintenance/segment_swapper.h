@@ -23,10 +23,10 @@
 
 #include "txn/append/appender.h"
 #include "txn/append/log_tail.h"
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/sidecar_builder.h"
 #include "txn/compaction/group_writer.h"
-#include "txn/maintenance/checkpointer.h"
+#include "txn/maintenance/checkpoint_scheduler.h"
 #include "txn/maintenance/file_reaper.h"
 #include "txn/segment/segment_claims.h"
 #include "txn/segment/segment_set.h"
@@ -51,11 +51,11 @@ class SegmentSwapper {
  public:
   /// The other parts of the log that a swap involves.
   struct Parts {
-    LogCheckpoints& checkpoints;
+    DerivedFileWriter& derived_files;
     SidecarBuilder& sidecar;
     LogTail& tail;
     Appender& appender;
-    Checkpointer& checkpointer;
+    CheckpointScheduler& checkpoint_scheduler;
     FileReaper& reaper;
   };
   SegmentSwapper(const LogContext& log, const Parts& parts);
@@ -105,11 +105,11 @@ class SegmentSwapper {
   LogTasks& tasks_;
   const SegmentSet& segments_;
   SegmentClaims& claims_;
-  LogCheckpoints& checkpoints_;
+  DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;
   Appender& appender_;
-  Checkpointer& checkpointer_;
+  CheckpointScheduler& checkpoint_scheduler_;
   FileReaper& reaper_;
 
   std::optional<Swap> swap_;

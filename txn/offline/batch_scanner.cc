@@ -49,20 +49,22 @@ Result<std::optional<SegmentBatch>> BatchScanner::next() {
 }
 
 std::optional<InvalidBytes> BatchScanner::invalid() const {
-  const std::optional<BadSpot>& bad_batch = impl_->scanner->bad_spot();
-  if (!bad_batch) return std::nullopt;
-  return InvalidBytes{bad_batch->position, bad_batch->expected_offset,
-                      bad_batch->kind == BadKind::kZeros, bad_batch->what};
+  const std::optional<InvalidBatch>& invalid_batch = impl_->scanner->invalid_batch();
+  if (!invalid_batch) return std::nullopt;
+  return InvalidBytes{invalid_batch->position, invalid_batch->expected_offset,
+                      invalid_batch->kind == InvalidReason::kZeros, invalid_batch->what};
 }
 
 Result<std::int64_t> BatchScanner::skip_invalid() {
-  const std::optional<BadSpot> bad_batch = impl_->scanner->bad_spot();
-  if (!bad_batch) return impl_->scanner->position();
+  const std::optional<InvalidBatch> invalid_batch = impl_->scanner->invalid_batch();
+  if (!invalid_batch) return impl_->scanner->position();
   ScanOptions& options = impl_->options;
   options.end = impl_->scanner->end();
   const std::array<OpenSegment, 1> segment{{{options.segment_base, impl_->file, options.end}}};
-  ONCELOG_TRY_ASSIGN(const Behind after, look_behind(segment, {*bad_batch, kNoLeaderEpoch, -1}));
-  options.begin = after.resume_position > bad_batch->position ? after.resume_position : options.end;
+  ONCELOG_TRY_ASSIGN(const TailProbe after,
+                     probe_tail(segment, {*invalid_batch, kNoLeaderEpoch, -1}));
+  options.begin =
+      after.resume_position > invalid_batch->position ? after.resume_position : options.end;
   impl_->scanner.emplace(*impl_->file, options);
   return options.begin;
 }

@@ -8,7 +8,7 @@
 #include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
-#include "recovery/plan/sidecar_places.h"
+#include "recovery/plan/sidecar_match.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
@@ -33,7 +33,8 @@ Status check_against_sidecar(FileSystem& files, const PartitionDirectory& partit
   if (partition.in_use || !files.stat(partition.path + '/' + std::string(kSidecarFile)).ok())
     return {};
   // A load error is ignored here, because copying the segments reports it.
-  const Result<LoadedLog> log = load_read_only(files, partition.path, root_facts_of(partition), {});
+  const Result<LoadedLog> log =
+      load_read_only(files, partition.path, checkpointed_state_of(partition), {});
   if (!log.ok() || log->report.damage.empty()) return {};
   const DamageFinding& first = log->report.damage.front();
   return make_error(ErrorCode::kDamaged, first.what)
@@ -168,8 +169,8 @@ Status DirectorySource::add_active_segment(Offset base_offset, Offset recovery_p
   }
   log.log_end = scanner.next_offset();
   // Only an unfinished write may be left out of the copy.
-  if (const auto& invalid = scanner.bad_spot();
-      invalid && (invalid->kind == BadKind::kOffsetOrder || log.log_end < recovery_point)) {
+  if (const auto& invalid = scanner.invalid_batch();
+      invalid && (invalid->kind == InvalidReason::kOffsetOrder || log.log_end < recovery_point)) {
     return make_error(ErrorCode::kDamaged, "cannot copy the whole active segment: " + invalid->what)
         .at(active_->path(), invalid->position)
         .with_offset(log.log_end);

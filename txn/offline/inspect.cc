@@ -7,7 +7,7 @@
 #include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/explain_lso.h"
 #include "recovery/inspect/partition_directory.h"
-#include "recovery/plan/sidecar_places.h"
+#include "recovery/plan/sidecar_match.h"
 #include "txn/offline/offline_reader.h"
 #include "txn/offline/offline_state.h"
 
@@ -18,7 +18,7 @@ void add_committed_losses(FileSystem& files, LoadedLog& log, Offset high_waterma
   ReadableLog readable{log.directory, log.log_start, log.log_end, log.sidecar_covers};
   if (!log.segments.empty()) {
     readable.last_file = log.segments.back().log_file;
-    readable.end_position = log.segments.back().facts.size;
+    readable.end_position = log.segments.back().summary.size;
   }
   for (DamageFinding& loss : find_committed_losses(files, readable, log.report, high_watermark))
     log.report.damage.push_back(std::move(loss));
@@ -26,8 +26,9 @@ void add_committed_losses(FileSystem& files, LoadedLog& log, Offset high_waterma
 
 Result<OfflineLog> load_offline(FileSystem& files, const PartitionDirectory& directory,
                                 const InspectOptions& options) {
-  ONCELOG_TRY_ASSIGN(LoadedLog log, load_read_only(files, directory.path, root_facts_of(directory),
-                                                   RecoverOptions{}));
+  ONCELOG_TRY_ASSIGN(
+      LoadedLog log,
+      load_read_only(files, directory.path, checkpointed_state_of(directory), RecoverOptions{}));
   PartitionOffsets offsets;
   std::optional<Offset> known = directory.checkpoints.high_watermark;
   if (known)

@@ -151,7 +151,7 @@ Result<JournalView> view_with_journal(FileSystem& files, const std::string& data
   std::vector<std::string> notes;
   std::vector<Error> read_errors;
   const auto replay = replay_journal(*view.files, data_dir, [&](const TopicPartition& name) {
-    return read_root_facts(files, data_dir, name, notes, &read_errors);
+    return read_checkpointed_state(files, data_dir, name, notes, &read_errors);
   });
   if (!read_errors.empty()) return read_errors.front();
   // The replay creates a file only to save batches that it cannot place.

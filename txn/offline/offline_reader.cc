@@ -16,13 +16,13 @@ namespace {
 /// if that is valid, and is 0 otherwise.
 std::int64_t batch_position_before(FileSystem& files, const std::string& directory,
                                    const LoadedSegment& segment, Offset offset) {
-  const Offset base = segment.facts.base_offset;
+  const Offset base = segment.summary.base_offset;
   // The index next to a .log.swap file belongs to the segment that it replaces.
   if (offset <= base || segment.log_file != file_name(FileKind::kLog, base)) return 0;
   const auto bytes = read_whole_file(
       files, directory + "/" + file_name(FileKind::kOffsetIndex, base), kSegmentBytesMax);
   if (!bytes.ok()) return 0;
-  const auto index = OffsetIndex::decode(*bytes, base, kSegmentBytesMax, segment.facts.size);
+  const auto index = OffsetIndex::decode(*bytes, base, kSegmentBytesMax, segment.summary.size);
   // An entry names the last offset of its batch, so the one at or below `offset` - 1 is safe.
   return index.ok() ? (*index)->lookup(offset - 1).position : 0;
 }
@@ -52,9 +52,9 @@ Result<Offset> OfflineReader::read(Offset from, const Visit& visit) {
   bool withheld = false;
   for (const LoadedSegment& segment : loaded_.log.segments) {
     if (segment.next_offset <= next) continue;
-    if (segment.facts.base_offset >= bound_) break;
-    if (next < segment.facts.base_offset)
-      ONCELOG_TRY(check_nothing_lost(next, segment.facts.base_offset));
+    if (segment.summary.base_offset >= bound_) break;
+    if (next < segment.summary.base_offset)
+      ONCELOG_TRY(check_nothing_lost(next, segment.summary.base_offset));
     ONCELOG_TRY_ASSIGN(const Stop stop, read_segment(segment, next, visit));
     if (stop == Stop::kVisitor) return next;
     withheld = stop == Stop::kBound;
@@ -108,9 +108,9 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
   const std::string path = directory + "/" + segment.log_file;
   ONCELOG_TRY_ASSIGN(const auto file, files_.open(path, OpenMode::kRead));
   ScanOptions options;
-  options.segment_base = segment.facts.base_offset;
+  options.segment_base = segment.summary.base_offset;
   options.begin = batch_position_before(files_, directory, segment, next);
-  options.end = segment.facts.size;
+  options.end = segment.summary.size;
   SegmentScanner scanner(*file, options);
   while (true) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
@@ -121,10 +121,10 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
     ONCELOG_TRY_ASSIGN(const bool more, read_batch(*batch, next, visit));
     if (!more) return Stop::kVisitor;
   }
-  if (const auto& bad = scanner.bad_spot(); bad && bad->expected_offset < bound_)
-    return make_error(ErrorCode::kDamaged, bad->what)
-        .at(path, bad->position)
-        .with_offset(bad->expected_offset);
+  if (const auto& invalid = scanner.invalid_batch(); invalid && invalid->expected_offset < bound_)
+    return make_error(ErrorCode::kDamaged, invalid->what)
+        .at(path, invalid->position)
+        .with_offset(invalid->expected_offset);
   return Stop::kEnd;
 }
 
@@ -157,14 +157,14 @@ Result<std::optional<Offset>> find_offset_for_time(FileSystem& files, const Offl
   Offset from = loaded.log.log_start;
   for (const LoadedSegment& segment : loaded.log.segments) {
     if (segment.next_offset <= from) continue;
-    if (segment.facts.largest_timestamp < timestamp) {
+    if (segment.summary.largest_timestamp < timestamp) {
       from = segment.next_offset;
       continue;
     }
     ONCELOG_TRY_ASSIGN(const auto file,
                        files.open(loaded.directory.path + "/" + segment.log_file, OpenMode::kRead));
-    SegmentScanner scanner(*file,
-                           {.end = segment.facts.size, .segment_base = segment.facts.base_offset});
+    SegmentScanner scanner(
+        *file, {.end = segment.summary.size, .segment_base = segment.summary.base_offset});
     for (;;) {
       ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
       if (!batch || batch->header.max_timestamp >= timestamp) break;

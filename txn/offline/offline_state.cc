@@ -41,8 +41,8 @@ LogState without_producers(const OfflineLog& loaded, Offset end) {
       state.leader_epochs.push_back(LeaderEpochInfo{epoch.epoch, epoch.start_offset});
   }
   for (const LoadedSegment& segment : loaded.log.segments)
-    state.segments.push_back(SegmentInfo{segment.facts.base_offset, segment.facts.size,
-                                         segment.facts.largest_timestamp});
+    state.segments.push_back(SegmentInfo{segment.summary.base_offset, segment.summary.size,
+                                         segment.summary.largest_timestamp});
   return state;
 }
 
@@ -92,8 +92,8 @@ Status replay_segment(FileSystem& files, const OfflineLog& loaded, const LoadedS
   ONCELOG_TRY_ASSIGN(const auto file,
                      files.open(loaded.directory.path + "/" + segment.log_file, OpenMode::kRead));
   ScanOptions options;
-  options.segment_base = segment.facts.base_offset;
-  options.end = segment.facts.size;
+  options.segment_base = segment.summary.base_offset;
+  options.end = segment.summary.size;
   SegmentScanner scanner(*file, options);
   while (true) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
@@ -130,11 +130,11 @@ Result<std::vector<AbortedTxnInfo>> aborted_transactions(FileSystem& files,
     const TxnIndex* index = segment.txn_index.get();
     if (index == nullptr) {
       const std::string path =
-          loaded.directory.path + "/" + file_name(FileKind::kTxnIndex, segment.facts.base_offset);
+          loaded.directory.path + "/" + file_name(FileKind::kTxnIndex, segment.summary.base_offset);
       const auto bytes = read_whole_file(files, path, kSegmentBytesMax);
       if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) continue;
       if (!bytes.ok()) return bytes.error();
-      auto read = TxnIndex::decode(*bytes, segment.facts.base_offset);
+      auto read = TxnIndex::decode(*bytes, segment.summary.base_offset);
       if (!read.ok()) {
         Error error = std::move(read).error();
         error.path = path;
@@ -162,7 +162,7 @@ Result<LogState> offline_state_at(FileSystem& files, const OfflineLog& loaded, O
   ONCELOG_TRY_ASSIGN(const Offset from, restore_snapshot(files, loaded, at, producers));
   for (std::size_t i = 0; i < loaded.log.segments.size(); ++i) {
     const LoadedSegment& segment = loaded.log.segments[i];
-    if (segment.next_offset <= from || segment.facts.base_offset >= at) continue;
+    if (segment.next_offset <= from || segment.summary.base_offset >= at) continue;
     ONCELOG_TRY(replay_segment(files, loaded, segment, from, at, producers));
   }
   LogState state = without_producers(loaded, at);

@@ -16,7 +16,7 @@ namespace {
 Result<LogRepairOptions> parse_repair_options(const RepairOptions& options,
                                               std::size_t partition_count) {
   LogRepairOptions out;
-  out.cut = options.truncate;
+  out.truncate = options.truncate;
   if (!options.topic_id) return out;
   ONCELOG_TRY_ASSIGN(const Uuid id, parse_uuid(*options.topic_id));
   if (id.is_zero()) return make_error(ErrorCode::kInvalidArgument, "the topic id must not be zero");
@@ -43,8 +43,8 @@ Result<PartitionRepair> describe_repair(FileSystem& files, const PartitionDirect
   out.before.directory = directory;
   for (const std::string& action : repair.actions)
     out.actions.push_back({action});
-  out.remaining = repair.left;
-  out.needs_truncation = repair.needs_cut;
+  out.remaining = repair.remaining;
+  out.needs_truncation = repair.needs_truncation;
   if (repair.plan != nullptr) {
     ONCELOG_TRY_ASSIGN(out.truncation, survey_truncation(files, *repair.plan));
   }
@@ -108,7 +108,7 @@ Result<RepairReport> lock_and_repair(FileSystem& files, const PartitionListing& 
       continue;
     }
     const PartitionDirectory& directory = directories[i];
-    auto repair = plan_log_repair(files, directory.path, root_facts_of(directory), parsed);
+    auto repair = plan_log_repair(files, directory.path, checkpointed_state_of(directory), parsed);
     planned = repair.status();
     if (!planned.ok()) break;
     auto described = describe_repair(files, directory, *repair);
@@ -144,8 +144,9 @@ Result<RepairPlan> plan_repair(FileSystem& files, const std::string& path,
   plan.report_.data_dir = listing.data_dir;
   for (const std::string& partition : listing.partitions) {
     ONCELOG_TRY_ASSIGN(const PartitionDirectory directory, find_repairable(files, partition));
-    ONCELOG_TRY_ASSIGN(const Repair repair,
-                       plan_log_repair(files, directory.path, root_facts_of(directory), parsed));
+    ONCELOG_TRY_ASSIGN(
+        const Repair repair,
+        plan_log_repair(files, directory.path, checkpointed_state_of(directory), parsed));
     ONCELOG_TRY_ASSIGN(PartitionRepair described, describe_repair(files, directory, repair));
     plan.report_.partitions.push_back(std::move(described));
   }

@@ -30,7 +30,7 @@ Status RepairSession::execute(const PartitionDirectory& partition, Repair repair
   if (is_broker_directory(to_string(name))) return apply(*files_, std::move(repair.plan)).status();
   if (!std::exchange(has_begun_, true)) ONCELOG_TRY(directory_->mark_unclean());
   RecoveryEffects effects;
-  effects.before_cut = [&](Offset end) -> Status {
+  effects.before_truncation = [&](Offset end) -> Status {
     directory_->set_recovery_point(name,
                                    std::min(end, partition.checkpoints.recovery_point.value_or(0)));
     directory_->lower_high_watermark(name, end);

@@ -70,9 +70,9 @@ class TruncationSurvey {
 
 Result<std::optional<RepairTruncation>> survey_truncation(FileSystem& files,
                                                           const RecoveryPlan& plan) {
-  if (!plan.cut && !plan.lowers_floor) return std::optional<RepairTruncation>();
+  if (!plan.truncation && !plan.lowers_floor) return std::optional<RepairTruncation>();
   TruncationSurvey survey(plan);
-  for (std::size_t i = plan.cut ? plan.cut->segment : plan.segments.size();
+  for (std::size_t i = plan.truncation ? plan.truncation->segment : plan.segments.size();
        i < plan.segments.size(); ++i) {
     const SegmentPlan& segment = plan.segments[i];
     const std::string& name = segment.split_from.empty() ? segment.files.log : segment.split_from;

@@ -42,19 +42,19 @@ Status OffsetLog::catch_up() {
   request.bytes_max = kOffsetsPageBytes;
   request.verify_crc = true;
   while (true) {
-    const Marks marks = core_->view().marks();
-    if (!marks.open)
+    const OffsetSnapshot offsets = core_->view().offsets();
+    if (!offsets.open)
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(log_.directory());
-    if (std::exchange(generation_, marks.generation) != marks.generation) reset_table();
+    if (std::exchange(generation_, offsets.generation) != offsets.generation) reset_table();
     if (!corruption_.ok()) return corruption_;
-    next_ = std::max(next_, marks.log_start);
-    if (next_ >= marks.high_watermark) return {};
+    next_ = std::max(next_, offsets.log_start);
+    if (next_ >= offsets.high_watermark) return {};
     request.offset = next_;
     const Result<FetchPage> page = core_->fetch(request, buffer_);
     if (!page.ok()) return page.error();
     // A new segment list is published just before the generation moves, so check both.
     const auto before = std::exchange(segments, core_->view().segments());
-    if (core_->view().generation() != marks.generation || !extends_segments(before, segments)) {
+    if (core_->view().generation() != offsets.generation || !extends_segments(before, segments)) {
       reset_table();
       continue;
     }

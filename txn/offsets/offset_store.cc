@@ -43,7 +43,7 @@ bool strings_fit(const GroupMetadata& group) {
          });
 }
 
-GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::Place& entry) {
+GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::Entry& entry) {
   GroupOffset out;
   out.partition = partition;
   out.pending = entry.pending > 0;
@@ -80,7 +80,7 @@ class OffsetStoreCore {
                            const OffsetCommit& how);
   /// Builds a group metadata record, or its tombstone if `group` is null.
   Result<Prepared> prepare_group(const std::string& name, const GroupMetadata* group);
-  bool is_expired(const OffsetTable::Place& entry, TimestampMs now_ms) const;
+  bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms) const;
 
   template <class Choose>
   Result<std::size_t> remove_from_all_logs(const Choose& choose) {
@@ -206,7 +206,7 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare_group(const std::stri
   return out;
 }
 
-bool OffsetStoreCore::is_expired(const OffsetTable::Place& entry, TimestampMs now_ms) const {
+bool OffsetStoreCore::is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms) const {
   if (entry.pending > 0 || !entry.committed) return false;
   const OffsetLogValue& value = *entry.committed;
   if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
@@ -219,7 +219,7 @@ namespace {
 void send_group(OffsetStoreCore& core, Result<OffsetStoreCore::Prepared> prepared,
                 std::function<void(Status)> done) {
   if (!prepared.ok()) {
-    answer_once<Status>(core.shard(), std::move(done))(prepared.error());
+    make_reply<Status>(core.shard(), std::move(done))(prepared.error());
     return;
   }
   prepared->log->log().append(std::move(prepared->batch), prepared->options,
@@ -253,7 +253,7 @@ void OffsetStore::commit(const std::string& group, const std::vector<GroupOffset
                          const OffsetCommit& how, std::function<void(Status)> done) {
   Result<OffsetStoreCore::Prepared> prepared = core_->prepare(group, offsets, how);
   if (!prepared.ok()) {
-    answer_once<Status>(core_->shard(), std::move(done))(prepared.error());
+    make_reply<Status>(core_->shard(), std::move(done))(prepared.error());
     return;
   }
   OffsetLog& log = *prepared->log;

@@ -36,7 +36,7 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
   if (record.value) {
     ONCELOG_TRY_ASSIGN(value, decode_offset_log_value(*record.value));
   }
-  Place& entry = groups_[key->group][key->partition];
+  Entry& entry = groups_[key->group][key->partition];
   if (header.is_transactional()) {
     ++entry.pending;
     open_[header.producer_id].push_back(
@@ -67,7 +67,7 @@ Status OffsetTable::apply_control(const BatchHeader& header, const RecordView& r
 }
 
 void OffsetTable::resolve(const Pending& pending, bool committed) {
-  Place& entry = groups_[pending.group][pending.partition];
+  Entry& entry = groups_[pending.group][pending.partition];
   ONCELOG_ASSERT(entry.pending > 0);
   --entry.pending;
   // A later record for the key that has already taken effect wins, even if it is a tombstone.
@@ -75,7 +75,7 @@ void OffsetTable::resolve(const Pending& pending, bool committed) {
   erase_if_empty(pending.group, pending.partition);
 }
 
-void OffsetTable::set(Place& entry, Offset record, std::optional<OffsetLogValue> value) {
+void OffsetTable::set(Entry& entry, Offset record, std::optional<OffsetLogValue> value) {
   entry.record = record;
   entry.committed = std::move(value);
 }

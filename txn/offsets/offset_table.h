@@ -25,12 +25,12 @@ namespace oncelog {
 class OffsetTable {
  public:
   /// The state of one partition of a group.
-  struct Place {
+  struct Entry {
     std::optional<OffsetLogValue> committed;  ///< none if deleted or only pending
     Offset record = kNoOffset;  ///< log offset of the record that set or cleared `committed`
     std::size_t pending = 0;    ///< records of open transactions
   };
-  using Entries = std::map<TopicPartition, Place>;
+  using Entries = std::map<TopicPartition, Entry>;
 
   /// Fails with kInvalidRecord or kUnsupportedFormat if a record cannot be decoded. The table must
   /// then be discarded.
@@ -53,7 +53,7 @@ class OffsetTable {
   Status apply_control(const BatchHeader& header, const RecordView& record);
   void apply_group(const std::string& group, const OptionalBytes& value);
   void resolve(const Pending& pending, bool committed);
-  static void set(Place& entry, Offset record, std::optional<OffsetLogValue> value);
+  static void set(Entry& entry, Offset record, std::optional<OffsetLogValue> value);
   void erase_if_empty(const std::string& group, const TopicPartition& partition);
 
   std::map<std::string, Entries> groups_;

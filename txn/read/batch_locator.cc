@@ -64,7 +64,7 @@ Result<BatchLocator::Found> BatchLocator::scan(std::int64_t begin, Offset offset
 Result<BatchLocator::Location> BatchLocator::skip_corruption(const OffsetIndex& index, Found found,
                                                              Offset offset) const {
   if (!found.corruption) return found.location;
-  BadSpot first = *found.corruption;  // of the current run of corrupt batches
+  InvalidBatch first = *found.corruption;  // of the current run of corrupt batches
   while (found.corruption) {
     const std::int64_t position = found.corruption->position;
     const std::optional<OffsetIndexEntry> entry = index.first_from_position(position + 1);
@@ -114,17 +114,17 @@ Result<Offset> BatchLocator::offset_at(std::int64_t position) const {
 Result<BatchLocator::Step> BatchLocator::next(SegmentScanner& scanner) const {
   const Offset expected = scanner.next_offset();
   ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
-  if (!batch) return Step{{}, scanner.bad_spot()};
+  if (!batch) return Step{{}, scanner.invalid_batch()};
   if (!verify_ || batch->header.base_offset == expected) return Step{batch, {}};
   ONCELOG_TRY_ASSIGN(const Offset successor, offset_at(batch->end()));
   if (!is_displaced(batch->header, expected, successor)) return Step{batch, {}};
   return Step{{},
-              BadSpot{BadKind::kOffsetOrder, batch->position, expected,
-                      "invalid base offset " + std::to_string(batch->header.base_offset) +
-                          ": the batch must end before offset " + std::to_string(successor)}};
+              InvalidBatch{InvalidReason::kOffsetOrder, batch->position, expected,
+                           "invalid base offset " + std::to_string(batch->header.base_offset) +
+                               ": the batch must end before offset " + std::to_string(successor)}};
 }
 
-Error BatchLocator::error_of(const BadSpot& corruption) const {
+Error BatchLocator::error_of(const InvalidBatch& corruption) const {
   return make_error(ErrorCode::kDamaged, corruption.what)
       .at(file_.path(), corruption.position)
       .with_offset(corruption.expected_offset);

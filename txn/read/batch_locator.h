@@ -41,16 +41,16 @@ class BatchLocator {
   /// A batch, the corruption found in its place, or neither at the end of the segment.
   struct Step {
     std::optional<ScannedBatch> batch;
-    std::optional<BadSpot> corruption;
+    std::optional<InvalidBatch> corruption;
   };
   /// Advances a scanner of this segment. With `verify`, a displaced batch counts as corruption.
   Result<Step> next(SegmentScanner& scanner) const;
-  Error error_of(const BadSpot& corruption) const;
+  Error error_of(const InvalidBatch& corruption) const;
 
  private:
   struct Found {
     Location location;
-    std::optional<BadSpot> corruption;
+    std::optional<InvalidBatch> corruption;
   };
 
   Result<Found> scan(std::int64_t begin, Offset offset) const;

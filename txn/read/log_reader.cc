@@ -19,10 +19,10 @@ namespace {
 
 constexpr int kTriesMax = 1000;  // removals are rare, so this only prevents a livelock
 
-Error out_of_range(const Marks& marks, Offset offset, const std::string& directory) {
+Error out_of_range(const OffsetSnapshot& offsets, Offset offset, const std::string& directory) {
   return make_error(ErrorCode::kOffsetOutOfRange,
-                    "offset out of range: log start offset " + std::to_string(marks.log_start) +
-                        ", log end offset " + std::to_string(marks.written_end))
+                    "offset out of range: log start offset " + std::to_string(offsets.log_start) +
+                        ", log end offset " + std::to_string(offsets.written_end))
       .at(directory)
       .with_offset(offset);
 }
@@ -154,32 +154,34 @@ void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder&
 
 }  // namespace
 
-Error LogReader::report_failure(const char* operation, const Marks& marks, Error error) const {
-  Error failure = busy_if_reloading(marks, std::move(error));
+Error LogReader::report_failure(const char* operation, const OffsetSnapshot& offsets,
+                                Error error) const {
+  Error failure = busy_if_reloading(offsets, std::move(error));
   damage_.on_read_error(operation, failure);
   return failure;
 }
 
 Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
   for (int i = 0;; ++i) {
-    const Marks marks = view_.marks();
+    const OffsetSnapshot offsets = view_.offsets();
     const std::shared_ptr<const SegmentList> list = view_.segments();
-    if (!marks.open || !list) {
+    if (!offsets.open || !list) {
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
     }
-    Result<FetchPage> page = fetch_once(request, buffer, marks, *list);
-    if (view_.generation() != marks.generation && i < kTriesMax) continue;
+    Result<FetchPage> page = fetch_once(request, buffer, offsets, *list);
+    if (view_.generation() != offsets.generation && i < kTriesMax) continue;
     if (page.ok()) return page;
-    return report_failure("fetch", marks, std::move(page).error());
+    return report_failure("fetch", offsets, std::move(page).error());
   }
 }
 
 Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer& buffer,
-                                        const Marks& marks, const SegmentList& list) const {
-  if (request.offset < marks.log_start || request.offset > marks.written_end) {
-    return out_of_range(marks, request.offset, directory());
+                                        const OffsetSnapshot& offsets,
+                                        const SegmentList& list) const {
+  if (request.offset < offsets.log_start || request.offset > offsets.written_end) {
+    return out_of_range(offsets, request.offset, directory());
   }
-  const Offset limit = limit_of(request.isolation, marks);
+  const Offset limit = limit_of(request.isolation, offsets);
   FetchPageBuilder builder(buffer, request);
   Gathered gathered{request.offset, 0};
   std::size_t first = 0;
@@ -189,13 +191,13 @@ Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer
       return barrier_error(*barrier, request.offset, directory());
     }
     first = list.floor(request.offset);
-    if (first == list.segments.size()) return out_of_range(marks, request.offset, directory());
+    if (first == list.segments.size()) return out_of_range(offsets, request.offset, directory());
     const Offset stop = barrier ? std::min(barrier->first, limit) : limit;
-    const FetchPageBuilder::Place place{view_.id(), marks.generation, request.offset, 0, 0};
+    const FetchPageBuilder::Place place{view_.id(), offsets.generation, request.offset, 0, 0};
     ONCELOG_TRY_ASSIGN(gathered, gather(list, first, request, stop, place, builder));
   }
   if (builder.count() > 0 && request.verdicts) {
-    ONCELOG_TRY(add_verdicts(marks, request.offset, builder));
+    ONCELOG_TRY(add_verdicts(offsets, request.offset, builder));
   } else if (builder.count() > 0 && request.isolation == Isolation::kReadCommitted) {
     ONCELOG_TRY(collect_aborted(list, first, request.offset, builder));
   }
@@ -203,18 +205,19 @@ Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer
   FetchPage page = builder.finish();
   page.next_offset = gathered.next_offset;
   page.bytes_needed = gathered.bytes_needed;
-  page.log_start = marks.log_start;
-  page.high_watermark = marks.high_watermark;
-  page.last_stable_offset = marks.last_stable;
-  page.log_end = marks.written_end;
+  page.log_start = offsets.log_start;
+  page.high_watermark = offsets.high_watermark;
+  page.last_stable_offset = offsets.last_stable;
+  page.log_end = offsets.written_end;
   return page;
 }
 
-Status LogReader::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const {
+Status LogReader::add_verdicts(const OffsetSnapshot& offsets, Offset from,
+                               FetchPageBuilder& page) const {
   // Query the undecided transactions first, so that one that aborts between the two queries appears
   // in the second. Its marker may be in a segment that was created after the page was read.
   std::vector<OngoingTxn> undecided;
-  if (page.next_offset() > marks.last_stable) {
+  if (page.next_offset() > offsets.last_stable) {
     ONCELOG_TRY_ASSIGN(undecided, undecided_txns_());
   }
   const std::shared_ptr<const SegmentList> list = view_.segments();
@@ -229,19 +232,19 @@ Status LogReader::add_verdicts(const Marks& marks, Offset from, FetchPageBuilder
 
 Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
                                                         Isolation isolation) const {
-  const Marks marks = view_.marks();
+  const OffsetSnapshot offsets = view_.offsets();
   const std::shared_ptr<const SegmentList> list = view_.segments();
-  if (!marks.open || !list)
+  if (!offsets.open || !list)
     return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
-  const Offset limit = limit_of(isolation, marks);
+  const Offset limit = limit_of(isolation, offsets);
   const LeaderEpochCache epochs = metadata_.copy_epochs();
   if (timestamp == kLatestTimestamp) {
     const std::optional<EpochEntry> latest = epochs.latest();
     return TimestampOffset{limit, kNoTimestamp, latest ? latest->epoch : kNoLeaderEpoch};
   }
   if (timestamp == kEarliestTimestamp) {
-    return TimestampOffset{marks.log_start, kNoTimestamp,
-                           epochs.epoch_at(marks.log_start).value_or(kNoLeaderEpoch)};
+    return TimestampOffset{offsets.log_start, kNoTimestamp,
+                           epochs.epoch_at(offsets.log_start).value_or(kNoLeaderEpoch)};
   }
   if (timestamp < 0 && timestamp != kMaxTimestamp) {
     return make_error(ErrorCode::kInvalidArgument,
@@ -249,14 +252,14 @@ Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
   }
   DecompressLimits limits;
   limits.batch_bytes_max = metadata_.copy_options().decompressed_bytes_max;
-  Result<TimestampOffset> found = timestamp == kMaxTimestamp
-                                      ? find_maximum(*list, marks.log_start, limits)
-                                      : find_at_or_after(*list, timestamp, marks.log_start, limits);
+  Result<TimestampOffset> found =
+      timestamp == kMaxTimestamp ? find_maximum(*list, offsets.log_start, limits)
+                                 : find_at_or_after(*list, timestamp, offsets.log_start, limits);
   if (!found.ok()) {
     // A segment may have been removed during the read. Search the remaining ones.
-    if (view_.marks().generation != marks.generation)
+    if (view_.offsets().generation != offsets.generation)
       return offset_for_timestamp(timestamp, isolation);
-    return report_failure("timestamp lookup", marks, std::move(found).error());
+    return report_failure("timestamp lookup", offsets, std::move(found).error());
   }
   if (found->offset >= limit) return TimestampOffset{};  // not visible at this isolation level
   return found;

@@ -39,10 +39,10 @@ class LogReader {
 
  private:
   const std::string& directory() const { return metadata_.directory(); }
-  Result<FetchPage> fetch_once(const FetchRequest& request, FetchBuffer& buffer, const Marks& marks,
-                               const SegmentList& list) const;
-  Error report_failure(const char* operation, const Marks& marks, Error error) const;
-  Status add_verdicts(const Marks& marks, Offset from, FetchPageBuilder& page) const;
+  Result<FetchPage> fetch_once(const FetchRequest& request, FetchBuffer& buffer,
+                               const OffsetSnapshot& offsets, const SegmentList& list) const;
+  Error report_failure(const char* operation, const OffsetSnapshot& offsets, Error error) const;
+  Status add_verdicts(const OffsetSnapshot& offsets, Offset from, FetchPageBuilder& page) const;
 
   const ReadView& view_;
   const LogMetadata& metadata_;

@@ -28,8 +28,8 @@ Result<TimestampOffset> find_record(const LogSegment& segment, std::int64_t begi
   while (true) {
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
     if (!batch) {
-      if (!scanner.bad_spot()) return TimestampOffset{};
-      return make_error(ErrorCode::kDamaged, scanner.bad_spot()->what)
+      if (!scanner.invalid_batch()) return TimestampOffset{};
+      return make_error(ErrorCode::kDamaged, scanner.invalid_batch()->what)
           .at(file->path(), scanner.position());
     }
     if (batch->header.last_offset() < from || !want_batch(batch->header)) continue;

@@ -104,7 +104,7 @@ class LogSegment {
   /// Updates the summary after a batch was written. Driver only.
   void grow(const SidecarSegment& summary);
   /// Driver only.
-  const SidecarSegment& facts() const { return summary_; }
+  const SidecarSegment& summary() const { return summary_; }
 
   /// Returns the file and, with `with_indexes`, the indexes. Does not wait for other readers if
   /// they are already open. Errors: I/O errors; kDamaged if the transaction index does not match

@@ -28,22 +28,22 @@ std::size_t SegmentList::next_with_aborted(std::size_t first, Offset to) const {
   return static_cast<std::size_t>(found - aborted_from_.begin());
 }
 
-Offset limit_of(Isolation isolation, const Marks& marks) {
+Offset limit_of(Isolation isolation, const OffsetSnapshot& offsets) {
   switch (isolation) {
     case Isolation::kReadUncommitted:
-      return marks.high_watermark;
+      return offsets.high_watermark;
     case Isolation::kReadCommitted:
-      return marks.last_stable;
+      return offsets.last_stable;
     case Isolation::kLogEnd:
-      return marks.written_end;
+      return offsets.written_end;
   }
-  return marks.last_stable;
+  return offsets.last_stable;
 }
 
-Error busy_if_reloading(const Marks& marks, Error error) {
+Error busy_if_reloading(const OffsetSnapshot& offsets, Error error) {
   const bool is_file_error = error.code == ErrorCode::kNotFound ||
                              error.code == ErrorCode::kDamaged || error.code == ErrorCode::kIo;
-  if (!marks.reloading || !is_file_error) return error;
+  if (!offsets.reloading || !is_file_error) return error;
   return make_error(ErrorCode::kBusy, "the log is being truncated; retry")
       .at(std::move(error.path));
 }
@@ -54,37 +54,37 @@ ReadView::ReadView()
         return views.fetch_add(1, std::memory_order_relaxed) + 1;
       }()) {}
 
-Marks ReadView::marks() const {
+OffsetSnapshot ReadView::offsets() const {
   while (true) {
     const std::uint64_t before = sequence_.load(std::memory_order_acquire);
     if ((before & 1) != 0) continue;
-    Marks marks;
-    marks.log_start = log_start_.load(std::memory_order_acquire);
-    marks.last_stable = last_stable_.load(std::memory_order_acquire);
-    marks.high_watermark = high_watermark_.load(std::memory_order_acquire);
-    marks.durable_end = durable_end_.load(std::memory_order_acquire);
-    marks.written_end = written_end_.load(std::memory_order_acquire);
-    marks.generation = generation_.load(std::memory_order_acquire);
-    marks.open = open_.load(std::memory_order_acquire);
-    marks.reloading = reloading_.load(std::memory_order_acquire);
-    if (sequence_.load(std::memory_order_acquire) == before) return marks;
+    OffsetSnapshot offsets;
+    offsets.log_start = log_start_.load(std::memory_order_acquire);
+    offsets.last_stable = last_stable_.load(std::memory_order_acquire);
+    offsets.high_watermark = high_watermark_.load(std::memory_order_acquire);
+    offsets.durable_end = durable_end_.load(std::memory_order_acquire);
+    offsets.written_end = written_end_.load(std::memory_order_acquire);
+    offsets.generation = generation_.load(std::memory_order_acquire);
+    offsets.open = open_.load(std::memory_order_acquire);
+    offsets.reloading = reloading_.load(std::memory_order_acquire);
+    if (sequence_.load(std::memory_order_acquire) == before) return offsets;
   }
 }
 
-void ReadView::publish(const Marks& marks) {
-  ONCELOG_ASSERT(marks.last_stable <= marks.high_watermark);  // I3
-  ONCELOG_ASSERT(marks.high_watermark <= marks.written_end);  // I3
-  ONCELOG_ASSERT(marks.durable_end <= marks.written_end);     // I2
+void ReadView::publish(const OffsetSnapshot& offsets) {
+  ONCELOG_ASSERT(offsets.last_stable <= offsets.high_watermark);  // I3
+  ONCELOG_ASSERT(offsets.high_watermark <= offsets.written_end);  // I3
+  ONCELOG_ASSERT(offsets.durable_end <= offsets.written_end);     // I2
   const std::uint64_t sequence = sequence_.load(std::memory_order_relaxed);
   sequence_.store(sequence + 1, std::memory_order_release);
-  log_start_.store(marks.log_start, std::memory_order_release);
-  last_stable_.store(marks.last_stable, std::memory_order_release);
-  high_watermark_.store(marks.high_watermark, std::memory_order_release);
-  durable_end_.store(marks.durable_end, std::memory_order_release);
-  written_end_.store(marks.written_end, std::memory_order_release);
-  generation_.store(marks.generation, std::memory_order_release);
-  open_.store(marks.open, std::memory_order_release);
-  reloading_.store(marks.reloading, std::memory_order_release);
+  log_start_.store(offsets.log_start, std::memory_order_release);
+  last_stable_.store(offsets.last_stable, std::memory_order_release);
+  high_watermark_.store(offsets.high_watermark, std::memory_order_release);
+  durable_end_.store(offsets.durable_end, std::memory_order_release);
+  written_end_.store(offsets.written_end, std::memory_order_release);
+  generation_.store(offsets.generation, std::memory_order_release);
+  open_.store(offsets.open, std::memory_order_release);
+  reloading_.store(offsets.reloading, std::memory_order_release);
   sequence_.store(sequence + 2, std::memory_order_release);
 }
 
@@ -93,7 +93,7 @@ void ReadView::publish_segments(const std::shared_ptr<SegmentList>& list) {
   constexpr Offset kNever = std::numeric_limits<Offset>::max();
   list->aborted_from_.clear();
   for (const std::shared_ptr<LogSegment>& segment : list->segments) {
-    const SidecarSegment& summary = segment->facts();
+    const SidecarSegment& summary = segment->summary();
     list->aborted_from_.push_back(summary.aborted_count == 0 ? kNever : summary.aborted_from);
   }
   // The active segment can still gain entries, so it is always searched.

@@ -21,7 +21,7 @@
 
 namespace oncelog {
 
-struct Marks {
+struct OffsetSnapshot {
   Offset log_start = 0;
   Offset last_stable = 0;
   Offset high_watermark = 0;
@@ -30,15 +30,15 @@ struct Marks {
   std::uint64_t generation = 0;
   bool open = false;       ///< false: closed, deleted, failed or not loaded
   bool reloading = false;  ///< files may be truncated, so read errors are not conclusive
-  friend bool operator==(const Marks&, const Marks&) = default;
+  friend bool operator==(const OffsetSnapshot&, const OffsetSnapshot&) = default;
 };
 
 /// The exclusive upper bound of the offsets that `isolation` may read.
-Offset limit_of(Isolation isolation, const Marks& marks);
+Offset limit_of(Isolation isolation, const OffsetSnapshot& offsets);
 
 /// Returns kBusy in place of a missing-file, corruption or I/O error during a reload, because a
 /// truncation may have caused it. Returns any other error unchanged.
-Error busy_if_reloading(const Marks& marks, Error error);
+Error busy_if_reloading(const OffsetSnapshot& offsets, Error error);
 
 struct SegmentList {
   std::vector<std::shared_ptr<LogSegment>> segments;  ///< ascending, at least one; last is active
@@ -64,14 +64,14 @@ class ReadView {
  public:
   ReadView();
 
-  Marks marks() const;
+  OffsetSnapshot offsets() const;
   /// The generation of the current offset snapshot.
   std::uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
   std::shared_ptr<const SegmentList> segments() const { return list_.get(); }
   /// Unique among the views of this process.
   std::uint64_t id() const { return id_; }
 
-  void publish(const Marks& marks);
+  void publish(const OffsetSnapshot& offsets);
   void publish_segments(const std::shared_ptr<SegmentList>& list);
 
  private:

@@ -55,7 +55,7 @@ Result<std::int64_t> truncation_position(File& file, Offset base_offset, Offset 
 }
 
 Status truncate_file(FileSystem& files, const std::string& directory, Offset base_offset,
-                     const CutOptions& options) {
+                     const TruncationOptions& options) {
   const std::string path = directory + '/' + file_name(FileKind::kLog, base_offset);
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const std::int64_t position,
@@ -109,7 +109,7 @@ Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::
 }
 
 Status truncate_segment_files(FileSystem& files, const std::string& directory,
-                              const CutOptions& options) {
+                              const TruncationOptions& options) {
   ONCELOG_TRY_ASSIGN(const LiveFiles live, list_live(files, directory));
   for (const PartitionFileName& name : live.files) {
     if (name.kind != FileKind::kSnapshot || name.base_offset <= options.offset) continue;
@@ -136,7 +136,7 @@ Status mark_deleted(FileSystem& files, const std::string& directory, Offset base
     } else if (moved.error().code != ErrorCode::kNotFound) {
       return moved;
     }
-    give_way();  // retention may rename thousands
+    yield_cpu();  // retention may rename thousands
   }
   return {};
 }

@@ -33,7 +33,7 @@ std::string file_stem(Offset base_offset);
 Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::string& directory,
                                                   Offset base_offset);
 
-struct CutOptions {
+struct TruncationOptions {
   Offset offset = 0;  ///< first offset to remove; a batch that contains it is removed entirely
   TailReaders readers = TailReaders::kNone;
 };
@@ -41,7 +41,7 @@ struct CutOptions {
 /// segment that contains `offset` is kept, even if it becomes empty, and has no other hard link
 /// afterwards.
 Status truncate_segment_files(FileSystem& files, const std::string& directory,
-                              const CutOptions& options);
+                              const TruncationOptions& options);
 
 /// Renames the existing files of the given kinds to ".deleted", and adds the new paths to
 /// `renamed`.

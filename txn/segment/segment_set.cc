@@ -41,16 +41,16 @@ void SegmentSet::stop_reads() {
   next_generation();
 }
 
-Marks SegmentSet::marks(const Watermarks& written, const OngoingTxns& txns) const {
-  Marks marks;
-  marks.log_start = log_start_;
-  marks.high_watermark = high_watermark_;
-  marks.last_stable = txns.last_stable(log_start_, high_watermark_);
-  marks.durable_end = std::min(written.durable_end(), readable_end_);
-  marks.written_end = std::min(written.written_end(), readable_end_);
-  marks.generation = generation_;
-  marks.open = !reads_stopped_;
-  return marks;
+OffsetSnapshot SegmentSet::offsets(const Watermarks& written, const OngoingTxns& txns) const {
+  OffsetSnapshot offsets;
+  offsets.log_start = log_start_;
+  offsets.high_watermark = high_watermark_;
+  offsets.last_stable = txns.last_stable(log_start_, high_watermark_);
+  offsets.durable_end = std::min(written.durable_end(), readable_end_);
+  offsets.written_end = std::min(written.written_end(), readable_end_);
+  offsets.generation = generation_;
+  offsets.open = !reads_stopped_;
+  return offsets;
 }
 
 }  // namespace oncelog

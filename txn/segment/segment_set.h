@@ -45,9 +45,9 @@ class SegmentSet {
   Offset high_watermark() const { return high_watermark_; }
   void set_high_watermark(Offset offset) { high_watermark_ = offset; }
   /// Whether the embedder sets the high watermark.
-  bool embedder_moves() const { return embedder_moves_; }
-  void let_embedder_move() { embedder_moves_ = true; }
-  void stop_embedder_moving() { embedder_moves_ = false; }
+  bool embedder_sets_high_watermark() const { return embedder_sets_high_watermark_; }
+  void enable_embedder_high_watermark() { embedder_sets_high_watermark_ = true; }
+  void disable_embedder_high_watermark() { embedder_sets_high_watermark_ = false; }
   /// Hides offsets from `end` on until the next `load`.
   void limit_reads(Offset end);
   /// New readers find the log closed.
@@ -55,8 +55,8 @@ class SegmentSet {
   /// Makes reads in progress start over.
   void next_generation() { ++generation_; }
 
-  Marks marks(const Watermarks& written, const OngoingTxns& txns) const;
-  void publish(const Marks& marks) { view_.publish(marks); }
+  OffsetSnapshot offsets(const Watermarks& written, const OngoingTxns& txns) const;
+  void publish(const OffsetSnapshot& offsets) { view_.publish(offsets); }
 
  private:
   ReadView view_;
@@ -65,7 +65,7 @@ class SegmentSet {
   Offset readable_end_ = kUnlimited;
   Offset log_start_ = 0;
   Offset high_watermark_ = 0;
-  bool embedder_moves_ = false;
+  bool embedder_sets_high_watermark_ = false;
   bool reads_stopped_ = false;
 };
 

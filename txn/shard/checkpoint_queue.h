@@ -37,7 +37,7 @@ class CheckpointQueue {
   };
 
   /// Borrows all arguments.
-  CheckpointQueue(Shard& shard, UpkeepLane& maintenance, SharedSync& shared)
+  CheckpointQueue(Shard& shard, MaintenanceQueue& maintenance, SharedSync& shared)
       : shard_(shard), maintenance_(maintenance), shared_(shared) {}
 
   /// `data_dir` and `device` identify the data directory. Jobs run in any order.
@@ -62,7 +62,7 @@ class CheckpointQueue {
   void end_batch(Directory& directory);
 
   Shard& shard_;
-  UpkeepLane& maintenance_;
+  MaintenanceQueue& maintenance_;
   SharedSync& shared_;
   std::map<std::string, Directory> directories_;
 };

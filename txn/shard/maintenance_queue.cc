@@ -6,7 +6,7 @@
 #include "storage/base/assert.h"
 
 namespace oncelog {
-Executor& UpkeepLane::executor() {
+Executor& MaintenanceQueue::executor() {
   if (!executor_ && shard_.io().has_threads()) {
     Result<std::unique_ptr<ThreadExecutor>> started =
         ThreadExecutor::create(1, ThreadPriority::kLow);
@@ -15,7 +15,7 @@ Executor& UpkeepLane::executor() {
   return executor_ ? *executor_ : shard_.io().executor();
 }
 
-Executor& UpkeepLane::flush_executor() {
+Executor& MaintenanceQueue::flush_executor() {
   constexpr std::size_t kThreadsMax = 64;
   // An embedder's own executor keeps these tasks: it may count them or wait for them.
   const bool is_builtin = dynamic_cast<ThreadExecutor*>(&shard_.io().executor()) != nullptr;
@@ -26,13 +26,13 @@ Executor& UpkeepLane::flush_executor() {
   return flush_executor_ ? *flush_executor_ : shard_.io().executor();
 }
 
-void UpkeepLane::ask_for_turn(Turn turn) {
+void MaintenanceQueue::request_turn(Turn turn) {
   if (!throttle_) throttle_.emplace(shard_.metrics());
   waiting_.push_back(std::move(turn));
   schedule_next();
 }
 
-void UpkeepLane::schedule_next() {
+void MaintenanceQueue::schedule_next() {
   if (has_turn_ || waiting_.empty()) return;
   has_turn_ = true;
   shard_.post_at(next_turn_ns_, [this] {
@@ -44,7 +44,7 @@ void UpkeepLane::schedule_next() {
   });
 }
 
-void UpkeepLane::end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry) {
+void MaintenanceQueue::end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry) {
   ONCELOG_ASSERT(has_turn_);
   const std::int64_t pause_ns = throttle_->pause_after(bytes, took_ns);
   next_turn_ns_ = shard_.metrics().now_ns() + (hurry ? 0 : pause_ns);

@@ -19,9 +19,9 @@
 
 namespace oncelog {
 
-class UpkeepLane {
+class MaintenanceQueue {
  public:
-  explicit UpkeepLane(Shard& shard) : shard_(shard) {}
+  explicit MaintenanceQueue(Shard& shard) : shard_(shard) {}
 
   /// For long tasks that no caller waits for. The first call starts its thread. If no thread can be
   /// started, returns the executor of the `Io`.
@@ -33,7 +33,7 @@ class UpkeepLane {
   /// Returns whether it started a removal, in which case it must call `end_turn`.
   using Turn = std::function<bool()>;
   /// Queues `turn`. It never runs before this function returns.
-  void ask_for_turn(Turn turn);
+  void request_turn(Turn turn);
   /// Reports that removing `bytes` took `took_ns`. `hurry` skips the pause, for a full disk.
   void end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry);
 
@@ -41,7 +41,7 @@ class UpkeepLane {
   void schedule_next();
 
   Shard& shard_;
-  std::optional<UpkeepPace> throttle_;  // for removals; created by the first one
+  std::optional<MaintenanceThrottle> throttle_;  // for removals; created by the first one
   std::unique_ptr<ThreadExecutor> executor_;
   std::unique_ptr<ThreadExecutor> flush_executor_;
   std::deque<Turn> waiting_;

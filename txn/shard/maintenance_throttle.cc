@@ -18,14 +18,14 @@ constexpr std::int64_t kWorkMaxNs = 2'000'000;
 
 }  // namespace
 
-UpkeepPace::UpkeepPace(const MetricsRecorder& metrics)
+MaintenanceThrottle::MaintenanceThrottle(const MetricsRecorder& metrics)
     : metrics_(metrics),
       sampled_at_ns_(metrics.now_ns()),
       appended_(metrics.appended_bytes()),
       quiet_from_ns_(sampled_at_ns_),
-      rested_until_ns_(sampled_at_ns_) {}
+      paused_until_ns_(sampled_at_ns_) {}
 
-std::int64_t UpkeepPace::pause_after(std::int64_t bytes, std::int64_t took_ns) {
+std::int64_t MaintenanceThrottle::pause_after(std::int64_t bytes, std::int64_t took_ns) {
   const std::int64_t now_ns = metrics_.now_ns();
   const std::uint64_t appended = metrics_.appended_bytes();
   const auto elapsed_ns = static_cast<double>(now_ns - std::exchange(sampled_at_ns_, now_ns));
@@ -36,15 +36,15 @@ std::int64_t UpkeepPace::pause_after(std::int64_t bytes, std::int64_t took_ns) {
       std::min(static_cast<double>(took_ns * kPauseFactor), keep_up_ns));
 }
 
-void UpkeepPace::rest(std::int64_t bytes) {
-  const std::int64_t took_ns = std::min(metrics_.now_ns() - rested_until_ns_, kWorkMaxNs);
+void MaintenanceThrottle::pause(std::int64_t bytes) {
+  const std::int64_t took_ns = std::min(metrics_.now_ns() - paused_until_ns_, kWorkMaxNs);
   const std::int64_t pause_ns = pause_after(bytes, took_ns);
-  if (is_beside_appends()) {
+  if (has_recent_appends()) {
     metrics_.clock().sleep_ns(pause_ns);
   } else {
-    give_way();
+    yield_cpu();
   }
-  rested_until_ns_ = metrics_.now_ns();
+  paused_until_ns_ = metrics_.now_ns();
 }
 
 }  // namespace oncelog

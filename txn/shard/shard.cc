@@ -196,7 +196,8 @@ void Shard::sleep(Waiter& waiter, std::unique_lock<std::mutex> lock) {
   waiter.sleep_index_ = asleep_.size();
   asleep_.push_back(&waiter);
   lock.unlock();
-  for (std::uint32_t wake_count = futex_.strokes(); !waiter.woken_; wake_count = futex_.strokes())
+  for (std::uint32_t wake_count = futex_.wake_count(); !waiter.woken_;
+       wake_count = futex_.wake_count())
     futex_.wait(wake_count, waiter.wake_bit_);
 }
 
@@ -205,7 +206,7 @@ void Shard::wake(Waiter* waiter) {
   if (waiter == nullptr) return;
   const std::uint32_t wake_bit = waiter->wake_bit_;
   waiter->woken_ = true;
-  futex_.ring(wake_bit);
+  futex_.wake(wake_bit);
 }
 
 /// Releases the blocking callers whose work finished in this round.
@@ -226,7 +227,7 @@ void Shard::wake_finished() {
       if (sleeps) waiter->woken_ = true;
     }
   }
-  if (wake_bits != 0) futex_.ring(wake_bits);
+  if (wake_bits != 0) futex_.wake(wake_bits);
   finished_.clear();
 }
 

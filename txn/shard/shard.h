@@ -197,7 +197,7 @@ class Shard {
   bool stopping_ = false;                  // guarded by token_mutex_
   std::vector<Waiter*> asleep_;            // guarded by token_mutex_
   std::uint32_t next_wake_bit_ = 1;        // guarded by token_mutex_; waiters may share a bit
-  Bell futex_;                             // blocking callers sleep on it
+  BitsetFutex futex_;                      // blocking callers sleep on it
 
   CallbackQueue callbacks_;
 

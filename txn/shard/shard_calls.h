@@ -49,7 +49,7 @@ Status wait_for_status(Target& shard, Start start) {
 
 /// Runs `read` on the shard, and blocks until it can return the result.
 template <class T, class Target, class Read>
-Result<T> ask(Target& shard, Read read) {
+Result<T> run_and_wait(Target& shard, Read read) {
   return wait_for<T>(shard, [&](const std::function<void(Result<T>)>& done) { done(read()); });
 }
 
@@ -57,7 +57,7 @@ Result<T> ask(Target& shard, Read read) {
 /// into the queue, because the callback may own the last reference to the store, which must not be
 /// destroyed inside a round.
 template <class Outcome>
-std::function<void(Outcome)> answer_once(Shard& shard, std::function<void(Outcome)> callback) {
+std::function<void(Outcome)> make_reply(Shard& shard, std::function<void(Outcome)> callback) {
   const auto held = std::make_shared<std::function<void(Outcome)>>(std::move(callback));
   return [&shard, held](Outcome outcome) {
     shard.call_back([callback = std::exchange(*held, nullptr), outcome = std::move(outcome)] {

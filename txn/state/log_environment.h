@@ -21,9 +21,9 @@ namespace oncelog {
 
 /// A log's data directory and shard. They change together when the log is moved.
 struct LogPlacement {
-  DataDir* root = nullptr;
+  DataDir* data_dir = nullptr;
   Shard* shard = nullptr;
-  UpkeepLane* lane = nullptr;
+  MaintenanceQueue* maintenance = nullptr;
   CheckpointQueue* checkpoints = nullptr;
   ShardTimers* deadlines = nullptr;  ///< run by the shard's tick; null without periodic work
   JournalWriter* journal = nullptr;  ///< null if every log syncs its own segment

@@ -22,7 +22,7 @@ void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) 
   ++running_;
   auto status = std::make_shared<Status>();
   env_.shard->background(
-      [status, data_dir = env_.root, work = std::move(work)] {
+      [status, data_dir = env_.data_dir, work = std::move(work)] {
         *status = data_dir->reserve().run(Reserve::Use::kLog, work);
       },
       [this, owner = keep_alive(), status, done = std::move(done)] {
@@ -60,9 +60,9 @@ void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish) 
       ended();
       then(status);
     };
-    run_retrying(work, end, &env_.lane->flush_executor());
+    run_retrying(work, end, &env_.maintenance->flush_executor());
   };
-  env_.checkpoints->add(env_.root->path(), env_.root->device(), std::move(job));
+  env_.checkpoints->add(env_.data_dir->path(), env_.data_dir->device(), std::move(job));
 }
 
 void LogTasks::attempt(const std::shared_ptr<RetriedTask>& task) {

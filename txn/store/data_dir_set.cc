@@ -205,7 +205,7 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
 Status DataDirSet::isolate_failure(DataDir& data_dir, Status status) {
   if (status.ok() || is_shortage(status.error())) return status;
   data_dir.fail(status.error());
-  data_dir.left_journal().abandon();
+  data_dir.replayed_journal().abandon();
   report_failure(data_dir.path(), status.error());
   return {};
 }
@@ -282,7 +282,7 @@ Status DataDirSet::close(std::set<const DataDir*> unclean) {
     keep_first_error(first, shard->journal().close());
   stop_background_work();
   for (DataDir* const data_dir : started_) {
-    const bool is_clean = !unclean.contains(data_dir) && !data_dir->left_journal().exists();
+    const bool is_clean = !unclean.contains(data_dir) && !data_dir->replayed_journal().exists();
     Status written = data_dir->write();
     if (written.ok() && is_clean) written = data_dir->write_clean_marker();
     keep_first_error(first, std::move(written));
@@ -293,7 +293,7 @@ Status DataDirSet::close(std::set<const DataDir*> unclean) {
 
 void DataDirSet::abandon_replays() {
   for (const DataDir* const data_dir : started_)
-    data_dir->left_journal().abandon();
+    data_dir->replayed_journal().abandon();
 }
 
 void DataDirSet::abandon() {

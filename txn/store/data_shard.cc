@@ -12,12 +12,12 @@ DataShard::DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumb
       events_(events),
       journal_(data_dir, number, shard, events),
       housekeeping_(options, shard.io().clock(), shard),
-      checkpoints_(shard, housekeeping_.lane(), shared_sync) {
+      checkpoints_(shard, housekeeping_.maintenance(), shared_sync) {
   if (number == 0) watch_.emplace(data_dir, shard, events);
   journal_.start(options);
-  placement_ = {.root = &data_dir,
+  placement_ = {.data_dir = &data_dir,
                 .shard = &shard,
-                .lane = &housekeeping_.lane(),
+                .maintenance = &housekeeping_.maintenance(),
                 .checkpoints = &checkpoints_,
                 .deadlines = options.background ? &deadlines_ : nullptr,
                 .journal = journal_.writer()};
@@ -47,11 +47,13 @@ void DataShard::notify_of_space(const LogRegistry& logs) {
 void DataShard::check_failures(const LogRegistry& logs) {
   const Status failure = data_dir_.failure();
   const std::uint64_t events = events_.count(StoreEvent::Kind::kFailed);
-  const bool is_healthy = failure.ok() && failed_logs_ == 0 && !data_dir_.left_journal().exists();
+  const bool is_healthy =
+      failure.ok() && failed_logs_ == 0 && !data_dir_.replayed_journal().exists();
   if (std::exchange(failure_events_, events) == events && is_healthy) return;
   std::size_t failed = 0;
   for (const std::shared_ptr<LogCore>& log : logs.cores_here()) {
-    const Status offline = failure.ok() ? data_dir_.left_journal().failure(log->name()) : failure;
+    const Status offline =
+        failure.ok() ? data_dir_.replayed_journal().failure(log->name()) : failure;
     if (!offline.ok()) log->fail(offline.error());
     if (log->has_failed()) ++failed;
   }

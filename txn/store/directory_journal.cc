@@ -42,7 +42,7 @@ void DirectoryJournal::start(const StoreOptions& options) {
     writer_ = std::make_unique<JournalWriter>(
         io.files(), make_driver(), journal_options(io.clock(), data_dir_.path(), number_, options));
   }
-  if (data_dir_.left_journal().exists()) {
+  if (data_dir_.replayed_journal().exists()) {
     release_replayed_journal();
   } else if (writer_ != nullptr) {
     writer_->start();
@@ -58,7 +58,7 @@ void DirectoryJournal::tick() {
 
 void DirectoryJournal::release_replayed_journal() {
   retry_at_ns_.reset();
-  background()([this] { return data_dir_.left_journal().sync_and_release_healthy_logs(); },
+  background()([this] { return data_dir_.replayed_journal().sync_and_release_healthy_logs(); },
                [this](const Status& released) { on_replayed_journal_released(released); });
 }
 
@@ -66,14 +66,14 @@ void DirectoryJournal::on_replayed_journal_released(const Status& released) {
   const bool is_abandoned = !released.ok() && released.error().code == ErrorCode::kNotOpen;
   if (state_ != State::kRunning || is_abandoned) return;
   if (number_ == 0 && !std::exchange(has_reported_logs_, true)) {
-    for (const auto& [name, error] : data_dir_.left_journal().failures())
+    for (const auto& [name, error] : data_dir_.replayed_journal().failures())
       events_.emit(StoreEvent::Kind::kFailed, name, "the log is offline: " + to_string(error));
   }
   if (!released.ok() && is_shortage(released.error())) {
     retry_at_ns_ = shard_.io().clock().monotonic_ns() + kReleaseRetryNs;
   } else if (!released.ok()) {
     report_failure(released.error());
-  } else if (data_dir_.left_journal().exists()) {
+  } else if (data_dir_.replayed_journal().exists()) {
     report_failure(make_error(ErrorCode::kIo, "it is kept for logs that could not be restored"));
   } else if (writer_ != nullptr) {
     writer_->start();
@@ -152,15 +152,15 @@ void DirectoryJournal::finish_operation() {
 }
 
 Status DirectoryJournal::restore_entries(const TopicPartition& name) {
-  ONCELOG_TRY(data_dir_.left_journal().settle(name));
+  ONCELOG_TRY(data_dir_.replayed_journal().sync_and_release(name));
   if (writer_ == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
-    settle_journal(shard_.io().files(), data_dir_, writer(), name, background(), done);
+    release_journal_entries(shard_.io().files(), data_dir_, writer(), name, background(), done);
   });
 }
 
 Status DirectoryJournal::void_entries(const TopicPartition& name) {
-  ONCELOG_TRY(data_dir_.left_journal().settle(name));
+  ONCELOG_TRY(data_dir_.replayed_journal().sync_and_release(name));
   JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
@@ -173,7 +173,7 @@ Status DirectoryJournal::void_entries(const TopicPartition& name) {
 }
 
 Status DirectoryJournal::forget(const TopicPartition& name) {
-  data_dir_.left_journal().forget(name);
+  data_dir_.replayed_journal().forget(name);
   JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
@@ -183,7 +183,7 @@ Status DirectoryJournal::forget(const TopicPartition& name) {
 }
 
 Status DirectoryJournal::void_deleted(const JournalLogName& name) {
-  ONCELOG_TRY(data_dir_.left_journal().sync_and_release_healthy_logs());
+  ONCELOG_TRY(data_dir_.replayed_journal().sync_and_release_healthy_logs());
   if (writer_ == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {
     JournalLog* const log = writer_->find_deleted(name);
@@ -193,7 +193,7 @@ Status DirectoryJournal::void_deleted(const JournalLogName& name) {
 }
 
 Status DirectoryJournal::close() {
-  ONCELOG_TRY(data_dir_.left_journal().sync_and_release_all());
+  ONCELOG_TRY(data_dir_.replayed_journal().sync_and_release_all());
   JournalWriter* const journal = writer();
   if (journal == nullptr) return {};
   return wait_for_status(shard_, [&](const Done& done) {

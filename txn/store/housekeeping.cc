@@ -18,7 +18,7 @@ constexpr std::size_t kCompactionChecksPerTick = 256;  // a check does no I/O
 Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& shard)
     : clock_(clock),
       shard_(shard),
-      lane_(shard),
+      maintenance_(shard),
       retention_{options.retention_interval_ms, kLogsPerTick, clock.monotonic_ns()},
       expiry_{options.producer_expiry_interval_ms, kLogsPerTick, clock.monotonic_ns()},
       compaction_{options.compaction_interval_ms, kCompactionChecksPerTick, clock.monotonic_ns()} {}

@@ -27,7 +27,7 @@ class Housekeeping {
   void tick(const LogRegistry& logs);
   /// Starts the next retention round without waiting for its interval, because the disk is full.
   void expedite_retention();
-  UpkeepLane& lane() { return lane_; }
+  MaintenanceQueue& maintenance() { return maintenance_; }
 
  private:
   /// Runs a task on every log once per interval.
@@ -47,7 +47,7 @@ class Housekeeping {
 
   Clock& clock_;
   Shard& shard_;
-  UpkeepLane lane_;
+  MaintenanceQueue maintenance_;
   Round retention_;
   Round expiry_;
   Round compaction_;

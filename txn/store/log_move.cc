@@ -35,7 +35,7 @@ LogMove::LogMove(Io& io, Catalog& catalog, LogCore& log, DataDir& from, const Lo
       log_(log),
       from_(from),
       placement_(to),
-      to_(*to.root),
+      to_(*to.data_dir),
       staging_(move_staging_path(to_, log.name())),
       target_(partition_path(to_, log.name())) {
   ONCELOG_ASSERT(&from_ != &to_);
@@ -58,7 +58,7 @@ Status LogMove::run(const IsWanted& is_wanted) {
       return catalog.confirm(name);
     };
     moved =
-        wait_for_status(log_.route(), [&](const Done& done) { log_.hand_over(destination, done); });
+        wait_for_status(log_.route(), [&](const Done& done) { log_.move_to(destination, done); });
   }
   if (!is_committed_) static_cast<void>(remove_partition_directory(files_, staging_));
   return moved;
@@ -95,7 +95,7 @@ Status LogMove::place(MoveCopy& copy, const FinalFiles& last, const SegmentList&
   ONCELOG_ASSERT(!is_committed_);
   const TopicPartition& name = log_.name();
   ONCELOG_TRY(copy.complete(last, list));
-  last.tell(to_, name, last.end);
+  last.record_offsets(to_, name, last.end);
   to_.set_cleaned_to(name, from_.cleaned_to(name).value_or(kNoOffset));
   ONCELOG_TRY(to_.write());
   ONCELOG_TRY(files_.rename(staging_, target_));

@@ -228,7 +228,7 @@ Status LogOpener::check_and_load(Opening& opening) const {
   DataDir& data_dir = *opening.log.location.data_dir;
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(data_dir.failure());
-  ONCELOG_TRY(data_dir.left_journal().failure(opening.name));
+  ONCELOG_TRY(data_dir.replayed_journal().failure(opening.name));
   ONCELOG_TRY(resolve_legacy_move_source(
       *environment_.files, opening.log.location.directory,
       [this](const std::string& path) { return directories_.find_online(path).ok(); }));
@@ -272,7 +272,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   RecoverOptions options = recover_options_of(opening.options);
   options.now_ms = environment_.clock->wall_ms();
   options.clock = environment_.clock;
-  RootFacts checkpointed = data_dir.facts_of(name);
+  CheckpointedState checkpointed = data_dir.checkpointed_state_of(name);
   checkpointed.clean = checkpointed.clean && !log.is_modified;
   opening.was_clean = checkpointed.clean;
   if (log.is_modified)
@@ -286,8 +286,9 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   const bool was_modified = std::exchange(log.is_modified, true);
   const bool was_unclean = std::exchange(log.is_unclean, true);
   RecoveryEffects effects;
-  effects.before_cut = [&](Offset recovery_point) -> Status {
-    ONCELOG_TRY(data_dir.left_journal().settle(name));  // a replay must not undo the truncation
+  effects.before_truncation = [&](Offset recovery_point) -> Status {
+    ONCELOG_TRY(data_dir.replayed_journal().sync_and_release(
+        name));  // a replay must not undo the truncation
     data_dir.set_recovery_point(name, recovery_point);
     return data_dir.write();
   };

@@ -39,13 +39,13 @@ MoveCopy::MoveCopy(FileSystem& files, LogCore& log, std::string staging_director
 Status MoveCopy::copy_ahead(const IsWanted& is_wanted) {
   for (int passes = 0; passes < kMovePassesMax; ++passes) {
     ONCELOG_TRY(is_wanted());
-    ONCELOG_TRY_ASSIGN(SourceFiles source, ask<SourceFiles>(log_.route(), [this] {
+    ONCELOG_TRY_ASSIGN(SourceFiles source, run_and_wait<SourceFiles>(log_.route(), [this] {
                          return describe_segments(files_, log_, *log_.view().segments());
                        }));
     ONCELOG_TRY_ASSIGN(const CopyPass pass, copy(source, is_wanted));
     // After a truncation or a compaction, more than the latest appends may be left to copy.
     const bool is_current =
-        !pass.skipped && log_.view().marks().generation == source.other_files_version;
+        !pass.skipped && log_.view().offsets().generation == source.other_files_version;
     if (is_current && pass.segment_bytes <= kPausedBytesMax) break;
   }
   return {};
@@ -60,7 +60,7 @@ Status MoveCopy::complete(const FinalFiles& last, const SegmentList& list) {
 
 Result<CopyPass> MoveCopy::copy(SourceFiles& source, const IsWanted& is_wanted) {
   // Snapshot names are reused after a truncation, which changes the generation.
-  source.other_files_version = log_.view().marks().generation;
+  source.other_files_version = log_.view().offsets().generation;
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(source.directory));
   for (const DirEntry& entry : entries) {
     if (is_moved_whole(entry)) source.other_files.push_back(entry.name);

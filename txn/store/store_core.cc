@@ -218,7 +218,7 @@ Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, D
     return from.failure();
   }
   // The copy is made from the segments, so no record may depend on the journal left by a crash.
-  ONCELOG_TRY(from.left_journal().settle(name));
+  ONCELOG_TRY(from.replayed_journal().sync_and_release(name));
   DataShard& destination = directories_.shard_of(to, name);
   // An earlier move away from `to` may have failed before it voided its entries.
   ONCELOG_TRY(destination.journal().void_entries(name));

@@ -159,7 +159,7 @@ TEST(GoldenRecovery, OpeningAgainFindsNothingLeftToDo) {
     const auto first = recover_directory(real_files(), copy.directory, copy.root, options);
     ASSERT_TRUE(first.ok()) << golden.name;
     const FileMap after = read_files(copy.directory);
-    RootFacts root = copy.root;
+    CheckpointedState root = copy.root;
     root.clean = false;
     root.recovery_point = std::min(root.recovery_point.value_or(0), first->log_end);
 

@@ -60,7 +60,7 @@ TEST(RecoveryTrap, H052MissingIndexesAreBuiltAgainWithoutAScanOfOtherSegments) {
   for (const FileKind kind : {FileKind::kOffsetIndex, FileKind::kTimeIndex}) {
     ASSERT_TRUE(disk->remove_file(directory + file_name(kind, 0)).ok());
   }
-  RootFacts root = root_at(9);
+  CheckpointedState root = root_at(9);
 
   const auto log = recover_on(*disk, root, small_options());
 
@@ -149,7 +149,7 @@ TEST(RecoveryTrap, H056ZerosAtTheEndOfATimeIndexAreNoEntry) {
     const auto log = recover_on(image, root_at(9, true));
 
     ASSERT_TRUE(log.ok());
-    EXPECT_EQ(log->segments[0].facts.largest_timestamp, 1007);
+    EXPECT_EQ(log->segments[0].summary.largest_timestamp, 1007);
     ASSERT_NE(log->segments[0].time_index, nullptr);
     EXPECT_EQ(log->segments[0].time_index->last().timestamp, 1007);
   }

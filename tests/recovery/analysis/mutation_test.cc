@@ -22,7 +22,7 @@ LogImage full_image(bool with_sidecar) {
     image.add({.value_bytes = 80, .producer_id = 7, .sequence = i, .transactional = true});
   image.add_marker(7, 0, false);
   image.file(file_name(FileKind::kSnapshot, 7)) =
-      encode_producer_snapshot(recover_on(image, RootFacts{})->producers);
+      encode_producer_snapshot(recover_on(image, CheckpointedState{})->producers);
   image.roll();
   for (int i = 6; i < 10; ++i)
     image.add({.value_bytes = 80, .producer_id = 7, .sequence = i, .leader_epoch = 2});
@@ -72,7 +72,7 @@ TEST(Mutation, NothingInADirectoryBreaksOpeningOrVerifying) {
       mutate(bytes, random);
       ASSERT_TRUE(disk->write_file(path, bytes).ok());
     }
-    RootFacts root;
+    CheckpointedState root;
     root.clean = random() % 3 == 0;
     if (random() % 3 != 0) root.recovery_point = static_cast<Offset>(random() % 16);
     if (random() % 4 == 0) root.log_start = static_cast<Offset>(random() % 16);

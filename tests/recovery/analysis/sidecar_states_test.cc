@@ -21,7 +21,7 @@ TEST(CrashState, ASidecarWhoseSegmentsWereDeletedStillTellsOfTheWriter) {
   image.add();
   image.log(1).resize(static_cast<std::size_t>(lost.position));
   image.remove(0);
-  RootFacts root = root_at(1);
+  CheckpointedState root = root_at(1);
   root.log_start = 1;
 
   const auto log = recover_on(image, root);
@@ -52,7 +52,7 @@ TEST(CrashState, ASidecarThatIsEqualSavesTheScanAndKeepsFiveBatches) {
   ASSERT_TRUE(entry);
   EXPECT_EQ(entry->batch_count, 5);
   EXPECT_EQ(entry->cached().front().last_sequence, 1);
-  EXPECT_EQ(log->segments[1].facts, image.sidecar(kWindow).active.segment);
+  EXPECT_EQ(log->segments[1].summary, image.sidecar(kWindow).active.segment);
 }
 
 TEST(CrashState, ASidecarOfAnotherHistoryIsStaleAndIgnored) {
@@ -135,7 +135,7 @@ TEST(CrashState, ASidecarWhoseCheckpointRetentionTookStillTellsTheWindow) {
   const std::shared_ptr<SimDisk> disk = image.disk();
   const std::string directory = std::string(LogImage::kDirectory) + "/";
   ASSERT_TRUE(disk->remove_file(directory + log_name(0)).ok());
-  RootFacts root = root_at(2);
+  CheckpointedState root = root_at(2);
   root.log_start = 2;
 
   const auto log = recover_on(*disk, root, small_options());
@@ -161,7 +161,7 @@ TEST(CrashState, ASidecarBelowTheLogOfAnotherWriterTellsNothing) {
   const std::shared_ptr<SimDisk> disk = image.disk();
   const std::string directory = std::string(LogImage::kDirectory) + "/";
   ASSERT_TRUE(disk->remove_file(directory + log_name(0)).ok());
-  RootFacts root = root_at(2);
+  CheckpointedState root = root_at(2);
   root.log_start = 2;
 
   const auto log = recover_on(*disk, root, small_options());
@@ -218,7 +218,7 @@ TEST(CrashState, ASegmentThatRetentionLeftBehindIsNoSignOfAnotherWriter) {
   image.remove(0);
   image.checkpoint(kWindow);
   image.file(log_name(0)) = leftover;
-  RootFacts root = root_at(1);
+  CheckpointedState root = root_at(1);
   root.log_start = 1;
 
   const auto log = recover_on(image, root);

@@ -82,7 +82,7 @@ TEST(RecoveryTrap, H004AProducerWhoseBatchesAreGoneIsKnownFromASnapshot) {
   const std::string directory = std::string(LogImage::kDirectory) + "/";
   ASSERT_TRUE(disk->write_file(directory + log_name(50), bytes).ok());
   ASSERT_TRUE(disk->write_file(directory + file_name(FileKind::kSnapshot, 50), snapshot).ok());
-  RootFacts root = root_at(51);
+  CheckpointedState root = root_at(51);
   root.log_start = 50;
 
   const auto log = recover_on(*disk, root, small_options());
@@ -119,14 +119,14 @@ TEST(RecoveryTrap, H040H041AnInterruptedReplacementIsFinishedOrGivenUp) {
   EXPECT_EQ(finished->snapshots, std::vector<Offset>{3});
   ASSERT_TRUE(given_up.ok());
   EXPECT_EQ(given_up->segments.size(), 2U);
-  EXPECT_EQ(given_up->segments[0].facts.size, static_cast<std::int64_t>(image.log(0).size()));
+  EXPECT_EQ(given_up->segments[0].summary.size, static_cast<std::int64_t>(image.log(0).size()));
 }
 
 TEST(RecoveryTrap, H044AStartInTheMiddleOfABatchStays) {
   LogImage image;
   image.add({.records = 10});
   image.add({.records = 10});
-  RootFacts root = root_at(20);
+  CheckpointedState root = root_at(20);
   root.log_start = 15;
 
   const auto log = recover_on(image, root);
@@ -139,7 +139,7 @@ TEST(RecoveryTrap, H044AStartInTheMiddleOfABatchStays) {
 TEST(RecoveryTrap, H045AStartAboveTheEndGivesAnEmptyLogThere) {
   LogImage image;
   image.add({.records = 60, .producer_id = 7});
-  RootFacts root = root_at(100);
+  CheckpointedState root = root_at(100);
   root.log_start = 100;
 
   const auto log = recover_on(image, root);
@@ -148,7 +148,7 @@ TEST(RecoveryTrap, H045AStartAboveTheEndGivesAnEmptyLogThere) {
   EXPECT_EQ(log->log_start, 100);
   EXPECT_EQ(log->log_end, 100);
   ASSERT_EQ(log->segments.size(), 1U);
-  EXPECT_EQ(log->segments[0].facts.base_offset, 100);
+  EXPECT_EQ(log->segments[0].summary.base_offset, 100);
   EXPECT_TRUE(log->producers.producers().empty());
   EXPECT_TRUE(log->epochs.entries().empty());
   EXPECT_EQ(log->report.removed, std::vector<std::string>{log_name(0)});
@@ -223,7 +223,7 @@ TEST(RecoveryTrap, H068GarbageBehindTheDataIsCut) {
 
   ASSERT_TRUE(log.ok());
   EXPECT_EQ(log->report.verdict, Verdict::kTornTail);
-  EXPECT_EQ(log->segments[0].facts.size, last.end);
+  EXPECT_EQ(log->segments[0].summary.size, last.end);
 }
 
 TEST(RecoveryTrap, H069EmptyFilesOpen) {
@@ -236,7 +236,7 @@ TEST(RecoveryTrap, H069EmptyFilesOpen) {
   few_bytes.log(0).resize(7, std::byte{1});
   const std::shared_ptr<SimDisk> nothing = std::make_shared<SimDisk>();
   ASSERT_TRUE(nothing->write_file(std::string(LogImage::kDirectory) + "/.DS_Store", {}).ok());
-  RootFacts root = root_at(0);
+  CheckpointedState root = root_at(0);
 
   const auto kept = recover_on(follows, root_at(100));
   const auto checked = recover_on(torn_before, root_at(0));
@@ -290,7 +290,7 @@ TEST(RecoveryTrap, H072ARecoveryPointAheadOfTheDataIsRefusedOrLowered) {
   image.add({.records = 600});
   RecoverOptions cut = small_options();
   cut.on_damage = OnDamage::kCut;
-  RootFacts root = root_at(1000);
+  CheckpointedState root = root_at(1000);
 
   const auto refused = recover_on(image, root);
   const auto lowered = recover_on(*image.disk(), root, cut);
@@ -335,7 +335,7 @@ TEST(RecoveryTrap, H073TornCheckpointFilesAreTakenAsMissing) {
     }
     SimIo io(disk->clone());
     std::vector<std::string> notes;
-    RootFacts root = read_root_facts(io.files(), "root", {"topic", 0}, notes);
+    CheckpointedState root = read_checkpointed_state(io.files(), "root", {"topic", 0}, notes);
 
     const auto log = recover_on(*disk, root, small_options());
 
@@ -409,7 +409,7 @@ TEST(RecoveryTrap, ASegmentThatTheSidecarListsAndThatIsGoneIsDamage) {
   image.checkpoint(8192);
   const std::shared_ptr<SimDisk> disk = image.disk();
   ASSERT_TRUE(disk->remove_file(std::string(LogImage::kDirectory) + "/" + log_name(1)).ok());
-  RootFacts root = root_at(0);
+  CheckpointedState root = root_at(0);
 
   const auto log = recover_on(*disk, root, small_options());
 
@@ -430,7 +430,7 @@ TEST(RecoveryTrap, ASegmentMissingBelowTheLogStartIsNoDamage) {
   image.checkpoint(8192);
   const std::shared_ptr<SimDisk> disk = image.disk();
   ASSERT_TRUE(disk->remove_file(std::string(LogImage::kDirectory) + "/" + log_name(1)).ok());
-  RootFacts root = root_at(0);
+  CheckpointedState root = root_at(0);
   root.log_start = 2;
 
   const auto log = recover_on(*disk, root, small_options());
@@ -454,7 +454,7 @@ TEST(RecoveryTrap, AMarkerMissingBelowTheLogStartLeavesNoTransactionOpen) {
     image.add();
     const std::shared_ptr<SimDisk> disk = image.disk();
     ASSERT_TRUE(disk->remove_file(std::string(LogImage::kDirectory) + "/" + log_name(1)).ok());
-    RootFacts root = root_at(0);
+    CheckpointedState root = root_at(0);
     root.log_start = 2;
 
     const auto log = recover_on(*disk, root, small_options());

@@ -16,7 +16,7 @@ namespace {
 struct State {
   std::string name;
   LogImage image;
-  RootFacts root;
+  CheckpointedState root;
   OnDamage on_damage = OnDamage::kFail;
 };
 
@@ -59,7 +59,7 @@ std::vector<State> states() {
   swap.file(log_name(9) + ".deleted").resize(10);
   out.push_back({"unfinished replacement", swap, root_at(0)});
   LogImage start = base;
-  RootFacts above = root_at(0);
+  CheckpointedState above = root_at(0);
   above.log_start = 100;
   out.push_back({"log start above the end", start, above});
   return out;
@@ -78,11 +78,11 @@ Outcome outcome_of(const LoadedLog& log) {
           log.log_end,
           log.last_stable_floor,
           log.segments.size(),
-          log.segments.back().facts.size,
+          log.segments.back().summary.size,
           producers};
 }
 
-Result<LoadedLog> recover(SimIo& io, RootFacts& root, OnDamage on_damage) {
+Result<LoadedLog> recover(SimIo& io, CheckpointedState& root, OnDamage on_damage) {
   RecoverOptions options = small_options();
   options.on_damage = on_damage;
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
@@ -94,8 +94,8 @@ Result<LoadedLog> recover(SimIo& io, RootFacts& root, OnDamage on_damage) {
 }
 
 /// Recovers with a power cut before operation `index` of each of the first `depth` lives.
-std::shared_ptr<SimDisk> interrupted(const State& state, RootFacts& root, std::uint64_t index,
-                                     PowerCut cut, int depth) {
+std::shared_ptr<SimDisk> interrupted(const State& state, CheckpointedState& root,
+                                     std::uint64_t index, PowerCut cut, int depth) {
   std::shared_ptr<SimDisk> disk = state.image.disk();
   for (int life = 0; life < depth; ++life) {
     SimIo io(disk);
@@ -108,7 +108,7 @@ std::shared_ptr<SimDisk> interrupted(const State& state, RootFacts& root, std::u
 
 TEST(CrashInRecovery, AtEveryOperationGivesTheSameLog) {
   for (const State& state : states()) {
-    RootFacts root = state.root;
+    CheckpointedState root = state.root;
     SimIo whole(state.image.disk());
     const auto expected = recover(whole, root, state.on_damage);
     ASSERT_TRUE(expected.ok()) << state.name << ": " << to_string(expected.error());
@@ -118,7 +118,7 @@ TEST(CrashInRecovery, AtEveryOperationGivesTheSameLog) {
       for (const PowerCut cut :
            {PowerCut::kNoneKept, PowerCut::kAllKept, PowerCut::kSubset, PowerCut::kTorn}) {
         for (const int depth : {1, 3}) {
-          RootFacts lowered = state.root;
+          CheckpointedState lowered = state.root;
           const std::shared_ptr<SimDisk> disk = interrupted(state, lowered, index, cut, depth);
           SimIo io(disk);
 
@@ -137,7 +137,7 @@ TEST(CrashInRecovery, AtEveryOperationGivesTheSameLog) {
 
 TEST(CrashInRecovery, RecoveringAgainChangesNoByte) {
   for (const State& state : states()) {
-    RootFacts root = state.root;
+    CheckpointedState root = state.root;
     const std::shared_ptr<SimDisk> disk = state.image.disk();
     SimIo first(disk);
     ASSERT_TRUE(recover(first, root, state.on_damage).ok()) << state.name;
@@ -156,12 +156,12 @@ TEST(CrashInRecovery, KeptBytesAreThereWhateverIsInterrupted) {
   const std::vector<State> all = states();
   const State& state = all[2];  // a holed tail over three segments
   SimIo whole(state.image.disk());
-  RootFacts root = state.root;
+  CheckpointedState root = state.root;
   const auto expected = recover(whole, root, state.on_damage);
   ASSERT_TRUE(expected.ok());
   ASSERT_GT(expected->report.kept_bytes, 0);
   for (std::uint64_t index = 0; index <= whole.operation_count(); ++index) {
-    RootFacts lowered = state.root;
+    CheckpointedState lowered = state.root;
     const auto disk = interrupted(state, lowered, index, PowerCut::kSubset, 1);
     SimIo io(disk);
     ASSERT_TRUE(recover(io, lowered, state.on_damage).ok()) << index;

@@ -14,7 +14,7 @@ namespace {
 using FileBytes = std::vector<std::byte>;
 constexpr Offset kFar = kRelativeOffsetMax + Offset{10};
 
-Result<LoadedLog> recover_in_place(SimIo& io, const RootFacts& root = {}) {
+Result<LoadedLog> recover_in_place(SimIo& io, const CheckpointedState& root = {}) {
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(io.files(), LogImage::kDirectory, root, small_options()));
   return apply(io.files(), std::move(plan));
@@ -47,8 +47,8 @@ LogImage overflowed_image(bool with_sidecar) {
 void expect_split(const Result<LoadedLog>& log, const SimDisk& disk, const FileBytes& original) {
   ASSERT_TRUE(log.ok()) << to_string(log.error());
   ASSERT_EQ(log->segments.size(), 3U);
-  EXPECT_EQ(log->segments[1].facts.base_offset, kFar);
-  EXPECT_EQ(log->segments[1].facts.aborted_from, 0);
+  EXPECT_EQ(log->segments[1].summary.base_offset, kFar);
+  EXPECT_EQ(log->segments[1].summary.aborted_from, 0);
   EXPECT_EQ(log->log_end, 2 * kFar + 1);
   EXPECT_EQ(log->report.verdict, Verdict::kNone);
   EXPECT_TRUE(log->report.gaps.empty());
@@ -108,7 +108,7 @@ TEST(OffsetOverflow, SplitsASealedSegmentAtABatchThatCrossesTheLimit) {
 
   ASSERT_TRUE(log.ok()) << to_string(log.error());
   ASSERT_EQ(log->segments.size(), 3U);
-  EXPECT_EQ(log->segments[1].facts.base_offset, kRelativeOffsetMax);
+  EXPECT_EQ(log->segments[1].summary.base_offset, kRelativeOffsetMax);
   EXPECT_EQ(log->log_end, image.next_offset());
 }
 
@@ -171,7 +171,7 @@ TEST(DataPreservation, ABatchWithALowerEpochAfterATornWriteIsCopied) {
 TEST(DataPreservation, ALogThatEndsBelowItsStartOffsetIsSetAside) {
   LogImage image;
   image.add();
-  RootFacts root;
+  CheckpointedState root;
   root.log_start = 100;
   SimIo io(image.disk());
 

@@ -12,7 +12,8 @@ using Holder = LsoExplanation::Holder;
 
 LsoExplanation explain(const LogImage& image, std::optional<Offset> high_watermark = {}) {
   SimIo io(image.disk());
-  const auto log = load_read_only(io.files(), LogImage::kDirectory, RootFacts{}, small_options());
+  const auto log =
+      load_read_only(io.files(), LogImage::kDirectory, CheckpointedState{}, small_options());
   EXPECT_TRUE(log.ok());
   auto lso = explain_last_stable_offset(io.files(), *log, high_watermark.value_or(log->log_end));
   EXPECT_TRUE(lso.ok());

@@ -137,7 +137,7 @@ TEST(Verify, FindsAnEpochInABatchOfALogWhoseHistoryKnowsNone) {
     image.file("leader-epoch-checkpoint").push_back(static_cast<std::byte>(c));
   // The epoch's top bit: -1 becomes the largest epoch, and no CRC covers it.
   image.log(0).at(static_cast<std::size_t>(last.position) + 12) ^= std::byte{0x80};
-  RootFacts root;
+  CheckpointedState root;
   root.clean = true;
   root.recovery_point = image.next_offset();
   SimIo io(image.disk());
@@ -153,7 +153,7 @@ TEST(Verify, FindsAnEpochThatBeginsInsideABatch) {
   image.add({.records = 4, .leader_epoch = 3});
   image.add({.records = 4, .leader_epoch = 5});
   image.write_indexes();
-  RootFacts root;
+  CheckpointedState root;
   root.clean = true;
   root.recovery_point = image.next_offset();
   const auto verify_with = [&](const std::string& epochs) {
@@ -188,7 +188,7 @@ TEST(Verify, FindsAnyFlippedBitInAnIndexOfALogOfOurs) {
   image.roll();
   image.add();
   image.checkpoint(1 << 20, image.next_offset());
-  RootFacts root;
+  CheckpointedState root;
   root.clean = true;
   root.recovery_point = image.next_offset();
   for (const FileKind kind : {FileKind::kOffsetIndex, FileKind::kTimeIndex, FileKind::kTxnIndex}) {

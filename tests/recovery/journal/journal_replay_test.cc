@@ -70,7 +70,7 @@ TEST_F(JournalReplayTest, BelievesOnlyWhatIsOnTheDisk) {
   ASSERT_TRUE(journal->write_at(at, last).ok());  // by a process that was killed then
 
   ASSERT_TRUE(replay_journal(io.files(), kJournalRoot, [](const TopicPartition&) {
-                return RootFacts();
+                return CheckpointedState();
               }).ok());
   disk_->power_cut(PowerCut::kNoneKept, 2);
 
@@ -89,7 +89,7 @@ TEST_F(JournalReplayTest, GivesTheSameAfterACrashAtAnyOfItsOperations) {
       SimIo io(disk);
       io.crash_at(at);
       const auto replay = replay_journal(io.files(), kJournalRoot,
-                                         [](const TopicPartition&) { return RootFacts(); });
+                                         [](const TopicPartition&) { return CheckpointedState(); });
       crashed = !replay.ok();
     }
     disk->power_cut(PowerCut::kSubset, at);
@@ -107,7 +107,8 @@ TEST_F(JournalReplayTest, LeavesFilesToItsCallerToSyncAndCanBeRepeatedUntilTheyA
   for (std::uint64_t crash = 0; crash < 3; ++crash) {
     SimIo io(disk_);
     const auto replay = replay_journal(
-        io.files(), kJournalRoot, [](const TopicPartition&) { return RootFacts(); }, options);
+        io.files(), kJournalRoot, [](const TopicPartition&) { return CheckpointedState(); },
+        options);
     ASSERT_TRUE(replay.ok()) << to_string(replay.error());
     EXPECT_EQ(replay->unsynced.size(), 2U);
     EXPECT_EQ(log_bytes(*disk_, 0), expected_);
@@ -117,7 +118,7 @@ TEST_F(JournalReplayTest, LeavesFilesToItsCallerToSyncAndCanBeRepeatedUntilTheyA
 
   SimIo io(disk_);
   const auto replay = replay_journal(
-      io.files(), kJournalRoot, [](const TopicPartition&) { return RootFacts(); }, options);
+      io.files(), kJournalRoot, [](const TopicPartition&) { return CheckpointedState(); }, options);
   for (const std::shared_ptr<File>& file : replay->unsynced)
     ASSERT_TRUE(file->sync().ok());
   disk_->power_cut(PowerCut::kNoneKept, 9);
@@ -130,7 +131,7 @@ TEST_F(JournalReplayTest, SyncsWhatItMayNotLeave) {
   options.unsynced_files_max = 1;
   SimIo io(disk_);
   const auto replay = replay_journal(
-      io.files(), kJournalRoot, [](const TopicPartition&) { return RootFacts(); }, options);
+      io.files(), kJournalRoot, [](const TopicPartition&) { return CheckpointedState(); }, options);
   ASSERT_TRUE(replay.ok());
   EXPECT_EQ(replay->unsynced.size(), 1U);
 
@@ -151,7 +152,7 @@ TEST_F(JournalReplayTest, LeavesNothingUnsyncedWhenABrokerHasOpenedALog) {
   SimIo io(disk_);
 
   const auto replay = replay_journal(
-      io.files(), kJournalRoot, [](const TopicPartition&) { return RootFacts(); }, options);
+      io.files(), kJournalRoot, [](const TopicPartition&) { return CheckpointedState(); }, options);
 
   ASSERT_TRUE(replay.ok());
   EXPECT_TRUE(replay->unsynced.empty());
@@ -247,7 +248,7 @@ TEST_F(JournalReplayTest, LeavesEverythingAloneBehindACleanMarker) {
 TEST_F(JournalReplayTest, LeavesALogAloneWhoseRecoveryPointWasLowered) {
   // The entries were written with recovery point 0; nothing is below that.
   lose_power();
-  RootFacts facts;
+  CheckpointedState facts;
   facts.recovery_point = -1;
 
   ASSERT_TRUE(replay_on(disk_, facts).ok());
@@ -271,7 +272,7 @@ TEST_F(JournalReplayTest, LeavesADeletedLogAndOneThatWasMadeAnew) {
 // Deleting records leaves the batches: what was appended behind them stands where they end.
 TEST_F(JournalReplayTest, WritesWhatLiesBelowTheLogStartToo) {
   lose_power();
-  RootFacts facts;
+  CheckpointedState facts;
   facts.log_start = 2;
 
   ASSERT_TRUE(replay_on(disk_, facts).ok());
@@ -283,7 +284,7 @@ TEST_F(JournalReplayTest, MissesNothingBelowTheLogStartThatIsGone) {
   lose_power();
   ASSERT_TRUE(disk_->remove_file("data/t-0/" + file_name(FileKind::kLog, 0)).ok());
   ASSERT_TRUE(disk_->write_file("data/t-0/" + file_name(FileKind::kLog, 3), {}).ok());
-  RootFacts facts;
+  CheckpointedState facts;
   facts.log_start = 3;
 
   const auto replay = replay_on(disk_, facts);

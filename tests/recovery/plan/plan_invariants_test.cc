@@ -36,14 +36,14 @@ TEST(PlanInvariantsDeathTest, AnUnchangedPlanIsApplied) {
 }
 
 TEST(PlanInvariantsDeathTest, APlanThatLosesBatchesAborts) {
-  expect_abort([](RecoveryPlan& plan) { plan.cut->keep_bytes = false; }, "keep_bytes");
-  expect_abort([](RecoveryPlan& plan) { plan.cut->position = 0; }, "cut.position");
+  expect_abort([](RecoveryPlan& plan) { plan.truncation->keep_bytes = false; }, "keep_bytes");
+  expect_abort([](RecoveryPlan& plan) { plan.truncation->position = 0; }, "truncation.position");
   expect_abort([](RecoveryPlan& plan) { plan.segments[0].zero_tail_bytes = 1; }, "zero_tail");
   expect_abort([](RecoveryPlan& plan) { plan.names.removals = {log_name(0)}; }, "removed");
   expect_abort([](RecoveryPlan& plan) { plan.splits.push_back({{{0, 5}, {9, 7}}, 8}); }, "front");
   expect_abort(
       [](RecoveryPlan& plan) {
-        plan.cut.reset();
+        plan.truncation.reset();
         plan.segments_kept = 1;
       },
       "sets_aside");

@@ -115,7 +115,7 @@ void read_segment(const fs::path& path, Found& found) {
       found.records.push_back(record_json(record, header.base_offset));
     }
   }
-  ASSERT_FALSE(scanner.bad_spot().has_value()) << scanner.bad_spot()->what;
+  ASSERT_FALSE(scanner.invalid_batch().has_value()) << scanner.invalid_batch()->what;
 }
 
 TEST(Golden, EveryBatchAndRecordReadsAsKafkaSays) {

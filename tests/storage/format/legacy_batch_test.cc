@@ -193,7 +193,7 @@ TEST(LegacyBatch, IsScannedWithItsOwnCrc) {
   test::MemoryFile damaged(log);
   SegmentScanner second(damaged, {});
   EXPECT_FALSE(second.next()->has_value());
-  EXPECT_TRUE(second.bad_spot().has_value());
+  EXPECT_TRUE(second.invalid_batch().has_value());
 }
 
 TEST(MessageSet, BecomesOneBatchWithItsRecords) {

@@ -86,14 +86,14 @@ TEST(Bell, WakesAllThatWereCalledByOneOfTheirSigns) {
   constexpr std::size_t kSleepers = 12;
   constexpr std::size_t kSigns = 4;
   constexpr int kRounds = 2'000;
-  Bell bell;
+  BitsetFutex bell;
   std::array<std::atomic<bool>, kSleepers> called{};
   std::array<std::atomic<int>, kSigns> woken{};
   std::vector<std::thread> sleepers;
   for (std::size_t i = 0; i < kSleepers; ++i) {
     sleepers.emplace_back([&, i] {
       for (int round = 0; round < kRounds; ++round) {
-        for (auto heard = bell.strokes(); !called[i]; heard = bell.strokes())
+        for (auto heard = bell.wake_count(); !called[i]; heard = bell.wake_count())
           bell.wait(heard, 1U << i % kSigns);
         called[i] = false;
         ++woken[i % kSigns];
@@ -105,7 +105,7 @@ TEST(Bell, WakesAllThatWereCalledByOneOfTheirSigns) {
     for (std::size_t sign = 0; sign < kSigns; ++sign) {
       for (std::size_t i = sign; i < kSleepers; i += kSigns)
         called[i] = true;
-      bell.ring(1U << sign);
+      bell.wake(1U << sign);
     }
     for (std::atomic<int>& count : woken) {
       while (count < round * static_cast<int>(kSleepers / kSigns))

@@ -105,7 +105,7 @@ TEST(JournalFormat, ReadsBackAnEntry) {
   frame.add(barrier, {});
   const Buffer bytes = frame.finish(kGeneration, 8);
 
-  ASSERT_TRUE(journal_frame_is_whole(bytes.bytes()));
+  ASSERT_TRUE(journal_frame_checksum_matches(bytes.bytes()));
   const JournalFrameHeader header = decode_journal_frame_header(bytes.bytes());
   EXPECT_EQ(header.generation, kGeneration);
   EXPECT_EQ(header.sequence, 8U);
@@ -180,7 +180,7 @@ class LongJournal : public JournalFrames {
     std::uint64_t read = 0;
     std::vector<JournalEntry> last;
     for (bool more = true; more;) {
-      more = reader->next_part().value();
+      more = reader->next_chunk().value();
       if (ahead) reader->read_ahead();
       for (const JournalEntry& entry : std::exchange(last, {})) {
         ++read;
@@ -190,7 +190,7 @@ class LongJournal : public JournalFrames {
                   static_cast<std::ptrdiff_t>(entry.batches.size()));
       }
       while (more) {
-        const auto entry = reader->next_of_part();
+        const auto entry = reader->next_in_chunk();
         ASSERT_TRUE(entry.ok());
         if (!*entry) break;
         last.push_back(**entry);

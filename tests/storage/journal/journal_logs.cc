@@ -208,7 +208,8 @@ std::vector<std::byte> log_bytes(const SimDisk& disk, std::int32_t partition) {
   return bytes.ok() ? *bytes : std::vector<std::byte>();
 }
 
-Result<JournalReplay> replay_on(const std::shared_ptr<SimDisk>& disk, const RootFacts& facts) {
+Result<JournalReplay> replay_on(const std::shared_ptr<SimDisk>& disk,
+                                const CheckpointedState& facts) {
   SimIo io(disk);
   ONCELOG_TRY_ASSIGN(
       JournalReplay replay,

@@ -99,6 +99,7 @@ class JournalledLogs {
 /// What the file of log `partition` holds.
 std::vector<std::byte> log_bytes(const SimDisk& disk, std::int32_t partition);
 /// Replays what is on the disk as another process would, and removes the journal.
-Result<JournalReplay> replay_on(const std::shared_ptr<SimDisk>& disk, const RootFacts& facts = {});
+Result<JournalReplay> replay_on(const std::shared_ptr<SimDisk>& disk,
+                                const CheckpointedState& facts = {});
 
 }  // namespace oncelog::test

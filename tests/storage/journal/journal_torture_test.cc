@@ -47,7 +47,7 @@ void check_crash(const JournalledLogs& logs, const SimDisk& now,
     SimIo io(disk);
     io.crash_at(random.below(60));
     static_cast<void>(replay_journal(io.files(), kJournalRoot,
-                                     [](const TopicPartition&) { return RootFacts(); }));
+                                     [](const TopicPartition&) { return CheckpointedState(); }));
     disk->power_cut(PowerCut::kSubset, random.next());
   }
   const auto replay = replay_on(disk);

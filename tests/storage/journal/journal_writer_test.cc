@@ -161,7 +161,7 @@ TEST(JournalWriter, ALogsEntriesAreFoundWhileTheJournalMovesOn) {
   const std::string path = std::string(kJournalRoot) + '/' + std::string(kJournalFile);
   auto reader =
       JournalReader::open(logs.io().files().open(path, OpenMode::kRead).value(),
-                          JournalWriter::sequence_end_of(log), logs.journal().begin_of(log));
+                          JournalWriter::sequence_end_of(log), logs.journal().replay_start_of(log));
   ASSERT_TRUE(reader.ok());
 
   write_mib(11);

@@ -28,13 +28,13 @@ using test::MemoryFile;
 struct Scan {
   std::vector<BatchHeader> headers;
   std::vector<std::int64_t> positions;
-  std::optional<BadSpot> bad_spot;
+  std::optional<InvalidBatch> invalid_batch;
   std::int64_t position = 0;
   Offset next_offset = 0;
 
-  BadKind kind() const {
-    EXPECT_TRUE(bad_spot.has_value());
-    return bad_spot ? bad_spot->kind : BadKind::kHeader;
+  InvalidReason kind() const {
+    EXPECT_TRUE(invalid_batch.has_value());
+    return invalid_batch ? invalid_batch->kind : InvalidReason::kHeader;
   }
 };
 
@@ -49,7 +49,7 @@ Scan scan(const std::vector<std::byte>& bytes, const ScanOptions& options = {}) 
     out.headers.push_back((*batch)->header);
     out.positions.push_back((*batch)->position);
   }
-  out.bad_spot = scanner.bad_spot();
+  out.invalid_batch = scanner.invalid_batch();
   out.position = scanner.position();
   out.next_offset = scanner.next_offset();
   return out;
@@ -72,7 +72,7 @@ TEST(SegmentScanner, WalksAllBatchesInOrder) {
     ASSERT_EQ(result.headers.size(), 5U);
     EXPECT_EQ(result.headers[4].base_offset, 104);
     EXPECT_EQ(result.positions[1], result.headers[0].size_bytes());
-    EXPECT_FALSE(result.bad_spot.has_value());
+    EXPECT_FALSE(result.invalid_batch.has_value());
     EXPECT_EQ(result.position, static_cast<std::int64_t>(log.size()));
     EXPECT_EQ(result.next_offset, 105);
   }
@@ -83,13 +83,13 @@ TEST(SegmentScanner, AcceptsGapsAndAFirstOffsetAboveTheBase) {
   append_to(log, make_batch({.base_offset = 1000, .records = 3}));
   const Scan result = scan(log, {.segment_base = 5});
   EXPECT_EQ(result.headers.size(), 2U);
-  EXPECT_FALSE(result.bad_spot.has_value());
+  EXPECT_FALSE(result.invalid_batch.has_value());
   EXPECT_EQ(result.next_offset, 1003);
 }
 
 TEST(SegmentScanner, AnEmptyFileIsTheEnd) {
   const Scan result = scan({}, {.segment_base = 9});
-  EXPECT_FALSE(result.bad_spot.has_value());
+  EXPECT_FALSE(result.invalid_batch.has_value());
   EXPECT_EQ(result.next_offset, 9);
 }
 
@@ -103,9 +103,9 @@ TEST(SegmentScanner, H066StopsAtALastBatchCutAtAnyByte) {
       const Scan result = scan(cut, {.chunk_bytes = chunk_bytes});
       ASSERT_EQ(result.headers.size(), 2U);
       // Up to seven bytes of base offset 2 are zeros.
-      EXPECT_EQ(result.kind(), n < 8 ? BadKind::kZeros : BadKind::kTruncated) << n;
-      EXPECT_EQ(result.bad_spot->position, static_cast<std::int64_t>(2 * batch_bytes));
-      EXPECT_EQ(result.bad_spot->expected_offset, 2);
+      EXPECT_EQ(result.kind(), n < 8 ? InvalidReason::kZeros : InvalidReason::kTruncated) << n;
+      EXPECT_EQ(result.invalid_batch->position, static_cast<std::int64_t>(2 * batch_bytes));
+      EXPECT_EQ(result.invalid_batch->expected_offset, 2);
       EXPECT_EQ(result.next_offset, 2);
     }
   }
@@ -117,9 +117,9 @@ TEST(SegmentScanner, H067ZerosToTheEndAreTheirOwnKind) {
     const auto size = static_cast<std::int64_t>(log.size());
     log.resize(log.size() + zeros);
     const Scan result = scan(log);
-    EXPECT_EQ(result.kind(), BadKind::kZeros) << zeros;
+    EXPECT_EQ(result.kind(), InvalidReason::kZeros) << zeros;
     EXPECT_EQ(result.position, size);
-    EXPECT_EQ(scan(log, {.headers_only = true}).kind(), BadKind::kZeros);
+    EXPECT_EQ(scan(log, {.headers_only = true}).kind(), InvalidReason::kZeros);
   }
 }
 
@@ -127,7 +127,7 @@ TEST(SegmentScanner, H067ZerosWithAnythingBehindThemAreNotTheEnd) {
   auto log = make_log(1);
   log.resize(log.size() + (2U << 20));
   log.back() = std::byte{1};
-  EXPECT_EQ(scan(log).kind(), BadKind::kLength);
+  EXPECT_EQ(scan(log).kind(), InvalidReason::kLength);
 }
 
 TEST(SegmentScanner, H068GarbageBehindTheDataIsABadSpot) {
@@ -136,7 +136,7 @@ TEST(SegmentScanner, H068GarbageBehindTheDataIsABadSpot) {
     const auto size = static_cast<std::int64_t>(log.size());
     append_to(log, test::random_bytes(1 + seed * 7, seed));
     const Scan result = scan(log);
-    EXPECT_TRUE(result.bad_spot.has_value()) << seed;
+    EXPECT_TRUE(result.invalid_batch.has_value()) << seed;
     EXPECT_EQ(result.position, size) << seed;
   }
 }
@@ -144,7 +144,7 @@ TEST(SegmentScanner, H068GarbageBehindTheDataIsABadSpot) {
 TEST(SegmentScanner, H070AZeroPageInsideABatchIsFoundByItsCrc) {
   auto log = make_batch({.base_offset = 0, .value_bytes = 20000});
   std::fill(log.begin() + 8192, log.begin() + 12288, std::byte{0});
-  EXPECT_EQ(scan(log).kind(), BadKind::kCrc);
+  EXPECT_EQ(scan(log).kind(), InvalidReason::kCrc);
   EXPECT_EQ(scan(log, {.check_crc = false}).headers.size(), 1U);
 }
 
@@ -189,7 +189,7 @@ TEST(SegmentScanner, H064ACrcOfZeroIsANormalBatch) {
   const Scan result = scan(log);
 
   EXPECT_EQ(result.headers.size(), 1U);
-  EXPECT_FALSE(result.bad_spot.has_value());
+  EXPECT_FALSE(result.invalid_batch.has_value());
 }
 
 TEST(SegmentScanner, H112AndH116RespectTheEndThatIsGiven) {
@@ -197,30 +197,30 @@ TEST(SegmentScanner, H112AndH116RespectTheEndThatIsGiven) {
   const auto one = static_cast<std::int64_t>(log.size() / 3);
   const Scan cut = scan(log, {.end = 2 * one - 1});
   EXPECT_EQ(cut.headers.size(), 1U);
-  EXPECT_EQ(cut.kind(), BadKind::kTruncated);
+  EXPECT_EQ(cut.kind(), InvalidReason::kTruncated);
   const Scan middle = scan(log, {.begin = one, .end = 2 * one, .expected_offset = 1});
   EXPECT_EQ(middle.headers.size(), 1U);
-  EXPECT_FALSE(middle.bad_spot.has_value());
+  EXPECT_FALSE(middle.invalid_batch.has_value());
   const Scan rest = scan(log, {.begin = one, .end = 4 * one, .expected_offset = 1});
   EXPECT_EQ(rest.headers.size(), 2U);
-  EXPECT_FALSE(rest.bad_spot.has_value());
+  EXPECT_FALSE(rest.invalid_batch.has_value());
   const Scan at_end = scan(log, {.begin = 3 * one});
   EXPECT_TRUE(at_end.headers.empty());
-  EXPECT_FALSE(at_end.bad_spot.has_value());
+  EXPECT_FALSE(at_end.invalid_batch.has_value());
 }
 
 TEST(SegmentScanner, EndsWithTheFileWhenThatIsShorterThanTheEndGiven) {
   const auto log = make_log(2);
   const Scan result = scan(log, {.end = static_cast<std::int64_t>(log.size()) + 500});
   EXPECT_EQ(result.headers.size(), 2U);
-  EXPECT_FALSE(result.bad_spot.has_value());
+  EXPECT_FALSE(result.invalid_batch.has_value());
 }
 
 TEST(SegmentScanner, NamesLengthsThatNoBatchHas) {
   for (const std::int32_t length : {0, -1, 10, 48, std::numeric_limits<std::int32_t>::min()}) {
     auto log = make_log(2);
     patch(log, 0, batch_field::kBatchLength, length);
-    EXPECT_EQ(scan(log).kind(), BadKind::kLength) << length;
+    EXPECT_EQ(scan(log).kind(), InvalidReason::kLength) << length;
   }
 }
 
@@ -230,7 +230,7 @@ TEST(SegmentScanner, TakesNoMemoryForALengthBeyondTheFile) {
   MemoryFile file(log);
   SegmentScanner scanner(file, {});
   ASSERT_FALSE(scanner.next()->has_value());
-  EXPECT_EQ(scanner.bad_spot()->kind, BadKind::kTruncated);
+  EXPECT_EQ(scanner.invalid_batch()->kind, InvalidReason::kTruncated);
   EXPECT_LE(file.largest_read(), static_cast<std::int64_t>(log.size()));
 }
 
@@ -238,7 +238,7 @@ TEST(SegmentScanner, NamesUnknownMagics) {
   for (const int magic : {3, 127, -1, -128}) {
     auto log = make_log(1);
     patch(log, 0, batch_field::kMagic, static_cast<std::int8_t>(magic));
-    EXPECT_EQ(scan(log).kind(), BadKind::kMagic);
+    EXPECT_EQ(scan(log).kind(), InvalidReason::kMagic);
   }
 }
 
@@ -249,7 +249,7 @@ TEST(SegmentScanner, FindsOffsetsThatTheCrcDoesNotCover) {
     auto log = make_log(2, 100);
     patch(log, log.size() / 2, batch_field::kBaseOffset, offset);
     const Scan result = scan(log, {.segment_base = 100});
-    EXPECT_EQ(result.kind(), BadKind::kOffsetOrder) << offset;
+    EXPECT_EQ(result.kind(), InvalidReason::kOffsetOrder) << offset;
     EXPECT_EQ(result.headers.size(), 1U);
   }
 }
@@ -264,7 +264,7 @@ TEST(SegmentScanner, NoBatchEndsAtTheLastOffsetThereIs) {
   const Offset top = std::numeric_limits<Offset>::max();
   auto log = make_log(1);
   patch(log, 0, batch_field::kBaseOffset, top);
-  EXPECT_EQ(scan(log, {.segment_base = top - 10}).kind(), BadKind::kOffsetOrder);
+  EXPECT_EQ(scan(log, {.segment_base = top - 10}).kind(), InvalidReason::kOffsetOrder);
   patch(log, 0, batch_field::kBaseOffset, top - 1);
   EXPECT_EQ(scan(log, {.segment_base = top - 10}).headers.size(), 1U);
 }
@@ -274,8 +274,8 @@ TEST(SegmentScanner, NamesImpossibleHeaders) {
     auto log = make_log(1);
     patch(log, 0, field, std::int32_t{-1});
     fix_crc(log, 0);
-    EXPECT_EQ(scan(log).kind(), BadKind::kHeader);
-    EXPECT_EQ(scan(log, {.headers_only = true}).kind(), BadKind::kHeader);
+    EXPECT_EQ(scan(log).kind(), InvalidReason::kHeader);
+    EXPECT_EQ(scan(log, {.headers_only = true}).kind(), InvalidReason::kHeader);
   }
 }
 

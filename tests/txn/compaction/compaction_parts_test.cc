@@ -154,7 +154,7 @@ TEST(CleanedTxns, H018AnAbortWithoutDataTakesNoOtherEntry) {
 TEST(CleanedTxns, BehindWhatCouldNotBeReadNoMarkerIsDead) {
   CleanedTxns txns;
   txns.add_aborted({7, 10, 20, 10});
-  txns.pass_unread();
+  txns.mark_unread();
 
   EXPECT_FALSE(txns.add_control(marker_header(8, 15), ControlType::kCommit).dead);
   EXPECT_TRUE(txns.add_control(marker_header(7, 20), ControlType::kAbort).entry.has_value());
@@ -206,7 +206,7 @@ TEST_F(FilterTest, WhatStaysWholeKeepsItsBytes) {
   EXPECT_EQ(filter(make_keyed({{"a", "1"}})).kind, FilteredBatch::Kind::kSame);
   rules_.mapped_end = 0;
   map_.put(hash_of("a"), 500);
-  EXPECT_EQ(filter(make_keyed({{"a", "1"}})).kind, FilteredBatch::Kind::kGone);
+  EXPECT_EQ(filter(make_keyed({{"a", "1"}})).kind, FilteredBatch::Kind::kRemoved);
 }
 
 TEST_F(FilterTest, H037ADeleteGetsItsDeadlineFirstAndGoesWhenItHasPassed) {
@@ -223,10 +223,10 @@ TEST_F(FilterTest, H037ADeleteGetsItsDeadlineFirstAndGoesWhenItHasPassed) {
   EXPECT_EQ(read_records(view)->records.front().timestamp, kNow - 5);
   rules_.now_ms = kNow;
   EXPECT_EQ(filter(stamped.bytes).kind, FilteredBatch::Kind::kSame) << "not yet";
-  const auto later = [&](bool keep_deletes) {
+  const auto later = [&](bool keep_expired_tombstones) {
     rules_.now_ms = kNow + 60'000;
     BatchFate fate;
-    fate.keep_deletes = keep_deletes;
+    fate.keep_expired_tombstones = keep_expired_tombstones;
     return filter_batch(view, fate, rules_)->records_kept;
   };
   EXPECT_EQ(later(false), 1);
@@ -237,13 +237,13 @@ TEST_F(FilterTest, ABatchWithoutRecordsStaysAsAHeaderOnlyWhenItIsNeeded) {
   map_.put(hash_of("a"), 500);
   const Buffer batch = make_keyed({{"a", "1"}}, {.producer_id = 7, .epoch = 1, .sequence = 3});
 
-  EXPECT_EQ(filter(batch).kind, FilteredBatch::Kind::kGone);
+  EXPECT_EQ(filter(batch).kind, FilteredBatch::Kind::kRemoved);
   const FilteredBatch emptied = filter(batch, {.keep_empty = true});
   ASSERT_EQ(emptied.kind, FilteredBatch::Kind::kChanged);
   EXPECT_EQ(emptied.bytes.size(), kBatchHeaderBytes);
   EXPECT_EQ(header(emptied).base_sequence, 3);
   EXPECT_EQ(filter(emptied.bytes, {.keep_empty = true}).kind, FilteredBatch::Kind::kSame);
-  EXPECT_EQ(filter(emptied.bytes).kind, FilteredBatch::Kind::kGone);
+  EXPECT_EQ(filter(emptied.bytes).kind, FilteredBatch::Kind::kRemoved);
 }
 
 TEST_F(FilterTest, EveryCodecIsPackedAgain) {

@@ -58,11 +58,11 @@ TEST(ProducerIds, PassWhatWasSeenElsewhere) {
   Blocks blocks;
   EXPECT_EQ(blocks.next(), 0);
 
-  blocks.ids.pass(5000);
+  blocks.ids.skip_past(5000);
 
   EXPECT_EQ(blocks.next(), 5001);
   EXPECT_EQ(blocks.ends, (std::vector<ProducerId>{1000, 6001}));
-  blocks.ids.pass(17);
+  blocks.ids.skip_past(17);
   EXPECT_EQ(blocks.next(), 5002);
 }
 
@@ -81,7 +81,7 @@ TEST(ProducerIds, AreRefusedWhileNoBlockCanBeSaved) {
 
 TEST(ProducerIds, EndBeforeTheyOverflow) {
   Blocks blocks;
-  blocks.ids.pass(INT64_MAX - 10);
+  blocks.ids.skip_past(INT64_MAX - 10);
   std::optional<ErrorCode> refusal;
 
   blocks.ids.next([&](const Result<ProducerId>& id) { refusal = id.error().code; });

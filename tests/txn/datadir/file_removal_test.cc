@@ -124,11 +124,11 @@ constexpr std::int64_t kMs = 1'000'000;
 std::vector<std::int64_t> times_of_turns(bool hurry, std::int64_t appended) {
   SimStore store;
   Shard& shard = StoreCore::of(store.store())->shard();
-  UpkeepLane lane(shard);
+  MaintenanceQueue lane(shard);
   std::vector<std::int64_t> times;
   const Status ran = shard.run_blocking([&](Shard::Waiter& waiter) {
     for (int i = 0; i < 3; ++i) {
-      lane.ask_for_turn([&] {
+      lane.request_turn([&] {
         times.push_back(store.io().clock().monotonic_ns());
         store.io().clock().advance_ms(1);
         if (appended > 0) shard.metrics().count_append(appended);

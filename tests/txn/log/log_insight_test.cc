@@ -99,7 +99,7 @@ TEST_F(Insight, ACheckpointSurvivesAPowerCutBehindIt) {
 
   SimIo io(disk_);
   std::vector<std::string> notes;
-  const RootFacts root = read_root_facts(io.files(), "copy", {"t", 0}, notes);
+  const CheckpointedState root = read_checkpointed_state(io.files(), "copy", {"t", 0}, notes);
   const auto report = verify_partition(io.files(), "copy/t-0", root);
   ASSERT_TRUE(report.ok()) << to_string(report.error());
   EXPECT_FALSE(report->has_errors());

@@ -24,7 +24,7 @@ class OffsetBatches {
   void end(ProducerId producer, ControlType type) {
     apply(make_end_txn_marker({producer, 0}, {type, 0}, 0));
   }
-  const OffsetTable::Place* place() const {
+  const OffsetTable::Entry* place() const {
     const auto* const places = table_.find("g");
     return places == nullptr ? nullptr : &places->at(kOrders);
   }

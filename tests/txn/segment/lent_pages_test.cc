@@ -69,7 +69,7 @@ TEST_F(LentPages, SurviveTheGradualRemovalOfTheirFile) {
   const std::int64_t piece = removal_piece_bytes();
   SlowPeer peer({create_file(2 * piece + 1000), piece - 8192, 16384});
 
-  ASSERT_TRUE(remove_gently(io_->files(), path_).ok());
+  ASSERT_TRUE(remove_throttled(io_->files(), path_).ok());
 
   EXPECT_TRUE(peer.receives_what_was_sent());
 }

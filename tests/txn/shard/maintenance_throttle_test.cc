@@ -23,7 +23,7 @@ class UpkeepPaceTest : public ::testing::Test {
  protected:
   SimIo io_{std::make_shared<SimDisk>()};
   MetricsRecorder metrics_{io_.clock()};
-  UpkeepPace pace_{metrics_};
+  MaintenanceThrottle pace_{metrics_};
 };
 
 TEST_F(UpkeepPaceTest, LeavesFivePartsOfSixToOthers) {
@@ -41,20 +41,20 @@ TEST_F(UpkeepPaceTest, HandlesTwiceAsMuchAsIsAppended) {
 }
 
 TEST_F(UpkeepPaceTest, KnowsForASecondThatThereWereAppends) {
-  EXPECT_FALSE(pace_.is_beside_appends());
+  EXPECT_FALSE(pace_.has_recent_appends());
   io_.clock().advance_ms(1);
   static_cast<void>(pace_.pause_after(kPieceBytes, kMs));
-  EXPECT_FALSE(pace_.is_beside_appends());
+  EXPECT_FALSE(pace_.has_recent_appends());
 
   metrics_.count_append(1);
   static_cast<void>(pace_.pause_after(kPieceBytes, kMs));
-  EXPECT_TRUE(pace_.is_beside_appends());
+  EXPECT_TRUE(pace_.has_recent_appends());
   io_.clock().advance_ms(999);
   static_cast<void>(pace_.pause_after(kPieceBytes, kMs));
-  EXPECT_TRUE(pace_.is_beside_appends());
+  EXPECT_TRUE(pace_.has_recent_appends());
   io_.clock().advance_ms(1);
   static_cast<void>(pace_.pause_after(kPieceBytes, kMs));
-  EXPECT_FALSE(pace_.is_beside_appends());
+  EXPECT_FALSE(pace_.has_recent_appends());
 }
 
 // Waits of all kinds lie between two pieces.
@@ -63,10 +63,10 @@ TEST_F(UpkeepPaceTest, NeverPausesForLong) {
   metrics_.count_append(1);
   const std::int64_t before_ns = io_.clock().monotonic_ns();
 
-  pace_.rest(kPieceBytes);
+  pace_.pause(kPieceBytes);
 
   EXPECT_EQ(io_.clock().monotonic_ns() - before_ns, 10 * kMs);
-  EXPECT_TRUE(pace_.is_beside_appends());
+  EXPECT_TRUE(pace_.has_recent_appends());
 }
 
 // With pauses and smaller pieces, on threads and a disk that are real.

@@ -319,7 +319,8 @@ void Examiner::excuse_damage(const State& state, const World& world,
   const auto found = [&](LogNumber log) {
     for (const std::string& root : swarm_.data_dirs) {
       std::vector<std::string> notes;
-      const RootFacts facts = read_root_facts(reader.files(), root, log_name(log), notes);
+      const CheckpointedState facts =
+          read_checkpointed_state(reader.files(), root, log_name(log), notes);
       VerifyOptions options;
       options.index_interval_bytes = (*state.moment->options)[log].index_interval_bytes;
       options.segment_index_bytes = (*state.moment->options)[log].segment_index_bytes;
@@ -334,7 +335,8 @@ void Examiner::excuse_damage(const State& state, const World& world,
     Offset point = 0;
     for (const std::string& root : swarm_.data_dirs) {
       std::vector<std::string> notes;
-      const RootFacts facts = read_root_facts(reader.files(), root, log_name(log), notes);
+      const CheckpointedState facts =
+          read_checkpointed_state(reader.files(), root, log_name(log), notes);
       point = std::max(point, facts.recovery_point.value_or(0));
     }
     return point;

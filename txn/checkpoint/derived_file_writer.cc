@@ -1,5 +1,5 @@
 // Writes the files of sealed segments, the epoch file, the sidecar and the offset checkpoints.
-#include "txn/checkpoint/log_checkpoints.h"
+#include "txn/checkpoint/derived_file_writer.h"
 
 #include <algorithm>
 #include <utility>
@@ -44,10 +44,10 @@ void add_indexes_below(FileUpdate& update, Offset base, Offset end, const Segmen
 
 }  // namespace
 
-LogCheckpoints::LogCheckpoints(const LogContext& log)
+DerivedFileWriter::DerivedFileWriter(const LogContext& log)
     : env_(log.env), metadata_(log.metadata), tasks_(log.tasks), claims_(log.claims) {}
 
-void LogCheckpoints::load(const LoadedLog& loaded) {
+void DerivedFileWriter::load(const LoadedLog& loaded) {
   ONCELOG_ASSERT(!tasks_.busy());
   seals_.clear();
   sealed_base_ = kNoOffset;
@@ -55,35 +55,36 @@ void LogCheckpoints::load(const LoadedLog& loaded) {
   last_snapshot_ = snapshots_.empty() ? loaded.log_start : snapshots_.back();
   recovery_point_ = loaded.recovery_point;
   durable_end_ = loaded.log_end;
-  const SidecarSegment& active = loaded.segments.back().facts;
+  const SidecarSegment& active = loaded.segments.back().summary;
   loaded_data_end_ = active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
   loaded_end_ = loaded.log_end;
   last_error_.reset();
   epochs_.last = {};
 }
 
-void LogCheckpoints::add_seal(Seal seal) {
+void DerivedFileWriter::add_seal(Seal seal) {
   ONCELOG_ASSERT(seal.segment != nullptr && seal.indexes != nullptr);
   sealed_base_ = seal.segment->base_offset();
   seal.claim = claims_.acquire(SegmentUse::kIndexWrite, {sealed_base_, sealed_base_});
   seals_.push_back(std::move(seal));
 }
 
-void LogCheckpoints::on_durable(Offset durable_end) {
+void DerivedFileWriter::on_durable(Offset durable_end) {
   const bool advanced = durable_end > std::exchange(durable_end_, durable_end);
   if (advanced && !epochs_.last.ok() && !epochs_.running) write_epochs({});
-  if (ONCELOG_MUTANT(kRecoveryPointEarly) && advance_recovery_point(durable_end)) write_root();
+  if (ONCELOG_MUTANT(kRecoveryPointEarly) && advance_recovery_point(durable_end))
+    write_offset_checkpoints();
   start_seal();
 }
 
 /// Whether the segment is sealed and the write of its derived files has not started.
-bool LogCheckpoints::is_seal_queued(Offset base) const {
+bool DerivedFileWriter::is_seal_queued(Offset base) const {
   const auto waiting = seals_.begin() + (sealing_ && !seals_.empty() ? 1 : 0);
   return std::any_of(waiting, seals_.end(),
                      [base](const Seal& seal) { return seal.segment->base_offset() == base; });
 }
 
-void LogCheckpoints::start_seal() {
+void DerivedFileWriter::start_seal() {
   if (sealing_ || seals_.empty() || seals_.front().end > durable_end_) return;
   if (sidecar_.running) return;  // it may write the same index files, and calls this when done
   sealing_ = true;
@@ -101,23 +102,23 @@ void LogCheckpoints::start_seal() {
       [this](const Status& status) { finish_seal(status); });
 }
 
-void LogCheckpoints::drop_seals() {
+void DerivedFileWriter::drop_seals() {
   seals_.clear();
   notify_seal_waiters();
 }
 
-void LogCheckpoints::when_sealed(std::function<void()> then) {
+void DerivedFileWriter::when_sealed(std::function<void()> then) {
   seal_waiters_.push_back(std::move(then));
   start_seal();
   if (seals_.empty()) notify_seal_waiters();
 }
 
-void LogCheckpoints::notify_seal_waiters() {
+void DerivedFileWriter::notify_seal_waiters() {
   for (const std::function<void()>& then : std::exchange(seal_waiters_, {}))
     then();
 }
 
-void LogCheckpoints::finish_seal(const Status& status) {
+void DerivedFileWriter::finish_seal(const Status& status) {
   sealing_ = false;
   if (seals_.empty()) return;  // `drop_seals` ran during the write
   if (!status.ok()) {
@@ -135,23 +136,24 @@ void LogCheckpoints::finish_seal(const Status& status) {
   if (seal.snapshot) snapshots_.push_back(end);
   seal.segment->unpin();
   seals_.pop_front();
-  if (advance_recovery_point(end)) write_root();
+  if (advance_recovery_point(end)) write_offset_checkpoints();
   start_seal();
   if (seals_.empty()) notify_seal_waiters();
 }
 
-bool LogCheckpoints::advance_recovery_point(Offset durable_end) {
+bool DerivedFileWriter::advance_recovery_point(Offset durable_end) {
   const bool saved = seals_.empty() || ONCELOG_MUTANT(kRecoveryPointEarly);
   const Offset bound = saved ? durable_end : seals_.front().segment->base_offset();
   Offset point = std::min(durable_end, bound);
   if (point <= loaded_end_) point = std::min(point, loaded_data_end_);
   if (point <= recovery_point_) return false;
   recovery_point_ = point;
-  env_.root->set_recovery_point(metadata_.name(), point);
+  env_.data_dir->set_recovery_point(metadata_.name(), point);
   return true;
 }
 
-void LogCheckpoints::run_coalesced(CoalescedWrite& write, const std::function<void(Done)>& start) {
+void DerivedFileWriter::run_coalesced(CoalescedWrite& write,
+                                      const std::function<void(Done)>& start) {
   write.wanted = true;
   if (write.running) return;
   write.running = true;
@@ -166,47 +168,47 @@ void LogCheckpoints::run_coalesced(CoalescedWrite& write, const std::function<vo
   });
 }
 
-void LogCheckpoints::write_root(Done done) {
+void DerivedFileWriter::write_offset_checkpoints(Done done) {
   if (done) offset_checkpoints_.waiting.push_back(std::move(done));
   run_coalesced(offset_checkpoints_, [this](Done ended) {
-    tasks_.run_retrying([data_dir = env_.root] { return data_dir->write(); }, std::move(ended));
+    tasks_.run_retrying([data_dir = env_.data_dir] { return data_dir->write(); }, std::move(ended));
   });
 }
 
-void LogCheckpoints::save_log_start(Offset current, Offset start, Done done) {
+void DerivedFileWriter::save_log_start(Offset current, Offset start, Done done) {
   if (log_start_saves_ == 0) log_start_saved_ = log_start_wanted_ = current;
   log_start_wanted_ = std::max(log_start_wanted_, start);
-  env_.root->set_log_start(metadata_.name(), log_start_wanted_);
+  env_.data_dir->set_log_start(metadata_.name(), log_start_wanted_);
   ++log_start_saves_;
-  write_root([this, start, done = std::move(done)](const Status& status) {
+  write_offset_checkpoints([this, start, done = std::move(done)](const Status& status) {
     ONCELOG_ASSERT(log_start_saves_ > 0);
     --log_start_saves_;
     if (status.ok()) log_start_saved_ = std::max(log_start_saved_, start);
     // A log start offset whose save failed must not appear in a later checkpoint.
     if (!status.ok() && log_start_saves_ == 0)
-      env_.root->set_log_start(metadata_.name(), log_start_saved_);
+      env_.data_dir->set_log_start(metadata_.name(), log_start_saved_);
     done(status);
   });
 }
 
-void LogCheckpoints::save_epochs(const LeaderEpochCache& epochs, Done done) {
+void DerivedFileWriter::save_epochs(const LeaderEpochCache& epochs, Done done) {
   epochs_text_ = epochs.encode();
   write_epochs(std::move(done));
 }
 
-void LogCheckpoints::ensure_epochs_saved(Done done) {
+void DerivedFileWriter::ensure_epochs_saved(Done done) {
   if (epochs_.last.ok() && !epochs_.running) return done({});
   write_epochs(std::move(done));
 }
 
-void LogCheckpoints::retry_after_shortage() {
+void DerivedFileWriter::retry_after_shortage() {
   if (tasks_.busy()) return;  // overlapping retries would never let the log become idle
   if (last_error_ && is_shortage(*last_error_)) start_seal();
   if (failed_by_shortage(epochs_.last)) write_epochs({});
-  if (failed_by_shortage(offset_checkpoints_.last)) write_root();
+  if (failed_by_shortage(offset_checkpoints_.last)) write_offset_checkpoints();
 }
 
-void LogCheckpoints::write_epochs(Done done) {
+void DerivedFileWriter::write_epochs(Done done) {
   if (done) epochs_.waiting.push_back(std::move(done));
   run_coalesced(epochs_, [this](Done ended) {
     tasks_.run_retrying(
@@ -218,8 +220,8 @@ void LogCheckpoints::write_epochs(Done done) {
   });
 }
 
-void LogCheckpoints::save_sidecar(const Sidecar& sidecar, std::shared_ptr<SegmentIndexes> indexes,
-                                  Done done) {
+void DerivedFileWriter::save_sidecar(const Sidecar& sidecar,
+                                     std::shared_ptr<SegmentIndexes> indexes, Done done) {
   checkpoint_ = {encode_sidecar(sidecar), std::move(indexes), sidecar.active.segment.base_offset,
                  sidecar.active.offset};
   sidecar_.waiting.emplace_back([this, done = std::move(done)](const Status& saved) {
@@ -237,13 +239,13 @@ void LogCheckpoints::save_sidecar(const Sidecar& sidecar, std::shared_ptr<Segmen
   });
 }
 
-void LogCheckpoints::expedite_sidecar() {
+void DerivedFileWriter::expedite_sidecar() {
   is_sidecar_urgent_ = sidecar_.wanted;
   tasks_.expedite_saves();
 }
 
 /// The indexes come first, because the next open trusts them up to the sidecar's checkpoint.
-FileUpdate LogCheckpoints::Checkpoint::plan(const std::string& directory) const {
+FileUpdate DerivedFileWriter::Checkpoint::plan(const std::string& directory) const {
   FileUpdate update{directory};
   if (indexes) add_indexes_below(update, base, end, *indexes);
   update.stages.emplace_back().push_back({std::string(kSidecarFile), sidecar});

@@ -19,7 +19,7 @@ namespace oncelog {
 class JournalWriter;
 
 /// A log's journal, and the log's end when it starts to use it. All earlier data must be synced.
-struct JournalPlace {
+struct JournalBinding {
   JournalWriter* writer = nullptr;  ///< null if the log does not use a journal
   JournalLogName log;
   Offset segment_base = 0;
@@ -28,15 +28,15 @@ struct JournalPlace {
   Offset recovery_point = 0;  ///< lower bound on the checkpointed recovery point
 };
 
-class JournalLane {
+class JournalRouter {
  public:
   /// Groups of this size or more sync their segment: writing them twice would cost more than a
   /// sync.
   static constexpr std::int64_t kGroupBytesMax = 64 << 10;
 
-  JournalLane() = default;
+  JournalRouter() = default;
   /// The journal calls `client` for the log's turns until `leave`.
-  JournalLane(JournalPlace binding, JournalClient& client)
+  JournalRouter(JournalBinding binding, JournalClient& client)
       : binding_(std::move(binding)), client_(&client) {}
 
   bool in_use() const { return binding_.writer != nullptr; }
@@ -50,21 +50,21 @@ class JournalLane {
   }
   void end_turn() { has_turn_ = false; }
 
-  enum class Way : std::uint8_t {
+  enum class Route : std::uint8_t {
     kNotYet,     ///< wait for the log's next turn
     kSyncFirst,  ///< sync the log's earlier writes first
     kShared,     ///< write the group to the journal too
     kBypass,     ///< bypass the journal and sync the segment if needed
   };
   /// Chooses how to commit a group of `bytes`. `durable` is true if an append waits for durability.
-  Way way_of(std::int64_t bytes, bool durable);
+  Route choose_route(std::int64_t bytes, bool durable);
 
   /// Journals a kShared group that is written at `position` and ends at `end_offset`. `mark` is
   /// passed back to `JournalClient::on_frame_done`.
   void add(std::int64_t position, const std::vector<Buffer>& batches, Offset end_offset,
            std::int64_t mark);
   /// Records a group that bypasses the journal.
-  void pass(std::int64_t position, const std::vector<Buffer>& batches);
+  void bypass(std::int64_t position, const std::vector<Buffer>& batches);
   void on_roll(Offset segment_base);
 
   void on_sync_begun();
@@ -74,12 +74,12 @@ class JournalLane {
   /// Detaches the log when it closes or fails. REQUIRES: none of its frames is pending.
   void leave(Offset acknowledged_end);
   /// True while the log has entries in frames that are not yet durable.
-  bool waits() const { return pending_frames_ > 0; }
+  bool has_pending_frames() const { return pending_frames_ > 0; }
 
  private:
   void note_last_batch(std::int64_t position, const std::vector<Buffer>& batches);
 
-  JournalPlace binding_;
+  JournalBinding binding_;
   JournalClient* client_ = nullptr;
   JournalLog* log_ = nullptr;  // set at the first group, since most logs are idle
   std::size_t pending_frames_ = 0;

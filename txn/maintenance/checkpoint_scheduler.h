@@ -9,8 +9,8 @@
 
 #include "index/sidecar.h"
 #include "txn/append/log_tail.h"
+#include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/final_files.h"
-#include "txn/checkpoint/log_checkpoints.h"
 #include "txn/checkpoint/sidecar_builder.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
@@ -20,10 +20,10 @@
 
 namespace oncelog {
 
-class Checkpointer {
+class CheckpointScheduler {
  public:
-  Checkpointer(const LogContext& log, LogCheckpoints& checkpoints, SidecarBuilder& sidecar,
-               LogTail& tail);
+  CheckpointScheduler(const LogContext& log, DerivedFileWriter& derived_files,
+                      SidecarBuilder& sidecar, LogTail& tail);
 
   /// Starts the periodic work that is due, and returns the next deadline.
   /// REQUIRES: the log is open and writable.
@@ -44,7 +44,7 @@ class Checkpointer {
   const LogMetadata& metadata_;
   LogTasks& tasks_;
   const SegmentSet& segments_;
-  LogCheckpoints& checkpoints_;
+  DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;
 

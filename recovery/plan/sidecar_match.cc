@@ -1,5 +1,5 @@
 // Compares the positions that the sidecar records with the log.
-#include "recovery/plan/sidecar_places.h"
+#include "recovery/plan/sidecar_match.h"
 
 #include <algorithm>
 #include <array>
@@ -144,7 +144,8 @@ Result<SidecarMatch> SidecarComparison::compare_checkpoint() {
     // A different valid batch is at the recorded position.
     if (batch->end() > entry.last_batch_position) return SidecarMatch::kStale;
   }
-  const bool at_boundary = !scanner.bad_spot() || scanner.bad_spot()->kind == BadKind::kZeros;
+  const bool at_boundary =
+      !scanner.invalid_batch() || scanner.invalid_batch()->kind == InvalidReason::kZeros;
   const bool last = segment == &query_.segments.back();
   if (at_boundary && last && broker_truncated_log(scanner.next_offset()))
     return SidecarMatch::kStale;

@@ -30,9 +30,9 @@
 
 namespace oncelog {
 
-class LogCheckpoints {
+class DerivedFileWriter {
  public:
-  explicit LogCheckpoints(const LogContext& log);
+  explicit DerivedFileWriter(const LogContext& log);
 
   /// Resets the state to that of a recovered log. REQUIRES: no task of the log is running.
   void load(const LoadedLog& loaded);
@@ -73,7 +73,7 @@ class LogCheckpoints {
   bool advance_recovery_point(Offset durable_end);
 
   /// Schedules a write of the data directory's offset checkpoints. Requests are coalesced.
-  void write_root(Done done = {});
+  void write_offset_checkpoints(Done done = {});
   /// Checkpoints the log start offset `start`. Readers see `current`, and may be shown `start` only
   /// after this succeeds.
   void save_log_start(Offset current, Offset start, Done done);

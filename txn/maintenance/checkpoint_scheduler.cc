@@ -1,5 +1,5 @@
 // Periodic syncs and checkpoints, and the files written on close.
-#include "txn/maintenance/checkpointer.h"
+#include "txn/maintenance/checkpoint_scheduler.h"
 
 #include <algorithm>
 #include <memory>
@@ -25,18 +25,18 @@ constexpr std::int64_t kProducerBytes = 200;  // approximate size of a producer 
 
 }  // namespace
 
-Checkpointer::Checkpointer(const LogContext& log, LogCheckpoints& checkpoints,
-                           SidecarBuilder& sidecar, LogTail& tail)
+CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWriter& derived_files,
+                                         SidecarBuilder& sidecar, LogTail& tail)
     : env_(log.env),
       metadata_(log.metadata),
       tasks_(log.tasks),
       segments_(log.segments),
-      checkpoints_(checkpoints),
+      derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail) {}
 
-std::int64_t Checkpointer::tick(std::int64_t last_append_ns) {
-  checkpoints_.retry_after_shortage();
+std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
+  derived_files_.retry_after_shortage();
   const std::int64_t now = env_.clock->monotonic_ns();
   const Watermarks& ends = tail_.ends();
   const std::int64_t idle_ns = now - last_append_ns;
@@ -59,7 +59,7 @@ std::int64_t Checkpointer::tick(std::int64_t last_append_ns) {
   // .txnindex.
   const Offset below_end = std::max(segments_.active()->base_offset(),
                                     std::min(ends.durable_end(), segments_.data_end()) - 1);
-  if (idle_ns >= kIdleNs && checkpoints_.advance_recovery_point(below_end)) {
+  if (idle_ns >= kIdleNs && derived_files_.advance_recovery_point(below_end)) {
     sidecar_.mark_stale();  // DirectoryWatch writes the recovery points of all logs together
   }
   const auto producers = static_cast<std::int64_t>(tail_.producers().producers().size());
@@ -74,8 +74,8 @@ std::int64_t Checkpointer::tick(std::int64_t last_append_ns) {
 }
 
 /// Returns the next deadline.
-std::int64_t Checkpointer::checkpoint_high_watermark(std::int64_t now_ns) {
-  if (!segments_.embedder_moves()) return kNoDeadline;
+std::int64_t CheckpointScheduler::checkpoint_high_watermark(std::int64_t now_ns) {
+  if (!segments_.embedder_sets_high_watermark()) return kNoDeadline;
   const std::int64_t due_ns = last_high_watermark_save_ns_ + kHighWatermarkNs;
   if (now_ns < due_ns) return due_ns;
   last_high_watermark_save_ns_ = now_ns;
@@ -83,11 +83,11 @@ std::int64_t Checkpointer::checkpoint_high_watermark(std::int64_t now_ns) {
   Offset checkpointed = segments_.high_watermark();
   if (metadata_.options().durability == Durability::kDurable)
     checkpointed = std::min(checkpointed, tail_.ends().durable_end());
-  env_.root->set_high_watermark(metadata_.name(), checkpointed);
+  env_.data_dir->set_high_watermark(metadata_.name(), checkpointed);
   return kNoDeadline;
 }
 
-void Checkpointer::save_sidecar(Done done) {
+void CheckpointScheduler::save_sidecar(Done done) {
   if (done) tail_.writer().request_sync();
   done = [this, then = std::move(done)](const Status& saved) {
     if (failed_by_shortage(saved)) sidecar_.mark_stale();
@@ -98,9 +98,9 @@ void Checkpointer::save_sidecar(Done done) {
   auto producers = std::make_shared<Sidecar>();
   tail_.fill_producers(*producers);
   const Offset end = tail_.ends().accepted_end();
-  sidecar_.on_save_started(checkpoints_.base_for(end));
-  tail_.writer().enqueue_mark([this, self = tasks_.keep_alive(), producers, end,
-                               done = std::move(done)](const Status& written) mutable {
+  sidecar_.on_save_started(derived_files_.base_for(end));
+  tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), producers, end,
+                                  done = std::move(done)](const Status& written) mutable {
     if (!written.ok()) {
       done(written);
       return;
@@ -115,38 +115,38 @@ void Checkpointer::save_sidecar(Done done) {
             done(durable);
             return;
           }
-          checkpoints_.save_sidecar(*sidecar, indexes, done);
+          derived_files_.save_sidecar(*sidecar, indexes, done);
         });
     tail_.publish();
   });
   tail_.writer().pump();
 }
 
-FinalFiles Checkpointer::final_files(bool left_deleted) {
+FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
   FinalFiles out;
   out.end = segments_.data_end();
   const std::shared_ptr<LogSegment>& active = segments_.active();
   out.active_base = active->base_offset();
   out.indexes = active->pinned_indexes();
   ONCELOG_ASSERT(out.indexes != nullptr);  // the active segment pins its indexes
-  out.indexes->time->maybe_append(active->facts().largest_timestamp,
-                                  active->facts().largest_timestamp_offset, true);
+  out.indexes->time->maybe_append(active->summary().largest_timestamp,
+                                  active->summary().largest_timestamp_offset, true);
   tail_.producers().set_map_end(out.end);
-  if (checkpoints_.wants_snapshot(out.end)) {
+  if (derived_files_.wants_snapshot(out.end)) {
     out.snapshot = encode_producer_snapshot(tail_.producers());
-    checkpoints_.take_snapshot(out.end);
-    checkpoints_.add_snapshot_file(out.end);
+    derived_files_.take_snapshot(out.end);
+    derived_files_.add_snapshot_file(out.end);
   }
   out.epochs = metadata_.epochs().encode();
   out.sidecar = encode_sidecar(make_sidecar());
   const Offset first = segments_.all().front()->base_offset();
   const bool is_known_by_files = segments_.log_start() <= first && !left_deleted;
   if (!is_known_by_files) out.log_start = segments_.log_start();
-  if (segments_.embedder_moves()) out.high_watermark = segments_.high_watermark();
+  if (segments_.embedder_sets_high_watermark()) out.high_watermark = segments_.high_watermark();
   return out;
 }
 
-Sidecar Checkpointer::make_sidecar() const {
+Sidecar CheckpointScheduler::make_sidecar() const {
   Sidecar sidecar = sidecar_.build();
   tail_.fill_producers(sidecar);
   return sidecar;
