@@ -1,4 +1,4 @@
-// Pages and public headers refer only to files and sections that are in the repository.
+// Pages and source files refer only to files and sections that are in the repository.
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -69,8 +69,22 @@ bool names_a_public_header(const std::string& word) {
   });
 }
 
+/// The words of `text`. A path, with its section if it has one, is a single word.
+Names words_of(std::string text) {
+  for (char& c : text) {
+    if (!is_word_character(c) && c != '.' && c != '/' && c != '#' && c != '*') c = ' ';
+  }
+  Names words;
+  std::istringstream in(text);
+  for (std::string word; in >> word;) {
+    word.erase(word.find_last_not_of('.') + 1);  // the end of a sentence
+    words.push_back(word);
+  }
+  return words;
+}
+
 /// The dead links and file names in `text`, which is the content of `file`.
-Names dead_references(const fs::path& file, std::string text) {
+Names dead_references(const fs::path& file, const std::string& text) {
   Names dead;
   const fs::path folder = file.parent_path();
   for (const std::string& link :
@@ -79,12 +93,7 @@ Names dead_references(const fs::path& file, std::string text) {
     const std::string target = link.starts_with('#') ? file.filename().string() + link : link;
     if (!resolves(folder, target)) dead.push_back(link);
   }
-  for (char& c : text) {
-    if (!is_word_character(c) && c != '.' && c != '/' && c != '#' && c != '*') c = ' ';
-  }
-  std::istringstream words(text);
-  for (std::string word; words >> word;) {
-    word.erase(word.find_last_not_of('.') + 1);  // the end of a sentence
+  for (const std::string& word : words_of(text)) {
     if (!names_a_file(word) || resolves(folder, word) || resolves({}, word)) continue;
     if (!names_a_public_header(word)) dead.push_back(word);
   }
@@ -106,6 +115,42 @@ void expect_no_dead_references(const fs::path& file) {
   EXPECT_EQ(text.find(".md, \""), std::string::npos) << file << ": cite as page.md#section";
 }
 
+/// Whether `word` contains "H-" and three digits, the numbering of a list outside the repository.
+bool has_outside_number(std::string_view word) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  for (std::size_t at = word.find("H-"); at != std::string_view::npos;
+       at = word.find("H-", at + 1)) {
+    if (at > 0 && std::isalnum(static_cast<unsigned char>(word[at - 1])) != 0) continue;
+    const std::string_view number = word.substr(at + 2, 3);
+    if (number.size() == 3 && std::ranges::all_of(number, is_digit)) return true;
+  }
+  return false;
+}
+
+/// The outside numbers, and the pages or sections that the repository lacks, in a source text.
+Names outside_citations(const std::string& text) {
+  Names cited;
+  for (const std::string& word : words_of(text)) {
+    const bool is_page =
+        fs::path(word.substr(0, word.find('#'))).extension() == ".md" && names_a_file(word);
+    if (has_outside_number(word) || (is_page && !resolves({}, word) && !resolves("docs", word)))
+      cited.push_back(word);
+  }
+  return cited;
+}
+
+/// The C and C++ files under `folder`, relative to the repository.
+Names sources_under(const fs::path& folder) {
+  Names files;
+  for (const auto& entry : fs::recursive_directory_iterator(repository() / folder)) {
+    const fs::path extension = entry.path().extension();
+    if (extension == ".cc" || extension == ".h" || extension == ".c")
+      files.push_back(entry.path().lexically_relative(repository()).string());
+  }
+  EXPECT_FALSE(files.empty()) << folder;
+  return files;
+}
+
 TEST(References, ToMissingFilesAndSectionsAreDetected) {
   EXPECT_EQ(dead_references("docs/cli.md",
                             "[a](#nowhere) [b](none.png) [c](docs/cli.md) (FETCH.md 4) `txn/none` "
@@ -125,6 +170,30 @@ TEST(References, InPublicHeadersExist) {
   for (const char* folder : kIncludeFolders) {
     for (const fs::path& header : files_in(fs::path(folder) / "oncelog", ".h"))
       expect_no_dead_references(header);
+  }
+}
+
+TEST(References, ToOutsideDocumentsAreDetected) {
+  EXPECT_EQ(outside_citations("// See FETCH.md 4 (H-076), H-001/H-002 and docs/cli.md#nowhere."),
+            (Names{"FETCH.md", "H-076", "H-001/H-002", "docs/cli.md#nowhere"}));
+  EXPECT_EQ(outside_citations("// See README.md, cli.md and docs/cli.md. XXH-128, H-1, *.md"),
+            Names{});
+}
+
+TEST(References, InSourceFilesStayInTheRepository) {
+  for (const char* folder : {"storage", "index", "recovery", "txn", "tools", "bench", "fuzz"}) {
+    for (const std::string& file : sources_under(folder))
+      EXPECT_EQ(outside_citations(text_of(file)), Names{}) << file;
+  }
+}
+
+TEST(References, InTestsStayInTheRepository) {
+  const std::string baseline = text_of(".ci/lint-baseline");
+  ASSERT_FALSE(baseline.empty());
+  for (const std::string& file : sources_under("tests")) {
+    if (baseline.find('\n' + file + " *\n") != std::string::npos) continue;  // exempt from lint
+    if (file == "tests/docs/references_test.cc") continue;  // contains the examples above
+    EXPECT_EQ(outside_citations(text_of(file)), Names{}) << file;
   }
 }
 
