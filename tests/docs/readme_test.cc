@@ -107,7 +107,7 @@ TEST_F(Manual, RunbooksRunAsWritten) {
 
   EXPECT_NE(output.find("\nblocked\n"), std::string::npos) << output;
   EXPECT_EQ(shell("'" ONCELOG_PROGRAM "' consume restored/orders-0"), shell("seq 1000"));
-  EXPECT_EQ(shell("'" ONCELOG_PROGRAM "' consume disk2/orders-0"), shell("seq 501 800"));
+  EXPECT_EQ(shell("'" ONCELOG_PROGRAM "' consume unplugged/orders-0"), shell("seq 501 800"));
 }
 
 TEST_F(Manual, ShowsTheOutputOfItsCommandLineExample) {

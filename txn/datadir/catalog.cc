@@ -89,18 +89,22 @@ std::vector<TopicPartition> Catalog::names_stored_in(const std::set<DirectoryId>
 
 Status Catalog::commit(const Changes& changes, DataDir* first) {
   const MutexLock writing(write_mutex_);
-  return commit_locked(changes, first);
+  ONCELOG_TRY(commit_locked(changes, first));
+  if (is_persistent_) write_outdated();
+  return {};
+}
+
+Status Catalog::commit_only_in(const Changes& changes, DataDir& data_dir) {
+  const MutexLock writing(write_mutex_);
+  return commit_locked(changes, &data_dir);
 }
 
 Status Catalog::commit_locked(const Changes& changes, DataDir* first) {
   const Changes previous = exchange_entries(changes);
   if (!is_persistent_) return {};
   Status written = first != nullptr ? write(*first) : write_any();
-  if (written.ok()) {
-    write_outdated();
-  } else {
-    exchange_entries(previous);  // in a newer generation, which overrides a write that did succeed
-  }
+  // The newer generation overrides a write that reported an error but reached the disk.
+  if (!written.ok()) exchange_entries(previous);
   return written;
 }
 
@@ -140,7 +144,11 @@ Status Catalog::retire(const std::set<DirectoryId>& ids) {
   }
   set_retired(true);
   Status committed = commit_locked(changes, nullptr);
-  if (!committed.ok()) set_retired(false);
+  if (committed.ok()) {
+    write_outdated();
+  } else {
+    set_retired(false);
+  }
   return committed;
 }
 

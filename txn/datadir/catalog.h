@@ -60,6 +60,8 @@ class Catalog {
   /// other directories. After an error the entries are unchanged, but until `confirm` succeeds a
   /// crash may reveal the changes.
   Status commit(const Changes& changes, DataDir* first);
+  /// Like `commit`, but leaves the other directories to a later call, so that they cannot delay it.
+  Status commit_only_in(const Changes& changes, DataDir& data_dir);
   /// Retires absent members. Their logs count as deleted.
   Status retire(const std::set<DirectoryId>& ids);
   /// Succeeds when the file in the log's own directory agrees that the log is there.

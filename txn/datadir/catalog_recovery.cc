@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 
 #include "recovery/journal/journal_target.h"
 #include "storage/base/assert.h"
@@ -116,8 +117,11 @@ Result<CatalogContents> CatalogRecovery::recover(std::vector<std::string>& notes
     contents.entries.try_emplace(name);
   for (auto& [name, entry] : contents.entries) {
     const CatalogEntry recorded = entry;
+    inherit_obsolete_copies(contents, entry);
     ONCELOG_TRY_ASSIGN(const std::optional<LogCopy> found, choose_copy(name, entry));
     if (found) {
+      if (entry.current && is_restored_elsewhere(contents, *entry.current, *found))
+        entry.add_obsolete(*entry.current);
       entry.set_current(*found);
     } else if (entry.current && (is_usable(entry.current->directory) ||
                                  contents.members.at(entry.current->directory).is_retired)) {
@@ -131,6 +135,29 @@ Result<CatalogContents> CatalogRecovery::recover(std::vector<std::string>& notes
                            : ": no longer exists; treated as deleted"));
   }
   return contents;
+}
+
+/// If so, the original must not return as the log.
+bool CatalogRecovery::is_restored_elsewhere(const CatalogContents& contents,
+                                            const LogCopy& recorded, const LogCopy& found) const {
+  return find_source(recorded.directory) == nullptr &&
+         contents.members.at(recorded.directory).path != contents.members.at(found.directory).path;
+}
+
+/// A directory whose catalog file was deleted gets a new id, but may still have its old copies.
+void CatalogRecovery::inherit_obsolete_copies(const CatalogContents& contents,
+                                              CatalogEntry& entry) const {
+  for (const LogCopy& copy : std::vector(entry.obsolete)) {
+    if (find_source(copy.directory) != nullptr) continue;
+    for (const Source& source : sources_) {
+      if (source.file || !contents.members.contains(source.id)) continue;
+      const auto was_here = [&](const LogCopy& one) {
+        return contents.members.at(one.directory).path == source.path;
+      };
+      if (was_here(copy) && !(entry.current && was_here(*entry.current)))
+        entry.add_obsolete({source.id, copy.topic_id});
+    }
+  }
 }
 
 Result<LogCopy> CatalogRecovery::read_copy(const TopicPartition& name, const DataDir* data_dir,
@@ -164,8 +191,11 @@ Result<std::optional<LogCopy>> CatalogRecovery::choose_copy(const TopicPartition
     (is_obsolete ? obsolete : candidates).push_back(copy);
   }
   // Kafka refuses two directories of one name, so an operator may have kept only the obsolete one.
-  if (candidates.empty() && entry.current && is_usable(entry.current->directory))
-    candidates = obsolete;
+  if (candidates.empty() && entry.current && is_usable(entry.current->directory)) {
+    std::ranges::copy_if(obsolete, std::back_inserter(candidates), [&](const LogCopy& copy) {
+      return copy.topic_id == entry.current->topic_id;
+    });
+  }
   if (candidates.empty()) return std::optional<LogCopy>();
   ONCELOG_TRY_ASSIGN(const LogCopy chosen, choose_among_duplicates(name, candidates, entry));
   return std::optional(chosen);

@@ -57,6 +57,9 @@ class CatalogRecovery {
   void separate_clones();
   CatalogContents merge_files() const;
   Result<CatalogContents> recover(std::vector<std::string>& notes);
+  bool is_restored_elsewhere(const CatalogContents& contents, const LogCopy& recorded,
+                             const LogCopy& found) const;
+  void inherit_obsolete_copies(const CatalogContents& contents, CatalogEntry& entry) const;
   Result<LogCopy> read_copy(const TopicPartition& name, const DataDir* data_dir,
                             const CatalogEntry& entry);
   Result<std::optional<LogCopy>> choose_copy(const TopicPartition& name, CatalogEntry& entry);

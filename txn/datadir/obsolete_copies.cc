@@ -25,7 +25,8 @@ Status rename_copy(Io& io, DataDir& data_dir, const TopicPartition& name, Direct
 }  // namespace
 
 Status rename_obsolete_copies(Io& io, Catalog& catalog, const TopicPartition& name,
-                              DirectoryState state, std::vector<std::string>& renamed) {
+                              DirectoryState state, std::vector<std::string>& renamed,
+                              const DataDir* only) {
   ONCELOG_ASSERT(state == DirectoryState::kDeleting || state == DirectoryState::kStray);
   CatalogEntry entry = catalog.find(name);
   if (entry.obsolete.empty()) return {};
@@ -38,6 +39,7 @@ Status rename_obsolete_copies(Io& io, Catalog& catalog, const TopicPartition& na
   for (const LogCopy& copy : std::vector(entry.obsolete)) {
     DataDir* const data_dir = catalog.find_directory(copy.directory);
     if (data_dir == nullptr || data_dir->has_failed()) continue;
+    if (only != nullptr && data_dir != only) continue;
     CatalogEntry remaining = entry;
     remaining.erase_obsolete(copy.directory);
     Status status = rename_copy(io, *data_dir, name, state, renamed);
@@ -48,10 +50,11 @@ Status rename_obsolete_copies(Io& io, Catalog& catalog, const TopicPartition& na
   return first;
 }
 
-Status delete_obsolete_copies(Io& io, Catalog& catalog, const TopicPartition& name) {
+Status delete_obsolete_copies(Io& io, Catalog& catalog, const TopicPartition& name,
+                              const DataDir* only) {
   std::vector<std::string> renamed;
   // After an error a rename may not be durable, so the files are left to the next startup.
-  ONCELOG_TRY(rename_obsolete_copies(io, catalog, name, DirectoryState::kDeleting, renamed));
+  ONCELOG_TRY(rename_obsolete_copies(io, catalog, name, DirectoryState::kDeleting, renamed, only));
   for (const std::string& path : renamed)
     ONCELOG_TRY(remove_partition_directory(io.files(), path));
   return {};

@@ -22,13 +22,15 @@ namespace oncelog {
 /// drops them from the catalog. Appends the new paths to `renamed`, also after an error. Does
 /// nothing while the log itself is in an absent data directory.
 ///
-/// Use kDeleting only for copies that the calling operation made obsolete. Kafka or an operator may
-/// have written to older ones.
+/// If `only` is not null, the copies in other data directories are left alone.
 Status rename_obsolete_copies(Io& io, Catalog& catalog, const TopicPartition& name,
-                              DirectoryState state, std::vector<std::string>& renamed);
+                              DirectoryState state, std::vector<std::string>& renamed,
+                              const DataDir* only = nullptr);
 
-/// Renames the copies to kDeleting and removes their files.
-Status delete_obsolete_copies(Io& io, Catalog& catalog, const TopicPartition& name);
+/// Renames the copies to kDeleting and removes their files. Kafka or an operator may have written
+/// to an older copy, so a move deletes `only` its own.
+Status delete_obsolete_copies(Io& io, Catalog& catalog, const TopicPartition& name,
+                              const DataDir* only = nullptr);
 
 /// The warning for a copy that was renamed to kStray.
 std::string describe_stray(const std::string& path);

@@ -1,12 +1,15 @@
 // The steps of retiring a data directory.
 #include "txn/store/directory_retirement.h"
 
+#include <algorithm>
+#include <cerrno>
 #include <map>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "storage/base/message_text.h"
+#include "storage/io/shortage.h"
 #include "txn/datadir/catalog_recovery.h"
 
 namespace oncelog {
@@ -27,13 +30,23 @@ Result<std::set<DirectoryId>> find_absent_members(const Catalog& catalog, const 
 }
 
 /// Forgetting to list a healthy directory must not cost its logs.
-Status check_is_lost(FileSystem& files, const std::string& path, const std::set<DirectoryId>& ids,
-                     std::size_t log_count) {
-  if (log_count == 0 || !files.list(path).ok()) return {};
-  const Result<std::optional<CatalogFile>> file = load_catalog(files, path);
-  if (!file.ok() || !file->has_value() || !ids.contains((*file)->self)) return {};
+Status check_is_lost(FileSystem& files, const DataDirSet& directories, const std::string& path) {
+  for (const std::unique_ptr<DataDir>& data_dir : directories.data_dirs()) {
+    ONCELOG_TRY_ASSIGN(const std::string open_path, catalog_path_of(files, data_dir->path()));
+    if (open_path == path) return {};  // a replacement disk
+  }
+  const Result<std::vector<DirEntry>> entries = files.list(path);
+  if (!entries.ok()) {
+    const bool is_unknown = is_shortage(entries.error()) || entries.error().sys_errno == EACCES;
+    return is_unknown ? entries.status() : Status{};
+  }
+  const auto count = std::ranges::count_if(*entries, [](const DirEntry& entry) {
+    const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
+    return name && name->state == DirectoryState::kLive;
+  });
+  if (count == 0) return {};
   return make_error(ErrorCode::kPolicyViolation,
-                    "the data directory is readable and holds " + count_text(log_count, "log") +
+                    "the data directory is readable and holds " + count_text(count, "log") +
                         "; move or delete them first, or unmount the disk")
       .at(path);
 }
@@ -46,7 +59,7 @@ Status retire_directory(Io& io, DataDirSet& directories, LogRegistry& registry,
   ONCELOG_TRY_ASSIGN(const std::string catalog_path, catalog_path_of(io.files(), path));
   ONCELOG_TRY_ASSIGN(const std::set<DirectoryId> ids, find_absent_members(catalog, catalog_path));
   const std::vector<TopicPartition> names = catalog.names_stored_in(ids);
-  ONCELOG_TRY(check_is_lost(io.files(), path, ids, names.size()));
+  ONCELOG_TRY(check_is_lost(io.files(), directories, catalog_path));
 
   std::map<TopicPartition, RegisteredLog> claimed;
   const Status retired = [&]() -> Status {

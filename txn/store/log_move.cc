@@ -104,7 +104,7 @@ Status LogMove::place(MoveCopy& copy, const FinalFiles& last, const SegmentList&
   CatalogEntry entry = catalog_.find(name);
   entry.set_current({catalog_.id_of(to_), topic_id_});
   entry.add_obsolete({catalog_.id_of(from_), topic_id_});
-  ONCELOG_TRY(catalog_.commit({{name, entry}}, &from_));
+  ONCELOG_TRY(catalog_.commit_only_in({{name, entry}}, from_));
   is_committed_ = true;
   return {};
 }

@@ -156,8 +156,9 @@ std::vector<LogSummary> LogRegistry::summaries() const {
 std::map<const DataDir*, std::size_t> LogRegistry::count_by_directory() const {
   std::map<const DataDir*, std::size_t> counts;
   const MutexLock lock(mutex_);
-  for (const auto& [name, entry] : entries_)
-    ++counts[entry.log.location.data_dir];
+  for (const auto& [name, entry] : entries_) {
+    if (entry.log.is_stored()) ++counts[entry.log.location.data_dir];
+  }
   return counts;
 }
 

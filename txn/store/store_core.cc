@@ -232,7 +232,8 @@ Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, D
     events_.emit(StoreEvent::Kind::kMoved, name, "moved to " + move.directory());
     removed = directories_.shard_of(from, name).journal().void_entries(name);
   }
-  if (removed.ok()) removed = delete_obsolete_copies(*io_, catalog, name);
+  if (removed.ok())
+    removed = delete_obsolete_copies(*io_, catalog, name, move.is_committed() ? &from : &to);
   if (!removed.ok() && move.is_committed()) {
     events_.emit(StoreEvent::Kind::kFailed, name,
                  "the log was moved, but its old directory remains until the next startup: " +

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/partition_copy.h"
 #include "oncelog/producer.h"
 #include "oncelog/transaction_coordinator.h"
 
@@ -89,6 +90,51 @@ TEST_F(MissingDirectory, ALogDeletedInItsAbsenceIsSetAsideWhenItReturns) {
 
   EXPECT_EQ(log_end_of(machine_, kFarLog), 1);
   EXPECT_EQ(machine_.paths_with("-stray/00000000000000000000.log").size(), 1U);
+}
+
+TEST_F(MissingDirectory, ALogDeletedInItsAbsenceDoesNotReplaceASuccessorThatWasRemovedByHand) {
+  ASSERT_OK(machine_.start({"/a"}));
+  ASSERT_OK(store().delete_log(kFarLog));
+  ASSERT_EQ(log_end_of(machine_, kFarLog), 0);
+  machine_.kill();
+  machine_.rename("/a/far-0", "/far-0");
+
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+
+  EXPECT_FALSE(lists_log(machine_, kFarLog));
+}
+
+TEST_F(MissingDirectory, ALogDeletedInItsAbsenceStaysDeletedIfItReturnsWithoutItsCatalog) {
+  ASSERT_OK(machine_.start({"/a"}));
+  ASSERT_OK(store().delete_log(kFarLog));
+  ASSERT_OK(machine_.disk().remove_file("/b/oncelog.catalog"));
+
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+
+  EXPECT_FALSE(lists_log(machine_, kFarLog));
+}
+
+TEST_F(MissingDirectory, ALogRestoredInItsAbsenceRemainsTheLogWhenItReturns) {
+  ASSERT_OK(store().close());
+  machine_.kill();
+  ASSERT_OK(copy_partition_directory(machine_.io(), "/b/far-0", "/a"));
+  ASSERT_OK(machine_.start({"/a"}));
+  ASSERT_EQ(log_end_of(machine_, kFarLog), 2);
+  append_to(kFarLog);
+
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+
+  EXPECT_EQ(log_end_of(machine_, kFarLog), 3);
+}
+
+TEST_F(MissingDirectory, ADirectoryWithLogsThatTheOthersDoNotKnowCannotBeRetired) {
+  ASSERT_OK(store().delete_log(kFarLog));
+  ASSERT_OK(machine_.start({"/b"}));
+  ASSERT_EQ(log_end_of(machine_, {"new", 0}), 0);
+
+  ASSERT_OK(machine_.start({"/a"}));
+
+  EXPECT_ERROR(ErrorCode::kPolicyViolation, store().retire_data_dir("/b"));
 }
 
 TEST_F(MissingDirectory, ACreationIsKnownToTheOtherDirectoryOnceItSucceeds) {
