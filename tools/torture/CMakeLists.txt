@@ -9,6 +9,7 @@ add_library(oncelog_torture STATIC
   check/log_check.cc
   check/log_state_check.cc
   check/replay.cc
+  check/tally.cc
   check/violation.cc
   kafka/directory_image.cc
   kafka/loader.cc
@@ -23,6 +24,7 @@ add_library(oncelog_torture STATIC
   kill/txn_process.cc
   kill/world.cc
   load/clients.cc
+  load/fault_rules.cc
   load/operation.cc
   load/swarm.cc
   load/workload.cc
@@ -40,13 +42,11 @@ add_library(oncelog_torture STATIC
   sim/describe.cc
   sim/disk_damage.cc
   sim/examine.cc
-  sim/fault_rules.cc
   sim/follow_up.cc
   sim/outage.cc
   sim/run.cc
   sim/seeds.cc
   sim/shrink.cc
-  sim/tally.cc
   txn/local_txn_world.cc
   txn/offsets_run.cc
   txn/producer_run.cc
@@ -58,5 +58,6 @@ add_library(oncelog_torture STATIC
 target_include_directories(oncelog_torture PUBLIC ${PROJECT_SOURCE_DIR})
 add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common/html html)
 target_link_libraries(oncelog_torture PUBLIC oncelog oncelog_sim oncelog_html PRIVATE oncelog_build_flags)
+add_subdirectory(store)
 add_subdirectory(disk)
 add_subdirectory(full)

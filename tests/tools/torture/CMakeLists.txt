@@ -1,6 +1,7 @@
 # The torture tool's own parts: its oracle first of all, which must see what it is there to see.
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_torture_tests unit
+    api_coverage_test.cc
     check_test.cc
     compacted_history_test.cc
     event_test.cc
@@ -10,9 +11,11 @@ if(ONCELOG_BUILD_TOOLS)
     kafka/image_test.cc
     seed_coverage_test.cc
     sim_run_test.cc
+    store_model_test.cc
     txn_run_test.cc
     violation_test.cc)
   target_link_libraries(oncelog_torture_tests PRIVATE oncelog_test_support)
+  target_compile_definitions(oncelog_torture_tests PRIVATE ONCELOG_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   # Not a test: prints what a check costs.
   add_executable(oncelog_torture_measure EXCLUDE_FROM_ALL
     check_measure.cc)

@@ -198,16 +198,27 @@ TEST(SimShrink, LeavesNoOperationThatIsNotNeeded) {
   const std::optional<Shrunk> shrunk = shrink(options, nullptr);
 
   ASSERT_TRUE(shrunk.has_value());
-  EXPECT_LT(shrunk->operations.size(), shrunk->operations_before / 2);
-  options.operations = shrunk->operations;
-  const RunResult again = run_seed(options);
+  EXPECT_LT(shrunk->operations, shrunk->operations_before / 2);
+  const RunResult again = run_seed(shrunk->run);
   ASSERT_GT(again.tally.violations, 0U);
   EXPECT_EQ(again.tally.failures.front().violation.invariant, shrunk->failure.violation.invariant);
+}
+
+TEST(SimShrink, ReducesAFailureOfTheStoreWorkload) {
+  RunOptions options{.wrap_io = with_lying_syncs, .workloads = Workloads::kStore};
+  options.steps = std::vector<store_level::Step>(9, {store_level::StepKind::kAppend, 3});
+
+  const std::optional<Shrunk> shrunk = shrink(options, nullptr);
+
+  ASSERT_TRUE(shrunk.has_value());
+  EXPECT_LT(shrunk->operations, shrunk->operations_before);
+  EXPECT_GT(run_seed(shrunk->run).tally.violations, 0U);
 }
 
 TEST(SimShrink, SaysNothingOfARunThatPasses) {
   RunOptions options;
   options.operations = std::vector<Operation>{{OperationKind::kAppend, 3}};
+  options.steps = std::vector<store_level::Step>{{store_level::StepKind::kAppend, 3}};
 
   EXPECT_FALSE(shrink(options, nullptr).has_value());
 }

@@ -1,4 +1,11 @@
 // `oncelog torture`: tries to make the engine lose data.
+#include <unistd.h>
+
+#include <array>
+#include <charconv>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,13 +31,46 @@ struct TortureArguments {
   std::string seeds;
   std::int64_t threads = 2;
   std::string html;
+  std::string workload;
   bool json = false;
 };
+
+Result<torture::Workloads> parse_workload(const std::string& name) {
+  if (name.empty()) return torture::Workloads::kBoth;
+  if (name == "log") return torture::Workloads::kLog;
+  if (name == "store") return torture::Workloads::kStore;
+  return make_error(ErrorCode::kInvalidArgument,
+                    "--workload must be log or store, got '" + name + "'");
+}
+
+/// Names the seed in which an assertion failed.
+void report_aborted_seed(int /*signal*/) {
+  std::array<char, 48> line{"aborted in seed "};
+  char* const number = line.data() + std::string_view(line.data()).size();
+  char* const end = std::to_chars(number, &line.back(), torture::current_seed()).ptr;
+  *end = '\n';
+  [[maybe_unused]] const auto written =
+      ::write(STDERR_FILENO, line.data(), static_cast<std::size_t>(end + 1 - line.data()));
+}
+
+[[noreturn]] void report_stuck_seed(std::uint64_t seed) {
+  print_failure("sim",
+                {.seed = seed,
+                 .how = "the run itself",
+                 .violation = {torture::Invariant::kUnexpectedError, 0, "a call does not return"}});
+  std::fflush(stdout);
+  std::_Exit(kExitDamaged);
+}
 
 int run_sim(const TortureArguments& options) {
   const Result<SeedRange> range = choose_seeds(options.seeds);
   if (!range.ok()) return fail(range.error());
+  const Result<torture::Workloads> workloads = parse_workload(options.workload);
+  if (!workloads.ok()) return fail(workloads.error());
   torture::SeedsOptions seeds;
+  seeds.workloads = *workloads;
+  seeds.on_stuck = report_stuck_seed;
+  std::signal(SIGABRT, report_aborted_seed);
   seeds.first = range->first;
   seeds.last = range->last;
   seeds.states = static_cast<std::uint64_t>(options.states.value_or(0));
@@ -82,9 +122,9 @@ int run_shrink(std::int64_t seed) {
     print_line("seed {} has no violation", seed);
     return kExitFine;
   }
-  print_line("{} of {} operations reproduce the violation ({} runs):", shrunk->operations.size(),
+  print_line("{} of {} operations reproduce the violation ({} runs):", shrunk->operations,
              shrunk->operations_before, shrunk->runs);
-  run.operations = shrunk->operations;
+  run = shrunk->run;
   run.trace = [](const std::string& traced) { print_line("{}", traced); };
   run_seed(run);
   print_failure("shrink", shrunk->failure);
@@ -112,6 +152,7 @@ void add_torture(Cli& cli) {
               "stop after this many crash states instead of 60 seconds", 1)
       .text("--seeds", options->seeds, kSeedsHelp)
       .number("--threads", options->threads, "number of seeds to run concurrently", 1, 64)
+      .text("--workload", options->workload, "run only this workload of each seed: log or store")
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")
       .action([options] { return run_sim(*options); });

@@ -33,6 +33,7 @@ Json coverage_json(const Tally& tally) {
        {"crashed_in_recovery_percent", rounded(percent(tally.crashed_in_recovery, tally.states))},
        {"process_kill_percent", rounded(percent(tally.after_kill, tally.states))},
        {"shared_journal_percent", rounded(percent(tally.shared_journal, tally.states))},
+       {"store_workload_percent", rounded(percent(tally.store_states, tally.states))},
        {"operations_median", tally.operations_median()},
        {"fault_percent", faults}});
 }
@@ -95,6 +96,8 @@ void print_summary(const SeedsResult& result) {
              percent(tally.after_kill, tally.states));
   print_line("commit strategy:       shared journal {:.1f} %, otherwise per log",
              percent(tally.shared_journal, tally.states));
+  print_line("workload:              store {:.1f} %, otherwise log",
+             percent(tally.store_states, tally.states));
   print_line("operations before:     {} (median)", tally.operations_median());
   std::string faults;
   for (std::size_t kind = 0; kind < torture::kFaultKinds; ++kind) {

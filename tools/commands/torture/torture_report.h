@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "tools/common/json.h"
+#include "tools/torture/check/tally.h"
 #include "tools/torture/sim/seeds.h"
-#include "tools/torture/sim/tally.h"
 
 namespace oncelog::tools {
 

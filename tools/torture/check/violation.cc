@@ -27,8 +27,11 @@ std::string_view to_string(Invariant invariant) noexcept {
                                                              "index_wrong",
                                                              "does_not_open",
                                                              "leak",
-                                                             "transaction_split"};
-  static_assert(kNames.size() == static_cast<std::size_t>(Invariant::kTransactionSplit) + 1);
+                                                             "transaction_split",
+                                                             "unexpected_error",
+                                                             "backup_changed",
+                                                             "wrong_directory"};
+  static_assert(kNames.size() == static_cast<std::size_t>(Invariant::kWrongDirectory) + 1);
   return kNames.at(static_cast<std::size_t>(invariant));
 }
 

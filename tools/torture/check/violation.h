@@ -34,8 +34,11 @@ enum class Invariant : std::uint8_t {
   kDoesNotOpen,         ///< what a crash left opens
   kLeak,                ///< no descriptor and no temporary file stays
   kTransactionSplit,    ///< a transaction has one outcome in all logs, the one that was decided
+  kUnexpectedError,     ///< without a fault, a valid call succeeds
+  kBackupChanged,       ///< a completed backup never changes
+  kWrongDirectory,      ///< a log stays in its data directory, and a mount point stays empty
 };
-inline constexpr std::size_t kInvariants = 22;
+inline constexpr std::size_t kInvariants = 25;
 /// "acknowledged_lost", ...: the name in reports.
 std::string_view to_string(Invariant invariant) noexcept;
 

@@ -8,8 +8,8 @@
 
 #include "oncelog/result.h"
 
+#include "tools/torture/check/tally.h"
 #include "tools/torture/kill/world.h"
-#include "tools/torture/sim/tally.h"
 
 namespace oncelog::torture {
 

@@ -9,7 +9,7 @@
 #include "oncelog/sim_disk.h"
 
 #include "storage/sim/random.h"
-#include "tools/torture/sim/fault_kind.h"
+#include "tools/torture/check/fault_kind.h"
 
 namespace oncelog::torture {
 

@@ -9,8 +9,8 @@
 
 #include "recovery/inspect/verify.h"
 #include "storage/journal/journal_format.h"
+#include "tools/torture/load/fault_rules.h"
 #include "tools/torture/sim/disk_damage.h"
-#include "tools/torture/sim/fault_rules.h"
 #include "tools/torture/sim/outage.h"
 #include "txn/datadir/reserve.h"
 

@@ -13,10 +13,10 @@
 #include "storage/sim/random.h"
 #include "tools/torture/check/broker_check.h"
 #include "tools/torture/check/check.h"
+#include "tools/torture/check/fault_kind.h"
 #include "tools/torture/check/history.h"
+#include "tools/torture/check/tally.h"
 #include "tools/torture/load/swarm.h"
-#include "tools/torture/sim/fault_kind.h"
-#include "tools/torture/sim/tally.h"
 
 namespace oncelog::torture {
 

@@ -13,8 +13,8 @@
 
 #include "storage/sim/random.h"
 #include "tools/torture/check/event.h"
+#include "tools/torture/check/fault_kind.h"
 #include "tools/torture/load/swarm.h"
-#include "tools/torture/sim/fault_kind.h"
 
 namespace oncelog::torture {
 

@@ -9,12 +9,13 @@
 
 #include "storage/base/xxh3.h"
 #include "tools/torture/check/check.h"
+#include "tools/torture/load/fault_rules.h"
 #include "tools/torture/load/workload.h"
 #include "tools/torture/sim/ack_check.h"
 #include "tools/torture/sim/describe.h"
 #include "tools/torture/sim/examine.h"
-#include "tools/torture/sim/fault_rules.h"
 #include "tools/torture/sim/outage.h"
+#include "tools/torture/store/store_run.h"
 
 namespace oncelog::torture {
 namespace {
@@ -500,7 +501,15 @@ std::vector<Operation> draw_operations(const Swarm& swarm) {
 }
 
 RunResult run_seed(const RunOptions& options) {
-  return Run(options).go();
+  RunResult result;
+  if (options.workloads != Workloads::kStore) result = Run(options).go();
+  if (options.workloads == Workloads::kLog) return result;
+  const store_level::StoreSwarm swarm = store_level::draw_store_swarm(options.seed);
+  const store_level::StoreRunResult store = run_store_workload(
+      swarm, options.steps ? *options.steps : draw_steps(swarm), options.wrap_io, options.trace);
+  result.tally.add(store.tally);
+  result.trace_hash = sim::Random(result.trace_hash ^ store.trace_hash).next();
+  return result;
 }
 
 }  // namespace oncelog::torture

@@ -1,9 +1,9 @@
-// One seed: a workload over several lives on one simulated disk, crashed at many points.
+// One seed: the log workload and then the store workload (store/store_run.h).
 //
-// A run is its swarm configuration and a list of operations, both drawn from the seed. At points
-// of its I/O the disk is cloned, and each clone is made a crash state, recovered and checked. The
-// run itself crashes now and then too and goes on from what its own recovery left, so that what is
-// promised over crashes is checked over several of them.
+// A run of the log workload is its swarm configuration and a list of operations, both drawn from
+// the seed. At points of its I/O the disk is cloned, and each clone is made a crash state,
+// recovered and checked. The run itself crashes now and then too and goes on from what its own
+// recovery left, so that what is promised over crashes is checked over several of them.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +15,14 @@
 
 #include "oncelog/io.h"
 
+#include "tools/torture/check/tally.h"
 #include "tools/torture/load/operation.h"
 #include "tools/torture/load/swarm.h"
-#include "tools/torture/sim/tally.h"
+#include "tools/torture/store/store_swarm.h"
 
 namespace oncelog::torture {
+
+enum class Workloads : std::uint8_t { kBoth, kLog, kStore };
 
 struct RunOptions {
   std::uint64_t seed = 1;
@@ -29,6 +32,9 @@ struct RunOptions {
   std::function<std::shared_ptr<Io>(std::shared_ptr<Io>)> wrap_io = nullptr;
   /// Gets a line for each operation, I/O, event and broken promise.
   std::function<void(const std::string&)> trace = nullptr;
+  Workloads workloads = Workloads::kBoth;
+  /// For the store workload, instead of those that the seed draws.
+  std::optional<std::vector<store_level::Step>> steps = {};
 };
 
 struct RunResult {

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <map>
 #include <mutex>
 #include <thread>
@@ -17,6 +18,9 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 constexpr double kProgressSeconds = 0.25;
+constexpr double kStuckSeconds = 300;
+
+thread_local std::uint64_t running_seed = 0;
 
 double seconds_since(SteadyClock::time_point start) {
   return std::chrono::duration<double>(SteadyClock::now() - start).count();
@@ -28,9 +32,10 @@ class Pool {
 
   SeedsResult run() {
     std::vector<std::thread> threads;
-    for (std::uint32_t i = 1; i < options_.threads; ++i)
+    threads.reserve(options_.threads);
+    for (std::uint32_t i = 0; i < options_.threads; ++i)
       threads.emplace_back([this] { work(); });
-    work();
+    watch();
     for (std::thread& thread : threads)
       thread.join();
     SeedsResult result;
@@ -50,16 +55,30 @@ class Pool {
     if (options_.seconds > 0 && seconds_since(start_) >= options_.seconds) return std::nullopt;
     if (options_.last && next_ > *options_.last) return std::nullopt;
     if (options_.states > 0 && so_far_.states >= options_.states) return std::nullopt;
+    started_.emplace(next_, SteadyClock::now());
     return next_++;
+  }
+
+  /// Returns when all threads have finished.
+  void watch() {
+    std::unique_lock lock(mutex_);
+    const auto all_finished = [this] { return finished_threads_ == options_.threads; };
+    while (!thread_finished_.wait_for(lock, std::chrono::seconds(1), all_finished)) {
+      if (!options_.on_stuck || started_.empty()) continue;
+      const auto oldest = started_.begin();
+      if (seconds_since(oldest->second) > kStuckSeconds) options_.on_stuck(oldest->first);
+    }
   }
 
   void work() {
     while (const std::optional<std::uint64_t> seed = take()) {
       RunOptions run;
-      run.seed = *seed;
+      run.seed = running_seed = *seed;
+      run.workloads = options_.workloads;
       run.wrap_io = options_.wrap_io;
       RunResult result = run_seed(run);
       const std::lock_guard lock(mutex_);
+      started_.erase(*seed);
       so_far_.add(result.tally);
       results_.emplace(*seed, std::move(result));
       const double now = seconds_since(start_);
@@ -67,11 +86,17 @@ class Pool {
       shown_at_ = now;
       options_.progress(so_far_, now);
     }
+    const std::lock_guard lock(mutex_);
+    ++finished_threads_;
+    thread_finished_.notify_one();
   }
 
   const SeedsOptions& options_;
   const SteadyClock::time_point start_ = SteadyClock::now();
   std::mutex mutex_;
+  std::condition_variable thread_finished_;
+  std::uint32_t finished_threads_ = 0;
+  std::map<std::uint64_t, SteadyClock::time_point> started_;  // the seeds that are running
   std::uint64_t next_;
   double shown_at_ = 0;
   Tally so_far_;
@@ -79,6 +104,10 @@ class Pool {
 };
 
 }  // namespace
+
+std::uint64_t current_seed() noexcept {
+  return running_seed;
+}
 
 SeedsResult run_seeds(const SeedsOptions& options) {
   return Pool(options).run();

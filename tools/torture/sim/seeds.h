@@ -8,7 +8,8 @@
 
 #include "oncelog/io.h"
 
-#include "tools/torture/sim/tally.h"
+#include "tools/torture/check/tally.h"
+#include "tools/torture/sim/run.h"
 
 namespace oncelog::torture {
 
@@ -21,6 +22,9 @@ struct SeedsOptions {
   std::function<std::shared_ptr<Io>(std::shared_ptr<Io>)> wrap_io = nullptr;  ///< any thread
   /// Called by one of the threads a few times a second.
   std::function<void(const Tally& so_far, double seconds)> progress = nullptr;
+  Workloads workloads = Workloads::kBoth;
+  /// Called on another thread with a seed that has run for five minutes. Should end the process.
+  std::function<void(std::uint64_t seed)> on_stuck = nullptr;
 };
 
 struct SeedsResult {
@@ -30,6 +34,9 @@ struct SeedsResult {
   std::uint64_t last = 0;  ///< below `first` when none was run
   double seconds = 0;
 };
+
+/// The seed that the calling thread is running, for the handler of a fatal signal.
+std::uint64_t current_seed() noexcept;
 
 /// REQUIRES: a limit, by `last`, `seconds` or `states`.
 SeedsResult run_seeds(const SeedsOptions& options);

@@ -1,4 +1,4 @@
-// Delta debugging over the list of operations.
+// Delta debugging over the operations of the workload that fails.
 #include "tools/torture/sim/shrink.h"
 
 #include <algorithm>
@@ -7,70 +7,59 @@
 namespace oncelog::torture {
 namespace {
 
-using Operations = std::vector<Operation>;
-
-class Shrinker {
- public:
-  explicit Shrinker(const RunOptions& options) : options_(options) { options_.trace = nullptr; }
-
-  /// How `operations` fail, in the way that is looked for.
-  std::optional<Failure> failure_of(const Operations& operations) {
-    ++runs_;
-    options_.operations = operations;
-    const RunResult result = run_seed(options_);
-    for (const Failure& failure : result.tally.failures) {
-      if (!invariant_ || failure.violation.invariant == *invariant_) return failure;
-    }
-    return std::nullopt;
+std::optional<Failure> failure_of(const RunOptions& run, std::optional<Invariant> invariant) {
+  const RunResult result = run_seed(run);
+  for (const Failure& failure : result.tally.failures) {
+    if (!invariant || failure.violation.invariant == *invariant) return failure;
   }
-  void look_for(Invariant invariant) { invariant_ = invariant; }
-  std::uint64_t runs() const { return runs_; }
+  return std::nullopt;
+}
 
- private:
-  RunOptions options_;
-  std::optional<Invariant> invariant_;
-  std::uint64_t runs_ = 0;
-};
-
-Operations without(const Operations& all, std::size_t begin, std::size_t end) {
-  Operations rest(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(begin));
-  rest.insert(rest.end(), all.begin() + static_cast<std::ptrdiff_t>(end), all.end());
-  return rest;
+/// `list` is the member of `run` that holds the workload's operations.
+template <class List>
+std::optional<Shrunk> shrink_list(RunOptions run, std::optional<List> RunOptions::*list,
+                                  const std::function<void(std::size_t)>& progress) {
+  const std::optional<Failure> first = failure_of(run, std::nullopt);
+  if (!first) return std::nullopt;
+  const std::size_t size = (run.*list)->size();
+  Shrunk out{run, *first, size, size, 1};
+  std::size_t piece = std::max<std::size_t>(1, size / 2);
+  while (true) {
+    const std::size_t before = out.operations;
+    for (std::size_t begin = 0; begin < out.operations;) {
+      const std::size_t end = std::min(out.operations, begin + piece);
+      List& rest = *(run.*list = out.run.*list);
+      rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(begin),
+                 rest.begin() + static_cast<std::ptrdiff_t>(end));
+      const std::optional<Failure> still = failure_of(run, first->violation.invariant);
+      ++out.runs;
+      if (!still) {
+        begin = end;
+        continue;
+      }
+      out = {run, *still, rest.size(), size, out.runs};
+      if (progress) progress(out.operations);
+    }
+    if (piece == 1 && out.operations == before) return out;
+    if (piece > 1) piece /= 2;
+  }
 }
 
 }  // namespace
 
 std::optional<Shrunk> shrink(const RunOptions& options,
                              const std::function<void(std::size_t)>& progress) {
-  Shrunk out;
-  out.operations =
-      options.operations ? *options.operations : draw_operations(draw_swarm(options.seed));
-  out.operations_before = out.operations.size();
-  Shrinker shrinker(options);
-  std::optional<Failure> failure = shrinker.failure_of(out.operations);
-  if (!failure) return std::nullopt;
-  shrinker.look_for(failure->violation.invariant);
-  std::size_t piece = std::max<std::size_t>(1, out.operations.size() / 2);
-  while (true) {
-    bool removed = false;
-    for (std::size_t begin = 0; begin < out.operations.size();) {
-      const std::size_t end = std::min(out.operations.size(), begin + piece);
-      Operations rest = without(out.operations, begin, end);
-      if (std::optional<Failure> still = shrinker.failure_of(rest)) {
-        out.operations = std::move(rest);
-        failure = std::move(still);
-        removed = true;
-        if (progress) progress(out.operations.size());
-      } else {
-        begin = end;
-      }
-    }
-    if (piece == 1 && !removed) break;
-    if (piece > 1) piece /= 2;
+  RunOptions run = options;
+  run.trace = nullptr;
+  if (options.workloads != Workloads::kStore) {
+    run.workloads = Workloads::kLog;
+    if (!run.operations) run.operations = draw_operations(draw_swarm(run.seed));
+    std::optional<Shrunk> shrunk = shrink_list(run, &RunOptions::operations, progress);
+    if (shrunk || options.workloads == Workloads::kLog) return shrunk;
   }
-  out.failure = *failure;
-  out.runs = shrinker.runs();
-  return out;
+  run.workloads = Workloads::kStore;
+  if (!run.steps) run.steps = draw_steps(store_level::draw_store_swarm(run.seed));
+  return shrink_list(run, &RunOptions::steps, progress);
 }
 
 }  // namespace oncelog::torture

@@ -12,8 +12,9 @@
 namespace oncelog::torture {
 
 struct Shrunk {
-  std::vector<Operation> operations;  ///< none of them can be left out
-  Failure failure;                    ///< how that list fails
+  RunOptions run;   ///< the failing workload alone, with no operation that can be left out
+  Failure failure;  ///< how that run fails
+  std::size_t operations = 0;
   std::size_t operations_before = 0;
   std::uint64_t runs = 0;
 };

@@ -86,7 +86,8 @@ class CrashStateTest {
   @Test
   @Tag("long")
   void randomSeeds() throws Exception {
-    run("oncelog", "torture", "sim", "--states", Env.number("ONCELOG_STATES", 100_000));
+    run("oncelog", "torture", "sim", "--workload", "log",
+        "--states", Env.number("ONCELOG_STATES", 100_000));
     run("oncelog", "torture", "kill", "--seeds", "1..6");
   }
 

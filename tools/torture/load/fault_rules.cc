@@ -1,5 +1,5 @@
 // Rules for FaultPlan.
-#include "tools/torture/sim/fault_rules.h"
+#include "tools/torture/load/fault_rules.h"
 
 #include <array>
 #include <cerrno>

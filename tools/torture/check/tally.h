@@ -4,11 +4,13 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "tools/torture/check/fault_kind.h"
 #include "tools/torture/check/violation.h"
-#include "tools/torture/sim/fault_kind.h"
 
 namespace oncelog::torture {
 
@@ -36,6 +38,9 @@ struct Tally {
   std::array<std::uint64_t, kFaultKinds> faults{};
   std::array<std::uint64_t, kOperationsMax + 1> operations{};  ///< states by operations before
   std::vector<Failure> failures;
+  std::uint64_t store_states = 0;  ///< of `states`, those of the store workload
+  /// The store workload's successful calls of public functions. The keys are string literals.
+  std::map<std::string_view, std::uint64_t> calls;
 
   void add(const Tally& other);
   void fail(Failure failure);

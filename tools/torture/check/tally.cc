@@ -1,5 +1,5 @@
 // Adding up.
-#include "tools/torture/sim/tally.h"
+#include "tools/torture/check/tally.h"
 
 #include <utility>
 
@@ -20,6 +20,9 @@ std::string_view to_string(FaultKind kind) noexcept {
 
 void Tally::add(const Tally& other) {
   states += other.states;
+  store_states += other.store_states;
+  for (const auto& [call, count] : other.calls)
+    calls[call] += count;
   recoveries += other.recoveries;
   acknowledged_checked += other.acknowledged_checked;
   violations += other.violations;

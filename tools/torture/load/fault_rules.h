@@ -6,7 +6,7 @@
 #include "oncelog/fault_io.h"
 
 #include "storage/sim/random.h"
-#include "tools/torture/sim/fault_kind.h"
+#include "tools/torture/check/fault_kind.h"
 
 namespace oncelog::torture {
 

@@ -1,0 +1,188 @@
+// The store workload must call every public function that changes stored state.
+//
+// A new public function that is not const fails these tests until it is listed here.
+#include <cctype>
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <sstream>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "tools/torture/sim/run.h"
+
+namespace oncelog::torture {
+namespace {
+
+using Names = std::set<std::string>;
+
+Names names_in(const std::string& text) {
+  std::istringstream words(text);
+  Names names;
+  for (std::string word; words >> word;)
+    names.insert(word);
+  return names;
+}
+
+Names changing_functions() {
+  return names_in(R"(
+    Store::open Store::open_log Store::open_logs Store::create_logs Store::move_log
+    Store::delete_log Store::delete_logs Store::poll Store::checkpoint Store::close
+    Store::retire_data_dir
+
+    Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
+    Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention
+    Log::checkpoint_to Log::scrub Log::compact Log::set_options Log::close
+
+    TransactionCoordinator::open TransactionCoordinator::init_producer
+    TransactionCoordinator::add_partitions TransactionCoordinator::add_offsets
+    TransactionCoordinator::begin_write TransactionCoordinator::end
+    TransactionCoordinator::force_abort TransactionCoordinator::forget_absent
+    TransactionCoordinator::abort_timed_out TransactionCoordinator::expire_idle
+    TransactionCoordinator::close
+
+    OffsetStore::open OffsetStore::commit OffsetStore::remove OffsetStore::remove_topic
+    OffsetStore::expire OffsetStore::expire_by_topic OffsetStore::store_group
+    OffsetStore::forget_group
+
+    Producer::open Producer::send Producer::flush Producer::begin Producer::send_offsets
+    Producer::commit Producer::abort Consumer::commit
+
+    copy_partition_directory copy_data_directory back_up_data_directory
+    apply_repair repair_partitions accept_recorded_losses)");
+}
+
+/// These change only memory, their arguments or a scratch file.
+Names read_only_functions() {
+  return names_in(R"(
+    Store::find_log Log::when Log::start_verification
+    TransactionCoordinator::verify TransactionCoordinator::describe TransactionCoordinator::list
+    OffsetStore::start_verification OffsetStore::offsets OffsetStore::stable_offsets
+    OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
+
+    PartitionInspector::open BatchScanner::open BatchScanner::next BatchScanner::skip_invalid
+    find_partition list_partitions list_partition_files identify_file find_absent_partitions
+    verify_partition verify_file verify_meta_properties plan_repair view_with_journal
+    read_offset_index_file read_time_index_file read_txn_index_file read_snapshot_file
+    read_transaction_log list_recorded_losses
+
+    apply_config validate visible_records decode_internal_record relabel_batch to_string
+    parse_partition_name exceeds_decode_limit LatencyHistogram::bucket_end_ns)");
+}
+
+bool is_word_character(char character) {
+  return std::isalnum(static_cast<unsigned char>(character)) != 0 || character == '_';
+}
+
+/// The function that a declaration introduces. Empty for const functions, constructors,
+/// destructors, operators and everything else.
+std::string function_in(const std::string& declaration, const std::string& scope) {
+  int angles = 0;
+  std::size_t open = 0;
+  for (; open < declaration.size() && (declaration[open] != '(' || angles > 0); ++open) {
+    if (declaration[open] == '=' && angles == 0) return {};
+    angles +=
+        static_cast<int>(declaration[open] == '<') - static_cast<int>(declaration[open] == '>');
+  }
+  const Names words = names_in(declaration.substr(0, open));
+  if (open == declaration.size() || words.contains("friend")) return {};
+  if (declaration.find("const", declaration.rfind(')')) != std::string::npos) return {};
+  std::size_t begin = open;
+  while (begin > 0 && is_word_character(declaration[begin - 1]))
+    --begin;
+  const std::string name = declaration.substr(begin, open - begin);
+  if (name.empty() || name == scope) return {};
+  return scope.empty() ? name : scope + "::" + name;
+}
+
+/// The class that a brace after `head` opens, "" for a namespace, and "-" for other braces.
+std::string scope_after(const std::string& head) {
+  std::istringstream words(head);
+  std::string name = "-";
+  for (std::string word; words >> word && word != "enum";) {
+    if (word == "namespace") return "";
+    if (word == "class" || word == "struct") words >> name;
+  }
+  return name;
+}
+
+/// The functions of a header that are not const.
+Names functions_in(std::istream& header) {
+  std::string code;
+  for (std::string line; std::getline(header, line);) {
+    if (!line.starts_with('#')) code += line.substr(0, line.find("//")) + ' ';
+  }
+  Names functions;
+  std::vector<std::string> scopes{""};
+  std::string declaration;
+  int parentheses = 0;
+  for (const char character : code) {
+    parentheses += static_cast<int>(character == '(') - static_cast<int>(character == ')');
+    if (parentheses > 0 || std::string_view(";{}").find(character) == std::string_view::npos) {
+      declaration += character;
+      continue;
+    }
+    if (scopes.back() != "-") functions.insert(function_in(declaration, scopes.back()));
+    if (character == '{') scopes.push_back(scopes.back() == "-" ? "-" : scope_after(declaration));
+    if (character == '}') scopes.pop_back();
+    declaration.clear();
+  }
+  functions.erase("");
+  return functions;
+}
+
+/// The C API only wraps these. The headers of `storage` define formats and the I/O interface.
+Names public_functions() {
+  Names functions;
+  for (const char* folder : {"/txn/include/oncelog", "/recovery/include/oncelog"}) {
+    for (const auto& entry :
+         std::filesystem::directory_iterator(std::string(ONCELOG_SOURCE_DIR) + folder)) {
+      std::ifstream header(entry.path());
+      if (entry.path().filename() != "c.h") functions.merge(functions_in(header));
+    }
+  }
+  return functions;
+}
+
+TEST(ApiCoverage, FindsTheFunctionsOfAHeaderThatAreNotConst) {
+  std::istringstream header(R"(
+    namespace oncelog {
+    struct Options { std::function<void(int)> listener = nullptr; int size = limit(1); };
+    class Thing {
+     public:
+      explicit Thing(int size);  // not change()
+      Result<int> grow(const Options& options = {});
+      int size() const { return compute(); }
+    };
+    Status erase_all(const std::string& path);
+    })");
+
+  EXPECT_EQ(functions_in(header), (Names{"Thing::grow", "erase_all"}));
+}
+
+TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
+  Names listed = changing_functions();
+  listed.merge(read_only_functions());
+
+  for (const std::string& function : public_functions())
+    EXPECT_EQ(listed.erase(function), 1U) << function << " is not listed";
+  EXPECT_EQ(listed, Names()) << "these are no longer declared";
+}
+
+TEST(ApiCoverage, TheStoreWorkloadCallsEveryFunctionThatChangesStoredState) {
+  Names missing = changing_functions();
+
+  for (std::uint64_t seed = 1; seed <= 200 && !missing.empty(); ++seed) {
+    const RunResult result = run_seed({.seed = seed, .workloads = Workloads::kStore});
+    for (const auto& call : result.tally.calls)
+      missing.erase(std::string(call.first));
+  }
+
+  EXPECT_EQ(missing, Names());
+}
+
+}  // namespace
+}  // namespace oncelog::torture

@@ -1,0 +1,102 @@
+// The model of the store workload accepts what a crash may leave, and nothing else.
+#include "tools/torture/store/store_model.h"
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+namespace oncelog::torture::store_level {
+namespace {
+
+std::string_view verdict_of(const std::optional<Violation>& finding) {
+  return finding ? to_string(finding->invariant) : "accepted";
+}
+
+/// Records 1 to 3 at offsets 1 to 3, with one key. The first is durable, the others are written.
+class StoreModel : public ::testing::Test {
+ protected:
+  StoreModel() {
+    for (RecordId id = 1; id <= 3; ++id) {
+      log().records.push_back({.id = id});
+      log().acknowledge(id, id, id == 1);
+    }
+  }
+
+  Incarnation& log() { return name_.candidates.back(); }
+
+  std::string_view judge(const std::vector<RecordId>& ids, const std::string& topic_id = "old") {
+    ObservedLog observed{topic_id};
+    for (const RecordId id : ids)
+      observed.records.push_back({.id = id, .offset = id});
+    NameModel copy = name_;
+    return verdict_of(reconcile(copy, observed, outcomes_));
+  }
+
+  NameModel name_{{{.topic_id = "old"}}, false};
+  Outcomes outcomes_;
+};
+
+TEST_F(StoreModel, RequiresWrittenRecordsAfterAKill) {
+  EXPECT_EQ(judge({1, 2, 3}), "accepted");
+  EXPECT_EQ(judge({1, 2}), "acknowledged_lost");
+}
+
+TEST_F(StoreModel, RequiresDurableRecordsAndNoHoleAfterAPowerLoss) {
+  name_.lose_power();
+
+  EXPECT_EQ(judge({1}), "accepted");
+  EXPECT_EQ(judge({}), "acknowledged_lost");
+  EXPECT_EQ(judge({1, 3}), "hole");
+}
+
+TEST_F(StoreModel, RejectsTruncatedRecordsOnlyOnceTheTruncationSucceeded) {
+  log().begin_truncation(2);
+  EXPECT_EQ(judge({1, 2}), "accepted");
+
+  log().end_truncation(2);
+  EXPECT_EQ(judge({1, 2}), "came_back");
+}
+
+TEST_F(StoreModel, RequiresTheNewestRecordOfAKeyAfterCompaction) {
+  log().allow_compaction(outcomes_);
+
+  EXPECT_EQ(judge({3}), "accepted");
+  EXPECT_EQ(judge({1, 2}), "acknowledged_lost");
+}
+
+TEST_F(StoreModel, RejectsALogThatRestartedEmptyOrVanished) {
+  EXPECT_EQ(judge({}, "new"), "acknowledged_lost");
+  EXPECT_EQ(verdict_of(reconcile_absent(name_)), "acknowledged_lost");
+}
+
+TEST_F(StoreModel, AcceptsAWholeLogOrNoneAfterAFailedDeletion) {
+  name_.may_be_absent = true;
+
+  EXPECT_EQ(judge({1, 2, 3}), "accepted");
+  EXPECT_EQ(judge({1}), "acknowledged_lost");
+  EXPECT_EQ(verdict_of(reconcile_absent(name_)), "accepted");
+  EXPECT_EQ(judge({1, 2, 3}), "came_back");
+}
+
+TEST_F(StoreModel, RejectsRecordsOfAnEarlierIncarnationWithTheSameTopicId) {
+  name_ = {{{.topic_id = "old"}}, false};
+
+  EXPECT_EQ(judge({1}), "came_back");
+}
+
+TEST_F(StoreModel, RequiresOneOutcomeOfACommitInDoubt) {
+  outcomes_ = {Outcome::kInDoubt};
+  log().records = {{.id = 1, .transaction = 0}};
+  const ObservedLog committed{.topic_id = "old",
+                              .records = {{.id = 1, .verdict = BatchVerdict::kCommitted}}};
+  Register group{{.acknowledged = true}, {7, 0, true}};
+
+  EXPECT_EQ(verdict_of(reconcile(name_, committed, outcomes_)), "accepted");
+  EXPECT_EQ(verdict_of(reconcile(group, -1, outcomes_)), "transaction_split");
+  EXPECT_EQ(verdict_of(reconcile(group, 7, outcomes_)), "accepted");
+}
+
+}  // namespace
+}  // namespace oncelog::torture::store_level

@@ -1,0 +1,136 @@
+// Steps that create, reopen, move and delete logs.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/torture/store/records.h"
+#include "tools/torture/store/steps.h"
+
+namespace oncelog::torture::store_level {
+namespace {
+
+/// One of two ids, so that a new log often has the id of a deleted one.
+std::string draw_topic_id(sim::Random& random) {
+  return random.percent(50) ? "dG9ydHVyZS10b3BpYy1pZA" : "b3RoZXItdG9waWMtaWQtMg";
+}
+
+/// If the log must exist, a call that creates it has lost it.
+void allow_creation(NameModel& name, const std::string& topic_id) {
+  if (!name.may_be_absent) return;
+  name.candidates.emplace_back();
+  if (!topic_id.empty()) name.candidates.back().topic_id = topic_id;
+}
+
+void open_or_create(StoreWorld& world, std::size_t log) {
+  allow_creation(world.known.names[log], "");
+  const auto opened =
+      world.session.backend.store->open_log(name_of_log(log), world.known.options[log]);
+  if (world.succeeded("Store::open_log", opened.status())) adopt_log(world, log, *opened);
+}
+
+void create_in_bulk(StoreWorld& world, const std::vector<std::size_t>& logs, sim::Random& random) {
+  std::vector<NewLog> wanted;
+  for (const std::size_t log : logs) {
+    wanted.push_back({name_of_log(log), world.known.options[log],
+                      random.percent(60) ? draw_topic_id(random) : ""});
+    allow_creation(world.known.names[log], wanted.back().topic_id);
+  }
+  const std::vector<OpenOutcome> outcomes = world.session.backend.store->create_logs(wanted);
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    if (world.succeeded("Store::create_logs", outcomes[i].log.status(),
+                        {ErrorCode::kAlreadyExists}))
+      adopt_log(world, logs[i], *outcomes[i].log);
+  }
+}
+
+}  // namespace
+
+void adopt_log(StoreWorld& world, std::size_t log, const std::shared_ptr<Log>& handle) {
+  const std::int64_t hits = world.machine.fault_hits();
+  const Result<ObservedLog> observed = observe(*handle);
+  if (world.machine.has_crashed() || (!observed.ok() && world.machine.fault_hits() > hits)) return;
+  if (!observed.ok())
+    return world.fail(Invariant::kAcknowledgedLost, log, to_string(observed.error()));
+  if (!world.accept(log, reconcile(world.known.names[log], *observed, world.known.outcomes)))
+    return;
+  world.trace("  " + handle->directory() + " has offsets " + std::to_string(observed->start) +
+              ".." + std::to_string(observed->end));
+  world.report.tally.acknowledged_checked += observed->records.size();
+  if (!world.is_disturbed()) world.incarnation(log).directory = observed->directory;
+  world.session.logs[log] = handle;
+}
+
+void create_logs(StoreWorld& world, sim::Random& random) {
+  std::vector<std::size_t> logs;
+  for (std::size_t log = 0; log < world.swarm.logs; ++log) {
+    if (world.session.logs[log] == nullptr) logs.push_back(log);
+  }
+  if (logs.empty()) return;
+  if (random.percent(50)) return create_in_bulk(world, logs, random);
+  for (const std::size_t log : logs)
+    open_or_create(world, log);
+}
+
+void delete_logs(StoreWorld& world, std::size_t log, sim::Random& random) {
+  std::vector<std::size_t> logs{log};
+  const bool in_bulk = random.percent(30);
+  for (std::size_t other = 0; in_bulk && other < world.swarm.logs; ++other) {
+    if (other != log && random.percent(world.swarm.logs > 8 ? 95 : 50)) logs.push_back(other);
+  }
+  std::vector<TopicPartition> names;
+  std::vector<NameModel> before;
+  for (const std::size_t one : logs) {
+    names.push_back(name_of_log(one));
+    world.trace("  " + to_string(names.back()));
+    before.push_back(world.known.names[one]);
+    world.known.names[one].may_be_absent = true;
+    world.release(one);
+    world.session.clients[1].sequences.erase(one);
+  }
+  Store& store = *world.session.backend.store;
+  const std::vector<Status> results =
+      in_bulk ? store.delete_logs(names) : std::vector{store.delete_log(names[0])};
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    const bool deleted = world.succeeded(in_bulk ? "Store::delete_logs" : "Store::delete_log",
+                                         results[i], {ErrorCode::kNotFound});
+    if (!deleted && world.is_disturbed()) continue;
+    if (!deleted) world.accept(logs[i], reconcile_absent(before[i]));
+    world.known.names[logs[i]] = {};
+  }
+  if (in_bulk && world.session.backend.coordinator != nullptr) {
+    world.session.backend.coordinator->forget_absent("t");
+    world.attempted("TransactionCoordinator::forget_absent", {});
+  }
+  if (random.percent(45) && world.is_running()) create_logs(world, random);
+}
+
+void reopen_log(StoreWorld& world, std::size_t log, sim::Random& random) {
+  const std::shared_ptr<Log> handle = world.session.logs[log];
+  world.release(log);
+  if (world.succeeded("Log::close", handle->close()) && !world.is_disturbed())
+    world.incarnation(log).sync();
+  world.drain();
+  if (random.percent(75) && world.is_running()) open_or_create(world, log);
+}
+
+void move_log(StoreWorld& world, std::size_t log, sim::Random& random) {
+  Store& store = *world.session.backend.store;
+  std::vector<std::string> targets = world.known.directories.paths;
+  if (world.session.backend.coordinator != nullptr && random.percent(25)) {
+    const TopicPartition name{random.percent(60) ? "__transaction_state" : "__consumer_offsets", 0};
+    world.succeeded("Store::move_log", store.move_log(name, targets[random.below(targets.size())]));
+    return;
+  }
+  std::erase(targets, data_directory_of(*world.session.logs[log]));
+  if (targets.empty()) return;
+  const std::string& target = targets[random.below(targets.size())];
+  world.trace("  " + to_string(name_of_log(log)) + " to " + target);
+  world.incarnation(log).directory.clear();
+  if (random.percent(30)) interfere_with_copy(world, log, target, random, nullptr);
+  const Status moved = store.move_log(name_of_log(log), target);
+  world.interference = nullptr;
+  if (world.succeeded("Store::move_log", moved, {ErrorCode::kBusy}))
+    world.incarnation(log).directory = target;
+}
+
+}  // namespace oncelog::torture::store_level

@@ -1,0 +1,75 @@
+// Processes and faults of the simulated machine.
+#include "tools/torture/store/machine.h"
+
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "tools/torture/load/fault_rules.h"
+
+namespace oncelog::torture::store_level {
+
+Machine::Machine(std::shared_ptr<SimDisk> disk, std::int64_t wall_ms, WrapIo wrap)
+    : disk_(std::move(disk)), clock_(std::make_shared<SimClock>(wall_ms)), wrap_(std::move(wrap)) {}
+
+void Machine::start_process(std::uint64_t seed, const std::string& unreadable) {
+  earlier_hash_ = trace_hash();
+  clock_->advance_ms(1000);
+  hits_at_start_ = plan_->hits();
+  process_ = std::make_shared<SimIo>(disk_, SimOptions{seed, clock_});
+  process_->on_operation([this](const SimOperation& operation) { before(operation); });
+  if (crashed_) process_->kill();
+  io_ = std::make_shared<FaultIo>(process_, plan_);
+  if (!unreadable.empty()) {
+    const auto outage = std::make_shared<FaultPlan>();
+    const Status added =
+        outage->add({.on = FaultPoint::kAny, .file = unreadable + '*', .times = -1});
+    ONCELOG_ASSERT(added.ok());
+    io_ = std::make_shared<FaultIo>(io_, outage);
+  }
+  if (wrap_) io_ = wrap_(io_);
+}
+
+void Machine::before(const SimOperation& operation) {
+  if (operations_left_ > 0 && --operations_left_ == 0) {
+    crashed_ = true;
+    return disk_->kill(operation.index);
+  }
+  if (hook_) hook_(operation);
+}
+
+void Machine::reboot() {
+  operations_left_ = 0;
+  crashed_ = false;
+}
+
+void Machine::inject(const FaultRule& rule, FaultKind kind) {
+  const Status added = plan_->add(rule);
+  ONCELOG_ASSERT(added.ok());
+  armed_.add(kind);
+}
+
+void Machine::inject_any(sim::Random& random) {
+  armed_.add(add_fault(*plan_, random, 40).kind);
+}
+
+void Machine::clear_faults() {
+  met_ = faults_met();
+  armed_ = {};
+  plan_->clear();
+  hits_at_injection_ = plan_->hits();
+}
+
+FaultSet Machine::faults_met() const {
+  if (!met_fault()) return {};
+  return plan_->hits() > hits_at_injection_ ? armed_ : met_;
+}
+
+std::shared_ptr<SimIo> Machine::operator_process() const {
+  return std::make_shared<SimIo>(disk_, SimOptions{1, clock_});
+}
+
+std::uint64_t Machine::trace_hash() const {
+  return process_ ? sim::Random(earlier_hash_ ^ process_->trace_hash()).next() : 0;
+}
+
+}  // namespace oncelog::torture::store_level

@@ -1,0 +1,69 @@
+// A simulated machine: a disk, a clock, the running process and the faults injected into it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "oncelog/fault_io.h"
+#include "oncelog/sim.h"
+
+#include "storage/sim/random.h"
+#include "tools/torture/check/fault_kind.h"
+
+namespace oncelog::torture::store_level {
+
+using WrapIo = std::function<std::shared_ptr<Io>(std::shared_ptr<Io>)>;
+
+class Machine {
+ public:
+  Machine(std::shared_ptr<SimDisk> disk, std::int64_t wall_ms, WrapIo wrap);
+
+  /// Starts a process, in which all I/O under `unreadable` fails unless that is empty.
+  /// REQUIRES: the previous process was killed.
+  void start_process(std::uint64_t seed, const std::string& unreadable);
+  /// Called before each I/O operation of this and later processes.
+  void on_operation(std::function<void(const SimOperation&)> hook) { hook_ = std::move(hook); }
+  /// Ends the process after this many I/O operations, which may be those of its successors.
+  void crash_after(std::uint64_t operations) { operations_left_ = operations + 1; }
+  /// Ends the effect of `crash_after`, so that the next process runs.
+  void reboot();
+  bool is_crash_scheduled() const { return crashed_ || operations_left_ > 0; }
+  bool has_crashed() const { return crashed_; }
+
+  void inject(const FaultRule& rule, FaultKind kind);
+  void inject_any(sim::Random& random);
+  void clear_faults();
+  /// Whether an injected fault has hit the current process.
+  bool met_fault() const { return plan_->hits() > hits_at_start_; }
+  std::int64_t fault_hits() const { return plan_->hits(); }
+  FaultSet faults_met() const;
+
+  SimDisk& disk() const { return *disk_; }
+  SimClock& clock() const { return *clock_; }
+  const std::shared_ptr<Io>& io() const { return io_; }
+  /// A process for the operator's own commands, without faults or crash points.
+  std::shared_ptr<SimIo> operator_process() const;
+  std::uint64_t trace_hash() const;
+
+ private:
+  void before(const SimOperation& operation);
+
+  std::shared_ptr<SimDisk> disk_;
+  std::shared_ptr<SimClock> clock_;
+  WrapIo wrap_;
+  std::shared_ptr<FaultPlan> plan_ = std::make_shared<FaultPlan>();
+  std::function<void(const SimOperation&)> hook_;
+  std::uint64_t operations_left_ = 0;  // 0: no crash is scheduled
+  bool crashed_ = false;
+  std::int64_t hits_at_start_ = 0;
+  std::int64_t hits_at_injection_ = 0;
+  FaultSet armed_;
+  FaultSet met_;
+  std::uint64_t earlier_hash_ = 0;
+  std::shared_ptr<SimIo> process_;
+  std::shared_ptr<Io> io_;
+};
+
+}  // namespace oncelog::torture::store_level

@@ -1,0 +1,21 @@
+// Encodes the model's records as batches, and reads a log back into the model's terms.
+#pragma once
+
+#include <string>
+
+#include "oncelog/log.h"
+#include "oncelog/record_batch.h"
+
+#include "tools/torture/store/store_model.h"
+
+namespace oncelog::torture::store_level {
+
+std::string key_of(const ModelRecord& record);
+std::string value_of(const ModelRecord& record);
+Buffer batch_of(const ModelRecord& record, const RecordBatchOptions& options, TimestampMs now_ms);
+
+std::string data_directory_of(const Log& log);
+/// Reads the whole log. Errors: those of Log::fetch, and kDamaged for a malformed value.
+Result<ObservedLog> observe(const Log& log);
+
+}  // namespace oncelog::torture::store_level

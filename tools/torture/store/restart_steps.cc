@@ -1,0 +1,169 @@
+// Stops the store in every way, starts it again and compares it with the model.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/torture/store/steps.h"
+
+namespace oncelog::torture::store_level {
+namespace {
+
+StoreOptions options_of_store(const StoreWorld& world, sim::Random& random) {
+  const Directories& directories = world.known.directories;
+  StoreOptions options;
+  options.data_dirs = directories.paths;
+  if (directories.is_left_out()) std::erase(options.data_dirs, directories.missing);
+  options.io = world.machine.io();
+  options.driver = Driver::kCaller;
+  options.background = world.swarm.background;
+  options.recovery_threads = 1;
+  options.cluster_id = world.swarm.cluster_id;
+  options.node_id = 1;
+  options.commit = world.swarm.commit;
+  options.journal_bytes_max = 64 << 10;
+  options.journal_logs_min = 1;
+  options.reserve_bytes = 64 << 10;
+  options.shards_per_directory = 1 + random.below(world.swarm.shards_max);
+  return options;
+}
+
+/// Removes the causes of a refusal, one at a time, until the store opens.
+bool open_store(StoreWorld& world, sim::Random& random) {
+  const Directories& directories = world.known.directories;
+  while (true) {
+    const bool is_unreadable = directories.absence == Absence::kUnreadable;
+    world.machine.start_process(random.next(), is_unreadable ? directories.missing : "");
+    ++world.report.tally.recoveries;
+    auto store = Store::open(options_of_store(world, random));
+    world.attempted("Store::open", store.status());
+    if (store.ok()) {
+      world.session.backend.store = std::move(store).value();
+      return world.is_running();
+    }
+    if (world.machine.has_crashed()) return false;
+    world.machine.disk().kill(0);
+    // Without a directory that has data, the store cannot know its identity.
+    const bool may_refuse = directories.absence == Absence::kForeign ||
+                            (is_unreadable && !directories.has_other_member);
+    if (world.machine.met_fault()) {
+      world.machine.clear_faults();
+    } else if (may_refuse) {
+      end_outage(world);
+    } else if (directories.retirement != Retirement::kNone && !world.has_outage() &&
+               store.error().code == ErrorCode::kInvalidArgument) {
+      discard_retired_disk(world);
+    } else {
+      world.fail(Invariant::kDoesNotOpen, 0, "the store: " + to_string(store.error()));
+      return false;
+    }
+  }
+}
+
+bool must_open(const StoreWorld& world, std::size_t log) {
+  if (world.machine.met_fault() || world.machine.has_crashed()) return false;
+  if (!world.has_outage()) return true;
+  const NameModel& name = world.known.names[log];
+  if (name.may_be_absent) return false;
+  const std::string& directory = name.candidates.back().directory;
+  return !directory.empty() && directory != world.known.directories.missing;
+}
+
+std::vector<OpenOutcome> open_listed_logs(StoreWorld& world, sim::Random& random) {
+  Store& store = *world.session.backend.store;
+  const auto options_of = [&](const TopicPartition& name) {
+    if (name.topic == "t") return world.known.options[static_cast<std::size_t>(name.partition)];
+    return LogOptions{.cleanup_delete = false, .cleanup_compact = true};
+  };
+  std::vector<OpenOutcome> outcomes;
+  const bool together = random.percent(40);
+  if (together) outcomes = store.open_logs(options_of);
+  for (const LogSummary& log : together ? std::vector<LogSummary>() : store.logs()) {
+    if (log.name.topic == "t")
+      outcomes.push_back({log.name, store.open_log(log.name, options_of(log.name))});
+  }
+  for (const OpenOutcome& outcome : outcomes)
+    world.attempted(together ? "Store::open_logs" : "Store::open_log", outcome.log.status());
+  return outcomes;
+}
+
+void check_log(StoreWorld& world, std::size_t log, const std::vector<OpenOutcome>& outcomes,
+               bool is_resolved) {
+  const auto outcome = std::ranges::find(outcomes, name_of_log(log), &OpenOutcome::name);
+  if (outcome == outcomes.end()) {
+    if (must_open(world, log)) world.accept(log, reconcile_absent(world.known.names[log]));
+    return;
+  }
+  if (!outcome->log.ok()) {
+    if (must_open(world, log))
+      world.fail(Invariant::kDoesNotOpen, log, to_string(outcome->log.error()));
+    return;
+  }
+  adopt_log(world, log, *outcome->log);
+  const LogOffsets offsets = (*outcome->log)->offsets();
+  if (!is_resolved || offsets.last_stable == offsets.high_watermark) return;
+  world.fail(Invariant::kTransactionSplit, log,
+             "a transaction that the coordinator has ended is open at offset " +
+                 std::to_string(offsets.last_stable));
+}
+
+}  // namespace
+
+void crash(StoreWorld& world, sim::Random& random) {
+  world.machine.reboot();
+  std::string how = "kill";
+  if (random.percent(35)) {
+    world.machine.disk().kill(random.next());
+  } else {
+    const PowerCut mode =
+        one_of(random, {PowerCut::kNoneKept, PowerCut::kNoneKept, PowerCut::kSubset,
+                        PowerCut::kSubset, PowerCut::kPrefix, PowerCut::kTorn});
+    world.machine.disk().power_cut(mode, random.next());
+    for (NameModel& name : world.known.names)
+      name.lose_power();
+    how = "power " + std::string(to_string(mode));
+  }
+  world.trace("  " + how);
+  world.last_crash = std::move(how);
+  world.drop_session();
+}
+
+bool close_store(StoreWorld& world) {
+  const bool is_clean = world.succeeded("Store::close", world.session.backend.store->close()) &&
+                        !world.is_disturbed();
+  for (std::size_t log = 0; log < world.swarm.logs; ++log) {
+    if (is_clean && world.session.logs[log] != nullptr) world.incarnation(log).sync();
+  }
+  world.machine.disk().kill(0);
+  world.drop_session();
+  return is_clean;
+}
+
+void stop_store(StoreWorld& world, sim::Random& random) {
+  // A scheduled crash must not be cancelled by an earlier one.
+  if (random.percent(45) || world.machine.is_crash_scheduled()) {
+    close_store(world);
+  } else {
+    crash(world, random);
+  }
+}
+
+void start_store(StoreWorld& world, sim::Random& random, bool resolves_transactions) {
+  if (!open_store(world, random)) return;
+  const std::vector<OpenOutcome> outcomes = open_listed_logs(world, random);
+  bool is_resolved = false;
+  if (world.swarm.transactional_logs > 0) {
+    open_coordinator(world);
+    is_resolved = resolves_transactions && resolve_transactions(world);
+  }
+  for (std::size_t log = 0; log < world.swarm.logs; ++log)
+    check_log(world, log, outcomes, is_resolved);
+  if (is_resolved) check_group(world);
+  if (world.is_disturbed()) return;
+  Directories& directories = world.known.directories;
+  directories.joined = true;
+  if (std::exchange(directories.retirement, Retirement::kNone) == Retirement::kDone)
+    world.fail(Invariant::kCameBack, 0, "the store uses the retired " + directories.missing);
+}
+
+}  // namespace oncelog::torture::store_level

@@ -1,0 +1,101 @@
+// What a store may contain after a crash, derived only from calls and their results.
+//
+// A call widens the model before it starts and narrows it when it succeeds, so the model is valid
+// at every I/O operation. `reconcile` compares it with what a store shows and narrows it to that.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/fetch.h"
+#include "oncelog/types.h"
+
+#include "tools/torture/check/violation.h"
+
+namespace oncelog::torture::store_level {
+
+using RecordId = std::uint32_t;       ///< unique in a run, and stored in the record's value
+using TransactionId = std::uint32_t;  ///< index into `Outcomes`
+inline constexpr TransactionId kNoTransaction = UINT32_MAX;
+
+enum class Outcome : std::uint8_t {
+  kNotCommitted,  ///< open or aborted
+  kInDoubt,       ///< a commit was requested and has not succeeded
+  kCommitted,
+};
+using Outcomes = std::vector<Outcome>;
+
+enum class Survives : std::uint8_t { kNothing, kKill, kPowerLoss };
+
+struct ModelRecord {
+  RecordId id = 0;
+  std::uint32_t key = 0;
+  std::size_t value_bytes = 0;
+  Offset offset = kNoOffset;  ///< -1 until it is known
+  TransactionId transaction = kNoTransaction;
+  Survives survives = Survives::kNothing;
+  bool acknowledged = false;  ///< no later record may survive without it
+  bool removable = false;     ///< by compaction or a higher log start offset
+};
+
+/// A log from its creation or restore to its deletion.
+struct Incarnation {
+  std::optional<std::string> topic_id = {};  ///< unset until a generated one has been seen
+  std::string directory = {};                ///< the data directory; empty if not certain
+  std::vector<ModelRecord> records = {};     ///< in the order of their appends
+  Offset start_min = 0;
+  std::optional<Offset> end = {};  ///< set for a backup
+
+  void acknowledge(RecordId id, Offset offset, bool durable);
+  /// Everything that was written is now durable.
+  void sync();
+  void begin_truncation(Offset offset);
+  void end_truncation(Offset offset);
+  void allow_removal_below(Offset offset);
+  void allow_compaction(const Outcomes& outcomes);
+};
+
+/// The possible states of one log name.
+struct NameModel {
+  std::vector<Incarnation> candidates = {};  ///< oldest first
+  bool may_be_absent = true;
+
+  bool is_absent() const { return candidates.empty(); }
+  bool is_in_doubt() const { return may_be_absent && !candidates.empty(); }
+  void lose_power();
+};
+
+/// The writes to one group offset or group generation, oldest first.
+struct RegisterWrite {
+  std::int64_t value = -1;  ///< -1: none
+  TransactionId transaction = kNoTransaction;
+  bool acknowledged = false;
+};
+using Register = std::vector<RegisterWrite>;
+
+struct ObservedRecord {
+  RecordId id = 0;
+  std::size_t value_bytes = 0;
+  Offset offset = 0;
+  BatchVerdict verdict = BatchVerdict::kNonTransactional;
+};
+
+struct ObservedLog {
+  std::string topic_id = {};
+  std::string directory = {};
+  Offset start = 0;
+  Offset end = 0;
+  std::vector<ObservedRecord> records = {};
+};
+
+/// Each of these returns a violation without its log number, or narrows the model.
+std::optional<Violation> reconcile(NameModel& name, const ObservedLog& observed,
+                                   Outcomes& outcomes);
+std::optional<Violation> reconcile_absent(NameModel& name);
+/// REQUIRES: no transaction is open.
+std::optional<Violation> reconcile(Register& writes, std::int64_t observed, Outcomes& outcomes);
+
+}  // namespace oncelog::torture::store_level

@@ -1,0 +1,222 @@
+// Transactions through `Producer` and through the coordinator, with other steps in between.
+#include <string>
+#include <utility>
+
+#include "tools/torture/store/records.h"
+#include "tools/torture/store/steps.h"
+
+namespace oncelog::torture::store_level {
+namespace {
+
+constexpr std::int32_t kTimeoutMs = 900'000;
+
+std::string transactional_id(std::size_t client) {
+  return "client-" + std::to_string(client);
+}
+
+/// A transaction may fail in many ways once one of its partitions was closed or deleted.
+bool transactional_call(StoreWorld& world, std::string_view call, const Status& status) {
+  return world.session.lost_partition ? world.attempted(call, status)
+                                      : world.succeeded(call, status);
+}
+
+bool init_client(StoreWorld& world, std::size_t number, sim::Random& random) {
+  Client& client = world.session.clients[number] = {};
+  if (number == 0) {
+    auto opened = oncelog::Producer::open(world.session.backend,
+                                          {.transactional_id = transactional_id(number),
+                                           .transaction_timeout_ms = kTimeoutMs,
+                                           .delivery_timeout_ms = 300,
+                                           .defer_sync = random.percent(80)});
+    if (!transactional_call(world, "Producer::open", opened.status())) return false;
+    client.producer = std::move(opened).value();
+    return true;
+  }
+  const auto identity =
+      world.session.backend.coordinator->init_producer({transactional_id(number), kTimeoutMs});
+  if (!transactional_call(world, "TransactionCoordinator::init_producer", identity.status()))
+    return false;
+  client.identity = {transactional_id(number), *identity, random.percent(75) ? 2 : 1};
+  return true;
+}
+
+bool begin_transaction(StoreWorld& world, std::size_t number, sim::Random& random) {
+  Client& client = world.session.clients[number];
+  if (client.transaction != kNoTransaction) return true;
+  if (!client.producer && !client.identity && !init_client(world, number, random)) return false;
+  if (client.producer && !transactional_call(world, "Producer::begin", client.producer->begin()))
+    return false;
+  client.transaction = static_cast<TransactionId>(world.known.outcomes.size());
+  world.known.outcomes.push_back(Outcome::kNotCommitted);
+  world.known.may_have_open_transaction[number] = true;
+  return true;
+}
+
+bool send_record(StoreWorld& world, Client& client, std::size_t log, sim::Random& random) {
+  const ModelRecord record = world.submit(log, random, 20 + random.below(99), client.transaction);
+  ++client.sequences[log];
+  const Status sent =
+      client.producer->send(name_of_log(log), {.key = key_of(record), .value = value_of(record)});
+  if (!transactional_call(world, "Producer::send", sent)) return false;
+  world.incarnation(log).acknowledge(record.id, kNoOffset, false);
+  return random.percent(85) ||
+         transactional_call(world, "Producer::flush", client.producer->flush());
+}
+
+bool append_record(StoreWorld& world, Client& client, std::size_t log, sim::Random& random) {
+  TransactionCoordinator& coordinator = *world.session.backend.coordinator;
+  const TransactionalProducer& producer = *client.identity;
+  const TopicPartition name = name_of_log(log);
+  if (producer.transaction_version == 1 &&
+      !transactional_call(world, "TransactionCoordinator::add_partitions",
+                          coordinator.add_partitions(producer, {name})))
+    return false;
+  const Sequence sequence = client.sequences[log]++;
+  const auto guard = coordinator.begin_write(producer, name, sequence);
+  if (!transactional_call(world, "TransactionCoordinator::begin_write", guard.status()))
+    return false;
+  const ModelRecord record = world.submit(log, random, 20 + random.below(99), client.transaction);
+  const auto result = world.session.logs[log]->append(
+      batch_of(record, {producer.identity, sequence, true}, world.machine.clock().wall_ms()),
+      {.durability = Durability::kDurable, .guard = *guard});
+  if (!transactional_call(world, "Log::append", result.status())) return false;
+  world.incarnation(log).acknowledge(record.id, result->first_offset, result->durable);
+  return true;
+}
+
+bool commit_group_offset(StoreWorld& world, const TransactionalProducer& producer,
+                         const GroupOffset& offset) {
+  const Backend& backend = world.session.backend;
+  // Adding the partition first waits until the previous transaction has its markers.
+  if (!transactional_call(world, "TransactionCoordinator::add_offsets",
+                          backend.coordinator->add_offsets(producer, kGroup).status()))
+    return false;
+  const auto guard =
+      backend.offsets->start_verification(kGroup, producer.identity, producer.transaction_version);
+  return transactional_call(world, "OffsetStore::start_verification", guard.status()) &&
+         transactional_call(world, "OffsetStore::commit",
+                            backend.offsets->commit(kGroup, {offset}, {producer.identity, *guard}));
+}
+
+bool send_group_offset(StoreWorld& world, Client& client, std::size_t index) {
+  const GroupOffset offset = submit_group_offset(world, index, client.transaction);
+  const bool sent = client.producer
+                        ? transactional_call(world, "Producer::send_offsets",
+                                             client.producer->send_offsets(kGroup, {offset}))
+                        : commit_group_offset(world, *client.identity, offset);
+  world.known.group_offsets[index].back().acknowledged = sent;
+  return sent;
+}
+
+void write_transaction(StoreWorld& world, Client& client, sim::Random& random) {
+  bool wrote = false;
+  for (std::size_t log = 0; log < world.swarm.transactional_logs; ++log) {
+    if (client.must_abort || world.session.logs[log] == nullptr || random.percent(15)) continue;
+    client.must_abort =
+        !(client.producer ? send_record : append_record)(world, client, log, random);
+    wrote = true;
+  }
+  if (client.must_abort || (wrote && random.percent(65))) return;
+  client.must_abort = !send_group_offset(world, client, random.below(kGroupOffsets));
+}
+
+bool end_by_coordinator(StoreWorld& world, Client& client, const EndTransaction& how) {
+  const auto ended = world.session.backend.coordinator->end(*client.identity, how);
+  if (!transactional_call(world, "TransactionCoordinator::end", ended.status())) return false;
+  if (ended->next != client.identity->identity) client.sequences.clear();
+  client.identity->identity = ended->next;
+  return true;
+}
+
+void end_transaction(StoreWorld& world, Client& client, sim::Random& random) {
+  const bool commit = !client.must_abort && random.percent(75);
+  const TransactionId transaction = std::exchange(client.transaction, kNoTransaction);
+  world.trace("  transaction " + std::to_string(transaction) + (commit ? " commits" : " aborts"));
+  if (commit) world.known.outcomes[transaction] = Outcome::kInDoubt;
+  bool ended = false;
+  if (client.producer) {
+    ended = commit ? transactional_call(world, "Producer::commit", client.producer->commit())
+                   : transactional_call(world, "Producer::abort", client.producer->abort());
+    client.sequences.clear();
+  } else {
+    ended = end_by_coordinator(world, client, {commit, random.percent(60)});
+  }
+  if (ended && commit) world.known.outcomes[transaction] = Outcome::kCommitted;
+  if (!ended || client.must_abort) client = {};
+}
+
+void expire_transactions(StoreWorld& world) {
+  world.machine.clock().advance_ms(kTimeoutMs + 1000);
+  world.session.clients = {};
+  TransactionCoordinator& coordinator = *world.session.backend.coordinator;
+  world.succeeded("TransactionCoordinator::abort_timed_out",
+                  coordinator.abort_timed_out().status());
+  world.succeeded("TransactionCoordinator::expire_idle", coordinator.expire_idle().status());
+}
+
+}  // namespace
+
+void run_transaction(StoreWorld& world, sim::Random& random) {
+  if (world.session.backend.coordinator == nullptr) return;
+  const std::size_t number = random.below(kClients);
+  Client& client = world.session.clients[number];
+  if (!begin_transaction(world, number, random)) return;
+  write_transaction(world, client, random);
+  if (random.percent(40) && world.is_running()) {
+    const StepKind kind =
+        one_of(random, {StepKind::kDelete, StepKind::kDelete, StepKind::kMove, StepKind::kBackup,
+                        StepKind::kSetOptions, StepKind::kReopenLog});
+    if (world.swarm.weights[static_cast<std::size_t>(kind)] > 0)
+      perform(world, {kind, random.next()});
+  }
+  if (random.percent(20) || !world.is_running()) return;
+  end_transaction(world, client, random);
+  if (random.percent(30)) init_client(world, number, random);  // syncs the completion record
+}
+
+void end_transactions(StoreWorld& world, sim::Random& random) {
+  const std::shared_ptr<TransactionCoordinator> coordinator = world.session.backend.coordinator;
+  if (coordinator == nullptr) return;
+  const std::uint64_t choice = random.below(3);
+  // An id that expires while one of its logs is closed leaves a hanging transaction.
+  if (choice == 0 && !world.is_disturbed() && !world.session.lost_partition)
+    return expire_transactions(world);
+  if (choice == 1) {
+    world.session.clients = {};
+    world.succeeded("TransactionCoordinator::close", coordinator->close());
+    world.session.backend.coordinator = nullptr;
+    return open_coordinator(world);
+  }
+  const std::size_t number = random.below(kClients);
+  world.session.clients[number] = {};
+  world.attempted("TransactionCoordinator::force_abort",
+                  coordinator->force_abort(transactional_id(number)));
+}
+
+void open_coordinator(StoreWorld& world) {
+  Backend& backend = world.session.backend;
+  if (backend.offsets == nullptr) {
+    const auto offsets = OffsetStore::open(backend.store, {.partitions = 1});
+    if (!world.succeeded("OffsetStore::open", offsets.status())) return;
+    backend.offsets = *offsets;
+  }
+  const auto coordinator = TransactionCoordinator::open(
+      backend.store, {.partitions = 1, .offsets_partitions = 1, .id_expiration_ms = kTimeoutMs});
+  if (world.succeeded("TransactionCoordinator::open", coordinator.status()))
+    backend.coordinator = *coordinator;
+}
+
+bool resolve_transactions(StoreWorld& world) {
+  if (world.session.backend.coordinator == nullptr) return false;
+  for (std::size_t number = 0; number < kClients; ++number) {
+    if (!world.known.may_have_open_transaction[number]) continue;
+    const auto identity =
+        world.session.backend.coordinator->init_producer({transactional_id(number), kTimeoutMs});
+    if (world.succeeded("TransactionCoordinator::init_producer", identity.status()) &&
+        !world.is_disturbed())
+      world.known.may_have_open_transaction[number] = false;
+  }
+  return !world.is_disturbed();
+}
+
+}  // namespace oncelog::torture::store_level
