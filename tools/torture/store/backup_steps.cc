@@ -47,8 +47,11 @@ Backup& add_backup(StoreWorld& world) {
 
 void promise_end(NameModel& copy, Offset end) {
   copy.may_be_absent = false;
-  for (Incarnation& candidate : copy.candidates)
+  for (Incarnation& candidate : copy.candidates) {
     candidate.end = end;
+    candidate.start_min =
+        std::min(candidate.start_min, end);  // an empty last segment may start lower
+  }
 }
 
 void complete_backup(StoreWorld& world, Backup& backup, sim::Random& random) {
@@ -62,14 +65,19 @@ bool copy_directory(StoreWorld& world, const std::string& directory, const std::
                     sim::Random& random) {
   Io& io = *world.machine.io();
   const CopyOptions options{.hard_links = random.percent(50)};
+  const bool lacks_partition = world.known.directories.lacking_partitions.contains(directory);
+  const auto succeeded = [&](std::string_view call, const Status& status) {
+    return lacks_partition ? world.succeeded(call, status, {ErrorCode::kDamaged})
+                           : world.succeeded(call, status);
+  };
   if (random.percent(50)) {
-    return world.succeeded("copy_data_directory",
-                           copy_data_directory(io, directory, target, options).status());
+    return succeeded("copy_data_directory",
+                     copy_data_directory(io, directory, target, options).status());
   }
   const auto copy = back_up_data_directory(io, directory, target, options);
   const bool is_incomplete = copy.ok() && !copy->missing.empty();
-  return world.succeeded("back_up_data_directory",
-                         is_incomplete ? Status(copy->missing.front().reason) : copy.status());
+  return succeeded("back_up_data_directory",
+                   is_incomplete ? Status(copy->missing.front().reason) : copy.status());
 }
 
 void back_up_directory(StoreWorld& world, const std::string& directory, sim::Random& random) {
@@ -95,6 +103,7 @@ void remove_partition(StoreWorld& world, std::size_t log) {
     const std::string removed = "/removed-" + std::to_string(++world.known.last_id);
     if (!process->files().rename(partition_path(directory, log), removed).ok()) continue;
     world.trace("  removed " + partition_path(directory, log));
+    world.known.directories.lacking_partitions.insert(directory);
     const bool synced = process->files().sync_directory("/").ok() &&
                         process->files().sync_directory(directory).ok();
     ONCELOG_ASSERT(synced);
@@ -146,9 +155,9 @@ void back_up(StoreWorld& world, std::size_t log, sim::Random& random) {
   world.trace("  " + handle.directory() + " to " + backup.path);
   if (random.percent(25)) {
     interfere_with_copy(world, log, backup.path, random, [&] {
-      // The copy may keep its log start offset and still lack segments that retention deleted.
-      Incarnation& after = copy.candidates.emplace_back(copy_of(world.incarnation(log)));
-      after.start_min = std::min(after.start_min, copy.candidates.front().start_min);
+      // A copy of the earlier state may lack the segments that were deleted meanwhile.
+      copy.candidates.front().allow_removal_below(world.incarnation(log).start_min);
+      copy.candidates.push_back(copy_of(world.incarnation(log)));
     });
   }
   const bool by_log = random.percent(45);

@@ -55,7 +55,15 @@ Result<ObservedLog> observe(const Log& log) {
   for (Offset next = observed.start; next < observed.end;) {
     const FetchRequest request{
         .offset = next, .bytes_max = 64 << 10, .isolation = Isolation::kLogEnd, .verdicts = true};
-    ONCELOG_TRY_ASSIGN(const FetchPage page, log.fetch(request, buffer));
+    const Result<FetchPage> fetched = log.fetch(request, buffer);
+    if (!fetched.ok()) {
+      // The model decides whether a reported gap has lost records.
+      const Error& error = fetched.error();
+      if (error.code != ErrorCode::kOffsetGap || error.offset <= next) return error;
+      next = error.offset;
+      continue;
+    }
+    const FetchPage& page = *fetched;
     for (std::size_t i = 0; i < page.batches().size(); ++i) {
       if (page.verdicts()[i] == BatchVerdict::kControl) continue;
       ONCELOG_TRY(add_records(page.batches()[i], page.verdicts()[i], observed));

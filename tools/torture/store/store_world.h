@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +48,8 @@ struct Directories {
   bool joined = false;
   bool has_other_member = false;  ///< during an outage: another directory had joined before
   Retirement retirement = Retirement::kNone;  ///< of `missing`, until its disk has been tried
+  /// Where an operator removed a partition. Their checkpoints still list it.
+  std::set<std::string> lacking_partitions;
 
   bool is_left_out() const {
     return absence == Absence::kLeftOut || absence == Absence::kLeftOutAndGone;
