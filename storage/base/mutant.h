@@ -27,6 +27,12 @@ enum class Mutant : std::uint8_t {
   kFailedSyncRetried,    ///< a sync that failed counts, as if a second try had said yes
   kJournalVoidUnsaved,   ///< a log is cut before the journal says that its entries are void
   kNewestTaken,          ///< compaction takes the newest record of a key too
+  kDeletionUnsynced,     ///< delete_log does not sync its rename
+  kMoveUnsynced,         ///< a move commits before its new name is durable
+  kCopyUnsynced,         ///< a copy returns before its name is durable
+  kHardLinkKept,         ///< appends reach a segment that a backup shares
+  kWriteUnsplit,         ///< a write exceeds unsynced_bytes_max
+  kMissingLogsDropped,   ///< the logs of a missing disk count as deleted
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

@@ -149,7 +149,8 @@ void SegmentWriter::start_piece() {
   if (unsynced_bytes() > 0) return request_room();
   if (!split_) split_.emplace(std::move(queue_.front().bytes));
   IoRequest request;
-  request.buffers.push_back(split_->next_piece(options_.unsynced_bytes_max));
+  request.buffers.push_back(split_->next_piece(
+      ONCELOG_MUTANT(kWriteUnsplit) ? kSegmentBytesMax : options_.unsynced_bytes_max));
   const std::int64_t bytes = size_of(request.buffers);
   piece_end_bytes_ = submitted_bytes_ + bytes;
   group_ends_.clear();
@@ -207,7 +208,8 @@ void SegmentWriter::submit_batches(IoRequest request, bool is_commit) {
   request.file = file_;
   request.position = position_;
   submitted_bytes_ += bytes;
-  ONCELOG_ASSERT(!options_.sync_before_roll || unsynced_bytes() <= options_.unsynced_bytes_max);
+  ONCELOG_ASSERT(!options_.sync_before_roll || unsynced_bytes() <= options_.unsynced_bytes_max ||
+                 ONCELOG_MUTANT(kWriteUnsplit));
   position_ += bytes;
   current_dirty_ = true;
   queued_bytes_ -= bytes;

@@ -12,6 +12,7 @@
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/verify.h"
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 #include "storage/io/pause.h"
 #include "storage/journal/journal_filter.h"
 #include "storage/segment/file_names.h"
@@ -229,7 +230,7 @@ class LogBackup {
     }
     ONCELOG_TRY(destination.write());
     ONCELOG_TRY(files_.rename(staging_, copy.path));
-    return files_.sync_directory(data_dir_);
+    return ONCELOG_MUTANT(kCopyUnsynced) ? Status{} : files_.sync_directory(data_dir_);
   }
 
   Io& io_;

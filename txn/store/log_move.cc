@@ -6,6 +6,7 @@
 
 #include "recovery/journal/journal_target.h"
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 #include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/partition_directory.h"
@@ -99,7 +100,7 @@ Status LogMove::place(MoveCopy& copy, const FinalFiles& last, const SegmentList&
   to_.set_cleaned_to(name, from_.cleaned_to(name).value_or(kNoOffset));
   ONCELOG_TRY(to_.write());
   ONCELOG_TRY(files_.rename(staging_, target_));
-  ONCELOG_TRY(files_.sync_directory(to_.path()));
+  if (!ONCELOG_MUTANT(kMoveUnsynced)) ONCELOG_TRY(files_.sync_directory(to_.path()));
 
   CatalogEntry entry = catalog_.find(name);
   entry.set_current({catalog_.id_of(to_), topic_id_});

@@ -30,6 +30,12 @@ constexpr Named kMutants[] = {
     {"void-unsaved", Mutant::kJournalVoidUnsaved},
     {"delete-unsaved", Mutant::kDeleteUnsaved},
     {"newest-taken", Mutant::kNewestTaken},
+    {"deletion-unsynced", Mutant::kDeletionUnsynced},
+    {"move-unsynced", Mutant::kMoveUnsynced},
+    {"copy-unsynced", Mutant::kCopyUnsynced},
+    {"hard-link-kept", Mutant::kHardLinkKept},
+    {"write-unsplit", Mutant::kWriteUnsplit},
+    {"missing-logs-dropped", Mutant::kMissingLogsDropped},
 };
 
 bool turn_on(std::string_view fault) {

@@ -31,6 +31,17 @@ constexpr std::array kFaults{
     PlantedFault{"void-unsaved", "a log is truncated before its void entry is durable", true},
     PlantedFault{"delete-unsaved", "delete_records returns before its checkpoint is durable", true},
     PlantedFault{"newest-taken", "compaction deletes the newest record of a key too", true},
+    PlantedFault{"deletion-unsynced", "delete_log does not sync its rename", true,
+                 Workloads::kStore},
+    PlantedFault{"move-unsynced", "a move commits before its new name is durable", true,
+                 Workloads::kStore},
+    PlantedFault{"copy-unsynced", "a copy returns before its name is durable", true,
+                 Workloads::kStore},
+    PlantedFault{"hard-link-kept", "appends reach a segment that a backup shares", true,
+                 Workloads::kStore},
+    PlantedFault{"write-unsplit", "a write exceeds unsynced_bytes_max", true, Workloads::kStore},
+    PlantedFault{"missing-logs-dropped", "the logs of a missing disk count as deleted", true,
+                 Workloads::kStore},
 };
 
 EngineSwitch& the_switch() {

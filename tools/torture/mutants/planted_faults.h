@@ -12,12 +12,15 @@
 
 #include "oncelog/io.h"
 
+#include "tools/torture/sim/run.h"
+
 namespace oncelog::torture {
 
 struct PlantedFault {
   std::string_view name;  ///< "lying-fsync"
   std::string_view what;  ///< half a sentence
   bool in_engine = false;
+  Workloads found_by = Workloads::kLog;
 };
 std::span<const PlantedFault> planted_faults();
 

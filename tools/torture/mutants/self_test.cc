@@ -35,6 +35,7 @@ static_assert(sizeof(Progress) <= 512);
   if (fault.in_engine && !engine_switch()(fault.name)) ::_exit(2);
   RunOptions run;
   run.wrap_io = wrapper_of(fault.name);
+  run.workloads = fault.found_by;
   Progress progress;
   for (std::uint64_t i = 0; i < options.seeds_max && !progress.found; ++i) {
     progress.seed = options.first_seed + i;
@@ -148,7 +149,8 @@ Result<std::vector<PlantedFault>> chosen(const SelfTestOptions& options) {
 Result<std::vector<FoundFault>> run_self_test(const SelfTestOptions& options,
                                               const std::function<void(const FoundFault&)>& each) {
   ONCELOG_TRY_ASSIGN(std::vector<PlantedFault> faults, chosen(options));
-  faults.push_back({kControlName, "no planted fault; no violation is expected"});
+  faults.push_back(
+      {kControlName, "no planted fault; no violation is expected", false, Workloads::kBoth});
   // The control goes through all of its seeds, so it begins first and the others run beside it.
   const std::size_t control = faults.size() - 1;
   std::vector<FoundFault> out(faults.size());
