@@ -64,6 +64,7 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
   if (started_.empty()) return data_dirs_.front()->failure().error();
   ONCELOG_TRY_ASSIGN(auto logs, recovery.finish(catalog_, notes_));
   apply_catalog();
+  if (!options_.maintenance) erase_checkpoints_elsewhere(logs);
   for (DataDir* const data_dir : started_) {
     for (JournalNumber number = 0; number < options_.shards_per_directory; ++number) {
       Shard& shard = group.data_shard(shards_.size());
@@ -157,6 +158,17 @@ void DataDirSet::apply_catalog() {
                             " and is not listed; list it, or give it up with `oncelog retire-dir`");
     notes_.push_back(path + ": the data directory is offline: " + error.message);
     report_failure(path, error);
+  }
+}
+
+/// After a move by hand or an interrupted one, they would make a backup report the log as lost.
+void DataDirSet::erase_checkpoints_elsewhere(const std::map<TopicPartition, LogLocation>& logs) {
+  if (started_.size() == 1) return;
+  for (const auto& [name, location] : logs) {
+    if (location.data_dir == nullptr || !catalog_.find(name).obsolete.empty()) continue;
+    for (DataDir* const data_dir : started_) {
+      if (data_dir != location.data_dir) data_dir->erase(name);
+    }
   }
 }
 

@@ -79,6 +79,7 @@ class DataDirSet {
   Status mark_unavailable(const std::string& path, const Error& error);
   Status prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity);
   void apply_catalog();
+  void erase_checkpoints_elsewhere(const std::map<TopicPartition, LogLocation>& logs);
   std::map<std::string, std::size_t> count_logs_in_omitted() const;
   Status isolate_failure(DataDir& data_dir, Status status);
   void report_failure(const std::string& path, const Error& error) const;

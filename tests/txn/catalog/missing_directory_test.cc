@@ -221,6 +221,17 @@ TEST_F(MissingDirectory, APartitionMovedOrRemovedByHandIsAccepted) {
   EXPECT_EQ(store().notes().size(), 2U);
 }
 
+TEST_F(MissingDirectory, ABackupDoesNotMissAPartitionThatWasMovedByHand) {
+  ASSERT_OK(store().close());
+  machine_.kill();
+  machine_.rename("/b/far-0", "/a/far-0");
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+  ASSERT_EQ(log_end_of(machine_, {"new", 0}), 0);
+  ASSERT_OK(store().close());
+
+  EXPECT_OK(copy_data_directory(machine_.io(), "/b", "/backup"));
+}
+
 TEST_F(MissingDirectory, ARestoreIntoAReplacementDiskLeavesTheOtherLogsOffline) {
   ASSERT_OK(store().move_log(kNearLog, "/b"));
   unmount("/b");
