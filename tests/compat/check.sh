@@ -14,4 +14,4 @@ if grep -vxFf interface.txt "$here/$1/interface.txt"; then
   exit 1
 fi
 "$2" check
-"$3" verify clean killed journal
+find . -name meta.properties -printf '%h\0' | xargs -0 "$3" verify
