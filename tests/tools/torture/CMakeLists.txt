@@ -16,9 +16,4 @@ if(ONCELOG_BUILD_TOOLS)
     violation_test.cc)
   target_link_libraries(oncelog_torture_tests PRIVATE oncelog_test_support)
   target_compile_definitions(oncelog_torture_tests PRIVATE ONCELOG_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  # Not a test: prints what a check costs.
-  add_executable(oncelog_torture_measure EXCLUDE_FROM_ALL
-    check_measure.cc)
-  target_link_libraries(oncelog_torture_measure PRIVATE
-    oncelog_test_support oncelog_build_flags oncelog_test_flags GTest::gtest)
 endif()

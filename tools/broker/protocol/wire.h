@@ -85,7 +85,6 @@ class Wire {
   }
   bool is_reading() const { return reading_; }
   std::int16_t version() const { return format_.version; }
-  bool is_flexible() const { return format_.flexible; }
 
   void boolean(bool& value);
   void int8(std::int8_t& value) { integer(value); }

@@ -7,7 +7,6 @@ namespace oncelog::torture::disk {
 
 void BlockLog::add_write(std::uint64_t offset, std::span<const std::byte> bytes) {
   entries_.push_back({Entry::Kind::kWrite, offset, {bytes.begin(), bytes.end()}});
-  written_bytes_ += bytes.size();
 }
 
 void BlockLog::add_flush() {
@@ -22,7 +21,6 @@ void BlockLog::add_mark(std::span<const std::byte> bytes) {
 void BlockLog::clear() {
   entries_.clear();
   flushes_.clear();
-  written_bytes_ = 0;
 }
 
 std::size_t BlockLog::durable_before(std::size_t at, std::size_t ignored) const {

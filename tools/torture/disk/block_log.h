@@ -29,7 +29,6 @@ class BlockLog {
 
   std::size_t size() const { return entries_.size(); }
   const Entry& operator[](std::size_t at) const { return entries_[at]; }
-  std::uint64_t written_bytes() const { return written_bytes_; }
   /// Positions of the flushes, rising.
   const std::vector<std::size_t>& flushes() const { return flushes_; }
   /// Entries before this one are durable for a disk that stops after `at` entries, and that did
@@ -39,7 +38,6 @@ class BlockLog {
  private:
   std::vector<Entry> entries_;
   std::vector<std::size_t> flushes_;
-  std::uint64_t written_bytes_ = 0;
 };
 
 }  // namespace oncelog::torture::disk

@@ -99,7 +99,6 @@ class Workload {
 
   /// Answers that no promise allows, since the last call.
   std::vector<Violation> take_complaints();
-  std::uint64_t submissions() const { return last_batch_; }
 
  private:
   enum class Expected : std::uint8_t { kStored, kDuplicate, kRefused, kAnything };
