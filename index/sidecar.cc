@@ -6,6 +6,7 @@
 
 #include "index/damaged.h"
 #include "storage/base/endian.h"
+#include "storage/format/message.h"
 
 namespace oncelog {
 namespace {
@@ -46,47 +47,12 @@ class Writer {
   std::vector<std::byte> bytes_;
 };
 
-// Reads sequentially. A read past the end returns zero and sets `failed`, so the caller checks once
-// after a group of fields.
-class Reader {
- public:
-  Reader(std::span<const std::byte> bytes, std::size_t position)
-      : bytes_(bytes), position_(position) {}
-
-  template <std::integral T>
-  T get() {
-    if (!has(sizeof(T))) return T{};
-    const T value = load_be<T>(bytes_, position_);
-    position_ += sizeof(T);
-    return value;
-  }
-  template <std::size_t N>
-  void get_bytes(std::array<std::byte, N>& into) {
-    if (!has(N)) return;
-    std::copy_n(bytes_.begin() + static_cast<std::ptrdiff_t>(position_), N, into.begin());
-    position_ += N;
-  }
-  /// Reads an element count. Fails if that many elements of at least `element_bytes` cannot fit.
-  std::size_t get_count(std::size_t element_bytes) {
-    const auto count = std::size_t{get<std::uint32_t>()};
-    if (count > remaining() / element_bytes) failed_ = true;
-    return failed_ ? 0 : count;
-  }
-
-  std::size_t position() const { return position_; }
-  std::size_t remaining() const { return bytes_.size() - position_; }
-  bool failed() const { return failed_; }
-
- private:
-  bool has(std::size_t count) {
-    if (remaining() < count) failed_ = true;
-    return !failed_;
-  }
-
-  std::span<const std::byte> bytes_;
-  std::size_t position_;
-  bool failed_ = false;
-};
+// Reads an element count. Fails if that many elements of at least `element_bytes` cannot fit.
+std::size_t get_count(MessageReader& in, std::size_t element_bytes) {
+  const auto count = std::size_t{in.integer<std::uint32_t>()};
+  if (count > in.remaining() / element_bytes) in.fail("count exceeds the remaining bytes");
+  return in.failed() ? 0 : count;
+}
 
 void put_segment(Writer& out, const SidecarSegment& segment) {
   out.put(segment.base_offset);
@@ -103,20 +69,20 @@ void put_segment(Writer& out, const SidecarSegment& segment) {
   out.put(segment.aborted_from);
 }
 
-SidecarSegment get_segment(Reader& in) {
+SidecarSegment get_segment(MessageReader& in) {
   SidecarSegment segment;
-  segment.base_offset = in.get<Offset>();
-  segment.size = in.get<std::int64_t>();
-  segment.last_offset = in.get<Offset>();
-  segment.largest_timestamp = in.get<TimestampMs>();
-  segment.largest_timestamp_offset = in.get<Offset>();
-  segment.first_batch_timestamp = in.get<TimestampMs>();
-  segment.last_batch_position = in.get<std::int64_t>();
-  in.get_bytes(segment.last_batch_header);
-  segment.headers_hash.high = in.get<std::uint64_t>();
-  segment.headers_hash.low = in.get<std::uint64_t>();
-  segment.aborted_count = in.get<std::uint32_t>();
-  segment.aborted_from = in.get<Offset>();
+  segment.base_offset = in.integer<Offset>();
+  segment.size = in.integer<std::int64_t>();
+  segment.last_offset = in.integer<Offset>();
+  segment.largest_timestamp = in.integer<TimestampMs>();
+  segment.largest_timestamp_offset = in.integer<Offset>();
+  segment.first_batch_timestamp = in.integer<TimestampMs>();
+  segment.last_batch_position = in.integer<std::int64_t>();
+  std::ranges::copy(in.raw(segment.last_batch_header.size()), segment.last_batch_header.begin());
+  segment.headers_hash.high = in.integer<std::uint64_t>();
+  segment.headers_hash.low = in.integer<std::uint64_t>();
+  segment.aborted_count = in.integer<std::uint32_t>();
+  segment.aborted_from = in.integer<Offset>();
   return segment;
 }
 
@@ -136,21 +102,21 @@ void put_producer(Writer& out, ProducerId producer_id, const ProducerEntry& entr
 }
 
 // Returns false if the entry has more than kProducerBatchesMax batches.
-bool get_producer(Reader& in, ProducerList& into) {
-  const auto producer_id = in.get<ProducerId>();
+bool get_producer(MessageReader& in, ProducerList& into) {
+  const auto producer_id = in.integer<ProducerId>();
   ProducerEntry entry;
-  entry.epoch = in.get<ProducerEpoch>();
-  entry.coordinator_epoch = in.get<CoordinatorEpoch>();
-  entry.last_timestamp = in.get<TimestampMs>();
-  entry.txn_first_offset = in.get<Offset>();
-  const auto batch_count = in.get<std::uint8_t>();
+  entry.epoch = in.integer<ProducerEpoch>();
+  entry.coordinator_epoch = in.integer<CoordinatorEpoch>();
+  entry.last_timestamp = in.integer<TimestampMs>();
+  entry.txn_first_offset = in.integer<Offset>();
+  const auto batch_count = in.integer<std::uint8_t>();
   if (batch_count > kProducerBatchesMax) return false;
   for (std::uint8_t i = 0; i < batch_count; ++i) {
     ProducerBatch batch;
-    batch.last_sequence = in.get<Sequence>();
-    batch.last_offset = in.get<Offset>();
-    batch.offset_delta = in.get<std::int32_t>();
-    batch.timestamp = in.get<TimestampMs>();
+    batch.last_sequence = in.integer<Sequence>();
+    batch.last_offset = in.integer<Offset>();
+    batch.offset_delta = in.integer<std::int32_t>();
+    batch.timestamp = in.integer<TimestampMs>();
     entry.add(batch);
   }
   into.emplace_back(producer_id, entry);
@@ -177,8 +143,8 @@ const char* summary_problem(const SidecarSegment& segment) {
   return nullptr;
 }
 
-Status get_segments(Reader& in, std::vector<SidecarSegment>& into) {
-  const std::size_t count = in.get_count(kSegmentBytes);
+Status get_segments(MessageReader& in, std::vector<SidecarSegment>& into) {
+  const std::size_t count = get_count(in, kSegmentBytes);
   into.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t at = in.position();
@@ -191,14 +157,14 @@ Status get_segments(Reader& in, std::vector<SidecarSegment>& into) {
   return {};
 }
 
-Status get_active(Reader& in, Sidecar& into) {
+Status get_active(MessageReader& in, Sidecar& into) {
   const std::size_t at = in.position();
   SidecarCheckpoint& active = into.active;
   active.segment = get_segment(in);
-  active.offset = in.get<Offset>();
-  active.last_stable_offset = in.get<Offset>();
-  active.unsynced_bytes_max = in.get<std::int64_t>();
-  active.recovery_point = in.get<Offset>();
+  active.offset = in.integer<Offset>();
+  active.last_stable_offset = in.integer<Offset>();
+  active.unsynced_bytes_max = in.integer<std::int64_t>();
+  active.recovery_point = in.integer<Offset>();
   if (const char* const problem = summary_problem(active.segment)) return damaged_at(at, problem);
   if (!into.sealed.empty() && into.sealed.back().base_offset >= active.segment.base_offset) {
     return damaged_at(at, "segments are not increasing");
@@ -213,9 +179,9 @@ Status get_active(Reader& in, Sidecar& into) {
   return {};
 }
 
-Status get_producers(Reader& in, Sidecar& into) {
+Status get_producers(MessageReader& in, Sidecar& into) {
   const std::size_t begin = in.position();
-  const std::size_t count = in.get_count(kProducerBytesMin);
+  const std::size_t count = get_count(in, kProducerBytesMin);
   into.producers.reserve(count);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     const std::size_t at = in.position();
@@ -228,12 +194,12 @@ Status get_producers(Reader& in, Sidecar& into) {
   return {};
 }
 
-Status get_snapshots(Reader& in, Sidecar& into) {
-  const std::size_t count = in.get_count(kSnapshotBytes);
+Status get_snapshots(MessageReader& in, Sidecar& into) {
+  const std::size_t count = get_count(in, kSnapshotBytes);
   into.snapshots.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t at = in.position();
-    into.snapshots.push_back(in.get<Offset>());
+    into.snapshots.push_back(in.integer<Offset>());
     if (into.snapshots[i] < 0 || (i > 0 && into.snapshots[i - 1] >= into.snapshots[i])) {
       return damaged_at(at, "snapshots are not increasing");
     }
@@ -284,8 +250,9 @@ Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
     return damaged_at(kHashAt, "sidecar has a wrong checksum");
   }
   Sidecar sidecar;
-  Reader in(bytes, kBodyAt);
-  sidecar.log_start = in.get<Offset>();
+  MessageReader in(bytes, MessageForm::kPlain);
+  in.raw(kBodyAt);  // skips the header, which was checked above
+  sidecar.log_start = in.integer<Offset>();
   if (sidecar.log_start < 0) return damaged_at(kBodyAt, "log start is negative");
   ONCELOG_TRY(get_segments(in, sidecar.sealed));
   ONCELOG_TRY(get_segments(in, sidecar.replaced));

@@ -36,14 +36,20 @@ struct TaggedField {
 /// empty and `finish` returns the error, so a decoder needs no check per field.
 class MessageReader {
  public:
-  MessageReader(std::span<const std::byte> bytes, MessageForm form) : rest_(bytes), form_(form) {}
+  MessageReader(std::span<const std::byte> bytes, MessageForm form)
+      : rest_(bytes), size_(bytes.size()), form_(form) {}
 
   template <std::integral T>
   T integer() {
-    const auto bytes = rest_.bytes(sizeof(T));
-    if (bytes && !failed_) return load_be<T>(*bytes);
+    const std::span<const std::byte> field = raw(sizeof(T));
+    return field.empty() ? T{0} : load_be<T>(field);
+  }
+  /// A view of the next `count` bytes, which have no length prefix.
+  std::span<const std::byte> raw(std::size_t count) {
+    if (failed_) return {};
+    if (const auto field = rest_.bytes(static_cast<std::int64_t>(count))) return *field;
     fail("truncated message");
-    return 0;
+    return {};
   }
   std::string string();
   std::optional<std::string> nullable_string();
@@ -69,6 +75,9 @@ class MessageReader {
   /// Records a decoding error. Only the first is kept.
   void fail(std::string_view why);
   bool failed() const { return failed_; }
+  /// The number of bytes read. `integer` and `raw` do not advance it after an error.
+  std::size_t position() const { return size_ - rest_.left(); }
+  std::size_t remaining() const { return rest_.left(); }
   /// Returns kInvalidRecord "`what`: <why>" if there was an error or bytes remain.
   Status finish(std::string_view what) const;
 
@@ -84,6 +93,7 @@ class MessageReader {
   std::string text(std::int64_t bytes);
 
   ByteCursor rest_;
+  std::size_t size_;
   MessageForm form_;
   bool failed_ = false;
   std::string why_;

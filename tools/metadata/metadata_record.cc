@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/common/byte_reader.h"
 #include "tools/common/text.h"
 #include "tools/metadata/topic_id.h"
 
@@ -115,100 +116,78 @@ std::optional<RecordLayout> layout_of(MetadataType type) {
   return std::nullopt;
 }
 
-/// After a read past the end, `ok` stays false and the values read are meaningless.
-class FieldReader {
- public:
-  explicit FieldReader(std::span<const std::byte> bytes) : rest_(bytes) {}
-  bool ok() const { return ok_; }
-  bool is_complete() const { return ok_ && rest_.empty(); }
-
-  std::span<const std::byte> take(std::size_t size) {
-    ok_ = ok_ && size <= rest_.size();
-    if (!ok_) return {};
-    const std::span<const std::byte> taken = rest_.first(size);
-    rest_ = rest_.subspan(size);
-    return taken;
+/// Unlike ByteCursor::unsigned_varint, rejects a value that exceeds 32 bits.
+std::uint32_t read_varint(ByteReader& in) {
+  std::uint64_t value = 0;
+  for (unsigned shift = 0; shift < 35; shift += 7) {
+    const std::uint64_t byte = in.big_endian<std::uint8_t>();
+    value |= (byte & 0x7fU) << shift;
+    if (byte < 0x80 && value <= UINT32_MAX) return static_cast<std::uint32_t>(value);
   }
+  in.fail();
+  return 0;
+}
 
-  std::uint32_t varint() {
-    std::uint64_t value = 0;
-    for (unsigned shift = 0; shift < 35; shift += 7) {
-      const std::uint64_t byte = integer(1);
-      value |= (byte & 0x7fU) << shift;
-      if (byte < 0x80 && value <= UINT32_MAX) return static_cast<std::uint32_t>(value);
-    }
-    ok_ = false;
-    return 0;
+Json read_string(ByteReader& in) {
+  const std::uint32_t length = read_varint(in);
+  if (length == 0) return {};
+  const std::span<const std::byte> bytes = in.bytes(length - 1);
+  if (bytes.empty()) return "";
+  return std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+}
+
+Json read_int32(ByteReader& in) {
+  return in.big_endian<std::int32_t>();
+}
+
+Json read_uuid(ByteReader& in) {
+  TopicId id{};
+  for (std::uint8_t& byte : id)
+    byte = in.big_endian<std::uint8_t>();
+  return format_topic_id(id);
+}
+
+Json read_array(ByteReader& in, Json (*read_element)(ByteReader&)) {
+  const std::uint32_t length = read_varint(in);
+  if (length == 0) return {};
+  Json items = Json::array();
+  for (std::uint32_t i = 1; i < length && in.ok(); ++i)
+    items.push(read_element(in));
+  return items;
+}
+
+Json read_field(ByteReader& in, FieldKind kind) {
+  switch (kind) {
+    case FieldKind::kInt8:
+      return in.big_endian<std::int8_t>();
+    case FieldKind::kInt32:
+      return read_int32(in);
+    case FieldKind::kInt64:
+      return in.big_endian<std::int64_t>();
+    case FieldKind::kString:
+      return read_string(in);
+    case FieldKind::kUuid:
+      return read_uuid(in);
+    case FieldKind::kInt32s:
+      return read_array(in, read_int32);
+    case FieldKind::kUuids:
+      return read_array(in, read_uuid);
   }
+  return {};
+}
 
-  Json field(FieldKind kind) {
-    switch (kind) {
-      case FieldKind::kInt8:
-        return static_cast<std::int8_t>(integer(1));
-      case FieldKind::kInt32:
-        return static_cast<std::int32_t>(integer(4));
-      case FieldKind::kInt64:
-        return static_cast<std::int64_t>(integer(8));
-      case FieldKind::kString:
-        return string();
-      case FieldKind::kUuid:
-        return uuid();
-      case FieldKind::kInt32s:
-        return array(FieldKind::kInt32);
-      case FieldKind::kUuids:
-        return array(FieldKind::kUuid);
-    }
-    return {};
-  }
-
- private:
-  std::uint64_t integer(std::size_t size) {
-    std::uint64_t value = 0;
-    for (const std::byte byte : take(size))
-      value = value << 8U | std::to_integer<std::uint64_t>(byte);
-    return value;
-  }
-
-  Json string() {
-    const std::uint32_t length = varint();
-    if (length == 0) return {};
-    const std::span<const std::byte> bytes = take(length - 1);
-    if (bytes.empty()) return "";
-    return std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-  }
-
-  Json uuid() {
-    TopicId id{};
-    for (std::uint8_t& byte : id)
-      byte = static_cast<std::uint8_t>(integer(1));
-    return format_topic_id(id);
-  }
-
-  Json array(FieldKind element) {
-    const std::uint32_t length = varint();
-    if (length == 0) return {};
-    Json items = Json::array();
-    for (std::uint32_t i = 1; i < length && ok_; ++i)
-      items.push(field(element));
-    return items;
-  }
-
-  std::span<const std::byte> rest_;
-  bool ok_ = true;
-};
-
-std::optional<Json> read_fields(FieldReader& in, const RecordLayout& layout,
-                                std::uint32_t version) {
+std::optional<Json> read_fields(ByteReader& in, const RecordLayout& layout, std::uint32_t version) {
   Json fields = Json::object();
   for (const FieldLayout& field : layout.fields) {
-    if (!field.tag && version >= field.version_min) fields.set(field.name, in.field(field.kind));
+    if (!field.tag && version >= field.version_min)
+      fields.set(field.name, read_field(in, field.kind));
   }
-  for (std::uint32_t left = in.varint(); left > 0 && in.ok(); --left) {
-    const std::uint32_t tag = in.varint();
-    FieldReader tagged(in.take(in.varint()));
+  for (std::uint32_t left = read_varint(in); left > 0 && in.ok(); --left) {
+    const std::uint32_t tag = read_varint(in);
+    ByteReader tagged(in.bytes(read_varint(in)));
     for (const FieldLayout& field : layout.fields) {
       if (field.tag != tag) continue;
-      fields.set(field.name, tagged.field(field.kind));
+      fields.set(field.name, read_field(tagged, field.kind));
       if (!tagged.is_complete()) return std::nullopt;
     }
   }
@@ -219,11 +198,11 @@ std::optional<Json> read_fields(FieldReader& in, const RecordLayout& layout,
 }  // namespace
 
 Result<MetadataRecord> decode_metadata_record(std::span<const std::byte> value) {
-  FieldReader in(value);
+  ByteReader in(value);
   MetadataRecord record;
-  const std::uint32_t frame = in.varint();
-  const std::uint32_t type = in.varint();
-  record.version = in.varint();
+  const std::uint32_t frame = read_varint(in);
+  const std::uint32_t type = read_varint(in);
+  record.version = read_varint(in);
   if (!in.ok()) return make_error(ErrorCode::kInvalidRecord, "malformed metadata record header");
   if (frame != 1) {
     return make_error(ErrorCode::kUnsupportedFormat,

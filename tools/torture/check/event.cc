@@ -13,6 +13,7 @@
 #include "oncelog/record_batch.h"
 
 #include "storage/base/xxh3.h"
+#include "tools/torture/check/packed.h"
 
 namespace oncelog::torture {
 namespace {
@@ -36,20 +37,6 @@ class Writer {
 
  private:
   EncodedEvent* out_;
-  std::size_t at_ = 0;
-};
-
-class Reader {
- public:
-  explicit Reader(std::span<const std::byte> bytes) : bytes_(bytes) {}
-  template <class T>
-  void take(T& value) {
-    std::memcpy(&value, bytes_.data() + at_, sizeof(value));
-    at_ += sizeof(value);
-  }
-
- private:
-  std::span<const std::byte> bytes_;
   std::size_t at_ = 0;
 };
 
@@ -102,28 +89,28 @@ std::optional<Event> decode(std::span<const std::byte> bytes) {
   std::memcpy(&checksum, bytes.data() + kChecksumAt, sizeof(checksum));
   if (checksum != xxh3_64(bytes.first(kChecksumAt))) return std::nullopt;
   Event event;
-  Reader reader(bytes);
+  PackReader reader(bytes.first(kChecksumAt));
   std::uint8_t kind = 0;
   std::uint8_t batch_kind = 0;
   std::uint8_t flags = 0;
   std::uint16_t mark = 0;
-  reader.take(kind);
-  reader.take(event.log);
-  reader.take(batch_kind);
-  reader.take(flags);
-  reader.take(event.epoch);
-  reader.take(mark);
-  reader.take(event.coordinator_epoch);
-  reader.take(event.base_sequence);
-  reader.take(event.records);
-  reader.take(event.bytes);
-  reader.take(event.batch);
-  reader.take(event.content);
-  reader.take(event.producer_id);
-  reader.take(event.offset);
-  reader.take(event.second);
-  reader.take(event.third);
-  reader.take(event.timestamp);
+  reader.read(kind);
+  reader.read(event.log);
+  reader.read(batch_kind);
+  reader.read(flags);
+  reader.read(event.epoch);
+  reader.read(mark);
+  reader.read(event.coordinator_epoch);
+  reader.read(event.base_sequence);
+  reader.read(event.records);
+  reader.read(event.bytes);
+  reader.read(event.batch);
+  reader.read(event.content);
+  reader.read(event.producer_id);
+  reader.read(event.offset);
+  reader.read(event.second);
+  reader.read(event.third);
+  reader.read(event.timestamp);
   const unsigned visibility = flags >> 3U;
   if (mark != kMark || kind > kLastKind || event.log >= kLogsMax ||
       batch_kind > static_cast<std::uint8_t>(BatchKind::kAbort) ||

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "storage/base/assert.h"
+#include "tools/common/byte_reader.h"
 
 namespace oncelog::torture {
 
@@ -39,7 +40,7 @@ class PackWriter {
 /// Takes them in the same order. REQUIRES: they are all there, since the writer was this program.
 class PackReader {
  public:
-  explicit PackReader(std::span<const std::byte> bytes) : rest_(bytes) {}
+  explicit PackReader(std::span<const std::byte> bytes) : in_(bytes) {}
   template <class T>
   T value() {
     static_assert(std::is_trivially_copyable_v<T>);
@@ -47,20 +48,23 @@ class PackReader {
     std::memcpy(&out, take(sizeof(out)).data(), sizeof(out));
     return out;
   }
+  template <class T>
+  void read(T& into) {
+    into = value<T>();
+  }
   std::string text() {
     const std::span<const std::byte> bytes = take(value<std::uint32_t>());
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
   }
-  std::span<const std::byte> rest() const { return rest_; }
+  std::span<const std::byte> rest() const { return in_.rest(); }
 
  private:
   std::span<const std::byte> take(std::size_t count) {
-    ONCELOG_ASSERT(rest_.size() >= count);
-    const std::span<const std::byte> taken = rest_.first(count);
-    rest_ = rest_.subspan(count);
+    const std::span<const std::byte> taken = in_.bytes(count);
+    ONCELOG_ASSERT(in_.ok());
     return taken;
   }
-  std::span<const std::byte> rest_;
+  tools::ByteReader in_;
 };
 
 }  // namespace oncelog::torture

@@ -14,6 +14,7 @@
 
 #include "storage/base/xxh3.h"
 #include "storage/io/os_error.h"
+#include "tools/common/byte_reader.h"
 
 namespace oncelog::torture::disk {
 namespace {
@@ -37,35 +38,9 @@ std::span<const std::byte> bytes_of(std::string_view text) {
   return std::as_bytes(std::span(text));
 }
 
-/// Takes values off the front; once something is missing everything is.
-class Reader {
- public:
-  explicit Reader(std::span<const std::byte> rest) : rest_(rest) {}
-  bool ok() const { return ok_; }
-  bool at_end() const { return rest_.empty(); }
-
-  std::span<const std::byte> bytes(std::uint64_t count) {
-    if (!ok_ || count > rest_.size()) {
-      ok_ = false;
-      return {};
-    }
-    const auto out = rest_.first(static_cast<std::size_t>(count));
-    rest_ = rest_.subspan(out.size());
-    return out;
-  }
-
-  std::uint64_t integer() {
-    std::uint64_t value = 0;
-    const auto from = bytes(kIntegerBytes);
-    for (std::size_t i = 0; i < from.size(); ++i)
-      value |= std::uint64_t{std::to_integer<std::uint8_t>(from[i])} << (8 * i);
-    return value;
-  }
-
- private:
-  std::span<const std::byte> rest_;
-  bool ok_ = true;
-};
+std::uint64_t read_integer(tools::ByteReader& reader) {
+  return reader.little_endian<std::uint64_t>();
+}
 
 Bytes encode(const SavedLog& saved) {
   Bytes out;
@@ -91,10 +66,10 @@ Bytes encode(const SavedLog& saved) {
   return out;
 }
 
-bool decode_entry(Reader& reader, BlockLog& log) {
-  const std::uint64_t kind = reader.integer();
-  const std::uint64_t offset = reader.integer();
-  const auto bytes = reader.bytes(reader.integer());
+bool decode_entry(tools::ByteReader& reader, BlockLog& log) {
+  const std::uint64_t kind = read_integer(reader);
+  const std::uint64_t offset = read_integer(reader);
+  const auto bytes = reader.bytes(read_integer(reader));
   if (!reader.ok() || kind > static_cast<std::uint64_t>(Kind::kMark)) return false;
   switch (static_cast<Kind>(kind)) {
     case Kind::kWrite:
@@ -113,24 +88,25 @@ bool decode_entry(Reader& reader, BlockLog& log) {
 bool decode(std::span<const std::byte> file, SavedLog& saved) {
   if (file.size() < kIntegerBytes) return false;
   const auto body = file.first(file.size() - kIntegerBytes);
-  if (Reader(file.last(kIntegerBytes)).integer() != xxh3_64(body)) return false;
-  Reader reader(body);
+  tools::ByteReader checksum(file.last(kIntegerBytes));
+  if (read_integer(checksum) != xxh3_64(body)) return false;
+  tools::ByteReader reader(body);
   const auto magic = reader.bytes(kMagic.size());
   if (!reader.ok() || std::memcmp(magic.data(), kMagic.data(), kMagic.size()) != 0) return false;
-  for (const std::byte one : reader.bytes(reader.integer()))
+  for (const std::byte one : reader.bytes(read_integer(reader)))
     saved.note += static_cast<char>(one);
-  saved.sector_bytes = static_cast<std::size_t>(reader.integer());
+  saved.sector_bytes = static_cast<std::size_t>(read_integer(reader));
   if (saved.sector_bytes < kSectorBytesMin) return false;
-  saved.base = SparseDisk(reader.integer());
-  const std::uint64_t pages = reader.integer();
+  saved.base = SparseDisk(read_integer(reader));
+  const std::uint64_t pages = read_integer(reader);
   for (std::uint64_t i = 0; i < pages && reader.ok(); ++i) {
-    const std::uint64_t offset = reader.integer();
+    const std::uint64_t offset = read_integer(reader);
     saved.base.write(offset, reader.bytes(SparseDisk::kPageBytes));
   }
-  const std::uint64_t entries = reader.integer();
+  const std::uint64_t entries = read_integer(reader);
   for (std::uint64_t i = 0; i < entries; ++i)
     if (!decode_entry(reader, saved.log)) return false;
-  return reader.ok() && reader.at_end();
+  return reader.is_complete();
 }
 
 struct CloseFile {

@@ -15,6 +15,7 @@
 
 #include "storage/base/endian.h"
 #include "storage/io/unique_fd.h"
+#include "tools/common/byte_reader.h"
 
 namespace oncelog::torture::kafka {
 namespace {
@@ -54,44 +55,28 @@ void put_files(Message& out, const FileMap& files) {
   }
 }
 
-/// Reads zeros and empty strings past the end, and remembers that it did.
-class ResponseReader {
- public:
-  explicit ResponseReader(std::span<const std::byte> bytes) : rest_(bytes) {}
+std::int64_t get_number(tools::ByteReader& in) {
+  return in.big_endian<std::int64_t>();
+}
 
-  std::int64_t number() {
-    const Message field = take(sizeof(std::int64_t));
-    return field.empty() ? 0 : load_be<std::int64_t>(field);
-  }
-  Message bytes() { return take(static_cast<std::size_t>(number())); }
-  bool truncated() const { return truncated_; }
+Message get_bytes(tools::ByteReader& in) {
+  const std::span<const std::byte> field = in.bytes(in.big_endian<std::uint64_t>());
+  return {field.begin(), field.end()};
+}
 
- private:
-  Message take(std::size_t count) {
-    truncated_ = truncated_ || count > rest_.size();
-    if (truncated_) return {};
-    const std::span<const std::byte> field =
-        std::exchange(rest_, rest_.subspan(count)).first(count);
-    return {field.begin(), field.end()};
-  }
-
-  std::span<const std::byte> rest_;
-  bool truncated_ = false;
-};
-
-Loaded read_response(ResponseReader& in) {
+Loaded read_response(tools::ByteReader& in) {
   Loaded out;
-  out.refusal = text_of(in.bytes());
+  out.refusal = text_of(get_bytes(in));
   if (!out.refusal.empty()) return out;
-  out.log_start = in.number();
-  out.log_end = in.number();
-  for (std::int64_t left = in.number(); left > 0 && !in.truncated(); --left)
-    out.batches.push_back({in.number(), in.number(), in.bytes()});
-  for (std::int64_t left = in.number(); left > 0 && !in.truncated(); --left)
-    out.committed.push_back(in.number());
-  for (std::int64_t left = in.number(); left > 0 && !in.truncated(); --left) {
-    std::string name = text_of(in.bytes());
-    out.files.emplace(std::move(name), in.bytes());
+  out.log_start = get_number(in);
+  out.log_end = get_number(in);
+  for (std::int64_t left = get_number(in); left > 0 && in.ok(); --left)
+    out.batches.push_back({get_number(in), get_number(in), get_bytes(in)});
+  for (std::int64_t left = get_number(in); left > 0 && in.ok(); --left)
+    out.committed.push_back(get_number(in));
+  for (std::int64_t left = get_number(in); left > 0 && in.ok(); --left) {
+    std::string name = text_of(get_bytes(in));
+    out.files.emplace(std::move(name), get_bytes(in));
   }
   return out;
 }
@@ -136,9 +121,9 @@ Result<Loaded> load(const DirectoryImage& image, const LoaderConfig& config) {
   put_files(request, image.root_files);
   put_files(request, image.files);
   ONCELOG_TRY_ASSIGN(const Message response, call_loader(request));
-  ResponseReader reader(response);
+  tools::ByteReader reader(response);
   Loaded loaded = read_response(reader);
-  if (reader.truncated()) return loader_error("the response is truncated");
+  if (!reader.ok()) return loader_error("the response is truncated");
   return loaded;
 }
 
