@@ -1,7 +1,6 @@
 // Starting the bare-I/O programs and reading their answer.
 #include "tools/bench/baseline.h"
 
-#include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,23 +11,14 @@
 #include <type_traits>
 #include <utility>
 
+#include "tools/bench/argument_vector.h"
+#include "tools/common/child_process.h"
 #include "tools/common/io_files.h"
 
 namespace oncelog::tools::bench {
 namespace {
 
 constexpr std::size_t kAnswerBytesMax = 1 << 20;
-
-[[noreturn]] void become(const std::string& path, std::vector<std::string> words, int output) {
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words)
-    arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  ::dup2(output, STDOUT_FILENO);
-  ::execv(path.c_str(), arguments.data());
-  ::_exit(127);
-}
 
 /// All that can be read until the other side closes.
 std::string read_all(int from) {
@@ -61,18 +51,16 @@ Result<Json> run_program(std::string_view program, const std::vector<std::string
   }
   std::vector<std::string> words{path};
   words.insert(words.end(), arguments.begin(), arguments.end());
-  std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0)
-    return make_error(ErrorCode::kIo, "cannot create a pipe");
-  const ::pid_t child = ::fork();
-  if (child == 0) become(path, std::move(words), ends[1]);
-  ::close(ends[1]);
-  const std::string answer = child > 0 ? read_all(ends[0]) : std::string();
-  ::close(ends[0]);
-  if (child < 0) return make_error(ErrorCode::kIo, "cannot start the program").at(path);
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
+  const std::vector<char*> pointers = argument_vector(words);
+  const Result<PipedChild> child = start_piped_child(ChildLifetime::kIndependent, [&](int output) {
+    ::dup2(output, STDOUT_FILENO);
+    ::execv(path.c_str(), pointers.data());
+    return kExecFailedExitCode;
+  });
+  if (!child.ok()) return Error(child.error()).at(path);
+  const std::string answer = read_all(child->read_end);
+  ::close(child->read_end);
+  const int status = wait_for_child(child->pid);
   if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
     return make_error(ErrorCode::kIo, "failed: " + last_line(answer)).at(path);
   }

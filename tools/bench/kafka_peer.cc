@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -17,6 +16,7 @@
 #include "storage/io/os_error.h"
 #include "tools/bench/argument_vector.h"
 #include "tools/bench/kafka_peer_source.h"
+#include "tools/common/child_process.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -87,8 +87,7 @@ Status KafkaPeer::spawn(const std::string& class_path, const std::string& source
 KafkaPeer::~KafkaPeer() {
   if (process_ < 0) return;
   ::kill(process_, SIGKILL);
-  while (::waitpid(process_, nullptr, 0) < 0 && errno == EINTR) {
-  }
+  wait_for_child(process_);
 }
 
 Result<Json> KafkaPeer::run(const std::string& request) {

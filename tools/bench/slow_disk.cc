@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,6 +19,7 @@
 
 #include "storage/io/huge_pages.h"
 #include "storage/io/os_error.h"
+#include "tools/common/child_process.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
@@ -80,16 +80,20 @@ constexpr auto kSlowFileSystem = rig::FileSystemKind::kExt4;
 /// benchmark kills its children, but still needs the disk to remove its files and to unmount.
 template <class Function>
 Status run_detached(const Function& serve) {
-  const pid_t child = ::fork();
-  if (child < 0) return os_error(errno, "cannot start the slow disk's server", {});
-  if (child == 0) {
+  const Result<pid_t> child = start_child(ChildLifetime::kIndependent, [&] {
     for (const int number : kInterruptSignals)
       std::signal(number, SIG_IGN);
-    if (::setsid() >= 0 && ::chdir("/") == 0 && ::fork() == 0) serve();
-    ::_exit(0);  // after a failure, the caller finds the server's channel closed
-  }
-  while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
-  }
+    // After a failure, the caller finds the server's channel closed.
+    if (::setsid() < 0 || ::chdir("/") != 0) return 1;
+    const Result<pid_t> server = start_child(ChildLifetime::kIndependent, [&] {
+      serve();
+      return 0;
+    });
+    return server.ok() ? 0 : 1;
+  });
+  if (!child.ok())
+    return os_error(child.error().sys_errno, "cannot start the slow disk's server", {});
+  wait_for_child(*child);
   return {};
 }
 

@@ -2,17 +2,16 @@
 #include "tools/bench/spinners.h"
 
 #include <fcntl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
-#include <cerrno>
 #include <csignal>
 #include <string>
 
 #include <spawn.h>
 
 #include "tools/bench/baseline.h"
+#include "tools/common/child_process.h"
 #include "tools/common/io_files.h"
 
 namespace oncelog::tools::bench {
@@ -43,8 +42,7 @@ Spinners::~Spinners() {
   for (const ::pid_t process : processes_)
     ::kill(process, SIGKILL);
   for (const ::pid_t process : processes_) {
-    while (::waitpid(process, nullptr, 0) < 0 && errno == EINTR) {
-    }
+    wait_for_child(process);
   }
 }
 

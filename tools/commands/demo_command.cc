@@ -1,7 +1,5 @@
 // `oncelog demo`: a transactional load, kill -9, recovery, and the proof that it lost nothing.
 #include <fcntl.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -20,6 +18,7 @@
 #include "oncelog/io.h"
 
 #include "tools/commands/commands.h"
+#include "tools/common/child_process.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
@@ -42,12 +41,6 @@ struct DemoArguments {
   bool json = false;
 };
 
-Error os_error(const char* what) {
-  Error error = make_error(ErrorCode::kIo, what);
-  error.sys_errno = errno;
-  return error;
-}
-
 /// The process that writes, and the acknowledgements that it reports.
 class Writer {
  public:
@@ -60,13 +53,13 @@ class Writer {
   }
 
   Status start() {
-    std::array<int, 2> ends{};
-    if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error("cannot create a pipe");
-    child_ = ::fork();
-    if (child_ == 0) become_writer(ends[1]);
-    ::close(ends[1]);
-    reports_ = ends[0];
-    if (child_ < 0) return os_error("cannot start a process");
+    const auto become_writer = [this](int reports) {
+      return exec_own_command("demo-writer", directory_.c_str(), reports, kReportDescriptor);
+    };
+    ONCELOG_TRY_ASSIGN(const PipedChild child,
+                       start_piped_child(ChildLifetime::kDiesWithParent, become_writer));
+    child_ = child.pid;
+    reports_ = child.read_end;
     return {};
   }
 
@@ -100,24 +93,10 @@ class Writer {
   }
 
  private:
-  [[noreturn]] void become_writer(int descriptor) const {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (descriptor == kReportDescriptor) {
-      ::fcntl(descriptor, F_SETFD, 0);
-    } else {
-      ::dup2(descriptor, kReportDescriptor);
-    }
-    ::execl("/proc/self/exe", "oncelog", "demo-writer", directory_.c_str(),
-            static_cast<char*>(nullptr));
-    ::_exit(127);
-  }
-
   void kill() {
     if (child_ <= 0) return;
     ::kill(child_, SIGKILL);
-    int status = 0;
-    while (::waitpid(child_, &status, 0) < 0 && errno == EINTR) {
-    }
+    wait_for_child(child_);
     child_ = -1;
   }
 

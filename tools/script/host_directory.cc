@@ -1,6 +1,4 @@
 // A script on a real directory: the engine runs in a child process, so that `kill` is SIGKILL.
-#include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,6 +12,7 @@
 #include <iterator>
 #include <system_error>
 
+#include "tools/common/child_process.h"
 #include "tools/script/clocked_io.h"
 #include "tools/script/engine.h"
 #include "tools/script/host.h"
@@ -136,9 +135,7 @@ class DirectoryHost final : public Host {
  private:
   Status start();
   int reap() {
-    int status = 0;
-    while (::waitpid(child_, &status, 0) < 0 && errno == EINTR) {
-    }
+    const int status = wait_for_child(child_);
     child_ = -1;
     socket_.close();
     return status;
@@ -162,31 +159,18 @@ class DirectoryHost final : public Host {
 
 constexpr int kWorkerSocket = 3;
 
-/// Becomes the worker. Only async-signal-safe calls: the parent may have threads.
-[[noreturn]] void become_worker(int socket, const char* directory) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (socket == kWorkerSocket) {
-    ::fcntl(socket, F_SETFD, 0);
-  } else {
-    ::dup2(socket, kWorkerSocket);
-  }
-  ::execl("/proc/self/exe", "oncelog", "script-worker", directory, static_cast<char*>(nullptr));
-  ::_exit(127);
-}
-
 Status DirectoryHost::start() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return file_error("cannot create a socket", "",
                       std::error_code(errno, std::generic_category()));
-  const pid_t child = ::fork();
-  if (child == 0) become_worker(ends[1], directory_.c_str());
+  const Result<pid_t> child = start_child(ChildLifetime::kDiesWithParent, [&] {
+    return exec_own_command("script-worker", directory_.c_str(), ends[1], kWorkerSocket);
+  });
   ::close(ends[1]);
   socket_ = LineSocket(ends[0]);
-  if (child < 0)
-    return file_error("cannot start a process", "",
-                      std::error_code(errno, std::generic_category()));
-  child_ = child;
+  if (!child.ok()) return child.error();
+  child_ = *child;
   return {};
 }
 

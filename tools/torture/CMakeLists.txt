@@ -1,5 +1,6 @@
 # The torture tool: everything of it but its command line. One line per source.
 add_library(oncelog_torture STATIC
+  ../common/child_process.cc
   check/broker_check.cc
   check/broker_files.cc
   check/check.cc

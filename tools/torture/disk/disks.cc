@@ -2,7 +2,6 @@
 #include "tools/torture/disk/disks.h"
 
 #include <sys/mount.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "storage/io/os_error.h"
+#include "tools/common/child_process.h"
 #include "tools/torture/disk/fuse_server.h"
 #include "tools/torture/disk/packet.h"
 
@@ -43,9 +43,7 @@ Result<std::unique_ptr<Disks>> Disks::start() {
   ONCELOG_TRY_ASSIGN(auto control, make_channel());
   ONCELOG_TRY_ASSIGN(auto marks, make_channel());
   ONCELOG_TRY_ASSIGN(auto connections, make_channel());
-  const pid_t child = ::fork();
-  if (child < 0) return os_error(errno, "cannot start a process", {});
-  if (child == 0) {
+  const auto serve = [&]() -> int {
     control.first.reset();
     marks.first.reset();
     connections.first.reset();
@@ -53,7 +51,9 @@ Result<std::unique_ptr<Disks>> Disks::start() {
     channels.push_back(std::move(control.second));
     channels.push_back(std::move(marks.second));
     be_disks(connections.second, std::move(channels));
-  }
+  };
+  ONCELOG_TRY_ASSIGN(const pid_t child,
+                     tools::start_child(tools::ChildLifetime::kIndependent, serve));
   return std::unique_ptr<Disks>(new Disks(child, std::move(control.first), std::move(marks.first),
                                           std::move(connections.first)));
 }
@@ -72,9 +72,7 @@ Disks::~Disks() {
   connections_.reset();
   control_ = DiskClient(UniqueFd());
   marks_.reset();
-  int status = 0;
-  while (::waitpid(child_, &status, 0) < 0 && errno == EINTR) {
-  }
+  tools::wait_for_child(child_);
 }
 
 std::string Disks::live_path() const {

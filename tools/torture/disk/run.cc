@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <filesystem>
@@ -15,7 +14,7 @@
 
 #include <poll.h>
 
-#include "storage/io/os_error.h"
+#include "tools/common/child_process.h"
 #include "tools/torture/disk/lane.h"
 #include "tools/torture/disk/protocol.h"
 #include "tools/torture/disk/sandbox.h"
@@ -99,15 +98,15 @@ class Run {
       result_.trouble = to_string(channel.error());
       return;
     }
-    lane.child = ::fork();
-    if (lane.child == 0) {
+    const Result<pid_t> child = tools::start_child(tools::ChildLifetime::kIndependent, [&] {
       for (Lane& other : lanes_)
         other.channel.reset();
       channel->first.reset();
-      ::_exit(run_lane(options, std::move(channel->second)));
-    }
-    if (lane.child < 0) {
-      result_.trouble = to_string(os_error(errno, "cannot start a process", {}));
+      return run_lane(options, std::move(channel->second));
+    });
+    lane.child = child.ok() ? *child : -1;
+    if (!child.ok()) {
+      result_.trouble = to_string(child.error());
       return;
     }
     lane.channel = std::move(channel->first);
@@ -156,9 +155,7 @@ class Run {
   void lane_ended(std::size_t number) {
     Lane& lane = lanes_[number];
     lane.channel.reset();
-    int status = 0;
-    while (::waitpid(lane.child, &status, 0) < 0 && errno == EINTR) {
-    }
+    const int status = tools::wait_for_child(lane.child);
     if (!WIFSIGNALED(status) || stop_wanted()) return;
     ++result_.of(lane.kind).violations;
     const std::string what =

@@ -16,6 +16,7 @@
 #include <sched.h>
 
 #include "storage/io/os_error.h"
+#include "tools/common/child_process.h"
 
 namespace oncelog::torture::disk {
 namespace {
@@ -77,12 +78,12 @@ Status enter_private_mounts(const std::string& directory) {
 }
 
 std::optional<std::string> why_no_private_mounts() {
-  const pid_t child = ::fork();
-  if (child == 0) ::_exit(enter_private_mounts("/tmp").ok() ? 0 : 1);
-  int status = 0;
-  while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  const Result<pid_t> child = tools::start_child(
+      tools::ChildLifetime::kIndependent, [] { return enter_private_mounts("/tmp").ok() ? 0 : 1; });
+  if (child.ok()) {
+    const int status = tools::wait_for_child(*child);
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return std::nullopt;
   }
-  if (child > 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0) return std::nullopt;
   return "mounting is not allowed here, not even in a private mount namespace";
 }
 

@@ -2,7 +2,6 @@
 #include "tools/torture/disk/writer.h"
 
 #include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,6 +18,7 @@
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
 #include "storage/sim/random.h"
+#include "tools/common/child_process.h"
 #include "tools/torture/disk/stop.h"
 #include "tools/torture/disk/txn_rounds.h"
 #include "tools/torture/disk/world.h"
@@ -111,7 +111,6 @@ Status write_all(const std::string& directory, std::uint64_t seed, MarkSink& sin
 }
 
 [[noreturn]] void be_writer(DiskClient marks, const std::string& directory, std::uint64_t seed) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   end_on_signals();
   MarkSink sink(std::move(marks));
   if (has_transactions(seed)) {
@@ -137,9 +136,9 @@ Mark read_mark(std::span<const std::byte> bytes) {
 }
 
 Status run_writer(Disks& disks, const std::string& directory, std::uint64_t seed) {
-  const pid_t child = ::fork();
-  if (child == 0) be_writer(disks.take_mark_channel(), directory, seed);
-  if (child < 0) return os_error(errno, "cannot start a process", {});
+  const auto body = [&]() -> int { be_writer(disks.take_mark_channel(), directory, seed); };
+  ONCELOG_TRY_ASSIGN(const pid_t child,
+                     tools::start_child(tools::ChildLifetime::kDiesWithParent, body));
   int status = 0;
   while (::waitpid(child, &status, 0) < 0) {
     if (errno != EINTR) return os_error(errno, "cannot wait for a process", {});

@@ -1,39 +1,21 @@
-// fork, SIGKILL and waitpid.
+// Starts, listens to and kills a child process.
 #include "tools/torture/kill/child.h"
 
-#include <fcntl.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <csignal>
 #include <ctime>
 
 #include <poll.h>
 
-#include "storage/io/os_error.h"
+#include "tools/common/child_process.h"
 
 namespace oncelog::torture {
 Result<Child> Child::start(const std::function<int(int bell)>& live) {
-  std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error(errno, "cannot create a pipe", {});
-  const pid_t parent = ::getpid();
-  const pid_t child = ::fork();
-  if (child == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (::getppid() != parent) ::_exit(0);  // it died before
-    ::close(ends[0]);
-    ::_exit(live(ends[1]));
-  }
-  const Error error = os_error(errno, "cannot start a process", {});
-  ::close(ends[1]);
-  if (child < 0) {
-    ::close(ends[0]);
-    return error;
-  }
-  return Child(child, ends[0]);
+  ONCELOG_TRY_ASSIGN(const tools::PipedChild child,
+                     tools::start_piped_child(tools::ChildLifetime::kDiesWithParent, live));
+  return Child(child.pid, child.read_end);
 }
 
 Child::~Child() {
@@ -66,9 +48,7 @@ void Child::kill() const {
 }
 
 int Child::wait() {
-  int status = 0;
-  while (::waitpid(child_, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = tools::wait_for_child(child_);
   child_ = -1;
   return status;
 }

@@ -1,8 +1,6 @@
 // Worker processes: each runs worlds one after the other and reports through a pipe.
 #include "tools/torture/kill/kill.h"
 
-#include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -22,6 +20,7 @@
 #include <poll.h>
 
 #include "storage/io/os_error.h"
+#include "tools/common/child_process.h"
 #include "tools/torture/kill/descriptors.h"
 #include "tools/torture/kill/txn_process.h"
 #include "tools/torture/txn/txn_run.h"
@@ -253,9 +252,7 @@ class Employed {
   }
 
   int wait() {
-    int status = 0;
-    while (::waitpid(process_, &status, 0) < 0 && errno == EINTR) {
-    }
+    const int status = tools::wait_for_child(process_);
     process_ = -1;
     return status;
   }
@@ -268,23 +265,10 @@ class Employed {
 };
 
 Result<std::unique_ptr<Employed>> employ(const KillOptions& options, std::uint32_t number) {
-  std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return os_error(errno, "cannot create a pipe", {});
-  const pid_t parent = ::getpid();
-  const pid_t process = ::fork();
-  if (process == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (::getppid() != parent) ::_exit(1);
-    ::close(ends[0]);
-    ::_exit(Worker(options, number, ends[1]).run());
-  }
-  const Error error = os_error(errno, "cannot start a process", {});
-  ::close(ends[1]);
-  if (process < 0) {
-    ::close(ends[0]);
-    return error;
-  }
-  return std::make_unique<Employed>(process, ends[0]);
+  const auto work = [&](int reports) { return Worker(options, number, reports).run(); };
+  ONCELOG_TRY_ASSIGN(const tools::PipedChild child,
+                     tools::start_piped_child(tools::ChildLifetime::kDiesWithParent, work));
+  return std::make_unique<Employed>(child.pid, child.read_end);
 }
 
 KillTally sum(const std::vector<std::unique_ptr<Employed>>& workers) {

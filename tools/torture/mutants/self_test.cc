@@ -5,13 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <utility>
 
 #include <poll.h>
 
-#include "storage/io/os_error.h"
+#include "tools/common/child_process.h"
 #include "tools/torture/check/check.h"
 #include "tools/torture/mutants/planted_faults.h"
 #include "tools/torture/sim/run.h"
@@ -62,21 +60,13 @@ struct Search {
 };
 
 Result<Search> start(const PlantedFault& fault, std::size_t row, const SelfTestOptions& options) {
-  std::array<int, 2> ends{};
-  if (::pipe(ends.data()) != 0) return os_error(errno, "cannot create a pipe", {});
+  const auto body = [&](int report) -> int { search(fault, options, report); };
+  ONCELOG_TRY_ASSIGN(const tools::PipedChild child,
+                     tools::start_piped_child(tools::ChildLifetime::kIndependent, body));
   Search search_process;
   search_process.row = row;
-  search_process.reports = ends[0];
-  search_process.process = ::fork();
-  if (search_process.process == 0) {
-    ::close(ends[0]);
-    search(fault, options, ends[1]);
-  }
-  ::close(ends[1]);
-  if (search_process.process < 0) {
-    ::close(ends[0]);
-    return os_error(errno, "cannot start a process", {});
-  }
+  search_process.process = child.pid;
+  search_process.reports = child.read_end;
   return search_process;
 }
 
@@ -101,9 +91,7 @@ std::size_t wait_for_one(std::vector<Search>& running) {
 Result<FoundFault> finish(const Search& search_process, const PlantedFault& fault) {
   const Progress& last = search_process.last;
   ::close(search_process.reports);
-  int status = 0;
-  while (::waitpid(search_process.process, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = tools::wait_for_child(search_process.process);
   FoundFault out;
   out.name = fault.name;
   out.what = fault.what;
