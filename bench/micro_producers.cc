@@ -9,7 +9,7 @@
 
 #include "index/ongoing_txns.h"
 #include "index/producer_state.h"
-#include "tools/bench/producer_batches.h"
+#include "tools/bench/workloads/producer_batches.h"
 
 namespace oncelog {
 namespace {

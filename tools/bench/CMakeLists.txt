@@ -1,47 +1,55 @@
 # `oncelog bench`: what measures must not be slow itself, so it is optimised like the library. Its
 # objects are part of oncelog_tools. One line per source.
+#
+# This folder has the sub-commands. They use, lowest first:
+#   measure/    load schedules, latency histograms, reports and shared options
+#   workloads/  the appends, fetches and recoveries that are timed
+#   peers/      the programs that oncelog is compared with
+#   host/       the disk's properties, a slow disk and competing processes
+#   targets/    the performance targets of `oncelog bench targets`
 add_library(oncelog_bench_commands OBJECT
   append_command.cc
-  append_load.cc
-  append_loop.cc
-  append_work.cc
-  baseline.cc
   broker_command.cc
   compare_command.cc
-  compare_reads.cc
   coordinator_command.cc
   disk_command.cc
-  disk_facts.cc
   fetch_command.cc
-  fetch_load.cc
-  histogram.cc
-  journal_load.cc
-  kafka_peer.cc
-  left_logs.cc
-  load.cc
-  load_arguments.cc
+  host/disk_facts.cc
+  host/slow_disk.cc
+  host/spinners.cc
+  measure/histogram.cc
+  measure/load.cc
+  measure/load_arguments.cc
+  measure/report.cc
+  peers/baseline.cc
+  peers/kafka_peer.cc
   recover_command.cc
-  report.cc
-  slow_disk.cc
   slow_disk_command.cc
-  spinners.cc
-  target.cc
-  targets_append.cc
+  targets/target.cc
+  targets/targets_append.cc
+  targets/targets_fetch.cc
+  targets/targets_index.cc
+  targets/targets_journal.cc
+  targets/targets_open.cc
+  targets/targets_shards.cc
+  targets/targets_slow_disk.cc
+  targets/targets_upkeep.cc
   targets_command.cc
-  targets_fetch.cc
-  targets_index.cc
-  targets_journal.cc
-  targets_open.cc
-  targets_shards.cc
-  targets_slow_disk.cc
-  targets_upkeep.cc
-  txn_command.cc)
+  txn_command.cc
+  workloads/append_load.cc
+  workloads/append_loop.cc
+  workloads/append_work.cc
+  workloads/compare_reads.cc
+  workloads/fetch_load.cc
+  workloads/journal_load.cc
+  workloads/left_logs.cc)
 
 # The program carries the Kafka peer's source, so building and installing it need no Java.
 set(kafka_peer ${PROJECT_SOURCE_DIR}/bench/kafka/LogPeer.java)
 file(READ ${kafka_peer} KAFKA_PEER_SOURCE)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${kafka_peer})
-configure_file(kafka_peer_source.h.in generated/tools/bench/kafka_peer_source.h @ONLY)
+configure_file(peers/kafka_peer_source.h.in
+  generated/tools/bench/peers/kafka_peer_source.h @ONLY)
 
 target_include_directories(oncelog_bench_commands
   PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated)

@@ -6,11 +6,11 @@
 #include <thread>
 #include <utility>
 
-#include "tools/bench/append_load.h"
 #include "tools/bench/commands.h"
-#include "tools/bench/load.h"
-#include "tools/bench/load_arguments.h"
-#include "tools/bench/report.h"
+#include "tools/bench/measure/load.h"
+#include "tools/bench/measure/load_arguments.h"
+#include "tools/bench/measure/report.h"
+#include "tools/bench/workloads/append_load.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
 #include "tools/partition/partition_writer.h"

@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
-#include "tools/bench/append_work.h"
 #include "tools/bench/commands.h"
-#include "tools/bench/load.h"
-#include "tools/bench/load_arguments.h"
-#include "tools/bench/report.h"
+#include "tools/bench/measure/load.h"
+#include "tools/bench/measure/load_arguments.h"
+#include "tools/bench/measure/report.h"
+#include "tools/bench/workloads/append_work.h"
 #include "tools/broker/client.h"
 #include "tools/broker/handlers.h"
 #include "tools/common/cli.h"

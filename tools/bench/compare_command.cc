@@ -6,14 +6,14 @@
 #include <utility>
 #include <vector>
 
-#include "tools/bench/append_load.h"
-#include "tools/bench/baseline.h"
 #include "tools/bench/commands.h"
-#include "tools/bench/compare_reads.h"
-#include "tools/bench/default_directory.h"
-#include "tools/bench/kafka_peer.h"
-#include "tools/bench/peer_engines.h"
-#include "tools/bench/target.h"
+#include "tools/bench/measure/default_directory.h"
+#include "tools/bench/peers/baseline.h"
+#include "tools/bench/peers/kafka_peer.h"
+#include "tools/bench/peers/peer_engines.h"
+#include "tools/bench/targets/target.h"
+#include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/compare_reads.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
 

@@ -6,9 +6,9 @@
 
 #include "oncelog/io.h"
 
-#include "tools/bench/baseline.h"
 #include "tools/bench/commands.h"
-#include "tools/bench/disk_facts.h"
+#include "tools/bench/host/disk_facts.h"
+#include "tools/bench/peers/baseline.h"
 #include "tools/common/cli.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"

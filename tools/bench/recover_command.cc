@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "tools/bench/commands.h"
-#include "tools/bench/default_directory.h"
-#include "tools/bench/left_logs.h"
+#include "tools/bench/measure/default_directory.h"
+#include "tools/bench/workloads/left_logs.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"

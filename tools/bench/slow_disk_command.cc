@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "storage/io/os_error.h"
-#include "tools/bench/argument_vector.h"
 #include "tools/bench/commands.h"
-#include "tools/bench/default_directory.h"
-#include "tools/bench/slow_disk.h"
+#include "tools/bench/host/slow_disk.h"
+#include "tools/bench/measure/default_directory.h"
+#include "tools/bench/peers/argument_vector.h"
 
 namespace oncelog::tools {
 namespace {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "tools/bench/commands.h"
-#include "tools/bench/default_directory.h"
-#include "tools/bench/target.h"
+#include "tools/bench/measure/default_directory.h"
+#include "tools/bench/targets/target.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"

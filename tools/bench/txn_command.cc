@@ -5,12 +5,12 @@
 #include <utility>
 #include <vector>
 
-#include "tools/bench/append_work.h"
 #include "tools/bench/commands.h"
-#include "tools/bench/load.h"
-#include "tools/bench/load_arguments.h"
-#include "tools/bench/pending_calls.h"
-#include "tools/bench/report.h"
+#include "tools/bench/measure/load.h"
+#include "tools/bench/measure/load_arguments.h"
+#include "tools/bench/measure/pending_calls.h"
+#include "tools/bench/measure/report.h"
+#include "tools/bench/workloads/append_work.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
 

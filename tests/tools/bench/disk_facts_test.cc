@@ -1,5 +1,5 @@
 // What is said about flushes, from figures that disks have shown.
-#include "tools/bench/disk_facts.h"
+#include "tools/bench/host/disk_facts.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // Histograms of latencies: the error they allow, quantiles, merging, and the plotters' text.
-#include "tools/bench/histogram.h"
+#include "tools/bench/measure/histogram.h"
 
 #include <algorithm>
 #include <cstdint>

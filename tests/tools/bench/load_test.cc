@@ -1,5 +1,5 @@
 // Loads on a clock that the test moves: what counts as an operation's time, and what is counted.
-#include "tools/bench/load.h"
+#include "tools/bench/measure/load.h"
 
 #include <algorithm>
 #include <functional>

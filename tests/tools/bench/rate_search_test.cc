@@ -1,5 +1,5 @@
 // The search for the highest sustained rate.
-#include "tools/bench/rate_search.h"
+#include "tools/bench/measure/rate_search.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The report of a measuring command as a page and as JSON.
-#include "tools/bench/report.h"
+#include "tools/bench/measure/report.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // `oncelog bench slow-disk` and the targets that use the disk. Times have only lower bounds.
-#include "tools/bench/slow_disk.h"
+#include "tools/bench/host/slow_disk.h"
 
 #include <filesystem>
 #include <string>
@@ -8,7 +8,7 @@
 
 #include "tests/support/waiting.h"
 #include "tests/tools/run_program.h"
-#include "tools/bench/baseline.h"
+#include "tools/bench/peers/baseline.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
 

@@ -1,0 +1,84 @@
+// Reading /proc and /sys, and drawing conclusions.
+#include "tools/bench/host/disk_facts.h"
+
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+
+#include "tools/common/text.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+/// No cache that has to be emptied is emptied faster: 200 GB/s.
+constexpr double kUsPerMibMin = 5;
+
+std::string first_line_of(const std::string& path) {
+  std::ifstream file(path);
+  std::string line;
+  std::getline(file, line);
+  return line;
+}
+
+}  // namespace
+
+DiskFacts facts_of(const std::string& directory) {
+  DiskFacts facts;
+  struct stat stat {};
+  if (::stat(directory.c_str(), &stat) != 0) return facts;
+  const std::string number = text("{}:{}", major(stat.st_dev), minor(stat.st_dev));
+  // Fields: id, parent, major:minor, root, mount point, options, optional ones, "-", type, source,
+  // options of the file system.
+  std::ifstream mounts("/proc/self/mountinfo");
+  for (std::string line; std::getline(mounts, line);) {
+    std::istringstream words(line);
+    std::string word;
+    words >> word >> word >> word;
+    if (word != number) continue;
+    while (words >> word && word != "-") {
+    }
+    words >> facts.file_system >> facts.device >> facts.options;
+    break;
+  }
+  // A partition has no queue of its own; its disk is the folder above. File systems over several
+  // disks have a number of their own, and name one of the disks.
+  std::error_code unknown;
+  const std::string name = std::filesystem::canonical(facts.device, unknown).filename().string();
+  for (const std::string& folder :
+       {"/sys/dev/block/" + number, "/sys/dev/block/" + number + "/..", "/sys/class/block/" + name,
+        "/sys/class/block/" + name + "/.."}) {
+    const std::string queue = folder + "/queue/";
+    facts.write_cache = first_line_of(queue + "write_cache");
+    facts.rotational = first_line_of(queue + "rotational");
+    if (!facts.write_cache.empty()) break;
+  }
+  return facts;
+}
+
+std::vector<std::string> judge_flushes(const DiskFacts& facts, const FlushFigures& figures) {
+  if (facts.write_cache == "write through") {
+    return {"the device reports no volatile write cache, so flushes are no-ops"};
+  }
+  std::vector<std::string> out;
+  if (figures.after_much_us - figures.after_little_us < figures.much_mib * kUsPerMibMin) {
+    out.push_back(
+        text("suspicious: after {:.0f} MiB a flush takes {:.0f} µs, after 1 MiB {:.0f} µs",
+             figures.much_mib, figures.after_much_us, figures.after_little_us));
+  }
+  if (figures.flush_us < figures.write_us) {
+    out.push_back(
+        text("suspicious: a flush takes {:.0f} µs, less than the write before it, {:.0f} µs",
+             figures.flush_us, figures.write_us));
+  }
+  if (out.empty()) return {"flush time grows with the amount of data, as expected of real flushes"};
+  out.emplace_back(
+      "either the write cache has power-loss protection or the device ignores flushes; "
+      "use `oncelog torture power` with a real power loss to distinguish the two");
+  return out;
+}
+
+}  // namespace oncelog::tools::bench

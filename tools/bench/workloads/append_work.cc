@@ -1,0 +1,115 @@
+// Scratch stores and batches.
+#include "tools/bench/workloads/append_work.h"
+
+#include <chrono>
+#include <limits>
+#include <random>
+#include <utility>
+
+#include "oncelog/control_record.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+constexpr ProducerId kFirstProducer = 1000;
+
+TimestampMs wall_now_ms() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+/// Random bytes and repeated ones, 32 of each in turn.
+std::string make_value(std::size_t bytes, std::uint64_t seed) {
+  std::mt19937_64 random(seed);
+  std::string value(bytes, 'x');
+  for (std::size_t i = 0; i < bytes; ++i) {
+    if (i / 32 % 2 == 0) value[i] = static_cast<char>(random());
+  }
+  return value;
+}
+
+Buffer build(RecordBatchOptions options, const std::vector<std::string>& values) {
+  RecordBatchBuilder batch(options);
+  const TimestampMs now = wall_now_ms();
+  for (const std::string& value : values)
+    batch.add({.timestamp_ms = now, .value = value});
+  return std::move(batch).finish();
+}
+
+}  // namespace
+
+Result<std::vector<std::shared_ptr<Log>>> create_partitions(Store& store, const std::string& topic,
+                                                            std::int64_t count,
+                                                            const LogOptions& options) {
+  std::vector<NewLog> wanted;
+  wanted.reserve(static_cast<std::size_t>(count));
+  for (std::int32_t partition = 0; partition < count; ++partition)
+    wanted.push_back({{topic, partition}, options});
+  std::vector<std::shared_ptr<Log>> logs;
+  for (const OpenOutcome& outcome : store.create_logs(wanted)) {
+    ONCELOG_TRY(outcome.log.status());
+    logs.push_back(*outcome.log);
+  }
+  return logs;
+}
+
+Result<ScratchStore> ScratchStore::open(const std::string& parent, const AppendWork& work) {
+  ONCELOG_TRY_ASSIGN(TemporaryDirectory directory,
+                     TemporaryDirectory::make_in(parent, "oncelog-bench"));
+  ScratchStore scratch(std::move(directory));
+  StoreOptions options{.data_dirs = {scratch.directory_.path()}};
+  options.shards_per_directory = static_cast<std::size_t>(work.shards);
+  ONCELOG_TRY_ASSIGN(scratch.store_, Store::open(options));
+  ONCELOG_TRY_ASSIGN(scratch.logs_, create_partitions(*scratch.store_, "bench", work.partitions,
+                                                      {.durability = work.durability}));
+  return scratch;
+}
+
+ProducerIdentity producer_of(std::size_t caller) {
+  return {kFirstProducer + static_cast<ProducerId>(caller), 0};
+}
+
+Buffer commit_marker(const ProducerIdentity& producer) {
+  return make_end_txn_marker(producer, {ControlType::kCommit, 0}, wall_now_ms());
+}
+
+BatchSource::BatchSource(const AppendWork& work, std::size_t caller)
+    : work_(work),
+      producer_(producer_of(caller)),
+      next_log_(caller % static_cast<std::size_t>(work.partitions)),
+      sequences_(static_cast<std::size_t>(work.partitions)),
+      unended_(static_cast<std::size_t>(work.partitions)) {
+  for (std::int64_t i = 0; i < work.records; ++i) {
+    values_.push_back(make_value(static_cast<std::size_t>(work.record_bytes),
+                                 caller * 1'000'003 + static_cast<std::uint64_t>(i)));
+  }
+  if (!work.transactional) plain_ = build({.codec = work.codec}, values_);
+}
+
+Buffer BatchSource::data_batch(std::size_t log) {
+  if (!work_.transactional) return Buffer::copy_of(plain_.bytes());
+  RecordBatchOptions options;
+  options.producer = producer_;
+  options.base_sequence = sequences_[log];
+  options.transactional = true;
+  options.codec = work_.codec;
+  // Sequences wrap to 0 behind the largest.
+  const std::int64_t next = std::int64_t{sequences_[log]} + work_.records;
+  sequences_[log] =
+      static_cast<Sequence>(next % (std::int64_t{std::numeric_limits<Sequence>::max()} + 1));
+  return build(options, values_);
+}
+
+ReadyBatch BatchSource::next() {
+  const std::size_t log = next_log_;
+  next_log_ = (next_log_ + 1) % sequences_.size();
+  if (!work_.transactional || work_.batches_per_marker == 0) return {log, data_batch(log), {}};
+  if (unended_[log] == work_.batches_per_marker) {
+    unended_[log] = 0;
+    return {log, commit_marker(producer_), {.origin = AppendOrigin::kCoordinator}};
+  }
+  ++unended_[log];
+  return {log, data_batch(log), {}};
+}
+
+}  // namespace oncelog::tools::bench

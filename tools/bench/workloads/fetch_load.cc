@@ -1,0 +1,95 @@
+// Filling logs for measurements of reads.
+#include "tools/bench/workloads/fetch_load.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/control_record.h"
+#include "oncelog/record_batch.h"
+
+#include "storage/format/batch_header.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+constexpr std::size_t kAppendBytes = 4 << 20;
+constexpr ProducerId kOpenProducer = 1'000'000;
+
+/// Batches with their offsets, appended many at a time as a replica does.
+class BatchAppender {
+ public:
+  explicit BatchAppender(Log& log) : log_(log), next_(log.offsets().log_end) {}
+
+  Status add(Buffer batch) {
+    set_base_offset(batch.mutable_bytes(), next_);
+    set_leader_epoch(batch.mutable_bytes(), 0);
+    ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes()));
+    next_ = view.header().next_offset();
+    group_.insert(group_.end(), batch.bytes().begin(), batch.bytes().end());
+    return group_.size() < kAppendBytes ? Status{} : flush();
+  }
+  Status flush() {
+    if (group_.empty()) return {};
+    Buffer bytes(std::exchange(group_, {}));
+    return log_.append(std::move(bytes), {.origin = AppendOrigin::kReplica}).status();
+  }
+
+ private:
+  Log& log_;
+  Offset next_;
+  std::vector<std::byte> group_;
+};
+
+Buffer transactional_batch(ProducerId producer, Sequence sequence) {
+  RecordBatchBuilder builder(
+      {.producer = {.id = producer, .epoch = 0}, .base_sequence = sequence, .transactional = true});
+  builder.add({.timestamp_ms = 0, .value = "v"});
+  return std::move(builder).finish();
+}
+
+Buffer abort_of(ProducerId producer) {
+  return make_end_txn_marker({.id = producer, .epoch = 0}, {.type = ControlType::kAbort}, 0);
+}
+
+}  // namespace
+
+Status fill_log(Log& log, const FillShape& shape) {
+  const std::string value(static_cast<std::size_t>(shape.value_bytes), 'x');
+  BatchAppender appender(log);
+  for (std::int64_t done = 0; done < shape.bytes;) {
+    RecordBatchBuilder builder;
+    for (std::int64_t i = 0; i < shape.records; ++i)
+      builder.add({.timestamp_ms = 0, .value = value});
+    Buffer batch = std::move(builder).finish();
+    done += static_cast<std::int64_t>(batch.size());
+    ONCELOG_TRY(appender.add(std::move(batch)));
+  }
+  return appender.flush();
+}
+
+Status fill_aborted(Log& log, const AbortedShape& shape) {
+  BatchAppender appender(log);
+  ONCELOG_TRY(appender.add(transactional_batch(kOpenProducer, 0)));
+  std::int64_t begun = 0;
+  for (std::int64_t segment = 0; segment < shape.segments; ++segment) {
+    for (std::int64_t i = 0; i < shape.per_segment; ++i) {
+      for (; begun < segment * shape.per_segment + i + shape.open; ++begun) {
+        const auto sequence = static_cast<Sequence>(begun / shape.open);
+        ONCELOG_TRY(appender.add(transactional_batch(begun % shape.open, sequence)));
+      }
+      ONCELOG_TRY(appender.add(abort_of((begun - shape.open) % shape.open)));
+    }
+    ONCELOG_TRY(appender.flush());
+    ONCELOG_TRY(log.roll().status());
+  }
+  return {};
+}
+
+Status abort_first(Log& log) {
+  BatchAppender appender(log);
+  ONCELOG_TRY(appender.add(abort_of(kOpenProducer)));
+  return appender.flush();
+}
+
+}  // namespace oncelog::tools::bench

@@ -1,0 +1,35 @@
+// Appends of 1 KiB to random logs that share a journal.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "oncelog/store.h"
+
+#include "tools/bench/measure/histogram.h"
+
+namespace oncelog::tools::bench {
+
+struct JournalLogs {
+  std::shared_ptr<Store> store;
+  std::vector<std::shared_ptr<Log>> logs;
+};
+
+StoreOptions journal_store_options(const std::string& directory, std::int64_t journal_bytes);
+/// Creates partitions 0..count-1 of the topic "t".
+Result<JournalLogs> create_journal_logs(const StoreOptions& options, std::int64_t count,
+                                        const LogOptions& log_options = {});
+
+/// Keeps `in_flight` appends in flight. Returns the acknowledgements per second.
+Result<double> append_closed_loop(const JournalLogs& logs, int in_flight,
+                                  std::chrono::milliseconds time);
+/// Returns the latencies, counted from each append's scheduled time.
+Result<Histogram> append_at_rate(const JournalLogs& logs, double per_second,
+                                 std::chrono::milliseconds time);
+/// Appends until the journal has its full size, so that later appends do not wait for it to grow.
+Status fill_journal(const JournalLogs& logs, const StoreOptions& options);
+
+}  // namespace oncelog::tools::bench

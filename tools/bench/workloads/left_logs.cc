@@ -1,0 +1,178 @@
+// Leaving logs behind and opening them.
+#include "tools/bench/workloads/left_logs.h"
+
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <thread>
+#include <utility>
+
+#include "oncelog/record_batch.h"
+#include "oncelog/store.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+
+constexpr int kProducers = 16;
+constexpr std::int64_t kInFlightBytesMax = 8 << 20;
+
+Result<std::shared_ptr<Store>> open_store(const std::string& root) {
+  // Without the timers: no checkpoint comes that was not asked for.
+  return Store::open({.data_dirs = {root}, .background = false, .recovery_threads = 2});
+}
+
+LogOptions log_options(std::int64_t segment_bytes) {
+  LogOptions options;
+  options.segment_bytes = segment_bytes;
+  return options;
+}
+
+/// Appends batches of one record each, many at a time.
+class Filler {
+ public:
+  explicit Filler(std::int64_t batch_bytes)
+      : value_(static_cast<std::size_t>(std::max<std::int64_t>(batch_bytes - 80, 1)), 'x') {}
+
+  Status append(Log& log, std::int64_t bytes) {
+    const auto batch_bytes = static_cast<std::int64_t>(value_.size()) + 80;
+    for (std::int64_t done = 0; done < bytes; done += batch_bytes) {
+      while (in_flight_ > kInFlightBytesMax)
+        std::this_thread::yield();
+      in_flight_ += batch_bytes;
+      log.append(next_batch(), {}, [this, batch_bytes](const Result<AppendResult>& result) {
+        if (!result.ok()) failed_ = true;
+        in_flight_ -= batch_bytes;
+      });
+    }
+    while (in_flight_ > 0)
+      std::this_thread::yield();
+    if (failed_) return make_error(ErrorCode::kIo, "an append failed");
+    return {};
+  }
+
+ private:
+  Buffer next_batch() {
+    const std::int64_t n = count_++;
+    RecordBatchOptions options;
+    options.producer = {.id = n % kProducers, .epoch = 0};
+    options.base_sequence = static_cast<Sequence>(n / kProducers);
+    RecordBatchBuilder batch(options);
+    batch.add({.timestamp_ms = 1'700'000'000'000 + n, .value = value_});
+    return std::move(batch).finish();
+  }
+
+  std::string value_;
+  std::int64_t count_ = 0;
+  std::atomic<std::int64_t> in_flight_{0};
+  std::atomic<bool> failed_{false};
+};
+
+std::int64_t open_descriptors() {
+  std::error_code ignored;
+  std::int64_t count = 0;
+  for (auto at = std::filesystem::directory_iterator("/proc/self/fd", ignored);
+       at != std::filesystem::directory_iterator(); at.increment(ignored)) {
+    ++count;
+  }
+  return count;
+}
+
+void add_phases(const std::vector<RecoveryPhase>& from, std::vector<RecoveryPhase>& to) {
+  for (const RecoveryPhase& phase : from) {
+    const auto same = std::find_if(
+        to.begin(), to.end(), [&](const RecoveryPhase& known) { return known.name == phase.name; });
+    if (same == to.end()) {
+      to.push_back(phase);
+      continue;
+    }
+    same->files += phase.files;
+    same->bytes += phase.bytes;
+    same->duration_ns += phase.duration_ns;
+  }
+}
+
+}  // namespace
+
+Status leave_logs(const LeftLogs& wanted) {
+  const auto fill = [&](const std::shared_ptr<Store>& store, std::int64_t bytes,
+                        std::vector<std::unique_ptr<Filler>>& fillers) -> Status {
+    for (int i = 0; i < wanted.logs; ++i) {
+      ONCELOG_TRY_ASSIGN(const auto log, store->open_log({.topic = "left", .partition = i},
+                                                         log_options(wanted.segment_bytes)));
+      const auto place = static_cast<std::size_t>(i);
+      if (fillers.size() <= place) fillers.resize(place + 1);
+      if (!fillers[place]) fillers[place] = std::make_unique<Filler>(wanted.batch_bytes);
+      ONCELOG_TRY(fillers[place]->append(*log, bytes));
+    }
+    return {};
+  };
+  std::vector<std::unique_ptr<Filler>> fillers;
+  if (wanted.saved_bytes > 0) {
+    ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.root));
+    ONCELOG_TRY(fill(store, wanted.saved_bytes, fillers));
+    ONCELOG_TRY(store->close());  // the last thing that a close writes is a checkpoint
+  }
+  ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.root));
+  return fill(store, wanted.tail_bytes, fillers);
+}
+
+Result<Opened> open_left_logs(const std::string& root) {
+  const auto begin = SteadyClock::now();
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(root));
+  const std::vector<OpenOutcome> outcomes = store->open_logs({});
+  Opened opened;
+  opened.seconds = std::chrono::duration<double>(SteadyClock::now() - begin).count();
+  for (const OpenOutcome& outcome : outcomes) {
+    ONCELOG_TRY(outcome.log.status());
+    const RecoveryReport& report = (*outcome.log)->recovery_report();
+    ++opened.logs;
+    opened.bytes_scanned += report.bytes_scanned;
+    add_phases(report.phases, opened.phases);
+  }
+  opened.descriptors = open_descriptors();
+  opened.resident_bytes = resident_bytes();
+  return opened;
+}
+
+Status drop_cached(const std::string& directory) {
+  std::error_code error;
+  for (auto at = std::filesystem::recursive_directory_iterator(directory, error);
+       at != std::filesystem::recursive_directory_iterator(); at.increment(error)) {
+    if (!at->is_regular_file(error)) continue;
+    const int file = ::open(at->path().c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0) continue;
+    // Dirty pages stay, so they are written first.
+    const bool dropped =
+        ::fdatasync(file) == 0 && ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED) == 0;
+    ::close(file);
+    if (!dropped) return make_error(ErrorCode::kIo, "cannot drop cached pages").at(at->path());
+  }
+  if (error) return make_error(ErrorCode::kIo, error.message()).at(directory);
+  return {};
+}
+
+std::int64_t resident_bytes() {
+  std::ifstream file("/proc/self/statm");
+  std::int64_t total = 0;
+  std::int64_t resident = 0;
+  file >> total >> resident;
+  return resident * ::sysconf(_SC_PAGESIZE);
+}
+
+void allow_many_files() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));
+}
+
+}  // namespace oncelog::tools::bench
