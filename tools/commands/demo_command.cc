@@ -1,5 +1,4 @@
 // `oncelog demo`: a transactional load, kill -9, recovery, and the proof that it lost nothing.
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <array>

@@ -41,9 +41,8 @@ Result<Spinners> Spinners::start(int count) {
 Spinners::~Spinners() {
   for (const ::pid_t process : processes_)
     ::kill(process, SIGKILL);
-  for (const ::pid_t process : processes_) {
+  for (const ::pid_t process : processes_)
     wait_for_child(process);
-  }
 }
 
 }  // namespace oncelog::tools::bench
