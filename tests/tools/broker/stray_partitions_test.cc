@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/assert_ok.h"
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/metadata/metadata_log.h"
 
@@ -24,11 +25,11 @@ class StrayPartitions : public ::testing::Test {
   }
   /// Returns the broker's log lines.
   std::string restart_with(const std::string& directory, const TopicId& id) {
-    EXPECT_TRUE(sim_.broker().close().ok());
+    EXPECT_OK(sim_.broker().close());
     sim_.end_process();
     put_partition(*log_.disk, directory, id);
     ::testing::internal::CaptureStderr();
-    EXPECT_TRUE(sim_.start().ok());
+    EXPECT_OK(sim_.start());
     return ::testing::internal::GetCapturedStderr();
   }
   const auto& partitions() { return sim_.broker().topics().all().at("t").partitions; }

@@ -9,6 +9,7 @@
 #include "oncelog/producer.h"
 #include "oncelog/transaction_coordinator.h"
 
+#include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
@@ -57,17 +58,17 @@ TEST(DeferredSync, NoBlockingCallWaitsForIt) {
     const std::shared_ptr<Store> store = Store::open(store_options).value();
     const std::shared_ptr<Log> log = store->open_log({"t", 0}, {}).value();
     must_append(*log, make_batch({}));
-    ASSERT_TRUE(reconfigure([&](LogOptions& o) { o.cleanup_compact = compacts; })(*log).ok());
-    ASSERT_TRUE(log->roll().ok());
+    ASSERT_OK(reconfigure([&](LogOptions& o) { o.cleanup_compact = compacts; })(*log));
+    ASSERT_OK(log->roll());
     const auto coordinator = TransactionCoordinator::open(store, {.partitions = 1}).value();
     const auto producer = Producer::open({store, coordinator}, {.transactional_id = "p"}).value();
-    ASSERT_TRUE(producer->begin().ok());
-    ASSERT_TRUE(producer->send({"t", 0}, {.key = "k", .value = "v"}).ok());
+    ASSERT_OK(producer->begin());
+    ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
     ASSERT_LT(log->offsets().durable_end, log->offsets().log_end);
 
     const Status status = call(*log);
 
-    EXPECT_TRUE(status.ok()) << to_string(status.error());
+    EXPECT_OK(status);
   }
 }
 

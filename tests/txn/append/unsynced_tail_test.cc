@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
@@ -44,12 +45,12 @@ class UnsyncedTail : public ::testing::TestWithParam<bool> {
     Offset end = log_->offsets().log_end;
     for (const std::vector<std::size_t>& sizes : appends) {
       log_->append(replica_batches(end, sizes), as_replica(), [this](const auto& result) {
-        ASSERT_TRUE(result.ok());
+        ASSERT_OK(result);
         acknowledged_end_ = result->last_offset + 1;
       });
       end += std::ssize(sizes);
     }
-    ASSERT_TRUE(log_->flush().ok());
+    ASSERT_OK(log_->flush());
     store_.store().poll();
     EXPECT_EQ(acknowledged_end_, end);
   }
@@ -109,7 +110,7 @@ TEST_P(UnsyncedTail, SurvivesPowerLossInAZeroFilledSegment) {
 
 TEST_P(UnsyncedTail, NeverExceedsALoweredLimit) {
   open({});
-  ASSERT_TRUE(log_->set_options(with_tail_limit()).ok());
+  ASSERT_OK(log_->set_options(with_tail_limit()));
   std::int64_t unsynced = 0;
   std::int64_t most = 0;
   store_.io().on_operation([&](const SimOperation& operation) {
@@ -143,12 +144,12 @@ TEST_P(UnsyncedTail, AFullDiskRejectsASplitAppendAsAWhole) {
   full.file = "*.log";
   full.nth = 3;
   full.sys_errno = ENOSPC;
-  ASSERT_TRUE(store_.faults().add(full).ok());
+  ASSERT_OK(store_.faults().add(full));
 
   EXPECT_EQ(refusal(*log_, replica_batches(1, {3000, 3000, 3000}), as_replica()),
             ErrorCode::kDiskFull);
 
-  ASSERT_TRUE(log_->flush().ok());
+  ASSERT_OK(log_->flush());
   restart(store_, log_, Restart::kPower);
   EXPECT_EQ(log_->offsets().log_end, 1);
 }
@@ -162,11 +163,11 @@ void expect_durable_after_failed_sync(int nth, bool looks_like_kafka) {
   failure.on = FaultPoint::kFsync;
   failure.file = "*.log";
   failure.nth = nth;
-  ASSERT_TRUE(store.faults().add(failure).ok());
+  ASSERT_OK(store.faults().add(failure));
   ASSERT_FALSE(log->append(make_batch({.value = std::string(70'000, 'x')})).ok());
   if (looks_like_kafka) {
     const auto index = store.io().files().open(store.file(0, ".index"), OpenMode::kCreate);
-    ASSERT_TRUE((*index)->truncate(4096).ok());
+    ASSERT_OK((*index)->truncate(4096));
   }
 
   store.kill_and_reopen(log, options);

@@ -14,6 +14,7 @@
 #include "oncelog/verify.h"
 
 #include "index/derived_file.h"
+#include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
 #include "txn/datadir/catalog_file.h"
 
@@ -131,7 +132,7 @@ TEST(LogCopy, ABackupOfAnEmptyLogOpens) {
     for (const int deleted : {0, 3}) {
       CopyMachine machine;
       machine.append(deleted);
-      ASSERT_TRUE(machine.log->delete_records(deleted).ok());
+      ASSERT_OK(machine.log->delete_records(deleted));
 
       ASSERT_EQ(error_text(machine.copy(kind)), "");
 
@@ -170,7 +171,7 @@ TEST(LogCopy, APowerLossLeavesAWholeBackupOrNone) {
     SCOPED_TRACE(step);
     CopyMachine machine;
     machine.append(3);
-    ASSERT_TRUE(machine.log->delete_records(1).ok());
+    ASSERT_OK(machine.log->delete_records(1));
     machine.io->crash_at(machine.io->operation_count() + step);
 
     const bool is_done = machine.copy(CopyKind::kOpenLog).ok();
@@ -190,8 +191,8 @@ TEST(LogCopy, ABackupFinishesAlthoughRetentionRunsAtEveryStep) {
     int deletions = 0;
     machine.while_copying([&] {
       machine.append(2);
-      EXPECT_TRUE(machine.log->delete_records(Offset{2} * ++deletions).ok());
-      EXPECT_TRUE(machine.log->apply_retention().ok());
+      EXPECT_OK(machine.log->delete_records(Offset{2} * ++deletions));
+      EXPECT_OK(machine.log->apply_retention());
     });
 
     ASSERT_EQ(error_text(machine.copy(kind)), "");
@@ -250,7 +251,7 @@ std::string keys_of(const Log& log) {
 TEST(LogCopy, ACopyThatRacesWithATruncationHasOneHistory) {
   race_at_every_step(
       [](CopyMachine& machine) {
-        ASSERT_TRUE(machine.log->truncate(1).ok());
+        ASSERT_OK(machine.log->truncate(1));
         for (int i = 0; i < 6; ++i)
           must_append(*machine.log, keyed_batch("x"));
       },
@@ -261,7 +262,7 @@ TEST(LogCopy, ACopyThatRacesWithATruncationHasOneHistory) {
 }
 
 TEST(LogCopy, ACopyThatRacesWithATruncationIsNotAnIoError) {
-  race_at_every_step([](CopyMachine& machine) { ASSERT_TRUE(machine.log->truncate(3).ok()); },
+  race_at_every_step([](CopyMachine& machine) { ASSERT_OK(machine.log->truncate(3)); },
                      [](CopyMachine& machine) {
                        const std::string keys = keys_of(*machine.log);
                        EXPECT_TRUE(keys == "aababcd" || keys == "aab") << keys;
@@ -269,7 +270,7 @@ TEST(LogCopy, ACopyThatRacesWithATruncationIsNotAnIoError) {
 }
 
 TEST(LogCopy, ACopyThatRacesWithCompactionKeepsEveryKey) {
-  race_at_every_step([](CopyMachine& machine) { ASSERT_TRUE(machine.log->compact().ok()); },
+  race_at_every_step([](CopyMachine& machine) { ASSERT_OK(machine.log->compact()); },
                      [](CopyMachine& machine) {
                        const std::string keys = keys_of(*machine.log);
                        EXPECT_TRUE(keys == "aababcd" || keys == "abcd") << keys;
@@ -281,7 +282,7 @@ TEST(LogCopy, ABackupGivesUpWithBusyIfEveryAttemptIsTruncated) {
   machine.append(4);
   int truncations = 0;
   machine.while_copying([&] {
-    EXPECT_TRUE(machine.log->truncate(0).ok());
+    EXPECT_OK(machine.log->truncate(0));
     machine.append(4, std::to_string(++truncations));
   });
 
@@ -300,7 +301,7 @@ TEST(LogCopy, ACorruptSourceIsCopiedUnchangedAndReported) {
   const std::string segment = "/t-0/00000000000000000000.log";
   std::vector<std::byte> bytes = machine.disk->read_file("data" + segment).value();
   bytes.at(30) ^= std::byte{1};
-  ASSERT_TRUE(machine.disk->write_file("data" + segment, bytes).ok());
+  ASSERT_OK(machine.disk->write_file("data" + segment, bytes));
 
   const PartitionCopy copy = copy_partition_directory(*machine.io, "data/t-0", "backup").value();
 
@@ -313,7 +314,7 @@ TEST(LogCopy, ARestoreReportsASegmentThatTheBackupHasLost) {
   CopyMachine machine;
   machine.append(7);
   ASSERT_EQ(error_text(machine.copy(CopyKind::kOpenLog)), "");
-  ASSERT_TRUE(machine.io->files().unlink("backup/t-0/00000000000000000002.log").ok());
+  ASSERT_OK(machine.io->files().unlink("backup/t-0/00000000000000000002.log"));
 
   const PartitionCopy copy = copy_partition_directory(*machine.io, "backup/t-0", "new").value();
 
@@ -323,7 +324,7 @@ TEST(LogCopy, ARestoreReportsASegmentThatTheBackupHasLost) {
 TEST(LogCopy, AShortenedSegmentOfAnOpenLogIsCorruptionAndNotARace) {
   CopyMachine machine;
   machine.append(5);
-  ASSERT_TRUE(machine.disk->write_file("data/t-0/00000000000000000002.log", {}).ok());
+  ASSERT_OK(machine.disk->write_file("data/t-0/00000000000000000002.log", {}));
 
   const Status copied = machine.copy(CopyKind::kOpenLog);
 
@@ -335,7 +336,7 @@ TEST(LogCopy, ARestoreLeavesTheMarkersOfAMoveBehind) {
   CopyMachine machine;
   machine.append(1);
   for (const char* marker : {"data/t-0/oncelog.moved", "data/t-0/oncelog.moving"})
-    ASSERT_TRUE(machine.disk->write_file(marker, {}).ok());
+    ASSERT_OK(machine.disk->write_file(marker, {}));
 
   ASSERT_EQ(error_text(machine.copy(CopyKind::kDirectory)), "");
 
@@ -345,9 +346,9 @@ TEST(LogCopy, ARestoreLeavesTheMarkersOfAMoveBehind) {
 
 TEST(LogCopy, ARestoreRefusesAFutureReplicaOfTheSameName) {
   CopyMachine machine;
-  ASSERT_TRUE(machine.io->files().make_directory("backup").ok());
+  ASSERT_OK(machine.io->files().make_directory("backup"));
   const std::string future = "backup/t-0." + std::string(32, 'a') + "-future";
-  ASSERT_TRUE(machine.io->files().make_directory(future).ok());
+  ASSERT_OK(machine.io->files().make_directory(future));
 
   const Status copied = machine.copy(CopyKind::kDirectory);
 
@@ -363,8 +364,8 @@ TEST(LogCopy, ARestoreRefusesADirectoryWhoseCatalogCallsTheNameObsolete) {
   contents.entries[{"t", 0}] = {.generation = 1, .obsolete = {{self}}};
   const std::string text = encode_catalog(self, contents);
   FileSystem& files = machine.io->files();
-  ASSERT_TRUE(files.make_directory("backup").ok());
-  ASSERT_TRUE(write_file(files, "backup/oncelog.catalog", std::as_bytes(std::span(text))).ok());
+  ASSERT_OK(files.make_directory("backup"));
+  ASSERT_OK(write_file(files, "backup/oncelog.catalog", std::as_bytes(std::span(text))));
 
   const Status copied = machine.copy(CopyKind::kDirectory);
 
@@ -382,8 +383,8 @@ std::string missing_names(const DataDirectoryCopy& copy) {
 TEST(DataDirectoryBackup, NamesLostPartitionsAndSoDoesItsRestore) {
   CopyMachine machine;
   machine.append(1);
-  ASSERT_TRUE(machine.store->close().ok());
-  ASSERT_TRUE(machine.io->files().rename("data/t-0", "elsewhere").ok());
+  ASSERT_OK(machine.store->close());
+  ASSERT_OK(machine.io->files().rename("data/t-0", "elsewhere"));
 
   const auto backup =
       back_up_data_directory(*machine.io, "data", "backup", {}, {{{"u", 1}, "a list"}}).value();
@@ -399,8 +400,8 @@ TEST(DataDirectoryBackup, DoesNotMissADeletedOrMovedLog) {
   for (const bool moves : {false, true}) {
     CopyMachine machine;
     machine.append(3);
-    ASSERT_TRUE(machine.store->checkpoint().ok());
-    ASSERT_TRUE((moves ? machine.copy(CopyKind::kMove) : machine.store->delete_log({"t", 0})).ok());
+    ASSERT_OK(machine.store->checkpoint());
+    ASSERT_OK((moves ? machine.copy(CopyKind::kMove) : machine.store->delete_log({"t", 0})));
 
     EXPECT_EQ(missing_names(back_up_data_directory(*machine.io, "data", "backup").value()), "");
   }

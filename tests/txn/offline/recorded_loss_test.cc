@@ -11,6 +11,7 @@
 
 #include "oncelog/verify.h"
 
+#include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
 #include "txn/read/damage_monitor.h"
 
@@ -22,13 +23,13 @@ class DamageReports : public ::testing::Test {
   using Ranges = std::vector<std::pair<Offset, Offset>>;
 
   void put_text(const std::string& path, const std::string& text) const {
-    ASSERT_TRUE(disk_->write_file(path, std::as_bytes(std::span(text))).ok());
+    ASSERT_OK(disk_->write_file(path, std::as_bytes(std::span(text))));
   }
   /// A partition of a killed Kafka broker, with one record in each segment.
   void put_kafka_log(const Offsets& offsets, Offset high_watermark) {
     for (const Offset offset : offsets) {
       const Buffer batch = numbered(make_batch({}), offset);
-      ASSERT_TRUE(disk_->write_file(sim_.file(offset, ".log"), batch.bytes()).ok());
+      ASSERT_OK(disk_->write_file(sim_.file(offset, ".log"), batch.bytes()));
     }
     put_text("data/replication-offset-checkpoint",
              "0\n1\nt 0 " + std::to_string(high_watermark) + '\n');
@@ -58,10 +59,10 @@ class DamageReports : public ::testing::Test {
     std::shared_ptr<Log> log = sim_.open_log();
     for (Offset offset = 0; offset < segments; ++offset) {
       must_append(*log, make_batch({}));
-      EXPECT_TRUE(log->roll().ok());
+      EXPECT_OK(log->roll());
       std::vector<std::byte> bytes = *disk_->read_file(sim_.file(offset, ".log"));
       bytes.back() ^= std::byte{1};
-      EXPECT_TRUE(disk_->write_file(sim_.file(offset, ".log"), bytes).ok());
+      EXPECT_OK(disk_->write_file(sim_.file(offset, ".log"), bytes));
     }
     return log;
   }
@@ -111,7 +112,7 @@ TEST_F(KafkaLoss, IsReportedUntilItIsAccepted) {
 }
 
 TEST_F(KafkaLoss, IsCopiedToABackup) {
-  ASSERT_TRUE(open_kafka_log({0, 1}, 4)->checkpoint_to("backup").ok());
+  ASSERT_OK(open_kafka_log({0, 1}, 4)->checkpoint_to("backup"));
   EXPECT_EQ(verify_partition(sim_.io().files(), "backup/t-0").value().affected_records, 2);
 }
 
@@ -135,17 +136,17 @@ TEST_F(KafkaLoss, PreventsOpeningIfItCannotBeRecorded) {
   sim_.kill();
   put_kafka_log({0}, 3);
   sim_.open();
-  ASSERT_TRUE(sim_.faults().add({.on = FaultPoint::kCreate, .file = "oncelog-lost-*"}).ok());
+  ASSERT_OK(sim_.faults().add({.on = FaultPoint::kCreate, .file = "oncelog-lost-*"}));
 
   EXPECT_FALSE(sim_.store().open_log({"t", 0}, {}).ok());
-  ASSERT_TRUE(sim_.store().close().ok());
+  ASSERT_OK(sim_.store().close());
 
   EXPECT_EQ(verified().directory.checkpoints.high_watermark, 3);
 }
 
 TEST_F(DamageReports, IncludeALogThatEndsBelowItsRecoveryPoint) {
   must_append(*sim_.open_log(), make_batch({}));
-  ASSERT_TRUE(sim_.store().close().ok());
+  ASSERT_OK(sim_.store().close());
   put_text(sim_.file(0, ".log"), "");
   sim_.open();
 
@@ -153,7 +154,7 @@ TEST_F(DamageReports, IncludeALogThatEndsBelowItsRecoveryPoint) {
 
   EXPECT_EQ(damaged_events(), 1);
   EXPECT_EQ(metric("damaged_logs"), 1);
-  ASSERT_TRUE(sim_.store().close().ok());
+  ASSERT_OK(sim_.store().close());
   EXPECT_TRUE(verified().has_errors());
 }
 
@@ -176,10 +177,10 @@ TEST_F(DamageReports, ExcludeATruncationInsideABatch) {
   std::shared_ptr<Log> log = sim_.open_log(options);
   must_append(*log, make_batch({.count = 2}));
   must_append(*log, make_batch({.count = 5}));
-  ASSERT_TRUE(log->set_high_watermark(7).ok());
+  ASSERT_OK(log->set_high_watermark(7));
   restart(sim_, log, Restart::kClean, options);
 
-  ASSERT_TRUE(log->truncate(4).ok());
+  ASSERT_OK(log->truncate(4));
   restart(sim_, log, Restart::kPower, options);
 
   EXPECT_EQ(log->offsets().high_watermark, 2);
@@ -219,7 +220,7 @@ TEST_F(DamageReports, AreLimitedForALogThatIsCorruptEverywhere) {
 }
 
 TEST_F(DamageReports, IncludeTheFindingsOfAScrub) {
-  ASSERT_TRUE(corrupt_log(2)->scrub({}).ok());
+  ASSERT_OK(corrupt_log(2)->scrub({}));
   EXPECT_EQ(damaged_events(), 2);
 }
 

@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "recovery/apply/writable_segment.h"
+#include "tests/support/assert_ok.h"
 #include "tests/txn/compaction/compaction_support.h"
 #include "tests/txn/journal_support.h"
 
@@ -32,12 +33,12 @@ Backup read_backup(SimStore& store) {
 /// Like `cp -al`. The time of each file is set back, so that any later write is visible.
 Backup link_all_files(SimStore& store) {
   FileSystem& files = store.io().files();
-  EXPECT_TRUE(files.make_directory("backup").ok());
+  EXPECT_OK(files.make_directory("backup"));
   const std::vector<DirEntry> entries = files.list("data/t-0").value();
   for (const DirEntry& entry : entries) {
     const std::string path = "backup/" + entry.name;
-    EXPECT_TRUE(files.link("data/t-0/" + entry.name, path).ok());
-    EXPECT_TRUE(files.open(path, OpenMode::kReadWrite).value()->set_modified_ms(kNow - 1).ok());
+    EXPECT_OK(files.link("data/t-0/" + entry.name, path));
+    EXPECT_OK(files.open(path, OpenMode::kReadWrite).value()->set_modified_ms(kNow - 1));
   }
   return read_backup(store);
 }
@@ -51,12 +52,12 @@ TEST(HardLinkedBackup, IsUnchangedByATruncationAtAnyOffsetOfACompactedLog) {
     for (const char* key : {"w", "x", "x", "y", "z"})
       put(*log, key, std::string(100, '.'));
     must_compact(*log);
-    ASSERT_TRUE(log->roll().ok());
+    ASSERT_OK(log->roll());
     const Backup before = link_all_files(store);
 
-    ASSERT_TRUE(log->truncate(offset).ok());
+    ASSERT_OK(log->truncate(offset));
     EXPECT_EQ(put(*log, "new", "v"), offset);
-    ASSERT_TRUE(log->close().ok());
+    ASSERT_OK(log->close());
 
     EXPECT_TRUE(read_backup(store) == before) << "truncated to " << offset;
   }
@@ -81,7 +82,7 @@ TEST(HardLinkedBackup, IsUnchangedByRecoveryAndLaterAppends) {
 
 TEST_F(LogWithJournal, ReplayDoesNotWriteToAHardLinkedBackup) {
   must_append(*log_, make_batch({}));
-  ASSERT_TRUE(log_->roll().ok());
+  ASSERT_OK(log_->roll());
   must_append(*log_, make_batch({}));
   const Backup before = link_all_files(store_);
 
@@ -108,18 +109,18 @@ TEST(WritableSegment, ASyncedWriteSurvivesPowerLossAfterAnInterruptedCopy) {
   bool was_killed = true;
   for (std::uint64_t at = 0; was_killed; ++at) {
     const auto disk = std::make_shared<SimDisk>();
-    ASSERT_TRUE(disk->write_file("d/0.log", old_bytes).ok());
+    ASSERT_OK(disk->write_file("d/0.log", old_bytes));
     SimIo first(disk);
-    ASSERT_TRUE(first.files().link("d/0.log", "d/backup").ok());
-    ASSERT_TRUE(first.files().sync_directory("d").ok());
+    ASSERT_OK(first.files().link("d/0.log", "d/backup"));
+    ASSERT_OK(first.files().sync_directory("d"));
     first.crash_at(first.operation_count() + at);
     was_killed = !open_writable_segment(first.files(), "d/0.log").ok();
     disk->kill(at);
 
     SimIo second(disk);
     const auto file = open_writable_segment(second.files(), "d/0.log").value();
-    ASSERT_TRUE(file->write_at(0, new_bytes).ok());
-    ASSERT_TRUE(file->sync().ok());
+    ASSERT_OK(file->write_at(0, new_bytes));
+    ASSERT_OK(file->sync());
     disk->power_cut(PowerCut::kNoneKept, at);
 
     EXPECT_EQ(disk->read_file("d/0.log").value(), new_bytes) << "killed at " << at;

@@ -13,6 +13,7 @@
 
 #include "storage/io/disk_share.h"
 #include "storage/io/unique_fd.h"
+#include "tests/support/assert_ok.h"
 #include "tests/support/golden.h"
 #include "tests/txn/datadir/full_disk_support.h"
 #include "tests/txn/log_support.h"
@@ -56,7 +57,7 @@ class LentPages : public ::testing::Test {
   std::shared_ptr<File> create_file(std::int64_t size) {
     std::shared_ptr<File> file = io_->files().open(path_, OpenMode::kCreate).value();
     const std::vector<std::byte> bytes(static_cast<std::size_t>(size), std::byte{'x'});
-    EXPECT_TRUE(file->write_at(0, bytes).ok());
+    EXPECT_OK(file->write_at(0, bytes));
     return file;
   }
 
@@ -69,7 +70,7 @@ TEST_F(LentPages, SurviveTheGradualRemovalOfTheirFile) {
   const std::int64_t piece = removal_piece_bytes();
   SlowPeer peer({create_file(2 * piece + 1000), piece - 8192, 16384});
 
-  ASSERT_TRUE(remove_throttled(io_->files(), path_).ok());
+  ASSERT_OK(remove_throttled(io_->files(), path_));
 
   EXPECT_TRUE(peer.receives_what_was_sent());
 }
@@ -91,13 +92,13 @@ TEST_F(LentPages, SurviveATruncationOfTheLogAlsoAfterAReload) {
       must_append(*log, make_batch({}));
     SlowPeer peer(first_range(*log));
     must_append(*log, make_batch({}));
-    ASSERT_TRUE(log->truncate(reload_first ? 3 : 4).ok());
+    ASSERT_OK(log->truncate(reload_first ? 3 : 4));
 
-    ASSERT_TRUE(log->truncate(1).ok());
+    ASSERT_OK(log->truncate(1));
     must_append(*log, make_batch({.value = "other"}));
 
     EXPECT_TRUE(peer.receives_what_was_sent()) << reload_first;
-    EXPECT_TRUE(store->close().ok());
+    EXPECT_OK(store->close());
   }
 }
 
@@ -112,7 +113,7 @@ TEST(ReleasedFileRange, DoesNotMakeATruncationWaitForSpace) {
 
   const Status truncated = log->truncate(15);
 
-  ASSERT_TRUE(truncated.ok()) << to_string(truncated.error());
+  ASSERT_OK(truncated);
   EXPECT_EQ(log->offsets().log_end, 15);
 }
 

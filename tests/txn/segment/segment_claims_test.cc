@@ -11,6 +11,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
 #include "txn/store/store_core.h"
 
@@ -133,8 +134,8 @@ TEST(SegmentClaims, RetentionWaitsForAScrubsRepair) {
   };
   const std::shared_ptr<Log> log = store->open_log({"t", 0}, LogOptions{}).value();
   must_append(*log, make_batch({}));
-  ASSERT_TRUE(log->roll().ok());
-  ASSERT_TRUE(log->delete_records(1).ok());
+  ASSERT_OK(log->roll());
+  ASSERT_OK(log->delete_records(1));
   settle();
   const std::shared_ptr<LogCore> core = StoreCore::of(*store)->find({"t", 0}).open;
   const auto indexes = std::make_shared<SegmentIndexes>(
@@ -152,7 +153,7 @@ TEST(SegmentClaims, RetentionWaitsForAScrubsRepair) {
   });
   settle();
   EXPECT_FALSE(repaired || deleted);
-  EXPECT_TRUE(io->sim.disk().read_file(stem + ".log").ok());
+  EXPECT_OK(io->sim.disk().read_file(stem + ".log"));
   ASSERT_TRUE(io->stalled_task);
   io->sim.executor().run(std::exchange(io->stalled_task, nullptr));
   settle();
