@@ -111,7 +111,7 @@ bool LogCheck::read(Isolation isolation, Offset from, Offset end) {
     for (const RecordBatchView& batch : page->batches()) {
       if (!take(batch)) return false;
       if (isolation != Isolation::kReadCommitted) continue;
-      // What a consumer does with the list of aborted transactions (FETCH.md 4).
+      // What a consumer does with the list of aborted transactions.
       const BatchHeader& header = batch.header();
       for (; aborted < page->aborted().size() &&
              page->aborted()[aborted].first_offset <= header.last_offset();
