@@ -28,7 +28,7 @@ enum class Mutant : std::uint8_t {
   kJournalVoidUnsaved,   ///< a log is cut before the journal says that its entries are void
   kNewestTaken,          ///< compaction takes the newest record of a key too
   kDeletionUnsynced,     ///< delete_log does not sync its rename
-  kMoveUnsynced,         ///< a move commits before its new name is durable
+  kMoveIncomplete,       ///< a move omits its final pass
   kCopyUnsynced,         ///< a copy returns before its name is durable
   kHardLinkKept,         ///< appends reach a segment that a backup shares
   kWriteUnsplit,         ///< a write exceeds unsynced_bytes_max

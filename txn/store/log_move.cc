@@ -95,12 +95,12 @@ Status LogMove::announce() {
 Status LogMove::place(MoveCopy& copy, const FinalFiles& last, const SegmentList& list) {
   ONCELOG_ASSERT(!is_committed_);
   const TopicPartition& name = log_.name();
-  ONCELOG_TRY(copy.complete(last, list));
+  if (!ONCELOG_MUTANT(kMoveIncomplete)) ONCELOG_TRY(copy.complete(last, list));
   last.record_offsets(to_, name, last.end);
   to_.set_cleaned_to(name, from_.cleaned_to(name).value_or(kNoOffset));
   ONCELOG_TRY(to_.write());
   ONCELOG_TRY(files_.rename(staging_, target_));
-  if (!ONCELOG_MUTANT(kMoveUnsynced)) ONCELOG_TRY(files_.sync_directory(to_.path()));
+  ONCELOG_TRY(files_.sync_directory(to_.path()));
 
   CatalogEntry entry = catalog_.find(name);
   entry.set_current({catalog_.id_of(to_), topic_id_});

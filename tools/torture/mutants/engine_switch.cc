@@ -31,7 +31,7 @@ constexpr Named kMutants[] = {
     {"delete-unsaved", Mutant::kDeleteUnsaved},
     {"newest-taken", Mutant::kNewestTaken},
     {"deletion-unsynced", Mutant::kDeletionUnsynced},
-    {"move-unsynced", Mutant::kMoveUnsynced},
+    {"move-incomplete", Mutant::kMoveIncomplete},
     {"copy-unsynced", Mutant::kCopyUnsynced},
     {"hard-link-kept", Mutant::kHardLinkKept},
     {"write-unsplit", Mutant::kWriteUnsplit},
