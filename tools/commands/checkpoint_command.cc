@@ -86,7 +86,8 @@ Status require_no_pending_deletion(FileSystem& files, const std::string& partiti
 Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listing,
                                           const CheckpointArguments& arguments, bool& has_loss) {
   ONCELOG_TRY_ASSIGN(const JournalView view, checkpoint_source(io.files(), listing));
-  const CopyOptions options{arguments.hard_links, view.files.get()};
+  // Naming the files tells the library that any journal has been replayed or warned about.
+  const CopyOptions options{arguments.hard_links, view.files ? view.files.get() : &io.files()};
   const std::string destination = absolute_path(arguments.destination);
   ONCELOG_TRY(require_outside_data_dir(destination, listing.data_dir));
   const Progress progress(text("copying {}", arguments.directory));
