@@ -119,8 +119,12 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const std::vector<
   FileSystem& files = options.io->files();
   StartupPlan plan;
   ONCELOG_TRY_ASSIGN(plan.stored, load_topics(files, options.data_dir));
+  std::vector<TopicPartition> names;
+  names.reserve(logs.size());
+  for (const LogSummary& log : logs)
+    names.push_back(log.name);
   ONCELOG_TRY_ASSIGN(TopicCatalog catalog,
-                     read_topic_catalog(files, options.data_dir, options.metadata_dir));
+                     read_topic_catalog(files, options.data_dir, options.metadata_dir, names));
   if (!catalog.strays.empty()) {
     return make_error(ErrorCode::kBusy,
                       "a deleted topic's directory appeared during startup; retry")

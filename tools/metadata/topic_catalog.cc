@@ -47,12 +47,17 @@ class CatalogBuilder {
   CatalogBuilder(FileSystem& files, std::string data_dir, TopicFile stored)
       : files_(files), data_dir_(std::move(data_dir)), catalog_{std::move(stored), {}} {}
 
-  Result<TopicCatalog> build(const std::optional<ClusterMetadata>& cluster) && {
+  Result<TopicCatalog> build(const std::optional<ClusterMetadata>& cluster,
+                             const std::vector<TopicPartition>& logs) && {
     ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(data_dir_));
     for (const DirEntry& entry : entries) {
       const std::optional<TopicPartition> name = parse_partition_name(entry.name);
       if (name && entry.type != FileType::kRegular && name->topic != kMetadataTopic)
         present_[name->topic].insert(name->partition);
+    }
+    for (const TopicPartition& name : logs) {
+      if (name.topic != kMetadataTopic && present_[name.topic].insert(name.partition).second)
+        offline_.insert(name);
     }
     ONCELOG_TRY(exclude_strays(cluster));
     if (cluster && cluster->log_end != catalog_.metadata_end) ONCELOG_TRY(merge(*cluster));
@@ -79,6 +84,7 @@ class CatalogBuilder {
   }
 
   Result<TopicId> stored_id(const std::string& topic, std::int32_t partition) const {
+    if (offline_.contains({topic, partition})) return kNoTopicId;
     return read_partition_topic_id(files_, path_of(topic, partition));
   }
 
@@ -233,8 +239,11 @@ class CatalogBuilder {
         catalog_.topics.contains(name) ? catalog_.topics.at(name).partitions : 0;
     for (const std::int32_t partition : partitions) {
       if (partition < count || !is_unfinished(name, partition)) continue;
-      ONCELOG_TRY_ASSIGN(const bool written, was_ever_written(files_, path_of(name, partition)));
-      if (written) catalog_.creating.erase(name);
+      bool may_be_written = offline_.contains({name, partition});
+      if (!may_be_written) {
+        ONCELOG_TRY_ASSIGN(may_be_written, was_ever_written(files_, path_of(name, partition)));
+      }
+      if (may_be_written) catalog_.creating.erase(name);
     }
     return {};
   }
@@ -283,12 +292,14 @@ class CatalogBuilder {
   const std::string data_dir_;
   TopicCatalog catalog_;
   std::map<std::string, std::set<std::int32_t>> present_;  // partition directories by topic
+  std::set<TopicPartition> offline_;  // those of `present_` that are in a missing data directory
 };
 
 }  // namespace
 
 Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& data_dir,
-                                        const std::string& metadata_dir) {
+                                        const std::string& metadata_dir,
+                                        const std::vector<TopicPartition>& logs) {
   ONCELOG_TRY_ASSIGN(TopicFile stored, load_topics(files, data_dir));
   ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> cluster,
                      read_cluster_metadata(files, metadata_dir.empty() ? data_dir : metadata_dir));
@@ -296,7 +307,7 @@ Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& da
     return make_error(ErrorCode::kNotFound, "metadata.log.dir has no __cluster_metadata-0")
         .at(metadata_dir);
   }
-  return CatalogBuilder(files, data_dir, std::move(stored)).build(cluster);
+  return CatalogBuilder(files, data_dir, std::move(stored)).build(cluster, logs);
 }
 
 Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir) {

@@ -34,10 +34,12 @@ struct TopicCatalog : TopicFile {
   std::vector<StrayPartition> strays = {};  ///< not counted as partitions
 };
 
-/// `metadata_dir` is Kafka's metadata.log.dir; empty means `data_dir`.
+/// `metadata_dir` is Kafka's metadata.log.dir; empty means `data_dir`. `logs` are those of an open
+/// store; they count as partitions even if they are in a missing data directory.
 /// Errors: those of `load_topics` and `read_cluster_metadata`.
 Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& data_dir,
-                                        const std::string& metadata_dir = {});
+                                        const std::string& metadata_dir = {},
+                                        const std::vector<TopicPartition>& logs = {});
 
 /// Whether any segment file in a partition directory has a batch or a base offset above 0.
 Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir);

@@ -1,9 +1,12 @@
 // The topics that the broker finds in directories written by Kafka, operators and older versions.
+#include "tools/broker/topic_startup.h"
+
 #include <algorithm>
 #include <string>
 
 #include <gtest/gtest.h>
 
+#include "tests/support/sim_machine.h"
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/metadata/metadata_log.h"
 
@@ -168,6 +171,25 @@ TEST(TopicStartup, CompletesCreationsThatOlderCodeLeftUnfinished) {
   EXPECT_EQ(partition_states(sim, "__consumer_offsets"), "+++");
   EXPECT_EQ(options_in_force(sim, "t").segment_bytes, 99);
   EXPECT_EQ(options_in_force(sim, "t").producer_expiration_ms, 7);
+}
+
+TEST(TopicStartup, CountsThePartitionsOfAMissingDataDirectory) {
+  const auto disk = std::make_shared<SimDisk>();
+  oncelog::testing::SimMachine machine(disk);
+  ASSERT_OK(machine.start({"/data"}));
+  for (const int partition : {0, 1, 2})
+    ASSERT_OK(machine.store().open_log({"t", partition}, {}));
+  ASSERT_OK(machine.start({"/data", "/other"}));
+  ASSERT_OK(machine.store().open_log({"t", 2}, {}));
+  ASSERT_OK(machine.store().move_log({"t", 2}, "/other"));
+  ASSERT_OK(machine.store().close());
+  ASSERT_OK(machine.start({"/data"}));
+  const TopicOptions options{.io = std::make_shared<SimIo>(disk), .data_dir = "/data"};
+
+  const Result<StartupPlan> plan = plan_startup(options, machine.store().logs());
+
+  ASSERT_OK(plan);
+  EXPECT_EQ(plan->current.topics.at("t").partitions, 3);
 }
 
 }  // namespace
