@@ -58,6 +58,7 @@ target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog
 
 # The copier behind backups, restores and moves.
 oncelog_add_tests(oncelog_copy_tests unit
+  copy/directory_source_test.cc
   copy/log_copy_test.cc)
 target_link_libraries(oncelog_copy_tests PRIVATE oncelog_test_support oncelog_sim)
 

@@ -29,6 +29,9 @@ struct SourceSegment {
   std::shared_ptr<const LogSegment> object;
   /// Fails with kNotFound if the segment was deleted or replaced. Not called if `bytes` is 0.
   std::function<Result<std::shared_ptr<File>>()> open;
+  /// If set, called with the copy once its bytes were read. False discards the copy: a concurrent
+  /// truncation may have left zeros in it, even if the same batches have been appended again.
+  std::function<Result<bool>(File& copy)> accepts_copy;
   bool may_hard_link = false;
   bool has_index_files = false;                   ///< it is sealed, and they are complete
   std::shared_ptr<const SegmentIndexes> indexes;  ///< of a sealed segment that has not saved them

@@ -190,6 +190,12 @@ Result<std::optional<Error>> LogCopier::copy_segment(const SourceFiles& source,
           make_error(ErrorCode::kDamaged, "the segment has fewer than " + expected + " bytes")
               .at((*from)->path()));
     }
+    if (segment.accepts_copy) {
+      ONCELOG_TRY_ASSIGN(const auto copy,
+                         files_.open(segment_path(segment.base_offset), OpenMode::kRead));
+      ONCELOG_TRY_ASSIGN(const bool is_accepted, segment.accepts_copy(*copy));
+      if (!is_accepted) return std::optional(source_changed((*from)->path()));
+    }
   }
   staged.bytes = segment.bytes;
   staged.fingerprint = segment.fingerprint;

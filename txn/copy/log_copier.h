@@ -29,7 +29,7 @@ struct CopyPass {
     Error reason;  ///< the error to report if the source turns out to be unchanged
   };
   std::int64_t segment_bytes = 0;  ///< copied in this pass
-  /// The newest segment that was missing or too short, as after a deletion or a truncation.
+  /// The newest segment that was missing, too short, or changed while it was read.
   std::optional<Skipped> skipped;
 };
 

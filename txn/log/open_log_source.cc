@@ -10,6 +10,16 @@
 #include "txn/state/recovery_options.h"
 
 namespace oncelog {
+namespace {
+
+/// A reload replaces every segment object before the log accepts appends again.
+bool is_in_segment_list(const ReadView& view, const LogSegment& segment) {
+  const std::shared_ptr<const SegmentList> list = view.segments();
+  const std::size_t index = list->floor(segment.base_offset());
+  return index < list->segments.size() && list->segments[index].get() == &segment;
+}
+
+}  // namespace
 
 SourceFiles describe_segments(FileSystem& files, const LogCore& log, const SegmentList& segments) {
   SourceFiles source;
@@ -33,6 +43,25 @@ SourceFiles describe_segments(FileSystem& files, const LogCore& log, const Segme
   return source;
 }
 
+/// The generation would also reveal a truncation, but retention and compaction change it too, and
+/// must not make a long copy start again.
+SourceFiles describe_running_log(FileSystem& files, const LogCore& log) {
+  const ReadView& view = log.view();
+  SourceFiles source = describe_segments(files, log, *view.segments());
+  for (SourceSegment& segment : source.segments) {
+    segment.open = [&view, object = segment.object,
+                    open = std::move(segment.open)]() -> Result<std::shared_ptr<File>> {
+      if (is_in_segment_list(view, *object)) return open();
+      return make_error(ErrorCode::kNotFound, "the segment was replaced").at(object->path(".log"));
+    };
+    segment.accepts_copy = [&view, object = segment.object](File&) -> Result<bool> {
+      const auto offsets = view.offsets();
+      return offsets.open && !offsets.reloading && is_in_segment_list(view, *object);
+    };
+  }
+  return source;
+}
+
 Result<SourceLog> OpenLogSource::describe() {
   // A roll also waits for a truncation or a move that is in progress.
   ONCELOG_TRY_ASSIGN(const Offset end,
@@ -50,7 +79,7 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   if (!offsets.open || offsets.reloading || list->segments.back()->base_offset() < end)
     return source_changed(log_.directory());
   SourceLog log;
-  log.files = describe_segments(files_, log_, *list);
+  log.files = describe_running_log(files_, log_);
   std::vector<SourceSegment>& segments = log.files.segments;
   std::erase_if(segments, [end](const SourceSegment& one) { return one.base_offset >= end; });
   for (const SourceSegment& segment : segments) {

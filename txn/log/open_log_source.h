@@ -14,6 +14,10 @@ namespace oncelog {
 /// REQUIRES: called by the shard's driver, or while the log is paused.
 SourceFiles describe_segments(FileSystem& files, const LogCore& log, const SegmentList& segments);
 
+/// Like `describe_segments`, for a log that may be truncated or reloaded during the copy.
+/// REQUIRES: called by the shard's driver. `log` outlives the result.
+SourceFiles describe_running_log(FileSystem& files, const LogCore& log);
+
 /// For a backup: each description rolls the log and ends at the new segment.
 ///
 /// THREADS  one thread, outside the shard; calls block.

@@ -8,10 +8,12 @@
 #include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
+#include "recovery/plan/intact_batch.h"
 #include "recovery/plan/sidecar_match.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
+#include "txn/offline/source_checks.h"
 
 namespace oncelog {
 namespace {
@@ -27,19 +29,37 @@ LeaderEpochCache read_source_epochs(FileSystem& files, const std::string& direct
   return epochs.ok() ? std::move(epochs).value() : LeaderEpochCache();
 }
 
-/// Only the source's sidecar can show that whole batches or segments are missing. A running writer
-/// changes it independently of the segments, so it is no evidence then.
-Status check_against_sidecar(FileSystem& files, const PartitionDirectory& partition) {
-  if (partition.in_use || !files.stat(partition.path + '/' + std::string(kSidecarFile)).ok())
-    return {};
-  // A load error is ignored here, because copying the segments reports it.
-  const Result<LoadedLog> log =
-      load_read_only(files, partition.path, checkpointed_state_of(partition), {});
-  if (!log.ok() || log->report.damage.empty()) return {};
-  const DamageFinding& first = log->report.damage.front();
-  return make_error(ErrorCode::kDamaged, first.what)
-      .at(partition.path + '/' + first.file, first.position)
-      .with_offset(first.first_offset);
+/// Only an unfinished write may be left out of the copy. `scanner` has stopped in `segment`.
+Status require_only_unfinished_write(const OpenSegment& segment, const SegmentScanner& scanner,
+                                     Offset recovery_point) {
+  const auto& invalid = scanner.invalid_batch();
+  if (!invalid) return {};
+  std::string what = "cannot copy the whole active segment: " + invalid->what;
+  if (invalid->kind != InvalidReason::kOffsetOrder && scanner.next_offset() >= recovery_point) {
+    if (invalid->kind == InvalidReason::kZeros) return {};
+    ONCELOG_TRY_ASSIGN(const bool has_records,
+                       may_hold_intact_batch({&segment, 1}, invalid->position));
+    if (!has_records) return {};
+    // A running writer may have finished this batch, and appended others, since it was scanned.
+    SegmentScanner again(*segment.log, {.begin = invalid->position,
+                                        .segment_base = segment.base_offset,
+                                        .expected_offset = scanner.next_offset()});
+    ONCELOG_TRY_ASSIGN(const auto batch, again.next());
+    if (batch) return {};
+    what += "; intact batches may follow, so repair or recover the log first";
+  }
+  return make_error(ErrorCode::kDamaged, what)
+      .at(segment.log->path(), invalid->position)
+      .with_offset(scanner.next_offset());
+}
+
+/// Whether a copy of a segment's valid batches has valid batches up to its end.
+Result<bool> has_only_valid_batches(File& copy, Offset base_offset) {
+  SegmentScanner scanner(copy, {.segment_base = base_offset});
+  while (true) {
+    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+    if (!batch) return !scanner.invalid_batch();
+  }
 }
 
 }  // namespace
@@ -48,6 +68,7 @@ Result<SourceLog> DirectorySource::describe() {
   // The checkpoints are read first, so that they cannot be ahead of the segments.
   ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files_, directory_));
   ONCELOG_TRY(require_checkpoints(partition));
+  ONCELOG_TRY(require_not_obsolete(files_, partition));
   const Offset recovery_point = partition.checkpoints.recovery_point.value_or(0);
   ONCELOG_TRY_ASSIGN(const std::vector<Offset> bases, list_base_offsets());
   ONCELOG_TRY_ASSIGN(active_, files_.open(segment_path(bases.back()), OpenMode::kRead));
@@ -55,13 +76,14 @@ Result<SourceLog> DirectorySource::describe() {
   log.files.file_system = &files_;
   log.files.directory = directory_;
   ONCELOG_TRY(add_sealed_segments(bases, recovery_point, log));
-  if (const Status added = add_active_segment(bases.back(), recovery_point, log); !added.ok()) {
-    // A concurrent truncation looks like corruption or a short read, but not twice in the same way.
-    const std::string error = to_string(added.error());
-    if (added.error().sys_errno != 0 || std::exchange(last_scan_error_, error) == error)
-      return added.error();
-    return source_changed(active_->path());
+  Status checked = add_active_segment(bases.back(), recovery_point, log);
+  if (checked.ok()) checked = check_against_sidecar(partition.in_use, log);
+  if (const Status& fault = checked.ok() ? log.known_corruption : checked; fault.ok()) {
+    fault_sightings_ = 0;
+  } else if (fault.error().sys_errno == 0 && !is_persistent(fault.error(), partition.in_use)) {
+    return source_changed(fault.error().path);
   }
+  ONCELOG_TRY(checked);
   ONCELOG_TRY_ASSIGN(log.files.other_files, list_backup_files(files_, directory_, log.log_end));
   log.files.other_files_version = ++descriptions_;
   log.log_start = std::min(partition.checkpoints.log_start.value_or(0), log.log_end);
@@ -70,8 +92,45 @@ Result<SourceLog> DirectorySource::describe() {
   log.high_watermark = partition.checkpoints.high_watermark;
   log.epochs = read_source_epochs(files_, directory_);
   ONCELOG_TRY(read_known_end(log));
-  log.known_corruption = check_against_sidecar(files_, partition);
+  if (log.known_corruption.ok() && options_.source_files == nullptr) {
+    log.known_corruption = check_against_journals(files_, partition, log.log_end);
+    if (!log.known_corruption.ok() && log.known_corruption.error().code != ErrorCode::kDamaged)
+      return log.known_corruption.error();
+  }
   return log;
+}
+
+/// Only the source's sidecar can show that whole batches or segments are missing, or that an
+/// invalid last batch was durable. Fails if the copy would lack the corrupt bytes.
+Status DirectorySource::check_against_sidecar(bool in_use, SourceLog& log) const {
+  if (const auto stat = files_.stat(directory_ + '/' + std::string(kSidecarFile)); !stat.ok())
+    return stat.error().code == ErrorCode::kNotFound ? Status{} : stat.status();
+  const Result<LoadedLog> loaded =
+      read_with_retries(files_, directory_, [this](const PartitionDirectory& partition) {
+        return load_read_only(files_, directory_, checkpointed_state_of(partition), {});
+      });
+  // Checking the copy reports segments that overlap or must be split.
+  if (!loaded.ok()) return loaded.error().sys_errno != 0 ? loaded.status() : Status{};
+  for (const DamageFinding& finding : loaded->report.damage) {
+    if (in_use && finding.first_offset > log.log_end) continue;  // written since the description
+    const Error error = make_error(ErrorCode::kDamaged, finding.what)
+                            .at(directory_ + '/' + finding.file, finding.position)
+                            .with_offset(finding.first_offset);
+    if (finding.kind == DamageFinding::Kind::kBad && error.path == active_->path()) return error;
+    if (log.known_corruption.ok()) log.known_corruption = error;
+  }
+  return {};
+}
+
+/// A concurrent write, truncation or compaction can look like corruption or a short read, but not
+/// repeatedly in the same place.
+bool DirectorySource::is_persistent(const Error& fault, bool in_use) {
+  constexpr int kSightingsInUse = 5;  // gives a slow write time to complete
+  const bool is_same = fault.path == last_fault_.path && fault.position == last_fault_.position &&
+                       fault.offset == last_fault_.offset;
+  fault_sightings_ = is_same ? fault_sightings_ + 1 : 1;
+  last_fault_ = fault;
+  return fault_sightings_ >= (in_use ? kSightingsInUse : 2);
 }
 
 Result<Offset> DirectorySource::confirm(const SourceFiles& described) {
@@ -142,7 +201,7 @@ Status DirectorySource::add_sealed_segments(const std::vector<Offset>& bases, Of
     segment.base_offset = bases[i];
     segment.bytes = listed->size;
     segment.fingerprint = fingerprint_of(*listed);
-    segment.may_hard_link = hard_links_;
+    segment.may_hard_link = options_.hard_links;
     segment.has_index_files = bases[i + 1] <= recovery_point;
     segment.open = [&files = files_, path, before = *listed]() -> Result<std::shared_ptr<File>> {
       ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
@@ -168,18 +227,16 @@ Status DirectorySource::add_active_segment(Offset base_offset, Offset recovery_p
     last_batch_.header.assign(header.begin(), header.end());
   }
   log.log_end = scanner.next_offset();
-  // Only an unfinished write may be left out of the copy.
-  if (const auto& invalid = scanner.invalid_batch();
-      invalid && (invalid->kind == InvalidReason::kOffsetOrder || log.log_end < recovery_point)) {
-    return make_error(ErrorCode::kDamaged, "cannot copy the whole active segment: " + invalid->what)
-        .at(active_->path(), invalid->position)
-        .with_offset(log.log_end);
-  }
+  ONCELOG_TRY(require_only_unfinished_write({base_offset, active_, scanner.end()}, scanner,
+                                            recovery_point));
   SourceSegment& segment = log.files.segments.emplace_back();
   segment.base_offset = base_offset;
   segment.bytes = scanner.position();
   segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};
   segment.open = [file = active_]() -> Result<std::shared_ptr<File>> { return file; };
+  segment.accepts_copy = [base_offset](File& copy) {
+    return has_only_valid_batches(copy, base_offset);
+  };
   return {};
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "oncelog/file_system.h"
+#include "oncelog/partition_copy.h"
 #include "oncelog/partition_directory.h"
 #include "oncelog/result.h"
 
@@ -20,10 +21,11 @@ namespace oncelog {
 
 class DirectorySource final : public CopySource {
  public:
-  DirectorySource(FileSystem& files, std::string directory, bool hard_links)
-      : files_(files), directory_(std::move(directory)), hard_links_(hard_links) {}
+  DirectorySource(FileSystem& files, std::string directory, const CopyOptions& options)
+      : files_(files), directory_(std::move(directory)), options_(options) {}
 
   /// Covers the whole of each sealed segment, and the active segment's valid batches so far.
+  /// kDamaged if recovery would keep or save any of the active segment's remaining bytes.
   Result<SourceLog> describe() override;
   Result<Offset> confirm(const SourceFiles& described) override;
 
@@ -38,6 +40,8 @@ class DirectorySource final : public CopySource {
   Status add_sealed_segments(const std::vector<Offset>& bases, Offset recovery_point,
                              SourceLog& log) const;
   Status add_active_segment(Offset base_offset, Offset recovery_point, SourceLog& log);
+  Status check_against_sidecar(bool in_use, SourceLog& log) const;
+  bool is_persistent(const Error& fault, bool in_use);
   Status read_known_end(SourceLog& log) const;
   Result<bool> is_active_unchanged(Offset base_offset, Offset first_base) const;
   Hash128 fingerprint_of(const FileStat& stat) const;
@@ -45,12 +49,13 @@ class DirectorySource final : public CopySource {
 
   FileSystem& files_;
   const std::string directory_;
-  const bool hard_links_;
+  const CopyOptions options_;
   std::shared_ptr<File> active_;  // held open, so that it stays readable after retention
   LastBatch last_batch_;
   std::uint64_t descriptions_ = 0;
   std::uint64_t truncations_ = 0;  // suspected; each one invalidates all fingerprints
-  std::string last_scan_error_;
+  Error last_fault_;
+  int fault_sightings_ = 0;  // consecutive descriptions that found `last_fault_`
 };
 
 }  // namespace oncelog

@@ -236,7 +236,7 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
   ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
   ONCELOG_TRY(require_partition_name(partition));
-  DirectorySource source(files, partition.path, options.hard_links);
+  DirectorySource source(files, partition.path, options);
   return back_up_log(io, source, *partition.name, destination);
 }
 

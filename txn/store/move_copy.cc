@@ -40,7 +40,7 @@ Status MoveCopy::copy_ahead(const IsWanted& is_wanted) {
   for (int passes = 0; passes < kMovePassesMax; ++passes) {
     ONCELOG_TRY(is_wanted());
     ONCELOG_TRY_ASSIGN(SourceFiles source, run_and_wait<SourceFiles>(log_.route(), [this] {
-                         return describe_segments(files_, log_, *log_.view().segments());
+                         return describe_running_log(files_, log_);
                        }));
     ONCELOG_TRY_ASSIGN(const CopyPass pass, copy(source, is_wanted));
     // After a truncation or a compaction, more than the latest appends may be left to copy.

@@ -277,6 +277,37 @@ TEST(LogCopy, ACopyThatRacesWithCompactionKeepsEveryKey) {
                      });
 }
 
+TEST(LogCopy, ZerosReadBetweenATruncationAndAnIdenticalRefetchAreNotKept) {
+  for (const CopyKind kind : {CopyKind::kOpenLog, CopyKind::kDirectory, CopyKind::kMove}) {
+    SCOPED_TRACE(static_cast<int>(kind));
+    LogOptions options;
+    options.zero_ahead_commits = 0;
+    CopyMachine machine(options);
+    machine.append(8);
+    const std::string segment = "/00000000000000000000.log";
+    int step = 0;
+    machine.io->on_operation([&](const SimOperation& operation) {
+      if (operation.path.starts_with("data/") || !operation.path.ends_with(segment)) return;
+      if (step == 0 && operation.kind == SimOperationKind::kCreate) {
+        ++step;
+        ASSERT_OK(machine.log->truncate(2));
+        machine.append(2);
+        ASSERT_GE(std::ssize(*machine.disk->read_file("data/t-0" + segment)), 8 * batch_bytes());
+      } else if (step == 1 && operation.kind == SimOperationKind::kWrite) {
+        ++step;
+        machine.append(4);
+      }
+    });
+
+    ASSERT_OK(machine.copy(kind));
+
+    machine.io->on_operation(nullptr);
+    ASSERT_EQ(step, 2);
+    if (kind != CopyKind::kMove) machine.open_backup();
+    EXPECT_EQ(machine.offsets(), (Offsets{0, 1, 2, 3, 4, 5, 6, 7}));
+  }
+}
+
 TEST(LogCopy, ABackupGivesUpWithBusyIfEveryAttemptIsTruncated) {
   CopyMachine machine;
   machine.append(4);
@@ -305,7 +336,7 @@ TEST(LogCopy, ACorruptSourceIsCopiedUnchangedAndReported) {
 
   const PartitionCopy copy = copy_partition_directory(*machine.io, "data/t-0", "backup").value();
 
-  EXPECT_EQ(copy.corruption.value_or(Error{}).path, "backup" + segment);
+  EXPECT_EQ(copy.corruption.value_or(Error{}).path, "data" + segment);
   EXPECT_EQ(machine.disk->read_file("backup" + segment).value(), bytes);
   EXPECT_FALSE(machine.io->files().stat("backup/t-0/oncelog.sidecar").ok());
 }

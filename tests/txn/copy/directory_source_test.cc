@@ -1,0 +1,156 @@
+// A copy of a partition directory never silently has less than recovery of the source would.
+#include <cerrno>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/partition_copy.h"
+
+#include "tests/support/sim_machine.h"
+#include "tests/txn/log_support.h"
+
+namespace oncelog::testing {
+namespace {
+
+constexpr const char* kFirstSegment = "/a/t-0/00000000000000000000.log";
+
+class DirectoryCopy : public ::testing::Test {
+ protected:
+  void start_with_batches(int count, const LogOptions& options = {}) {
+    ASSERT_OK(machine_.start({"/a"}));
+    log_ = machine_.store().open_log({"t", 0}, options).value();
+    for (int i = 0; i < count; ++i)
+      must_append(*log_, make_batch({}));
+    machine_.run_until_idle();
+  }
+  /// Afterwards the sidecar lists every batch.
+  void restart_cleanly() {
+    ASSERT_OK(machine_.store().close());
+    ASSERT_OK(machine_.start({"/a"}));
+    log_ = machine_.store().open_log({"t", 0}, {}).value();
+  }
+  void write_at(std::int64_t position, std::span<const std::byte> bytes) {
+    SimIo io(disk_);
+    ASSERT_OK(
+        io.files().open(kFirstSegment, OpenMode::kReadWrite).value()->write_at(position, bytes));
+  }
+  void corrupt_batch(int index) {
+    write_at(index * batch_bytes() + 30, std::vector{std::byte{0xA5}});
+  }
+  Result<PartitionCopy> copy(const std::string& data_dir = "/backup") {
+    return copy_partition_directory(machine_.io(), "/a/t-0", data_dir);
+  }
+
+  std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
+  SimMachine machine_{disk_};
+  std::shared_ptr<Log> log_;
+};
+
+TEST_F(DirectoryCopy, FailsIfValidBatchesFollowAnInvalidOne) {
+  start_with_batches(20);
+  corrupt_batch(4);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, copy("/running"));
+  machine_.kill();
+  EXPECT_ERROR(ErrorCode::kDamaged, copy("/killed"));
+}
+
+TEST_F(DirectoryCopy, FailsIfValidBatchesFollowZeros) {
+  start_with_batches(20);
+  write_at(4 * batch_bytes(), std::vector<std::byte>(static_cast<std::size_t>(batch_bytes())));
+
+  EXPECT_ERROR(ErrorCode::kDamaged, copy());
+}
+
+TEST_F(DirectoryCopy, FailsIfTheSidecarCoversAnInvalidLastBatch) {
+  start_with_batches(3);
+  restart_cleanly();
+  // Only the sidecar is left to show that the batch was durable.
+  static_cast<void>(disk_->remove_file("/a/recovery-point-offset-checkpoint"));
+  corrupt_batch(2);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, copy());
+}
+
+TEST_F(DirectoryCopy, LeavesOutAnUnfinishedWriteAndZeroFill) {
+  start_with_batches(3);
+  write_at(3 * batch_bytes(), std::vector<std::byte>(4096));
+  write_at(3 * batch_bytes(), numbered(make_batch({}), 3).bytes().first(40));
+
+  const Result<PartitionCopy> copied = copy();
+
+  ASSERT_OK(copied);
+  EXPECT_EQ(copied->log_end, 3);
+  EXPECT_FALSE(copied->corruption.has_value());
+}
+
+TEST_F(DirectoryCopy, KeepsUpWithAWriterThatIsAlwaysInTheMiddleOfABatch) {
+  start_with_batches(3);
+  write_at(3 * batch_bytes(), std::vector<std::byte>(1 << 16));
+  Offset next = 3;
+  machine_.io().on_operation([&](const SimOperation& operation) {
+    if (operation.kind != SimOperationKind::kRead || operation.path != kFirstSegment) return;
+    const Buffer two = joined(numbered(make_batch({}), next), numbered(make_batch({}), next + 1));
+    write_at(next++ * batch_bytes(), two.bytes().first(two.bytes().size() - 20));
+  });
+
+  const Result<PartitionCopy> copied = copy();
+
+  machine_.io().on_operation(nullptr);
+  ASSERT_OK(copied);
+  EXPECT_GT(copied->log_end, 3);
+  EXPECT_FALSE(copied->corruption.has_value());
+}
+
+TEST_F(DirectoryCopy, ReportsASegmentThatARunningLogHasLost) {
+  start_with_batches(7, {.segment_bytes = 2 * batch_bytes() + 20});
+  restart_cleanly();
+  ASSERT_OK(disk_->remove_file("/a/t-0/00000000000000000002.log"));
+
+  const Result<PartitionCopy> copied = copy();
+
+  ASSERT_OK(copied);
+  EXPECT_EQ(copied->corruption.value_or(Error{}).offset, 2);
+  EXPECT_TRUE(machine_.paths_with("backup/t-0/oncelog.sidecar").empty());
+}
+
+TEST_F(DirectoryCopy, ReportsRecordsThatAreOnlyInAJournal) {
+  machine_.options().commit = CommitStrategy::kSharedJournal;
+  machine_.options().journal_logs_min = 1;
+  start_with_batches(5);
+  machine_.kill();
+  EXPECT_FALSE(copy("/killed").value().corruption.has_value());
+  machine_.lose_power();
+
+  const Result<PartitionCopy> copied = copy();
+
+  ASSERT_OK(copied);
+  EXPECT_LT(copied->log_end, 5);
+  EXPECT_EQ(copied->corruption.value_or(Error{}).path, "/a/oncelog.journal");
+}
+
+TEST_F(DirectoryCopy, NeverCopiesTheObsoleteSourceOfAMove) {
+  start_with_batches(2);
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+  log_ = machine_.store().open_log({"t", 0}, {}).value();
+  ASSERT_OK(machine_.faults().add(
+      {.on = FaultPoint::kRename, .file = "/a/*-delete", .times = -1, .sys_errno = ENOSPC}));
+  ASSERT_OK(machine_.store().move_log({"t", 0}, "/b"));
+  must_append(*log_, make_batch({}));
+  machine_.kill();
+
+  EXPECT_ERROR(ErrorCode::kInvalidArgument, copy());
+  const DataDirectoryCopy whole = back_up_data_directory(machine_.io(), "/a", "/whole").value();
+  EXPECT_TRUE(whole.partitions.empty());
+  ASSERT_EQ(whole.missing.size(), 1U);
+  EXPECT_NE(whole.missing[0].reason.message.find("the log is in /b"), std::string::npos);
+  EXPECT_EQ(copy_partition_directory(machine_.io(), "/b/t-0", "/current").value().log_end, 3);
+}
+
+}  // namespace
+}  // namespace oncelog::testing
