@@ -17,6 +17,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   compaction/log_compaction_cut_test.cc
   compaction/log_compaction_golden_test.cc
   compaction/log_compaction_test.cc
+  compaction/malformed_batch_test.cc
   compaction/pending_swaps_test.cc
   datadir/file_removal_test.cc
   datadir/full_disk_support.cc

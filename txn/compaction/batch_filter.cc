@@ -2,7 +2,6 @@
 #include "txn/compaction/batch_filter.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -10,6 +9,7 @@
 #include "storage/format/batch_header.h"
 #include "storage/format/codec.h"
 #include "storage/format/record.h"
+#include "txn/compaction/stored_records.h"
 
 namespace oncelog {
 namespace {
@@ -44,32 +44,18 @@ Result<Survivors> select_records(const BatchHeader& header, std::span<const std:
                                  const BatchFate& fate, const FilterRules& rules) {
   const bool expired = header.has_delete_horizon() && header.base_timestamp <= rules.now_ms;
   const bool keep_tombstones = !expired || fate.keep_expired_tombstones;
-  const auto invalid_record = [&](std::int32_t index, const std::string& what) {
-    return make_error(ErrorCode::kInvalidRecord, "record " + std::to_string(index) + ": " + what)
-        .with_offset(header.base_offset);
-  };
   Survivors out;
-  std::int32_t last_delta = -1;
-  ByteCursor cursor(records);
-  for (std::int32_t i = 0; i < header.record_count; ++i) {
-    const std::span<const std::byte> rest = cursor.rest();
-    const Result<ParsedRecord> record = take_record(cursor, RecordRules::kAsStored, nullptr);
-    if (!record.ok()) return invalid_record(i, record.error().message);
-    if (record->offset_delta <= last_delta || record->offset_delta > header.last_offset_delta) {
-      return invalid_record(i, "offset delta is " + std::to_string(record->offset_delta));
+  const auto select = [&](Offset offset, const ParsedRecord& record,
+                          std::span<const std::byte> stored) {
+    if (!should_retain(header, offset, record, keep_tombstones, rules)) {
+      if (!record.key) ++out.without_key;
+      return;
     }
-    last_delta = record->offset_delta;
-    const Offset offset = header.base_offset + record->offset_delta;
-    if (!should_retain(header, offset, *record, keep_tombstones, rules)) {
-      if (!record->key) ++out.without_key;
-      continue;
-    }
-    out.records.push_back({rest.first(rest.size() - cursor.left()), record->timestamp_delta});
-    out.bytes += out.records.back().stored.size();
-    if (!record->value) out.tombstone = true;
-  }
-  if (cursor.left() != 0)
-    return invalid_record(header.record_count, "trailing bytes after the last record");
+    out.records.push_back({stored, record.timestamp_delta});
+    out.bytes += stored.size();
+    if (!record.value) out.tombstone = true;
+  };
+  ONCELOG_TRY(for_each_stored_record(header, records, select));
   return out;
 }
 

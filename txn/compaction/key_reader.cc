@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "storage/format/record.h"
+#include "txn/compaction/stored_records.h"
 
 namespace oncelog {
 
@@ -47,15 +48,13 @@ bool KeyReader::take(const WalkedBatch& walked) {
   if (!plain.ok()) return true;
   // Parse all keys before mapping any, so that an unreadable batch removes no other record.
   keys_.clear();
-  ByteCursor cursor(plain->bytes);
-  for (std::int32_t i = 0; i < batch->header().record_count; ++i) {
-    const Result<ParsedRecord> record = take_record(cursor, RecordRules::kAsStored, nullptr);
-    if (!record.ok()) return true;
-    const Offset offset = header.base_offset + record->offset_delta;
-    if (!record->key || offset < first_dirty_) continue;
-    keys_.emplace_back(xxh3_128(*record->key), offset);
+  const auto collect = [this](Offset offset, const ParsedRecord& record,
+                              std::span<const std::byte> /*stored*/) {
+    if (!record.key || offset < first_dirty_) return;
+    keys_.emplace_back(xxh3_128(*record.key), offset);
     map_.prefetch(keys_.back().first);
-  }
+  };
+  if (!for_each_stored_record(batch->header(), plain->bytes, collect).ok()) return true;
   for (const auto& [key, offset] : keys_) {
     if (!map_.put(key, offset)) return false;
     mapped_end_ = std::max(mapped_end_, offset + 1);
