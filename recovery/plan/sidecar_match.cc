@@ -35,6 +35,10 @@ Result<bool> matches_segment(const SidecarSegment& entry, const OpenSegment& seg
   return got == bytes.size() && header == entry.last_batch_header;
 }
 
+bool ends_at_batch_boundary(const SegmentScanner& scanner) {
+  return !scanner.invalid_batch() || scanner.invalid_batch()->kind == InvalidReason::kZeros;
+}
+
 class SidecarComparison {
  public:
   SidecarComparison(FileSystem& files, const std::string& directory, const SidecarQuery& query,
@@ -48,7 +52,9 @@ class SidecarComparison {
   bool detect_foreign_writer();
   Result<std::string> preallocated_index() const;
   Result<SidecarMatch> compare_checkpoint();
-  bool broker_truncated_log(Offset log_end) const;
+  Result<SidecarMatch> compare_missing_checkpoint() const;
+  bool broker_lowered_recovery_point() const;
+  bool broker_wrote_final_snapshot(Offset log_end) const;
   Result<bool> sealed_segments_match();
 
   FileSystem& files_;
@@ -107,32 +113,54 @@ Result<std::string> SidecarComparison::preallocated_index() const {
   return std::string();
 }
 
-/// A Kafka broker that truncated the log below the sidecar's checkpoint wrote a lower recovery
-/// point, or a snapshot at the new log end.
-bool SidecarComparison::broker_truncated_log(Offset log_end) const {
+/// One sign that a Kafka broker truncated the log below the sidecar's checkpoint.
+bool SidecarComparison::broker_lowered_recovery_point() const {
+  if (!query_.recovery_point) return false;
+  const SidecarCheckpoint& checkpoint = out_.sidecar->active;
+  return *query_.recovery_point < checkpoint.recovery_point ||
+         (query_.clean && *query_.recovery_point < checkpoint.offset);
+}
+
+/// The other sign: a snapshot at the new log end that oncelog did not write.
+bool SidecarComparison::broker_wrote_final_snapshot(Offset log_end) const {
   const Sidecar& sidecar = *out_.sidecar;
-  if (query_.recovery_point && query_.clean && *query_.recovery_point < sidecar.active.offset) {
-    return true;
+  // oncelog writes a snapshot after each roll, possibly later than the sidecar. A log that lost
+  // whole segments ends at such a snapshot.
+  const auto is_boundary = [log_end](const SidecarSegment& segment) {
+    return segment.base_offset == log_end || segment.last_offset + 1 == log_end;
+  };
+  if (log_end == sidecar.active.segment.base_offset ||
+      std::ranges::any_of(sidecar.sealed, is_boundary)) {
+    return false;
   }
-  if (query_.recovery_point && *query_.recovery_point < sidecar.active.recovery_point) return true;
-  const auto& listed = sidecar.snapshots;
-  const auto& present = query_.plan->snapshots;
-  return std::find(present.begin(), present.end(), log_end) != present.end() &&
-         std::find(listed.begin(), listed.end(), log_end) == listed.end();
+  return std::ranges::count(query_.plan->snapshots, log_end) > 0 &&
+         std::ranges::count(sidecar.snapshots, log_end) == 0;
+}
+
+/// Retention deleted the checkpoint's segment, a broker truncated the log, or the segment is lost.
+Result<SidecarMatch> SidecarComparison::compare_missing_checkpoint() const {
+  const Offset base = out_.sidecar->active.segment.base_offset;
+  const std::span<const OpenSegment> segments = query_.segments;
+  if (!segments.empty() && base < segments.front().base_offset) return SidecarMatch::kRetired;
+  if (broker_lowered_recovery_point()) return SidecarMatch::kStale;
+  // A snapshot in a later segment may be oncelog's own, written after the sidecar.
+  if (segments.empty() || segments.back().base_offset > base) return SidecarMatch::kContradicted;
+  ScanOptions options;
+  options.segment_base = segments.back().base_offset;
+  SegmentScanner scanner(*segments.back().log, options);
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+    if (!batch) break;
+  }
+  const bool truncated =
+      ends_at_batch_boundary(scanner) && broker_wrote_final_snapshot(scanner.next_offset());
+  return truncated ? SidecarMatch::kStale : SidecarMatch::kContradicted;
 }
 
 Result<SidecarMatch> SidecarComparison::compare_checkpoint() {
   const SidecarSegment& entry = out_.sidecar->active.segment;
   const OpenSegment* const segment = find(query_.segments, entry.base_offset);
-  if (segment == nullptr) {
-    // Retention deleted the segment, a broker truncated the log, or the segment is lost.
-    const bool below =
-        !query_.segments.empty() && entry.base_offset < query_.segments.front().base_offset;
-    if (below) return SidecarMatch::kRetired;
-    const Offset log_end = 0;
-    if (broker_truncated_log(log_end)) return SidecarMatch::kStale;
-    return SidecarMatch::kContradicted;
-  }
+  if (segment == nullptr) return compare_missing_checkpoint();
   ONCELOG_TRY_ASSIGN(const bool equal, matches_segment(entry, *segment));
   if (equal) return SidecarMatch::kEqual;
   ScanOptions options;
@@ -144,12 +172,11 @@ Result<SidecarMatch> SidecarComparison::compare_checkpoint() {
     // A different valid batch is at the recorded position.
     if (batch->end() > entry.last_batch_position) return SidecarMatch::kStale;
   }
-  const bool at_boundary =
-      !scanner.invalid_batch() || scanner.invalid_batch()->kind == InvalidReason::kZeros;
   const bool last = segment == &query_.segments.back();
-  if (at_boundary && last && broker_truncated_log(scanner.next_offset()))
-    return SidecarMatch::kStale;
-  return SidecarMatch::kContradicted;
+  const bool truncated =
+      last && ends_at_batch_boundary(scanner) &&
+      (broker_lowered_recovery_point() || broker_wrote_final_snapshot(scanner.next_offset()));
+  return truncated ? SidecarMatch::kStale : SidecarMatch::kContradicted;
 }
 
 Result<bool> SidecarComparison::sealed_segments_match() {
