@@ -22,8 +22,22 @@ namespace {
 
 constexpr std::int64_t kIdFileBytesMax = 1 << 16;
 
-std::string aside_temp(Offset base) {
-  return temp_file_name("journal-" + std::to_string(base));
+/// Includes the topic id, because a directory without one can get the entries of several logs.
+std::string aside_temp(const JournalEntry& entry) {
+  return temp_file_name("journal-" + to_string(Uuid{entry.topic_id}) + '-' +
+                        std::to_string(entry.segment_base));
+}
+
+Status check_entry(const JournalEntry& entry, const TopicPartition& name) {
+  const auto bytes = static_cast<std::int64_t>(entry.batches.size());
+  const bool possible = entry.segment_base >= 0 && entry.position >= 0 && bytes > 0 &&
+                        bytes <= kSegmentBytesMax - entry.position &&
+                        entry.previous_position < entry.position;
+  if (possible) return {};
+  return make_error(ErrorCode::kDamaged, "invalid journal entry for " + to_string(name) + ": " +
+                                             std::to_string(bytes) + " bytes at position " +
+                                             std::to_string(entry.position) + " of segment " +
+                                             std::to_string(entry.segment_base));
 }
 
 }  // namespace
@@ -60,17 +74,19 @@ std::string JournalTarget::path_of(Offset base) const {
 Status JournalTarget::determine_owner(const JournalEntry& entry) {
   owner_ = Owner::kDeleted;
   ONCELOG_TRY_ASSIGN(const std::optional<Uuid> id, read_topic_id(files_, directory_));
-  if (!id || id->bytes != entry.topic_id) return {};
-  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
-  std::optional<Offset> first;
-  for (const DirEntry& one : entries) {
-    const std::optional<PartitionFileName> name = parse_file_name(one.name);
-    if (!name || name->kind != FileKind::kLog || name->stage != FileStage::kLive) continue;
-    if (!first) first = name->base_offset;
-    last_base_ = name->base_offset;
+  ONCELOG_TRY_ASSIGN(const bool has_segments, find_segments());
+  if (!id) {
+    if (!has_segments) return {};  // no directory, or one whose creation was interrupted
+    identity_ = Identity::kUnproven;
+  } else if (id->bytes != entry.topic_id) {
+    // partition.metadata has no checksum, so corruption can turn it into another valid id.
+    if (entry.previous_position < 0) return {};
+    ONCELOG_TRY_ASSIGN(const bool follows, follows_file(entry));
+    if (!follows) return {};
+    identity_ = Identity::kOtherId;
+    owner_ = Owner::kForeign;
+    return {};
   }
-  if (!first) return {};
-  first_base_ = *first;
   owner_ = Owner::kOncelog;
   // oncelog records its own truncations in the journal, so any other that lowered the recovery
   // point was made by a Kafka broker.
@@ -79,6 +95,35 @@ Status JournalTarget::determine_owner(const JournalEntry& entry) {
   ONCELOG_TRY_ASSIGN(const bool opened, was_opened_by_other());
   if (closed_by_other_ || lowered || opened) owner_ = Owner::kForeign;
   return {};
+}
+
+/// Sets the first and last base offsets. Returns false if there is no segment or no directory.
+Result<bool> JournalTarget::find_segments() {
+  const Result<std::vector<DirEntry>> entries = files_.list(directory_);
+  if (!entries.ok()) {
+    if (entries.error().code == ErrorCode::kNotFound) return false;
+    return entries.error();
+  }
+  bool found = false;
+  for (const DirEntry& one : *entries) {
+    const std::optional<PartitionFileName> name = parse_file_name(one.name);
+    if (!name || name->kind != FileKind::kLog || name->stage != FileStage::kLive) continue;
+    if (!std::exchange(found, true)) first_base_ = name->base_offset;
+    last_base_ = name->base_offset;
+  }
+  return found;
+}
+
+/// Retention saves the log start before it deletes a segment. Closing the log can then remove it
+/// from the data directory's checkpoint, which leaves it only in the sidecar.
+Result<bool> JournalTarget::was_deleted_by_retention(const JournalEntry& entry) {
+  if (entry.segment_base >= first_base_) return false;
+  if (entry.end_offset <= checkpointed_.log_start.value_or(0)) return true;
+  if (!sidecar_log_start_) {
+    ONCELOG_TRY_ASSIGN(const SidecarFindings read, read_sidecar(files_, directory_));
+    sidecar_log_start_ = read.sidecar ? read.sidecar->log_start : 0;
+  }
+  return entry.end_offset <= *sidecar_log_start_;
 }
 
 /// Kafka preallocates the indexes of the active segment; oncelog never does.
@@ -103,20 +148,11 @@ bool JournalTarget::overlaps_staged(const JournalEntry& entry) const {
 }
 
 Result<bool> JournalTarget::take(const JournalEntry& entry) {
+  ONCELOG_TRY(check_entry(entry, result_.name));
   if (owner_ == Owner::kUnknown) ONCELOG_TRY(determine_owner(entry));
   if (owner_ == Owner::kDeleted) return true;
-  const auto bytes = static_cast<std::int64_t>(entry.batches.size());
-  const bool possible = entry.segment_base >= 0 && entry.position >= 0 && bytes > 0 &&
-                        bytes <= kSegmentBytesMax - entry.position &&
-                        entry.previous_position < entry.position;
-  if (!possible) {
-    return make_error(ErrorCode::kDamaged, "invalid journal entry for " + to_string(result_.name) +
-                                               ": " + std::to_string(bytes) +
-                                               " bytes at position " +
-                                               std::to_string(entry.position) + " of segment " +
-                                               std::to_string(entry.segment_base));
-  }
-  if (entry.segment_base < first_base_) return true;  // retention deleted the segment
+  ONCELOG_TRY_ASSIGN(const bool expired, was_deleted_by_retention(entry));
+  if (expired) return true;
   // Batches below the log start may be missing. They are still replayed where possible, because
   // later entries follow them.
   const bool deleted = entry.end_offset <= checkpointed_.log_start.value_or(0);
@@ -125,6 +161,11 @@ Result<bool> JournalTarget::take(const JournalEntry& entry) {
     if (!present && !deleted) ONCELOG_TRY(set_aside(entry));
     return true;
   }
+  if (identity_ != Identity::kSameId) {
+    ONCELOG_TRY(take_without_id(entry, deleted));
+    return true;
+  }
+  const auto bytes = static_cast<std::int64_t>(entry.batches.size());
   const bool follows = entry.segment_base == pending_.segment.base &&
                        entry.position == pending_.end && entry.previous_crc == last_crc_;
   if (!follows && overlaps_staged(entry)) return false;
@@ -146,6 +187,28 @@ Result<bool> JournalTarget::take(const JournalEntry& entry) {
   bytes_written_ += bytes;
   ONCELOG_TRY(note_last_batch(entry));
   return true;
+}
+
+/// Restores an entry to a log that has no valid topic id, if the log's batches show that it belongs
+/// there, and saves it otherwise. A recreated log can start with the same batches, so this never
+/// overwrites different data, and writes at once so that the next check sees the result.
+Status JournalTarget::take_without_id(const JournalEntry& entry, bool deleted) {
+  ONCELOG_TRY_ASSIGN(const bool follows, follows_file(entry));
+  ONCELOG_TRY_ASSIGN(const std::vector<std::byte> stored, read_stored(entry));
+  if ((follows && entry.previous_position >= 0) || std::ranges::equal(stored, entry.batches))
+    identity_ = Identity::kSameBatch;
+  const bool overwrites_nothing =
+      std::equal(stored.begin(), stored.end(), entry.batches.begin(),
+                 [](std::byte old, std::byte next) { return old == next || old == std::byte{0}; });
+  if (identity_ != Identity::kSameBatch || !follows || !overwrites_nothing)
+    return deleted ? Status{} : set_aside(entry);
+  ONCELOG_TRY(note_last_batch(entry));
+  ONCELOG_TRY_ASSIGN(const Segment segment, segment_of(entry.segment_base));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(segment));
+  ONCELOG_TRY(file->write_at(entry.position, entry.batches));
+  bytes_written_ += static_cast<std::int64_t>(entry.batches.size());
+  if (!deleted) result_.durable_end = std::max(result_.durable_end, entry.end_offset);
+  return {};
 }
 
 /// Records the CRC of the entry's last batch, which the next entry must have as `previous_crc`.
@@ -181,15 +244,22 @@ Result<bool> JournalTarget::follows_file(const JournalEntry& entry) const {
          entry.previous_position + header.size_bytes() == entry.position;
 }
 
-Result<bool> JournalTarget::is_in_segment(const JournalEntry& entry) const {
+/// The segment's bytes in the entry's range; fewer if the file is shorter or missing.
+Result<std::vector<std::byte>> JournalTarget::read_stored(const JournalEntry& entry) const {
   const auto file = files_.open(path_of(entry.segment_base), OpenMode::kRead);
   if (!file.ok()) {
-    if (file.error().code == ErrorCode::kNotFound) return false;
+    if (file.error().code == ErrorCode::kNotFound) return std::vector<std::byte>();
     return file.error();
   }
   std::vector<std::byte> bytes(entry.batches.size());
   ONCELOG_TRY_ASSIGN(const std::size_t got, (*file)->read_at(entry.position, bytes));
-  return got == bytes.size() && std::equal(bytes.begin(), bytes.end(), entry.batches.begin());
+  bytes.resize(got);
+  return bytes;
+}
+
+Result<bool> JournalTarget::is_in_segment(const JournalEntry& entry) const {
+  ONCELOG_TRY_ASSIGN(const std::vector<std::byte> stored, read_stored(entry));
+  return std::ranges::equal(stored, entry.batches);
 }
 
 Result<std::shared_ptr<File>> JournalTarget::open(const Segment& segment) const {
@@ -239,15 +309,19 @@ std::vector<std::shared_ptr<File>> JournalTarget::take_unsynced() {
 Status JournalTarget::set_aside(const JournalEntry& entry) {
   pending_.segment.base = kNoOffset;  // the next entry cannot continue the pending write
   if (!aside_) {
+    aside_name_ = aside_temp(entry);
     aside_base_ = entry.segment_base;
     aside_position_ = entry.position;
-    ONCELOG_TRY_ASSIGN(aside_,
-                       files_.open(directory_ + '/' + aside_temp(aside_base_), OpenMode::kCreate));
+    ONCELOG_TRY_ASSIGN(aside_, files_.open(directory_ + '/' + aside_name_, OpenMode::kCreate));
     ONCELOG_TRY(aside_->truncate(0));
   }
   ONCELOG_TRY(aside_->write_at(aside_bytes_, entry.batches));
   aside_bytes_ += static_cast<std::int64_t>(entry.batches.size());
   return {};
+}
+
+void JournalTarget::add_note(const std::string& text) {
+  result_.note += (result_.note.empty() ? "" : "; ") + text;
 }
 
 Status JournalTarget::finish() {
@@ -259,20 +333,23 @@ Status JournalTarget::finish() {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(segment));
     ONCELOG_TRY(file->sync());
   }
+  if (identity_ != Identity::kSameId) {
+    add_note(std::string(kPartitionMetadataFile) + (identity_ == Identity::kOtherId
+                                                        ? " has another topic id than the journal"
+                                                        : " is missing or invalid"));
+  }
   if (bytes_written_ > 0) {
-    result_.note = std::to_string(bytes_written_) +
-                   " bytes restored from the journal, up to offset " +
-                   std::to_string(result_.durable_end);
+    add_note(std::to_string(bytes_written_) + " bytes restored from the journal, up to offset " +
+             std::to_string(result_.durable_end));
   }
   if (!aside_) return {};
   ONCELOG_TRY(aside_->sync());
   ONCELOG_TRY(aside_->close());
-  ONCELOG_TRY_ASSIGN(
-      const std::string kept,
-      set_aside_file(files_, directory_, aside_temp(aside_base_), aside_base_, aside_position_));
+  ONCELOG_TRY_ASSIGN(const std::string kept,
+                     set_aside_file(files_, directory_, aside_name_, aside_base_, aside_position_));
   result_.has_set_aside_entries = true;
-  result_.note = std::to_string(aside_bytes_) +
-                 " bytes of the journal no longer match the log and are kept in " + kept;
+  add_note(std::to_string(aside_bytes_) +
+           " bytes of the journal no longer match the log and are kept in " + kept);
   return {};
 }
 

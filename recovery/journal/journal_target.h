@@ -45,7 +45,10 @@ class JournalTarget {
   Status finish();
 
   /// Whether another replay would make the same decisions after the log has been opened.
-  bool is_repeatable() const { return owner_ != Owner::kForeign && !result_.has_set_aside_entries; }
+  bool is_repeatable() const {
+    return owner_ != Owner::kForeign && identity_ == Identity::kSameId &&
+           !result_.has_set_aside_entries;
+  }
   /// The files that were written but not synced. Each was opened before it was written, so its sync
   /// reports every failed write.
   std::vector<std::shared_ptr<File>> take_unsynced();
@@ -60,6 +63,13 @@ class JournalTarget {
     kForeign,  ///< another writer has opened the log
     kDeleted,  ///< deleted, and possibly recreated
   };
+  /// What shows that the entries belong to the log in the directory.
+  enum class Identity : std::uint8_t {
+    kSameId,
+    kUnproven,   ///< the log has no valid topic id, and no entry has matched its batches yet
+    kSameBatch,  ///< it has no valid topic id, but an entry has matched its batches
+    kOtherId,    ///< the ids differ, but the first entry continues its batches
+  };
   struct Segment {
     Offset base = kNoOffset;
     std::shared_ptr<File> file;  // null: reopened for each use
@@ -73,15 +83,20 @@ class JournalTarget {
     std::int64_t begin() const { return end - bytes; }
   };
   Status determine_owner(const JournalEntry& entry);
+  Result<bool> find_segments();
   Result<bool> was_opened_by_other() const;
+  Result<bool> was_deleted_by_retention(const JournalEntry& entry);
+  Status take_without_id(const JournalEntry& entry, bool deleted);
   Result<bool> follows_file(const JournalEntry& entry) const;
   Result<Segment> segment_of(Offset base);
+  Result<std::vector<std::byte>> read_stored(const JournalEntry& entry) const;
   Result<bool> is_in_segment(const JournalEntry& entry) const;
   bool overlaps_staged(const JournalEntry& entry) const;
   Result<std::shared_ptr<File>> open(const Segment& segment) const;
   Status write(const WriteRun& run) const;
   Status note_last_batch(const JournalEntry& entry);
   Status set_aside(const JournalEntry& entry);
+  void add_note(const std::string& text);
   std::string path_of(Offset base) const;
 
   FileSystem& files_;
@@ -89,8 +104,10 @@ class JournalTarget {
   const CheckpointedState checkpointed_;
   const bool closed_by_other_;
   Owner owner_ = Owner::kUnknown;
+  Identity identity_ = Identity::kSameId;
   Offset first_base_ = 0;
   Offset last_base_ = 0;
+  std::optional<Offset> sidecar_log_start_;  // read on first use
 
   WriteRun pending_;            // the next entry can continue it, unless its segment is kNoOffset
   std::uint32_t last_crc_ = 0;  // of its last batch
@@ -98,6 +115,7 @@ class JournalTarget {
   std::vector<Segment> segments_;  // the segments written to
   std::size_t& files_to_hold_;
   std::shared_ptr<File> aside_;
+  std::string aside_name_;
   Offset aside_base_ = 0;
   std::int64_t aside_position_ = 0;
   std::int64_t aside_bytes_ = 0;

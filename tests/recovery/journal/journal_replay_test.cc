@@ -258,14 +258,17 @@ TEST_F(JournalReplayTest, LeavesALogAloneWhoseRecoveryPointWasLowered) {
 
 TEST_F(JournalReplayTest, LeavesADeletedLogAndOneThatWasMadeAnew) {
   lose_power();
-  ASSERT_TRUE(disk_->remove_file("data/t-0/partition.metadata").ok());
+  ASSERT_TRUE(SimIo(disk_).files().rename("data/t-0", "data/t-0.0123-delete").ok());
   const std::string other = encode_partition_metadata(Uuid{{1, 2, 3}});
   ASSERT_TRUE(
       disk_->write_file("data/t-1/partition.metadata", std::as_bytes(std::span(other))).ok());
 
-  ASSERT_TRUE(replay_on(disk_).ok());
+  const auto replay = replay_on(disk_);
 
-  EXPECT_TRUE(log_bytes(*disk_, 0).empty());
+  ASSERT_TRUE(replay.ok()) << to_string(replay.error());
+  EXPECT_EQ(replay->bytes_written, 0);
+  for (const ReplayedLog& log : replay->logs)
+    EXPECT_EQ(log.note, "");
   EXPECT_TRUE(log_bytes(*disk_, 1).empty());
 }
 
