@@ -79,8 +79,9 @@ class LogBackup {
   Result<PartitionCopy> run() {
     Result<PartitionCopy> copy = build_and_install();
     if (destination_ == nullptr) return copy;
-    // Best effort, because the next open removes it too.
-    if (!copy.ok()) static_cast<void>(remove_partition_directory(files_, staging_));
+    // Best effort, because the next open removes the checkpoints and the directory too.
+    if (!copy.ok() && (!has_only_checkpoints_ || destination_->forget(name_).ok()))
+      static_cast<void>(remove_partition_directory(files_, staging_));
     static_cast<void>(destination_->remove_borrowed_lock_file());
     const Status unlocked = destination_->unlock();
     if (copy.ok()) ONCELOG_TRY(unlocked);
@@ -220,6 +221,7 @@ class LogBackup {
     ONCELOG_TRY(files_.sync_directory(data_dir_));
     DataDir& destination = *destination_;
     ONCELOG_TRY(destination.forget(name_));
+    has_only_checkpoints_ = true;
     const Offset first_base = log.files.segments.front().base_offset;
     destination.set_log_start(name_, log.log_start > first_base ? log.log_start : kNoOffset);
     destination.set_recovery_point(
@@ -230,6 +232,7 @@ class LogBackup {
     }
     ONCELOG_TRY(destination.write());
     ONCELOG_TRY(files_.rename(staging_, copy.path));
+    has_only_checkpoints_ = false;
     return ONCELOG_MUTANT(kCopyUnsynced) ? Status{} : files_.sync_directory(data_dir_);
   }
 
@@ -244,6 +247,7 @@ class LogBackup {
   Offset source_first_base_ = 0;          // when the last pass was confirmed
   std::optional<Error> unexplained_;      // why an unchanged segment could not be copied
   int unexplained_count_ = 0;             // attempts that ended that way
+  bool has_only_checkpoints_ = false;     // the destination lists the copy, which has no name yet
 };
 
 }  // namespace

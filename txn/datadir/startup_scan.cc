@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "index/derived_file.h"
 #include "storage/segment/file_names.h"
@@ -34,7 +35,7 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
     } else if (data_dir.is_maintenance() && name->state == DirectoryState::kDeleting) {
       notes_.push_back(path + ": marked for deletion; ignored");
     } else if (is_leftover(name->state, path)) {
-      directories_.push_back({&data_dir, path});
+      directories_.push_back({&data_dir, path, name->partition});
     } else {
       notes_.push_back(path + ": stray or future replica; ignored");
     }
@@ -52,13 +53,24 @@ void StartupScan::remove_leftovers() {
   const auto warn = [this](const Status& removed) {
     if (!removed.ok()) notes_.push_back(to_string(removed.error()));
   };
-  for (const auto& [data_dir, path] : directories_) {
+  std::erase_if(directories_, [this](const Leftover& directory) {
     // An incomplete copy is left to the tool that repeats the move, with both directories.
-    if (data_dir->is_maintenance() && data_dirs_ == 1) continue;
-    if (!data_dir->has_failed()) warn(remove_partition_directory(io_.files(), path));
+    const DataDir& data_dir = *directory.data_dir;
+    return data_dir.has_failed() || (data_dir.is_maintenance() && data_dirs_ == 1);
+  });
+  // Once the directory is gone, checkpoints that remained would suggest a lost partition.
+  for (const auto& [data_dir, path, name] : directories_) {
+    const auto live = partitions_.find(name);
+    if (live == partitions_.end() || std::ranges::count(live->second, data_dir) == 0)
+      data_dir->erase(name);
   }
-  for (const auto& [data_dir, path] : temporary_files_) {
-    if (!data_dir->has_failed()) warn(remove_if_exists(io_.files(), path));
+  std::set<const DataDir*> written;
+  for (const auto& [data_dir, path, name] : directories_) {
+    if (written.insert(data_dir).second && data_dir->dirty()) warn(data_dir->write());
+    warn(remove_partition_directory(io_.files(), path));
+  }
+  for (const Leftover& file : temporary_files_) {
+    if (!file.data_dir->has_failed()) warn(remove_if_exists(io_.files(), file.path));
   }
 }
 

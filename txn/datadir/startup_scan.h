@@ -36,8 +36,9 @@ class StartupScan {
 
  private:
   struct Leftover {
-    const DataDir* data_dir = nullptr;
+    DataDir* data_dir = nullptr;
     std::string path;
+    TopicPartition name = {};  // of a directory
   };
   bool is_leftover(DirectoryState state, const std::string& directory) const;
 

@@ -127,6 +127,18 @@ TEST_F(UnfinishedOperation, ARestoreAfterACrashInADeletionIsKept) {
                                 });
 }
 
+TEST_F(UnfinishedOperation, ACrashInADeletionDoesNotMakeBackupsReportALostPartition) {
+  ASSERT_OK(store().open_log({"other", 0}, {}));
+  ASSERT_OK(store().close());
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+
+  machine_.for_each_crash_state([&] { ASSERT_OK(store().delete_log(kNearLog)); },
+                                [](SimMachine& crashed) {
+                                  ASSERT_OK(crashed.start({"/a", "/b"}));
+                                  EXPECT_OK(copy_data_directory(crashed.io(), "/a", "/backup"));
+                                });
+}
+
 TEST_F(UnfinishedOperation, ACommitWaitsUntilADeletionIsDurable) {
   const auto coordinator =
       TransactionCoordinator::open(machine_.shared_store(), {.partitions = 1}).value();

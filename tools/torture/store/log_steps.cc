@@ -202,6 +202,8 @@ void interfere_with_copy(StoreWorld& world, std::size_t log, const std::string& 
                          sim::Random& random, std::function<void()> afterwards) {
   world.interference = [&world, log, prefix = target + '/', seed = random.next(), done = false,
                         afterwards = std::move(afterwards)](const SimOperation& operation) mutable {
+    // A move then copies on the log's executor, where the simulator cannot play another thread.
+    done = done || operation.path == prefix + "oncelog.catalog";
     const bool creates_segment = operation.kind == SimOperationKind::kCreate &&
                                  operation.path.starts_with(prefix) &&
                                  operation.path.ends_with(".log");
