@@ -63,10 +63,13 @@ bool TailClassifier::loss_is_known(std::size_t i, Offset next_offset) const {
   // without its successor.
   const Offset from = std::max(next_offset, plan_.checkpointed.log_start.value_or(0));
   // oncelog lists a segment that starts after a gap before writing to it (I11), so a gap above the
-  // sidecar's end means lost batches. Nothing below the recovery point was lost, whichever program
-  // wrote it.
+  // sidecar's end means lost batches. Below the recovery point, an undetected Kafka broker may have
+  // compacted the log, unless a snapshot shows that a segment began where the gap does.
+  const bool segment_began =
+      base != next_offset && std::ranges::binary_search(plan_.names.snapshots, next_offset);
   const Offset accounted_end =
-      std::max(findings.sidecar->active.offset, plan_.checkpointed.recovery_point.value_or(0));
+      std::max(findings.sidecar->active.offset,
+               segment_began ? 0 : plan_.checkpointed.recovery_point.value_or(0));
   const auto following = plan_.segments.begin() + static_cast<std::ptrdiff_t>(i) + 1;
   const auto has_data = [](const SegmentPlan& later) { return later.open.size > 0; };
   if (successor > std::max(from, accounted_end) &&

@@ -107,6 +107,20 @@ TEST_F(DirectoryCopy, KeepsUpWithAWriterThatIsAlwaysInTheMiddleOfABatch) {
   EXPECT_FALSE(copied->corruption.has_value());
 }
 
+TEST_F(DirectoryCopy, ReportsALostSegmentThatTheSidecarDoesNotListYet) {
+  start_with_batches(7, {.segment_bytes = 2 * batch_bytes() + 20});
+  machine_.run_until_idle();
+  ASSERT_OK(machine_.store().checkpoint());
+  ASSERT_OK(disk_->remove_file("/a/t-0/00000000000000000002.log"));
+
+  const Result<PartitionCopy> copied = copy();
+
+  ASSERT_OK(copied);
+  EXPECT_EQ(copied->corruption.value_or(Error{}).offset, 2);
+  ASSERT_OK(machine_.start({"/a"}));
+  EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().open_log({"t", 0}, {}));
+}
+
 TEST_F(DirectoryCopy, ReportsASegmentThatARunningLogHasLost) {
   start_with_batches(7, {.segment_bytes = 2 * batch_bytes() + 20});
   restart_cleanly();
