@@ -43,7 +43,8 @@ struct CopyOptions {
   /// Hard-link sealed segments where possible. Corruption, or a truncation by Kafka, then affects
   /// both the source and the copy.
   bool hard_links = false;
-  /// Read the source through this file system, such as that of a JournalView.
+  /// Read the source through this file system, such as that of a JournalView. The caller is then
+  /// responsible for records that are only in a journal.
   FileSystem* source_files = nullptr;
 };
 
@@ -53,9 +54,12 @@ struct CopyOptions {
 /// lack segments that retention deletes meanwhile. `data_dir` keeps its clean-shutdown marker
 /// unless the copy is corrupt. Blocks. Errors:
 /// - those of `find_partition` (oncelog/partition_directory.h).
-/// - kInvalidArgument: the source is not named <topic>-<partition>.
+/// - kInvalidArgument: the source is not named <topic>-<partition>, or is the obsolete copy of a
+/// log
+///   that was moved or deleted.
 /// - kNotFound: it has no segment.
-/// - kDamaged: the active segment is corrupt below the recovery point, or has an invalid offset.
+/// - kDamaged: the active segment has an invalid batch that is not an unfinished write, or the
+///   source's catalog is corrupt.
 /// - kAlreadyExists: `data_dir` already contains the partition, a future replica of it, or a
 ///   journal with its records.
 /// - kLocked: `data_dir` is in use.
