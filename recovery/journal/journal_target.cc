@@ -5,6 +5,8 @@
 #include "recovery/journal/journal_target.h"
 
 #include <algorithm>
+#include <functional>
+#include <numeric>
 #include <optional>
 #include <utility>
 
@@ -26,6 +28,14 @@ constexpr std::int64_t kIdFileBytesMax = 1 << 16;
 std::string aside_temp(const JournalEntry& entry) {
   return temp_file_name("journal-" + to_string(Uuid{entry.topic_id}) + '-' +
                         std::to_string(entry.segment_base));
+}
+
+/// Generated ids never do.
+bool differ_in_one_character(const Uuid& left, const Uuid& right) {
+  const std::string left_text = to_string(left);
+  const std::string right_text = to_string(right);
+  return std::inner_product(left_text.begin(), left_text.end(), right_text.begin(), 0, std::plus(),
+                            std::not_equal_to()) == 1;
 }
 
 Status check_entry(const JournalEntry& entry, const TopicPartition& name) {
@@ -80,9 +90,9 @@ Status JournalTarget::determine_owner(const JournalEntry& entry) {
     identity_ = Identity::kUnproven;
   } else if (id->bytes != entry.topic_id) {
     // partition.metadata has no checksum, so corruption can turn it into another valid id.
-    if (entry.previous_position < 0) return {};
-    ONCELOG_TRY_ASSIGN(const bool follows, follows_file(entry));
-    if (!follows) return {};
+    ONCELOG_TRY_ASSIGN(const bool follows,
+                       entry.previous_position < 0 ? Result<bool>(false) : follows_file(entry));
+    if (!follows && !differ_in_one_character(*id, Uuid{entry.topic_id})) return {};
     identity_ = Identity::kOtherId;
     owner_ = Owner::kForeign;
     return {};

@@ -68,7 +68,7 @@ class JournalTarget {
     kSameId,
     kUnproven,   ///< the log has no valid topic id, and no entry has matched its batches yet
     kSameBatch,  ///< it has no valid topic id, but an entry has matched its batches
-    kOtherId,    ///< the ids differ, but the first entry continues its batches
+    kOtherId,    ///< the ids differ, probably by corruption
   };
   struct Segment {
     Offset base = kNoOffset;

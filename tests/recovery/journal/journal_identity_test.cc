@@ -133,6 +133,18 @@ TEST_F(JournalIdentity, SavesEntriesThatContinueALogWithAnotherTopicId) {
   EXPECT_TRUE(notes("another topic id")) << result_.note;
 }
 
+TEST_F(JournalIdentity, SavesEntriesOfAnEmptyLogWhoseTopicIdHasOneWrongCharacter) {
+  lose_power(false);
+  Bytes metadata = disk_->read_file(kMetadata).value();
+  std::byte& character = metadata[metadata.size() - 10];
+  character = character == std::byte{'x'} ? std::byte{'y'} : std::byte{'x'};
+  ASSERT_OK(disk_->write_file(kMetadata, metadata));
+
+  replay();
+
+  EXPECT_EQ(saved(), journaled());
+}
+
 TEST_F(JournalIdentity, SkipsEntriesOfALogThatWasRecreated) {
   lose_power(true);
   write_metadata(encode_partition_metadata(Uuid{{1, 2, 3}}));
