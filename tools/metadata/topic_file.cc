@@ -1,6 +1,7 @@
 // The JSON encoding of oncelog.topics, and reading and replacing the file.
 #include "tools/metadata/topic_file.h"
 
+#include <cerrno>
 #include <memory>
 #include <span>
 #include <utility>
@@ -159,6 +160,7 @@ Result<TopicFile> load_topics(FileSystem& files, const std::string& data_dir) {
   const Result<std::string> json = read_text(files, path);
   if (!json.ok()) {
     if (json.error().code == ErrorCode::kNotFound) return TopicFile{};
+    if (json.error().sys_errno == ENOTDIR) return Error(json.error()).at(data_dir);
     return json.error();
   }
   Result<TopicFile> contents = decode_topics(*json);

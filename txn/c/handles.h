@@ -11,11 +11,9 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "storage/base/thread_annotations.h"
+#include "storage/io/fork_generation.h"
 
 namespace oncelog::c {
-
-/// Differs between a process and the children that it forks after the first call.
-std::uint64_t fork_generation();
 
 /// The store behind a family of handles. Each handle holds it as its first member, so it is
 /// destroyed last, whatever the order in which the handles are freed.

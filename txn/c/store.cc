@@ -6,8 +6,6 @@
 #include <string>
 #include <utility>
 
-#include <pthread.h>
-
 #include "txn/c/arguments.h"
 #include "txn/c/config.h"
 #include "txn/c/error.h"
@@ -63,15 +61,6 @@ Status check_caller_driven(const SharedStore& owner) {
 }
 
 }  // namespace
-
-std::uint64_t fork_generation() {
-  static std::atomic<std::uint64_t> generation{0};
-  [[maybe_unused]] static const bool is_registered = [] {
-    if (::pthread_atfork(nullptr, nullptr, [] { ++generation; }) != 0) throw std::bad_alloc();
-    return true;
-  }();
-  return generation.load(std::memory_order_relaxed);
-}
 
 SharedStore::~SharedStore() {
   if (!caller_driven) return;

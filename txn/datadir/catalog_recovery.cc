@@ -2,7 +2,6 @@
 #include "txn/datadir/catalog_recovery.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <iterator>
 
 #include "recovery/journal/journal_target.h"
@@ -15,9 +14,20 @@ namespace oncelog {
 
 Result<std::string> catalog_path_of(FileSystem& files, const std::string& path) {
   ONCELOG_TRY_ASSIGN(const std::string absolute, files.absolute_path(path));
-  std::string normal = std::filesystem::path(absolute).lexically_normal();
-  if (normal.size() > 1 && normal.ends_with('/')) normal.pop_back();
-  return normal;
+  std::vector<std::string> parts;
+  for (std::size_t begin = 0, end = 0; begin < absolute.size(); begin = end + 1) {
+    end = std::min(absolute.find('/', begin), absolute.size());
+    std::string part = absolute.substr(begin, end - begin);
+    if (part == ".." && !parts.empty() && parts.back() != "..") {
+      parts.pop_back();
+    } else if (!part.empty() && part != ".") {
+      parts.push_back(std::move(part));
+    }
+  }
+  std::string normal = absolute.starts_with('/') ? "/" : "";
+  for (const std::string& part : parts)
+    normal += &part == &parts.front() ? part : '/' + part;
+  return normal.empty() ? "." : normal;
 }
 
 Status CatalogRecovery::add(DataDir& data_dir) {

@@ -32,7 +32,7 @@ void expect_abort(PlanChange change, const char* invariant) {
 }
 
 TEST(PlanInvariantsDeathTest, AnUnchangedPlanIsApplied) {
-  EXPECT_EXIT(apply_changed([](RecoveryPlan&) {}), testing::ExitedWithCode(0), "");
+  EXPECT_EXIT(apply_changed([](RecoveryPlan&) {}), ::testing::ExitedWithCode(0), "");
 }
 
 TEST(PlanInvariantsDeathTest, APlanThatLosesBatchesAborts) {

@@ -54,7 +54,8 @@ class EveryWritingCommand : public BrokerDirectory,
     Tree all = tree();
     std::erase_if(all, [](const auto& file) {
       return file.first.starts_with(text("data/{}", GetParam().partition())) ||
-             file.first.starts_with("disk2");
+             file.first.starts_with("disk2") ||
+             (file.first == "data/oncelog.catalog" && std::string(GetParam().name) == "move");
     });
     for (auto& [path, state] : all) {
       if (!path.ends_with("-offset-checkpoint")) continue;

@@ -169,7 +169,10 @@ TEST_F(BrokerDirectory, MoveGivesANewDataDirectoryTheBrokersNodeId) {
   run("move data/orders-0 disk2");
 
   EXPECT_TRUE(mentions(contents("disk2/meta.properties"), "node.id=1"));
-  EXPECT_FALSE(mentions(contents("disk2/meta.properties"), "directory.id"));
+  const std::string meta = contents("disk2/meta.properties");
+  const std::size_t id = meta.find("directory.id=");
+  ASSERT_NE(id, std::string::npos);
+  EXPECT_EQ(contents("data/meta.properties").find(meta.substr(id, 35)), std::string::npos);
 }
 
 TEST_F(BrokerDirectory, AnUnrecoveredFutureReplicaPreventsTheCleanMarker) {

@@ -41,7 +41,7 @@ TEST_F(MissingDirectory, APathThatNoLongerExistsIsNotCreated) {
   machine_.kill();
   machine_.rename("/a", "/elsewhere");
 
-  ASSERT_OK(machine_.start({"/a/", "/b"}));
+  ASSERT_OK(machine_.start({"/b/.././a//", "/b"}));
 
   EXPECT_ERROR(ErrorCode::kIo, store().open_log(kNearLog, {}));
   EXPECT_ERROR(ErrorCode::kNotFound, machine_.io().files().stat("/a"));
