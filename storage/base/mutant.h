@@ -1,8 +1,8 @@
 // Planted faults: what the torture tool must find, each one marked line of the library.
 //
 // In the library every ONCELOG_MUTANT(...) is the constant false. The program oncelog-mutants
-// compiles the marked files once more with ONCELOG_MUTANTS defined and switches one fault on. It is
-// built with the tests and never installed.
+// compiles the marked files once more with ONCELOG_MUTANTS defined and switches one fault on.
+// `torture self-test` runs that program.
 #pragma once
 
 #ifdef ONCELOG_MUTANTS
@@ -13,20 +13,20 @@ namespace oncelog {
 
 enum class Mutant : std::uint8_t {
   kNone,
-  kAckBeforeSync,        ///< durable appends are answered once they are written
-  kLengthOnly,           ///< a batch is taken for whole when its length fits
-  kStaleTailKept,        ///< what recovery cuts stays behind the log end
-  kTailServedUnsynced,   ///< what recovery read is served before it is synced
-  kTxnsFromSnapshot,     ///< markers behind the snapshot end no transaction
+  kAckBeforeSync,        ///< durable appends are acknowledged once they are written
+  kLengthOnly,           ///< a batch counts as valid when its length fits
+  kStaleTailKept,        ///< truncated bytes stay after the log end
+  kTailServedUnsynced,   ///< the recovered tail is served before it is synced
+  kTxnsFromSnapshot,     ///< markers after the snapshot end no transaction
   kEpochNotPersisted,    ///< a producer comes back with the epoch before its last
   kAbortedIndexLost,     ///< a roll saves no aborted-transaction index
   kDuplicateWindowLost,  ///< of a producer's batches only the last is remembered
   kRecoveryPointEarly,   ///< the recovery point passes segments whose indexes are not saved
   kFloorNotLowered,      ///< a truncation leaves the recovery point where it was
-  kDeleteUnsaved,        ///< delete_records answers before its checkpoint is durable
-  kFailedSyncRetried,    ///< a sync that failed counts, as if a second try had said yes
-  kJournalVoidUnsaved,   ///< a log is cut before the journal says that its entries are void
-  kNewestTaken,          ///< compaction takes the newest record of a key too
+  kDeleteUnsaved,        ///< delete_records returns before its checkpoint is durable
+  kFailedSyncRetried,    ///< a failed sync counts as successful
+  kJournalVoidUnsaved,   ///< a log is truncated before its void entry is durable
+  kNewestTaken,          ///< compaction removes the newest record of a key too
   kDeletionUnsynced,     ///< delete_log does not sync its rename
   kMoveIncomplete,       ///< a move omits its final pass
   kCopyUnsynced,         ///< a copy returns before its name is durable

@@ -14,7 +14,7 @@ namespace {
 
 /// The most rolled segments that stay open while they wait for a sync.
 constexpr std::size_t kUnsyncedFilesMax = 64;
-/// From this size, transferring a group costs more than a flush, so the two may overlap.
+/// From this size, transferring a group costs more than a sync, so the two may overlap.
 constexpr std::int64_t kLargeGroupBytes = 256 << 10;
 /// Indexing this many appends takes longer than starting their writeback.
 constexpr std::size_t kLongGroup = 16;
@@ -167,7 +167,7 @@ void SegmentWriter::start_piece() {
 
 void SegmentWriter::start_group() {
   ONCELOG_ASSERT(!write_in_flight_ && !split_);
-  const bool durable = options_.sync_before_roll;  // even if the sync is deferred
+  const bool durable = options_.sync_before_roll;  // set for every kDurable log
   const JournalRouter::Route route = journal_router_.choose_route(queued_bytes_, durable);
   if (route == JournalRouter::Route::kNotYet) return;
   if (route == JournalRouter::Route::kSyncFirst) {
@@ -201,7 +201,8 @@ void SegmentWriter::start_group() {
   submit_batches(std::move(request), durable && !shared);
 }
 
-/// Writes the request's buffers at the end of the segment.
+/// Writes the request's buffers at the end of the segment. In this file a commit is a group commit:
+/// a write and the sync that makes it durable.
 void SegmentWriter::submit_batches(IoRequest request, bool is_commit) {
   const std::int64_t bytes = size_of(request.buffers);
   request.kind = IoRequest::Kind::kWrite;
@@ -353,7 +354,7 @@ void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file) {
 }
 
 bool SegmentWriter::sync_wanted() const {
-  // A sync waits for the write that it should cover, so that one flush serves the whole group.
+  // A sync waits for the write that it should cover, so that one sync serves the whole group.
   if (write_in_flight_ || syncs_in_flight_ > 0) return false;
   return has_unsynced_piece() ||
          (sync_wanted_end_ > synced_end_ && watermarks_.written_end() > synced_end_);

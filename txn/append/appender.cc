@@ -164,8 +164,8 @@ void Appender::append(AppendOp& op) {
 }
 
 bool Appender::refuse_on_full_disk(AppendOp& op) const {
-  const bool is_needed = op.options.origin == AppendOrigin::kCoordinator;
-  if (is_needed || !env_.data_dir->reserve().is_full()) return false;
+  const bool is_coordinator = op.options.origin == AppendOrigin::kCoordinator;
+  if (is_coordinator || !env_.data_dir->reserve().is_full()) return false;
   op.complete(
       make_error(ErrorCode::kDiskFull, "the disk is full: appends resume when space is available")
           .at(env_.data_dir->path()));
@@ -433,7 +433,7 @@ void Appender::on_writer_failed(const Error& error) {
   if (reason.path.empty()) reason.path = metadata_.directory();
   RingQueue<AppendOp*> unwritten = std::exchange(unwritten_, {});
   RingQueue<SegmentRoller::RolledSegment> rolled = roller_.take_pending();
-  derived_files_.drop_seals();
+  derived_files_.drop_seals();  // cancels the pending index writes of rolled segments
   const bool is_full = error.code == ErrorCode::kDiskFull;
   const bool reloads = (is_full || is_shortage(error)) &&
                        (lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading));

@@ -294,8 +294,9 @@ Status ProducerCore::join_transaction(std::vector<PendingBatch>& batches) {
 }
 
 Result<VerificationToken> ProducerCore::guard_for(LogCore& log, Sequence sequence) const {
+  constexpr int kVerificationVersion = 2;  // Kafka's transaction version
   return run_and_wait<VerificationToken>(log.route(), [&] {
-    return log.start_verification(identity_.id, identity_.epoch, sequence, 2);
+    return log.start_verification(identity_.id, identity_.epoch, sequence, kVerificationVersion);
   });
 }
 

@@ -75,7 +75,7 @@ class CoordinatorCore final : public StoreWatcher,
   Result<std::vector<TransactionInfo>> list() const;
   void abort_timed_out(const Callback<std::size_t>& done);
   void expire_idle(const Callback<std::size_t>& done);
-  /// Whether the partition is known to be gone, as opposed to stored somewhere out of reach.
+  /// Whether the partition is known to be deleted, rather than in a missing data directory.
   bool is_deleted(const TopicPartition& name) const;
   void forget_absent(const std::string& topic);
 
@@ -87,7 +87,7 @@ class CoordinatorCore final : public StoreWatcher,
  private:
   using Then = std::function<void(const Status&)>;
   using Logs = std::vector<std::shared_ptr<LogCore>>;
-  class Pass;
+  class Pass;  // one sweep over all transactional ids, for timeouts or expiry
   struct InitRequest : InitProducer {
     bool defers_sync = false;
   };

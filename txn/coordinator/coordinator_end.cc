@@ -183,7 +183,7 @@ void CoordinatorCore::complete(TxnMetadata& txn) {
 
 void CoordinatorCore::send_marker(TxnMetadata& txn, const TopicPartition& partition) {
   const StoreCore::Presence log = store_.find(partition);
-  if (!log.exists && is_deleted(partition)) return;  // nothing is left to be ended there
+  if (!log.exists && is_deleted(partition)) return;  // a deleted partition needs no marker
   Change& change = *txn.change;
   if (log.open == nullptr) {
     change.unmarked.push_back(partition);

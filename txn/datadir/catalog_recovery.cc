@@ -70,7 +70,8 @@ bool CatalogRecovery::is_usable(const DirectoryId& id) const {
   return source != nullptr && !source->data_dir->has_failed();
 }
 
-/// Such a directory does not become a member, or the next startup would report it as missing.
+/// A new directory that failed before it was formatted does not become a member, or the next
+/// startup would report it as missing.
 bool CatalogRecovery::may_be_blank(const Source& source) const {
   if (source.file || !source.data_dir->has_failed()) return false;
   return std::ranges::none_of(scan_.partitions(), [&](const auto& partition) {
@@ -149,7 +150,7 @@ Result<CatalogContents> CatalogRecovery::recover(std::vector<std::string>& notes
   return contents;
 }
 
-/// If so, the original must not return as the log.
+/// The original of a restored log must not replace it when its disk returns.
 bool CatalogRecovery::is_restored_elsewhere(const CatalogContents& contents,
                                             const LogCopy& recorded, const LogCopy& found) const {
   return find_source(recorded.directory) == nullptr &&

@@ -194,7 +194,7 @@ Status DataDir::begin(const std::string& cluster_id, std::int32_t node_id) {
 }
 
 Status DataDir::begin(const MetaProperties& identity) {
-  if (!meta_ && !is_borrowed_) {
+  if (!meta_ && !is_borrowed_) {  // an offline tool does not format a directory with partitions
     const std::string text = encode_meta_properties(identity);
     ONCELOG_TRY(reserve_.run(Reserve::Use::kDirectory, [&] {
       return replace_file(files_, options_.path, std::string(kMetaPropertiesFile), bytes_of(text));

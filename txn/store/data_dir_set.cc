@@ -141,7 +141,8 @@ Status DataDirSet::mark_unavailable(const std::string& path, const Error& error)
 
 /// Finishes interrupted moves and deletions, and reports the directories that were left out.
 void DataDirSet::apply_catalog() {
-  // A tool usually opens one directory of several, and changes only the logs that it is given.
+  // An offline tool (`maintenance`) usually opens one directory of several, and changes only the
+  // logs that it is given.
   if (!options_.maintenance) catalog_.propagate();
   for (const TopicPartition& name : catalog_.names_with_obsolete_copies()) {
     std::vector<std::string> renamed;
@@ -161,7 +162,7 @@ void DataDirSet::apply_catalog() {
   }
 }
 
-/// After a move by hand or an interrupted one, they would make a backup report the log as lost.
+/// A manual or interrupted move leaves checkpoints that would make a backup report a lost log.
 void DataDirSet::erase_checkpoints_elsewhere(const std::map<TopicPartition, LogLocation>& logs) {
   if (started_.size() == 1) return;
   for (const auto& [name, location] : logs) {

@@ -1,4 +1,5 @@
-// The steps of opening a log: claim the name, create, recover, write the sidecar, register.
+// The steps of opening a log: claim the name, create, record it in the catalog, recover, write the
+// sidecar, register.
 #include "txn/store/log_opener.h"
 
 #include <algorithm>
@@ -295,7 +296,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   if (opening.defers_syncs) effects.synced_later = data_dir.device();
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));
   log.is_damaged = loaded.read_only;  // otherwise the corruption has been truncated
-  if (loaded.read_only) {             // it stays as clean as it was
+  if (loaded.read_only) {             // nothing was modified, so its clean-shutdown state is kept
     log.is_modified = was_modified;
     log.is_unclean = was_unclean;
   } else {
