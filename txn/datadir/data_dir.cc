@@ -12,6 +12,7 @@
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
+#include "storage/base/unique_number.h"
 #include "storage/base/xxh3.h"
 #include "storage/journal/journal_file.h"
 #include "storage/segment/file_names.h"
@@ -429,12 +430,11 @@ std::string hex_of(const Uuid& id) {
 }
 
 Uuid make_uuid(std::string_view seed, std::int64_t wall_ms, std::int64_t monotonic_ns) {
-  static std::atomic<std::uint64_t> counter{0};
   std::string text(seed);
   std::array<std::byte, 24> numbers{};
   store_be(std::span(numbers), 0, wall_ms);
   store_be(std::span(numbers), 8, monotonic_ns);
-  store_be(std::span(numbers), 16, static_cast<std::int64_t>(++counter));
+  store_be(std::span(numbers), 16, static_cast<std::int64_t>(next_unique_number()));
   for (const std::byte b : numbers)
     text.push_back(static_cast<char>(b));
   const Hash128 hash = xxh3_128(std::as_bytes(std::span(text)));

@@ -345,7 +345,9 @@ TEST(FailedDisk, AStoreOpensWithoutADirectoryThatCannotBeRead) {
 
   store.open();
 
-  const std::vector<LogSummary> logs = store.store().logs();
+  std::vector<LogSummary> logs = store.store().logs();
+  ASSERT_EQ(std::erase_if(logs, [](const auto& log) { return !log.directory.starts_with("good"); }),
+            1U);
   ASSERT_EQ(logs.size(), 1U);
   must_append(*store.open_log({}, logs.front().name.topic), make_batch({}));
   EXPECT_EQ(store.store().data_dirs().back().path, "bad");

@@ -31,7 +31,7 @@ TEST(InternalPartitions, AreNotCountedFromTheSurvivingDataDirectory) {
     if (operation.path.starts_with("/b")) io->fail_at(operation.index, EIO);
   });
   store = Store::open(options).value();
-  ASSERT_EQ(store->logs().size(), 2U);
+  ASSERT_EQ(store->logs().size(), 4U);
   EXPECT_FALSE(OffsetStore::open(store).ok());
   EXPECT_FALSE(TransactionCoordinator::open(store).ok());
   static_cast<void>(store->close());

@@ -7,6 +7,7 @@
 #include "oncelog/fault_io.h"
 #include "oncelog/sim.h"
 
+#include "storage/base/unique_number.h"
 #include "storage/base/xxh3.h"
 #include "tools/torture/check/check.h"
 #include "tools/torture/load/fault_rules.h"
@@ -501,6 +502,7 @@ std::vector<Operation> draw_operations(const Swarm& swarm) {
 }
 
 RunResult run_seed(const RunOptions& options) {
+  const RepeatableNumbers repeatable_ids;
   RunResult result;
   if (options.workloads != Workloads::kStore) result = Run(options).go();
   if (options.workloads == Workloads::kLog) return result;

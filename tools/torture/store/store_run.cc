@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "storage/base/unique_number.h"
 #include "tools/torture/store/steps.h"
 
 namespace oncelog::torture::store_level {
@@ -210,6 +211,7 @@ class StoreRun {
 StoreRunResult run_store_workload(const StoreSwarm& swarm, const std::vector<Step>& steps,
                                   const WrapIo& wrap_io,
                                   const std::function<void(const std::string&)>& trace) {
+  const RepeatableNumbers repeatable_ids;
   return StoreRun(swarm, wrap_io, trace).run(steps);
 }
 
