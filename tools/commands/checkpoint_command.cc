@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "oncelog/partition_copy.h"
+#include "oncelog/recorded_loss.h"
 
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
@@ -15,6 +16,7 @@
 #include "tools/metadata/expected_partitions.h"
 #include "tools/metadata/topic_catalog.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/repair_advice.h"
 #include "tools/partition/replayed_view.h"
 
 namespace oncelog::tools {
@@ -67,6 +69,17 @@ bool report_source_loss(FileSystem& files, const std::string& path) {
   return !losses.empty();
 }
 
+/// Reports the losses that a store recorded and that have not been acknowledged.
+bool report_recorded_losses(FileSystem& files, const std::string& path) {
+  const auto losses = list_recorded_losses(files, path);
+  // Copying reports a directory that cannot be listed.
+  if (!losses.ok() || losses->empty()) return false;
+  for (const RecordedLoss& loss : *losses)
+    print_error(text("{}: {}", path, to_string(loss)));
+  print_error(text("next: {}", step_for_recorded_loss(path)));
+  return true;
+}
+
 /// `serve` finishes an interrupted topic deletion at startup, which would delete the restored copy.
 Status require_no_pending_deletion(FileSystem& files, const std::string& partition,
                                    const std::string& destination) {
@@ -93,6 +106,7 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
   const Progress progress(text("copying {}", arguments.directory));
   for (const std::string& path : listing.partitions) {
     if (report_source_loss(view.files ? *view.files : io.files(), path)) has_loss = true;
+    if (report_recorded_losses(io.files(), path)) has_loss = true;
   }
   if (!listing.is_data_dir) {
     const std::string& path = listing.partitions.front();
@@ -109,8 +123,26 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
   return back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions);
 }
 
+/// Names the next step for a partition that is listed but has no directory.
+void print_step_for_missing(const MissingPartition& missing, const std::string& data_dir) {
+  const std::string& reason = missing.reason.message;
+  if (!reason.starts_with("it has no directory")) return;
+  const std::string name = to_string(missing.name);
+  if (reason.ends_with("-offset-checkpoint")) {
+    print_error(
+        text("next: restore {} from a replica or backup, or forget it with "
+             "`oncelog recover {} --accept-loss`",
+             name, as_shell_argument(data_dir)));
+  } else {
+    print_error(
+        text("next: move {} back, restore it from a replica or backup, or create it empty "
+             "with `oncelog produce {} </dev/null`",
+             name, as_shell_argument(missing.reason.path)));
+  }
+}
+
 /// Prints what the copy lacks, and returns the exit code.
-int report_faults(const DataDirectoryCopy& result, bool has_loss) {
+int report_faults(const DataDirectoryCopy& result, const std::string& data_dir, bool has_loss) {
   for (const PartitionCopy& copy : result.partitions) {
     if (!copy.corruption) continue;
     print_error(text("copied with the source's corruption: {}", to_string(*copy.corruption)));
@@ -121,6 +153,7 @@ int report_faults(const DataDirectoryCopy& result, bool has_loss) {
   for (const MissingPartition& missing : result.missing) {
     print_error(text("the copy is incomplete; left out {} ({})", to_string(missing.name),
                      to_string(missing.reason)));
+    print_step_for_missing(missing, data_dir);
     code = std::max(code, exit_code_of(missing.reason));
   }
   return code;
@@ -164,7 +197,7 @@ int run(const CheckpointArguments& arguments) {
     print_line("{}: copied {}, log end offset {}", copy.path, count_text(copy.segments, "segment"),
                copy.log_end);
   }
-  const int code = report_faults(*result, has_loss);
+  const int code = report_faults(*result, listing->data_dir, has_loss);
   if (arguments.json) {
     print_line(
         "{}", to_text(checkpoint_json(*result, listing->is_data_dir, has_loss, code == kExitFine)));

@@ -11,6 +11,7 @@
 
 #include "oncelog/control_record.h"
 #include "oncelog/record_batch.h"
+#include "oncelog/verify.h"
 
 #include "tools/commands/commands.h"
 #include "tools/common/interrupt.h"
@@ -235,6 +236,14 @@ void print(const ProduceArguments& options, const Produced& produced, bool ok) {
   }
 }
 
+/// Whether the offset checkpoints show that a partition without a directory had records.
+bool is_lost_partition(const std::string& directory) {
+  const auto io = system_io();
+  const Result<PartitionPlace> place = partition_place(directory);
+  if (!io.ok() || !place.ok()) return false;  // opening the log reports these
+  return std::ranges::count(find_absent_partitions((*io)->files(), place->root), place->name) > 0;
+}
+
 int run(ProduceArguments options) {
   if (options.abort && !options.transaction) {
     print_error("--abort requires --transaction");
@@ -253,7 +262,14 @@ int run(ProduceArguments options) {
   if (options.durability == "written") edit.options.durability = Durability::kWritten;
   std::optional<Produced> produced;
   int interrupt = 0;
+  const bool was_lost = is_lost_partition(options.directory);
   const Status status = edit_log(edit, [&](const EditedLog& edited) -> Status {
+    if (was_lost && edited.before.log_end == 0) {
+      print_error(
+          text("{}: had a checkpoint entry but no directory; it restarts at offset 0, so "
+               "reset its consumers",
+               edited.log.directory()));
+    }
     ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(edited.log, options));
     LineAppender appender(edited.log, options, writer, edited.io.clock());
     Status appended = append_lines(edited, options, appender);

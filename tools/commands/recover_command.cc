@@ -1,5 +1,8 @@
 // `oncelog recover`: opens logs as a writer would, reports what recovery did, closes them cleanly.
+#include <algorithm>
 #include <memory>
+#include <set>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +11,7 @@
 #include "oncelog/recovery_report.h"
 
 #include "tools/commands/commands.h"
+#include "tools/common/io_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/each_partition.h"
 #include "tools/partition/log_edit.h"
@@ -88,6 +92,76 @@ Result<Json> recover_one(Store& store, FileSystem& files, const std::string& dir
                        {"losses", losses_json(losses, options.accept_loss)}});
 }
 
+/// The partitions that the offset checkpoints list but that have no directory. Unlike
+/// `find_absent_partitions` it includes entries at offset 0, which also make a backup fail.
+std::set<TopicPartition> find_missing_partitions(const PartitionListing& listing) {
+  std::set<TopicPartition> missing;
+  if (!listing.is_data_dir) return missing;
+  for (const char* const kind : {"recovery-point", "replication", "log-start"}) {
+    const auto content = read_text_file(text("{}/{}-offset-checkpoint", listing.data_dir, kind));
+    if (!content.ok()) continue;  // the store reports an unreadable file
+    std::istringstream fields(*content);
+    std::string topic;
+    std::string partition;
+    Offset number = 0;
+    fields >> number >> number;  // the version and the number of entries
+    while (fields >> topic >> partition >> number) {
+      if (auto name = parse_partition_name(text("{}-{}", topic, partition)))
+        missing.insert(*std::move(name));
+    }
+  }
+  std::erase_if(missing, [&](const TopicPartition& name) {
+    const std::string path = text("{}/{}", listing.data_dir, to_string(name));
+    // An unreadable directory, or one of an unfinished move or deletion, is not a loss.
+    const auto is_its_directory = [&](const PartitionListing::Skipped& other) {
+      return other.path == path ||
+             (other.path.starts_with(path + ".") && !other.path.ends_with("-stray"));
+    };
+    return std::ranges::count(listing.partitions, path) > 0 ||
+           std::ranges::any_of(listing.skipped, is_its_directory);
+  });
+  return missing;
+}
+
+/// Deleting a log removes its checkpoint entries. Creation fails if the log exists anywhere, so
+/// this cannot delete records.
+Status forget_partition(Store& store, const TopicPartition& name) {
+  ONCELOG_TRY(store.create_logs({NewLog{name}}).front().log.status());
+  return store.delete_log(name);
+}
+
+/// Warns of each missing partition, or forgets it with --accept-loss. Returns the exit code.
+int recover_missing(Store& store, const PartitionListing& listing, const RecoverArguments& options,
+                    Json::Array& reports) {
+  int code = kExitFine;
+  const std::vector<LogSummary> logs = store.logs();
+  for (const TopicPartition& name : find_missing_partitions(listing)) {
+    const std::string path = text("{}/{}", listing.data_dir, to_string(name));
+    const auto known = std::ranges::find(logs, name, &LogSummary::name);
+    if (known != logs.end()) {
+      if (known->directory != path)
+        print_error(
+            text("{}: has a checkpoint entry, but the log is in {}", path, known->directory));
+      continue;
+    }
+    bool is_forgotten = false;
+    if (options.accept_loss) {
+      const Status forgotten = forget_partition(store, name);
+      is_forgotten = forgotten.ok();
+      if (!is_forgotten) code = std::max(code, fail(forgotten.error()));
+    } else {
+      print_error(
+          text("{}: has a checkpoint entry but no directory; restore it from a replica or "
+               "backup, or forget it with `oncelog recover {} --accept-loss`",
+               path, as_shell_argument(listing.data_dir)));
+    }
+    if (is_forgotten && !options.json)
+      print_line("{}: has no directory; its checkpoint entries are removed", path);
+    reports.push_back(Json::object({{"directory", path}, {"accepted", is_forgotten}}));
+  }
+  return code;
+}
+
 Result<int> recover_all(const RecoverArguments& options) {
   ONCELOG_TRY_ASSIGN(const auto io, writer_io(options.dry_run));
   ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io->files(), options.path));
@@ -97,7 +171,8 @@ Result<int> recover_all(const RecoverArguments& options) {
   }
   std::shared_ptr<Store> store;
   // A journal of deleted logs would prevent their restoration from a backup.
-  if (!listing.partitions.empty() || listing.has_journal) {
+  if (!listing.partitions.empty() || listing.has_journal ||
+      !find_missing_partitions(listing).empty()) {
     ONCELOG_TRY_ASSIGN(store, open_store({listing.data_dir}, io));
   }
   if (listing.partitions.empty() && !options.json) print_line("{}: no partitions", options.path);
@@ -114,10 +189,14 @@ Result<int> recover_all(const RecoverArguments& options) {
                                  {"error", to_string(recovered.error().code)},
                                  {"message", to_string(recovered.error())}}));
   }
+  Json::Array missing;
+  if (store) code = std::max(code, recover_missing(*store, listing, options, missing));
   const Status closed = store ? store->close() : Status{};
   if (!closed.ok()) code = std::max(code, fail(closed.error()));
-  if (options.json)
-    options.print_json(Json::object({{"ok", code == kExitFine}, {"logs", std::move(logs)}}));
+  if (options.json) {
+    options.print_json(Json::object(
+        {{"ok", code == kExitFine}, {"logs", std::move(logs)}, {"missing", std::move(missing)}}));
+  }
   return code;
 }
 
@@ -146,7 +225,7 @@ void add_recover(Cli& cli) {
       .choice("--on-holed-tail", options->on_holed_tail, {"cut", "fail"},
               "on a hole in unacknowledged data: truncate and keep a copy, or fail")
       .flag("--accept-loss", options->accept_loss,
-            "acknowledge lost records, so that they are no longer reported");
+            "acknowledge recorded losses, and forget a data directory's missing partitions");
   options->declare(command).action([options] { return run(*options); });
 }
 

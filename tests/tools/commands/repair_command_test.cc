@@ -1,4 +1,6 @@
 // repair on every directory that a crash or damage left: verified afterwards, or told what is left.
+#include <filesystem>
+#include <fstream>
 #include <set>
 #include <string>
 
@@ -124,6 +126,87 @@ TEST(Repair, WritesATopicId) {
 
   EXPECT_EQ(test::text_of(copy.files().at("partition.metadata")), "version: 0\ntopic_id: " + id);
   EXPECT_EQ(run_program("repair --topic-id short " + copy.partition).exit_code, 2);
+}
+
+class RecoverLoss : public ::testing::Test {
+ protected:
+  std::string at(const std::string& name) const { return (temp_.path() / name).string(); }
+  ProgramRun produce(const std::string& name) const {
+    return run_program("produce " + at(name), "seq 300 | ");
+  }
+  ProgramRun back_up() const {
+    std::filesystem::remove_all(at("backup"));
+    return run_program("checkpoint " + at("data") + " " + at("backup"));
+  }
+  ProgramRun recover(const std::string& arguments) const {
+    return run_program("recover " + at(arguments));
+  }
+  void SetUp() override {
+    ASSERT_EQ(produce("data/a-0").exit_code, 0);
+    ASSERT_EQ(produce("data/b-0").exit_code, 0);
+  }
+
+  test::TempDirectory temp_;
+};
+
+TEST_F(RecoverLoss, ARemovedPartitionIsReportedUntilItIsForgotten) {
+  std::filesystem::remove_all(at("data/a-0"));
+  const std::string step = "oncelog recover " + at("data") + " --accept-loss";
+  EXPECT_NE(recover("data").errors.find(step), std::string::npos);
+  EXPECT_EQ(recover("data --accept-loss --dry-run").exit_code, 0);
+  EXPECT_EQ(recover("data/b-0 --accept-loss").exit_code, 0);
+  const ProgramRun incomplete = back_up();
+  EXPECT_EQ(incomplete.exit_code, 1);
+  EXPECT_NE(incomplete.errors.find(step), std::string::npos) << incomplete.errors;
+  // The copy lists the partition at offset 0.
+  EXPECT_NE(recover("backup").errors.find("a-0: has a checkpoint entry"), std::string::npos);
+
+  const ProgramRun accepted = recover("data --accept-loss --json");
+
+  EXPECT_NE(accepted.out.find(R"(a-0","accepted":true)"), std::string::npos) << accepted.errors;
+  EXPECT_FALSE(std::filesystem::exists(at("data/a-0")));
+  EXPECT_EQ(recover("data").errors, "");
+  EXPECT_EQ(back_up().exit_code, 0);
+}
+
+TEST_F(RecoverLoss, ForgetsTheLastPartitionsOfADataDirectory) {
+  std::filesystem::remove_all(at("data/a-0"));
+  std::filesystem::remove_all(at("data/b-0"));
+
+  EXPECT_EQ(recover("data --accept-loss").exit_code, 0);
+
+  EXPECT_EQ(back_up().exit_code, 0);
+}
+
+TEST_F(RecoverLoss, KeepsALogThatIsInAnotherDataDirectory) {
+  ASSERT_EQ(run_program("move " + at("data/a-0") + " " + at("other")).exit_code, 0);
+  std::ofstream(at("data/recovery-point-offset-checkpoint")) << "0\n2\na 0 300\nb 0 300\n";
+
+  EXPECT_EQ(recover("data --accept-loss").exit_code, 0);
+
+  EXPECT_EQ(produce("data/a-0").exit_code, 2);
+  EXPECT_EQ(run_program("move " + at("other/a-0") + " " + at("data")).exit_code, 0);
+  EXPECT_EQ(produce("data/a-0").out, "300 records at offsets 300 to 599\n");
+}
+
+TEST_F(RecoverLoss, ProduceWarnsWhenItRecreatesARemovedPartition) {
+  std::filesystem::remove_all(at("data/a-0"));
+
+  EXPECT_NE(produce("data/a-0").errors.find("restarts at offset 0"), std::string::npos);
+  EXPECT_EQ(produce("data/a-0").errors, "");
+  EXPECT_EQ(produce("data/c-0").errors, "");
+}
+
+TEST_F(RecoverLoss, CheckpointFailsUntilARecordedLossIsAcknowledged) {
+  std::ofstream(at("data/a-0/oncelog-lost-300-399")).close();
+
+  const ProgramRun incomplete = back_up();
+
+  EXPECT_EQ(incomplete.exit_code, 1);
+  EXPECT_NE(incomplete.errors.find("300 to 399"), std::string::npos) << incomplete.errors;
+  EXPECT_TRUE(std::filesystem::exists(at("backup/a-0/oncelog-lost-300-399")));
+  EXPECT_EQ(recover("data --accept-loss").exit_code, 0);
+  EXPECT_EQ(back_up().exit_code, 0);
 }
 
 }  // namespace
