@@ -75,7 +75,8 @@ void SimMachine::rename(const std::string& from, const std::string& to) {
 
 std::vector<std::string> SimMachine::paths_with(const std::string& part) const {
   std::vector<std::string> paths = disk_->paths();
-  std::erase_if(paths, [&](const std::string& path) { return path.find(part) == path.npos; });
+  std::erase_if(paths,
+                [&](const std::string& path) { return path.find(part) == std::string::npos; });
   return paths;
 }
 

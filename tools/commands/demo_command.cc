@@ -52,8 +52,8 @@ class Writer {
   }
 
   Status start() {
-    const auto become_writer = [this](int reports) {
-      return exec_own_command("demo-writer", directory_.c_str(), reports, kReportDescriptor);
+    const auto become_writer = [this](int descriptor) {
+      return exec_own_command("demo-writer", directory_.c_str(), descriptor, kReportDescriptor);
     };
     ONCELOG_TRY_ASSIGN(const PipedChild child,
                        start_piped_child(ChildLifetime::kDiesWithParent, become_writer));

@@ -70,6 +70,43 @@ Status remove_sidecar(FileSystem& files, const std::string& directory) {
   return files.sync_directory(directory);
 }
 
+struct TruncationRequest {
+  TopicPartition name;
+  std::string directory;
+  TruncationOptions truncation;
+  bool restart = false;  // delete all segments and start an empty one
+  CheckpointedState checkpointed;
+  RecoverOptions options;
+};
+
+/// The part of a truncation that runs on the executor.
+Result<LoadedLog> truncate_and_recover(FileSystem& files, DataDir& data_dir,
+                                       const TruncationRequest& request) {
+  const auto& [name, directory, truncation, restart, checkpointed, options] = request;
+  // The log may end below the requested offset, which must not look like a loss.
+  const Offset high_watermark = data_dir.checkpointed_state_of(name).high_watermark.value_or(0);
+  const bool may_exceed_end = !restart && high_watermark > *checkpointed.recovery_point;
+  if (may_exceed_end) data_dir.set_high_watermark(name, *checkpointed.recovery_point);
+  ONCELOG_TRY(data_dir.write());
+  ONCELOG_TRY(remove_sidecar(files, directory));
+  if (restart) {
+    const std::string no_epochs = LeaderEpochCache().encode();
+    ONCELOG_TRY(replace_file(files, directory, std::string(kLeaderEpochFile),
+                             std::as_bytes(std::span(no_epochs))));
+    ONCELOG_TRY(restart_segment_files(files, directory, truncation.offset));
+  } else {
+    ONCELOG_TRY(truncate_segment_files(files, directory, truncation));
+  }
+  data_dir.set_log_start(name, *checkpointed.log_start);
+  ONCELOG_TRY(data_dir.write());
+  ONCELOG_TRY_ASSIGN(LoadedLog loaded, recover_log(files, directory, checkpointed, options));
+  if (may_exceed_end) {
+    data_dir.set_high_watermark(name, std::min(high_watermark, loaded.log_end));
+    ONCELOG_TRY(data_dir.write());
+  }
+  return loaded;
+}
+
 }  // namespace
 
 LogReloader::LogReloader(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
@@ -129,8 +166,8 @@ void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& don
     lifecycle_.defer([this, offset, fully, done] { truncate(offset, fully, done); });
     return;
   }
-  if (env_.data_dir->replayed_journal().holds(
-          metadata_.name())) {  // a replay would undo the truncation
+  // A replay would undo the truncation.
+  if (env_.data_dir->replayed_journal().holds(metadata_.name())) {
     tasks_.run_retrying(
         [data_dir = env_.data_dir, name = metadata_.name()] {
           return data_dir->replayed_journal().sync_and_release(name);
@@ -171,32 +208,10 @@ void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& don
   truncation.readers = segments_.readers_from(truncation.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
-      [&files = *env_.files, data_dir = env_.data_dir, name = metadata_.name(),
-       directory = metadata_.directory(), truncation, restart, checkpointed,
-       options]() -> Result<LoadedLog> {
-        // The log may end below the requested offset, which must not look like a loss.
-        const Offset high_watermark =
-            data_dir->checkpointed_state_of(name).high_watermark.value_or(0);
-        const bool may_exceed_end = !restart && high_watermark > *checkpointed.recovery_point;
-        if (may_exceed_end) data_dir->set_high_watermark(name, *checkpointed.recovery_point);
-        ONCELOG_TRY(data_dir->write());
-        ONCELOG_TRY(remove_sidecar(files, directory));
-        if (restart) {
-          const std::string no_epochs = LeaderEpochCache().encode();
-          ONCELOG_TRY(replace_file(files, directory, std::string(kLeaderEpochFile),
-                                   std::as_bytes(std::span(no_epochs))));
-          ONCELOG_TRY(restart_segment_files(files, directory, truncation.offset));
-        } else {
-          ONCELOG_TRY(truncate_segment_files(files, directory, truncation));
-        }
-        data_dir->set_log_start(name, *checkpointed.log_start);
-        ONCELOG_TRY(data_dir->write());
-        ONCELOG_TRY_ASSIGN(LoadedLog loaded, recover_log(files, directory, checkpointed, options));
-        if (may_exceed_end) {
-          data_dir->set_high_watermark(name, std::min(high_watermark, loaded.log_end));
-          ONCELOG_TRY(data_dir->write());
-        }
-        return loaded;
+      [&files = *env_.files, data_dir = env_.data_dir,
+       request = TruncationRequest{metadata_.name(), metadata_.directory(), truncation, restart,
+                                   checkpointed, options}] {
+        return truncate_and_recover(files, *data_dir, request);
       },
       offset, done);
 }

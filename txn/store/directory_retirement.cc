@@ -62,7 +62,7 @@ Status retire_directory(Io& io, DataDirSet& directories, LogRegistry& registry,
   ONCELOG_TRY(check_is_lost(io.files(), directories, catalog_path));
 
   std::map<TopicPartition, RegisteredLog> claimed;
-  const Status retired = [&]() -> Status {
+  Status retired = [&]() -> Status {
     for (const TopicPartition& name : names) {
       ONCELOG_TRY_ASSIGN(RegisteredLog log, registry.begin_delete(name));
       claimed.emplace(name, std::move(log));

@@ -1,4 +1,6 @@
 // `checkpoint`: independent copies, whole data directories and Kafka's clean-shutdown marker.
+#include <nlohmann/json.hpp>
+
 #include "tests/support/golden.h"
 #include "tests/tools/migrate/source_fixture.h"
 

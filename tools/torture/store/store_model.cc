@@ -140,12 +140,12 @@ void Incarnation::allow_removal_below(Offset offset) {
 
 void Incarnation::allow_compaction(const Outcomes& outcomes) {
   std::set<std::uint32_t> later_keys;
-  for (auto record = records.rbegin(); record != records.rend(); ++record) {
+  for (std::size_t i = records.size(); i-- > 0;) {
+    ModelRecord& record = records[i];
     const Outcome outcome =
-        record->transaction == kNoTransaction ? Outcome::kCommitted : outcomes[record->transaction];
-    if (outcome != Outcome::kCommitted || later_keys.contains(record->key))
-      record->removable = true;
-    if (outcome != Outcome::kNotCommitted) later_keys.insert(record->key);
+        record.transaction == kNoTransaction ? Outcome::kCommitted : outcomes[record.transaction];
+    if (outcome != Outcome::kCommitted || later_keys.contains(record.key)) record.removable = true;
+    if (outcome != Outcome::kNotCommitted) later_keys.insert(record.key);
   }
 }
 
