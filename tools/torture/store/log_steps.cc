@@ -206,6 +206,7 @@ void interfere_with_copy(StoreWorld& world, std::size_t log, const std::string& 
     done = done || operation.path == prefix + "oncelog.catalog";
     const bool creates_segment = operation.kind == SimOperationKind::kCreate &&
                                  operation.path.starts_with(prefix) &&
+                                 operation.path.find("-delete/") != std::string::npos &&
                                  operation.path.ends_with(".log");
     if (!creates_segment || std::exchange(done, true)) return;
     sim::Random own(seed);
