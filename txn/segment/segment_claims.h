@@ -88,6 +88,7 @@ class SegmentClaims {
   SegmentClaims();
   SegmentClaims(const SegmentClaims&) = delete;
   SegmentClaims& operator=(const SegmentClaims&) = delete;
+  ~SegmentClaims() = default;
 
   /// The use of a claim that conflicts with the wanted one. Without a range, only conflicts of the
   /// whole log count.
