@@ -80,6 +80,8 @@ bool append_record(StoreWorld& world, Client& client, std::size_t log, sim::Rand
       batch_of(record, {producer.identity, sequence, true}, world.machine.clock().wall_ms()),
       {.durability = Durability::kDurable, .guard = *guard});
   if (!transactional_call(world, "Log::append", result.status())) return false;
+  // The client restarts its sequence for a deletion, which may fail and leave the earlier batches.
+  if (result->duplicate && world.session.lost_partition) return false;
   world.incarnation(log).acknowledge(record.id, result->first_offset, result->durable);
   return true;
 }
