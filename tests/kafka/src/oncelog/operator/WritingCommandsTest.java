@@ -57,7 +57,7 @@ class WritingCommandsTest {
     edit(Set.of(), "produce", "plain", "--transaction");
     edit(Set.of(), "delete-records", "plain", 1);
     edit(Set.of(), "compact", "keyed");
-    edit(Set.of(), "move", "moved", box.path("disk2"));
+    edit(Set.of("oncelog.catalog"), "move", "moved", box.path("disk2"));
     Path segment = data.resolve("truncated-0/" + SEGMENT + ".log");
     byte[] bytes = Files.readAllBytes(segment);
     bytes[bytes.length - 2] ^= 1; // in the COMMIT marker
