@@ -202,8 +202,11 @@ Status DirectorySource::add_sealed_segments(const std::vector<Offset>& bases, Of
     segment.base_offset = bases[i];
     segment.bytes = listed->size;
     segment.fingerprint = fingerprint_of(*listed);
-    segment.may_hard_link = options_.hard_links;
-    segment.has_index_files = bases[i + 1] <= recovery_point;
+    const bool is_durable = bases[i + 1] <= recovery_point;
+    // After a failed sync the bytes may be only in the page cache, and another sync succeeds
+    // without writing them.
+    segment.may_hard_link = options_.hard_links && is_durable;
+    segment.has_index_files = is_durable;
     segment.open = [&files = files_, path, before = *listed]() -> Result<std::shared_ptr<File>> {
       ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
       ONCELOG_TRY_ASSIGN(const FileStat now, file->stat());

@@ -1,4 +1,6 @@
 // `checkpoint`: independent copies, whole data directories and Kafka's clean-shutdown marker.
+#include <fstream>
+
 #include <nlohmann/json.hpp>
 
 #include "tests/support/golden.h"
@@ -12,6 +14,8 @@ using CheckpointCommand = SourceFixture;
 TEST_F(CheckpointCommand, SharesSegmentsOnlyOnRequest) {
   append(0, testing::make_batch({.value = "a"}));
   append(1, testing::make_batch({.value = "b"}), 1);
+
+  std::ofstream(at("data/recovery-point-offset-checkpoint")) << "0\n1\nt 0 1\n";
 
   run("checkpoint @data/t-0 @copy");
   run("checkpoint @data/t-0 @linked --hard-links");

@@ -121,6 +121,21 @@ TEST_F(DirectoryCopy, ReportsALostSegmentThatTheSidecarDoesNotListYet) {
   EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().open_log({"t", 0}, {}));
 }
 
+TEST_F(DirectoryCopy, DoesNotLinkASegmentWhoseSyncFailed) {
+  start_with_batches(3, {.durability = Durability::kWritten});
+  ASSERT_OK(machine_.faults().add({.on = FaultPoint::kFsync, .file = "*.log"}));
+  EXPECT_ERROR(ErrorCode::kIo, log_->flush());
+  ASSERT_OK(disk_->write_file("/a/t-0/00000000000000000003.log", {}));
+
+  ASSERT_OK(copy_partition_directory(machine_.io(), "/a/t-0", "/backup", {.hard_links = true}));
+
+  machine_.lose_power();
+  ASSERT_OK(machine_.start({"/backup"}));
+  const auto restored = machine_.store().open_log({"t", 0}, {});
+  ASSERT_OK(restored);
+  EXPECT_EQ(read_offsets(**restored, Isolation::kReadUncommitted), (Offsets{0, 1, 2}));
+}
+
 TEST_F(DirectoryCopy, ReportsASegmentThatARunningLogHasLost) {
   start_with_batches(7, {.segment_bytes = 2 * batch_bytes() + 20});
   restart_cleanly();
