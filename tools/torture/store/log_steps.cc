@@ -204,10 +204,9 @@ void interfere_with_copy(StoreWorld& world, std::size_t log, const std::string& 
                         afterwards = std::move(afterwards)](const SimOperation& operation) mutable {
     // A move then copies on the log's executor, where the simulator cannot play another thread.
     done = done || operation.path == prefix + "oncelog.catalog";
-    const bool creates_segment = operation.kind == SimOperationKind::kCreate &&
-                                 operation.path.starts_with(prefix) &&
-                                 operation.path.find("-delete/") != std::string::npos &&
-                                 operation.path.ends_with(".log");
+    const bool creates_segment =
+        operation.kind == SimOperationKind::kCreate && operation.path.starts_with(prefix) &&
+        operation.path.find("-delete/") != std::string::npos && operation.path.ends_with(".log");
     if (!creates_segment || std::exchange(done, true)) return;
     sim::Random own(seed);
     const bool may_truncate = log >= world.swarm.transactional_logs;
