@@ -33,6 +33,10 @@ enum class Mutant : std::uint8_t {
   kHardLinkKept,         ///< appends reach a segment that a backup shares
   kWriteUnsplit,         ///< a write exceeds unsynced_bytes_max
   kMissingLogsDropped,   ///< the logs of a missing disk count as deleted
+  kTailNotPinned,        ///< a sync frees journal entries whose batches are only in memory
+  kTailWrittenEarly,     ///< batches reach their segment before their frame is durable
+  kRolledSegmentLost,    ///< replay does not create a segment that only the journal names
+  kFenceIgnored,         ///< after a journal failure, logs sync in any order
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

@@ -23,6 +23,10 @@ class SyncByPath final : public FileSystemSync {
 
 }  // namespace
 
+bool File::use_direct_io() {
+  return false;
+}
+
 Status File::write_parts_at(std::int64_t position,
                             std::span<const std::span<const std::byte>> parts) {
   std::vector<std::byte> bytes;

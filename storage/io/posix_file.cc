@@ -152,6 +152,16 @@ Status PosixFile::write_some_parts(std::int64_t position,
   return {};
 }
 
+bool PosixFile::use_direct_io() {
+  const int flags = ::fcntl(fd_.get(), F_GETFL);
+  if (flags < 0 || ::fcntl(fd_.get(), F_SETFL, flags | O_DIRECT) != 0) return false;
+  // A device with larger blocks accepts the flag and rejects the transfers.
+  alignas(kDirectReadAlignment) std::array<std::byte, kDirectReadAlignment> block{};
+  if (::pread(fd_.get(), block.data(), block.size(), kDirectReadAlignment) >= 0) return true;
+  stop_direct_reads();
+  return false;
+}
+
 bool PosixFile::stop_direct_reads() const {
   const int flags = ::fcntl(fd_.get(), F_GETFL);
   const bool direct = flags >= 0 && (flags & O_DIRECT) != 0;

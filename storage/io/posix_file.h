@@ -47,6 +47,7 @@ class PosixFile final : public File {
   Status close() override;
   int native_handle() const noexcept override { return fd_.get(); }
   const std::string& path() const noexcept override { return path_; }
+  bool use_direct_io() override;
 
  private:
   Error not_open() const;

@@ -45,6 +45,9 @@ constexpr std::int64_t kBackOffNs = 1'000'000;
 /// Copying this much to the page cache takes about as long as waking a thread to do it.
 constexpr std::size_t kSmallWriteBytesMax = std::size_t{128} << 10;
 
+/// Added to an operation's index in the entry of its linked sync.
+constexpr std::uint64_t kLinkedSync = std::uint64_t{1} << 63;
+
 // These identify Linux 5.11. Before it, completions can be lost or iovecs must outlive the
 // submission.
 constexpr unsigned kFeaturesNeeded =
@@ -194,9 +197,30 @@ void UringIoQueue::fill_ring() {
     waiting_.pop_front();
     prepare(operations_[index], *entry);
     io_uring_sqe_set_data64(entry, index);
-    hand_over(&operations_[index]);
     ++in_kernel_;
+    operations_[index].entries_in_kernel = 1;
+    operations_[index].sync_result.reset();
+    link_sync(index, *entry);
+    hand_over(&operations_[index]);
   }
+}
+
+/// Does nothing if the rings have no room. The caller of `submit` then syncs the file itself.
+void UringIoQueue::link_sync(std::size_t index, io_uring_sqe& write) {
+  Operation& operation = operations_[index];
+  const IoRequest& request = operation.request;
+  // With more buffers, the entry could succeed and still leave some for the next one.
+  const bool is_whole_write = request.kind == IoRequest::Kind::kWrite &&
+                              request.buffers.size() == 1 &&
+                              operation.transfer.bytes_left() <= kBytesPerCallMax;
+  if (!request.then_sync || !is_whole_write || in_kernel_ == in_kernel_max_) return;
+  io_uring_sqe* const sync = io_uring_get_sqe(&ring_);
+  if (sync == nullptr) return;
+  io_uring_sqe_set_flags(&write, IOSQE_IO_LINK);
+  io_uring_prep_fsync(sync, request.file->native_handle(), IORING_FSYNC_DATASYNC);
+  io_uring_sqe_set_data64(sync, index | kLinkedSync);
+  ++operation.entries_in_kernel;
+  ++in_kernel_;
 }
 
 void UringIoQueue::prepare(Operation& operation, io_uring_sqe& entry) {
@@ -273,12 +297,20 @@ bool UringIoQueue::reap(std::vector<IoCompletion>& done) {
   return wake_sent_.exchange(false, std::memory_order_acq_rel);
 }
 
-void UringIoQueue::finish(std::size_t index, std::int64_t result, std::vector<IoCompletion>& done) {
+void UringIoQueue::finish(std::uint64_t token, std::int64_t result,
+                          std::vector<IoCompletion>& done) {
+  const std::size_t index = token & ~kLinkedSync;
   Operation& operation = operations_[index];
   take_over(&operation);
   ONCELOG_ASSERT(in_kernel_ > 0);
   --in_kernel_;
-  if (operation.transfer.is_ring_failure(result)) {
+  if ((token & kLinkedSync) != 0) {
+    operation.sync_result = result;
+  } else {
+    operation.result = result;
+  }
+  if (--operation.entries_in_kernel > 0) return;
+  if (operation.transfer.is_ring_failure(operation.result)) {
     if (std::exchange(operation.resubmitted, true)) {
       execute_blocking(index, done);
     } else {
@@ -286,9 +318,9 @@ void UringIoQueue::finish(std::size_t index, std::int64_t result, std::vector<Io
     }
     return;
   }
-  switch (operation.transfer.advance(result)) {
+  switch (operation.transfer.advance(operation.result)) {
     case Transfer::Next::kDone:
-      release(index, {}, done);
+      release_done(index, done);
       return;
     case Transfer::Next::kContinue:
       waiting_.push_front(index);
@@ -297,6 +329,21 @@ void UringIoQueue::finish(std::size_t index, std::int64_t result, std::vector<Io
       break;
   }
   release(index, transfer_error(operation.request, operation.transfer), done);
+}
+
+/// Completes a successful operation, with the result of its linked sync if that has run.
+void UringIoQueue::release_done(std::size_t index, std::vector<IoCompletion>& done) {
+  const Operation& operation = operations_[index];
+  Transfer sync(IoRequest::Kind::kSync, 0);
+  const bool has_run = operation.sync_result && !sync.is_ring_failure(*operation.sync_result) &&
+                       sync.advance(*operation.sync_result) != Transfer::Next::kContinue;
+  Status status;
+  if (sync.error_number() != 0) {
+    status = as_sync_failure(
+        os_error(sync.error_number(), "cannot sync", operation.request.file->path()));
+  }
+  release(index, std::move(status), done);
+  done.back().synced = has_run;
 }
 
 void UringIoQueue::wake() {

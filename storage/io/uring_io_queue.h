@@ -9,6 +9,8 @@
 // `may_block`, `poll` uses blocking calls for small writes (see small_writes.h) and for a single
 // operation that it would sleep for. Everything else runs concurrently in the ring.
 //
+// A write with `then_sync` is linked to its sync, so that the sync starts without the driver.
+//
 // A request that the ring fails to run (Transfer::is_ring_failure) is submitted once more, and then
 // executed by a blocking call, which needs no kernel thread.
 //
@@ -29,6 +31,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include <liburing.h>
@@ -63,6 +66,10 @@ class UringIoQueue final : public IoQueue {
     Transfer transfer{IoRequest::Kind::kSync, 0};
     std::vector<iovec> iovecs;
     bool resubmitted = false;  // after a failure of the ring
+    // A write and its linked sync are two entries, and are finished when both have completed.
+    int entries_in_kernel = 0;
+    std::int64_t result = 0;
+    std::optional<std::int64_t> sync_result;
   };
 
   UringIoQueue() = default;
@@ -72,12 +79,14 @@ class UringIoQueue final : public IoQueue {
   /// Moves operations from the FIFO to the submission ring while both rings have room.
   void fill_ring();
   void prepare(Operation& operation, io_uring_sqe& entry);
+  void link_sync(std::size_t index, io_uring_sqe& write);
   void prepare_write(Operation& operation, io_uring_sqe& entry);
   /// Submits the waiting operations. With `wait_until`, also sleeps until one completes.
   void enter(const Deadline* wait_until);
   /// Takes all completions; returns whether `wake` was called.
   bool reap(std::vector<IoCompletion>& done);
-  void finish(std::size_t index, std::int64_t result, std::vector<IoCompletion>& done);
+  void finish(std::uint64_t token, std::int64_t result, std::vector<IoCompletion>& done);
+  void release_done(std::size_t index, std::vector<IoCompletion>& done);
   /// These use blocking calls, for the small writes and for one operation that is not in the
   /// kernel.
   void execute_small_writes(std::vector<IoCompletion>& done);

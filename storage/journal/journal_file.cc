@@ -7,18 +7,48 @@
 #include <vector>
 
 #include "storage/base/assert.h"
+#include "storage/io/huge_pages.h"
 
 namespace oncelog {
 namespace {
 
 constexpr std::int64_t kZeroChunkBytes = std::int64_t{1} << 20;
 
+std::string numbered_name(std::string_view stem, JournalNumber number) {
+  std::string name(stem);
+  if (number > 0) name.append(".shard.").append(std::to_string(number));
+  return name;
+}
+
+std::vector<JournalNumber> numbers_of(std::string_view stem, const std::vector<DirEntry>& entries) {
+  std::vector<JournalNumber> numbers;
+  for (const DirEntry& entry : entries) {
+    const std::string& name = entry.name;
+    if (!name.starts_with(stem)) continue;
+    JournalNumber number = 0;
+    std::from_chars(name.data() + name.rfind('.') + 1, name.data() + name.size(), number);
+    if (name == numbered_name(stem, number)) numbers.push_back(number);
+  }
+  std::ranges::sort(numbers);
+  return numbers;
+}
+
+std::string guard_path(const std::string& directory, JournalNumber number) {
+  return directory + '/' + numbered_name(kJournalGuard, number);
+}
+
+Status unless_code(ErrorCode expected, Status status) {
+  return !status.ok() && status.error().code == expected ? Status{} : std::move(status);
+}
+
+Status remove_guard(FileSystem& files, const std::string& directory, JournalNumber number) {
+  return unless_code(ErrorCode::kNotFound, files.remove_directory(guard_path(directory, number)));
+}
+
 }  // namespace
 
 std::string journal_file_name(JournalNumber number) {
-  std::string name(kJournalFile);
-  if (number > 0) name.append(".shard.").append(std::to_string(number));
-  return name;
+  return numbered_name(kJournalFile, number);
 }
 
 std::string journal_path(const std::string& directory, JournalNumber number) {
@@ -31,25 +61,17 @@ std::string journal_temp_path(const std::string& directory, JournalNumber number
 
 Result<std::vector<JournalNumber>> list_journals(FileSystem& files, const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
-  std::vector<JournalNumber> numbers;
-  for (const DirEntry& entry : entries) {
-    const std::string& name = entry.name;
-    if (!name.starts_with(kJournalFile)) continue;
-    JournalNumber number = 0;
-    std::from_chars(name.data() + name.rfind('.') + 1, name.data() + name.size(), number);
-    if (name == journal_file_name(number)) numbers.push_back(number);
-  }
-  std::ranges::sort(numbers);
-  return numbers;
+  return numbers_of(kJournalFile, entries);
 }
 
 Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end) {
   ONCELOG_ASSERT(begin % kJournalBlockBytes == 0 && end % kJournalBlockBytes == 0);
-  const std::vector<std::byte> zeros(
-      static_cast<std::size_t>(std::min(kZeroChunkBytes, end - begin)));
+  const ReadMemory memory(static_cast<std::size_t>(std::min(kZeroChunkBytes, end - begin)));
+  const std::span<std::byte> zeros = memory.bytes();
+  std::ranges::fill(zeros, std::byte{0});
   for (std::int64_t at = begin; at < end; at += kZeroChunkBytes) {
     const auto chunk = static_cast<std::size_t>(std::min(kZeroChunkBytes, end - at));
-    ONCELOG_TRY(file.write_at(at, std::span(zeros).first(chunk)));
+    ONCELOG_TRY(file.write_at(at, zeros.first(chunk)));
   }
   return file.sync();
 }
@@ -66,25 +88,39 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
       ONCELOG_TRY(file->write_at(at, encode_journal_header(header)));
     ONCELOG_TRY(write_journal_zeros(*file, kJournalDataBegin, size));
     ONCELOG_TRY(file->close());
+    ONCELOG_TRY(unless_code(ErrorCode::kAlreadyExists,
+                            files.make_directory(guard_path(directory, number))));
     return files.rename(temp, journal_path(directory, number));
   };
   Status status = write_and_rename();
   if (!status.ok()) {
     static_cast<void>(files.unlink(temp));
+    static_cast<void>(remove_guard(files, directory, number));
     return std::move(status).error();
   }
   status = files.sync_directory(directory);
   Result<std::shared_ptr<File>> opened =
       status.ok() ? files.open(journal_path(directory, number), OpenMode::kCreate) : status.error();
   if (!opened.ok())
-    static_cast<void>(files.unlink(journal_path(directory, number)));  // it has no entries
+    static_cast<void>(remove_journal_file(files, directory, number));  // it has no entries
   return opened;
 }
 
 Status remove_journal_file(FileSystem& files, const std::string& directory, JournalNumber number) {
-  Status removed = files.unlink(journal_path(directory, number));
-  if (!removed.ok() && removed.error().code != ErrorCode::kNotFound) return removed;
+  ONCELOG_TRY(unless_code(ErrorCode::kNotFound, files.unlink(journal_path(directory, number))));
+  // Kafka may have the segments from here on, even if a crash brings the journal back.
+  ONCELOG_TRY(remove_guard(files, directory, number));
   return files.sync_directory(directory);
+}
+
+std::vector<std::string> unused_journal_guards(const std::vector<DirEntry>& entries) {
+  const std::vector<JournalNumber> journals = numbers_of(kJournalFile, entries);
+  std::vector<std::string> names;
+  for (const JournalNumber number : numbers_of(kJournalGuard, entries)) {
+    if (!std::ranges::binary_search(journals, number))
+      names.push_back(numbered_name(kJournalGuard, number));
+  }
+  return names;
 }
 
 }  // namespace oncelog

@@ -28,13 +28,16 @@ std::string journal_temp_path(const std::string& directory, JournalNumber number
 /// The journals in a data directory, in ascending order.
 Result<std::vector<JournalNumber>> list_journals(FileSystem& files, const std::string& directory);
 
-/// Durably creates a journal that holds `header` and is zero-filled up to `size`.
+/// The guards (`kJournalGuard`) in a data directory's listing whose journal does not exist.
+std::vector<std::string> unused_journal_guards(const std::vector<DirEntry>& entries);
+
+/// Durably creates a journal that holds `header` and is zero-filled up to `size`, and its guard.
 Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::string& directory,
                                                   const JournalHeader& header, std::int64_t size,
                                                   JournalNumber number = 0);
 /// Zero-fills [begin, end) and syncs the file. REQUIRES: both are multiples of the block size.
 Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end);
-/// Removes the journal durably. A missing file is not an error.
+/// Removes the journal and its guard durably. A missing file is not an error.
 Status remove_journal_file(FileSystem& files, const std::string& directory,
                            JournalNumber number = 0);
 

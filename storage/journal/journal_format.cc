@@ -12,7 +12,9 @@ namespace oncelog {
 namespace {
 
 constexpr std::array<char, 8> kJournalMagic{'O', 'N', 'C', 'E', 'L', 'O', 'G', 'J'};
-constexpr std::int32_t kJournalVersion = 1;
+/// Format 1 has no kNewSegment entries, and its writer left no batch only in memory.
+constexpr std::int32_t kJournalVersionMin = 1;
+constexpr std::int32_t kJournalVersion = 2;
 
 namespace header_field {
 constexpr Field kMagicText{0, 8};
@@ -83,9 +85,9 @@ Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
       std::equal(kJournalMagic.begin(), kJournalMagic.end(), block.begin(),
                  [](char c, std::byte b) { return static_cast<std::byte>(c) == b; });
   if (!magic_matches) return damaged_journal("invalid magic in the journal header");
-  if (load_be<std::int32_t>(block, kFormat.offset) != kJournalVersion) {
+  const auto format = load_be<std::int32_t>(block, kFormat.offset);
+  if (format < kJournalVersionMin || format > kJournalVersion)
     return damaged_journal("unsupported journal version");
-  }
   if (load_be<std::uint64_t>(block, kChecksum.offset) != hash_after(block, kChecksum)) {
     return damaged_journal("checksum mismatch in the journal header");
   }
@@ -179,7 +181,7 @@ Result<JournalEntry> JournalEntryCursor::next() {
   if (topic_bytes > body.size() || batches_bytes > body.size() - topic_bytes) {
     return damaged_journal("a journal entry extends past the end of its frame");
   }
-  if (entry.kind != JournalEntry::Kind::kBatches && entry.kind != JournalEntry::Kind::kVoid) {
+  if (entry.kind < JournalEntry::Kind::kBatches || entry.kind > JournalEntry::Kind::kNewSegment) {
     return damaged_journal("unknown journal entry type");
   }
   entry.topic = std::string_view(reinterpret_cast<const char*>(body.data()), topic_bytes);

@@ -24,6 +24,10 @@ namespace oncelog {
 /// The file name in the data directory.
 inline constexpr std::string_view kJournalFile = "oncelog.journal";
 
+/// An empty directory next to each journal. Kafka refuses to start on a data directory that has a
+/// subdirectory which is not a partition, and prints its name.
+inline constexpr std::string_view kJournalGuard = "run_oncelog_recover_first";
+
 /// The unit of page cache writeback, and the most that a device can tear.
 inline constexpr std::int64_t kJournalBlockBytes = 4096;
 /// The start of the ring, after the two header blocks.
@@ -62,13 +66,15 @@ struct JournalEntry {
     kBatches = 1,
     /// Cancels the log's earlier entries that end at or below `end_offset`.
     kVoid = 2,
+    /// The first batches of a segment whose file may not exist yet.
+    kNewSegment = 3,
   };
   Kind kind = Kind::kBatches;
   std::array<std::uint8_t, 16> topic_id{};
   std::int32_t partition = 0;
   std::string_view topic;
   Offset end_offset = 0;  ///< exclusive
-  // The remaining fields apply only to kBatches.
+  // The remaining fields do not apply to kVoid.
   Offset segment_base = 0;
   std::int64_t position = 0;            ///< of the first batch in the segment's file
   std::int64_t previous_position = -1;  ///< of the preceding batch in that file; -1 if none

@@ -134,6 +134,7 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("recovery.threads", options.recovery_threads, 1);
   settings.number("broker.epoch", options.broker_epoch, -1);
   settings.number("journal.bytes.max", options.journal_bytes_max, 0);
+  settings.number("journal.memory.bytes", options.journal_memory_bytes, 0);
   settings.number("journal.logs.min", options.journal_logs_min, 1);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
   ONCELOG_TRY(settings.finish("a store"));

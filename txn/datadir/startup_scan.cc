@@ -6,6 +6,7 @@
 #include <set>
 
 #include "index/derived_file.h"
+#include "storage/journal/journal_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/catalog_file.h"
 #include "txn/datadir/legacy_move_markers.h"
@@ -21,12 +22,14 @@ bool is_blank_listing(const std::vector<DirEntry>& entries) {
 
 void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
   ++data_dirs_;
+  for (const std::string& name : unused_journal_guards(entries))
+    guards_.push_back({&data_dir, data_dir.path() + '/' + name});
   for (const DirEntry& entry : entries) {
     const std::string path = data_dir.path() + '/' + entry.name;
     if (entry.type == FileType::kRegular && entry.name.starts_with(kTempPrefix)) {
       temporary_files_.push_back({&data_dir, path});
     }
-    if (entry.type != FileType::kDirectory) continue;
+    if (entry.type != FileType::kDirectory || entry.name.starts_with(kJournalGuard)) continue;
     const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
     if (!name || is_broker_directory(entry.name)) {
       notes_.push_back(path + ": not a partition directory; ignored");
@@ -68,6 +71,9 @@ void StartupScan::remove_leftovers() {
   for (const auto& [data_dir, path, name] : directories_) {
     if (written.insert(data_dir).second && data_dir->dirty()) warn(data_dir->write());
     warn(remove_partition_directory(io_.files(), path));
+  }
+  for (const Leftover& guard : guards_) {
+    if (!guard.data_dir->has_failed()) warn(io_.files().remove_directory(guard.path));
   }
   for (const Leftover& file : temporary_files_) {
     if (!file.data_dir->has_failed()) warn(remove_if_exists(io_.files(), file.path));

@@ -47,6 +47,7 @@ class StartupScan {
   int data_dirs_ = 0;
   Found partitions_;
   std::vector<Leftover> directories_;  // deleted logs and incomplete copies
+  std::vector<Leftover> guards_;       // of journals that no longer exist
   std::vector<Leftover> temporary_files_;
 };
 

@@ -260,6 +260,10 @@ Result<Offset> Log::roll() {
   });
 }
 
+Offset Log::file_end() const {
+  return core_->view().offsets().written_end;
+}
+
 Status Log::flush() {
   return wait_for_status(core_->route(), [&](Done done) { core_->flush(std::move(done)); });
 }

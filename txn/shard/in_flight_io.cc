@@ -24,7 +24,7 @@ void InFlightIo::submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done
 void InFlightIo::poll(std::int64_t timeout_ns, DriverKind driver) {
   ONCELOG_ASSERT(completed_.empty());  // `run_handlers` has finished with the previous poll
   for (IoRequest& request : unsubmitted_) {
-    request.may_block = policy_.allows(driver, request.kind, unsubmitted_.size(), count_);
+    request.may_block = policy_.allows(driver, cost_of(request), unsubmitted_.size(), count_);
     queue_.submit(std::move(request));
   }
   unsubmitted_.clear();
@@ -42,7 +42,8 @@ std::size_t InFlightIo::run_handlers() {
     free_slots_.push_back(slot);
     --count_;
     metrics_.count_io(completion, ended.begun_ns, now_ns);
-    if (completion.kind == IoRequest::Kind::kSync) policy_.on_sync(now_ns - ended.begun_ns);
+    if (completion.kind == IoRequest::Kind::kSync || completion.synced)
+      policy_.on_sync(now_ns - ended.begun_ns);
     ended.done(std::move(completion));
   }
   completed_.clear();

@@ -36,7 +36,7 @@ class InFlightIo {
   bool has_unsubmitted() const { return !unsubmitted_.empty(); }
   /// Whether there is exactly one request, which a waiting `poll` would run as a blocking call.
   bool has_lone_blocking_call(DriverKind driver) const {
-    return count_ == 1 && has_unsubmitted() && policy_.allows(driver, unsubmitted_[0].kind, 1, 1);
+    return count_ == 1 && has_unsubmitted() && policy_.allows(driver, cost_of(unsubmitted_[0]), 1, 1);
   }
   BlockingPolicy& policy() { return policy_; }
 
@@ -46,6 +46,11 @@ class InFlightIo {
     Done done;
     std::int64_t begun_ns = 0;
   };
+
+  /// A write that a sync follows may be direct, and then waits for the disk as a sync does.
+  static IoRequest::Kind cost_of(const IoRequest& request) {
+    return request.then_sync ? IoRequest::Kind::kSync : request.kind;
+  }
 
   IoQueue& queue_;
   MetricsRecorder& metrics_;

@@ -119,9 +119,10 @@ void MetricsRecorder::count_io(const IoCompletion& completion, std::int64_t begu
                                std::int64_t ended_ns) {
   io_begun_ns_ = begun_ns;
   if (completion.kind == IoRequest::Kind::kWrite) {
-    write_.record(ended_ns - begun_ns);
+    if (!completion.synced) write_.record(ended_ns - begun_ns);  // else its own time is unknown
     write_paths_.count(completion.path);
-  } else if (completion.kind == IoRequest::Kind::kSync) {
+  }
+  if (completion.kind == IoRequest::Kind::kSync || completion.synced) {
     sync_.record(ended_ns - begun_ns);
     sync_paths_.count(completion.path);
   }

@@ -96,6 +96,9 @@ class File {
   /// Descriptor for sendfile, -1 in the simulator. Valid while the File lives.
   virtual int native_handle() const noexcept = 0;
   virtual const std::string& path() const noexcept = 0;
+  /// Switches to O_DIRECT if the file system supports it, and returns whether it did. Reads and
+  /// writes must then be aligned as for `OpenMode::kReadDirect`. The default returns false.
+  virtual bool use_direct_io();
 };
 
 /// Syncs a whole file system; see `FileSystem::prepare_file_system_sync`.

@@ -23,6 +23,9 @@ struct IoRequest {
   /// Allows `poll` to run the operation as a blocking call, which saves a thread handoff but can
   /// exceed the timeout.
   bool may_block = true;
+  /// kWrite: asks for a sync of the file directly after a complete write. A queue may ignore this;
+  /// see `IoCompletion::synced`.
+  bool then_sync = false;
 };
 
 /// How a queue ran an operation.
@@ -41,6 +44,9 @@ struct IoCompletion {
   std::int64_t bytes = 0;  ///< kRead: bytes read, fewer than asked only at the end of the file
   std::vector<Buffer> buffers;
   IoPath path = IoPath::kOther;
+  /// The sync of `IoRequest::then_sync` ran, and `status` is its result. Otherwise the caller has
+  /// to submit one.
+  bool synced = false;
 };
 
 /// Asynchronous writes, syncs and reads of one shard.

@@ -141,8 +141,11 @@ class Log {
   Status truncate_fully(Offset offset);
   /// Starts a new segment unless the active one is empty. Returns the active segment's base offset.
   Result<Offset> roll();
-  /// Makes everything accepted so far durable.
+  /// Makes everything accepted so far durable in the segment files.
   Status flush();
+  /// The end of the batches that are in the segment files. With `CommitStrategy::kSharedJournal`,
+  /// later ones are in memory, and are cheaper to fetch as bytes than as file ranges. Never blocks.
+  Offset file_end() const;
 
   /// Returns the `AppendOptions::guard` that the first append of a transaction needs under
   /// `LogOptions::txn_verification`, or 0 if none is needed.

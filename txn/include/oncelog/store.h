@@ -33,9 +33,9 @@ enum class Driver : std::uint8_t {
 /// How an append is made durable before it is acknowledged.
 enum class CommitStrategy : std::uint8_t {
   kPerLog,  ///< each log syncs its active segment
-  /// Small commits of many logs share one write and one sync of `oncelog.journal`, and the segments
-  /// are synced later. After a power loss, open the directory with oncelog or run `oncelog recover`
-  /// before Kafka uses it: Kafka does not replay the journal.
+  /// The commits of all logs share one write and one sync of `oncelog.journal`. The newest batches
+  /// are served from memory, and segments are written later, in large pieces. After a crash, open
+  /// the directory with oncelog or run `oncelog recover` first: until then Kafka refuses to start.
   kSharedJournal,
 };
 
@@ -96,11 +96,12 @@ struct StoreOptions {
   /// Maximum size of each shard's journal, >= 64 KiB. It bounds the replay after a crash;
   /// with a smaller journal, segments are synced more often.
   std::int64_t journal_bytes_max = 256 << 20;
-  /// The journal is bypassed while fewer logs than this commit concurrently, >= 1.
+  /// Has no effect, but must be >= 1. Kept for programs that set it.
   std::uint32_t journal_logs_min = 3;
   /// With `background`, the size of the file `oncelog.reserve` in each data directory; 0 disables
   /// it. On a full disk its space is released for transaction markers, checkpoints, retention,
-  /// startup and shutdown. Other appends fail with kDiskFull until the reserve is restored.
+  /// startup and shutdown. Other appends fail with kDiskFull until the reserve is restored. With
+  /// kSharedJournal, the file also has room for the batches that the shards hold in memory.
   std::int64_t reserve_bytes = 16 << 20;
   /// For tools that modify single logs of a stopped broker. The store keeps `*-delete` directories
   /// and checkpointed high watermarks, saves an invalid checkpoint file before replacing it, and
@@ -110,6 +111,9 @@ struct StoreOptions {
   /// with its own I/O queue, background threads and journal. Logs are assigned to shards in turn
   /// when they are first opened. The number may differ each time the store is opened.
   std::size_t shards_per_directory = 1;
+  /// With kSharedJournal, each shard's memory for batches that are not yet in their segments,
+  /// >= 16 KiB; `journal_bytes_max` limits it too. Appends wait while it is used up.
+  std::int64_t journal_memory_bytes = 32 << 20;
 };
 
 struct LogSummary {
