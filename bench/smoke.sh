@@ -27,12 +27,14 @@ smoke() {
 briefly=(--seconds 0.05 --warm-up 0)
 smoke oncelog bench append "${briefly[@]}"
 backend=$(awk '$1 == "I/O" { print $2 }' output)
+smoke oncelog bench append --commit per-log "${briefly[@]}"
 smoke oncelog bench fetch --log-mib 1 "${briefly[@]}"
 smoke oncelog bench txn "${briefly[@]}"
 smoke oncelog bench coordinator --ids 10 "${briefly[@]}"
 smoke oncelog bench recover --saved-mib 1 --tail-kib 64 --rounds 1 --cold
 smoke oncelog bench disk --ms 20 .
 smoke oncelog bench compare --ms 20 --rounds 1
+smoke oncelog bench compare --workload many-logs --logs 16 --journal-mib 1 --ms 20 --rounds 1
 for workload in buffered-append fetch recovery; do
   smoke oncelog bench compare --workload "$workload" --log-mib 1 --ms 20 --rounds 1
 done
@@ -40,7 +42,7 @@ done
 slow_disk_error=$("$bin/oncelog" bench slow-disk --size-mib 64 -- true 2>&1) || true
 targets=$("$bin/oncelog" bench targets --list | cut -d ' ' -f 1)
 for target in $targets; do
-  if [[ $backend == posix* && $target =~ ^journal-(throughput|latency)$ ]]; then
+  if [[ $backend == posix* && $target == journal-throughput ]]; then
     echo "skipped   $target: its baseline needs io_uring"
   elif [[ $slow_disk_error == *"cannot set up a slow disk"* && $target == *-disk-* ]]; then
     echo "skipped   $target: $slow_disk_error"

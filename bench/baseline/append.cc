@@ -6,7 +6,6 @@
 
 #include <csignal>
 #include <cstdio>
-#include <cstring>
 #include <string>
 #include <vector>
 
@@ -43,32 +42,6 @@ void append_one(const Arguments& arguments) {
               quantile(micros, 0.99), count);
 }
 
-/// Many appends in flight on one log: all of them are in one write, and come again when it has
-/// ended.
-void append_group(const Arguments& arguments) {
-  const std::int64_t records = arguments.number("records", 64);
-  const std::string record(static_cast<std::size_t>(arguments.number("record-bytes", 1024)), 'x');
-  const auto record_bytes = static_cast<std::int64_t>(record.size());
-  const std::int64_t file_bytes = arguments.number("file-mib", 256) * kMiB;
-  const std::int64_t bytes = (records * record_bytes + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
-  const int file = open_written(arguments.text("file"), file_bytes);
-  const AlignedBytes group(bytes);
-  const std::int64_t begin = now_ns();
-  const std::int64_t end = begin + arguments.number("ms", 1000) * 1'000'000;
-  std::int64_t position = 0;
-  std::int64_t appended = 0;
-  for (; appended == 0 || now_ns() < end; appended += records) {
-    for (std::int64_t i = 0; i < records; ++i)
-      std::memcpy(static_cast<char*>(group.data()) + i * record_bytes, record.data(),
-                  record.size());
-    iovec part{group.data(), static_cast<std::size_t>(bytes)};
-    if (::pwritev2(file, &part, 1, position, RWF_DSYNC) != bytes) fail("pwritev2");
-    position = position + 2 * bytes > file_bytes ? 0 : position + bytes;
-  }
-  const double seconds = static_cast<double>(now_ns() - begin) / 1e9;
-  std::printf("{\"per_second\": %.1f}\n", static_cast<double>(appended) / seconds);
-}
-
 /// Writes into the page cache, to a new file that goes afterwards.
 void write_buffered(const Arguments& arguments) {
   const std::string path = arguments.text("file");
@@ -102,9 +75,6 @@ void spin(const Arguments& arguments) {
 std::vector<Mode> append_modes() {
   return {{"append-one", "--file F [--bytes 4096] [--ms 1000] [--file-mib 256]: p50_us, p99_us",
            append_one},
-          {"append-group",
-           "--file F [--records 64] [--record-bytes 1024] [--ms 1000] [--file-mib 256]: per_second",
-           append_group},
           {"write-buffered", "--file F [--bytes 10240] [--ms 1000]: mb_per_second", write_buffered},
           {"spin", "[--ms 1000]", spin}};
 }

@@ -44,6 +44,7 @@ std::vector<Mode> append_threads_modes();
 std::vector<Mode> disk_modes();
 std::vector<Mode> fetch_modes();
 std::vector<Mode> journal_modes();
+std::vector<Mode> journal_limit_modes();
 std::vector<Mode> open_modes();
 
 }  // namespace oncelog::baseline

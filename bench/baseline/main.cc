@@ -4,8 +4,8 @@
 int main(int argc, char** argv) {
   using namespace oncelog::baseline;  // NOLINT(google-build-using-namespace): the program is theirs
   std::vector<Mode> modes;
-  for (auto* area :
-       {append_modes, append_threads_modes, disk_modes, fetch_modes, journal_modes, open_modes}) {
+  for (auto* area : {append_modes, append_threads_modes, disk_modes, fetch_modes, journal_modes,
+                     journal_limit_modes, open_modes}) {
     for (const Mode& mode : area())
       modes.push_back(mode);
   }

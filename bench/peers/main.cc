@@ -61,7 +61,13 @@ void list_engines(const Arguments&);
 std::vector<baseline::Mode> engines() {
   std::vector<baseline::Mode> modes;
 #ifdef ONCELOG_PEER_ROCKSDB
-  if (load_rocksdb()) modes.push_back({"rocksdb", kHelp, run<open_rocksdb>});
+  if (load_rocksdb()) {
+    modes.push_back({"rocksdb", kHelp, run<open_rocksdb>});
+    modes.push_back({"rocksdb-groups",
+                     "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] "
+                     "[--ms 1000]: per_second, p50_us, p99_us, cpu_us",
+                     measure_rocksdb_groups});
+  }
 #endif
 #ifdef ONCELOG_PEER_SQLITE
   if (load_sqlite()) modes.push_back({"sqlite", kHelp, run<open_sqlite>});

@@ -5,6 +5,8 @@
 #include <memory>
 #include <string>
 
+#include "bench/baseline/baseline.h"
+
 namespace oncelog::peers {
 
 /// Whatever fails inside ends the program with exit code 2 and one line.
@@ -28,5 +30,8 @@ bool load_sqlite();
 // Each makes its files in a directory that exists. REQUIRES: the library is loaded.
 std::unique_ptr<Engine> open_rocksdb(const std::string& directory);
 std::unique_ptr<Engine> open_sqlite(const std::string& directory);
+
+/// Runs the many-log workload with one synced write batch per group. REQUIRES: RocksDB is loaded.
+void measure_rocksdb_groups(const baseline::Arguments& arguments);
 
 }  // namespace oncelog::peers

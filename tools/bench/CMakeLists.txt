@@ -11,6 +11,7 @@ add_library(oncelog_bench_commands OBJECT
   append_command.cc
   broker_command.cc
   compare_command.cc
+  compare_many_logs.cc
   coordinator_command.cc
   disk_command.cc
   fetch_command.cc
@@ -22,6 +23,7 @@ add_library(oncelog_bench_commands OBJECT
   measure/load_arguments.cc
   measure/report.cc
   peers/baseline.cc
+  peers/group_peers.cc
   peers/kafka_peer.cc
   recover_command.cc
   slow_disk_command.cc
@@ -30,6 +32,7 @@ add_library(oncelog_bench_commands OBJECT
   targets/targets_fetch.cc
   targets/targets_index.cc
   targets/targets_journal.cc
+  targets/targets_many_logs.cc
   targets/targets_open.cc
   targets/targets_shards.cc
   targets/targets_slow_disk.cc
@@ -41,8 +44,10 @@ add_library(oncelog_bench_commands OBJECT
   workloads/append_work.cc
   workloads/compare_reads.cc
   workloads/fetch_load.cc
+  workloads/journal_laps.cc
   workloads/journal_load.cc
-  workloads/left_logs.cc)
+  workloads/left_logs.cc
+  workloads/many_logs.cc)
 
 # The program carries the Kafka peer's source, so building and installing it need no Java.
 set(kafka_peer ${PROJECT_SOURCE_DIR}/bench/kafka/LogPeer.java)

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
 #include "tools/bench/measure/load_arguments.h"
 #include "tools/bench/measure/report.h"
@@ -31,6 +32,7 @@ struct AppendArguments {
   std::string durability;
   std::optional<std::int64_t> callers;
   std::optional<std::int64_t> in_flight;
+  std::string commit;
   bench::LoadArguments load;
 };
 
@@ -93,6 +95,7 @@ bench::Report report_of(const AppendArguments& arguments, const Concurrency& con
                        work.codec == Codec::kNone ? "" : ", " + arguments.codec,
                        work.transactional ? ", in transactions" : "")},
       {"logs", text("{}, {}", work.partitions, arguments.durability)},
+      {"commit", arguments.commit},
       {"shards", text("{}", work.shards)},
       {"time", times_text(arguments.load.times)},
       {"I/O", run.io}};
@@ -117,6 +120,7 @@ Json json_of(const AppendArguments& arguments, const Concurrency& concurrency,
        {"records", work.records},
        {"codec", arguments.codec},
        {"durability", arguments.durability},
+       {"commit", arguments.commit},
        {"transactional", work.transactional},
        {"run_ms", arguments.load.times.run_ms},
        {"appends_per_second", per_second},
@@ -128,6 +132,7 @@ Json json_of(const AppendArguments& arguments, const Concurrency& concurrency,
 }
 
 int run_append(AppendArguments& arguments) {
+  arguments.work.commit = bench::strategy_named(arguments.commit);
   arguments.work.codec = codec_of(arguments.codec);
   arguments.work.durability =
       arguments.durability == "durable" ? Durability::kDurable : Durability::kWritten;
@@ -167,6 +172,7 @@ void add_bench_append(Command& bench) {
               "acknowledge after fsync (durable) or after the write to the page cache (written)")
       .flag("--transactional", work.transactional,
             "use transactional producers, which commit every 100 batches");
+  bench::add_commit_option(command, arguments->commit);
   add_load_options(command, arguments->load,
                    "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run_append(*arguments); });

@@ -2,11 +2,14 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/compare_many_logs.h"
+#include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/default_directory.h"
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/peers/kafka_peer.h"
@@ -20,6 +23,19 @@
 namespace oncelog::tools {
 namespace {
 
+/// The options that only the many-log workload has.
+struct ManyLogsArguments {
+  std::optional<std::int64_t> logs;
+  std::optional<std::int64_t> in_flight;
+  std::optional<std::int64_t> journal_mib;
+  std::string only;
+  std::string raft_engine;
+
+  bool any() const {
+    return logs || in_flight || journal_mib || !only.empty() || !raft_engine.empty();
+  }
+};
+
 struct CompareArguments {
   std::int64_t threads = 1;
   std::int64_t record_bytes = 1024;
@@ -32,6 +48,11 @@ struct CompareArguments {
   std::int64_t log_mib = 256;
   std::string kafka_class_path;
   std::int64_t warm_up_ms = 5000;
+  std::string commit;
+  // The defaults of these two depend on the workload.
+  std::optional<std::int64_t> given_run_ms;
+  std::optional<std::int64_t> given_rounds;
+  ManyLogsArguments many_logs;
 
   bool is_durable_append() const { return workload == "append"; }
   bool reads() const { return workload == "fetch" || workload == "recovery"; }
@@ -64,19 +85,21 @@ Result<RunFigures> run_other(std::string_view program, std::vector<std::string> 
 }
 
 Result<RunFigures> run_oncelog(const std::string& directory, const CompareArguments& arguments) {
+  const CommitStrategy commit = bench::strategy_named(arguments.commit);
   if (arguments.reads()) {
     const bench::FillShape shape{arguments.log_mib << 20, arguments.records,
                                  arguments.record_bytes};
     ONCELOG_TRY_ASSIGN(const double rate,
                        arguments.workload == "fetch"
-                           ? bench::measure_log_fetch(directory, shape, arguments.run_ms)
-                           : bench::measure_log_recovery(directory, shape));
+                           ? bench::measure_log_fetch(directory, shape, arguments.run_ms, commit)
+                           : bench::measure_log_recovery(directory, shape, commit));
     return RunFigures{.per_second = rate};
   }
   const bench::AppendWork work{
       .record_bytes = arguments.record_bytes,
       .records = arguments.records,
-      .durability = arguments.is_durable_append() ? Durability::kDurable : Durability::kWritten};
+      .durability = arguments.is_durable_append() ? Durability::kDurable : Durability::kWritten,
+      .commit = commit};
   ONCELOG_TRY_ASSIGN(bench::ScratchStore scratch, bench::ScratchStore::open(directory, work));
   bench::Load load(bench::real_clock(), {.run_ms = arguments.run_ms});
   const bench::LoadResult result = run_appends(load, scratch, work, {.callers = arguments.threads});
@@ -231,6 +254,7 @@ void print_engines(const EngineComparison& result, const CompareArguments& argum
         "{:<10} {:>12.0f} {:>12.2f}{}", name, figures.per_second, result.ratio(figures),
         arguments.reads() ? "" : text(" {:>10.1f} {:>10.1f}", figures.p50_us, figures.p99_us));
   }
+  print_line("oncelog's commit strategy: {}", arguments.commit);
   if (!result.kafka_version.empty()) print_line("Kafka version: {}", result.kafka_version);
   for (const std::string& line : result.missing)
     print_line("{}", line);
@@ -248,6 +272,7 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
   }
   Json summary = Json::object({{"command", "compare"},
                                {"workload", arguments.workload},
+                               {"commit", arguments.commit},
                                {"threads", arguments.threads},
                                {"record_bytes", arguments.record_bytes},
                                {"records", arguments.records},
@@ -259,7 +284,48 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
   return summary;
 }
 
-int run_compare(const CompareArguments& arguments) {
+Status run_many_logs(const CompareArguments& arguments) {
+  if (arguments.threads != 1 || !arguments.kafka_class_path.empty() ||
+      arguments.commit != bench::kJournalStrategy) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--threads, --kafka-classpath and --commit do not apply to the many-logs "
+                      "workload; see --in-flight and --only");
+  }
+  const ManyLogsArguments& given = arguments.many_logs;
+  bench::ManyLogsComparison comparison;
+  bench::ManyLogsWork& work = comparison.work;
+  work.in_flight = given.in_flight.value_or(work.in_flight);
+  work.records = arguments.records;
+  work.record_bytes = arguments.record_bytes;
+  work.journal_mib = given.journal_mib.value_or(work.journal_mib);
+  work.run_ms = arguments.given_run_ms.value_or(work.run_ms);
+  if (const std::int64_t bytes = work.in_flight * work.batch_bytes(); bytes > 32 << 20) {
+    return make_error(
+        ErrorCode::kInvalidArgument,
+        text("--in-flight {}: {} bytes in flight exceed 32 MiB", work.in_flight, bytes));
+  }
+  comparison.log_counts = {1, 64, 1024};
+  if (given.logs) comparison.log_counts = {*given.logs};
+  comparison.rounds = arguments.given_rounds.value_or(comparison.rounds);
+  comparison.only = given.only;
+  comparison.raft_engine = given.raft_engine;
+  comparison.directory = arguments.directory;
+  comparison.json = arguments.json;
+  return bench::compare_many_logs(comparison);
+}
+
+int run_compare(CompareArguments& arguments) {
+  if (arguments.workload == "many-logs") {
+    const Status compared = run_many_logs(arguments);
+    return compared.ok() ? kExitFine : fail(compared.error());
+  }
+  if (arguments.many_logs.any()) {
+    return fail(make_error(ErrorCode::kInvalidArgument,
+                           "--logs, --in-flight, --journal-mib, --only and --raft-engine need "
+                           "--workload many-logs"));
+  }
+  arguments.run_ms = arguments.given_run_ms.value_or(arguments.run_ms);
+  arguments.rounds = arguments.given_rounds.value_or(arguments.rounds);
   const Result<EngineComparison> result = compare_engines(arguments);
   if (!result.ok()) return fail(result.error());
   if (arguments.json) {
@@ -274,16 +340,23 @@ int run_compare(const CompareArguments& arguments) {
 
 void add_bench_compare(Command& bench) {
   const auto arguments = std::make_shared<CompareArguments>();
-  bench
-      .add("compare",
-           "Compare oncelog with a raw log, RocksDB, SQLite and Kafka's log.\n"
-           "The raw log has no format, checksum or index and shows the limit of the disk.\n"
-           "RocksDB (synced writes) and SQLite (WAL, synchronous=FULL) run if their libraries\n"
-           "are installed. Kafka (flush.messages=1 for durable appends) runs\n"
-           "with --kafka-classpath. Runs are interleaved.",
-           "oncelog bench compare --threads 64 --dir /var/tmp")
-      .choice("--workload", arguments->workload, {"append", "buffered-append", "fetch", "recovery"},
-              "append is durable; the others run only on oncelog and Kafka")
+  ManyLogsArguments& many_logs = arguments->many_logs;
+  Command command = bench.add(
+      "compare",
+      "Compare oncelog with a raw log, RocksDB, SQLite, raft-engine and Kafka's log.\n"
+      "The raw log has no format, checksum or index and shows the limit of the disk.\n"
+      "RocksDB (synced writes) and SQLite (WAL, synchronous=FULL) run if their libraries\n"
+      "are installed. Kafka (flush.messages=1 for durable appends) runs\n"
+      "with --kafka-classpath. Runs are interleaved.\n"
+      "The many-logs workload makes durable appends to random logs from one event loop.\n"
+      "It runs both commit strategies, one bare journal write and flush per group (the\n"
+      "limit), and RocksDB and raft-engine with one synced write batch per group.",
+      "oncelog bench compare --threads 64 --dir /var/tmp");
+  bench::add_commit_option(command, arguments->commit);
+  command
+      .choice("--workload", arguments->workload,
+              {"append", "buffered-append", "fetch", "recovery", "many-logs"},
+              "append and many-logs are durable; the others run only on oncelog and Kafka")
       .text("--kafka-classpath", arguments->kafka_class_path,
             "Java class path with Kafka 4.4, such as '/opt/kafka/libs/*'; needs a JDK")
       .seconds("--warm-up", arguments->warm_up_ms, "seconds of unmeasured runs for Kafka's JVM", 0,
@@ -292,8 +365,20 @@ void add_bench_compare(Command& bench) {
       .number("--threads", arguments->threads, "committing threads", 1, 1024)
       .number("--record-bytes", arguments->record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", arguments->records, "records per commit", 1, 10'000)
-      .number("--ms", arguments->run_ms, "length of a run, milliseconds", 10, 3'600'000)
-      .number("--rounds", arguments->rounds, "runs per engine", 1, 1000)
+      .number("--ms", arguments->given_run_ms,
+              "milliseconds per run (default 1000; many-logs: 2000)", 10, 3'600'000)
+      .number("--rounds", arguments->given_rounds, "runs per engine (default 5; many-logs: 3)", 1,
+              1000)
+      .number("--logs", many_logs.logs, "many-logs: number of logs (default: 1, 64 and 1024)", 1,
+              100'000)
+      .number("--in-flight", many_logs.in_flight, "many-logs: concurrent appends (default 64)", 1,
+              4096)
+      .number("--journal-mib", many_logs.journal_mib, "many-logs: size of the journal (default 64)",
+              1, 4096)
+      .text("--only", many_logs.only,
+            "many-logs: contenders to run, of limit,journal,per-log,rocksdb,raft-engine")
+      .text("--raft-engine", many_logs.raft_engine,
+            "many-logs: path of oncelog-raft-engine (default: next to oncelog, or in PATH)")
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run_compare(*arguments); });

@@ -14,6 +14,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "tools/bench/commands.h"
+#include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
 #include "tools/bench/measure/load_arguments.h"
 #include "tools/bench/measure/pending_calls.h"
@@ -31,6 +32,7 @@ struct CoordinatorArguments {
   std::int64_t logs_per_txn = 3;
   std::int64_t state_logs = 1;
   std::int64_t ids = 0;
+  std::string commit;
   bench::LoadArguments load;
 };
 
@@ -194,8 +196,9 @@ Result<Measured> measure(const CoordinatorArguments& arguments) {
   bench::LoadResult result = run_async(load, operations);
   ONCELOG_TRY(result.status);
   const StoreMetrics during = store->metrics().since(before);
-  measured.syncs_per_commit = static_cast<double>(during.sync.count()) /
-                              static_cast<double>(std::max<std::uint64_t>(commits.load(), 1));
+  const std::uint64_t syncs = during.syncs.ring + during.syncs.worker + during.syncs.blocking;
+  measured.syncs_per_commit =
+      static_cast<double>(syncs) / static_cast<double>(std::max<std::uint64_t>(commits.load(), 1));
   measured.report.title = "oncelog bench coordinator";
   measured.report.options = {
       {"producers", text("{}, one transaction in flight each", arguments.producers)},
@@ -203,6 +206,7 @@ Result<Measured> measure(const CoordinatorArguments& arguments) {
        text("a batch of {} bytes to each of {} of {} logs, then the commit",
             arguments.work.record_bytes, arguments.logs_per_txn, arguments.work.partitions)},
       {"state", text("in {} logs", arguments.state_logs)},
+      {"commit", arguments.commit},
       {"syncs", text("{:.2f} for each commit", measured.syncs_per_commit)},
       {"time", times_text(arguments.load.times)},
       {"I/O", store->io_description()}};
@@ -225,6 +229,7 @@ Json json_of(const CoordinatorArguments& arguments, const Measured& measured) {
                        {"partitions", arguments.work.partitions},
                        {"partitions_per_transaction", arguments.logs_per_txn},
                        {"state_partitions", arguments.state_logs},
+                       {"commit", arguments.commit},
                        {"run_ms", arguments.load.times.run_ms},
                        {"commits_per_second", result.per_second()},
                        {"syncs_per_commit", measured.syncs_per_commit},
@@ -234,7 +239,8 @@ Json json_of(const CoordinatorArguments& arguments, const Measured& measured) {
                        {"bytes_per_id", measured.state.bytes_per_id}});
 }
 
-int run(const CoordinatorArguments& arguments) {
+int run(CoordinatorArguments& arguments) {
+  arguments.work.commit = bench::strategy_named(arguments.commit);
   const Result<Measured> measured = measure(arguments);
   if (!measured.ok()) return fail(measured.error());
   return give_report(measured->report, json_of(arguments, *measured), arguments.load);
@@ -249,7 +255,8 @@ void add_bench_coordinator(Command& bench) {
       "coordinator",
       "Measure transactions through the transaction coordinator.\n"
       "Each transaction adds its partitions, writes one batch to each and commits. Latency\n"
-      "ends when the commit decision is durable. Syncs are counted over all logs.",
+      "ends when the commit decision is durable. Syncs are counted over all logs\n"
+      "and the journal.",
       "oncelog bench coordinator --producers 1000 --partitions 100");
   command.number("--producers", arguments->producers, "transactions in flight", 1, 100'000)
       .number("--partitions", arguments->work.partitions, "data partitions", 1, 10'000)
@@ -261,6 +268,7 @@ void add_bench_coordinator(Command& bench) {
               10'000'000)
       .number("--record-bytes", arguments->work.record_bytes, "size of each record value", 1,
               1 << 20);
+  bench::add_commit_option(command, arguments->commit);
   add_load_options(command, arguments->load,
                    "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run(*arguments); });

@@ -11,6 +11,7 @@
 #include "oncelog/store.h"
 
 #include "tools/bench/commands.h"
+#include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
 #include "tools/bench/measure/load_arguments.h"
 #include "tools/bench/measure/report.h"
@@ -33,6 +34,7 @@ struct FetchArguments {
   std::int64_t threads = 1;
   bool verify_crc = false;
   bool no_verify_crc = false;
+  std::string commit;
   bench::LoadArguments load;
 };
 
@@ -56,7 +58,11 @@ Result<LogToRead> open_log_to_read(const FetchArguments& arguments) {
   }
   ONCELOG_TRY_ASSIGN(TemporaryDirectory scratch,
                      TemporaryDirectory::make_in(arguments.load.directory, "oncelog-bench"));
-  ONCELOG_TRY_ASSIGN(opened.store, open_store(scratch.path()));
+  ONCELOG_TRY_ASSIGN(opened.store,
+                     Store::open({.data_dirs = {scratch.path()},
+                                  .driver = Driver::kCaller,
+                                  .background = false,
+                                  .commit = bench::strategy_named(arguments.commit)}));
   opened.scratch.emplace(std::move(scratch));
   LogOptions options;
   options.durability = Durability::kWritten;
@@ -165,6 +171,7 @@ bench::Report report_of(const FetchArguments& arguments, FetchRun run) {
       {"threads", text("{}", arguments.threads)},
       {"read", text("{:.1f} MB/s", run.mb_per_second())},
       {"time", times_text(arguments.load.times)}};
+  if (arguments.log.empty()) report.options.emplace_back("commit", arguments.commit);
   report.measured.push_back({"fetches", std::move(run.result)});
   return report;
 }
@@ -177,6 +184,7 @@ Json json_of(const FetchArguments& arguments, const FetchRun& run) {
                        {"page_bytes", run.page_bytes},
                        {"verify_crc", !arguments.no_verify_crc},
                        {"threads", arguments.threads},
+                       {"commit", arguments.log.empty() ? Json(arguments.commit) : Json()},
                        {"run_ms", arguments.load.times.run_ms},
                        {"fetches_per_second", run.result.per_second()},
                        {"mb_per_second", run.mb_per_second()},
@@ -217,6 +225,7 @@ void add_bench_fetch(Command& bench) {
       .flag("--verify-crc", arguments->verify_crc, "verify batch CRCs (the default)")
       .flag("--no-verify-crc", arguments->no_verify_crc, "skip CRC verification")
       .number("--threads", arguments->threads, "reader threads", 1, 4096);
+  bench::add_commit_option(command, arguments->commit);
   add_load_options(command, arguments->load, "directory for the generated log");
   command.action([arguments] { return run_fetch(*arguments); });
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/default_directory.h"
 #include "tools/bench/workloads/left_logs.h"
 #include "tools/common/io_files.h"
@@ -19,6 +20,7 @@ namespace {
 struct RecoverArguments {
   std::string directory = bench::default_directory();
   std::string existing;
+  std::string commit;
   std::int64_t logs = 1;
   std::int64_t saved_mib = 1024;
   std::int64_t tail_kib = 65536;
@@ -66,24 +68,38 @@ void print(const bench::Opened& opened) {
   }
 }
 
+Status write_crashed_logs(const RecoverArguments& arguments, const std::string& root) {
+  std::error_code error;
+  std::filesystem::remove_all(root, error);
+  if (error) return make_error(ErrorCode::kIo, error.message()).at(root);
+  return bench::leave_logs({.root = root,
+                            .logs = static_cast<int>(arguments.logs),
+                            .saved_bytes = arguments.saved_mib << 20,
+                            .tail_bytes = arguments.tail_kib << 10,
+                            .batch_bytes = arguments.batch_bytes,
+                            .segment_bytes = arguments.segment_mib << 20,
+                            .commit = bench::strategy_named(arguments.commit)});
+}
+
 Status measure(const RecoverArguments& arguments, const std::string& root) {
-  if (arguments.existing.empty()) {
-    ONCELOG_TRY(bench::leave_logs({.root = root,
-                                   .logs = static_cast<int>(arguments.logs),
-                                   .saved_bytes = arguments.saved_mib << 20,
-                                   .tail_bytes = arguments.tail_kib << 10,
-                                   .batch_bytes = arguments.batch_bytes,
-                                   .segment_bytes = arguments.segment_mib << 20}));
-  }
+  // The store is never closed, so it must not start a journal in an existing directory.
+  const std::string strategy =
+      arguments.existing.empty() ? arguments.commit : bench::kPerLogStrategy;
+  const CommitStrategy commit = bench::strategy_named(strategy);
+  if (!arguments.json) print_line("commit: {}", strategy);
   Json::Array rounds;
   for (std::int64_t round = 0; round < arguments.rounds; ++round) {
+    // Opening replays and removes the journal, so each round needs a new one.
+    const bool needs_logs = round == 0 || commit == CommitStrategy::kSharedJournal;
+    if (arguments.existing.empty() && needs_logs) ONCELOG_TRY(write_crashed_logs(arguments, root));
     if (arguments.no_sidecar) ONCELOG_TRY(remove_sidecars(root));
     if (arguments.cold) ONCELOG_TRY(bench::drop_cached(root));
-    ONCELOG_TRY_ASSIGN(const bench::Opened opened, bench::open_left_logs(root));
+    ONCELOG_TRY_ASSIGN(const bench::Opened opened, bench::open_left_logs(root, commit));
     if (!arguments.json) print(opened);
     rounds.push_back(json_of(opened));
   }
-  if (arguments.json) print_line("{}", to_text(Json::object({{"rounds", std::move(rounds)}})));
+  const Json summary = Json::object({{"commit", strategy}, {"rounds", std::move(rounds)}});
+  if (arguments.json) print_line("{}", to_text(summary));
   return {};
 }
 
@@ -93,7 +109,7 @@ int run(const RecoverArguments& arguments) {
   if (arguments.existing.empty()) {
     const Result<TemporaryDirectory> scratch =
         TemporaryDirectory::make_in(arguments.directory, "oncelog-bench");
-    measured = scratch.ok() ? measure(arguments, scratch->path()) : scratch.status();
+    measured = scratch.ok() ? measure(arguments, scratch->path() + "/data") : scratch.status();
   } else {
     measured = measure(arguments, arguments.existing);
   }
@@ -104,12 +120,14 @@ int run(const RecoverArguments& arguments) {
 
 void add_bench_recover(Command& bench) {
   const auto arguments = std::make_shared<RecoverArguments>();
-  bench
-      .add("recover",
-           "Measure each phase of crash recovery.\n"
-           "Writes logs, abandons them as a killed process would, and reopens them. They are\n"
-           "never closed cleanly, so every round starts from the same state.",
-           "oncelog bench recover --saved-mib 10240 --tail-kib 65536 --cold")
+  Command command =
+      bench.add("recover",
+                "Measure each phase of crash recovery.\n"
+                "Writes logs, abandons them as a killed process would, and reopens them. The time\n"
+                "includes replaying the journal. Every round starts from the same state.",
+                "oncelog bench recover --saved-mib 10240 --tail-kib 65536 --cold");
+  bench::add_commit_option(command, arguments->commit);
+  command
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
       .text("--existing", arguments->existing, "open the logs of this data directory instead")
       .number("--logs", arguments->logs, "number of logs", 1, 1'000'000)

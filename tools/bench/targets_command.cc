@@ -20,6 +20,7 @@ using bench::Target;
 
 struct TargetsArguments {
   std::string only;
+  std::string commit;
   std::string directory = bench::default_directory();
   std::int64_t rounds = 5;
   bool json = false;
@@ -29,9 +30,9 @@ struct TargetsArguments {
 
 std::vector<Target> all_targets() {
   std::vector<Target> all;
-  for (auto* area : {bench::append_targets, bench::journal_targets, bench::fetch_targets,
-                     bench::open_targets, bench::index_targets, bench::upkeep_targets,
-                     bench::slow_disk_targets, bench::shard_targets}) {
+  for (auto* area : {bench::append_targets, bench::journal_targets, bench::many_logs_targets,
+                     bench::fetch_targets, bench::open_targets, bench::index_targets,
+                     bench::upkeep_targets, bench::slow_disk_targets, bench::shard_targets}) {
     for (Target& target : area())
       all.push_back(std::move(target));
   }
@@ -62,19 +63,25 @@ Result<std::vector<Target>> choose(const std::string& only) {
   return chosen;
 }
 
-void print_row(const Target& target, const Outcome& outcome, bool smoke) {
+std::string strategy_of(const Target& target, const TargetsArguments& arguments) {
+  return target.strategy != nullptr ? target.strategy : arguments.commit;
+}
+
+void print_row(const Target& target, const Outcome& outcome, const TargetsArguments& arguments) {
   const char* const verdict = target.holds(outcome) ? "met" : "MISSED";
   const bool at_most = target.bound == Target::Bound::kAtMost;
-  print_line("{:<26} {:>12.1f} {:>12.1f} {:<10} {:>8.2f} {} {:<6g} {:<6}  {}", target.name,
+  print_line("{:<30} {:>12.1f} {:>12.1f} {:<10} {:>8.2f} {} {:<6g} {:<6} {:<7}  {}", target.name,
              outcome.ours, outcome.baseline, outcome.unit, outcome.value,
-             at_most ? "<=" : ">=", target.limit, smoke ? "ran" : verdict, target.work);
+             at_most ? "<=" : ">=", target.limit, arguments.smoke ? "ran" : verdict,
+             strategy_of(target, arguments), target.work);
   if (!outcome.notes.empty()) print_line("     {}", outcome.notes);
 }
 
-Json row_of(const Target& target, const Outcome& outcome) {
+Json row_of(const Target& target, const Outcome& outcome, const TargetsArguments& arguments) {
   return Json::object({{"id", target.id},
                        {"name", target.name},
                        {"work", target.work},
+                       {"commit", strategy_of(target, arguments)},
                        {"unit", outcome.unit},
                        {"ours", outcome.ours},
                        {"baseline", outcome.baseline},
@@ -88,7 +95,7 @@ Json row_of(const Target& target, const Outcome& outcome) {
 int list_targets(const std::vector<Target>& targets, bool json) {
   Json::Array rows;
   for (const Target& target : targets) {
-    if (!json) print_line("{:<26} {:<4} {}", target.name, target.id, target.work);
+    if (!json) print_line("{:<30} {:<4} {}", target.name, target.id, target.work);
     rows.push_back(Json::object({{"id", target.id}, {"name", target.name}, {"work", target.work}}));
   }
   if (json) print_line("{}", to_text(Json::object({{"targets", std::move(rows)}})));
@@ -100,7 +107,8 @@ Result<Outcome> measure_target(const Target& target, const std::string& parent,
                                const TargetsArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(parent, "target"));
   const int rounds = arguments.smoke ? 1 : static_cast<int>(arguments.rounds);
-  Result<Outcome> outcome = target.measure({own.path(), rounds, arguments.smoke});
+  Result<Outcome> outcome = target.measure(
+      {own.path(), rounds, arguments.smoke, bench::strategy_named(arguments.commit)});
   if (outcome.ok()) return outcome;
   Error error = outcome.error();
   error.message = target.name + ": " + error.message;
@@ -115,8 +123,8 @@ int run(const TargetsArguments& arguments) {
       TemporaryDirectory::make_in(arguments.directory, "oncelog-bench");
   if (!scratch.ok()) return fail(scratch.error());
   if (!arguments.json) {
-    print_line("{:<26} {:>12} {:>12} {:<10} {:>8}    {:<6}", "", "oncelog", "baseline", "", "ratio",
-               "target");
+    print_line("{:<30} {:>12} {:>12} {:<10} {:>8}    {:<13} {}", "", "oncelog", "baseline", "",
+               "ratio", "target", "commit");
   }
   int code = kExitFine;
   Json::Array rows;
@@ -125,7 +133,7 @@ int run(const TargetsArguments& arguments) {
     const bool optional = arguments.only.empty() && target.check_support != nullptr;
     if (const Status support = optional ? target.check_support() : Status{}; !support.ok()) {
       const std::string& reason = support.error().message;
-      if (!arguments.json) print_line("{:<26} skipped: {}", target.name, reason);
+      if (!arguments.json) print_line("{:<30} skipped: {}", target.name, reason);
       skipped.push_back(Json::object({{"name", target.name}, {"reason", reason}}));
       continue;
     }
@@ -135,8 +143,8 @@ int run(const TargetsArguments& arguments) {
       continue;
     }
     if (!arguments.smoke && !target.holds(*outcome)) code = std::max<int>(code, kExitDamaged);
-    if (!arguments.json) print_row(target, *outcome, arguments.smoke);
-    rows.push_back(row_of(target, *outcome));
+    if (!arguments.json) print_row(target, *outcome, arguments);
+    rows.push_back(row_of(target, *outcome, arguments));
   }
   if (arguments.json) {
     print_line("{}", to_text(Json::object({{"holds", code == kExitFine},
@@ -151,15 +159,16 @@ int run(const TargetsArguments& arguments) {
 
 void add_bench_targets(Command& bench) {
   const auto arguments = std::make_shared<TargetsArguments>();
-  bench
-      .add("targets",
-           "Check the performance targets.\n"
-           "Prints oncelog's figure, the baseline's, their ratio and the limit. Runs are\n"
-           "interleaved, so the ratio is more stable than either figure. Exits with 1 if a\n"
-           "target is missed. A target that needs an absent RocksDB or slow disk is skipped,\n"
-           "unless --only names it.",
-           "oncelog bench targets --only append-latency,fetch-latency --dir /var/tmp")
-      .text("--only", arguments->only, "comma-separated target names or ids (default: all)")
+  Command command = bench.add(
+      "targets",
+      "Check the performance targets.\n"
+      "Prints oncelog's figure, the baseline's, their ratio and the limit. Runs are\n"
+      "interleaved, so the ratio is more stable than either figure. Exits with 1 if a\n"
+      "target is missed. A target that needs an absent RocksDB or slow disk is skipped,\n"
+      "unless --only names it. A target that is about one commit strategy ignores --commit.",
+      "oncelog bench targets --only append-latency,fetch-latency --dir /var/tmp");
+  bench::add_commit_option(command, arguments->commit);
+  command.text("--only", arguments->only, "comma-separated target names or ids (default: all)")
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
       .number("--rounds", arguments->rounds, "pairs of runs per target", 1, 1000)
       .flag("--list", arguments->list, "list the targets without running them")

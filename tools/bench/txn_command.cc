@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
 #include "tools/bench/measure/load_arguments.h"
 #include "tools/bench/measure/pending_calls.h"
@@ -21,6 +22,7 @@ struct TxnArguments {
   bench::AppendWork work;
   std::int64_t batches = 10;
   std::int64_t callers = 1;
+  std::string commit;
   bench::LoadArguments load;
 };
 
@@ -92,6 +94,7 @@ Result<bench::Report> measure_txns(const TxnArguments& arguments) {
       {"transaction", text("{} batches of {} x {} bytes over {} logs, then their markers",
                            arguments.batches, arguments.work.records, arguments.work.record_bytes,
                            std::min(arguments.batches, arguments.work.partitions))},
+      {"commit", arguments.commit},
       {"time", times_text(arguments.load.times)},
       {"I/O", scratch.store().io_description()}};
   report.measured.push_back({"commits", std::move(result)});
@@ -107,13 +110,15 @@ Json txn_json(const TxnArguments& arguments, const bench::LoadResult& result) {
                        {"partitions", arguments.work.partitions},
                        {"record_bytes", arguments.work.record_bytes},
                        {"records", arguments.work.records},
+                       {"commit", arguments.commit},
                        {"run_ms", arguments.load.times.run_ms},
                        {"commits_per_second", result.per_second()},
                        {"unbegun", result.unbegun},
                        {"latency_us", latency_json(result.latency)}});
 }
 
-int run_txn(const TxnArguments& arguments) {
+int run_txn(TxnArguments& arguments) {
+  arguments.work.commit = bench::strategy_named(arguments.commit);
   const Result<bench::Report> report = measure_txns(arguments);
   if (!report.ok()) return fail(report.error());
   return give_report(*report, txn_json(arguments, report->measured.front().result), arguments.load);
@@ -140,6 +145,7 @@ void add_bench_txn(Command& bench) {
       .number("--record-bytes", arguments->work.record_bytes, "size of each record value", 1,
               1 << 20)
       .number("--records", arguments->work.records, "records per batch", 1, 100'000);
+  bench::add_commit_option(command, arguments->commit);
   add_load_options(command, arguments->load,
                    "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run_txn(*arguments); });

@@ -5,7 +5,6 @@ if(ONCELOG_BUILD_TOOLS)
     disk_facts_test.cc
     histogram_test.cc
     load_test.cc
-    rate_search_test.cc
     report_test.cc
     slow_disk_test.cc)
   target_link_libraries(oncelog_bench_tests PRIVATE oncelog_tools oncelog_test_support)

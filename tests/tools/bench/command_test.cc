@@ -38,7 +38,9 @@ bool has_samples(const Json& summary) {
     if (summary.find(rate) != nullptr && number_at(summary[rate]) <= 0) return false;
   }
   for (const char* step : {"validate", "queue", "write", "index", "sync", "wake-up"}) {
-    const bool expected = summary.find("steps") != nullptr && summary["callers"].as_integer() > 0;
+    // With the journal, segment writes can come after a short run.
+    const bool expected = summary.find("steps") != nullptr && summary["callers"].as_integer() > 0 &&
+                          summary["commit"].as_string() == "per-log";
     if (expected && number_at(summary["steps"][step]["samples"]) <= 0) return false;
   }
   return number_at(summary["latency_us"]["p50"]) > 0;
@@ -75,8 +77,10 @@ class BenchCommands : public ::testing::Test {
 };
 
 TEST_F(BenchCommands, AppendMeasuresBlockingCallers) {
-  const Json summary = measure_load("append --callers 2 --partitions 3 --records 2 --shards 2");
+  const Json summary =
+      measure_load("append --callers 2 --partitions 3 --records 2 --shards 2 --commit per-log");
 
+  EXPECT_EQ(summary["commit"].as_string(), "per-log");
   EXPECT_EQ(summary["shards"].as_integer(), 2);
   EXPECT_EQ(summary["command"].as_string(), "append");
   EXPECT_EQ(summary["callers"].as_integer(), 2);
@@ -95,12 +99,13 @@ TEST_F(BenchCommands, AppendMeasuresWhatIsInFlight) {
         "--codec lz4 --durability written --in-flight 8"}) {
     const Json summary = measure_load("append " + options);
 
+    EXPECT_EQ(summary["commit"].as_string(), "journal");
     EXPECT_GT(number_at(summary["appends_per_second"]), 0) << options;
   }
 }
 
 TEST_F(BenchCommands, AppendWritesACurveAndAPage) {
-  measure_load("append --hdr " + at("x.hdr") + " --html " + at("x.html"));
+  measure_load("append --commit per-log --hdr " + at("x.hdr") + " --html " + at("x.html"));
 
   std::ifstream hdr(at("x.hdr"));
   std::string head;
@@ -116,6 +121,7 @@ TEST_F(BenchCommands, TxnMeasuresCommits) {
   const Json summary = measure_load("txn --batches 5 --partitions 2 --callers 2");
 
   EXPECT_EQ(summary["command"].as_string(), "txn");
+  EXPECT_EQ(summary["commit"].as_string(), "journal");
   EXPECT_GT(number_at(summary["commits_per_second"]), 0);
   EXPECT_GT(number_at(summary["latency_us"]["p50"]), 0);
   EXPECT_TRUE(left_nothing());
@@ -158,14 +164,30 @@ TEST_F(BenchCommands, FetchReadsALogThatIsThere) {
 }
 
 TEST_F(BenchCommands, RecoverOpensTheLogsThatItLeft) {
-  const Json summary = measure("recover --logs 3 --saved-mib 1 --tail-kib 64 --rounds 2");
+  for (const char* commit : {"journal", "per-log"}) {
+    const Json summary = measure(
+        text("recover --logs 3 --saved-mib 1 --tail-kib 64 --rounds 2 --commit {}", commit));
 
-  ASSERT_EQ(summary["rounds"].items().size(), 2U);
-  for (const Json& round : summary["rounds"].items()) {
-    EXPECT_EQ(round["logs"].as_integer(), 3);
-    EXPECT_GE(round["bytesScanned"].as_integer(), 3 * (64 << 10));
-    EXPECT_GT(number_at(round["ms"]), 0);
+    EXPECT_EQ(summary["commit"].as_string(), commit);
+    ASSERT_EQ(summary["rounds"].items().size(), 2U);
+    for (const Json& round : summary["rounds"].items()) {
+      EXPECT_EQ(round["logs"].as_integer(), 3);
+      EXPECT_GE(round["bytesScanned"].as_integer(), 3 * (64 << 10));
+      EXPECT_GT(number_at(round["ms"]), 0);
+    }
+    EXPECT_TRUE(left_nothing());
   }
+}
+
+TEST_F(BenchCommands, TargetsAboutOneStrategyKeepIt) {
+  const Json summary = measure("targets --smoke --commit per-log --only P1,P2b,P15,J1,J2,J3");
+
+  std::string strategies;
+  for (const Json& target : summary["targets"].items()) {
+    strategies += text("{} ", target["commit"].as_string());
+    EXPECT_GT(number_at(target["ratio"]), 0) << target["name"].as_string();
+  }
+  EXPECT_EQ(strategies, "per-log journal journal both both both ");
   EXPECT_TRUE(left_nothing());
 }
 
@@ -217,6 +239,38 @@ TEST_F(BenchCommands, CompareNamesWhatItRanAndWhatIsMissing) {
   EXPECT_TRUE(left_nothing());
 }
 
+TEST_F(BenchCommands, CompareManyLogsRunsEachContenderOrSaysThatItIsMissing) {
+  const Json summary =
+      measure("compare --workload many-logs --logs 8 --journal-mib 1 --ms 20 --rounds 1");
+
+  ASSERT_EQ(summary["results"].items().size(), 1U);
+  const auto& engines = summary["results"].items()[0]["engines"].items();
+  ASSERT_GE(engines.size(), 3U);
+  EXPECT_EQ(engines.size() + summary["missing"].items().size(), 5U);
+  EXPECT_EQ(engines[0]["name"].as_string(), "limit");
+  EXPECT_EQ(engines[1]["commit"].as_string(), "journal");
+  EXPECT_EQ(engines[2]["commit"].as_string(), "per-log");
+  for (const Json& engine : engines) {
+    EXPECT_GT(number_at(engine["cpu_us"]), 0) << engine["name"].as_string();
+    EXPECT_DOUBLE_EQ(number_at(engine["of_limit"]),
+                     number_at(engine["per_second"]) / number_at(engines[0]["per_second"]));
+  }
+  EXPECT_TRUE(left_nothing());
+}
+
+TEST_F(BenchCommands, CompareManyLogsCountsLapsAndWarnsOfTooFew) {
+  EXPECT_TRUE(test::with_growing_window(10, [&](std::int64_t ms) {
+    const Json summary = measure(text(
+        "compare --workload many-logs --only journal --logs 8 --journal-mib 1 --rounds 1 --ms {}",
+        ms));
+    const Json& result = summary["results"].items().at(0);
+    const double laps = number_at(result["engines"].items().at(0)["journal_laps"]);
+    const bool warns = to_text(result["warnings"]).find("laps") != std::string::npos;
+    EXPECT_EQ(warns, laps < 2) << to_text(result);
+    return HasFailure() || laps >= 2;
+  }));
+}
+
 TEST_F(BenchCommands, CompareReadsWithoutKafka) {
   for (const char* workload : {"fetch", "recovery"}) {
     const Json summary =
@@ -265,6 +319,12 @@ TEST_F(BenchCommands, RefuseWrongUsageWithOneLine) {
                                       "slow-disk --size-mib 1000000000 -- true",
                                       "compare --workload fetch --threads 2",
                                       "compare --kafka-classpath /nowhere",
+                                      "append --commit never",
+                                      "compare --logs 4",
+                                      "compare --workload many-logs --threads 2",
+                                      "compare --workload many-logs --only journal,sqlite",
+                                      "compare --workload many-logs --raft-engine /nowhere",
+                                      "compare --workload many-logs --record-bytes 1000000",
                                       "append --seconds 0.05 --warm-up 0 --html /nowhere/x.html"}) {
     const ProgramRun run = run_program("bench " + arguments);
 

@@ -37,4 +37,11 @@ Result<Outcome> measure_pairs(int rounds, std::string unit,
   return outcome;
 }
 
+Result<Outcome> measure_strategies(int rounds, std::string unit,
+                                   const std::function<Result<double>(CommitStrategy)>& run) {
+  return measure_pairs(
+      rounds, std::move(unit), [&] { return run(CommitStrategy::kSharedJournal); },
+      [&] { return run(CommitStrategy::kPerLog); });
+}
+
 }  // namespace oncelog::tools::bench

@@ -12,13 +12,20 @@
 #include <vector>
 
 #include "oncelog/result.h"
+#include "oncelog/store.h"
+
+#include "tools/bench/measure/commit_option.h"
 
 namespace oncelog::tools::bench {
+
+/// `Target::strategy` of a target that compares the journal with per-log syncs.
+inline constexpr const char* kBothStrategies = "both";
 
 struct TargetOptions {
   std::string directory;  ///< scratch space on the disk to be measured; the caller removes it
   int rounds = 5;         ///< pairs of runs, >= 1
   bool smoke = false;     ///< use tiny sizes: the run only shows that the benchmark works
+  CommitStrategy commit = CommitStrategy::kSharedJournal;  ///< unless the target has its own
 
   std::int64_t size(std::int64_t full, std::int64_t tiny) const { return smoke ? tiny : full; }
   /// The duration of one timed run. Every run completes at least one operation.
@@ -46,6 +53,8 @@ struct Target {
   std::function<Result<Outcome>(const TargetOptions&)> measure;
   /// Fails if this machine cannot run the target. Null if every machine can.
   Status (*check_support)() = nullptr;
+  /// The commit strategy that the target is about. Null if it uses `TargetOptions::commit`.
+  const char* strategy = nullptr;
 
   bool holds(const Outcome& outcome) const {
     return bound == Bound::kAtMost ? outcome.value <= limit : outcome.value >= limit;
@@ -60,9 +69,14 @@ Result<Outcome> measure_pairs(int rounds, std::string unit,
                               const std::function<Result<double>()>& ours,
                               const std::function<Result<double>()>& baseline);
 
+/// Pairs `run` with the shared journal and, as the baseline, with per-log syncs.
+Result<Outcome> measure_strategies(int rounds, std::string unit,
+                                   const std::function<Result<double>(CommitStrategy)>& run);
+
 // One function per area, in targets_<area>.cc; `oncelog bench targets` lists them in this order.
 std::vector<Target> append_targets();
 std::vector<Target> journal_targets();
+std::vector<Target> many_logs_targets();
 std::vector<Target> fetch_targets();
 std::vector<Target> open_targets();
 std::vector<Target> index_targets();

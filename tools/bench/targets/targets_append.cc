@@ -16,6 +16,8 @@
 #include "tools/bench/peers/peer_engines.h"
 #include "tools/bench/targets/target.h"
 #include "tools/bench/workloads/append_loop.h"
+#include "tools/bench/workloads/many_logs.h"
+#include "tools/common/io_files.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -50,6 +52,7 @@ struct OneLog {
     StoreOptions store;
     store.data_dirs = {options.directory + '/' + name};
     store.driver = driver;
+    store.commit = options.commit;
     store.reserve_bytes = 0;  // nothing writes but the load
     ONCELOG_TRY_ASSIGN(out.store, Store::open(store));
     LogOptions log;
@@ -97,10 +100,11 @@ Result<double> blocking_rate(const TargetOptions& options, Log& log) {
 
 /// The same with all in flight from one thread. The log begins anew afterwards.
 Result<double> loop_rate(const TargetOptions& options, const OneLog& one, int records) {
-  AppendLoop loop(*one.store, *one.log, batch_of(records), kInFlight);
-  ONCELOG_TRY_ASSIGN(const double per_second, loop.run(options.run_time()));
+  AppendLoop loop(*one.store, {one.log}, batch_of(records));
+  ONCELOG_TRY_ASSIGN(const AppendFigures figures, loop.run(kInFlight, options.run_time()));
+  ONCELOG_TRY(loop.drain());
   ONCELOG_TRY(one.log->truncate_fully(0));
-  return per_second;
+  return figures.per_second;
 }
 
 Status check_rocksdb() {
@@ -131,23 +135,16 @@ Result<Outcome> measure_p1(const TargetOptions& options) {
       });
 }
 
-Result<Outcome> measure_p2(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(options, "p2", Driver::kCaller));
-  const std::string file = options.directory + "/p2.raw";
-  return measure_pairs(
-      options.rounds, "appends/s", [&] { return loop_rate(options, one, 1); },
-      [&] {
-        return run_baseline({"append-group", "--file-mib", raw_file_mib(options), "--file", file,
-                             "--records", std::to_string(kInFlight), "--ms", options.run_ms()},
-                            "per_second");
-      });
-}
-
-Result<Outcome> measure_p3(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(options, "p3", Driver::kCaller));
-  return measure_pairs(
-      options.rounds, "appends/s", [&] { return loop_rate(options, one, 1); },
-      [&] { return rocksdb_rate(options); });
+/// Each run has a new store, so that no background work of one strategy delays the other.
+Result<Outcome> measure_latency_by_strategy(const TargetOptions& options) {
+  return measure_strategies(options.rounds, "us", [&](CommitStrategy commit) -> Result<double> {
+    ONCELOG_TRY_ASSIGN(const TemporaryDirectory own,
+                       TemporaryDirectory::make_in(options.directory, "run"));
+    const TargetOptions run{own.path(), options.rounds, options.smoke, commit};
+    ONCELOG_TRY_ASSIGN(const OneLog one, OneLog::open(run, "j1", Driver::kOwnThread));
+    ONCELOG_TRY(settle_file_system(own.path()));
+    return blocking_p50(run, *one.log);
+  });
 }
 
 Result<Outcome> measure_p3_blocking(const TargetOptions& options) {
@@ -205,12 +202,9 @@ std::vector<Target> append_targets() {
   return {{"P1", "append-latency",
            "p50 of a durable 1 KiB append by one blocking caller, vs. one O_DIRECT write",
            Bound::kAtMost, 1.4, measure_p1},
-          {"P2", "append-throughput",
-           "durable 1 KiB appends, 64 in flight, vs. O_DIRECT writes of 64 KiB", Bound::kAtLeast,
-           0.7, measure_p2},
-          {"P3", "append-vs-rocksdb",
-           "durable 1 KiB appends, 64 in flight, vs. synced RocksDB writes by 64 threads",
-           Bound::kAtLeast, 8, measure_p3, check_rocksdb},
+          {"J1", "journal-vs-per-log-latency",
+           "p50 of a durable 1 KiB append by one blocking caller, vs. per-log syncs",
+           Bound::kAtMost, 1.1, measure_latency_by_strategy, nullptr, kBothStrategies},
           {"P3b", "blocking-append-vs-rocksdb",
            "durable 1 KiB appends by 64 blocking callers, vs. synced RocksDB writes",
            Bound::kAtLeast, 3.5, measure_p3_blocking, check_rocksdb},
@@ -221,8 +215,8 @@ std::vector<Target> append_targets() {
            "append-latency with two CPU-bound processes running, vs. without", Bound::kAtMost, 2,
            measure_p14},
           {"P14b", "append-throughput-busy-cpu",
-           "append-throughput with two CPU-bound processes running, vs. without", Bound::kAtLeast,
-           0.5, measure_p14_rate}};
+           "64 appends in flight with two CPU-bound processes running, vs. without",
+           Bound::kAtLeast, 0.5, measure_p14_rate}};
 }
 
 }  // namespace oncelog::tools::bench

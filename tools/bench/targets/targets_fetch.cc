@@ -12,6 +12,8 @@
 
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/targets/target.h"
+#include "tools/bench/workloads/append_loop.h"
+#include "tools/bench/workloads/append_work.h"
 #include "tools/bench/workloads/fetch_load.h"
 #include "tools/common/text.h"
 
@@ -33,13 +35,14 @@ struct HotLog {
   std::string first_file() const { return log->directory() + "/00000000000000000000.log"; }
 };
 
-Result<HotLog> open_hot_log(const std::string& directory) {
+Result<HotLog> open_hot_log(const TargetOptions& target, const std::string& name) {
   LogOptions options;
   options.durability = Durability::kWritten;
   options.segment_bytes = 2000 * kReadMiB;
   options.retention_ms = -1;
   HotLog opened;
-  ONCELOG_TRY_ASSIGN(opened.store, Store::open({.data_dirs = {directory}}));
+  ONCELOG_TRY_ASSIGN(opened.store, Store::open({.data_dirs = {target.directory + '/' + name},
+                                                .commit = target.commit}));
   ONCELOG_TRY_ASSIGN(opened.log, opened.store->open_log({.topic = "t", .partition = 0}, options));
   return opened;
 }
@@ -68,7 +71,7 @@ Result<double> read_whole_log(const Log& log, FetchBuffer& buffer) {
 }
 
 Result<Outcome> measure_p6(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(const HotLog opened, open_hot_log(options.directory + "/p6"));
+  ONCELOG_TRY_ASSIGN(const HotLog opened, open_hot_log(options, "p6"));
   ONCELOG_TRY(
       fill_log(*opened.log,
                {.bytes = options.size(1024, 4) * kReadMiB, .records = 10, .value_bytes = 1024}));
@@ -83,6 +86,35 @@ Result<Outcome> measure_p6(const TargetOptions& options) {
           }));
   ONCELOG_TRY(opened.store->close());
   return outcome;
+}
+
+/// Reads a log of durable 1 KiB appends. It is not flushed, and the store is not polled meanwhile,
+/// so with the journal the newest batches come from memory.
+Result<double> fetch_durable_log(const TargetOptions& options, CommitStrategy commit) {
+  ONCELOG_TRY_ASSIGN(const TemporaryDirectory own,
+                     TemporaryDirectory::make_in(options.directory, "run"));
+  ONCELOG_TRY_ASSIGN(
+      const auto store,
+      Store::open({.data_dirs = {own.path()}, .driver = Driver::kCaller, .commit = commit}));
+  ONCELOG_TRY_ASSIGN(const auto log, store->open_log({"t", 0}, {}));
+  AppendLoop loop(*store, {log}, BatchSource({}, 0).next().bytes);
+  while (log->offsets().log_end < options.size(32'768, 64))
+    ONCELOG_TRY(loop.run(32, std::chrono::milliseconds(1)).status());
+  ONCELOG_TRY(loop.drain());
+  FetchBuffer buffer;
+  std::vector<double> rates;
+  for (const auto end = ReadClock::now() + options.run_time() / 2;
+       rates.empty() || ReadClock::now() < end;) {
+    ONCELOG_TRY_ASSIGN(const double rate, read_whole_log(*log, buffer));
+    rates.push_back(rate);
+  }
+  return median(std::move(rates));
+}
+
+Result<Outcome> measure_fetch_by_strategy(const TargetOptions& options) {
+  return measure_strategies(options.rounds, "MB/s", [&](CommitStrategy commit) {
+    return fetch_durable_log(options, commit);
+  });
 }
 
 /// Median time of fetches like `request`, each at an offset that is drawn anew.
@@ -109,7 +141,7 @@ Result<double> random_fetch_p50(const TargetOptions& options, const Log& log, Fe
 }
 
 Result<Outcome> measure_p7(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(const HotLog opened, open_hot_log(options.directory + "/p7"));
+  ONCELOG_TRY_ASSIGN(const HotLog opened, open_hot_log(options, "p7"));
   ONCELOG_TRY(fill_log(
       *opened.log, {.bytes = options.size(256, 1) * kReadMiB, .records = 1, .value_bytes = 950}));
   ONCELOG_TRY(opened.log->flush());
@@ -130,10 +162,11 @@ Result<Outcome> measure_p7(const TargetOptions& options) {
 }
 
 Result<Outcome> measure_p12(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(HotLog opened, open_hot_log(options.directory + "/p12"));
+  ONCELOG_TRY_ASSIGN(HotLog opened, open_hot_log(options, "p12"));
   ONCELOG_TRY(fill_aborted(
       *opened.log,
       {.segments = options.size(1000, 4), .per_segment = options.size(1000, 50), .open = 50}));
+  ONCELOG_TRY(opened.log->flush());
   FetchBuffer buffer;
   FetchRequest undecided;  // the first transaction is open, so nothing behind it is committed
   undecided.bytes_max = 4096;
@@ -146,7 +179,7 @@ Result<Outcome> measure_p12(const TargetOptions& options) {
   ONCELOG_TRY(abort_first(*opened.log));
   ONCELOG_TRY(opened.store->close());
 
-  ONCELOG_TRY_ASSIGN(opened, open_hot_log(options.directory + "/p12"));
+  ONCELOG_TRY_ASSIGN(opened, open_hot_log(options, "p12"));
   FetchRequest committed;
   committed.bytes_max = 4096;
   committed.isolation = Isolation::kReadCommitted;
@@ -185,7 +218,10 @@ std::vector<Target> fetch_targets() {
            measure_p7},
           {"P12", "fetch-with-aborts",
            "p50 of a fetch among 1,000,000 aborted transactions in 1,000 segments", kAtMost, 50,
-           measure_p12}};
+           measure_p12},
+          {"J3", "journal-vs-per-log-fetch",
+           "fetch of 32,768 durable 1 KiB appends with CRC checks, vs. per-log syncs", kAtLeast,
+           0.9, measure_fetch_by_strategy, nullptr, kBothStrategies}};
 }
 
 }  // namespace oncelog::tools::bench

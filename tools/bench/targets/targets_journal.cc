@@ -15,7 +15,6 @@
 
 #include "storage/journal/journal_reader.h"
 #include "storage/segment/file_names.h"
-#include "tools/bench/measure/rate_search.h"
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/targets/target.h"
 #include "tools/bench/workloads/journal_load.h"
@@ -49,61 +48,33 @@ Result<Outcome> measure_p4(const TargetOptions& options) {
   return outcome;
 }
 
-/// Searches for the highest rates of oncelog and of a journal of raw I/O, with interleaved probes.
-Result<Outcome> measure_p15(const TargetOptions& options) {
-  constexpr double kP99MsMax = 20;
-  const std::string directory = options.directory + "/p15";
-  const std::int64_t files = options.size(1024, 16);
-  const std::int64_t journal_mib = options.size(256, 2);
-  allow_many_files();
-  const StoreOptions store = journal_store_options(directory, journal_mib * kMiB);
-  ONCELOG_TRY_ASSIGN(const JournalLogs logs, create_journal_logs(store, files));
-  ONCELOG_TRY(fill_journal(logs, store));  // the baseline's is preallocated too
-  // A probe writes more than half of the journal, so it includes the syncs that reclaim space.
-  const auto probe_time = [&](double rate) {
-    const auto fill_ms = static_cast<std::int64_t>(150'000 / rate * 1000);
-    return std::chrono::milliseconds(options.size(std::max<std::int64_t>(fill_ms, 2000), 20));
-  };
-  RateSearch ours(10'000, 320'000);
-  RateSearch raw = ours;
-  std::string notes = "p99 by rate:";
-  for (int step = 0; step < options.size(5, 1); ++step) {
-    ONCELOG_TRY_ASSIGN(const Histogram latency,
-                       append_at_rate(logs, ours.rate(), probe_time(ours.rate())));
-    const double p99_ms = static_cast<double>(latency.quantile(0.99)) / 1e6;
-    notes += text("{} {:.0f}/s {:.1f} ms", step == 0 ? "" : ",", ours.rate(), p99_ms);
-    ours.record(p99_ms < kP99MsMax);
-    ONCELOG_TRY_ASSIGN(
-        const double raw_p99_us,
-        run_baseline({"journal-rate", "--dir", directory + ".raw", "--files", std::to_string(files),
-                      "--rate", text("{:.0f}", raw.rate()), "--ms",
-                      std::to_string(probe_time(raw.rate()).count()), "--journal-mib",
-                      std::to_string(journal_mib), "--sync-mib", std::to_string(journal_mib / 2)},
-                     "p99_us"));
-    raw.record(raw_p99_us / 1000 < kP99MsMax);
-  }
-  ONCELOG_TRY(logs.store->close());
-  return Outcome{.ours = ours.best(),
-                 .baseline = raw.best(),
-                 .value = ours.best(),
-                 .unit = "appends/s",
-                 .notes = std::move(notes)};
-}
-
-/// A data directory as a killed process leaves it, with 512 MiB in its journal.
+/// A data directory as a killed process leaves it, after 512 MiB went into its journal.
 Status leave_journal(const TargetOptions& options, const std::string& directory) {
   std::error_code ignored;
   fs::remove_all(directory, ignored);
   // So large that nothing makes room in it.
   const StoreOptions store = journal_store_options(directory, options.size(1200, 64) * kMiB);
   ONCELOG_TRY_ASSIGN(const JournalLogs logs, create_journal_logs(store, options.size(256, 16)));
-  const fs::path journal = fs::path(directory) / kJournalFile;
+  while (std::cmp_less(logs.store->metrics().appended_bytes, options.size(512, 1) * kMiB))
+    ONCELOG_TRY(append_closed_loop(logs, 1024, std::chrono::milliseconds(20)).status());
+  return {};
+}
+
+Result<JournalReader> open_journal_reader(Io& io, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
+                     io.files().open(directory + '/' + std::string(kJournalFile), OpenMode::kRead));
+  return JournalReader::open(std::move(file));
+}
+
+/// The size of the entries that replay must read. The store may have reclaimed the older ones.
+Result<std::int64_t> live_journal_bytes(const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, make_system_io());
+  ONCELOG_TRY_ASSIGN(JournalReader reader, open_journal_reader(*io, directory));
+  std::size_t bytes = 0;
   for (;;) {
-    ONCELOG_TRY(
-        append_closed_loop(logs, 1024, std::chrono::milliseconds(options.size(100, 10))).status());
-    if (options.smoke ||
-        fs::file_size(journal, ignored) >= static_cast<std::uintmax_t>(1030 * kMiB))
-      return {};
+    ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());
+    if (!entry) return static_cast<std::int64_t>(bytes);
+    bytes += kJournalEntryBytes + entry->topic.size() + entry->batches.size();
   }
 }
 
@@ -116,10 +87,7 @@ Status cut_to_journal(const std::string& directory) {
   };
   std::map<std::int32_t, Run> runs;
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, make_system_io());
-  ONCELOG_TRY_ASSIGN(
-      std::shared_ptr<File> file,
-      io->files().open(directory + '/' + std::string(kJournalFile), OpenMode::kRead));
-  ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(std::move(file)));
+  ONCELOG_TRY_ASSIGN(JournalReader reader, open_journal_reader(*io, directory));
   for (;;) {
     ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());
     if (!entry) break;
@@ -145,9 +113,11 @@ Result<double> time_to_open(const std::string& directory) {
 Result<Outcome> measure_open(const TargetOptions& options, bool power_cut) {
   const std::string directory = options.directory + "/p16";
   const std::string journal = directory + '/' + std::string(kJournalFile);
+  std::int64_t live_bytes = 0;
   const auto baseline = [&]() -> Result<double> {
     ONCELOG_TRY(leave_journal(options, directory));
-    return run_baseline({"read-cold", "--file", journal, "--bytes", std::to_string(512 * kMiB)},
+    ONCELOG_TRY_ASSIGN(live_bytes, live_journal_bytes(directory));
+    return run_baseline({"read-cold", "--file", journal, "--bytes", std::to_string(live_bytes)},
                         "ms");
   };
   const auto ours = [&]() -> Result<double> {
@@ -156,7 +126,9 @@ Result<Outcome> measure_open(const TargetOptions& options, bool power_cut) {
     ONCELOG_TRY(run_baseline({"read-cold", "--file", journal, "--bytes", "0"}, "ms").status());
     return time_to_open(directory);
   };
-  return measure_pairs(options.rounds, "ms", ours, baseline);
+  ONCELOG_TRY_ASSIGN(Outcome outcome, measure_pairs(options.rounds, "ms", ours, baseline));
+  outcome.notes = text("{} MiB of live entries", live_bytes / kMiB);
+  return outcome;
 }
 
 }  // namespace
@@ -165,17 +137,16 @@ std::vector<Target> journal_targets() {
   return {
       {"P4", "journal-throughput",
        "durable 1 KiB appends to 256 logs, 64 in flight, vs. one fdatasync per file",
-       Target::Bound::kAtLeast, 5, measure_p4},
-      {"P15", "journal-latency",
-       "highest rate to 1,024 logs with a p99 under 20 ms; baseline: a journal of raw I/O",
-       Target::Bound::kAtLeast, 50'000, measure_p15},
+       Target::Bound::kAtLeast, 5, measure_p4, nullptr, kJournalStrategy},
       {"P16a", "journal-replay-kill",
        "open with a 512 MiB journal after a kill, vs. a cold read of it", Target::Bound::kAtMost,
-       1.5, [](const TargetOptions& options) { return measure_open(options, false); }},
+       1.5, [](const TargetOptions& options) { return measure_open(options, false); }, nullptr,
+       kJournalStrategy},
       {"P16b", "journal-replay-power-loss",
        "open with a 512 MiB journal after a power loss, vs. a cold read of it",
        Target::Bound::kAtMost, 3.5,
-       [](const TargetOptions& options) { return measure_open(options, true); }}};
+       [](const TargetOptions& options) { return measure_open(options, true); }, nullptr,
+       kJournalStrategy}};
 }
 
 }  // namespace oncelog::tools::bench

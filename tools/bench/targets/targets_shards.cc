@@ -21,7 +21,8 @@ Result<ShardRun> append_on_shards(const TargetOptions& options, int shards, int 
   const AppendWork work{.partitions = callers,
                         .record_bytes = 100,
                         .durability = Durability::kWritten,
-                        .shards = shards};
+                        .shards = shards,
+                        .commit = options.commit};
   ONCELOG_TRY_ASSIGN(ScratchStore scratch, ScratchStore::open(options.directory, work));
   const Buffer batch = BatchSource(work, 0).next().bytes;
   std::vector<BlockingOperation> operations;

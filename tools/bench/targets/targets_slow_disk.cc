@@ -71,6 +71,7 @@ Result<Outcome> measure_stalled_disk(const TargetOptions& options) {
   ONCELOG_TRY_ASSIGN(const auto disk, SlowDisk::create(128));
   const StoreOptions store_options{
       .data_dirs = {options.directory + "/healthy", disk->directory() + "/stalled"},
+      .commit = options.commit,
       .reserve_bytes = 0};
   ONCELOG_TRY_ASSIGN(const auto store, Store::open(store_options));
   // Each log is created in the first of the directories with the fewest logs.
@@ -138,6 +139,7 @@ Status stagger_segments(const JournalLogs& logs, std::int64_t segment_bytes) {
   for (const std::shared_ptr<Log>& log : logs.logs) {
     ONCELOG_TRY(log->roll().status());
     ONCELOG_TRY(fill_log(*log, {.bytes = bytes, .records = 1}));
+    ONCELOG_TRY(log->flush());
     bytes += step;
   }
   return logs.store->checkpoint();
@@ -216,12 +218,13 @@ Result<Outcome> measure_slow_journal(const TargetOptions& options) {
 }  // namespace
 
 std::vector<Target> slow_disk_targets() {
-  return {{"S1", "append-during-disk-stall",
-           "append p99 in one data directory while another takes 500 ms per flush, vs. no stall",
-           Target::Bound::kAtMost, 2, measure_stalled_disk, SlowDisk::check_support},
-          {"S2", "slow-disk-journal-latency",
-           "p99 of 5,000 appends/s to 256 logs with rolls and checkpoints, vs. one 2 ms flush",
-           Target::Bound::kAtMost, 4, measure_slow_journal, SlowDisk::check_support}};
+  return {
+      {"S1", "append-during-disk-stall",
+       "append p99 in one data directory while another takes 500 ms per flush, vs. no stall",
+       Target::Bound::kAtMost, 2, measure_stalled_disk, SlowDisk::check_support},
+      {"S2", "slow-disk-journal-latency",
+       "p99 of 5,000 appends/s to 256 logs with rolls and checkpoints, vs. one 2 ms flush",
+       Target::Bound::kAtMost, 3, measure_slow_journal, SlowDisk::check_support, kJournalStrategy}};
 }
 
 }  // namespace oncelog::tools::bench

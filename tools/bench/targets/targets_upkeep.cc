@@ -107,7 +107,7 @@ Result<double> bare_copy(FileSystem& files, const std::string& source, const std
 
 Result<std::shared_ptr<Store>> open_upkeep_store(const TargetOptions& options,
                                                  const std::string& name) {
-  return Store::open({.data_dirs = {options.directory + '/' + name}});
+  return Store::open({.data_dirs = {options.directory + '/' + name}, .commit = options.commit});
 }
 
 Result<Outcome> measure_u1(const TargetOptions& options) {
@@ -214,7 +214,7 @@ Result<double> append_p99(const TargetOptions& options, const ScratchStore& scra
 
 Result<Outcome> measure_beside(const TargetOptions& options, const KeyedLog& log,
                                const Upkeep& upkeep) {
-  const AppendWork work;
+  const AppendWork work{.commit = options.commit};
   ONCELOG_TRY_ASSIGN(const ScratchStore scratch, ScratchStore::open(options.directory, work));
   return measure_pairs(
       options.rounds, "us", [&] { return append_p99(options, scratch, work, log, upkeep); },

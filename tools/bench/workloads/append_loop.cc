@@ -2,52 +2,95 @@
 #include "tools/bench/workloads/append_loop.h"
 
 #include <algorithm>
-#include <span>
+#include <ctime>
 #include <utility>
 
+#include "tools/bench/measure/load.h"
+
 namespace oncelog::tools::bench {
+namespace {
 
-AppendLoop::AppendLoop(Store& store, Log& log, const Buffer& batch, std::size_t in_flight)
-    : store_(store),
-      log_(log),
-      batch_(batch.bytes().begin(), batch.bytes().end()),
-      places_(in_flight, batch_) {
-  for (std::size_t place = 0; place < in_flight; ++place)
-    free_places_.push_back(place);
+/// Bounds the backlog at a rate that the store cannot sustain. Later appends still count as late.
+constexpr std::int64_t kScheduledInFlightMax = 4096;
+constexpr std::int64_t kSchedulePollNs = 20'000;
+
+double process_cpu_us() {
+  return static_cast<double>(std::clock()) * 1e6 / CLOCKS_PER_SEC;
 }
 
-void AppendLoop::append_next() {
-  const std::size_t place = free_places_.back();
-  free_places_.pop_back();
-  std::copy(batch_.begin(), batch_.end(), places_[place].begin());
+}  // namespace
+
+AppendLoop::AppendLoop(Store& store, std::vector<std::shared_ptr<Log>> logs, Buffer batch)
+    : store_(store), logs_(std::move(logs)), batch_(std::move(batch)) {}
+
+AppendLoop::~AppendLoop() {
+  static_cast<void>(drain());
+}
+
+void AppendLoop::start_append(std::int64_t due_ns) {
   ++in_flight_;
-  log_.append(Buffer(std::span(places_[place]), [this, place] { free_places_.push_back(place); }),
-              {}, [this](const Result<AppendResult>& result) { on_answer(result); });
+  logs_[random_() % logs_.size()]->append(
+      Buffer::copy_of(batch_.bytes()), {},
+      [this, due_ns](const Result<AppendResult>& result) { on_acknowledged(result, due_ns); });
 }
 
-void AppendLoop::on_answer(const Result<AppendResult>& result) {
+void AppendLoop::on_acknowledged(const Result<AppendResult>& result, std::int64_t due_ns) {
   --in_flight_;
-  ++answered_;
+  const std::int64_t now_ns = real_clock().now_ns();
+  latency_.record(now_ns - due_ns);
   if (!result.ok() && status_.ok()) status_ = result.error();
-  if (!stopping_ && status_.ok()) append_next();
+  if (in_flight_ < in_flight_wanted_ && status_.ok()) start_append(now_ns);
 }
 
-Result<double> AppendLoop::run(std::chrono::milliseconds time) {
-  using Clock = std::chrono::steady_clock;
-  stopping_ = false;
-  answered_ = 0;
-  const auto begin = Clock::now();
-  while (!free_places_.empty())
-    append_next();
-  while ((answered_ == 0 || Clock::now() < begin + time) && status_.ok())
+void AppendLoop::begin_run() {
+  latency_ = Histogram();
+  begin_cpu_us_ = process_cpu_us();
+  begin_ns_ = real_clock().now_ns();
+}
+
+Result<AppendFigures> AppendLoop::end_run() const {
+  ONCELOG_TRY(status_);
+  const auto count = static_cast<double>(latency_.count());
+  const auto elapsed_ns = static_cast<double>(real_clock().now_ns() - begin_ns_);
+  return AppendFigures{.per_second = count * 1e9 / elapsed_ns,
+                       .p50_us = static_cast<double>(latency_.quantile(0.5)) / 1000,
+                       .p99_us = static_cast<double>(latency_.quantile(0.99)) / 1000,
+                       .cpu_us = (process_cpu_us() - begin_cpu_us_) / count};
+}
+
+Result<AppendFigures> AppendLoop::run(std::int64_t in_flight, std::chrono::milliseconds time) {
+  begin_run();
+  in_flight_wanted_ = in_flight;
+  while (in_flight_ < in_flight && status_.ok())
+    start_append(begin_ns_);
+  const std::int64_t end_ns = begin_ns_ + std::chrono::nanoseconds(time).count();
+  while ((latency_.count() == 0 || real_clock().now_ns() < end_ns) && status_.ok())
     store_.poll(-1);
-  const std::chrono::duration<double> seconds = Clock::now() - begin;
-  const double per_second = static_cast<double>(answered_) / seconds.count();
-  stopping_ = true;
+  return end_run();
+}
+
+Result<AppendFigures> AppendLoop::run_at_rate(std::int64_t per_second,
+                                              std::chrono::milliseconds time) {
+  ONCELOG_TRY(drain());
+  begin_run();
+  const std::int64_t total = std::max<std::int64_t>(per_second * time.count() / 1000, 1);
+  for (std::int64_t sent = 0; sent < total && status_.ok(); store_.poll(kSchedulePollNs)) {
+    const std::int64_t now_ns = real_clock().now_ns();
+    for (; sent < total && in_flight_ < kScheduledInFlightMax; ++sent) {
+      const std::int64_t due_ns = begin_ns_ + sent * 1'000'000'000 / per_second;
+      if (due_ns > now_ns) break;
+      start_append(due_ns);
+    }
+  }
+  ONCELOG_TRY(drain());
+  return end_run();
+}
+
+Status AppendLoop::drain() {
+  in_flight_wanted_ = 0;
   while (in_flight_ > 0)
     store_.poll(-1);
-  ONCELOG_TRY(std::exchange(status_, {}));
-  return per_second;
+  return status_;
 }
 
 }  // namespace oncelog::tools::bench

@@ -2,42 +2,60 @@
 #pragma once
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <random>
 #include <vector>
 
 #include "oncelog/store.h"
 
+#include "tools/bench/measure/histogram.h"
+
 namespace oncelog::tools::bench {
 
-/// Each answer is followed by the next append. The batches lie in memory that is used again, like
-/// that of a network connection.
+/// The result of one timed run of appends, by oncelog or by a peer.
+struct AppendFigures {
+  double per_second = 0;
+  double p50_us = 0;
+  double p99_us = 0;
+  double cpu_us = 0;  ///< CPU time of the process per append
+};
+
+/// Appends copies of one batch to random logs. The first error ends a run.
 ///
-/// LIFETIME  borrows store and log. THREADS  the one that drives the store (Driver::kCaller).
+/// LIFETIME  borrows the store. THREADS  the one that drives the store (Driver::kCaller).
 class AppendLoop {
  public:
-  /// `batch`: what a client sends, again and again.
-  AppendLoop(Store& store, Log& log, const Buffer& batch, std::size_t in_flight);
+  AppendLoop(Store& store, std::vector<std::shared_ptr<Log>> logs, Buffer batch);
   AppendLoop(const AppendLoop&) = delete;
   AppendLoop& operator=(const AppendLoop&) = delete;
-  ~AppendLoop() = default;
+  ~AppendLoop();
 
-  /// Appends answered per second. The first error ends it.
-  Result<double> run(std::chrono::milliseconds time);
+  /// Starts the next append from each acknowledgement. Appends remain in flight on return, so the
+  /// store gets no pause between a warm-up and a measurement.
+  Result<AppendFigures> run(std::int64_t in_flight, std::chrono::milliseconds time);
+  /// Starts appends on a fixed schedule, from which their latency counts.
+  Result<AppendFigures> run_at_rate(std::int64_t per_second, std::chrono::milliseconds time);
+  /// Waits for the appends in flight.
+  Status drain();
 
  private:
-  void append_next();
-  void on_answer(const Result<AppendResult>& result);
+  void start_append(std::int64_t due_ns);
+  void on_acknowledged(const Result<AppendResult>& result, std::int64_t due_ns);
+  void begin_run();
+  Result<AppendFigures> end_run() const;
 
   Store& store_;
-  Log& log_;
-  const std::vector<std::byte> batch_;
-  std::vector<std::vector<std::byte>> places_;
-  std::vector<std::size_t> free_places_;
-  std::size_t in_flight_ = 0;
-  std::int64_t answered_ = 0;
-  bool stopping_ = false;
+  const std::vector<std::shared_ptr<Log>> logs_;
+  const Buffer batch_;
+  std::mt19937 random_{1};
+  std::int64_t in_flight_ = 0;
+  std::int64_t in_flight_wanted_ = 0;
   Status status_;
+  // The current run.
+  Histogram latency_;
+  std::int64_t begin_ns_ = 0;
+  double begin_cpu_us_ = 0;
 };
 
 }  // namespace oncelog::tools::bench

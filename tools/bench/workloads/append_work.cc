@@ -8,6 +8,8 @@
 
 #include "oncelog/control_record.h"
 
+#include "tools/bench/workloads/left_logs.h"
+
 namespace oncelog::tools::bench {
 namespace {
 
@@ -54,10 +56,11 @@ Result<std::vector<std::shared_ptr<Log>>> create_partitions(Store& store, const 
 }
 
 Result<ScratchStore> ScratchStore::open(const std::string& parent, const AppendWork& work) {
+  allow_many_files();
   ONCELOG_TRY_ASSIGN(TemporaryDirectory directory,
                      TemporaryDirectory::make_in(parent, "oncelog-bench"));
   ScratchStore scratch(std::move(directory));
-  StoreOptions options{.data_dirs = {scratch.directory_.path()}};
+  StoreOptions options{.data_dirs = {scratch.directory_.path()}, .commit = work.commit};
   options.shards_per_directory = static_cast<std::size_t>(work.shards);
   ONCELOG_TRY_ASSIGN(scratch.store_, Store::open(options));
   ONCELOG_TRY_ASSIGN(scratch.logs_, create_partitions(*scratch.store_, "bench", work.partitions,

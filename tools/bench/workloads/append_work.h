@@ -24,6 +24,7 @@ struct AppendWork {
   /// A log gets a commit marker after so many batches of a producer; 0: whoever appends does that.
   std::int64_t batches_per_marker = 100;
   std::int64_t shards = 1;  ///< `StoreOptions::shards_per_directory`
+  CommitStrategy commit = CommitStrategy::kSharedJournal;
 
   std::int64_t batch_bytes() const { return records * record_bytes; }
 };

@@ -18,9 +18,11 @@ struct ComparedLog {
 };
 
 /// Without background work, no checkpoint shortens a later recovery.
-Result<ComparedLog> write_compared_log(const std::string& directory, const FillShape& shape) {
+Result<ComparedLog> write_compared_log(const std::string& directory, const FillShape& shape,
+                                       CommitStrategy commit) {
   ComparedLog out;
-  ONCELOG_TRY_ASSIGN(out.store, Store::open({.data_dirs = {directory}, .background = false}));
+  ONCELOG_TRY_ASSIGN(
+      out.store, Store::open({.data_dirs = {directory}, .background = false, .commit = commit}));
   ONCELOG_TRY_ASSIGN(out.log,
                      out.store->open_log({"bench", 0}, {.durability = Durability::kWritten}));
   ONCELOG_TRY(fill_log(*out.log, shape));
@@ -31,8 +33,8 @@ Result<ComparedLog> write_compared_log(const std::string& directory, const FillS
 }  // namespace
 
 Result<double> measure_log_fetch(const std::string& directory, const FillShape& shape,
-                                 std::int64_t run_ms) {
-  ONCELOG_TRY_ASSIGN(const ComparedLog written, write_compared_log(directory, shape));
+                                 std::int64_t run_ms, CommitStrategy commit) {
+  ONCELOG_TRY_ASSIGN(const ComparedLog written, write_compared_log(directory, shape, commit));
   FetchBuffer buffer;
   FetchRequest request;
   std::int64_t bytes = 0;
@@ -47,9 +49,10 @@ Result<double> measure_log_fetch(const std::string& directory, const FillShape& 
   return static_cast<double>(bytes) * 1000 / static_cast<double>(elapsed_ns);
 }
 
-Result<double> measure_log_recovery(const std::string& directory, const FillShape& shape) {
-  ONCELOG_TRY(write_compared_log(directory, shape).status());
-  ONCELOG_TRY_ASSIGN(const Opened opened, open_left_logs(directory));
+Result<double> measure_log_recovery(const std::string& directory, const FillShape& shape,
+                                    CommitStrategy commit) {
+  ONCELOG_TRY(write_compared_log(directory, shape, commit).status());
+  ONCELOG_TRY_ASSIGN(const Opened opened, open_left_logs(directory, commit));
   if (opened.bytes_scanned < shape.bytes) {
     return make_error(ErrorCode::kIo, text("recovery scanned only {} of {} bytes",
                                            opened.bytes_scanned, shape.bytes));

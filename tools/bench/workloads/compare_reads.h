@@ -7,6 +7,7 @@
 #include <string>
 
 #include "oncelog/result.h"
+#include "oncelog/store.h"
 
 #include "tools/bench/workloads/fetch_load.h"
 
@@ -14,8 +15,9 @@ namespace oncelog::tools::bench {
 
 /// Fetches the cached log repeatedly, 1 MiB at a time, and verifies the CRCs.
 Result<double> measure_log_fetch(const std::string& directory, const FillShape& shape,
-                                 std::int64_t run_ms);
+                                 std::int64_t run_ms, CommitStrategy commit);
 /// Opens the log after an unclean shutdown. Fails unless recovery scanned all of it.
-Result<double> measure_log_recovery(const std::string& directory, const FillShape& shape);
+Result<double> measure_log_recovery(const std::string& directory, const FillShape& shape,
+                                    CommitStrategy commit);
 
 }  // namespace oncelog::tools::bench

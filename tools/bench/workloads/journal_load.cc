@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>
-#include <filesystem>
 #include <mutex>
 #include <optional>
 #include <random>
@@ -13,8 +12,8 @@
 
 #include "oncelog/record_batch.h"
 
-#include "storage/journal/journal_format.h"
 #include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/journal_laps.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -148,14 +147,16 @@ Result<Histogram> append_at_rate(const JournalLogs& logs, double per_second,
   return FixedRate(logs).run(per_second, time);
 }
 
+bool is_journal_warm(const Store& store, const StoreOptions& options) {
+  const std::uint64_t appended = store.metrics().appended_bytes;
+  if (std::cmp_less(appended, options.journal_bytes_max)) return false;
+  return std::cmp_greater_equal(appended, 4 * options.journal_bytes_max) ||
+         read_journal_progress(options.data_dirs.front()).file_bytes >= options.journal_bytes_max;
+}
+
 Status fill_journal(const JournalLogs& logs, const StoreOptions& options) {
-  const auto journal = std::filesystem::path(options.data_dirs.front()) / kJournalFile;
-  for (int turn = 0; turn < 300; ++turn) {
-    std::error_code missing;
-    const std::uintmax_t size = std::filesystem::file_size(journal, missing);
-    if (!missing && std::cmp_greater_equal(size, options.journal_bytes_max)) break;
-    ONCELOG_TRY(append_closed_loop(logs, 64, std::chrono::milliseconds(200)).status());
-  }
+  while (!is_journal_warm(*logs.store, options))
+    ONCELOG_TRY(append_closed_loop(logs, 64, std::chrono::milliseconds(50)).status());
   return {};
 }
 

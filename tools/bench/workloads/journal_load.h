@@ -29,7 +29,10 @@ Result<double> append_closed_loop(const JournalLogs& logs, int in_flight,
 /// Returns the latencies, counted from each append's scheduled time.
 Result<Histogram> append_at_rate(const JournalLogs& logs, double per_second,
                                  std::chrono::milliseconds time);
-/// Appends until the journal has its full size, so that later appends do not wait for it to grow.
+/// Whether the journal has its full size and the store has appended as many bytes. Also true after
+/// four times as many, because appends that bypass the journal do not make it grow.
+bool is_journal_warm(const Store& store, const StoreOptions& options);
+/// Appends until `is_journal_warm`, so that later appends do not wait for the journal to grow.
 Status fill_journal(const JournalLogs& logs, const StoreOptions& options);
 
 }  // namespace oncelog::tools::bench

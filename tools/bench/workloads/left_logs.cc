@@ -25,9 +25,10 @@ using SteadyClock = std::chrono::steady_clock;
 constexpr int kProducers = 16;
 constexpr std::int64_t kInFlightBytesMax = 8 << 20;
 
-Result<std::shared_ptr<Store>> open_store(const std::string& root) {
+Result<std::shared_ptr<Store>> open_store(const std::string& root, CommitStrategy commit) {
   // Without the timers: no checkpoint comes that was not asked for.
-  return Store::open({.data_dirs = {root}, .background = false, .recovery_threads = 2});
+  return Store::open(
+      {.data_dirs = {root}, .background = false, .recovery_threads = 2, .commit = commit});
 }
 
 LogOptions log_options(std::int64_t segment_bytes) {
@@ -117,17 +118,17 @@ Status leave_logs(const LeftLogs& wanted) {
   };
   std::vector<std::unique_ptr<Filler>> fillers;
   if (wanted.saved_bytes > 0) {
-    ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.root));
+    ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.root, wanted.commit));
     ONCELOG_TRY(fill(store, wanted.saved_bytes, fillers));
     ONCELOG_TRY(store->close());  // the last thing that a close writes is a checkpoint
   }
-  ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.root));
+  ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.root, wanted.commit));
   return fill(store, wanted.tail_bytes, fillers);
 }
 
-Result<Opened> open_left_logs(const std::string& root) {
+Result<Opened> open_left_logs(const std::string& root, CommitStrategy commit) {
   const auto begin = SteadyClock::now();
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(root));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(root, commit));
   const std::vector<OpenOutcome> outcomes = store->open_logs({});
   Opened opened;
   opened.seconds = std::chrono::duration<double>(SteadyClock::now() - begin).count();

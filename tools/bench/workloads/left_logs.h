@@ -7,6 +7,7 @@
 
 #include "oncelog/recovery_report.h"
 #include "oncelog/result.h"
+#include "oncelog/store.h"
 
 #include "tools/common/json.h"
 
@@ -19,6 +20,7 @@ struct LeftLogs {
   std::int64_t tail_bytes = 0;   ///< of each log, since
   std::int64_t batch_bytes = 10240;
   std::int64_t segment_bytes = std::int64_t{1} << 30;
+  CommitStrategy commit = CommitStrategy::kPerLog;
 };
 
 /// Writes the logs with durable appends by sixteen idempotent producers and goes away as a killed
@@ -36,7 +38,7 @@ struct Opened {
 
 /// Opens all logs of a data directory and goes away again without closing them, so that they can be
 /// opened once more.
-Result<Opened> open_left_logs(const std::string& root);
+Result<Opened> open_left_logs(const std::string& root, CommitStrategy commit);
 
 /// Writes back and drops what the page cache holds of the files in `directory`, and below.
 Status drop_cached(const std::string& directory);

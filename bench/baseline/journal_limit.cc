@@ -1,0 +1,114 @@
+// The limit for durable appends to any number of logs: one journal write and flush per group.
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <string>
+#include <vector>
+
+#include <isa-l/crc.h>
+#include <liburing.h>
+#include <xxhash.h>
+
+#include "bench/baseline/baseline.h"
+#include "bench/baseline/group_load.h"
+#include "bench/baseline/written_file.h"
+
+namespace oncelog::baseline {
+namespace {
+
+constexpr std::int64_t kEntryHeaderBytes = 24;
+
+/// A pre-zeroed ring that is written with O_DIRECT. No segment is ever written.
+class BareJournal {
+ public:
+  BareJournal(const std::string& path, const GroupLoad& load)
+      : batch_(static_cast<std::size_t>(load.bytes), 'x'),
+        ring_bytes_(std::max(load.journal_bytes, frame_bytes(load.group))),
+        frames_(ring_bytes_),
+        file_(open_written(path, ring_bytes_)),
+        has_uring_(io_uring_queue_init(4, &uring_, 0) == 0) {}
+  BareJournal(const BareJournal&) = delete;
+  BareJournal& operator=(const BareJournal&) = delete;
+  ~BareJournal() {
+    if (has_uring_) io_uring_queue_exit(&uring_);
+    ::close(file_);
+  }
+
+  /// Checksums each batch, copies it into a frame, and checksums, writes and flushes the frame.
+  void commit(std::int64_t count) {
+    const std::int64_t bytes = frame_bytes(count);
+    if (position_ + bytes > ring_bytes_) position_ = 0;
+    char* const frame = static_cast<char*>(frames_.data()) + position_;
+    for (std::int64_t i = 0; i < count; ++i) {
+      char* const entry = frame + i * entry_bytes();
+      const unsigned crc = crc32_iscsi(batch_.data(), static_cast<int>(batch_.size()), ~0U);
+      std::memcpy(entry + sizeof(XXH64_hash_t), &crc, sizeof(crc));
+      std::memcpy(entry + kEntryHeaderBytes, batch_.data(), batch_.size());
+    }
+    const auto size = static_cast<std::size_t>(bytes);
+    const XXH64_hash_t checksum = XXH3_64bits(frame, size);
+    std::memcpy(frame, &checksum, sizeof(checksum));
+    if (has_uring_) {
+      write_linked(frame, static_cast<unsigned>(bytes));
+    } else if (::pwrite(file_, frame, size, position_) != bytes || ::fdatasync(file_) != 0) {
+      fail("journal write");
+    }
+    position_ += bytes;
+  }
+
+ private:
+  std::int64_t entry_bytes() const { return kEntryHeaderBytes + std::ssize(batch_); }
+  std::int64_t frame_bytes(std::int64_t count) const {
+    return (count * entry_bytes() + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+  }
+
+  /// A short write cancels the linked flush, so it is reported too.
+  void write_linked(const char* frame, unsigned bytes) {
+    io_uring_sqe* const write = io_uring_get_sqe(&uring_);
+    io_uring_sqe* const flush = io_uring_get_sqe(&uring_);
+    if (write == nullptr || flush == nullptr) fail("submission ring");
+    io_uring_prep_write(write, file_, frame, bytes, static_cast<std::uint64_t>(position_));
+    write->flags |= IOSQE_IO_LINK;
+    io_uring_prep_fsync(flush, file_, IORING_FSYNC_DATASYNC);
+    check(io_uring_submit_and_wait(&uring_, 2));
+    for (int i = 0; i < 2; ++i) {
+      io_uring_cqe* completion = nullptr;
+      check(io_uring_wait_cqe(&uring_, &completion));
+      check(completion->res);
+      io_uring_cqe_seen(&uring_, completion);
+    }
+  }
+
+  static void check(int result) {
+    if (result >= 0) return;
+    errno = -result;
+    fail("journal write");
+  }
+
+  std::vector<unsigned char> batch_;
+  const std::int64_t ring_bytes_;
+  const AlignedBytes frames_;  // mirrors the file, as a write-behind journal retains its frames
+  const int file_;
+  io_uring uring_{};
+  const bool has_uring_;
+  std::int64_t position_ = 0;
+};
+
+void journal_limit(const Arguments& arguments) {
+  const GroupLoad load(arguments);
+  BareJournal journal(arguments.text("dir") + "/journal", load);
+  measure_groups(load, 0, [&](std::int64_t count) { journal.commit(count); });
+}
+
+}  // namespace
+
+std::vector<Mode> journal_limit_modes() {
+  return {{"journal-limit",
+           "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] [--ms 1000] "
+           "[--rate 0]: per_second, p50_us, p99_us, cpu_us",
+           journal_limit}};
+}
+
+}  // namespace oncelog::baseline

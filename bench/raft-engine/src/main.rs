@@ -1,0 +1,165 @@
+//! raft-engine as a peer of `oncelog bench compare --workload many-logs`.
+//!
+//! Each group of appends to random logs is one synced `LogBatch`. Files are prefilled, so a sync
+//! writes no metadata. Prints one JSON object, like the `groups` modes of `oncelog-peers`.
+
+use std::collections::HashMap;
+use std::error::Error;
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use protobuf::well_known_types::BytesValue;
+use raft_engine::{Config, Engine, LogBatch, MessageExt, ReadableSize};
+
+type Outcome<T> = Result<T, Box<dyn Error>>;
+
+const USAGE: &str = "usage: oncelog-raft-engine --dir D --logs N --group N --bytes N --ms N \
+                     --journal-mib N --prefill-mib N";
+const INDEX_BYTES: usize = 8;
+
+/// An entry is a byte string that starts with its index.
+struct IndexedBytes;
+
+impl MessageExt for IndexedBytes {
+    type Entry = BytesValue;
+
+    fn index(entry: &BytesValue) -> u64 {
+        let mut index = [0; INDEX_BYTES];
+        index.copy_from_slice(&entry.value[..INDEX_BYTES]);
+        u64::from_le_bytes(index)
+    }
+}
+
+struct Options(HashMap<String, String>);
+
+impl Options {
+    fn parse() -> Outcome<Self> {
+        let mut values = HashMap::new();
+        let mut words = std::env::args().skip(1);
+        while let Some(name) = words.next() {
+            if !name.starts_with("--") || !USAGE.split(' ').any(|known| known == name) {
+                return Err(format!("unknown option {name}; {USAGE}").into());
+            }
+            let value = words.next().ok_or(format!("{name} needs a value"))?;
+            values.insert(name, value);
+        }
+        Ok(Self(values))
+    }
+
+    fn text(&self, name: &str) -> Outcome<&str> {
+        let value = self.0.get(name);
+        Ok(value.ok_or(format!("{name} is missing; {USAGE}"))?)
+    }
+
+    fn number(&self, name: &str) -> Outcome<u64> {
+        let text = self.text(name)?;
+        match text.parse() {
+            Ok(number) if number > 0 => Ok(number),
+            _ => Err(format!("{name} {text}: expected a positive integer").into()),
+        }
+    }
+}
+
+struct Writer {
+    engine: Engine,
+    batch: LogBatch,
+    entry: BytesValue,
+    last_indexes: Vec<u64>,
+    group: u64,
+    random: u64,
+}
+
+impl Writer {
+    fn open(options: &Options) -> Outcome<Self> {
+        let file_size = ReadableSize::mb(options.number("--journal-mib")?);
+        let prefill = ReadableSize::mb(options.number("--prefill-mib")?);
+        let engine = Engine::open(Config {
+            dir: options.text("--dir")?.to_owned(),
+            batch_compression_threshold: ReadableSize(0),
+            target_file_size: file_size,
+            purge_threshold: ReadableSize(prefill.0 + file_size.0), // also caps the prefilled files
+            enable_log_recycle: true,
+            prefill_for_recycle: true,
+            prefill_limit: Some(prefill),
+            ..Config::default()
+        })?;
+        let mut entry = BytesValue::new();
+        entry.value = vec![b'x'; INDEX_BYTES.max(options.number("--bytes")? as usize)];
+        Ok(Self {
+            engine,
+            batch: LogBatch::default(),
+            entry,
+            last_indexes: vec![0; options.number("--logs")? as usize],
+            group: options.number("--group")?,
+            random: 1,
+        })
+    }
+
+    /// Appends one group durably and returns its size in the file.
+    fn commit(&mut self) -> Outcome<u64> {
+        for _ in 0..self.group {
+            // xorshift64
+            self.random ^= self.random << 13;
+            self.random ^= self.random >> 7;
+            self.random ^= self.random << 17;
+            let log = self.random % self.last_indexes.len() as u64;
+            let index = &mut self.last_indexes[log as usize];
+            *index += 1;
+            self.entry.value[..INDEX_BYTES].copy_from_slice(&index.to_le_bytes());
+            let entries = std::slice::from_ref(&self.entry);
+            self.batch.add_entries::<IndexedBytes>(log + 1, entries)?;
+        }
+        Ok(self.engine.write(&mut self.batch, true)? as u64)
+    }
+}
+
+fn process_cpu_us() -> f64 {
+    let mut time = libc::timespec {
+        tv_sec: 0,
+        tv_nsec: 0,
+    };
+    // SAFETY: `time` is a valid timespec, and the call keeps no pointer to it.
+    unsafe { libc::clock_gettime(libc::CLOCK_PROCESS_CPUTIME_ID, &mut time) };
+    time.tv_sec as f64 * 1e6 + time.tv_nsec as f64 / 1e3
+}
+
+fn run() -> Outcome<()> {
+    let options = Options::parse()?;
+    let duration = Duration::from_millis(options.number("--ms")?);
+    let mut writer = Writer::open(&options)?;
+
+    // The first file is not a prefilled one, so the warm-up fills it.
+    let mut warm_up_bytes = options.number("--journal-mib")? << 20;
+    while warm_up_bytes > 0 {
+        warm_up_bytes = warm_up_bytes.saturating_sub(writer.commit()?);
+    }
+
+    let mut latencies = Vec::new();
+    let cpu_before = process_cpu_us();
+    let begin = Instant::now();
+    while latencies.is_empty() || begin.elapsed() < duration {
+        let before = Instant::now();
+        writer.commit()?;
+        latencies.push(before.elapsed());
+    }
+    let appends = latencies.len() as f64 * writer.group as f64;
+    let per_second = appends / begin.elapsed().as_secs_f64();
+    let cpu_us = (process_cpu_us() - cpu_before) / appends;
+    latencies.sort();
+    let [p50, p99] = [50, 99].map(|p| latencies[(latencies.len() - 1) * p / 100].as_micros());
+    println!(
+        "{{\"per_second\": {per_second:.1}, \"p50_us\": {p50}, \"p99_us\": {p99}, \
+         \"cpu_us\": {cpu_us:.3}}}"
+    );
+    Ok(())
+}
+
+fn main() -> ExitCode {
+    match run() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("oncelog-raft-engine: {error}");
+            ExitCode::from(2)
+        }
+    }
+}

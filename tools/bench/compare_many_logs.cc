@@ -1,0 +1,250 @@
+// Compares durable appends to many logs: the disk's limit, both commit strategies and the peers.
+#include "tools/bench/compare_many_logs.h"
+
+#include <algorithm>
+#include <functional>
+#include <sstream>
+#include <utility>
+
+#include "tools/bench/measure/commit_option.h"
+#include "tools/bench/peers/group_peers.h"
+#include "tools/bench/peers/peer_engines.h"
+#include "tools/bench/targets/target.h"
+#include "tools/common/io_files.h"
+#include "tools/common/json.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+constexpr const char* kLimitId = "limit";
+
+struct ManyLogsContender {
+  std::string id;  ///< as in --only
+  std::string name;
+  std::function<Result<ManyLogsRun>(const std::string& parent, const ManyLogsWork&)> run;
+  Status support = {};
+};
+
+struct ContenderChoice {
+  std::vector<ManyLogsContender> running;
+  std::vector<std::string> missing;
+};
+
+/// A contender's medians, with the smallest journal size and lap count among its runs.
+struct ContenderRow {
+  std::string id;
+  std::string name;
+  ManyLogsRun summary;
+};
+
+Result<ManyLogsRun> as_run(const Result<AppendFigures>& figures) {
+  ONCELOG_TRY(figures.status());
+  return ManyLogsRun{.figures = *figures};
+}
+
+ManyLogsContender oncelog_with(const char* strategy) {
+  return {strategy, text("oncelog, {}", strategy),
+          [strategy](const std::string& parent, const ManyLogsWork& work) {
+            return append_to_many_logs(parent, work, strategy_named(strategy));
+          }};
+}
+
+std::vector<ManyLogsContender> all_contenders(const Result<std::string>& raft_engine) {
+  return {{kLimitId, "limit",
+           [](const std::string& parent, const ManyLogsWork& work) {
+             return as_run(run_journal_limit(parent, work));
+           }},
+          oncelog_with(kJournalStrategy),
+          oncelog_with(kPerLogStrategy),
+          {kRocksDb.mode, kRocksDb.name,
+           [](const std::string& parent, const ManyLogsWork& work) {
+             return as_run(run_rocksdb_groups(parent, work));
+           },
+           check_peer(kRocksDb)},
+          {"raft-engine", "raft-engine",
+           [raft_engine](const std::string& parent, const ManyLogsWork& work) {
+             return as_run(run_raft_engine(*raft_engine, parent, work));
+           },
+           raft_engine.status()}};
+}
+
+/// A peer that is not installed is skipped, unless an option names it.
+Result<ContenderChoice> choose_contenders(const ManyLogsComparison& comparison) {
+  const Result<std::string> raft_engine = find_raft_engine(comparison.raft_engine);
+  if (!comparison.raft_engine.empty()) ONCELOG_TRY(raft_engine.status());
+  const std::vector<ManyLogsContender> all = all_contenders(raft_engine);
+  ContenderChoice choice;
+  if (comparison.only.empty()) {
+    for (const ManyLogsContender& contender : all) {
+      if (contender.support.ok()) {
+        choice.running.push_back(contender);
+      } else {
+        choice.missing.push_back(contender.support.error().message);
+      }
+    }
+    return choice;
+  }
+  std::istringstream ids(comparison.only);
+  for (std::string id; std::getline(ids, id, ',');) {
+    const auto found =
+        std::find_if(all.begin(), all.end(), [&](const auto& known) { return known.id == id; });
+    if (found == all.end()) {
+      return make_error(ErrorCode::kInvalidArgument,
+                        text("--only: unknown contender '{}'; expected limit, journal, per-log, "
+                             "rocksdb or raft-engine",
+                             id));
+    }
+    ONCELOG_TRY(found->support);
+    choice.running.push_back(*found);
+  }
+  return choice;
+}
+
+ManyLogsRun summarize_runs(const std::vector<ManyLogsRun>& runs) {
+  ManyLogsRun summary = runs.front();
+  for (const auto figure : {&AppendFigures::per_second, &AppendFigures::p50_us,
+                            &AppendFigures::p99_us, &AppendFigures::cpu_us}) {
+    std::vector<double> values;
+    values.reserve(runs.size());
+    for (const ManyLogsRun& run : runs)
+      values.push_back(run.figures.*figure);
+    summary.figures.*figure = median(std::move(values));
+  }
+  for (const ManyLogsRun& run : runs) {
+    summary.journal_bytes = std::min(summary.journal_bytes, run.journal_bytes);
+    summary.journal_laps = std::min(summary.journal_laps, run.journal_laps);
+  }
+  return summary;
+}
+
+/// Each round starts with another contender.
+Result<std::vector<ContenderRow>> run_interleaved(const std::vector<ManyLogsContender>& contenders,
+                                                  const std::string& scratch,
+                                                  const ManyLogsWork& work, std::int64_t rounds) {
+  std::vector<std::vector<ManyLogsRun>> runs(contenders.size());
+  for (std::size_t round = 0; std::cmp_less(round, rounds); ++round) {
+    for (std::size_t turn = 0; turn < contenders.size(); ++turn) {
+      const std::size_t index = (round + turn) % contenders.size();
+      ONCELOG_TRY_ASSIGN(const ManyLogsRun run, contenders[index].run(scratch, work));
+      runs[index].push_back(run);
+    }
+  }
+  std::vector<ContenderRow> rows;
+  rows.reserve(contenders.size());
+  for (std::size_t i = 0; i < contenders.size(); ++i)
+    rows.push_back({contenders[i].id, contenders[i].name, summarize_runs(runs[i])});
+  return rows;
+}
+
+/// The rate of `row` over that of the contender `id`; 0 if that did not run.
+double ratio_to(const ContenderRow& row, const std::vector<ContenderRow>& rows,
+                std::string_view id) {
+  for (const ContenderRow& base : rows) {
+    if (base.id == id) return row.summary.figures.per_second / base.summary.figures.per_second;
+  }
+  return 0;
+}
+
+/// The reasons why the journal's figures may not be those of its steady state.
+std::vector<std::string> journal_warnings(const std::vector<ContenderRow>& rows,
+                                          const ManyLogsWork& work) {
+  std::vector<std::string> warnings;
+  for (const ContenderRow& row : rows) {
+    if (row.id != kJournalStrategy) continue;
+    if (row.summary.journal_bytes < work.journal_mib << 20) {
+      warnings.push_back(text("the warm-up grew the journal to only {} of {} MiB",
+                              row.summary.journal_bytes >> 20, work.journal_mib));
+    }
+    if (row.summary.journal_laps < kJournalLapsMin) {
+      warnings.push_back(text(
+          "a run covered only {:.1f} laps of the journal, so deferred work may be missing; raise "
+          "--ms or lower --journal-mib, unless the appends are large enough to bypass the journal",
+          row.summary.journal_laps));
+    }
+  }
+  return warnings;
+}
+
+void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork& work) {
+  print_line("\n{:<18} {:>10} {:>9} {:>11} {:>9} {:>9} {:>8} {:>6}",
+             text("{} log{}", work.logs, work.logs == 1 ? "" : "s"), "appends/s", "of limit",
+             "of RocksDB", "p50, µs", "p99, µs", "CPU, µs", "laps");
+  for (const ContenderRow& row : rows) {
+    const auto ratio = [&](std::string_view id) {
+      const double value = ratio_to(row, rows, id);
+      return value > 0 ? text("{:.2f}", value) : std::string("-");
+    };
+    const AppendFigures& figures = row.summary.figures;
+    print_line("{:<18} {:>10.0f} {:>9} {:>11} {:>9.0f} {:>9.0f} {:>8.2f}{}", row.name,
+               figures.per_second, ratio(kLimitId), ratio(kRocksDb.mode), figures.p50_us,
+               figures.p99_us, figures.cpu_us,
+               row.id == kJournalStrategy ? text(" {:>6.1f}", row.summary.journal_laps) : "");
+  }
+  for (const std::string& warning : journal_warnings(rows, work))
+    print_line("WARNING: {}", warning);
+}
+
+Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& work) {
+  Json::Array engines;
+  for (const ContenderRow& row : rows) {
+    const auto ratio = [&](std::string_view id) {
+      const double value = ratio_to(row, rows, id);
+      return value > 0 ? Json(value) : Json();
+    };
+    const AppendFigures& figures = row.summary.figures;
+    Json& engine = engines.emplace_back(Json::object({{"name", row.name},
+                                                      {"per_second", figures.per_second},
+                                                      {"of_limit", ratio(kLimitId)},
+                                                      {"of_rocksdb", ratio(kRocksDb.mode)},
+                                                      {"p50_us", figures.p50_us},
+                                                      {"p99_us", figures.p99_us},
+                                                      {"cpu_us", figures.cpu_us}}));
+    if (row.id == kJournalStrategy || row.id == kPerLogStrategy) engine.set("commit", row.id);
+    if (row.id != kJournalStrategy) continue;
+    engine.set("journal_bytes", row.summary.journal_bytes);
+    engine.set("journal_laps", row.summary.journal_laps);
+  }
+  return Json::object({{"logs", work.logs},
+                       {"engines", std::move(engines)},
+                       {"warnings", Json::array_of(journal_warnings(rows, work))}});
+}
+
+}  // namespace
+
+Status compare_many_logs(const ManyLogsComparison& comparison) {
+  ONCELOG_TRY_ASSIGN(const ContenderChoice choice, choose_contenders(comparison));
+  ONCELOG_TRY_ASSIGN(const TemporaryDirectory scratch,
+                     TemporaryDirectory::make_in(comparison.directory, "oncelog-bench"));
+  ManyLogsWork work = comparison.work;
+  if (!comparison.json) {
+    print_line("durable appends of {} x {} bytes to random logs, {} in flight; journal of {} MiB",
+               work.records, work.record_bytes, work.in_flight, work.journal_mib);
+    print_line("medians of {} runs of {} ms; CPU time is per append", comparison.rounds,
+               work.run_ms);
+    for (const std::string& line : choice.missing)
+      print_line("{}", line);
+  }
+  Json::Array results;
+  for (const std::int64_t logs : comparison.log_counts) {
+    work.logs = logs;
+    ONCELOG_TRY_ASSIGN(const std::vector<ContenderRow> rows,
+                       run_interleaved(choice.running, scratch.path(), work, comparison.rounds));
+    if (!comparison.json) print_contenders(rows, work);
+    results.push_back(contenders_json(rows, work));
+  }
+  if (!comparison.json) return {};
+  print_line("{}", to_text(Json::object({{"command", "compare"},
+                                         {"workload", "many-logs"},
+                                         {"in_flight", work.in_flight},
+                                         {"record_bytes", work.record_bytes},
+                                         {"records", work.records},
+                                         {"journal_mib", work.journal_mib},
+                                         {"run_ms", work.run_ms},
+                                         {"rounds", comparison.rounds},
+                                         {"results", std::move(results)},
+                                         {"missing", Json::array_of(choice.missing)}})));
+  return {};
+}
+
+}  // namespace oncelog::tools::bench

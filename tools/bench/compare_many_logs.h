@@ -1,0 +1,27 @@
+// `oncelog bench compare --workload many-logs`.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "oncelog/result.h"
+
+#include "tools/bench/workloads/many_logs.h"
+
+namespace oncelog::tools::bench {
+
+struct ManyLogsComparison {
+  ManyLogsWork work;  ///< `logs` is replaced by each of `log_counts`
+  std::vector<std::int64_t> log_counts;
+  std::int64_t rounds = 3;
+  std::string only;         ///< comma-separated contenders; empty for all that are installed
+  std::string raft_engine;  ///< the peer's program; empty to search for it
+  std::string directory;
+  bool json = false;
+};
+
+/// Runs the contenders interleaved and prints their medians.
+Status compare_many_logs(const ManyLogsComparison& comparison);
+
+}  // namespace oncelog::tools::bench

@@ -1,0 +1,90 @@
+// Starts the peers of the many-log workload.
+#include "tools/bench/peers/group_peers.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include "tools/bench/peers/baseline.h"
+#include "tools/bench/peers/peer_engines.h"
+#include "tools/common/io_files.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+constexpr const char* kRaftEngineProgram = "oncelog-raft-engine";
+
+Result<AppendFigures> run_group_peer(std::string_view program, std::vector<std::string> words,
+                                     const std::string& parent, const ManyLogsWork& work) {
+  ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(parent, "peer"));
+  ONCELOG_TRY(settle_file_system(own.path()));
+  words.insert(
+      words.end(),
+      {"--dir", own.path(), "--logs", std::to_string(work.logs), "--group",
+       std::to_string(work.in_flight), "--bytes", std::to_string(work.batch_bytes()),
+       "--journal-mib", std::to_string(work.journal_mib), "--ms", std::to_string(work.run_ms)});
+  ONCELOG_TRY_ASSIGN(const Json output, run_program(program, words));
+  const AppendFigures figures{number_in(output, "per_second"), number_in(output, "p50_us"),
+                              number_in(output, "p99_us"), number_in(output, "cpu_us")};
+  if (figures.per_second > 0) return figures;
+  return make_error(ErrorCode::kIo, text("the output of {} has no positive per_second", program));
+}
+
+bool is_executable_file(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(path, ignored) && ::access(path.c_str(), X_OK) == 0;
+}
+
+}  // namespace
+
+Result<AppendFigures> run_journal_limit(const std::string& parent, const ManyLogsWork& work) {
+  return run_group_peer(kBaselineProgram, {"journal-limit", "--rate", std::to_string(work.rate)},
+                        parent, work);
+}
+
+Result<AppendFigures> run_rocksdb_groups(const std::string& parent, const ManyLogsWork& work) {
+  ONCELOG_TRY(check_peer(kRocksDb));
+  return run_group_peer(kPeersProgram, {"rocksdb-groups"}, parent, work);
+}
+
+Result<AppendFigures> run_raft_engine(const std::string& program, const std::string& parent,
+                                      const ManyLogsWork& work) {
+  // Prefill enough files for a run at the disk's limit, with a margin.
+  ManyLogsWork probe = work;
+  probe.run_ms = std::min<std::int64_t>(work.run_ms, 100);
+  ONCELOG_TRY_ASSIGN(const AppendFigures limit, run_journal_limit(parent, probe));
+  const double run_bytes =
+      limit.per_second * static_cast<double>(work.batch_bytes() * work.run_ms) / 1000;
+  const std::int64_t prefill_mib =
+      (static_cast<std::int64_t>(run_bytes * 1.25) >> 20) + 2 * work.journal_mib;
+  return run_group_peer(program, {"--prefill-mib", std::to_string(prefill_mib)}, parent, work);
+}
+
+Result<std::string> find_raft_engine(const std::string& given) {
+  std::vector<std::string> candidates{given};
+  if (given.empty()) {
+    candidates = {program_beside(kRaftEngineProgram)};
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): the program does not modify its environment here
+    const char* const search_path = std::getenv("PATH");
+    std::istringstream directories(search_path == nullptr ? "" : search_path);
+    for (std::string directory; std::getline(directories, directory, ':');)
+      candidates.push_back(text("{}/{}", directory, kRaftEngineProgram));
+  }
+  const auto found = std::find_if(candidates.begin(), candidates.end(), is_executable_file);
+  if (found != candidates.end()) return std::filesystem::absolute(*found).string();
+  if (!given.empty())
+    return make_error(ErrorCode::kInvalidArgument, "--raft-engine: not an executable file")
+        .at(given);
+  return make_error(ErrorCode::kUnsupported,
+                    text("raft-engine is skipped: {} was not found; build bench/raft-engine with "
+                         "cargo, and put it in PATH or pass --raft-engine",
+                         kRaftEngineProgram));
+}
+
+}  // namespace oncelog::tools::bench

@@ -1,0 +1,43 @@
+// The many-log workload: durable appends to random logs from one event loop.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "oncelog/store.h"
+
+#include "tools/bench/workloads/append_loop.h"
+
+namespace oncelog::tools::bench {
+
+/// A run with fewer laps of the journal favours an engine that defers its segment writes.
+inline constexpr double kJournalLapsMin = 2;
+
+struct ManyLogsWork {
+  std::int64_t logs = 1;
+  std::int64_t in_flight = 64;
+  std::int64_t records = 1;  ///< per batch
+  std::int64_t record_bytes = 1024;
+  std::int64_t journal_mib = 64;
+  std::int64_t run_ms = 2000;
+  std::int64_t rate = 0;  ///< appends per second; 0 for a closed loop
+
+  std::int64_t batch_bytes() const { return records * record_bytes; }
+};
+
+struct ManyLogsRun {
+  AppendFigures figures;
+  /// Only with the shared journal: its size when the warm-up ended, and the laps after that.
+  std::int64_t journal_bytes = 0;
+  double journal_laps = 0;
+};
+
+/// Runs the workload on a new store in a temporary directory under `parent`. With the journal, the
+/// warm-up continues until `is_journal_warm`.
+Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLogsWork& work,
+                                        CommitStrategy commit);
+
+/// Completes the writeback that earlier runs left on the file system of `directory`.
+Status settle_file_system(const std::string& directory);
+
+}  // namespace oncelog::tools::bench
