@@ -7,6 +7,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <filesystem>
+#include <thread>
+#include <vector>
 
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
@@ -37,6 +40,22 @@ Result<ManyLogsRun> warm_up_and_measure(const JournalLogs& logs, const StoreOpti
   return ManyLogsRun{figures, before.file_bytes, journal_laps_since(data_dir, before)};
 }
 
+/// On a file system mounted with `discard`, each removal can wait milliseconds for the disk.
+void remove_concurrently(const std::vector<std::string>& directories) {
+  const std::size_t count = std::min<std::size_t>(directories.size(), 32);
+  std::vector<std::thread> threads;
+  threads.reserve(count);
+  for (std::size_t first = 0; first < count; ++first) {
+    threads.emplace_back([&directories, first, count] {
+      std::error_code ignored;  // the temporary directory is removed afterwards
+      for (std::size_t i = first; i < directories.size(); i += count)
+        std::filesystem::remove_all(directories[i], ignored);
+    });
+  }
+  for (std::thread& thread : threads)
+    thread.join();
+}
+
 }  // namespace
 
 Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLogsWork& work,
@@ -49,7 +68,12 @@ Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLog
   ONCELOG_TRY_ASSIGN(const JournalLogs logs, create_journal_logs(options, work.logs));
   ONCELOG_TRY(settle_file_system(own.path()));
   ONCELOG_TRY_ASSIGN(const ManyLogsRun run, warm_up_and_measure(logs, options, work));
+  std::vector<std::string> directories;
+  directories.reserve(logs.logs.size());
+  for (const std::shared_ptr<Log>& log : logs.logs)
+    directories.push_back(log->directory());
   ONCELOG_TRY(logs.store->close());
+  remove_concurrently(directories);
   return run;
 }
 
