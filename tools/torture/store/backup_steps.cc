@@ -150,6 +150,10 @@ void back_up(StoreWorld& world, std::size_t log, sim::Random& random) {
   Log& handle = *world.session.logs[log];
   if (random.percent(15)) return back_up_directory(world, data_directory_of(handle), random);
   const Result<LogState> state = handle.state();
+  // A marker ends its transaction in `state` when it is accepted, before a copy can contain it.
+  const LogOffsets offsets = handle.offsets();
+  const bool is_decided =
+      state.ok() && state->open_txns.empty() && offsets.last_stable == offsets.log_end;
   Backup& backup = add_backup(world);
   NameModel& copy = backup.logs[log] = {{copy_of(world.incarnation(log))}, true};
   world.trace("  " + handle.directory() + " to " + backup.path);
@@ -173,8 +177,7 @@ void back_up(StoreWorld& world, std::size_t log, sim::Random& random) {
                        {ErrorCode::kBusy}))
     return;
   promise_end(copy, *end);
-  if (state.ok() && state->open_txns.empty() && !world.is_disturbed())
-    backup.restorable.push_back(log);
+  if (is_decided && !world.is_disturbed()) backup.restorable.push_back(log);
   complete_backup(world, backup, random);
 }
 
