@@ -1,15 +1,15 @@
 // Replays a journal left by a crash into the segment files, before any log of the data directory is
 // opened.
 //
-// After a power loss, segments may lack acknowledged batches that the journal has. Entries are
+// After a crash, segments may lack acknowledged batches that the journal has. Entries are
 // replayed in order. Each one that no later entry voids is written to its position even if it
 // appears to be there, because a failed sync may have left it only in the page cache. The files are
 // then synced, here or by the caller. The journal is not modified, so replay can restart after a
 // crash at any step; the caller removes it once everything is durable. See
 // docs/journal.md#failure-cases.
 //
-// A log that another writer has opened since is not modified: after a process crash its files were
-// complete, and that writer may have changed them legitimately.
+// A log that another writer has opened since is not modified, because that writer may have changed
+// its files legitimately.
 #pragma once
 
 #include <cstddef>

@@ -16,6 +16,7 @@
 #include "recovery/apply/writable_segment.h"
 #include "recovery/plan/sidecar_match.h"
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/file_names.h"
 
@@ -161,6 +162,7 @@ Result<bool> JournalTarget::take(const JournalEntry& entry) {
   ONCELOG_TRY(check_entry(entry, result_.name));
   if (owner_ == Owner::kUnknown) ONCELOG_TRY(determine_owner(entry));
   if (owner_ == Owner::kDeleted) return true;
+  if (entry.kind == JournalEntry::Kind::kNewSegment) has_new_segment_ = true;
   ONCELOG_TRY_ASSIGN(const bool expired, was_deleted_by_retention(entry));
   if (expired) return true;
   // Batches below the log start may be missing. They are still replayed where possible, because
@@ -175,6 +177,7 @@ Result<bool> JournalTarget::take(const JournalEntry& entry) {
     ONCELOG_TRY(take_without_id(entry, deleted));
     return true;
   }
+  ONCELOG_TRY(create_segment_of(entry));
   const auto bytes = static_cast<std::int64_t>(entry.batches.size());
   const bool follows = entry.segment_base == pending_.segment.base &&
                        entry.position == pending_.end && entry.previous_crc == last_crc_;
@@ -199,10 +202,21 @@ Result<bool> JournalTarget::take(const JournalEntry& entry) {
   return true;
 }
 
+/// Completes a deferred roll, unless the previous segment may lack batches.
+Status JournalTarget::create_segment_of(const JournalEntry& entry) {
+  const bool is_missing =
+      entry.kind == JournalEntry::Kind::kNewSegment && entry.segment_base > last_base_;
+  if (!is_missing || aside_ || ONCELOG_MUTANT(kRolledSegmentLost)) return {};
+  ONCELOG_TRY(files_.open(path_of(entry.segment_base), OpenMode::kCreate).status());
+  last_base_ = entry.segment_base;
+  return {};
+}
+
 /// Restores an entry to a log that has no valid topic id, if the log's batches show that it belongs
 /// there, and saves it otherwise. A recreated log can start with the same batches, so this never
 /// overwrites different data, and writes at once so that the next check sees the result.
 Status JournalTarget::take_without_id(const JournalEntry& entry, bool deleted) {
+  if (identity_ == Identity::kSameBatch) ONCELOG_TRY(create_segment_of(entry));
   ONCELOG_TRY_ASSIGN(const bool follows, follows_file(entry));
   ONCELOG_TRY_ASSIGN(const std::vector<std::byte> stored, read_stored(entry));
   if ((follows && entry.previous_position >= 0) || std::ranges::equal(stored, entry.batches))
@@ -343,6 +357,8 @@ Status JournalTarget::finish() {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(segment));
     ONCELOG_TRY(file->sync());
   }
+  // Even if the segment existed: a killed process may not have synced its name.
+  if (has_new_segment_) ONCELOG_TRY(files_.sync_directory(directory_));
   if (identity_ != Identity::kSameId) {
     add_note(std::string(kPartitionMetadataFile) + (identity_ == Identity::kOtherId
                                                         ? " has another topic id than the journal"

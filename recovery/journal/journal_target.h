@@ -86,6 +86,7 @@ class JournalTarget {
   Result<bool> find_segments();
   Result<bool> was_opened_by_other() const;
   Result<bool> was_deleted_by_retention(const JournalEntry& entry);
+  Status create_segment_of(const JournalEntry& entry);
   Status take_without_id(const JournalEntry& entry, bool deleted);
   Result<bool> follows_file(const JournalEntry& entry) const;
   Result<Segment> segment_of(Offset base);
@@ -107,6 +108,7 @@ class JournalTarget {
   Identity identity_ = Identity::kSameId;
   Offset first_base_ = 0;
   Offset last_base_ = 0;
+  bool has_new_segment_ = false;
   std::optional<Offset> sidecar_log_start_;  // read on first use
 
   WriteRun pending_;            // the next entry can continue it, unless its segment is kNoOffset

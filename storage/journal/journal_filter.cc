@@ -59,10 +59,13 @@ Status write_filtered_journal(FileSystem& files, JournalReader& reader, const st
 }  // namespace
 
 Status filter_journal(FileSystem& files, const std::string& directory,
-                      const std::set<TopicPartition>& kept, JournalNumber number) {
+                      const std::set<TopicPartition>& kept, JournalNumber number,
+                      const std::optional<DurableFrames>& frames) {
   const std::string path = journal_path(directory, number);
-  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> source, files.open(path, OpenMode::kReadDirect));
-  ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(std::move(source)));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> source, files.open(path, OpenMode::kReadDirect));
+  ONCELOG_TRY_ASSIGN(JournalReader reader,
+                     frames ? JournalReader::open(source, frames->sequence_end, frames->from)
+                            : JournalReader::open(source));
   const std::string temporary = journal_temp_path(directory, number);
   Status written = write_filtered_journal(files, reader, temporary, kept);
   if (written.ok()) written = files.rename(temporary, path);

@@ -1,6 +1,7 @@
 // Selects the entries of some logs from journals that are no longer written.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,11 +14,19 @@
 
 namespace oncelog {
 
+/// The frames of a failed journal that are known to be durable. A later one may be valid on the
+/// disk too, but its logs have acted as if it were not.
+struct DurableFrames {
+  JournalHeader from;
+  std::uint64_t sequence_end = 0;
+};
+
 /// Atomically and durably replaces a journal of `directory` by one with the entries of `kept`, in
 /// their original order. After an error either version may survive a crash; the call can be
 /// repeated. REQUIRES: the entries of all other logs are durable in their segments.
 Status filter_journal(FileSystem& files, const std::string& directory,
-                      const std::set<TopicPartition>& kept, JournalNumber number);
+                      const std::set<TopicPartition>& kept, JournalNumber number,
+                      const std::optional<DurableFrames>& frames = {});
 
 /// The first journal of `directory` that has an entry for `name`, under any topic id.
 Result<std::optional<JournalNumber>> find_journal_with(FileSystem& files,

@@ -8,6 +8,7 @@
 
 #include "oncelog/buffer.h"
 
+#include "storage/io/huge_pages.h"
 #include "storage/journal/journal_format.h"
 
 namespace oncelog {
@@ -27,7 +28,7 @@ class JournalFrame {
  private:
   void reserve(std::size_t bytes);
 
-  std::shared_ptr<std::vector<std::byte>> memory_;
+  std::shared_ptr<ReadMemory> memory_;  // aligned for O_DIRECT
   std::size_t content_ = 0;
   std::uint32_t entries_ = 0;
 };

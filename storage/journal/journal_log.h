@@ -1,29 +1,49 @@
-// The journal's state for one log: which of its entries are not yet synced in its segments.
+// The journal's state for one log, and its interface to that log's segment writer.
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
+#include "oncelog/result.h"
 #include "oncelog/types.h"
 
 #include "storage/journal/journal_format.h"
 
 namespace oncelog {
 
-/// The journal's interface to a log's segment writer. Called by the shard's driver.
+/// A point between two appends of a log.
+struct LogMark {
+  Offset offset = 0;
+  std::int64_t bytes = 0;  ///< of all batches before it, since the log was loaded
+};
+
+/// Called by the shard's driver.
 class JournalClient {
  public:
   JournalClient() = default;
   JournalClient(const JournalClient&) = delete;
   JournalClient& operator=(const JournalClient&) = delete;
   virtual ~JournalClient() = default;
-  /// Called at the end of a round to start the queued group. If `shared`, a small group may be
-  /// journaled.
-  virtual void take_turn(bool shared) = 0;
-  /// The frame with one of the log's entries has completed. If it is not `durable`, the log must
-  /// sync its segment. `mark` is the value given to `JournalWriter::add`.
-  virtual void on_frame_done(Offset end_offset, std::int64_t mark, bool durable) = 0;
-  /// Syncs the log's segment, so that the journal can reclaim space.
+
+  /// Called at the end of a round to add the queued group to the next frame.
+  virtual void take_turn() = 0;
+  // Each `JournalWriter::add` or `follow` ends with one of the next three calls, in order.
+  virtual void on_frame_durable(const LogMark& end) = 0;
+  /// The log must write its batches up to `end` to its segments, and sync them.
+  virtual void on_frame_failed(const LogMark& end) = 0;
+  /// As `on_frame_failed`, but batches that had to become durable first are lost. The log must
+  /// fail.
+  virtual void on_frame_lost(const Error& cause) = 0;
+
+  /// Writes the durable batches that are only in memory; see `TailScheduler::on_write_done`.
+  virtual void write_tail() = 0;
+  /// Writes and syncs the log's segments, so that the journal can reclaim space.
   virtual void sync_file() = 0;
+  /// A sync of the whole file system begins, and has succeeded.
+  virtual void on_shared_sync_begun() = 0;
+  virtual void on_shared_sync_done() = 0;
+
+  virtual bool is_durable(const LogMark& end) const = 0;
   /// True if the log has failed, and so will not sync until it is reloaded.
   virtual bool has_failed() const = 0;
 };
@@ -35,24 +55,47 @@ class JournalLog {
       : name_(std::move(name)), number_(number) {}
 
   const JournalLogName& name() const { return name_; }
+  /// Null while the log is closed.
+  JournalClient* client() const { return client_; }
+  bool is_healthy() const { return client_ != nullptr && !client_->has_failed(); }
   /// True if the journal has entries of this log that no segment sync covers.
-  bool holds_entries() const { return first_frame_ != 0; }
-  /// The log's acknowledged end offset when it was last closed.
+  bool holds_entries() const { return first_unsynced_ != 0; }
+  /// The log's durable end offset when it was last closed.
   Offset acknowledged_end() const { return acknowledged_end_; }
 
+  /// Orders logs by a frame, and reproducibly if that is the same.
+  struct ByFrame {
+    std::uint64_t frame;
+    JournalLog* log;
+    bool operator<(const ByFrame& other) const {
+      return std::pair(frame, log->number_) < std::pair(other.frame, other.log->number_);
+    }
+  };
+
  private:
+  friend class HeldEntries;
   friend class JournalWriter;
+  friend class TailScheduler;
+
+  // Frames are given by sequence number, and 0 means none. A first frame is a lower bound.
   JournalLogName name_;
-  std::uint32_t number_;  // orders logs whose entries are equally old
+  std::uint32_t number_;
+  // JournalWriter
   JournalClient* client_ = nullptr;
   Offset acknowledged_end_ = 0;
-  // Frame sequence numbers; 0 means none.
-  std::uint64_t first_frame_ = 0;       // the oldest entry that no sync covers
-  std::uint64_t first_since_sync_ = 0;  // the oldest entry added since the current sync began
-  std::uint64_t last_frame_ = 0;        // the newest entry, synced or not
+  std::uint64_t last_frame_ = 0;     // of any entry, synced or not
+  std::uint64_t awaited_frame_ = 0;  // the last one that the log has waited for
   bool turn_wanted_ = false;
-  bool is_committing_ = false;  // from its turn until its frame or its segment is synced
+  // HeldEntries
+  std::uint64_t first_unsynced_ = 0;
+  std::uint64_t last_unsynced_ = 0;
   bool sync_requested_ = false;
+  // TailScheduler
+  std::uint64_t first_unwritten_ = 0;
+  std::uint64_t first_after_write_ = 0;  // of the entries that the running write leaves out
+  std::int64_t memory_bytes_ = 0;
+  bool is_large_ = false;
+  bool write_requested_ = false;
 };
 
 }  // namespace oncelog

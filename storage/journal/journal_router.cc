@@ -2,47 +2,56 @@
 #include "storage/journal/journal_router.h"
 
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 #include "storage/format/batch_header.h"
 #include "storage/journal/journal_writer.h"
 
 namespace oncelog {
 
-JournalRouter::Route JournalRouter::choose_route(std::int64_t bytes, bool durable) {
-  if (!in_use() || !durable) return Route::kBypass;
+JournalLog& JournalRouter::log() {
   if (log_ == nullptr) log_ = &binding_.writer->join(binding_.log, *client_);
-  if (!has_turn_) {
-    binding_.writer->want_turn(*log_);
-    return Route::kNotYet;
-  }
-  if (!shared_ || bytes >= kGroupBytesMax) return Route::kBypass;
-  const JournalWriter::Room room = binding_.writer->room_for(*log_, bytes);
+  return *log_;
+}
+
+bool JournalRouter::takes(std::int64_t group_bytes) const {
+  return binding_.writer != nullptr && binding_.writer->is_open() && group_bytes < kGroupBytesMax;
+}
+
+void JournalRouter::want_turn() {
+  binding_.writer->want_turn(log());
+}
+
+JournalRouter::Route JournalRouter::choose_route(std::int64_t bytes) {
+  const JournalWriter::Room room =
+      has_turn_ ? binding_.writer->ask_for_room(log(), bytes) : JournalWriter::Room::kLater;
+  if (room == JournalWriter::Room::kYes) return Route::kJournal;
   if (room == JournalWriter::Room::kNo) return Route::kBypass;
-  if (has_unsynced_bypass_) return Route::kSyncFirst;
-  if (room == JournalWriter::Room::kYes) return Route::kShared;
-  binding_.writer->want_turn(*log_);
+  want_turn();
   return Route::kNotYet;
 }
 
-void JournalRouter::add(std::int64_t position, const std::vector<Buffer>& batches,
-                        Offset end_offset, std::int64_t mark) {
-  ONCELOG_ASSERT(log_ != nullptr && !has_unsynced_bypass_);  // J2
+void JournalRouter::add(const Group& group) {
   JournalEntry entry;
-  entry.end_offset = end_offset;
+  if (!group.has_file && group.position == 0) entry.kind = JournalEntry::Kind::kNewSegment;
+  entry.end_offset = group.end.offset;
   entry.segment_base = binding_.segment_base;
-  entry.position = position;
+  entry.position = group.position;
   entry.previous_position = binding_.last_batch_position;
   entry.previous_crc = binding_.last_batch_crc;
   entry.recovery_point = binding_.recovery_point;
-  binding_.writer->add(*log_, entry, batches, mark);
+  JournalWriter& journal = *binding_.writer;
+  journal.add(log(), entry, group.batches, group.end);
+  journal.tails().on_added(log(), journal.next_sequence(), group.memory_bytes);
   ++pending_frames_;
-  note_last_batch(position, batches);
+  note_last_batch(group.position, group.batches);
+}
+
+void JournalRouter::follow(const LogMark& end) {
+  if (binding_.writer->follow(log(), end)) ++pending_frames_;
 }
 
 void JournalRouter::bypass(std::int64_t position, const std::vector<Buffer>& batches) {
-  if (!in_use()) return;
-  has_unsynced_bypass_ = true;
-  bypassed_since_sync_ = true;
-  note_last_batch(position, batches);
+  if (binding_.writer != nullptr) note_last_batch(position, batches);
 }
 
 void JournalRouter::note_last_batch(std::int64_t position, const std::vector<Buffer>& batches) {
@@ -64,18 +73,33 @@ void JournalRouter::on_roll(Offset segment_base) {
   binding_.last_batch_crc = 0;
 }
 
-void JournalRouter::on_sync_begun() {
-  bypassed_since_sync_ = false;
-  if (log_ != nullptr) JournalWriter::on_sync_begun(*log_);
+void JournalRouter::want_frames() const {
+  if (has_pending_frames()) binding_.writer->want_entries_of(*log_);
 }
 
-void JournalRouter::on_synced() {
-  has_unsynced_bypass_ = bypassed_since_sync_;
-  if (log_ != nullptr) binding_.writer->on_synced(*log_);
+void JournalRouter::on_tail_write_begun(Rest rest) {
+  std::uint64_t frame = 0;
+  if (rest == Rest::kPending) frame = binding_.writer->durable_sequence() + 1;
+  if (rest == Rest::kAny) frame = TailScheduler::first_unwritten(log());
+  TailScheduler::on_write_begun(log(), frame);
+}
+
+void JournalRouter::on_tail_written(std::int64_t memory_bytes) {
+  binding_.writer->on_tail_written(log(), memory_bytes);
+}
+
+std::uint64_t JournalRouter::first_frame_not_in_file() const {
+  if (log_ == nullptr) return 0;
+  const std::uint64_t frame = TailScheduler::first_unwritten(*log_);
+  return frame == 0 || ONCELOG_MUTANT(kTailNotPinned) ? binding_.writer->next_sequence() : frame;
+}
+
+void JournalRouter::on_synced(std::uint64_t first_frame_left) {
+  if (log_ != nullptr) binding_.writer->on_synced(*log_, first_frame_left);
 }
 
 void JournalRouter::on_failed() const {
-  if (log_ != nullptr) binding_.writer->on_log_failed();
+  if (log_ != nullptr) binding_.writer->on_log_failed(*log_);
 }
 
 void JournalRouter::leave(Offset acknowledged_end) {

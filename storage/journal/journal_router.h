@@ -1,10 +1,10 @@
-// Decides which of a log's write groups go through the journal, and builds their entries.
+// A log's side of the journal: decides which of its write groups go there, and builds their
+// entries.
 //
-// INVARIANTS  J2 (docs/journal.md#invariants): a group is journaled only if everything before it in
-// the log is journaled or synced.
 // THREADS  The shard's driver only.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -32,61 +32,74 @@ class JournalRouter {
  public:
   /// Groups of this size or more sync their segment: writing them twice would cost more than a
   /// sync.
-  static constexpr std::int64_t kGroupBytesMax = 64 << 10;
+  static constexpr std::int64_t kGroupBytesMax = 256 << 10;
 
   JournalRouter() = default;
-  /// The journal calls `client` for the log's turns until `leave`.
+  /// The journal calls `client` until `leave`.
   JournalRouter(JournalBinding binding, JournalClient& client)
       : binding_(std::move(binding)), client_(&client) {}
 
-  bool in_use() const { return binding_.writer != nullptr; }
-  /// Whether small groups were allowed to use the journal in the last turn.
-  bool is_shared() const { return shared_; }
+  /// Null if the log does not use a journal.
+  JournalWriter* journal() const { return binding_.writer; }
+  /// Whether the journal currently takes groups of this size, once it has room.
+  bool takes(std::int64_t group_bytes) const;
 
+  void want_turn();
   /// These two calls bracket `JournalClient::take_turn`.
-  void begin_turn(bool shared) {
-    has_turn_ = true;
-    shared_ = shared;
-  }
+  void begin_turn() { has_turn_ = true; }
   void end_turn() { has_turn_ = false; }
 
   enum class Route : std::uint8_t {
-    kNotYet,     ///< wait for the log's next turn
-    kSyncFirst,  ///< sync the log's earlier writes first
-    kShared,     ///< write the group to the journal too
-    kBypass,     ///< bypass the journal and sync the segment if needed
+    kNotYet,  ///< wait for the log's next turn
+    kJournal,
+    kBypass,  ///< write the group to the segment, and sync that if needed
   };
-  /// Chooses how to commit a group of `bytes`. `durable` is true if an append waits for durability.
-  Route choose_route(std::int64_t bytes, bool durable);
+  /// REQUIRES: takes(bytes).
+  Route choose_route(std::int64_t bytes);
 
-  /// Journals a kShared group that is written at `position` and ends at `end_offset`. `mark` is
-  /// passed back to `JournalClient::on_frame_done`.
-  void add(std::int64_t position, const std::vector<Buffer>& batches, Offset end_offset,
-           std::int64_t mark);
+  struct Group {
+    const std::vector<Buffer>& batches;
+    std::int64_t position = 0;  ///< in the segment
+    LogMark end;
+    bool has_file = true;           ///< whether the segment has been created
+    std::int64_t memory_bytes = 0;  ///< of the log's tail, with this group
+  };
+  /// Adds a kJournal group to the next frame.
+  void add(const Group& group);
+  /// Waits for the frames that are not durable yet, as if the log had an entry that ends at `end`
+  /// in the last of them.
+  void follow(const LogMark& end);
   /// Records a group that bypasses the journal.
   void bypass(std::int64_t position, const std::vector<Buffer>& batches);
   void on_roll(Offset segment_base);
 
-  void on_sync_begun();
-  void on_synced();
+  /// True while the log waits for frames.
+  bool has_pending_frames() const { return pending_frames_ > 0; }
+  /// Has those frames written without further delay.
+  void want_frames() const;
   void on_frame_done() { --pending_frames_; }
+
+  /// Which entries a tail write leaves in memory.
+  enum class Rest : std::uint8_t { kNone, kPending, kAny };
+  void on_tail_write_begun(Rest rest);
+  void on_tail_written(std::int64_t memory_bytes);
+  /// A sync that begins now covers the log's entries in the frames before this one.
+  std::uint64_t first_frame_not_in_file() const;
+  void on_synced(std::uint64_t first_frame_left);
   void on_failed() const;
   /// Detaches the log when it closes or fails. REQUIRES: none of its frames is pending.
   void leave(Offset acknowledged_end);
-  /// True while the log has entries in frames that are not yet durable.
-  bool has_pending_frames() const { return pending_frames_ > 0; }
 
  private:
+  /// Joins the journal on first use, since most logs are idle.
+  JournalLog& log();
   void note_last_batch(std::int64_t position, const std::vector<Buffer>& batches);
 
   JournalBinding binding_;
   JournalClient* client_ = nullptr;
-  JournalLog* log_ = nullptr;  // set at the first group, since most logs are idle
+  JournalLog* log_ = nullptr;
   std::size_t pending_frames_ = 0;
   bool has_turn_ = false;
-  bool shared_ = false;
-  bool has_unsynced_bypass_ = false;  // some bytes are neither synced nor journaled
-  bool bypassed_since_sync_ = false;  // a group bypassed the journal after the last sync began
 };
 
 }  // namespace oncelog

@@ -14,25 +14,33 @@ namespace {
 constexpr std::int64_t kJournalGrowBytes = std::int64_t{8} << 20;
 /// The most logs asked to sync at once. More would delay the next frame.
 constexpr std::size_t kConcurrentSyncsMax = 8;
-constexpr int kIdleTicks = 20;  // about a second
+/// About a second. Older tails are written, and a journal that is idle for so long is emptied.
+constexpr std::size_t kAgeTicks = 20;
 
 }  // namespace
 
-/// Called when ring usage has grown or a log has synced its segment.
+std::uint64_t JournalWriter::oldest_held_frame() const {
+  return held_.empty() ? next_sequence_ : held_.oldest_frame();
+}
+
 void JournalWriter::reclaim_space() {
-  if (state_ != State::kOpen) return;
-  const std::int64_t used = ring_.used_bytes();
+  if (state_ != State::kOpen || file_ == nullptr) return;  // null once its removal has begun
   const std::int64_t ready = ring_.ready_end() - kJournalDataBegin;
-  if (used > ready / 2 && ring_.ready_end() < options_.bytes_max) grow();
+  if (needs_ring_space_ || ring_.used_bytes() > ready / 2) grow();
+  const std::uint64_t oldest = oldest_held_frame();
+  const std::int64_t capacity = can_grow() ? options_.bytes_max - kJournalDataBegin : ready;
   const bool voids_lack_room = !voids_waiting_.empty() && !header_.has_no_voids;
-  if (used > (options_.bytes_max - kJournalDataBegin) / 2 || voids_lack_room) {
-    request_syncs(kConcurrentSyncsMax);
+  const bool is_stuck = (needs_ring_space_ && !growing_) || voids_lack_room;
+  if (ring_.distance(position_of(oldest), ring_.end()) > capacity / 2 ||
+      (is_stuck && oldest == header_.start_sequence)) {
+    sync_segments(oldest + (next_sequence_ - oldest + 1) / 2);
   }
-  advance_start(!voids_waiting_.empty());
+  if (shared_sync_.goal != 0 && tails_.is_written_before(shared_sync_.goal)) start_shared_sync();
+  advance_start(needs_ring_space_ || !voids_waiting_.empty());
 }
 
 void JournalWriter::grow() {
-  if (growing_) return;
+  if (growing_ || !can_grow()) return;
   growing_ = true;
   ++pending_operations_;
   const std::int64_t begin = ring_.ready_end();
@@ -43,35 +51,56 @@ void JournalWriter::grow() {
         // the sync of a frame must still see it.
         ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                            files.open(path, OpenMode::kReadWrite));
+        file->use_direct_io();
         return write_journal_zeros(*file, begin, end);
       },
       [this, end](const Status& grown) {
         --pending_operations_;
+        growing_ = false;
+        growth_failed_ = !grown.ok();
         if (grown.ok()) {
-          growing_ = false;
           ring_.grow(end);
         } else if (is_shortage(grown.error())) {
           if (state_ == State::kOpen) wants_retry_ = true;
         } else if (grown.error().code != ErrorCode::kDiskFull) {
           fail(grown.error());
-        }  // on a full disk the ring keeps its size, and `growing_` stays set to prevent retries
+        }  // on a full disk the ring keeps its size
+        schedule_round_end();
         maybe_remove_file();
       });
 }
 
-/// Asks up to `count` logs to sync their segments, those with the oldest entries first.
-void JournalWriter::request_syncs(std::size_t count) {
-  std::vector<JournalLog*> to_sync;
-  for (const auto& [first_frame, number] : held_) {
-    if (count == 0) break;
-    JournalLog& log = logs_[number];
-    if (log.client_ == nullptr) continue;
-    --count;
-    if (!std::exchange(log.sync_requested_, true)) to_sync.push_back(&log);
-  }
-  for (JournalLog* log : to_sync) {
-    if (log->client_ != nullptr) log->client_->sync_file();
-  }
+/// Works towards releasing the entries in the frames before `goal`.
+void JournalWriter::sync_segments(std::uint64_t goal) {
+  if (shared_sync_.is_running || shared_sync_.goal != 0) return;
+  const bool is_shared = shared_sync_.batch != nullptr && SharedSync::is_worthwhile(held_.size()) &&
+                         !held_.is_oldest_failed() && held_.oldest_frame() < goal;
+  if (!is_shared) return held_.request_syncs(kConcurrentSyncsMax);
+  shared_sync_.goal = goal;
+  tails_.write_before(goal);
+  schedule_round_end();
+}
+
+/// After a failure, each segment's own sync shows whether it was affected.
+void JournalWriter::start_shared_sync() {
+  shared_sync_.goal = 0;
+  shared_sync_.is_running = true;
+  std::vector<JournalLog*> logs = held_.healthy_logs();
+  for (const JournalLog* const log : logs)
+    log->client()->on_shared_sync_begun();
+  ++pending_operations_;
+  driver_.background(
+      [&shared = *options_.shared_sync, batch = shared_sync_.batch] { return shared.sync(*batch); },
+      [this, logs = std::move(logs)](const Status& synced) {
+        for (const JournalLog* const log : logs) {
+          if (synced.ok() && log->is_healthy()) log->client()->on_shared_sync_done();
+        }
+        --pending_operations_;
+        shared_sync_.is_running = false;
+        if (!synced.ok()) shared_sync_.batch.reset();
+        schedule_round_end();
+        maybe_remove_file();
+      });
 }
 
 std::int64_t JournalWriter::position_of(std::uint64_t sequence) const {
@@ -82,8 +111,8 @@ std::int64_t JournalWriter::position_of(std::uint64_t sequence) const {
 JournalHeader JournalWriter::replay_start_of(const JournalLog& log) const {
   ONCELOG_ASSERT(log.holds_entries());
   JournalHeader begin = header_;
-  begin.start_sequence = log.first_frame_;
-  begin.start_position = position_of(log.first_frame_);
+  begin.start_sequence = log.first_unsynced_;
+  begin.start_position = position_of(log.first_unsynced_);
   return begin;
 }
 
@@ -92,7 +121,7 @@ JournalHeader JournalWriter::replay_start_of(const JournalLog& log) const {
 void JournalWriter::advance_start(bool force) {
   if (header_in_flight_ || frame_in_flight_) return;
   JournalHeader next = header_;
-  next.start_sequence = held_.empty() ? next_sequence_ : held_.begin()->first;
+  next.start_sequence = oldest_held_frame();
   ONCELOG_ASSERT(next.start_sequence >= header_.start_sequence);
   next.has_no_voids = voids_waiting_.empty() && last_void_ < next.start_sequence;
   const bool announces_voids = header_.has_no_voids && !next.has_no_voids;
@@ -103,7 +132,9 @@ void JournalWriter::advance_start(bool force) {
   ++next.version;
   header_in_flight_ = true;
   const auto block = static_cast<std::int64_t>(next.version % 2);
-  write_durably(Buffer(encode_journal_header(next)), block * kJournalBlockBytes,
+  const auto memory = std::make_shared<ReadMemory>(std::size_t{kJournalBlockBytes});  // aligned
+  std::ranges::copy(encode_journal_header(next), memory->bytes().begin());
+  write_durably(Buffer(memory->bytes(), [memory] {}), block * kJournalBlockBytes,
                 [this, next](const Status& status) { finish_header(next, status); });
 }
 
@@ -125,7 +156,7 @@ void JournalWriter::finish_header(const JournalHeader& next, const Status& statu
 }
 
 void JournalWriter::void_entries(JournalLog& log, Offset end, std::function<void(Status)> done) {
-  if (end == kAllEntries) release(log, 0);
+  if (end == kAllEntries) held_.release_all(log);
   const bool has_live_entries =
       log.last_frame_ >= header_.start_sequence;  // last_frame_ is 0 if it never had any
   if (state_ == State::kNone || !has_live_entries || ONCELOG_MUTANT(kJournalVoidUnsaved)) {
@@ -159,7 +190,7 @@ void JournalWriter::start_voids() {
       pending.log->last_frame_ = next_sequence_;  // a reader of the log's entries must see this one
       last_void_ = next_sequence_;
       building_.voids.push_back(std::move(pending));
-      schedule_round_end();
+      want_frame();
     } else {
       voids_waiting_.push_back(std::move(pending));
     }
@@ -173,24 +204,26 @@ void JournalWriter::start_voids() {
   maybe_remove_file();
 }
 
-/// A failed log's entries stay pinned until it is reloaded, so waiting for that could take forever.
 bool JournalWriter::is_pinned_by_failed_log() const {
-  const auto has_failed = [this](const auto& held) {
-    const JournalClient* const client = logs_[held.second].client_;
-    return client == nullptr || client->has_failed();
-  };
-  if (state_ == State::kFailed) return std::all_of(held_.begin(), held_.end(), has_failed);
+  if (state_ == State::kFailed) return held_.healthy_logs().empty();
   if (header_.has_no_voids) return false;  // void entries are waiting for the header, not for space
-  return !held_.empty() && has_failed(*held_.begin()) && !header_in_flight_ &&
-         held_.begin()->first == header_.start_sequence;
+  return held_.is_oldest_failed() && !header_in_flight_ &&
+         held_.oldest_frame() == header_.start_sequence;
 }
 
 void JournalWriter::tick() {
   if (wants_retry_) resume();
-  idle_ticks_ = ticked_sequence_ == next_sequence_ ? idle_ticks_ + 1 : 0;
-  ticked_sequence_ = next_sequence_;
-  if (idle_ticks_ < kIdleTicks || state_ != State::kOpen) return;
-  request_syncs(kConcurrentSyncsMax);
+  if (ticked_frame_ == next_sequence_) want_frame();
+  ticked_frame_ = building_.frame.empty() ? 0 : next_sequence_;
+  ticked_sequences_.push_back(next_sequence_);
+  if (ticked_sequences_.size() <= kAgeTicks) return;
+  const std::uint64_t old = ticked_sequences_.front();
+  ticked_sequences_.pop_front();
+  if (state_ != State::kOpen) return;
+  tails_.write_before(old);
+  tails_.run(durable_sequence_);
+  if (old != next_sequence_ || !building_.frame.empty()) return;
+  sync_segments(next_sequence_);
   if (held_.empty()) advance_start(true);
 }
 
@@ -203,7 +236,7 @@ void JournalWriter::close(std::function<void(Status)> done) {
 /// Removes a failed or closing journal once no log depends on it.
 void JournalWriter::maybe_remove_file() {
   const bool is_ending = state_ == State::kFailed || on_closed_;
-  if (!is_ending || pending_operations_ > 0 || removing_) return;
+  if (!is_ending || pending_operations_ > 0 || removing_ || !waiters_.empty()) return;
   if (!held_.empty() || state_ == State::kNone) {
     if (state_ == State::kFailed && !voids_waiting_.empty()) reduce_to_failed_logs();
     if (on_closed_ && pending_operations_ == 0) std::exchange(on_closed_, nullptr)({});
@@ -212,6 +245,7 @@ void JournalWriter::maybe_remove_file() {
   removing_ = true;
   ++pending_operations_;
   file_.reset();
+  shared_sync_ = {};
   driver_.background(
       [&files = files_, options = options_] {
         return remove_journal_file(files, options.directory, options.number);
@@ -223,16 +257,15 @@ void JournalWriter::maybe_remove_file() {
 /// synced their segments, dropping their entries has the same effect.
 void JournalWriter::reduce_to_failed_logs() {
   if (!is_pinned_by_failed_log()) {
-    request_syncs(held_.size());
+    held_.request_syncs(held_.size());
     return;
   }
-  std::set<TopicPartition> kept;
-  for (const auto& [first_frame, number] : held_)
-    kept.insert(logs_[number].name_.partition);
+  const std::set<TopicPartition> kept = held_.partitions();
   ++pending_operations_;
   driver_.background(
-      [&files = files_, options = options_, kept] {
-        return filter_journal(files, options.directory, kept, options.number);
+      [&files = files_, options = options_, kept,
+       frames = DurableFrames{header_, durable_sequence_ + 1}] {
+        return filter_journal(files, options.directory, kept, options.number, frames);
       },
       [this, kept](const Status& reduced) { finish_reduction(kept, reduced); });
 }
@@ -244,12 +277,9 @@ void JournalWriter::finish_reduction(const std::set<TopicPartition>& kept, const
   }
   for (PendingVoid& pending : std::exchange(voids_waiting_, {})) {
     const TopicPartition& name = pending.log->name_.partition;
-    const auto has_name = [&](const auto& held) {
-      return logs_[held.second].name_.partition == name;
-    };
     if (!reduced.ok() || !kept.contains(name)) {
       pending.done(reduced);
-    } else if (std::any_of(held_.begin(), held_.end(), has_name)) {
+    } else if (held_.partitions().contains(name)) {
       pending.done(
           make_error(ErrorCode::kIo,
                      "the journal holds unsynced records of the failed log " + to_string(name))

@@ -13,9 +13,6 @@ namespace {
 /// Ring space reserved for void entries, which must always fit.
 constexpr std::int64_t kReserveBytes = 4 * kJournalBlockBytes;
 constexpr std::int64_t kFirstFileBytes = std::int64_t{1} << 20;
-/// After this many consecutive rounds with few logs, each log syncs its own segment. The delay
-/// avoids frequent switching, which costs a sync each time.
-constexpr int kRoundsWithFewLogsMax = 64;
 
 std::int64_t frame_limit(std::int64_t bytes_max) {
   const std::int64_t quarter = (bytes_max - kJournalDataBegin) / 4;
@@ -29,26 +26,37 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
     : files_(files),
       driver_(std::move(driver)),
       options_(options),
-      frame_bytes_max_(frame_limit(options.bytes_max)) {
+      frame_bytes_max_(frame_limit(options.bytes_max)),
+      tails_(options.memory_bytes_max) {
   header_.generation = options.generation;
   header_.has_no_voids = true;
-  rounds_with_few_logs_ = kRoundsWithFewLogsMax;
 }
 
 void JournalWriter::start() {
   const std::int64_t size = std::min(kFirstFileBytes, options_.bytes_max);
-  auto file = std::make_shared<std::shared_ptr<File>>();
+  struct Opened {
+    std::shared_ptr<File> file;
+    std::optional<SharedSync::Batch> batch;
+  };
+  const auto opened = std::make_shared<Opened>();
   ++pending_operations_;
   driver_.background(
-      [&files = files_, options = options_, header = header_, size, file]() -> Status {
-        ONCELOG_TRY_ASSIGN(
-            *file, create_journal_file(files, options.directory, header, size, options.number));
+      [&files = files_, options = options_, header = header_, size, opened]() -> Status {
+        ONCELOG_TRY_ASSIGN(opened->file, create_journal_file(files, options.directory, header, size,
+                                                             options.number));
+        opened->file->use_direct_io();
+        // Before the first tail is written, so that it sees every write-back error.
+        if (options.shared_sync != nullptr)
+          opened->batch = options.shared_sync->begin(options.directory, options.device);
         return {};
       },
-      [this, file, size](const Status& created) {
+      [this, opened, size](const Status& created) {
         --pending_operations_;
         if (created.ok()) {
-          file_ = std::move(*file);
+          file_ = std::move(opened->file);
+          shared_sync_ = {};
+          if (opened->batch)
+            shared_sync_.batch = std::make_shared<SharedSync::Batch>(*std::move(opened->batch));
           ring_.grow(size);
           state_ = State::kOpen;
         } else {
@@ -67,16 +75,27 @@ JournalLog& JournalWriter::join(const JournalLogName& name, JournalClient& clien
   return *log;
 }
 
+void JournalWriter::leave(JournalLog& log, Offset acknowledged_end) {
+  log.client_ = nullptr;
+  log.acknowledged_end_ = acknowledged_end;
+  on_log_failed(log);
+}
+
+void JournalWriter::on_log_failed(JournalLog& log) {
+  tails_.remove(log);
+  want_entries_of(log);
+  if (!held_.empty() || !waiters_.empty() || !voids_waiting_.empty()) schedule_round_end();
+}
+
 JournalLog* JournalWriter::find_log(const TopicPartition& partition) {
   const auto found = newest_.find(partition);
   return found == newest_.end() ? nullptr : found->second;
 }
 
 void JournalWriter::forget(JournalLog& log) {
-  log.client_ = nullptr;
   newest_.erase(log.name_.partition);
   deleted_.emplace(log.name_.partition, &log);
-  release(log, 0);
+  held_.release_all(log);
   reclaim_space();
 }
 
@@ -102,99 +121,116 @@ void JournalWriter::schedule_round_end() {
   });
 }
 
-void JournalWriter::set_committing(JournalLog& log, bool is_committing) {
-  if (std::exchange(log.is_committing_, is_committing)) --committing_logs_;
-  if (is_committing) ++committing_logs_;
+void JournalWriter::want_frame() {
+  if (building_.frame.empty() || std::exchange(frame_wanted_, true)) return;
+  if (!ending_round_) schedule_round_end();
 }
 
-/// Gives the waiting logs their turns, then submits the frame that they filled.
+/// Gives the waiting logs their turns, submits the frame that they filled, and starts the work that
+/// frees memory and ring space. Everything that a log can wait for schedules this when it ends.
 void JournalWriter::end_round() {
   ending_round_ = true;
-  if (!turns_.empty()) {
-    // On a slow disk, commits overlap even though each starts in a different round.
-    for (JournalLog* const log : turns_)
-      set_committing(*log, true);
-    const bool few = committing_logs_ < options_.logs_min;
-    rounds_with_few_logs_ = few ? std::min(rounds_with_few_logs_ + 1, kRoundsWithFewLogsMax) : 0;
-    const bool shared = state_ == State::kOpen && rounds_with_few_logs_ < kRoundsWithFewLogsMax;
-    for (JournalLog* log : std::exchange(turns_, {})) {
-      log->turn_wanted_ = false;
-      if (log->client_ != nullptr) {
-        log->client_->take_turn(shared);
-      } else {
-        set_committing(*log, false);
-      }
-    }
+  needs_ring_space_ = false;
+  taking_turns_.swap(turns_);
+  for (JournalLog* const log : taking_turns_) {
+    log->turn_wanted_ = false;
+    if (log->client_ != nullptr) log->client_->take_turn();
   }
+  taking_turns_.clear();
   ending_round_ = false;
   if (!voids_waiting_.empty()) start_voids();
-  if (frame_in_flight_ || header_in_flight_)
-    return;  // either one schedules a round when it completes
+  if (state_ == State::kFailed && !frame_in_flight_) {
+    waiters_.fall_back();
+    maybe_remove_file();
+  }
   reclaim_space();
-  if (header_in_flight_) return;
-  if (!building_.frame.empty()) submit_frame();
-  if (!turns_.empty()) schedule_round_end();  // groups that did not fit now have an empty frame
+  if (frame_wanted_ && !frame_in_flight_ && !header_in_flight_) {
+    submit_frame();
+    if (!turns_.empty()) schedule_round_end();  // groups that did not fit now have an empty frame
+  }
+  tails_.run(durable_sequence_);
 }
 
-JournalWriter::Room JournalWriter::room_for(const JournalLog& log,
-                                            std::int64_t batches_bytes) const {
+JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int64_t batches_bytes) {
   if (state_ != State::kOpen) return Room::kNo;
   const auto entry =
       static_cast<std::int64_t>(kJournalEntryBytes + log.name_.partition.topic.size());
-  const std::int64_t alone = journal_frame_bytes(entry + batches_bytes);
-  if (alone > frame_bytes_max_) return Room::kNo;
+  if (journal_frame_bytes(entry + batches_bytes) > frame_bytes_max_) return Room::kNo;
   const std::int64_t frame =
       journal_frame_bytes(building_.frame.content_bytes() + entry + batches_bytes);
-  if (frame > frame_bytes_max_) return Room::kLater;
   // NOLINTNEXTLINE(readability-suspicious-call-argument): `frame` is a size in bytes
-  return ring_.place(frame, kReserveBytes) ? Room::kYes : Room::kNo;
+  const bool fits = frame <= frame_bytes_max_ && ring_.place(frame, kReserveBytes);
+  if (!fits && building_.frame.empty()) return wait_for_ring();
+  if (fits && tails_.has_memory()) return Room::kYes;
+  want_frame();
+  return Room::kLater;
+}
+
+/// If every log synced its own segment whenever the ring is full, the journal would not catch up.
+JournalWriter::Room JournalWriter::wait_for_ring() {
+  const bool can_free =
+      oldest_held_frame() > header_.start_sequence || (!held_.empty() && !held_.is_oldest_failed());
+  if (!can_free && !can_grow()) return Room::kNo;
+  needs_ring_space_ = true;
+  if (!ending_round_) schedule_round_end();
+  return Room::kLater;
 }
 
 void JournalWriter::add(JournalLog& log, JournalEntry entry, const std::vector<Buffer>& batches,
-                        std::int64_t mark) {
+                        const LogMark& end) {
   ONCELOG_ASSERT(state_ == State::kOpen);
   entry.topic_id = log.name_.topic_id;
   entry.partition = log.name_.partition.partition;
   entry.topic = log.name_.partition.topic;
   building_.frame.add(entry, batches);
-  building_.waiters.push_back({&log, entry.end_offset, mark});
-  hold(log, next_sequence_);
+  log.last_frame_ = next_sequence_;
+  log.awaited_frame_ = next_sequence_;
+  waiters_.add(next_sequence_, log, end);
+  held_.hold(log, next_sequence_);
 }
 
-/// Records that the log has an entry in frame `sequence` that no segment sync covers.
-void JournalWriter::hold(JournalLog& log, std::uint64_t sequence) {
-  log.last_frame_ = sequence;
-  if (log.first_since_sync_ == 0) log.first_since_sync_ = sequence;
-  if (log.first_frame_ != 0) return;
-  log.first_frame_ = sequence;
-  held_.emplace(sequence, log.number_);
+/// 0 if all frames are durable.
+std::uint64_t JournalWriter::last_pending_frame() const {
+  ONCELOG_ASSERT(state_ == State::kOpen);
+  const std::uint64_t last = building_.frame.empty() ? next_sequence_ - 1 : next_sequence_;
+  return last > durable_sequence_ ? last : 0;
 }
 
-/// Releases the log's entries before frame `first_frame`, or all of them if it is 0.
-void JournalWriter::release(JournalLog& log, std::uint64_t first_frame) {
-  log.sync_requested_ = false;
-  // A log that rejoins during a sync would otherwise hold a frame that was freed long ago.
-  if (first_frame == 0) log.first_since_sync_ = 0;
-  if (log.first_frame_ == first_frame) return;
-  if (log.first_frame_ != 0) held_.erase({log.first_frame_, log.number_});
-  log.first_frame_ = first_frame;
-  if (first_frame != 0) held_.emplace(first_frame, log.number_);
+bool JournalWriter::follow(JournalLog& log, const LogMark& end) {
+  const std::uint64_t frame = last_pending_frame();
+  if (frame == 0) return false;
+  log.awaited_frame_ = frame;
+  waiters_.add(frame, log, end);
+  return true;
 }
 
-void JournalWriter::on_synced(JournalLog& log) {
-  set_committing(log, false);
-  release(log, log.first_since_sync_);
-  reclaim_space();
-  maybe_remove_file();
+void JournalWriter::add_fence(std::function<void(Status)> passed) {
+  if (const std::uint64_t frame = last_pending_frame(); frame != 0) {
+    waiters_.add_fence(frame, std::move(passed));
+  } else if (passed) {
+    passed({});
+  }
+}
+
+void JournalWriter::on_tail_written(JournalLog& log, std::int64_t memory_bytes) {
+  tails_.on_write_done(log, memory_bytes);
+  schedule_round_end();
+}
+
+void JournalWriter::on_synced(JournalLog& log, std::uint64_t first_frame_left) {
+  const bool has_held = log.holds_entries();
+  held_.release_before(log, first_frame_left);
+  if (has_held || state_ == State::kFailed) schedule_round_end();
 }
 
 void JournalWriter::submit_frame() {
   const std::int64_t bytes = journal_frame_bytes(building_.frame.content_bytes());
   const std::optional<std::int64_t> position = ring_.place(bytes, 0);
-  ONCELOG_ASSERT(position);  // `room_for` and `start_voids` checked for space
+  ONCELOG_ASSERT(position);  // `ask_for_room` and `start_voids` checked for space
   ring_.take(*position, bytes);
   frames_.push_back({next_sequence_, *position});
   std::swap(building_, in_flight_);
+  frame_wanted_ = false;
   frame_in_flight_ = true;
   write_durably(in_flight_.frame.finish(header_.generation, next_sequence_), *position,
                 [this](const Status& status) { finish_frame(status); });
@@ -209,11 +245,7 @@ void JournalWriter::finish_frame(const Status& status) {
   if (!status.ok()) fail(status.error());
   // Another sync of the file that failed in the meantime may have dropped this frame's pages.
   const bool durable = state_ == State::kOpen;
-  for (const Waiter& waiter : std::exchange(in_flight_.waiters, {})) {
-    set_committing(*waiter.log, false);
-    if (waiter.log->client_ != nullptr)
-      waiter.log->client_->on_frame_done(waiter.offset, waiter.mark, durable);
-  }
+  if (durable) waiters_.on_durable(++durable_sequence_);
   for (PendingVoid& pending : std::exchange(in_flight_.voids, {})) {
     if (durable) {
       pending.done({});
@@ -237,8 +269,10 @@ void JournalWriter::write_durably(Buffer bytes, std::int64_t position,
   write.file = file_;
   write.position = position;
   write.buffers.push_back(std::move(bytes));
+  write.then_sync = true;
   driver_.submit(std::move(write), [this, file = file_, end](IoCompletion&& written) {
-    if (!written.status.ok()) {
+    written.buffers.clear();  // so that the frame's memory can be reused
+    if (!written.status.ok() || written.synced) {
       end(written.status);
       return;
     }
@@ -261,8 +295,9 @@ void JournalWriter::resume() {
     return;
   }
   wants_retry_ = false;
-  growing_ = false;
+  growth_failed_ = false;
   if (state_ == State::kOpen) return;
+  durable_sequence_ = next_sequence_ - 1;
   ++header_.generation;
   header_.start_position = kJournalDataBegin;
   header_.start_sequence = next_sequence_;
@@ -282,14 +317,13 @@ void JournalWriter::fail(const Error& cause) {
 /// After this, every log syncs its own segment.
 void JournalWriter::stop_writing() {
   state_ = State::kFailed;
+  if (!building_.frame.empty()) ++next_sequence_;  // a sync can now cover that frame's entries
   building_.frame.reset();
-  for (const Waiter& waiter : std::exchange(building_.waiters, {})) {
-    if (waiter.log->client_ != nullptr)
-      waiter.log->client_->on_frame_done(waiter.offset, waiter.mark, false);
-  }
+  frame_wanted_ = false;
+  schedule_round_end();
   for (PendingVoid& pending : std::exchange(building_.voids, {}))
     voids_waiting_.push_back(std::move(pending));
-  request_syncs(held_.size());
+  held_.request_syncs(held_.size());
 }
 
 }  // namespace oncelog

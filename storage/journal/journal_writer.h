@@ -1,9 +1,9 @@
 // Writes a shard's shared journal: one frame holds what all its logs commit in one round.
 //
 // A round is one iteration of the shard's event loop. At its end, each log with a queued group of
-// writes gets a turn to start that group. A small group is written to the segment's page cache and
-// copied into the next frame, and is durable once the frame is. The journal's start advances as
-// logs sync their segments, a few at a time, those with the oldest entries first.
+// writes gets a turn to copy that group into the next frame. The group is durable once the frame
+// is, and the log keeps it in memory until the TailScheduler has it written to its segment. The
+// journal's start advances as segments are synced, by one syncfs if many logs have entries.
 //
 // INVARIANTS
 //   One frame is in flight at a time, so only the last can be torn. No header is written
@@ -14,6 +14,7 @@
 // THREADS  The shard's driver only.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -29,10 +30,14 @@
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
+#include "storage/io/shared_sync.h"
+#include "storage/journal/frame_waiters.h"
+#include "storage/journal/held_entries.h"
 #include "storage/journal/journal_file.h"
 #include "storage/journal/journal_frame.h"
 #include "storage/journal/journal_log.h"
 #include "storage/journal/journal_ring.h"
+#include "storage/journal/tail_scheduler.h"
 #include "storage/segment/submit_io.h"
 
 namespace oncelog {
@@ -43,8 +48,10 @@ class JournalWriter {
     std::string directory;         ///< the data directory
     std::uint64_t generation = 0;  ///< differs from the directory's earlier journals
     std::int64_t bytes_max = 0;    ///< file size limit; a multiple of 4 KiB, at least 64 KiB
-    std::size_t logs_min = 3;      ///< with fewer logs committing at once, each syncs its segment
+    std::int64_t memory_bytes_max = 32 << 20;  ///< for the tails of all logs
     JournalNumber number = 0;
+    SharedSync* shared_sync = nullptr;  ///< null: segments are synced individually
+    std::uint64_t device = 0;           ///< of `directory`, for `shared_sync`
   };
   /// Runs the first function on a background thread, then the second on the shard's driver.
   using Background = std::function<void(std::function<Status()>, std::function<void(Status)>)>;
@@ -69,16 +76,9 @@ class JournalWriter {
   /// The log that last joined for a partition; null if there is none.
   JournalLog* find_log(const TopicPartition& partition);
   /// Detaches a log that closed or failed. REQUIRES: none of its frames is in flight.
-  void leave(JournalLog& log, Offset acknowledged_end) {
-    log.client_ = nullptr;
-    log.acknowledged_end_ = acknowledged_end;
-    set_committing(log, false);
-    on_log_failed();
-  }
-  /// Rechecks the waiting void entries, which may depend on a sync that the failed log will not do.
-  void on_log_failed() {
-    if (!voids_waiting_.empty()) schedule_round_end();
-  }
+  void leave(JournalLog& log, Offset acknowledged_end);
+  /// The log will neither write its tail nor sync, so nothing may wait for that.
+  void on_log_failed(JournalLog& log);
   /// Releases all entries of a deleted log.
   void forget(JournalLog& log);
   /// The last deleted log with this name and topic id; null if there is none.
@@ -89,19 +89,31 @@ class JournalWriter {
 
   enum class Room : std::uint8_t {
     kYes,
-    kLater,  ///< the frame is full; retry in the next round
-    kNo,     ///< the journal is full or not open
+    kLater,  ///< the frame, the ring or the memory for tails is full; ask for another turn
+    kNo,     ///< the journal is not open, or waiting would not help
   };
-  Room room_for(const JournalLog& log, std::int64_t batches_bytes) const;
+  /// Starts making room if the answer is kLater.
+  Room ask_for_room(const JournalLog& log, std::int64_t batches_bytes);
   /// Adds an entry to the next frame. Its log name and batches are taken from `log` and `batches`.
-  /// REQUIRES: `room_for` returned kYes.
+  /// The frame is written once something wants it, or after a tick or two.
+  /// REQUIRES: `ask_for_room` returned kYes.
   void add(JournalLog& log, JournalEntry entry, const std::vector<Buffer>& batches,
-           std::int64_t mark);
+           const LogMark& end);
+  /// Lets the log wait for all entries so far, as for one of its own. False if they are durable.
+  /// REQUIRES: is_open().
+  bool follow(JournalLog& log, const LogMark& end);
+  /// Has the frames that the log waits for written.
+  void want_entries_of(const JournalLog& log) {
+    if (log.awaited_frame_ == next_sequence_) want_frame();
+  }
+  /// Keeps the entries so far ahead of later ones even if the journal fails (J10). `passed` may be
+  /// null; it learns whether they have become durable. REQUIRES: is_open().
+  void add_fence(std::function<void(Status)> passed);
 
-  /// Report the start and the success of a segment sync. It covers the entries added before it
-  /// began.
-  static void on_sync_begun(JournalLog& log) { log.first_since_sync_ = 0; }
-  void on_synced(JournalLog& log);
+  TailScheduler& tails() { return tails_; }
+  void on_tail_written(JournalLog& log, std::int64_t memory_bytes);
+  /// A segment sync has covered the log's entries in the frames before `first_frame_left`.
+  void on_synced(JournalLog& log, std::uint64_t first_frame_left);
 
   /// Durably cancels the log's entries that end at or below `end`. Call it before truncating or
   /// replacing the segments with those batches, so that replay cannot restore removed data. If
@@ -110,7 +122,8 @@ class JournalWriter {
   /// REQUIRES: the batches that are to be kept are synced in their segments.
   void void_entries(JournalLog& log, Offset end, std::function<void(Status)> done);
 
-  /// About every 50 ms: empties an idle journal, and resumes after a temporary problem.
+  /// About every 50 ms: has old tails written, empties an idle journal, and resumes after a
+  /// temporary problem.
   void tick();
   /// Removes the file unless a log still depends on it. Call it after all logs are closed.
   void close(std::function<void(Status)> done);
@@ -122,6 +135,8 @@ class JournalWriter {
   JournalHeader replay_start_of(const JournalLog& log) const;
   /// The sequence number of the next frame to be written.
   std::uint64_t next_sequence() const { return next_sequence_; }
+  /// The sequence number of the last durable frame.
+  std::uint64_t durable_sequence() const { return durable_sequence_; }
   std::int64_t used_bytes() const { return ring_.used_bytes(); }
   JournalNumber number() const { return options_.number; }
   bool is_open() const { return state_ == State::kOpen; }
@@ -136,12 +151,6 @@ class JournalWriter {
     std::uint64_t sequence;
     std::int64_t position;
   };
-  /// A log's group that waits for a frame to complete.
-  struct Waiter {
-    JournalLog* log;
-    Offset offset;
-    std::int64_t mark;
-  };
   struct PendingVoid {
     JournalLog* log;
     Offset end;
@@ -149,14 +158,22 @@ class JournalWriter {
   };
   struct PendingFrame {
     JournalFrame frame;
-    std::vector<Waiter> waiters;
     std::vector<PendingVoid> voids;
+  };
+
+  /// One syncfs for the segments of all logs.
+  struct SharedSyncState {
+    std::shared_ptr<SharedSync::Batch> batch;  // null if the file system has none, or one failed
+    std::uint64_t goal = 0;                    // waits for the tails before this frame; 0: none
+    bool is_running = false;
   };
 
   // journal_writer.cc
   void schedule_round_end();
   void end_round();
-  void set_committing(JournalLog& log, bool is_committing);
+  void want_frame();
+  std::uint64_t last_pending_frame() const;
+  Room wait_for_ring();
   void submit_frame();
   void finish_frame(const Status& status);
   void write_durably(Buffer bytes, std::int64_t position, std::function<void(Status)> done);
@@ -164,12 +181,13 @@ class JournalWriter {
   void stop_writing();
   void note_failure(const Error& cause);
   void resume();
-  void hold(JournalLog& log, std::uint64_t sequence);
-  void release(JournalLog& log, std::uint64_t first_frame);
   // journal_space.cc
   void reclaim_space();
+  bool can_grow() const { return ring_.ready_end() < options_.bytes_max && !growth_failed_; }
   void grow();
-  void request_syncs(std::size_t count);
+  void sync_segments(std::uint64_t goal);
+  void start_shared_sync();
+  std::uint64_t oldest_held_frame() const;
   std::int64_t position_of(std::uint64_t sequence) const;
   void advance_start(bool force);
   void finish_header(const JournalHeader& next, const Status& status);
@@ -190,27 +208,33 @@ class JournalWriter {
   JournalHeader header_;              // the last durable header
   std::deque<FrameLocation> frames_;  // the live frames, from the header's start
   std::uint64_t next_sequence_ = 1;
-  std::deque<JournalLog> logs_;                   // by number; frames point to them
+  std::uint64_t durable_sequence_ = 0;
+  std::deque<JournalLog> logs_;                   // keeps their addresses
   std::map<TopicPartition, JournalLog*> newest_;  // excludes deleted logs
   std::multimap<TopicPartition, JournalLog*> deleted_;
-  std::set<std::pair<std::uint64_t, std::uint32_t>> held_;  // (first unsynced frame, log number)
+  FrameWaiters waiters_;
+  TailScheduler tails_;
+  HeldEntries held_;
+  SharedSyncState shared_sync_;
   std::vector<JournalLog*> turns_;
-  std::size_t committing_logs_ = 0;
+  std::vector<JournalLog*> taking_turns_;  // empty between rounds; keeps its capacity
   bool round_end_scheduled_ = false;
   bool ending_round_ = false;
   PendingFrame building_;
   PendingFrame in_flight_;
   std::vector<PendingVoid> voids_waiting_;
   std::uint64_t last_void_ = 0;  // the newest frame with a void entry; 0: none
+  bool frame_wanted_ = false;    // something waits for `building_`
   bool frame_in_flight_ = false;
   bool header_in_flight_ = false;
+  bool needs_ring_space_ = false;  // a log waits for it
   bool growing_ = false;
+  bool growth_failed_ = false;
   bool removing_ = false;
   bool wants_retry_ = false;            // after a shortage, or after a failed log filled the ring
   std::size_t pending_operations_ = 0;  // I/O operations and background tasks
-  int rounds_with_few_logs_ = 0;        // consecutive rounds with fewer than `logs_min` logs
-  int idle_ticks_ = 0;
-  std::uint64_t ticked_sequence_ = 0;
+  std::deque<std::uint64_t> ticked_sequences_;  // `next_sequence_` at the last ticks, oldest first
+  std::uint64_t ticked_frame_ = 0;              // had entries and was not written at the last tick
   std::function<void(Status)> on_closed_;
 };
 

@@ -37,7 +37,9 @@ SegmentWriter::SegmentWriter(Owner& owner, SubmitIo submit, RunInBackground run_
       file_(std::move(end.file)),
       position_(end.position),
       watermarks_(end.offset),
-      synced_end_(end.offset),
+      submitted_{end.offset, 0},
+      stored_(submitted_),
+      durable_wanted_end_(end.offset),
       sync_wanted_end_(end.offset) {
   zeros_.set_options(options.zeros);
   zeros_.restart(end.position);
@@ -57,20 +59,27 @@ void SegmentWriter::enqueue_write(Buffer bytes, Offset end_offset, bool durable)
   trim_wanted_ = false;  // the log is no longer idle
   queued_bytes_ += static_cast<std::int64_t>(bytes.size());
   watermarks_.on_accepted(end_offset);
-  queue_.push_back({Item::Kind::kWrite, std::move(bytes), end_offset, durable, {}});
+  queue_.push_back({Item::Kind::kWrite, std::move(bytes), end_offset, durable, Roll::kNow, {}});
 }
 
-void SegmentWriter::enqueue_roll(Offset base, bool synced) {
+void SegmentWriter::enqueue_roll(Offset base, Roll roll) {
   watermarks_.on_accepted(std::max(base, watermarks_.accepted_end()));
-  queue_.push_back({Item::Kind::kRoll, {}, base, synced, {}});
+  queue_.push_back({Item::Kind::kRoll, {}, base, false, roll, {}});
 }
 
 void SegmentWriter::enqueue_barrier(std::function<void(Status)> reached) {
-  queue_.push_back({Item::Kind::kBarrier, {}, 0, false, std::move(reached)});
+  queue_.push_back({Item::Kind::kBarrier, {}, 0, false, Roll::kNow, std::move(reached)});
+}
+
+void SegmentWriter::request_durable() {
+  durable_wanted_end_ = watermarks_.accepted_end();
+  if (has_unsynced_bypass()) request_sync_to(durable_wanted_end_);
+  journal_router_.want_frames();
 }
 
 void SegmentWriter::request_sync() {
-  sync_wanted_end_ = watermarks_.accepted_end();
+  request_durable();
+  request_sync_to(watermarks_.accepted_end());
 }
 
 void SegmentWriter::pump() {
@@ -82,39 +91,39 @@ void SegmentWriter::submit_queued() {
   if (pumping_) return;  // reentered from a callback
   pumping_ = true;
   bool progress = true;
-  while (progress && !failed_) {
+  while (progress && !is_stopped()) {
     // Start the sync first. Under load, each new group would otherwise postpone it indefinitely.
     if (sync_wanted()) start_sync();
-    progress = !queue_.empty() && !writing_blocked() && start_front();
+    progress = !queue_.empty() && !front_blocked() && start_front();
   }
-  const bool is_drained = queue_.empty() && !writing_blocked() && syncs_in_flight_ == 0;
-  if (trim_wanted_ && is_drained && !failed_) trim_wanted_ = !trim();
+  if (!is_stopped()) advance_tail();
+  const bool is_drained = queue_.empty() && !file_busy() && syncs_in_flight_ == 0;
+  if (trim_wanted_ && is_drained && !is_stopped()) trim_wanted_ = !trim();
   pumping_ = false;
 }
 
 bool SegmentWriter::start_front() {
+  bool is_done = true;
   switch (queue_.front().kind) {
     case Item::Kind::kBarrier: {
       const std::function<void(Status)> reached = std::move(queue_.front().reached);
       queue_.pop_front();
       reached({});
-      return true;
+      break;
     }
     case Item::Kind::kRoll:
-      start_roll();
+      is_done = start_roll();
       break;
     case Item::Kind::kWrite:
-      start_write();
+      is_done = start_write();
       break;
   }
-  return sync_wanted();  // an item that could not start may have requested a sync
+  return is_done || sync_wanted();  // an item that could not start may have requested a sync
 }
 
 /// Whether a group keeps growing: while a sync is in flight, and until the owner's next round.
 bool SegmentWriter::must_gather() const {
   if (!options_.sync_before_roll || queued_bytes_ >= kLargeGroupBytes) return false;
-  if (journal_router_.is_shared())
-    return false;  // the journal gives one turn per round, regardless of syncs
   return gathering_ || syncs_in_flight_ > 0;
 }
 
@@ -124,13 +133,22 @@ bool SegmentWriter::group_fits(std::int64_t group_bytes, std::int64_t next_bytes
   return unsynced_bytes() + group_bytes + next_bytes <= options_.unsynced_bytes_max;
 }
 
-void SegmentWriter::start_write() {
-  if (has_unsynced_piece() || must_gather()) return;
-  if (split_ || must_split(queue_.front())) {
+/// Returns true if the group is staged, so that the next item can follow at once.
+bool SegmentWriter::start_write() {
+  if (has_unsynced_piece()) return false;
+  const bool is_split = split_ || must_split(queue_.front());
+  if (!is_split && may_stage()) {
+    const JournalRouter::Route route = journal_router_.choose_route(queued_bytes_);
+    if (route == JournalRouter::Route::kNotYet) return false;
+    if (route == JournalRouter::Route::kJournal) return stage_group();
+  }
+  if (!drain_tail() || must_gather()) return false;
+  if (is_split) {
     start_piece();
   } else {
     start_group();
   }
+  return false;
 }
 
 bool SegmentWriter::must_split(const Item& item) const {
@@ -139,8 +157,11 @@ bool SegmentWriter::must_split(const Item& item) const {
 
 /// The unsynced bytes are at their limit until a sync or a journal frame completes.
 void SegmentWriter::request_room() {
-  if (!journal_router_.has_pending_frames())
-    sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
+  if (journal_router_.has_pending_frames()) {
+    journal_router_.want_frames();
+  } else {
+    request_sync_to(watermarks_.staged_end());
+  }
 }
 
 /// Pieces bypass the journal, whose entries hold whole appends.
@@ -152,53 +173,46 @@ void SegmentWriter::start_piece() {
   request.buffers.push_back(split_->next_piece(
       ONCELOG_MUTANT(kWriteUnsplit) ? kSegmentBytesMax : options_.unsynced_bytes_max));
   const std::int64_t bytes = size_of(request.buffers);
-  piece_end_bytes_ = submitted_bytes_ + bytes;
-  group_ends_.clear();
+  piece_end_bytes_ = submitted_.bytes + bytes;
+  group_count_ = 0;
   if (split_->is_done()) {
     std::vector<Buffer> batches;
     batches.push_back(split_->whole());
     journal_router_.bypass(position_ + bytes - size_of(batches), batches);
-    group_ends_.push_back(queue_.front().end_offset);
+    group_count_ = 1;
+    submitted_.offset = queue_.front().end_offset;
     queue_.pop_front();
     split_.reset();
   }
   submit_batches(std::move(request), false);
 }
 
-void SegmentWriter::start_group() {
-  ONCELOG_ASSERT(!write_in_flight_ && !split_);
-  const bool durable = options_.sync_before_roll;  // set for every kDurable log
-  const JournalRouter::Route route = journal_router_.choose_route(queued_bytes_, durable);
-  if (route == JournalRouter::Route::kNotYet) return;
-  if (route == JournalRouter::Route::kSyncFirst) {
-    sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
-    return;
-  }
-  const bool shared = route == JournalRouter::Route::kShared;
-  IoRequest request;
-  request.buffers = std::move(group_buffers_);
-  group_ends_.clear();
+/// Moves the next group from the queue to `buffers`, and returns its size; 0 if it has to wait.
+std::int64_t SegmentWriter::take_group(std::vector<Buffer>& buffers, bool& is_wanted_durable) {
   std::int64_t bytes = 0;
   while (!queue_.empty() && queue_.front().kind == Item::Kind::kWrite) {
     Item& item = queue_.front();
-    const auto item_bytes = static_cast<std::int64_t>(item.bytes.size());
-    if (!group_fits(bytes, item_bytes)) break;
-    bytes += item_bytes;
-    group_ends_.push_back(item.end_offset);
-    if (item.durable && !shared) sync_wanted_end_ = std::max(sync_wanted_end_, item.end_offset);
-    request.buffers.push_back(std::move(item.bytes));
+    if (!group_fits(bytes, std::ssize(item.bytes))) break;
+    bytes += std::ssize(item.bytes);
+    submitted_.offset = item.end_offset;
+    if (item.durable || item.end_offset <= durable_wanted_end_) is_wanted_durable = true;
+    buffers.push_back(std::move(item.bytes));
     queue_.pop_front();
   }
-  if (group_ends_.empty()) {
-    group_buffers_ = std::move(request.buffers);
-    return request_room();
-  }
-  if (shared) {
-    journal_router_.add(position_, request.buffers, group_ends_.back(), submitted_bytes_ + bytes);
-  } else {
-    journal_router_.bypass(position_, request.buffers);
-  }
-  submit_batches(std::move(request), durable && !shared);
+  if (bytes == 0) request_room();
+  return bytes;
+}
+
+void SegmentWriter::start_group() {
+  ONCELOG_ASSERT(!write_in_flight_ && !split_);
+  bool is_wanted_durable = false;
+  if (take_group(group_buffers_, is_wanted_durable) == 0) return;
+  if (is_wanted_durable) request_sync_to(submitted_.offset);
+  IoRequest request;
+  request.buffers = std::move(group_buffers_);
+  group_count_ = request.buffers.size();
+  journal_router_.bypass(position_, request.buffers);
+  submit_batches(std::move(request), options_.sync_before_roll);
 }
 
 /// Writes the request's buffers at the end of the segment. In this file a commit is a group commit:
@@ -208,7 +222,8 @@ void SegmentWriter::submit_batches(IoRequest request, bool is_commit) {
   request.kind = IoRequest::Kind::kWrite;
   request.file = file_;
   request.position = position_;
-  submitted_bytes_ += bytes;
+  submitted_.bytes += bytes;
+  bypass_end_bytes_ = submitted_.bytes;
   ONCELOG_ASSERT(!options_.sync_before_roll || unsynced_bytes() <= options_.unsynced_bytes_max ||
                  ONCELOG_MUTANT(kWriteUnsplit));
   position_ += bytes;
@@ -262,7 +277,7 @@ void SegmentWriter::finish_group(IoCompletion&& completion) {
   }
   // Starting writeback can block, which the driver may do only where the write itself could.
   const bool may_block = completion.path != IoPath::kRing && completion.path != IoPath::kWorker;
-  if (may_block && group_ends_.size() >= kLongGroup && sync_wanted_end_ >= group_ends_.back()) {
+  if (may_block && group_count_ >= kLongGroup && sync_wanted_end_ >= submitted_.offset) {
     const std::span<const Buffer> written(completion.buffers);
     const std::int64_t begin = position_ - size_of(written.first(group_zeros_at_));
     // Keeps the disk busy while the batches are indexed. It is only a hint, so errors are ignored.
@@ -270,11 +285,9 @@ void SegmentWriter::finish_group(IoCompletion&& completion) {
   }
   group_buffers_ = std::move(completion.buffers);
   group_buffers_.clear();  // frees the appends' bytes
-  if (!group_ends_.empty()) {
-    owner_.on_writes_done(group_ends_.size());
-    watermarks_.on_written(group_ends_.back());
-  }
-  advance_by_journal();
+  if (group_count_ > 0) owner_.on_writes_done(group_count_, false);
+  stored_ = submitted_;
+  watermarks_.on_in_file(stored_.offset);
   notify_and_submit();
 }
 
@@ -311,29 +324,41 @@ void SegmentWriter::finish_trim(const Status& status) {
   notify_and_submit();
 }
 
-void SegmentWriter::start_roll() {
+/// Returns true if the roll is staged, so that the next item can follow at once.
+bool SegmentWriter::start_roll() {
   const Offset base = queue_.front().end_offset;
   // `base` may be below the log end after a truncation inside a batch.
   ONCELOG_ASSERT(!write_in_flight_);
-  const bool sync_first = options_.sync_before_roll || queue_.front().durable;
+  if (stage_roll()) return true;
+  if (!drain_tail()) return false;
+  const bool sync_first = options_.sync_before_roll || queue_.front().roll == Roll::kSynced;
   if (sync_first || unsynced_files_.size() >= kUnsyncedFilesMax) {
-    if (synced_end_ < watermarks_.written_end() || syncs_in_flight_ > 0) {
-      sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
-      return;
+    if (watermarks_.synced_end() < stored_.offset || syncs_in_flight_ > 0) {
+      request_sync_to(stored_.offset);
+      return false;
     }
   }
   // Recovery would take zero-fill in this segment for the end of the log (zero_ahead.h).
-  if (!trim()) return;
+  if (!trim()) return false;
   if (current_dirty_) {  // synced concurrently with writes to the new segment
     unsynced_files_.push_back(file_);
     current_dirty_ = false;
-    sync_wanted_end_ = std::max(sync_wanted_end_, watermarks_.written_end());
+    request_sync_to(stored_.offset);
   }
   rolling_ = true;
   owner_.on_roll_needed(base);
+  return false;
 }
 
-void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file) {
+/// Appends continue in the segment of the roll at the front of the queue.
+void SegmentWriter::enter_segment(Offset base) {
+  position_ = 0;
+  zeros_.restart(0);
+  journal_router_.on_roll(base);
+  queue_.pop_front();
+}
+
+void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file, std::shared_ptr<TailFile> tail) {
   ONCELOG_ASSERT(rolling_);
   rolling_ = false;
   if (failed_) {
@@ -345,25 +370,26 @@ void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file) {
     return;
   }
   file_ = std::move(file).value();
-  position_ = 0;
   current_dirty_ = false;
-  zeros_.restart(0);
-  journal_router_.on_roll(queue_.front().end_offset);
-  queue_.pop_front();
+  if (memory_.is_rolling()) {
+    memory_.finish_roll(file_);
+  } else {
+    memory_.set_active(std::move(tail));
+    enter_segment(queue_.front().end_offset);
+  }
   notify_and_submit();
 }
 
 bool SegmentWriter::sync_wanted() const {
   // A sync waits for the write that it should cover, so that one sync serves the whole group.
-  if (write_in_flight_ || syncs_in_flight_ > 0) return false;
-  return has_unsynced_piece() ||
-         (sync_wanted_end_ > synced_end_ && watermarks_.written_end() > synced_end_);
+  if (write_in_flight_ || writing_tail_ || syncs_in_flight_ > 0) return false;
+  if (has_writable_tail() && stored_.offset < sync_wanted_end_) return false;
+  const Offset synced_end = watermarks_.synced_end();
+  return has_unsynced_piece() || (sync_wanted_end_ > synced_end && stored_.offset > synced_end);
 }
 
 void SegmentWriter::start_sync() {
-  sync_covers_end_ = watermarks_.written_end();
-  sync_covers_bytes_ = submitted_bytes_;
-  journal_router_.on_sync_begun();
+  sync_covers_ = sync_point();
   sync_files_ = std::move(unsynced_files_);
   unsynced_files_.clear();
   if (current_dirty_) sync_files_.push_back(file_);
@@ -394,63 +420,30 @@ void SegmentWriter::finish_sync(IoCompletion&& completion) {
   }
   if (syncs_in_flight_ > 0) return;
   sync_files_.clear();
-  const std::int64_t commit_bytes = sync_covers_bytes_ - durable_bytes_;
-  durable_bytes_ = std::max(durable_bytes_, sync_covers_bytes_);
-  synced_end_ = sync_covers_end_;
-  watermarks_.on_durable(std::max(watermarks_.durable_end(), synced_end_));
+  const std::int64_t commit_bytes = sync_covers_.end.bytes - durable_bytes_;
   gathering_ = !queue_.empty() && queue_.front().kind == Item::Kind::kWrite;
   // If the journal already made the data durable, no commit waits for this sync or needs zero-fill.
   const bool is_commit = options_.sync_before_roll && commit_bytes > 0;
   if (is_commit) zeros_.on_commit(commit_bytes);
-  journal_router_.on_synced();
+  on_synced(sync_covers_);
+}
+
+void SegmentWriter::on_synced(const SyncPoint& covered) {
+  durable_bytes_ = std::max(durable_bytes_, covered.end.bytes);
+  watermarks_.on_synced(covered.end.offset);
+  journal_router_.on_synced(covered.first_frame_left);
   notify_and_submit();
-}
-
-void SegmentWriter::use_journal(JournalBinding binding) {
-  ONCELOG_ASSERT(quiet());
-  journal_router_ = JournalRouter(std::move(binding), *this);
-}
-
-void SegmentWriter::take_turn(bool shared) {
-  journal_router_.begin_turn(shared);
-  pump();
-  journal_router_.end_turn();
-}
-
-void SegmentWriter::on_frame_done(Offset end_offset, std::int64_t submitted_bytes, bool durable) {
-  journal_router_.on_frame_done();
-  if (failed_) {
-    owner_.on_progress();  // this may have been the last I/O in flight
-    return;
-  }
-  if (durable) {
-    journal_end_ = end_offset;
-    durable_bytes_ = std::max(durable_bytes_, submitted_bytes);
-    advance_by_journal();
-  } else {
-    request_sync();
-  }
-  notify_and_submit();
-}
-
-/// Data in a durable journal frame counts as durable once it is also written to the segment.
-void SegmentWriter::advance_by_journal() {
-  const Offset end = std::min(journal_end_, watermarks_.written_end());
-  if (end > watermarks_.durable_end()) watermarks_.on_durable(end);
-}
-
-void SegmentWriter::sync_file() {
-  sync_wanted_end_ = std::max(sync_wanted_end_, synced_end_ + 1);
-  pump();
 }
 
 void SegmentWriter::fail(const Error& error) {
+  if (fail_after_frames(error)) return;
   abandon(error);
   owner_.on_writer_failed(error);
 }
 
 void SegmentWriter::abandon(const Error& why) {
   failed_ = true;
+  failure_after_frames_.reset();
   journal_router_.on_failed();
   RingQueue<Item> dropped = std::exchange(queue_, {});
   split_.reset();
@@ -462,7 +455,9 @@ void SegmentWriter::abandon(const Error& why) {
 
 void SegmentWriter::release_files() {
   ONCELOG_ASSERT(quiet());
+  ONCELOG_ASSERT(failed_ || stored_.bytes == submitted_.bytes);
   journal_router_.leave(watermarks_.durable_end());
+  memory_ = {};
   file_.reset();
   unsynced_files_.clear();
   sync_files_.clear();

@@ -6,6 +6,11 @@
 // the disk's latency is the batching window, there is no timer, and callers that wait for each
 // other's commits come to share one. Only large groups are written concurrently with a sync.
 //
+// With a journal, a group is instead *staged*: copied into the next frame and into the log's tail
+// in memory. It is durable when the frame is, and is written to the segment later, in the
+// background. A group that bypasses the journal waits until the tail is written, so a file never
+// has a hole.
+//
 // INVARIANTS
 //   I2  see Watermarks.
 //   I7  after a failure nothing is submitted, and the owner fails every pending append. A failed
@@ -20,6 +25,7 @@
 // THREADS  the shard's driver only.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -36,6 +42,7 @@
 #include "storage/journal/journal_router.h"
 #include "storage/segment/submit_io.h"
 #include "storage/segment/watermarks.h"
+#include "storage/writer/memory_tail.h"
 #include "storage/writer/split_append.h"
 #include "storage/writer/zero_ahead.h"
 
@@ -53,13 +60,19 @@ class SegmentWriter final : public JournalClient {
     Owner(const Owner&) = delete;
     Owner& operator=(const Owner&) = delete;
     virtual ~Owner() = default;
-    /// The oldest `count` queued writes are in the file. Called before the watermark advances.
-    virtual void on_writes_done(std::size_t count) = 0;
+    /// The oldest `count` queued writes are in the file, or with `staged` in the tail. Called
+    /// before the watermark advances.
+    virtual void on_writes_done(std::size_t count, bool staged) = 0;
     /// An operation completed: the watermarks may have advanced or, after a failure, less I/O is in
     /// flight.
     virtual void on_progress() = 0;
     /// The queue reached a roll: create the file of `base` durably, then call `roll_done`.
     virtual void on_roll_needed(Offset base) = 0;
+    /// The queue reached a roll that is deferred: make the segment active without a file, and
+    /// return it. `on_roll_needed` follows once the previous segment is synced.
+    virtual std::shared_ptr<TailFile> on_roll_staged(Offset base) = 0;
+    /// Runs `write` in the background, again if it may succeed then, and passes on its result.
+    virtual void write_behind(std::function<Status()> write, std::function<void(Status)> done) = 0;
     /// A write, sync or roll failed; nothing more will be submitted. Called again if a sync that
     /// was in flight fails too.
     virtual void on_writer_failed(const Error& error) = 0;
@@ -86,33 +99,64 @@ class SegmentWriter final : public JournalClient {
   SegmentWriter& operator=(const SegmentWriter&) = delete;
   ~SegmentWriter() override = default;
 
-  /// Queues bytes that end at `end_offset` (exclusive). `durable`: sync as soon as it is written.
+  /// Queues bytes that end at `end_offset` (exclusive). `durable`: make them durable at once.
   void enqueue_write(Buffer bytes, Offset end_offset, bool durable);
-  /// Queues a roll to a new segment file. `synced`: make all earlier writes durable first, even
-  /// without `sync_before_roll`.
-  void enqueue_roll(Offset base, bool synced = false);
-  /// Calls `reached` once all earlier items are written, or with the error that stopped the writer.
+  enum class Roll : std::uint8_t {
+    kAny,     ///< may be deferred, so that appends need not wait for the file
+    kNow,     ///< later items wait for the file
+    kSynced,  ///< as kNow, and earlier writes are synced first even without `sync_before_roll`
+  };
+  /// Queues a roll to a new segment file.
+  void enqueue_roll(Offset base, Roll roll = Roll::kNow);
+  /// Calls `reached` once all earlier items are staged or written, or with the error that stopped
+  /// the writer.
   void enqueue_barrier(std::function<void(Status)> reached);
+  /// Requests that everything accepted so far becomes durable, in the journal or in segment files.
+  void request_durable();
   /// Requests a sync of the segment files that covers everything accepted so far.
   void request_sync();
   /// Removes the zero-fill once the queue is empty and no write or sync is in flight.
   void request_trim() { trim_wanted_ = true; }
-  /// Completes the roll that `on_roll_needed` requested.
-  void roll_done(Result<std::shared_ptr<File>> file);
+  /// Completes the roll that `on_roll_needed` requested. `tail` is the new segment of a log with a
+  /// journal, unless `on_roll_staged` has returned it.
+  void roll_done(Result<std::shared_ptr<File>> file, std::shared_ptr<TailFile> tail = nullptr);
   /// Submits what can be submitted. Call after enqueueing; cheap when there is nothing to do.
   void pump();
   /// Whether a group is waiting for the next `pump`, which the owner must schedule.
   bool is_gathering() const { return gathering_; }
 
-  /// Small groups go through the shared journal (docs/journal.md). REQUIRES: quiet().
-  void use_journal(JournalBinding binding);
-  void take_turn(bool shared) override;
-  void on_frame_done(Offset end_offset, std::int64_t submitted_bytes, bool durable) override;
+  /// Small groups go through the shared journal (docs/journal.md). `tail` is the active segment.
+  /// REQUIRES: quiet().
+  void use_journal(JournalBinding binding, std::shared_ptr<TailFile> tail);
+  /// Null if the log does not use one.
+  JournalWriter* journal() const { return journal_router_.journal(); }
+  /// Instead of a `pump` at the end of the round, if the journal can take what is queued next.
+  bool request_turn();
+  /// Stages the queue now. Returns whether everything accepted is staged or durable, and so
+  /// precedes the journal's next entry.
+  bool stage_queued();
+  /// Nothing more becomes durable or reaches a file before all entries that the journal has now.
+  /// REQUIRES: `stage_queued` has just returned true.
+  void follow_journal() { journal_router_.follow(submitted_); }
+  /// Makes sure that the writer does not stay busy with entries that nobody has asked to commit.
+  void want_frames() const { journal_router_.want_frames(); }
+
+  void take_turn() override;
+  void on_frame_durable(const LogMark& end) override;
+  void on_frame_failed(const LogMark& end) override;
+  void on_frame_lost(const Error& cause) override;
+  void write_tail() override;
   void sync_file() override;
+  void on_shared_sync_begun() override { shared_sync_covers_ = sync_point(); }
+  void on_shared_sync_done() override;
+  bool is_durable(const LogMark& end) const override { return end.bytes <= durable_bytes_; }
   bool has_failed() const override { return failed_; }
 
   /// Stops submitting, as after a failure, without notifying the owner.
   void abandon(const Error& why);
+  /// If the log will be reloaded after `why` and has staged appends, lets those complete and then
+  /// fails. They would otherwise be rejected and still be stored. Returns whether it does so.
+  bool fail_after_frames(const Error& why);
 
   /// Releases all files and the journal after the last write.
   /// REQUIRES: quiet().
@@ -125,10 +169,13 @@ class SegmentWriter final : public JournalClient {
   bool nothing_queued() const { return queue_.empty(); }
   bool failed() const { return failed_; }
   /// Nothing queued, nothing in flight.
-  bool idle() const { return queue_.empty() && quiet() && !sync_wanted() && !must_trim(); }
+  bool idle() const {
+    return queue_.empty() && quiet() && !sync_wanted() && !must_trim() && !memory_.is_rolling() &&
+           !(must_write_tail() && has_writable_tail());
+  }
   /// No I/O is in flight, although items may be queued. Other code may change the files now.
   bool quiet() const {
-    return !writing_blocked() && syncs_in_flight_ == 0 && !journal_router_.has_pending_frames();
+    return !file_busy() && syncs_in_flight_ == 0 && !journal_router_.has_pending_frames();
   }
   const std::shared_ptr<File>& file() const { return file_; }
 
@@ -138,22 +185,36 @@ class SegmentWriter final : public JournalClient {
     Kind kind = Kind::kWrite;
     Buffer bytes;
     Offset end_offset = 0;  // kRoll: the new base
-    bool durable = false;   // kRoll: earlier writes are synced first
+    bool durable = false;
+    Roll roll = Roll::kNow;
     std::function<void(Status)> reached;
   };
+  /// What a sync covers.
+  struct SyncPoint {
+    LogMark end;
+    std::uint64_t first_frame_left = 0;
+  };
 
-  std::int64_t unsynced_bytes() const { return submitted_bytes_ - durable_bytes_; }
+  bool is_stopped() const { return failed_ || failure_after_frames_; }
+  std::int64_t unsynced_bytes() const { return submitted_.bytes - durable_bytes_; }
   bool has_unsynced_piece() const { return durable_bytes_ < piece_end_bytes_; }
-  bool writing_blocked() const { return write_in_flight_ || rolling_ || trimming_; }
+  bool has_unsynced_bypass() const { return durable_bytes_ < bypass_end_bytes_; }
+  /// Whether the first item of the queue has to wait for running I/O.
+  bool front_blocked() const {
+    return write_in_flight_ || trimming_ || (rolling_ && !memory_.is_rolling());
+  }
+  bool file_busy() const { return write_in_flight_ || trimming_ || rolling_ || writing_tail_; }
   void notify_and_submit();
   void submit_queued();
   bool start_front();
   bool must_gather() const;
-  void start_write();
+  bool start_write();
   bool must_split(const Item& item) const;
   void start_piece();
+  std::int64_t take_group(std::vector<Buffer>& buffers, bool& is_wanted_durable);
   void start_group();
   void request_room();
+  void request_sync_to(Offset end) { sync_wanted_end_ = std::max(sync_wanted_end_, end); }
   void submit_batches(IoRequest request, bool is_commit);
   void add_zero_fill(IoRequest& request, bool is_commit);
   void submit_group(IoRequest request);
@@ -163,42 +224,60 @@ class SegmentWriter final : public JournalClient {
   bool must_trim() const { return trim_wanted_ && zeros_.is_ahead_of(position_); }
   bool trim();
   void finish_trim(const Status& status);
-  void start_roll();
+  bool start_roll();
+  void enter_segment(Offset base);
   bool sync_wanted() const;
+  SyncPoint sync_point() const { return {stored_, journal_router_.first_frame_not_in_file()}; }
   void start_sync();
   void finish_sync(IoCompletion&& completion);
-  void advance_by_journal();
+  void on_synced(const SyncPoint& covered);
   void fail(const Error& error);
+  // write_behind.cc
+  bool may_stage() const;
+  bool stage_group();
+  bool stage_roll();
+  bool drain_tail();
+  bool has_writable_tail() const { return memory_.writable_end().bytes > stored_.bytes; }
+  bool must_write_tail() const;
+  void advance_tail();
+  void start_tail_write();
+  void finish_tail_write(const LogMark& end, const Status& status);
+  void end_frame();
 
   Owner& owner_;
   SubmitIo submit_;
   RunInBackground run_in_background_;
   Options options_;
-  std::shared_ptr<File> file_;
-  std::int64_t position_;  // end of what was submitted, in file_
+  std::shared_ptr<File> file_;  // of the previous segment, while a roll is deferred
+  std::int64_t position_;       // end of what was staged or submitted, in the newest segment
   Watermarks watermarks_;
   RingQueue<Item> queue_;
   std::int64_t queued_bytes_ = 0;
-  Offset synced_end_;                                  // end of the data synced in segment files
-  Offset sync_wanted_end_;                             // synced_end_ has to reach this
+  LogMark submitted_;                  // end of what was staged or submitted, without zero-fill
+  LogMark stored_;                     // end of the completed writes
+  std::int64_t durable_bytes_ = 0;     // the durable prefix of `submitted_`
+  std::int64_t piece_end_bytes_ = 0;   // `submitted_` after the latest piece
+  std::int64_t bypass_end_bytes_ = 0;  // `submitted_` after the latest write that was not staged
+  Offset durable_wanted_end_;          // the durable end has to reach this
+  Offset sync_wanted_end_;             // the synced end has to reach this
   std::vector<std::shared_ptr<File>> unsynced_files_;  // older segments not yet synced
   bool current_dirty_ = false;        // file_ has bytes that no started sync covers
-  std::int64_t submitted_bytes_ = 0;  // since construction, without zero-fill
-  std::int64_t durable_bytes_ = 0;    // the durable prefix of submitted_bytes_
-  std::int64_t piece_end_bytes_ = 0;  // submitted_bytes_ after the latest piece
   std::optional<SplitAppend> split_;  // the bytes of the first item, while pieces remain
-  std::int64_t sync_covers_bytes_ = 0;
   std::vector<std::shared_ptr<File>> sync_files_;
-  Offset sync_covers_end_ = 0;
-  std::vector<Offset> group_ends_;     // of the appends that the write in flight completes
-  std::vector<Buffer> group_buffers_;  // empty; the next write reuses its capacity
+  SyncPoint sync_covers_;
+  std::optional<SyncPoint> shared_sync_covers_;
+  std::size_t group_count_ = 0;        // appends that the write in flight completes
+  std::vector<Buffer> group_buffers_;  // empty; the next group reuses its capacity
   std::size_t group_zeros_at_ = 0;     // index of the first zero-fill buffer in that write
   ZeroAhead zeros_;
   JournalRouter journal_router_;
-  Offset journal_end_ = 0;  // end of the data in durable journal frames
+  MemoryTail memory_;
+  std::int64_t tail_wanted_bytes_ = 0;  // `stored_` has to reach this
+  std::optional<Error> failure_after_frames_;
   std::size_t syncs_in_flight_ = 0;
   bool write_in_flight_ = false;
-  bool rolling_ = false;
+  bool writing_tail_ = false;
+  bool rolling_ = false;  // a segment file is being created
   bool trimming_ = false;
   bool trim_wanted_ = false;
   bool failed_ = false;

@@ -13,7 +13,9 @@ namespace {
 
 bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
   const bool durable = append.durable && !ONCELOG_MUTANT(kAckBeforeSync);
-  return append.end <= (durable ? watermarks.durable_end() : watermarks.written_end());
+  if (durable) return append.end <= watermarks.durable_end();
+  const bool may_be_staged = append.defer_sync || ONCELOG_MUTANT(kAckBeforeSync);
+  return append.end <= (may_be_staged ? watermarks.staged_end() : watermarks.written_end());
 }
 
 }  // namespace
@@ -46,7 +48,7 @@ void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offse
     acknowledge(append, watermarks, offsets.log_start);
   }
   for (auto entry = duplicates_.begin();
-       entry != duplicates_.end() && entry->first <= watermarks.written_end();) {
+       entry != duplicates_.end() && entry->first <= watermarks.staged_end();) {
     AppendOp& duplicate = *entry->second;
     if (!satisfied(duplicate, watermarks)) {
       ++entry;
@@ -57,11 +59,12 @@ void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offse
   }
   // A callback may add to these lists, so remove each entry before calling it.
   for (std::size_t i = 0; i < flushes_.size();) {
-    if (flushes_[i].first > watermarks.durable_end()) {
+    const bool needs_files = flushes_[i].kind == FlushKind::kSegments;
+    if (flushes_[i].end > (needs_files ? watermarks.synced_end() : watermarks.durable_end())) {
       ++i;
       continue;
     }
-    const Done done = std::move(flushes_[i].second);
+    const Done done = std::move(flushes_[i].done);
     flushes_.erase(flushes_.begin() + static_cast<std::ptrdiff_t>(i));
     done({});
   }
@@ -79,13 +82,13 @@ void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offse
 void AckQueue::fail(const Error& error) {
   RingQueue<AppendOp*> appends = std::exchange(appends_, {});
   const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
-  const std::vector<std::pair<Offset, Done>> flushes = std::exchange(flushes_, {});
+  const std::vector<Flush> flushes = std::exchange(flushes_, {});
   for (; !appends.empty(); appends.pop_front())
     appends.front()->complete(error);
   for (const auto& [end, duplicate] : duplicates)
     duplicate->complete(error);
-  for (const auto& [end, done] : flushes)
-    done(error);
+  for (const Flush& flush : flushes)
+    flush.done(error);
 }
 
 void AckQueue::fail_polls(const Error& error) {

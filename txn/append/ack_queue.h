@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <map>
@@ -25,15 +26,22 @@
 
 namespace oncelog {
 
+enum class FlushKind : std::uint8_t {
+  kSegments,  ///< synced in the segment files
+  kDurable,   ///< synced there or in the journal
+};
+
 class AckQueue {
  public:
   explicit AckQueue(Offset acked_end) : acked_end_(acked_end) {}
 
-  /// Adds an append that has been written. Call in offset order.
+  /// Adds an append that has been written or staged. Call in offset order.
   void add_append(AppendOp& append) { appends_.push_back(&append); }
   /// Adds a retry of an earlier append.
   void add_duplicate(AppendOp& duplicate) { duplicates_.emplace(duplicate.end, &duplicate); }
-  void add_flush(Offset end, Done done) { flushes_.emplace_back(end, std::move(done)); }
+  void add_flush(Offset end, Done done, FlushKind kind = FlushKind::kSegments) {
+    flushes_.push_back({end, kind, std::move(done)});
+  }
   /// A poll stays queued even if its caller timed out. Beyond `kPollsMax`, the oldest fails with
   /// kBusy.
   void add_poll(Offset offset, Isolation isolation, Done ready);
@@ -52,6 +60,11 @@ class AckQueue {
   Offset acked_end() const { return acked_end_; }
 
  private:
+  struct Flush {
+    Offset end;
+    FlushKind kind;
+    Done done;
+  };
   struct Poll {
     Offset offset;
     Isolation isolation;
@@ -62,7 +75,7 @@ class AckQueue {
   Offset acked_end_;
   RingQueue<AppendOp*> appends_;
   std::multimap<Offset, AppendOp*> duplicates_;
-  std::vector<std::pair<Offset, Done>> flushes_;
+  std::vector<Flush> flushes_;
   std::deque<Poll> polls_;
 };
 

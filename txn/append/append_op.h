@@ -1,5 +1,5 @@
 // The state of one append from its call to its completion. Every step uses this one object, so the
-// shard does not allocate for an append.
+// shard allocates only for an append of several batches, or for a duplicate.
 #pragma once
 
 #include <cstddef>
@@ -30,7 +30,7 @@ class AppendOp {
   ValidatedAppend input;
   AppendOptions options;
   bool may_wait = false;  ///< the caller blocks: wait for room instead of kBusy
-  /// Acknowledge once written, even on a durable log. The caller flushes the log when it needs to.
+  /// Acknowledge once written or staged, even on a durable log. The caller makes it durable later.
   bool defer_sync = false;
 
   // Set by the log when it accepts the append.

@@ -5,14 +5,14 @@
 //   3 check        producer epoch, sequence, transaction    ProducerState::check
 //   4 enqueue      roll if needed, queue the bytes          store_accepted
 //   5 apply        producer state, for the next append      ProducerState::apply
-//   6 write        one vectored write per group             SegmentWriter::start_group
+//   6 write        one write or journal entry per group     SegmentWriter::start_write
 //   7 index        offset and time index, header chain      on_writes_done
 //   8 sync         the segment, or the journal              SegmentWriter::start_sync
 //   9 acknowledge  in offset order                          AckQueue::advance
 //
-// Indexing follows the write, so that an index never points past the written bytes (I4). Producer
-// state changes before the write and has no rollback: a failed write takes the log offline or
-// reloads it.
+// Step 5 runs inside step 4, before the bytes are queued. Indexing follows the write, so that an
+// index never points past the readable bytes (I4). Producer state changes before the write and has
+// no rollback: a failed write takes the log offline or reloads it.
 #include "txn/append/appender.h"
 
 #include <algorithm>
@@ -85,7 +85,8 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       tail_(tail),
       roller_(roller) {}
 
-void Appender::load(SegmentWriter::End end, JournalBinding journal, ProducerState producers) {
+void Appender::load(SegmentWriter::End end, JournalBinding journal, std::shared_ptr<TailFile> tail,
+                    ProducerState producers) {
   const auto submit = [this](IoRequest request, Shard::IoDone done) {
     const bool has_markers_only = request.kind == IoRequest::Kind::kWrite && unwritten_data_ == 0;
     if (has_markers_only) return write_markers(std::move(request), done);
@@ -99,7 +100,7 @@ void Appender::load(SegmentWriter::End end, JournalBinding journal, ProducerStat
   auto writer = std::make_unique<SegmentWriter>(*this, submit, run_in_background, writer_options(),
                                                 std::move(end));
   tail_.load(std::move(writer), std::move(producers));
-  tail_.writer().use_journal(std::move(journal));
+  tail_.writer().use_journal(std::move(journal), std::move(tail));
   roller_.load();
   reload_requested_ = false;
 }
@@ -244,7 +245,7 @@ void Appender::accept(AppendOp& op) {
   }
   tail_.producers().consume_guards(op.batches);
   // If the queue is not empty, the writer reaches this append without another `pump`.
-  if (tail_.writer().nothing_queued()) {
+  if (tail_.writer().nothing_queued() && !tail_.writer().request_turn()) {
     env_.shard->at_round_end(tasks_.keep_alive(), [this] { tail_.writer().pump(); });
   }
   store_accepted(op, *bytes, std::get<ProducerUpdate>(*decision));
@@ -258,7 +259,7 @@ void Appender::accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
   if (metadata_.options().timestamp_type == TimestampType::kLogAppendTime) {
     op.result.log_append_time = duplicate.timestamp;
   }
-  if (op.durable && op.end > tail_.ends().durable_end()) tail_.writer().request_sync();
+  if (op.durable && op.end > tail_.ends().durable_end()) tail_.writer().request_durable();
   tail_.acks().add_duplicate(op);
   tail_.publish();
   tail_.writer().pump();
@@ -375,7 +376,7 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done) {
 }
 
 /// All `count` appends are in the active segment, which changes only when the writer rolls.
-void Appender::on_writes_done(std::size_t count) {
+void Appender::on_writes_done(std::size_t count, bool staged) {
   MetricsRecorder& metrics = env_.shard->metrics();
   const std::int64_t begin_ns = metrics.now_ns();
   last_append_ns_ = begin_ns;
@@ -386,7 +387,7 @@ void Appender::on_writes_done(std::size_t count) {
     AppendOp& op = *unwritten_.front();
     unwritten_.pop_front();
     if (op.options.origin != AppendOrigin::kCoordinator) --unwritten_data_;
-    op.timer.end(metrics.queue, metrics.io_begun_ns());
+    op.timer.end(metrics.queue, staged ? begin_ns : metrics.io_begun_ns());
     add_written(op, *segment.pinned_indexes(), summary);
     tail_.acks().add_append(op);
   }
@@ -399,7 +400,7 @@ void Appender::on_progress() {
   if (!lifecycle_.is(LogPhase::kFailed) && !tail_.writer().failed()) {
     tail_.update_high_watermark();
     tail_.publish();
-    derived_files_.on_durable(tail_.ends().durable_end());
+    derived_files_.on_durable(tail_.ends().synced_end());
     resume();
   }
   if (tail_.writer().is_gathering()) {
@@ -473,6 +474,8 @@ void Appender::on_writer_failed(const Error& error) {
 }
 
 void Appender::stop(const Error& why) {
+  if (lifecycle_.is_open() && tail_.writer().fail_after_frames(why))
+    return lifecycle_.transition(LogPhase::kReloading);
   tail_.writer().abandon(why);
   on_writer_failed(why);
 }

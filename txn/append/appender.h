@@ -1,13 +1,16 @@
 // Admits appends to a log and follows them until they are written.
 //
 // INVARIANTS
-//   I4  an index entry's position is the start of a batch below the written end.
+//   I4  an index entry's position is the start of a batch below the staged end.
 //   I7  after a failed write or sync nothing is acknowledged until the log is reloaded.
 // THREADS  the shard's driver; `validate` from any thread.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -35,7 +38,8 @@ class Appender final : public SegmentWriter::Owner {
            LogTail& tail, SegmentRoller& roller);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
-  void load(SegmentWriter::End end, JournalBinding journal, ProducerState producers);
+  void load(SegmentWriter::End end, JournalBinding journal, std::shared_ptr<TailFile> tail,
+            ProducerState producers);
   /// Call when the log's options change, or the disk becomes full or has space again.
   void update_writer_options() { tail_.writer().set_options(writer_options()); }
 
@@ -47,15 +51,22 @@ class Appender final : public SegmentWriter::Owner {
   LeaderEpoch assigned_epoch() const { return assigned_epoch_; }
   std::int64_t last_append_ns() const { return last_append_ns_; }
 
+  bool has_waiting() const { return !waiting_.empty(); }
   /// Accepts blocked appends while the queue has room.
   void resume();
   void fail_waiting(const Error& why);
   /// Stops the writer as if a write had failed with `why`.
   void stop(const Error& why);
 
-  void on_writes_done(std::size_t count) override;
+  void on_writes_done(std::size_t count, bool staged) override;
   void on_progress() override;
   void on_roll_needed(Offset base) override { roller_.on_roll_needed(base); }
+  std::shared_ptr<TailFile> on_roll_staged(Offset base) override {
+    return roller_.on_roll_staged(base);
+  }
+  void write_behind(std::function<Status()> write, Done done) override {
+    tasks_.run_retrying(std::move(write), std::move(done), &env_.maintenance->flush_executor());
+  }
   void on_writer_failed(const Error& error) override;
 
  private:

@@ -65,6 +65,11 @@ void LogTail::publish_generation() {
   publish();
 }
 
+bool LogTail::drain() {
+  writer_->want_frames();
+  return writer_->failed() ? writer_->quiet() : writer_->idle();
+}
+
 void LogTail::start_sync() {
   writer_->request_sync();
   writer_->pump();
@@ -105,17 +110,18 @@ Result<Offset> LogTail::set_high_watermark(Offset offset) {
   return segments_.high_watermark();
 }
 
-void LogTail::flush(Done done) {
+void LogTail::flush(Done done, FlushKind kind) {
   if (const Status open = lifecycle_.check_open(); !open.ok()) {
     done(open);
     return;
   }
   if (!lifecycle_.is_open()) {
-    lifecycle_.defer([this, done = std::move(done)] { flush(done); });
+    lifecycle_.defer([this, kind, done = std::move(done)] { flush(done, kind); });
     return;
   }
-  acks_.add_flush(ends().accepted_end(), std::move(done));
-  writer_->request_sync();
+  acks_.add_flush(ends().accepted_end(), std::move(done), kind);
+  writer_->request_durable();
+  if (kind == FlushKind::kSegments) writer_->request_sync();
   publish();
   writer_->pump();
 }

@@ -36,7 +36,8 @@ class LogTail {
   const ProducerState& producers() const { return producers_; }
   AckQueue& acks() { return acks_; }
   const Watermarks& ends() const { return writer_->watermarks(); }
-  bool is_idle() const { return writer_->failed() ? writer_->quiet() : writer_->idle(); }
+  /// Returns whether the writer is idle, and makes sure that it will be unless more is appended.
+  bool drain();
 
   OffsetSnapshot current_offsets() const;
   /// Publishes the current offsets to readers, and completes the calls that waited for them.
@@ -49,9 +50,9 @@ class LogTail {
   void update_high_watermark();
   Result<Offset> set_high_watermark(Offset offset);
 
-  /// Starts a sync of everything accepted so far.
+  /// Starts a sync of the segments that covers everything accepted so far.
   void start_sync();
-  void flush(Done done);
+  void flush(Done done, FlushKind kind);
   void when(Offset offset, Isolation isolation, Done ready);
   /// Adds the producer state at the accepted end.
   void fill_producers(Sidecar& sidecar) const;

@@ -22,6 +22,7 @@ SegmentRoller::SegmentRoller(const LogContext& log, DerivedFileWriter& derived_f
       tail_(tail) {}
 
 void SegmentRoller::load() {
+  unfinished_.reset();
   accept_indexes_ = segments_.active()->pinned_indexes();
   placer_ = AppendPlacer(segments_.active()->summary(), *accept_indexes_, env_.clock->wall_ms());
 }
@@ -39,7 +40,7 @@ void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
     done(placer_.base_offset());
     return;
   }
-  start_segment(derived_files_.base_for(tail_.ends().accepted_end()));
+  start_segment(derived_files_.base_for(tail_.ends().accepted_end()), false);
   rolled_to_.back().done = std::move(done);
   tail_.writer().pump();
 }
@@ -57,7 +58,7 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
   // Reuse an empty segment that has this base offset, because a roll would create the same file.
   const bool is_reusable = placer_.empty() && placer_.base_offset() == new_base;
   if (!is_reusable && placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) {
-    start_segment(new_base);
+    start_segment(new_base, true);
   }
 }
 
@@ -69,7 +70,7 @@ bool SegmentRoller::must_be_listed(Offset base) const {
   return base > data_end || base == sidecar_.end_offset();
 }
 
-void SegmentRoller::start_segment(Offset base) {
+void SegmentRoller::start_segment(Offset base, bool may_defer) {
   SidecarSegment summary;
   summary.base_offset = base;
   RolledSegment rolled;
@@ -87,7 +88,9 @@ void SegmentRoller::start_segment(Offset base) {
     derived_files_.take_snapshot(base);
   }
   const bool listed = must_be_listed(base);
-  tail_.writer().enqueue_roll(base, listed);
+  using Roll = SegmentWriter::Roll;
+  const Roll unlisted = may_defer ? Roll::kAny : Roll::kNow;
+  tail_.writer().enqueue_roll(base, listed ? Roll::kSynced : unlisted);
   if (listed) {
     rolled.sidecar_state = std::make_unique<Sidecar>();
     tail_.fill_producers(*rolled.sidecar_state);
@@ -99,7 +102,8 @@ void SegmentRoller::start_segment(Offset base) {
 }
 
 void SegmentRoller::on_roll_needed(Offset base) {
-  ONCELOG_ASSERT(!rolled_to_.empty() && rolled_to_.front().segment->base_offset() == base);
+  ONCELOG_ASSERT((unfinished_ ? segments_.active() : rolled_to_.front().segment)->base_offset() ==
+                 base);
   auto file = std::make_shared<std::shared_ptr<File>>();
   tasks_.run_retrying(
       [&files = *env_.files, directory = metadata_.directory(), base, file]() -> Status {
@@ -116,6 +120,7 @@ void SegmentRoller::on_roll_needed(Offset base) {
 /// Called once the new file is created and still empty. If the sidecar must list the segment, all
 /// earlier data is already synced.
 void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
+  if (unfinished_) return finish_staged_roll(std::move(file));
   if (!file.ok() || tail_.writer().failed() || !rolled_to_.front().sidecar_state) {
     enter_segment(std::move(file));
     return;
@@ -138,15 +143,39 @@ void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
   derived_files_.expedite_sidecar();
 }
 
-/// Seals the active segment and makes the new one active.
 void SegmentRoller::enter_segment(Result<std::shared_ptr<File>> file) {
   if (!file.ok() || tail_.writer().failed()) {
     tail_.writer().roll_done(std::move(file));
     return;
   }
-  ONCELOG_ASSERT(!rolled_to_.empty());
   RolledSegment rolled = std::move(rolled_to_.front());
   rolled_to_.pop_front();
+  std::shared_ptr<TailFile> tail = activate(rolled, *file);
+  tail_.writer().roll_done(std::move(file), std::move(tail));
+  if (rolled.done) rolled.done(rolled.segment->base_offset());
+}
+
+std::shared_ptr<TailFile> SegmentRoller::on_roll_staged(Offset base) {
+  RolledSegment rolled = std::move(rolled_to_.front());
+  rolled_to_.pop_front();
+  ONCELOG_ASSERT(rolled.segment->base_offset() == base && !rolled.done && !unfinished_);
+  unfinished_ = segments_.active();
+  return activate(rolled, nullptr);
+}
+
+void SegmentRoller::finish_staged_roll(Result<std::shared_ptr<File>> file) {
+  if (file.ok() && !tail_.writer().failed()) {
+    const std::shared_ptr<LogSegment> old = std::exchange(unfinished_, nullptr);
+    old->pin(nullptr, old->pinned_indexes());
+    derived_files_.on_segment_created();
+  }
+  tail_.writer().roll_done(std::move(file));
+}
+
+/// Seals the active segment and makes the new one active. `file` is null for a staged roll. Returns
+/// the new segment's TailFile, or null if the log has no journal.
+std::shared_ptr<TailFile> SegmentRoller::activate(RolledSegment& rolled,
+                                                  const std::shared_ptr<File>& file) {
   const std::shared_ptr<LogSegment>& old = segments_.active();
   const SidecarSegment& summary = old->summary();
   DerivedFileWriter::Seal seal;
@@ -156,18 +185,24 @@ void SegmentRoller::enter_segment(Result<std::shared_ptr<File>> file) {
                                    true);
   seal.end = rolled.segment->base_offset();
   seal.snapshot = std::move(rolled.snapshot);
+  seal.has_successor = file != nullptr;
   derived_files_.add_seal(std::move(seal));
   // The bounded descriptor cache manages the sealed segment's file from now on.
-  old->pin(nullptr, old->pinned_indexes());
+  if (file != nullptr) old->pin(nullptr, old->pinned_indexes());
 
-  rolled.segment->pin(*file, rolled.indexes);
+  std::shared_ptr<TailFile> tail;
+  if (tail_.writer().journal() == nullptr) {
+    rolled.segment->pin(file, rolled.indexes);
+  } else {
+    tail = std::make_shared<TailFile>(rolled.segment->path(".log"), file);
+    rolled.segment->pin_tail(tail, rolled.indexes);
+  }
   auto list = std::make_shared<SegmentList>(*segments_.list());
   list->segments.push_back(rolled.segment);
   segments_.replace(list);
   env_.notify(StoreEvent::Kind::kRolled, metadata_.name(),
               "segment " + std::to_string(rolled.segment->base_offset()));
-  tail_.writer().roll_done(std::move(file));
-  if (rolled.done) rolled.done(segments_.active()->base_offset());
+  return tail;
 }
 
 }  // namespace oncelog

@@ -1,7 +1,8 @@
 // Assigns accepted batches to segments, and rolls to new segments.
 //
 // A roll is decided when a batch is accepted. Its file is created when the writer reaches it, so
-// several rolls may be pending.
+// several rolls may be pending. With a journal, the writer can *stage* the roll instead: the
+// segment becomes active at once, and its file is created after the previous one is synced.
 //
 // THREADS  the shard's driver.
 #pragma once
@@ -61,14 +62,19 @@ class SegmentRoller {
 
   /// The writer has reached the oldest pending roll.
   void on_roll_needed(Offset base);
+  std::shared_ptr<TailFile> on_roll_staged(Offset base);
+  /// The sealed segment of a staged roll, whose file may be incomplete; otherwise null.
+  const std::shared_ptr<LogSegment>& unfinished_segment() const { return unfinished_; }
   /// The writer has failed: returns the rolls that it will not reach.
   RingQueue<RolledSegment> take_pending() { return std::exchange(rolled_to_, {}); }
 
  private:
   bool must_be_listed(Offset base) const;
-  void start_segment(Offset base);
+  void start_segment(Offset base, bool may_defer);
   void finish_roll(Result<std::shared_ptr<File>> file);
   void enter_segment(Result<std::shared_ptr<File>> file);
+  void finish_staged_roll(Result<std::shared_ptr<File>> file);
+  std::shared_ptr<TailFile> activate(RolledSegment& rolled, const std::shared_ptr<File>& file);
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
@@ -82,6 +88,7 @@ class SegmentRoller {
   AppendPlacer placer_;
   std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepts batches
   RingQueue<RolledSegment> rolled_to_;
+  std::shared_ptr<LogSegment> unfinished_;
 };
 
 }  // namespace oncelog

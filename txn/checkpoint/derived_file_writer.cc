@@ -86,6 +86,7 @@ bool DerivedFileWriter::is_seal_queued(Offset base) const {
 
 void DerivedFileWriter::start_seal() {
   if (sealing_ || seals_.empty() || seals_.front().end > durable_end_) return;
+  if (!seals_.front().has_successor) return;  // retention could delete the only segment file
   if (sidecar_.running) return;  // it may write the same index files, and calls this when done
   sealing_ = true;
   const Seal& seal = seals_.front();

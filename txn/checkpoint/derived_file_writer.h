@@ -43,10 +43,15 @@ class DerivedFileWriter {
     std::shared_ptr<SegmentIndexes> indexes;
     Offset end = 0;                                  ///< base of the next segment
     std::optional<std::vector<std::byte>> snapshot;  ///< at `end`, if producer state changed
+    bool has_successor = true;                       ///< the next segment's file exists
     SegmentClaim claim;                              ///< set by `add_seal`
   };
   void add_seal(Seal seal);
-  /// Starts the writes that waited for the log to be durable up to `durable_end`.
+  /// The last seal has its successor now.
+  void on_segment_created() {
+    if (!seals_.empty()) seals_.back().has_successor = true;
+  }
+  /// Starts the writes that waited for the segment files to be durable up to `durable_end`.
   void on_durable(Offset durable_end);
   /// Discards the pending seals, because the log failed or is being reloaded.
   void drop_seals();

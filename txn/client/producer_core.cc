@@ -67,7 +67,7 @@ Result<Sequence> expected_sequence(const LogCore& log, const ProducerIdentity& p
 /// because the log may have been reopened or truncated. The shard's driver only.
 void sync_batches(const std::shared_ptr<LogCore>& log, const ProducerIdentity& producer,
                   Sequence next_sequence, const Done& done) {
-  log->flush([log, producer, next_sequence, done](const Status& flushed) {
+  log->make_durable([log, producer, next_sequence, done](const Status& flushed) {
     if (!flushed.ok()) return done(flushed);
     const Result<Sequence> expected = expected_sequence(*log, producer);
     if (!expected.ok() || *expected == next_sequence) return done(expected.status());
@@ -333,6 +333,10 @@ Status ProducerCore::sync() {
 Status ProducerCore::try_to_sync() {
   for (const auto& [name, partition] : partitions_)
     ONCELOG_TRY(resend_lost(partition));
+  // Committing the same offsets again is harmless, and simpler than finding out what was lost.
+  for (const UnsyncedOffsets& unsynced : unsynced_offsets_)
+    ONCELOG_TRY(try_to_send_offsets(unsynced.group, unsynced.offsets, AppendSync::kNow));
+  unsynced_offsets_.clear();
   return wait_for_status(store().shard(), [this](const Done& done) { start_syncs(done); });
 }
 
@@ -413,26 +417,74 @@ Status ProducerCore::send_offsets(const std::string& group,
   ONCELOG_TRY(failure_);
   if (backend_.offsets == nullptr) return no_offset_store();
   ONCELOG_TRY(check_not_in_callback());
+  // Earlier offsets that are not durable would be resent after these, and overwrite them.
+  const bool defers = !unsynced_offsets_.empty() ||
+                      (sync_mode() == AppendSync::kDeferred && store().uses_journal());
   // Committing the same offsets again is harmless.
-  Status sent = with_retries([&]() -> Status {
-    if (backend_.offsets == nullptr) return no_offset_store();  // `reopen` replaced the backend
-    ONCELOG_TRY_ASSIGN(const VerificationToken guard,
-                       backend_.offsets->start_verification(group, identity_));
-    needs_end_ = true;
-    const auto add = [&](const auto& done) {
-      coordinator().add_offsets(transactional_producer(), group, done, sync_mode());
-    };
-    ONCELOG_TRY_ASSIGN(const TopicPartition log, wait_for<TopicPartition>(store().shard(), add));
-    unsynced_logs_.insert(log);
-    return backend_.offsets->commit(group, offsets, {.producer = identity_, .guard = guard});
+  Status sent = with_retries([&] {
+    return try_to_send_offsets(group, offsets, defers ? AppendSync::kDeferred : AppendSync::kNow);
   });
   if (!sent.ok()) failure_ = sent;
   return sent;
 }
 
+Status ProducerCore::try_to_send_offsets(const std::string& group,
+                                         const std::vector<GroupOffset>& offsets, AppendSync sync) {
+  if (backend_.offsets == nullptr) return no_offset_store();  // `reopen` replaced the backend
+  ONCELOG_TRY_ASSIGN(const VerificationToken guard,
+                     backend_.offsets->start_verification(group, identity_));
+  needs_end_ = true;
+  const auto add = [&](const auto& done) {
+    coordinator().add_offsets(transactional_producer(), group, done, sync_mode());
+  };
+  ONCELOG_TRY_ASSIGN(const TopicPartition log, wait_for<TopicPartition>(store().shard(), add));
+  unsynced_logs_.insert(log);
+  const OffsetCommit how{.producer = identity_, .guard = guard};
+  if (sync == AppendSync::kNow) return backend_.offsets->commit(group, offsets, how);
+  ONCELOG_TRY_ASSIGN(const std::optional<DeferredCommit> deferred,
+                     commit_deferred(*backend_.offsets, group, offsets, how));
+  if (deferred || !unsynced_offsets_.empty())
+    unsynced_offsets_.push_back({group, offsets, log, deferred.value_or(DeferredCommit{})});
+  return {};
+}
+
+/// Whether the log has kept all that the transaction wrote to it. Runs on the log's shard.
+bool ProducerCore::has_batches(const LogCore& log) const {
+  for (const UnsyncedOffsets& unsynced : unsynced_offsets_) {
+    if (unsynced.log == log.name() && !unsynced.commit.is_in(log)) return false;
+  }
+  const auto found = partitions_.find(log.name());
+  if (found == partitions_.end() || found->second.unsynced.empty()) return true;
+  const Result<Sequence> expected = expected_sequence(log, identity_);
+  return expected.ok() && *expected == found->second.next_sequence;
+}
+
+/// Commits with one flush. Returns false if that is not possible, and nothing was decided.
+Result<bool> ProducerCore::commit_unsynced() {
+  if (unsynced_logs_.empty() || !(store().uses_journal() || may_be_decided_)) return false;
+  ONCELOG_TRY(check_not_in_callback());
+  const auto unsynced = std::make_shared<UnsyncedCommit>();
+  unsynced->partitions.assign(unsynced_logs_.begin(), unsynced_logs_.end());
+  unsynced->has_batches = [this](const LogCore& log) { return has_batches(log); };
+  may_be_decided_ = true;
+  ONCELOG_TRY(with_retries([&]() -> Status {
+    const Status ended = try_end(true, unsynced);
+    return unsynced->needs_sync ? Status{} : ended;
+  }));
+  may_be_decided_ = false;
+  return !unsynced->needs_sync;
+}
+
 Status ProducerCore::commit() {
   if (!in_transaction_) return no_transaction();
-  ONCELOG_TRY(flush());
+  ONCELOG_TRY(failure_);
+  ONCELOG_TRY(send_due(true));
+  ONCELOG_TRY_ASSIGN(const bool is_committed, commit_unsynced());
+  if (is_committed) {
+    needs_end_ = false;
+  } else {
+    ONCELOG_TRY(sync());
+  }
   return end(true);
 }
 
@@ -449,10 +501,12 @@ Status ProducerCore::abort() {
   return end(false);
 }
 
-Status ProducerCore::try_end(bool commit) {
-  ONCELOG_TRY_ASSIGN(const TransactionEnd ended,
-                     backend_.coordinator->end(transactional_producer(),
-                                               {.commit = commit, .until_complete = true}));
+Status ProducerCore::try_end(bool commit, const std::shared_ptr<UnsyncedCommit>& unsynced) {
+  const auto start = [&](const auto& done) {
+    coordinator().end(transactional_producer(), {.commit = commit, .until_complete = true}, done,
+                      unsynced);
+  };
+  ONCELOG_TRY_ASSIGN(const TransactionEnd ended, wait_for<TransactionEnd>(store().shard(), start));
   if (!ended.complete) {
     return make_error(ErrorCode::kConcurrentTransactions,
                       "the transaction is decided, but a marker cannot be written yet; retry");
@@ -467,6 +521,8 @@ Status ProducerCore::end(bool commit) {
   }
   partitions_.clear();
   unsynced_logs_.clear();
+  unsynced_offsets_.clear();
+  may_be_decided_ = false;
   in_transaction_ = false;
   needs_end_ = false;
   failure_ = {};

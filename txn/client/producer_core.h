@@ -6,7 +6,8 @@
 //   crash, and batches cannot be reordered.
 //   A batch that was reported as failed may still be stored. The partition's next batch therefore
 //   has another producer id, or belongs to another transaction.
-//   A commit is requested only when all batches and the list of partitions are durable.
+//   A commit is decided only when all batches, offsets and the list of partitions are durable, or
+//   precede the decision in its journal.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,7 @@
 
 #include "txn/client/unsynced_batches.h"
 #include "txn/coordinator/coordinator_core.h"
+#include "txn/offsets/deferred_commit.h"
 #include "txn/store/store_core.h"
 
 namespace oncelog {
@@ -60,6 +62,13 @@ class ProducerCore {
     std::weak_ptr<LogCore> log = {};
   };
 
+  struct UnsyncedOffsets {
+    std::string group;
+    std::vector<GroupOffset> offsets;
+    TopicPartition log;
+    DeferredCommit commit;
+  };
+
   bool is_transactional() const { return !options_.transactional_id.empty(); }
   TransactionalProducer transactional_producer() const {
     return {options_.transactional_id, identity_, 2};
@@ -86,7 +95,11 @@ class ProducerCore {
   void start_syncs(const Done& done);
   void on_stored(PendingBatch& pending, const AppendResult& result);
   void fail_batch(Partition& partition, const Error& why);
-  Status try_end(bool commit);
+  Status try_to_send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets,
+                             AppendSync sync);
+  bool has_batches(const LogCore& log) const;
+  Result<bool> commit_unsynced();
+  Status try_end(bool commit, const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
   Status end(bool commit);
   Status check_transaction() const;
 
@@ -100,6 +113,8 @@ class ProducerCore {
   ProducerIdentity identity_;
   std::map<TopicPartition, Partition> partitions_;
   std::set<TopicPartition> unsynced_logs_;  // written by the transaction since the last `sync`
+  std::vector<UnsyncedOffsets> unsynced_offsets_;
+  bool may_be_decided_ = false;  // a commit without a sync has an unknown outcome
   bool in_transaction_ = false;
   bool needs_end_ = false;  // the coordinator may have begun the transaction
   Status failure_;          // fails the transaction until `abort`

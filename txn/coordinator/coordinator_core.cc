@@ -151,11 +151,11 @@ void CoordinatorCore::run_on_logs(TxnMetadata& txn, const Logs& logs,
              [self = shared_from_this(), &txn] { self->end_change(txn); });
 }
 
-/// Appends to a partition of the transaction log. Retriable errors become kCoordinatorNotAvailable.
-/// Any other error except kMessageTooLarge marks the partition as failed, because its contents are
-/// unknown until it is reloaded.
-void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, AppendSync sync) {
-  Then translated = [&state, then = std::move(then)](const Status& appended) {
+/// As `track`, for an append to a partition of the transaction log. Retriable errors become
+/// kCoordinatorNotAvailable. Any other error except kMessageTooLarge marks the partition as failed,
+/// because its contents are unknown until it is reloaded.
+CoordinatorCore::Then CoordinatorCore::track_append(StateLog& state, Then then) {
+  return track([&state, then = std::move(then)](const Status& appended) {
     if (appended.ok()) {
       then(appended);
       return;
@@ -168,9 +168,17 @@ void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, App
       state.failure = why;
     }
     then(why);
-  };
+  });
+}
+
+Buffer CoordinatorCore::encode_record(const TxnMetadata& txn, const TxnLogValue& value) const {
+  return make_record(encode_txn_log_key(txn.transactional_id), encode_txn_log_value(value),
+                     now_ms());
+}
+
+void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, AppendSync sync) {
   state.log->route().dispatch([log = state.log, batch = std::make_shared<Buffer>(std::move(bytes)),
-                               done = track(std::move(translated)),
+                               done = track_append(state, std::move(then)),
                                sync] { ShardAppend::start(*log, std::move(*batch), done, sync); });
 }
 
@@ -180,8 +188,7 @@ void CoordinatorCore::store_record(TxnMetadata& txn, const TxnLogValue& value, c
   ONCELOG_ASSERT(txn.change != nullptr);
   StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
   append_state(
-      state,
-      make_record(encode_txn_log_key(txn.transactional_id), encode_txn_log_value(value), now_ms()),
+      state, encode_record(txn, value),
       [&txn, value, then, sync](const Status& stored) {
         if (stored.ok()) {
           txn.record = value;
@@ -190,6 +197,32 @@ void CoordinatorCore::store_record(TxnMetadata& txn, const TxnLogValue& value, c
         then(stored);
       },
       sync);
+}
+
+/// As `store_record`, but it is enough that no later append to `log` can become durable first.
+void CoordinatorCore::store_record_before(TxnMetadata& txn, const TxnLogValue& value,
+                                          const std::shared_ptr<LogCore>& log, const Then& then) {
+  ONCELOG_ASSERT(txn.change != nullptr);
+  StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
+  const auto is_ordered = std::make_shared<bool>(false);
+  const Then done = track_append(state, [&txn, value, is_ordered, then](const Status& stored) {
+    if (stored.ok()) {
+      txn.record = value;
+      txn.unsynced = *is_ordered;
+    }
+    then(stored);
+  });
+  const auto record = std::make_shared<Buffer>(encode_record(txn, value));
+  state.log->route().dispatch([state_log = state.log, log, record, is_ordered, done] {
+    if (!share_journal(*state_log, {log}))
+      return ShardAppend::start(*state_log, std::move(*record), done, AppendSync::kNow);
+    const auto on_durable = [is_ordered, done](const Status& stored) {
+      if (!*is_ordered) done(stored);
+    };
+    *is_ordered =
+        append_in_order(*state_log, std::move(*record), {log}, AppendSync::kDeferred, on_durable);
+    if (*is_ordered) done({});
+  });
 }
 
 CoordinatorEpoch CoordinatorCore::coordinator_epoch(const TxnMetadata& txn) const {

@@ -6,10 +6,10 @@
 //
 // INVARIANTS
 //   T1  The in-memory state of a transactional id is its last written record. Only the completion
-//       record and a deferred addition of partitions take effect before they are durable
+//       record and an addition of partitions can take effect before they are durable
 //       (docs/transactions.md#crash-safety).
-//   T2  The decision is durable before any marker is written, and all markers are durable before
-//       the completion record is written.
+//   T2  No marker is durable or visible before the decision is durable, and all markers are durable
+//       before the completion record is written.
 //   T3  An id has one change in progress at a time. Other requests wait, and are retried in order.
 //   T4  No work starts after `stop`, so the next coordinator loads everything that this one wrote.
 // THREADS  the control shard's driver. It reaches the logs by message.
@@ -27,6 +27,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "txn/coordinator/coordinator_state.h"
+#include "txn/coordinator/decision_writer.h"
 #include "txn/coordinator/partition_rules.h"
 #include "txn/coordinator/producer_ids.h"
 #include "txn/coordinator/transaction_rules.h"
@@ -69,7 +70,8 @@ class CoordinatorCore final : public StoreWatcher,
   Status verify(const TransactionalProducer& producer,
                 const std::vector<TopicPartition>& partitions);
   void end(const TransactionalProducer& producer, const EndTransaction& how,
-           const Callback<TransactionEnd>& done);
+           const Callback<TransactionEnd>& done,
+           const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
   void force_abort(const std::string& transactional_id, const Done& done);
   Result<TransactionInfo> describe(const std::string& transactional_id);
   Result<std::vector<TransactionInfo>> list() const;
@@ -120,9 +122,13 @@ class CoordinatorCore final : public StoreWatcher,
   Then track(Then then);
   void run_on_logs(TxnMetadata& txn, const Logs& logs,
                    std::function<void(LogCore&, std::size_t)> visit, Then then);
+  Then track_append(StateLog& state, Then then);
+  Buffer encode_record(const TxnMetadata& txn, const TxnLogValue& value) const;
   void append_state(StateLog& state, Buffer bytes, Then then, AppendSync sync = AppendSync::kNow);
   void store_record(TxnMetadata& txn, const TxnLogValue& value, const Then& then,
                     AppendSync sync = AppendSync::kNow);
+  void store_record_before(TxnMetadata& txn, const TxnLogValue& value,
+                           const std::shared_ptr<LogCore>& log, const Then& then);
   CoordinatorEpoch coordinator_epoch(const TxnMetadata& txn) const;
   std::vector<std::shared_ptr<LogCore>> open_logs() const;
   void save_producer_ids(ProducerId end, const Then& then);
@@ -136,7 +142,7 @@ class CoordinatorCore final : public StoreWatcher,
                         const std::vector<TopicPartition>& partitions, const Done& done,
                         AppendSync sync);
   void confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
-                     const TopicPartition& partition, const Done& done);
+                     const std::shared_ptr<LogCore>& log, const Done& done);
   void init_next_epoch(TxnMetadata& txn, const InitRequest& request, ProducerEpoch replaces,
                        const Callback<ProducerIdentity>& done);
   void init_new_id(TxnMetadata& txn, const InitRequest& request, ProducerEpoch replaces,
@@ -153,6 +159,8 @@ class CoordinatorCore final : public StoreWatcher,
   void begin_decision(TxnMetadata& txn, const Decision& decision, const Then& decided);
   void make_decision(TxnMetadata& txn, const Decision& decision, const Then& decided);
   void decide(TxnMetadata& txn, const Decision& decision, const Then& decided);
+  Logs logs_on_one_shard(const TxnMetadata& txn) const;
+  MarkerRequest marker_of(const TxnMetadata& txn, const TxnLogValue& record) const;
   void complete(TxnMetadata& txn);
   void send_marker(TxnMetadata& txn, const TopicPartition& partition);
   void on_markers_done(TxnMetadata& txn);

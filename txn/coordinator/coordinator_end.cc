@@ -1,7 +1,8 @@
 // Ends a transaction in three steps:
 //
 //   decide           stores PrepareCommit or PrepareAbort. Once durable, the outcome is final.
-//   complete         sends the markers to all partitions concurrently. Markers of different
+//                    If one journal serves all the logs, the markers share its frame.
+//   complete         sends the other markers to all partitions concurrently. Markers of different
 //                    transactions that reach a log together share its group commit.
 //   on_markers_done  writes CompleteCommit or CompleteAbort, and retries the waiting requests.
 //
@@ -20,7 +21,8 @@
 namespace oncelog {
 
 void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransaction& how,
-                          const Callback<TransactionEnd>& done) {
+                          const Callback<TransactionEnd>& done,
+                          const std::shared_ptr<UnsyncedCommit>& unsynced) {
   const Result<TxnMetadata*> found =
       find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
   if (!found.ok()) {
@@ -30,10 +32,17 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
   TxnMetadata& txn = **found;
   if (txn.change) {
     retry_later(
-        txn, [this, producer, how, done] { end(producer, how, done); }, done);
+        txn, [this, producer, how, done, unsynced] { end(producer, how, done, unsynced); }, done);
     return;
   }
   const Result<EndStep> step = decide_end(txn.record, producer, how.commit);
+  const bool is_repeat = step.ok() && *step == EndStep::kRepeat;
+  if (unsynced && !is_repeat) {
+    // A restart may have lost partitions of the list, or the whole transaction.
+    const bool is_listed = txn.record.state == TransactionState::kOngoing &&
+                           has_partitions(txn.record, unsynced->partitions);
+    if (!step.ok() || !is_listed || logs_on_one_shard(txn).empty()) return done(unsynced->refuse());
+  }
   if (!step.ok()) {
     // Kafka Streams recovers from a timeout only if its commit is reported as fenced.
     const bool may_have_timed_out =
@@ -42,7 +51,7 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
     done(may_have_timed_out && !current.ok() ? current.error() : step.error());
     return;
   }
-  if (*step == EndStep::kRepeat) {
+  if (is_repeat) {
     done(TransactionEnd{identity_of(txn.record), true});
     return;
   }
@@ -64,6 +73,7 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
   decision.commit = how.commit;
   decision.transaction_version = producer.transaction_version;
   begin_change(txn);
+  txn.change->unsynced = unsynced;
   if (!how.commit) return make_decision(txn, decision, decided);
   sync_written_logs(txn, [this, &txn, decision, decided](const Status& synced) {
     Status ready = check_running();
@@ -94,7 +104,7 @@ void CoordinatorCore::sync_written_logs(const TxnMetadata& txn, const Then& then
       if (first_error->ok()) *first_error = status;
       if (--*left == 0) then(*first_error);
     });
-    log->route().dispatch([log, flushed] { log->flush(flushed); });
+    log->route().dispatch([log, flushed] { log->make_durable(flushed); });
   }
 }
 
@@ -151,19 +161,45 @@ void CoordinatorCore::fence_and_abort(TxnMetadata& txn, const Then& decided) {
   begin_decision(txn, decision, decided);
 }
 
-/// `decided` runs when the decision is durable, before the markers are sent.
-/// REQUIRES: a change is in progress.
+/// The logs of the transaction's partitions, if they can share a journal with the transaction log.
+CoordinatorCore::Logs CoordinatorCore::logs_on_one_shard(const TxnMetadata& txn) const {
+  if (!store_.uses_journal()) return {};
+  const Shard& shard = logs_[static_cast<std::size_t>(txn.partition)].log->shard();
+  Logs logs;
+  for (const TopicPartition& partition : partitions_of(txn.record)) {
+    logs.push_back(store_.find(partition).open);
+    if (logs.back() == nullptr || &logs.back()->shard() != &shard) return {};
+  }
+  return logs;
+}
+
+MarkerRequest CoordinatorCore::marker_of(const TxnMetadata& txn, const TxnLogValue& record) const {
+  const bool commit = record.state == TransactionState::kPrepareCommit;
+  return {identity_of(record), commit, coordinator_epoch(txn), now_ms(), record.interrupted};
+}
+
+/// `decided` runs when the decision is durable. REQUIRES: a change is in progress.
 void CoordinatorCore::decide(TxnMetadata& txn, const Decision& decision, const Then& decided) {
-  store_record(txn, prepared(txn.record, decision, now_ms()),
-               [this, &txn, decided](const Status& stored) {
-                 decided(stored);
-                 if (!stored.ok()) {
-                   end_change(txn);
-                   return;
-                 }
-                 txn.change->unmarked = partitions_of(txn.record);
-                 complete(txn);
-               });
+  const TxnLogValue value = prepared(txn.record, decision, now_ms());
+  const auto write = std::make_shared<DecisionWrite>(
+      DecisionWrite{encode_record(txn, value), marker_of(txn, value), logs_on_one_shard(txn),
+                    txn.change->unsynced});
+  const Then on_stored = [this, &txn, value, write, decided](const Status& stored) {
+    if (stored.ok()) {
+      txn.record = value;
+      txn.unsynced = false;
+    }
+    decided(stored);
+    if (!stored.ok()) return end_change(txn);
+    txn.change->unmarked = partitions_of(txn.record);
+    std::sort(write->marked.begin(), write->marked.end());
+    std::erase_if(txn.change->unmarked, [&write](const TopicPartition& partition) {
+      return std::binary_search(write->marked.begin(), write->marked.end(), partition);
+    });
+    complete(txn);
+  };
+  StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
+  write_decision(state.log, write, track_append(state, on_stored));
 }
 
 /// Sends the missing markers. REQUIRES: the id is prepared, and its change has no write in flight.
@@ -189,11 +225,8 @@ void CoordinatorCore::send_marker(TxnMetadata& txn, const TopicPartition& partit
     change.unmarked.push_back(partition);
     return;
   }
-  const TxnLogValue& record = txn.record;
-  const bool commit = record.state == TransactionState::kPrepareCommit;
   ++change.markers_in_flight;
-  write_marker(log.open,
-               {identity_of(record), commit, coordinator_epoch(txn), now_ms(), record.interrupted},
+  write_marker(log.open, marker_of(txn, txn.record),
                track([this, &txn, partition](const Status& marked) {
                  Change& ending = *txn.change;
                  if (!marked.ok()) ending.unmarked.push_back(partition);

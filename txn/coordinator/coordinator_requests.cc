@@ -29,6 +29,12 @@ TransactionInfo info_of(const TxnMetadata& txn) {
   return info;
 }
 
+bool has_added(const TxnMetadata& txn, const std::vector<TopicPartition>& partitions,
+               AppendSync sync) {
+  return txn.record.state == TransactionState::kOngoing && has_partitions(txn.record, partitions) &&
+         (sync == AppendSync::kDeferred || !txn.unsynced);
+}
+
 }  // namespace
 
 void CoordinatorCore::init_producer(const InitProducer& request,
@@ -228,10 +234,7 @@ void CoordinatorCore::store_partitions(TxnMetadata& txn, int transaction_version
                                        const Done& done, AppendSync sync) {
   ONCELOG_ASSERT(txn.change == nullptr);
   if (!may_defer_sync(txn.record)) sync = AppendSync::kNow;
-  const bool added = txn.record.state == TransactionState::kOngoing &&
-                     has_partitions(txn.record, partitions) &&
-                     (sync == AppendSync::kDeferred || !txn.unsynced);
-  if (partitions.empty() || added) return done({});
+  if (partitions.empty() || has_added(txn, partitions, sync)) return done({});
   begin_change(txn);
   store_record(
       txn, with_partitions(txn.record, partitions, transaction_version, now_ms()),
@@ -331,17 +334,24 @@ void CoordinatorCore::begin_write(const TransactionalProducer& producer,
     if (status.ok() && producer.identity == identity_of(txn.record))
       status = check_collision(txn, *log, found->known);
     if (!status.ok() || !found->guard.ok() || *found->guard == 0) return reply(status);
-    confirm_write(txn, producer, log->name(), reply);
+    confirm_write(txn, producer, log, reply);
   });
 }
 
 /// Version 1 producers add their partitions themselves. For version 2, the first write does.
 void CoordinatorCore::confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
-                                    const TopicPartition& partition, const Done& done) {
-  if (producer.transaction_version == 1) return done(verify(producer, {partition}));
+                                    const std::shared_ptr<LogCore>& log, const Done& done) {
+  if (producer.transaction_version == 1) return done(verify(producer, {log->name()}));
   const Status current = check_producer(txn.record, producer);
   if (!current.ok()) return done(current);
-  store_partitions(txn, producer.transaction_version, {partition}, done, AppendSync::kNow);
+  if (has_added(txn, {log->name()}, AppendSync::kNow)) return done({});
+  begin_change(txn);
+  store_record_before(
+      txn, with_partitions(txn.record, {log->name()}, producer.transaction_version, now_ms()), log,
+      [this, &txn, done](const Status& stored) {
+        done(stored);
+        end_change(txn);
+      });
 }
 
 /// Checks the last written record without waiting for a change in progress. That is safe because

@@ -23,6 +23,7 @@
 namespace oncelog {
 
 class StoreCore;
+struct UnsyncedCommit;
 
 inline constexpr std::string_view kProducerIdsKey = "oncelog.producer-ids";
 
@@ -31,6 +32,8 @@ struct Change {
   /// Gets success if the request should be retried, or else the error to fail it with.
   using Waiter = std::function<void(const Status&)>;
   std::vector<Waiter> waiters;
+
+  std::shared_ptr<UnsyncedCommit> unsynced;  ///< of the commit that is being decided, if any
 
   // Used from the decision until the transaction is complete.
   std::vector<TopicPartition> unmarked;  ///< partitions with no marker written or in flight

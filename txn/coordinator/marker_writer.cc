@@ -26,7 +26,7 @@ bool awaits_marker(const LogCore& log, ProducerId producer_id) {
 /// The later marker that made this one stale may not be durable yet.
 void confirm_stale_marker(const std::shared_ptr<LogCore>& log, ProducerId producer_id,
                           const Status& rejection, const ShardAppend::Then& done) {
-  log->flush([log, producer_id, rejection, done](const Status& flushed) {
+  log->make_durable([log, producer_id, rejection, done](const Status& flushed) {
     done(flushed.ok() && awaits_marker(*log, producer_id) ? rejection : flushed);
   });
 }
@@ -35,7 +35,7 @@ void append_marker(const std::shared_ptr<LogCore>& log, const MarkerRequest& req
                    const ShardAppend::Then& done) {
   if (!log->has_current_producers()) {
     // A flush waits for the reload, and starts one if the log is suspended.
-    return log->flush([log, request, done](const Status& loaded) {
+    return log->make_durable([log, request, done](const Status& loaded) {
       if (!loaded.ok()) return done(loaded);
       log->route().post([log, request, done] { append_marker(log, request, done); });
     });

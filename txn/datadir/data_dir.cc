@@ -217,7 +217,13 @@ Status DataDir::replay_journal(const JournalReplayOptions& options,
   const auto checkpointed = [this](const TopicPartition& name) {
     return checkpointed_state_of(name);
   };
-  ONCELOG_TRY_ASSIGN(const JournalReplay replay, replayed_journal_->replay(checkpointed, options));
+  // The reserve has room for the batches that were only in memory.
+  Result<JournalReplay> replayed = replayed_journal_->replay(checkpointed, options);
+  while (!replayed.ok() && replayed.error().code == ErrorCode::kDiskFull &&
+         !replayed_journal_->exists() && reserve_.release_piece(Reserve::Use::kDirectory)) {
+    replayed = replayed_journal_->replay(checkpointed, options);
+  }
+  ONCELOG_TRY_ASSIGN(const JournalReplay replay, std::move(replayed));
   if (!replay.found) return {};
   for (const std::string& note : replay.notes)
     notes.push_back(options_.path + ": " + note);

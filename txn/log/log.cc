@@ -261,7 +261,7 @@ Result<Offset> Log::roll() {
 }
 
 Offset Log::file_end() const {
-  return core_->view().offsets().written_end;
+  return core_->view().offsets().file_end;
 }
 
 Status Log::flush() {

@@ -20,7 +20,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       metadata_(std::move(name), std::move(directory), options),
       lifecycle_(metadata_, [this] { reloader_.recover(); }),
       timer_(env_, [this] { return tick(); }),
-      tasks_(env_, timer_, [this] { return tail_.is_idle(); }),
+      tasks_(env_, timer_, [this] { return tail_.drain(); }),
       damage_([this](std::string message) {
         env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(), std::move(message));
       }),
@@ -65,9 +65,16 @@ Status LogCore::install(LoadedLog loaded) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                      loaded.read_only ? env_.files->open(path, OpenMode::kRead)
                                       : open_writable_segment(*env_.files, path));
-  segment->pin(file, indexes);
-
   JournalBinding journal = journal_binding(*env_.data_dir, env_.journal, name(), loaded);
+  std::shared_ptr<TailFile> tail;
+  if (journal.writer == nullptr) {
+    segment->pin(file, indexes);
+  } else {
+    tail = std::make_shared<TailFile>(file->path(), file);
+    segment->pin_tail(tail, indexes);
+  }
+
+  ++loads_;
   Offset high_watermark = segments_.high_watermark();
   if (segments_.list() == nullptr) {  // the first load
     timer_.set_owner(weak_from_this());
@@ -87,7 +94,7 @@ Status LogCore::install(LoadedLog loaded) {
   lifecycle_.set_read_only(loaded.read_only);
   segments_.load(list, loaded.log_start,
                  std::clamp(high_watermark, loaded.log_start, loaded.log_end));
-  appender_.load({file, active.summary.size, loaded.log_end}, std::move(journal),
+  appender_.load({file, active.summary.size, loaded.log_end}, std::move(journal), std::move(tail),
                  std::move(loaded.producers));
   sidecar_.mark_stale();
   sidecar_.set_end_offset(segments_.data_end());
@@ -125,6 +132,12 @@ void LogCore::move_to(const LogDestination& move, const Done& done) {
       move, [this] { return final_files(); }, done);
 }
 
+SegmentWriter* LogCore::stage_appends() {
+  const bool is_staged =
+      lifecycle_.is_open() && !appender_.has_waiting() && tail_.writer().stage_queued();
+  return is_staged ? &tail_.writer() : nullptr;
+}
+
 std::vector<OngoingTxn> LogCore::undecided_txns() const {
   return tail_.producers().txns().undecided(segments_.view().offsets().written_end);
 }
@@ -150,7 +163,8 @@ std::vector<SealedSegment> LogCore::sealed_segments() const {
   std::vector<SealedSegment> out;
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
   out.reserve(segments.size());
-  for (std::size_t i = 0; i + 1 < segments.size(); ++i)
+  for (std::size_t i = 0; i + 1 < segments.size() && segments[i] != roller_.unfinished_segment();
+       ++i)
     out.push_back({segments[i], segments[i]->summary(), segments[i]->pinned_indexes() == nullptr});
   return out;
 }
@@ -303,7 +317,7 @@ void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
   tasks_.when_idle([this, join_group] {
     // First save the derived files of rolled segments. There is one attempt, and its error becomes
     // the result of the close.
-    if (lifecycle_.is(LogPhase::kClosing)) derived_files_.on_durable(tail_.ends().durable_end());
+    if (lifecycle_.is(LogPhase::kClosing)) derived_files_.on_durable(tail_.ends().synced_end());
     tasks_.when_idle(join_group);
   });
 }

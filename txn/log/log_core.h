@@ -7,6 +7,7 @@
 // THREADS  the shard's driver, except where marked.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -71,6 +72,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LeaderEpochCache epochs() const { return metadata_.copy_epochs(); }
   const RecoveryReport& report() const { return metadata_.report(); }
   std::string topic_id() const { return metadata_.topic_id(); }
+  /// Counts the reloads, in which appends that were not durable can be lost.
+  std::uint64_t loads() const { return loads_; }
   DamageMonitor& damage() { return damage_; }
   Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const {
     return appender_.validate(std::move(bytes), append);
@@ -101,7 +104,13 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
 
   // ---- appends and replication
   void append(AppendOp& op) { appender_.append(op); }
-  void flush(Done done) { tail_.flush(std::move(done)); }
+  void flush(Done done) { tail_.flush(std::move(done), FlushKind::kSegments); }
+  /// As `flush`, but the journal suffices.
+  void make_durable(Done done) { tail_.flush(std::move(done), FlushKind::kDurable); }
+  /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
+  /// null.
+  SegmentWriter* stage_appends();
+  void follow_journal() { tail_.writer().follow_journal(); }
   void roll(std::function<void(Result<Offset>)> done) { roller_.roll(std::move(done)); }
   void when(Offset offset, Isolation isolation, Done ready) {
     tail_.when(offset, isolation, std::move(ready));
@@ -194,6 +203,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   SegmentSwapper swapper_;
   Compactor compactor_;
   LogReloader reloader_;
+  std::atomic<std::uint64_t> loads_{0};
   bool loaded_clean_ = false;
   bool closed_clean_ = false;
 };

@@ -231,9 +231,10 @@ void LogReloader::recover() {
   if (tasks_.busy()) return tasks_.when_idle([this] { recover(); });
   // An interrupted truncation cannot be undone, because some files may already be truncated.
   if (const std::function<void()> truncation = unfinished_truncation_) return truncation();
-  // Keep everything that was acknowledged, visible to readers or durable.
-  const Offset end =
-      std::max({tail_.acks().acked_end(), segments_.high_watermark(), tail_.ends().durable_end()});
+  // Keep everything that was acknowledged, visible to readers or durable. A deferred append that
+  // was only staged when the journal failed is lost, which its caller detects.
+  const Offset acked_end = std::min(tail_.acks().acked_end(), tail_.ends().written_end());
+  const Offset end = std::max({acked_end, segments_.high_watermark(), tail_.ends().durable_end()});
   segments_.limit_reads(end);
   hide_segments_from(end);
   CheckpointedState checkpointed;

@@ -33,7 +33,8 @@ SourceFiles describe_segments(FileSystem& files, const LogCore& log, const Segme
     described.object = segment;
     // Open the file separately: a reload closes the log's descriptor, and a copy should not evict
     // readers' files from the cache.
-    described.open = [&files, segment] {
+    described.open = [&files, segment]() -> Result<std::shared_ptr<File>> {
+      if (std::shared_ptr<File> tail = segment->unwritten_tail()) return tail;
       return files.open(segment->path(".log"), OpenMode::kRead);
     };
     if (segment == segments.segments.back()) continue;
@@ -63,7 +64,8 @@ SourceFiles describe_running_log(FileSystem& files, const LogCore& log) {
 }
 
 Result<SourceLog> OpenLogSource::describe() {
-  // A roll also waits for a truncation or a move that is in progress.
+  // After a roll, the earlier segments are complete files. A roll also waits for a truncation or a
+  // move that is in progress.
   ONCELOG_TRY_ASSIGN(const Offset end,
                      wait_for<Offset>(log_.route(), [this](const auto& done) { log_.roll(done); }));
   ONCELOG_TRY_ASSIGN(SourceLog log,

@@ -47,7 +47,8 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
     if (!unsynced_since_ns_) unsynced_since_ns_ = now - kTickMs * kMs;
     if (idle_ns >= kIdleNs || (now - *unsynced_since_ns_) / kMs >= metadata_.options().flush_ms) {
       unsynced_since_ns_ = now;
-      tail_.start_sync();
+      tail_.writer().request_durable();
+      tail_.writer().pump();
     }
   }
   if (idle_ns >= kTrimIdleNs) {
@@ -58,7 +59,7 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
   // cover the sealed segment before its indexes are saved: Kafka would not notice a missing
   // .txnindex.
   const Offset below_end = std::max(segments_.active()->base_offset(),
-                                    std::min(ends.durable_end(), segments_.data_end()) - 1);
+                                    std::min(ends.synced_end(), segments_.data_end()) - 1);
   if (idle_ns >= kIdleNs && derived_files_.advance_recovery_point(below_end)) {
     sidecar_.mark_stale();  // DirectoryWatch writes the recovery points of all logs together
   }
@@ -88,7 +89,8 @@ std::int64_t CheckpointScheduler::checkpoint_high_watermark(std::int64_t now_ns)
 }
 
 void CheckpointScheduler::save_sidecar(Done done) {
-  if (done) tail_.writer().request_sync();
+  // A sidecar never gets ahead of the segment files, which a journal leaves unsynced for long.
+  if (done || tail_.ends().synced_end() < tail_.ends().durable_end()) tail_.writer().request_sync();
   done = [this, then = std::move(done)](const Status& saved) {
     if (failed_by_shortage(saved)) sidecar_.mark_stale();
     if (then) then(saved);
@@ -109,6 +111,7 @@ void CheckpointScheduler::save_sidecar(Done done) {
     const std::shared_ptr<SegmentIndexes> indexes = segments_.active()->pinned_indexes();
     sidecar->producers = std::move(producers->producers);
     sidecar->active.last_stable_offset = producers->active.last_stable_offset;
+    if (tail_.ends().file_end() < end) tail_.writer().request_sync();
     tail_.acks().add_flush(
         end, [this, self, sidecar, indexes, done = std::move(done)](const Status& durable) {
           if (!durable.ok()) {

@@ -140,8 +140,8 @@ void Compactor::seal_first(std::function<void(Status)> then) {
     then({});
     return;
   }
-  tail_.flush([this, self = tasks_.keep_alive(), active_base,
-               then = std::move(then)](const Status& flushed) {
+  const Done on_flushed = [this, self = tasks_.keep_alive(), active_base,
+                           then = std::move(then)](const Status& flushed) {
     if (!flushed.ok()) {
       then(flushed);
       return;
@@ -153,7 +153,8 @@ void Compactor::seal_first(std::function<void(Status)> then) {
       }
       then({});
     });
-  });
+  };
+  tail_.flush(on_flushed, FlushKind::kSegments);
 }
 
 void Compactor::choose(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {

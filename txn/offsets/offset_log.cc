@@ -26,8 +26,31 @@ bool extends_segments(const std::shared_ptr<const SegmentList>& before,
 Status OffsetLog::with_table(const std::function<void(const OffsetTable&)>& visit) {
   const std::lock_guard lock(mutex_);
   ONCELOG_TRY(catch_up());
+  forget_unread_below(next_);
   visit(table_);
   return {};
+}
+
+void OffsetLog::forget_unread_below(Offset end) {
+  std::erase_if(unread_, [this, end](const Unread& commit) {
+    return commit.end <= end || commit.loads != core_->loads();
+  });
+}
+
+void OffsetLog::add_unread(Unread commit) {
+  const std::lock_guard lock(mutex_);
+  forget_unread_below(core_->view().offsets().high_watermark);  // the next `catch_up` reads them
+  unread_.push_back(std::move(commit));
+}
+
+std::vector<TopicPartition> OffsetLog::unread_partitions(const std::string& group) const {
+  std::vector<TopicPartition> partitions;
+  for (const Unread& commit : unread_) {
+    for (const auto& [name, partition] : commit.keys) {
+      if (name == group) partitions.push_back(partition);
+    }
+  }
+  return partitions;
 }
 
 void OffsetLog::reset_table() {
@@ -77,6 +100,8 @@ Result<std::size_t> OffsetLog::remove(
     const std::function<Keys(const OffsetTable&, const IsCommitting&)>& choose,
     TimestampMs now_ms) {
   const std::lock_guard lock(mutex_);
+  forget_unread_below(core_->view().offsets().high_watermark);
+  if (!unread_.empty()) ONCELOG_TRY(log_.flush());
   ONCELOG_TRY(catch_up());
   const Keys keys =
       choose(table_, [this](const std::string& group) { return committing_.count(group) > 0; });

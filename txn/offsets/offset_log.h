@@ -34,6 +34,7 @@ class OffsetLog {
       : core_(core), log_(std::move(core), std::move(store)) {}
 
   Log& log() { return log_; }
+  const std::shared_ptr<LogCore>& core() const { return core_; }
   /// Catches up with the log and calls `visit` with the table, which is locked during the call.
   Status with_table(const std::function<void(const OffsetTable&)>& visit);
 
@@ -44,6 +45,16 @@ class OffsetLog {
   Result<std::size_t> remove(
       const std::function<Keys(const OffsetTable&, const IsCommitting&)>& choose,
       TimestampMs now_ms);
+
+  /// A transactional commit that was acknowledged before the table could read it.
+  struct Unread {
+    Keys keys;
+    Offset end = 0;
+    std::uint64_t loads = 0;  ///< `LogCore::loads` before its append
+  };
+  void add_unread(Unread commit);
+  /// The partitions of a group's unread commits. Call it only from the function of `with_table`.
+  std::vector<TopicPartition> unread_partitions(const std::string& group) const;
 
   /// Marks a group as committing, from before the append until its acknowledgement.
   class Committing {
@@ -63,6 +74,7 @@ class OffsetLog {
  private:
   Status catch_up();
   void reset_table();
+  void forget_unread_below(Offset end);
   Status append_tombstones(const Keys& keys, TimestampMs now_ms);
 
   const std::shared_ptr<LogCore> core_;
@@ -73,6 +85,7 @@ class OffsetLog {
   std::uint64_t generation_ = 0;  // guarded by mutex_: log generation the table was read from
   Status corruption_;             // guarded by mutex_
   FetchBuffer buffer_;            // guarded by mutex_
+  std::vector<Unread> unread_;    // guarded by mutex_
   std::map<std::string, std::size_t> committing_;  // guarded by mutex_
 };
 

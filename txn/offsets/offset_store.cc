@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "storage/segment/file_names.h"
+#include "txn/log/append_together.h"
+#include "txn/offsets/deferred_commit.h"
 #include "txn/offsets/offset_log.h"
 #include "txn/records/group_records.h"
 #include "txn/records/name_partition.h"
@@ -62,6 +64,10 @@ class OffsetStoreCore {
  public:
   OffsetStoreCore(std::shared_ptr<StoreCore> store, const OffsetStoreOptions& options)
       : store_(std::move(store)), options_(options) {}
+
+  static const std::shared_ptr<OffsetStoreCore>& of(const OffsetStore& handle) {
+    return handle.core_;
+  }
 
   Status open();
   const OffsetStoreOptions& options() const { return options_; }
@@ -271,6 +277,27 @@ Status OffsetStore::commit(const std::string& group, const std::vector<GroupOffs
   return prepared.log->log().append(std::move(prepared.batch), prepared.options).status();
 }
 
+Result<std::optional<DeferredCommit>> commit_deferred(OffsetStore& store, const std::string& group,
+                                                      const std::vector<GroupOffset>& offsets,
+                                                      const OffsetCommit& how) {
+  const std::shared_ptr<OffsetStoreCore>& core = OffsetStoreCore::of(store);
+  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared, core->prepare(group, offsets, how));
+  const OffsetLog::Committing committing(core, *prepared.log, group);
+  const std::shared_ptr<LogCore>& log = prepared.log->core();
+  const DeferredCommit commit{log, log->loads()};
+  std::vector<LogAppend> append;
+  append.push_back({log, std::move(prepared.batch), prepared.options, log->shard().is_control()});
+  const std::vector<Result<AppendResult>> results = append_together(std::move(append));
+  ONCELOG_TRY(results.at(0).status());
+  const AppendResult& result = *results.at(0);
+  if (result.durable) return std::optional<DeferredCommit>();
+  OffsetLog::Unread unread{{}, result.last_offset + 1, commit.loads};
+  for (const GroupOffset& offset : offsets)
+    unread.keys.emplace_back(group, offset.partition);
+  prepared.log->add_unread(std::move(unread));
+  return std::optional(commit);
+}
+
 Result<VerificationToken> OffsetStore::start_verification(const std::string& group,
                                                           const ProducerIdentity& producer,
                                                           int transaction_version) {
@@ -282,9 +309,11 @@ Result<std::vector<GroupOffset>> OffsetStore::offsets(const std::string& group) 
   ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
   std::vector<GroupOffset> out;
   ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
-    const OffsetTable::Entries* const entries = table.find(group);
-    if (entries == nullptr) return;
-    for (const auto& [partition, entry] : *entries)
+    const OffsetTable::Entries* const stored = table.find(group);
+    OffsetTable::Entries entries = stored == nullptr ? OffsetTable::Entries() : *stored;
+    for (const TopicPartition& partition : log->unread_partitions(group))
+      ++entries[partition].pending;
+    for (const auto& [partition, entry] : entries)
       out.push_back(to_group_offset(partition, entry));
   }));
   return out;

@@ -7,6 +7,8 @@
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
+#include "storage/io/memory_file.h"
+#include "storage/segment/copy_bytes.h"
 
 namespace oncelog {
 namespace {
@@ -210,9 +212,25 @@ void SegmentReader::restart_buffer() {
   memory_end_ = memory_at_;
 }
 
+/// Makes `range_file_` a file that has `batch`. Batches that are only in memory are copied to a
+/// file of their own, at the same positions, because a range must be usable with sendfile.
+Status SegmentReader::choose_range_file(const ScannedBatch& batch) {
+  if (batch.end() <= range_file_end_) return {};
+  const std::int64_t stored_end =
+      open_->tail == nullptr ? TailFile::kAllStored : open_->tail->stored_end();
+  if (batch.end() <= stored_end) {
+    range_file_end_ = stored_end;
+    ONCELOG_TRY_ASSIGN(range_file_, segment_.file_for_page(stop_));
+    return {};
+  }
+  range_file_end_ =
+      std::max(batch.end(), batch.position + std::min(room(), size_ - batch.position));
+  ONCELOG_TRY_ASSIGN(range_file_, make_memory_file(open_->file->path()));
+  return copy_bytes(*open_->file, batch.position, range_file_end_, *range_file_, batch.position);
+}
+
 /// The slow path: adds batches through the scanner, starting at the batch boundary `begin`.
 Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
-  std::shared_ptr<File> file = open_->file;
   ScanOptions options;
   options.begin = begin;
   options.end = size_;
@@ -222,11 +240,8 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
   options.headers_only = request_.file_ranges_only;
   options.chunk_bytes = static_cast<std::size_t>(
       std::clamp<std::int64_t>(std::min(room(), size_ - begin), 1024, 1 << 20));
-  if (request_.file_ranges_only) {
-    options.chunk_bytes = std::size_t{kHeaderChunkBytes};
-    ONCELOG_TRY_ASSIGN(file, segment_.file_for_page(stop_));
-  }
-  SegmentScanner scanner(*file, options);
+  if (request_.file_ranges_only) options.chunk_bytes = std::size_t{kHeaderChunkBytes};
+  SegmentScanner scanner(*open_->file, options);
   while (true) {
     ONCELOG_TRY_ASSIGN(const BatchLocator::Step step, locator().next(scanner));
     const std::optional<ScannedBatch>& batch = step.batch;
@@ -249,7 +264,8 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
       if (page_.count() == 0) result_.bytes_needed = batch->header.size_bytes();
       return result_;
     }
-    ONCELOG_TRY(page_.add(*batch, file));
+    if (request_.file_ranges_only) ONCELOG_TRY(choose_range_file(*batch));
+    ONCELOG_TRY(page_.add(*batch, range_file_));
     result_.position = batch->end();
     if (!fits) {
       result_.full = true;

@@ -52,6 +52,7 @@ class SegmentReader {
   void advance_past(const BatchHeader& header);
   void restart_buffer();
   std::int64_t room() const { return request_.bytes_max - page_.stored_bytes(); }
+  Status choose_range_file(const ScannedBatch& batch);
   Result<SegmentRead> scan(std::int64_t begin);
 
   const LogSegment& segment_;
@@ -60,6 +61,8 @@ class SegmentReader {
   FetchPageBuilder& page_;
   const std::int64_t size_;
   ReadableSegmentPtr open_;
+  std::shared_ptr<File> range_file_;  // has the batches that end at or before the next field
+  std::int64_t range_file_end_ = 0;
   SegmentRead result_;
   // The state of `walk`: the current batch, and the bytes buffered from there on.
   std::int64_t position_ = 0;  // in the file

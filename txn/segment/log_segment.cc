@@ -215,7 +215,8 @@ Result<std::shared_ptr<File>> LogSegment::file_for_page(Offset end) const {
     std::shared_ptr<const char> token;
   };
   ONCELOG_TRY_ASSIGN(const ReadableSegmentPtr open, this->open(false));
-  const auto pin = std::make_shared<Pin>(Pin{open->file, page_token_});
+  const auto pin = std::make_shared<Pin>(
+      Pin{open->tail != nullptr ? open->tail->file() : open->file, page_token_});
   return std::shared_ptr<File>(pin, pin->file.get());
 }
 
@@ -229,8 +230,23 @@ void LogSegment::pin(std::shared_ptr<File> file, std::shared_ptr<SegmentIndexes>
   ReadableSegmentPtr before;
   const std::lock_guard lock(mutex_);
   pinned_file_ = std::move(file);
+  pinned_tail_ = nullptr;
   pinned_indexes_ = std::move(indexes);
   before = publish();
+}
+
+void LogSegment::pin_tail(std::shared_ptr<TailFile> tail, std::shared_ptr<SegmentIndexes> indexes) {
+  const std::lock_guard lock(mutex_);
+  pinned_tail_ = tail.get();
+  pinned_file_ = std::move(tail);
+  pinned_indexes_ = std::move(indexes);
+  publish();
+}
+
+std::shared_ptr<File> LogSegment::unwritten_tail() const {
+  const std::lock_guard lock(mutex_);
+  const bool has_tail = pinned_tail_ != nullptr && pinned_tail_->stored_end() < size();
+  return has_tail ? pinned_file_ : nullptr;
 }
 
 void LogSegment::unpin() {
@@ -249,6 +265,7 @@ ReadableSegmentPtr LogSegment::publish() const {
   ReadableSegmentPtr before = open_.get();
   ReadableSegment now = cached_;
   if (pinned_file_) now.file = pinned_file_;
+  now.tail = pinned_tail_;
   if (pinned_indexes_) now.indexes = pinned_indexes_;
   const bool any = now.file || now.indexes;
   open_.set(any ? std::make_shared<const ReadableSegment>(std::move(now)) : nullptr);

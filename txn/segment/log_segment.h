@@ -26,6 +26,7 @@
 #include "index/time_index.h"
 #include "index/txn_index.h"
 #include "storage/base/thread_annotations.h"
+#include "storage/writer/tail_file.h"
 #include "txn/segment/shared_slot.h"
 
 namespace oncelog {
@@ -40,6 +41,7 @@ struct SegmentIndexes {
 struct ReadableSegment {
   std::shared_ptr<File> file;                     ///< null: not open
   std::shared_ptr<const SegmentIndexes> indexes;  ///< null: not loaded
+  const TailFile* tail = nullptr;                 ///< `file`, if batches can be only in memory
 };
 using ReadableSegmentPtr = std::shared_ptr<const ReadableSegment>;
 
@@ -92,7 +94,7 @@ class LogSegment {
   void set_suffix(std::string suffix);
   std::int64_t index_bytes() const { return index_bytes_; }
 
-  /// The size of the completely written batches.
+  /// The size of the batches that are completely written or staged.
   std::int64_t size() const { return size_.load(std::memory_order_acquire); }
   TimestampMs largest_timestamp() const {
     return largest_timestamp_.load(std::memory_order_acquire);
@@ -113,7 +115,7 @@ class LogSegment {
   Result<std::shared_ptr<File>> file() const;
   Result<std::shared_ptr<const SegmentIndexes>> indexes() const;
   /// Returns the file for a fetch page of file ranges, which may be long-lived and holds only
-  /// batches below `end`.
+  /// batches below `end`. It lacks those that are only in memory.
   Result<std::shared_ptr<File>> file_for_page(Offset end) const;
   /// Whether any such page, even a destroyed one, may have had a batch at or after `offset`.
   bool was_in_page(Offset offset) const { return page_end_ > offset; }
@@ -128,6 +130,10 @@ class LogSegment {
   /// Holds `indexes`, and `file` unless it is null, outside the cache. Used for the active segment,
   /// and for a sealed segment whose indexes are not saved yet.
   void pin(std::shared_ptr<File> file, std::shared_ptr<SegmentIndexes> indexes);
+  /// As `pin`, for a segment that is written through the journal.
+  void pin_tail(std::shared_ptr<TailFile> tail, std::shared_ptr<SegmentIndexes> indexes);
+  /// The segment's `TailFile` if some of its batches are only in memory, or else null.
+  std::shared_ptr<File> unwritten_tail() const;
   /// Releases the pinned file and indexes. Later reads use the cache.
   void unpin();
   /// The pinned indexes, null when not pinned. Driver only.
@@ -155,6 +161,7 @@ class LogSegment {
   mutable std::mutex mutex_;
   std::string suffix_;                              // guarded by mutex_
   std::shared_ptr<File> pinned_file_;               // guarded by mutex_
+  const TailFile* pinned_tail_ = nullptr;           // guarded by mutex_
   std::shared_ptr<SegmentIndexes> pinned_indexes_;  // guarded by mutex_; the driver reads freely
   mutable ReadableSegment cached_;                  // guarded by mutex_
   mutable SharedSlot<const ReadableSegment> open_;  // set with mutex_ held

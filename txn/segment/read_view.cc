@@ -64,6 +64,7 @@ OffsetSnapshot ReadView::offsets() const {
     offsets.high_watermark = high_watermark_.load(std::memory_order_acquire);
     offsets.durable_end = durable_end_.load(std::memory_order_acquire);
     offsets.written_end = written_end_.load(std::memory_order_acquire);
+    offsets.file_end = file_end_.load(std::memory_order_acquire);
     offsets.generation = generation_.load(std::memory_order_acquire);
     offsets.open = open_.load(std::memory_order_acquire);
     offsets.reloading = reloading_.load(std::memory_order_acquire);
@@ -82,6 +83,7 @@ void ReadView::publish(const OffsetSnapshot& offsets) {
   high_watermark_.store(offsets.high_watermark, std::memory_order_release);
   durable_end_.store(offsets.durable_end, std::memory_order_release);
   written_end_.store(offsets.written_end, std::memory_order_release);
+  file_end_.store(offsets.file_end, std::memory_order_release);
   generation_.store(offsets.generation, std::memory_order_release);
   open_.store(offsets.open, std::memory_order_release);
   reloading_.store(offsets.reloading, std::memory_order_release);

@@ -27,6 +27,7 @@ struct OffsetSnapshot {
   Offset high_watermark = 0;
   Offset durable_end = 0;
   Offset written_end = 0;
+  Offset file_end = 0;
   std::uint64_t generation = 0;
   bool open = false;       ///< false: closed, deleted, failed or not loaded
   bool reloading = false;  ///< files may be truncated, so read errors are not conclusive
@@ -83,6 +84,7 @@ class ReadView {
   std::atomic<Offset> high_watermark_{0};
   std::atomic<Offset> durable_end_{0};
   std::atomic<Offset> written_end_{0};
+  std::atomic<Offset> file_end_{0};
   std::atomic<std::uint64_t> generation_{0};
   std::atomic<bool> open_{false};
   std::atomic<bool> reloading_{false};

@@ -48,6 +48,7 @@ OffsetSnapshot SegmentSet::offsets(const Watermarks& written, const OngoingTxns&
   offsets.last_stable = txns.last_stable(log_start_, high_watermark_);
   offsets.durable_end = std::min(written.durable_end(), readable_end_);
   offsets.written_end = std::min(written.written_end(), readable_end_);
+  offsets.file_end = std::min(written.file_end(), readable_end_);
   offsets.generation = generation_;
   offsets.open = !reads_stopped_;
   return offsets;

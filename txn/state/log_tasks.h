@@ -24,7 +24,8 @@ bool failed_by_shortage(const Status& status);
 
 class LogTasks {
  public:
-  /// `is_writer_idle` reports whether the log has no write, sync or roll pending.
+  /// `is_writer_idle` reports whether the log has no write, sync or roll pending. It is called only
+  /// while something waits for that.
   LogTasks(const LogEnvironment& env, LogTimer& timer, std::function<bool()> is_writer_idle)
       : env_(env), timer_(timer), is_writer_idle_(std::move(is_writer_idle)) {}
 

@@ -14,7 +14,7 @@ DataShard::DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumb
       housekeeping_(options, shard.io().clock(), shard),
       checkpoints_(shard, housekeeping_.maintenance(), shared_sync) {
   if (number == 0) watch_.emplace(data_dir, shard, events);
-  journal_.start(options);
+  journal_.start(options, shared_sync);
   placement_ = {.data_dir = &data_dir,
                 .shard = &shard,
                 .maintenance = &housekeeping_.maintenance(),

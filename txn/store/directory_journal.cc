@@ -1,6 +1,7 @@
 // Connects a data directory's journal to the shard.
 #include "txn/store/directory_journal.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,6 +17,10 @@ namespace {
 
 constexpr std::int64_t kReleaseRetryNs = 500'000'000;
 
+std::int64_t tail_bytes_max(const StoreOptions& store) {
+  return std::min(store.journal_memory_bytes, store.journal_bytes_max);
+}
+
 JournalWriter::Options journal_options(Clock& clock, const std::string& directory,
                                        JournalNumber number, const StoreOptions& store) {
   JournalWriter::Options options;
@@ -25,7 +30,7 @@ JournalWriter::Options journal_options(Clock& clock, const std::string& director
   for (std::size_t i = 0; i < sizeof(options.generation); ++i)
     options.generation = options.generation << 8 | id.bytes[i];
   options.bytes_max = store.journal_bytes_max / kJournalBlockBytes * kJournalBlockBytes;
-  options.logs_min = store.journal_logs_min;
+  options.memory_bytes_max = tail_bytes_max(store);
   return options;
 }
 
@@ -35,12 +40,23 @@ Error journal_stopped() {
 
 }  // namespace
 
-void DirectoryJournal::start(const StoreOptions& options) {
+std::int64_t reserve_bytes_of(const StoreOptions& options) {
+  if (options.reserve_bytes == 0 || options.commit != CommitStrategy::kSharedJournal)
+    return options.reserve_bytes;
+  // Logs may use only three quarters of the reserve.
+  const auto shards = static_cast<std::int64_t>(options.shards_per_directory);
+  return options.reserve_bytes + tail_bytes_max(options) / 3 * 4 * shards;
+}
+
+void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_sync) {
   ONCELOG_ASSERT(writer_ == nullptr && state_ == State::kRunning);
   if (options.commit == CommitStrategy::kSharedJournal) {
     Io& io = shard_.io();
-    writer_ = std::make_unique<JournalWriter>(
-        io.files(), make_driver(), journal_options(io.clock(), data_dir_.path(), number_, options));
+    JournalWriter::Options journal =
+        journal_options(io.clock(), data_dir_.path(), number_, options);
+    journal.shared_sync = &shared_sync;
+    journal.device = data_dir_.device();
+    writer_ = std::make_unique<JournalWriter>(io.files(), make_driver(), journal);
   }
   if (data_dir_.replayed_journal().exists()) {
     release_replayed_journal();

@@ -20,6 +20,10 @@
 
 namespace oncelog {
 
+/// The size of a data directory's reserve. Acknowledged batches that are only in memory must fit in
+/// their segments on a full disk too.
+std::int64_t reserve_bytes_of(const StoreOptions& options);
+
 class DirectoryJournal {
  public:
   /// Borrows all arguments.
@@ -29,7 +33,7 @@ class DirectoryJournal {
   DirectoryJournal& operator=(const DirectoryJournal&) = delete;
   ~DirectoryJournal() = default;
 
-  void start(const StoreOptions& options);
+  void start(const StoreOptions& options, SharedSync& shared_sync);
   void tick();
   /// Constant after `start`; null if every log syncs its own segment.
   JournalWriter* writer() const { return writer_.get(); }

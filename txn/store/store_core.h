@@ -55,6 +55,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
   std::size_t poll(std::int64_t timeout_ns) { return shard().poll(timeout_ns); }
+  bool uses_journal() const { return options_.commit == CommitStrategy::kSharedJournal; }
   int native_handle() { return shard().native_handle(); }
   Status checkpoint();
   StoreMetrics metrics() { return shards_->metrics(); }

@@ -134,6 +134,7 @@ class OffsetStore {
   Result<TopicPartition> log_of(const std::string& group) const;
 
  private:
+  friend class OffsetStoreCore;
   std::shared_ptr<OffsetStoreCore> core_;
 };
 

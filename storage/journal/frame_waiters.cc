@@ -1,0 +1,65 @@
+// Completes the waiters of durable frames, or has them sync their segments fence by fence.
+#include "storage/journal/frame_waiters.h"
+
+#include <string>
+#include <utility>
+
+#include "storage/base/mutant.h"
+
+namespace oncelog {
+
+void FrameWaiters::add_fence(std::uint64_t frame, std::function<void(Status)> passed) {
+  waiting_.push_back({frame, nullptr, {}, std::move(passed)});
+}
+
+/// Removes the waiter before it is called, because the call may add others.
+FrameWaiters::Waiter FrameWaiters::take_next() {
+  Waiter next = std::move(waiting_.front());
+  waiting_.pop_front();
+  return next;
+}
+
+void FrameWaiters::on_durable(std::uint64_t frame) {
+  while (!waiting_.empty() && waiting_.front().frame <= frame) {
+    const Waiter waiter = take_next();
+    if (waiter.passed) waiter.passed({});
+    if (waiter.log != nullptr) waiter.log->client()->on_frame_durable(waiter.end);
+  }
+}
+
+void FrameWaiters::collect_syncs() {
+  std::erase_if(syncing_, [this](const Waiter& waiter) {
+    const JournalClient* const client = waiter.log->client();
+    if (client != nullptr && client->is_durable(waiter.end)) return true;
+    if (waiter.log->is_healthy()) return false;
+    loss_ = make_error(ErrorCode::kIo, "the journal failed, and " +
+                                           to_string(waiter.log->name().partition) +
+                                           " could not store earlier records of a transaction");
+    return true;
+  });
+}
+
+void FrameWaiters::fall_back() {
+  while (!waiting_.empty()) {
+    if (waiting_.front().log == nullptr && !ONCELOG_MUTANT(kFenceIgnored)) {
+      collect_syncs();
+      if (!syncing_.empty()) return;
+      is_past_loss_ = !loss_.ok();
+    }
+    Waiter waiter = take_next();
+    if (waiter.log == nullptr) {
+      if (waiter.passed) waiter.passed(loss_);
+    } else if (is_past_loss_) {
+      waiter.log->client()->on_frame_lost(loss_.error());
+    } else {
+      waiter.log->client()->on_frame_failed(waiter.end);
+      syncing_.push_back(std::move(waiter));
+    }
+  }
+  // No fence is left to wait for them.
+  syncing_.clear();
+  loss_ = {};
+  is_past_loss_ = false;
+}
+
+}  // namespace oncelog

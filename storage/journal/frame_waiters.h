@@ -1,0 +1,52 @@
+// The logs that wait for journal frames, in the order of their entries, and the fences between
+// them.
+//
+// Frames become durable in order, so a fence costs nothing while the journal works. After a failure
+// the logs write and sync their own segments instead, and only the fences keep that order.
+//
+// INVARIANTS  J10 (docs/journal.md#invariants): nothing after a fence is written to a segment until
+// everything before it is durable.
+// THREADS  the shard's driver only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "oncelog/result.h"
+
+#include "storage/base/ring_queue.h"
+#include "storage/journal/journal_log.h"
+
+namespace oncelog {
+
+class FrameWaiters {
+ public:
+  void add(std::uint64_t frame, JournalLog& log, const LogMark& end) {
+    waiting_.push_back({frame, &log, end, nullptr});
+  }
+  /// `passed` may be null. It gets an error if something before the fence is lost.
+  void add_fence(std::uint64_t frame, std::function<void(Status)> passed);
+  bool empty() const { return waiting_.empty() && syncing_.empty(); }
+
+  void on_durable(std::uint64_t frame);
+  /// No further frame will become durable. Call again whenever a log has synced or failed.
+  void fall_back();
+
+ private:
+  struct Waiter {
+    std::uint64_t frame = 0;
+    JournalLog* log = nullptr;  // null for a fence
+    LogMark end;
+    std::function<void(Status)> passed;
+  };
+  Waiter take_next();
+  void collect_syncs();
+
+  RingQueue<Waiter> waiting_;
+  std::vector<Waiter> syncing_;  // logs that were told to sync
+  Status loss_;                  // one of them failed
+  bool is_past_loss_ = false;    // and a fence has followed
+};
+
+}  // namespace oncelog

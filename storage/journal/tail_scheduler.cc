@@ -1,0 +1,81 @@
+// Accounts for the memory of tails, and requests their writes.
+#include "storage/journal/tail_scheduler.h"
+
+#include <utility>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+namespace {
+
+/// From this size a write costs little more per byte than a larger one, which would delay frames.
+constexpr std::int64_t kLargeTailBytes = 256 << 10;
+/// One write runs while the next is handed over.
+constexpr std::size_t kRequestsMax = 2;
+
+}  // namespace
+
+void TailScheduler::set_first_unwritten(JournalLog& log, std::uint64_t frame) {
+  if (log.first_unwritten_ == frame) return;
+  if (log.first_unwritten_ != 0) tails_.erase({log.first_unwritten_, &log});
+  log.first_unwritten_ = frame;
+  if (frame != 0) tails_.insert({frame, &log});
+}
+
+void TailScheduler::set_memory(JournalLog& log, std::int64_t bytes) {
+  memory_bytes_ += bytes - std::exchange(log.memory_bytes_, bytes);
+  ONCELOG_ASSERT(memory_bytes_ >= 0);
+  if (bytes >= kLargeTailBytes && !log.write_requested_ && !std::exchange(log.is_large_, true))
+    large_.push_back(&log);
+}
+
+void TailScheduler::on_added(JournalLog& log, std::uint64_t frame, std::int64_t memory_bytes) {
+  if (log.first_unwritten_ == 0) set_first_unwritten(log, frame);
+  if (log.first_after_write_ == 0) log.first_after_write_ = frame;
+  set_memory(log, memory_bytes);
+}
+
+void TailScheduler::on_write_begun(JournalLog& log, std::uint64_t rest) {
+  log.first_after_write_ = rest == 0 ? 0 : std::max(rest, log.first_unwritten_);
+}
+
+void TailScheduler::on_write_done(JournalLog& log, std::int64_t memory_bytes) {
+  if (std::exchange(log.write_requested_, false)) --requests_;
+  set_first_unwritten(log, log.first_after_write_);
+  set_memory(log, memory_bytes);
+}
+
+void TailScheduler::remove(JournalLog& log) {
+  on_write_begun(log, 0);
+  on_write_done(log, 0);
+}
+
+JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
+  // The remaining eighth is for the appends that arrive during the writes.
+  const bool needs_memory = memory_bytes_ > memory_bytes_max_ - memory_bytes_max_ / 8;
+  for (const JournalLog::ByFrame& tail : tails_) {
+    if (tail.frame > durable_frame || (!needs_memory && tail.frame >= write_before_)) break;
+    if (!tail.log->write_requested_) return tail.log;
+  }
+  while (!large_.empty()) {
+    JournalLog* const log = large_.front();
+    if (log->first_unwritten_ > durable_frame) break;
+    large_.pop_front();
+    log->is_large_ = false;
+    if (!log->write_requested_ && log->memory_bytes_ >= kLargeTailBytes) return log;
+  }
+  return nullptr;
+}
+
+void TailScheduler::run(std::uint64_t durable_frame) {
+  while (requests_ < kRequestsMax) {
+    JournalLog* const log = next_due(durable_frame);
+    if (log == nullptr) return;
+    ONCELOG_ASSERT(log->is_healthy());
+    log->write_requested_ = true;
+    ++requests_;
+    log->client()->write_tail();
+  }
+}
+
+}  // namespace oncelog

@@ -1,0 +1,55 @@
+// Decides when the logs of a shard write their tails, the batches that are only in the journal and
+// in memory. A tail is written when it is large or old, or when its memory is needed. Few writes
+// run at once, so that a frame never queues behind a burst of them.
+//
+// THREADS  the shard's driver only.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <set>
+
+#include "storage/journal/journal_log.h"
+
+namespace oncelog {
+
+class TailScheduler {
+ public:
+  explicit TailScheduler(std::int64_t memory_bytes_max) : memory_bytes_max_(memory_bytes_max) {}
+
+  bool has_memory() const { return memory_bytes_ < memory_bytes_max_; }
+  /// The log has added an entry to `frame`, and its tail now takes `memory_bytes`.
+  void on_added(JournalLog& log, std::uint64_t frame, std::int64_t memory_bytes);
+  /// `rest`: no entry that the write leaves out is in an earlier frame; 0 if there is none.
+  static void on_write_begun(JournalLog& log, std::uint64_t rest);
+  /// Called after every successful tail write, whether or not this class requested it.
+  void on_write_done(JournalLog& log, std::int64_t memory_bytes);
+  /// The log has failed. Its tail no longer counts, because it will not be written.
+  void remove(JournalLog& log);
+  /// No entry of the log that is only in memory is in an earlier frame; 0 if there is none.
+  static std::uint64_t first_unwritten(const JournalLog& log) { return log.first_unwritten_; }
+
+  /// Has the tails with entries before `frame` written.
+  void write_before(std::uint64_t frame) { write_before_ = std::max(write_before_, frame); }
+  bool is_written_before(std::uint64_t frame) const {
+    return tails_.empty() || tails_.begin()->frame >= frame;
+  }
+  /// Starts the writes that are due. `durable_frame` is the last durable one.
+  void run(std::uint64_t durable_frame);
+
+ private:
+  JournalLog* next_due(std::uint64_t durable_frame);
+  void set_first_unwritten(JournalLog& log, std::uint64_t frame);
+  void set_memory(JournalLog& log, std::int64_t bytes);
+
+  const std::int64_t memory_bytes_max_;
+  std::int64_t memory_bytes_ = 0;
+  std::set<JournalLog::ByFrame> tails_;
+  std::deque<JournalLog*> large_;
+  std::uint64_t write_before_ = 0;
+  std::size_t requests_ = 0;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,32 @@
+// Transactional offset commits that share the flush of their transaction's decision.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/offset_store.h"
+
+#include "txn/log/log_core.h"
+
+namespace oncelog {
+
+/// Where a commit that may not be durable was appended.
+struct DeferredCommit {
+  std::weak_ptr<LogCore> log;
+  std::uint64_t loads = 0;  ///< `LogCore::loads` before the append
+
+  bool is_in(const LogCore& core) const {
+    return log.lock().get() == &core && core.loads() == loads;
+  }
+};
+
+/// As the blocking `OffsetStore::commit`, but returns before the commit is durable if the log is on
+/// the control shard. The result is then set, and the offsets count as pending at once.
+Result<std::optional<DeferredCommit>> commit_deferred(OffsetStore& store, const std::string& group,
+                                                      const std::vector<GroupOffset>& offsets,
+                                                      const OffsetCommit& how);
+
+}  // namespace oncelog
