@@ -134,7 +134,7 @@ StoreOptions store_options_of(const Swarm& swarm, std::shared_ptr<Io> io, std::u
   options.cluster_id = "torture";
   options.commit = swarm.commit;
   options.journal_bytes_max = 64 << 10;  // it begins anew all the time
-  options.journal_logs_min = 1;
+  options.journal_memory_bytes = swarm.seed % 3 == 0 ? 16 << 10 : 64 << 10;
   options.shards_per_directory = 1 + (swarm.seed + start) % swarm.shards_max;
   options.reserve_bytes = 64 << 10;
   return options;

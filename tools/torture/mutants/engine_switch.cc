@@ -36,6 +36,10 @@ constexpr Named kMutants[] = {
     {"hard-link-kept", Mutant::kHardLinkKept},
     {"write-unsplit", Mutant::kWriteUnsplit},
     {"missing-logs-dropped", Mutant::kMissingLogsDropped},
+    {"tail-unpinned", Mutant::kTailNotPinned},
+    {"tail-early", Mutant::kTailWrittenEarly},
+    {"rolled-segment-lost", Mutant::kRolledSegmentLost},
+    {"fence-ignored", Mutant::kFenceIgnored},
 };
 
 bool turn_on(std::string_view fault) {

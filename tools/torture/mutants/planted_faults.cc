@@ -41,6 +41,12 @@ constexpr std::array kFaults{
     PlantedFault{"write-unsplit", "a write exceeds unsynced_bytes_max", true, Workloads::kStore},
     PlantedFault{"missing-logs-dropped", "the logs of a missing disk count as deleted", true,
                  Workloads::kStore},
+    PlantedFault{"tail-unpinned", "a sync frees journal entries that are only in memory", true},
+    PlantedFault{"tail-early", "batches reach their segment before their frame is durable", true,
+                 Workloads::kStore},
+    PlantedFault{"rolled-segment-lost", "replay creates no segment for a deferred roll", true},
+    PlantedFault{"fence-ignored", "after a journal failure, logs sync in any order", true,
+                 Workloads::kStore},
 };
 
 EngineSwitch& the_switch() {

@@ -5,7 +5,6 @@
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <span>
 #include <string_view>
 
@@ -57,16 +56,30 @@ std::optional<Place> place_of(std::span<const std::byte> file, Offset offset) {
   return std::nullopt;
 }
 
-/// Whether the journal at `path` holds these bytes durably.
-bool is_in_journal(const SimDisk& disk, const std::string& path, std::span<const std::byte> batch) {
+/// Whether a durable frame of the journal at `path` has the log's batch at `offset`.
+bool is_in_journal(const SimDisk& disk, const std::string& path, LogNumber log, Offset offset) {
+  constexpr std::size_t kBlockBytes = 4096;
+  constexpr std::size_t kFrameHeaderBytes = 32;
+  constexpr std::size_t kEntryBytes = 70;
   const auto file = disk.read_file(path);
   if (!file.ok()) return false;
-  const std::boyer_moore_horspool_searcher searcher(batch.begin(), batch.end());
-  auto found = file->begin();
-  while ((found = std::search(found, file->end(), searcher)) != file->end()) {
-    const std::int64_t begin = found - file->begin();
-    if (disk.is_durable(path, begin, begin + static_cast<std::int64_t>(batch.size()))) return true;
-    ++found;
+  for (std::size_t at = 2 * kBlockBytes; at + kBlockBytes <= file->size(); at += kBlockBytes) {
+    const std::size_t frame_bytes = load_be<std::uint32_t>(*file, at + 24);
+    if (frame_bytes == 0 || frame_bytes % kBlockBytes != 0 || frame_bytes > file->size() - at)
+      continue;
+    auto rest = std::span(*file).subspan(at, frame_bytes).subspan(kFrameHeaderBytes);
+    while (rest.size() >= kEntryBytes && rest[0] != std::byte{0}) {
+      const std::size_t begin = kEntryBytes + load_be<std::uint8_t>(rest, 1);
+      const std::size_t end = begin + load_be<std::uint32_t>(rest, 66);
+      if (end > rest.size()) break;
+      const bool has_batch = load_be<std::int32_t>(rest, 18) == log &&
+                             place_of(rest.first(end).subspan(begin), offset);
+      const auto position = static_cast<std::int64_t>(at);
+      if (has_batch &&
+          disk.is_durable(path, position, position + static_cast<std::int64_t>(frame_bytes)))
+        return true;
+      rest = rest.subspan(end);
+    }
   }
   return false;
 }
@@ -85,14 +98,12 @@ std::optional<Violation> check_synced(const SimDisk& disk,
     if (path.empty()) continue;
     const auto bytes = disk.read_file(path);
     const auto place = bytes.ok() ? place_of(*bytes, answer.offset) : std::nullopt;
-    if (!place) break;
-    if (disk.is_durable(path, place->begin, place->end)) return std::nullopt;
-    const auto batch =
-        std::span(*bytes).subspan(static_cast<std::size_t>(place->begin),
-                                  static_cast<std::size_t>(place->end - place->begin));
+    if (place && disk.is_durable(path, place->begin, place->end)) return std::nullopt;
     for (JournalNumber number = 0; number < kSwarmShardsMax; ++number) {
-      if (is_in_journal(disk, journal_path(data_dir, number), batch)) return std::nullopt;
+      if (is_in_journal(disk, journal_path(data_dir, number), answer.log, answer.offset))
+        return std::nullopt;
     }
+    if (!place) break;
     return Violation{Invariant::kAckBeforeSync, answer.log,
                      "offset " + offset + " is answered as synced, and " + path +
                          " is not, bytes " + std::to_string(place->begin) + " to " +

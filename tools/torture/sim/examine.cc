@@ -88,7 +88,8 @@ std::string difference(const SimDisk& before, const SimDisk& after) {
   for (const std::string& path : paths) {
     // What a dead process left of a replacement is nobody's file.
     if (path.find("/oncelog.tmp.") != std::string_view::npos) continue;
-    if (path.find(kJournalFile) != std::string::npos)
+    if (path.find(kJournalFile) != std::string::npos ||
+        path.find(kJournalGuard) != std::string::npos)
       continue;  // every process begins one of its own
     // The reserve holds no data, and startup takes its size from whatever a crash left.
     if (path.ends_with(kReserveFile)) continue;
@@ -150,9 +151,16 @@ void Examiner::examine(const Moment& moment) {
   recover_and_check(state, random);
 }
 
-/// After a power cut a broker may have a directory with a journal only once we have opened it.
+/// Kafka refuses a directory with a journal's guard. Without one, it must find all the data.
 bool Examiner::needs_replay(const State& state) const {
-  return swarm_.commit == CommitStrategy::kSharedJournal && state.crash == Crash::kPower;
+  if (swarm_.commit != CommitStrategy::kSharedJournal) return false;
+  SimIo io(state.disk->clone());
+  return std::ranges::any_of(swarm_.data_dirs, [&io](const std::string& data_dir) {
+    const Result<std::vector<DirEntry>> entries = io.files().list(data_dir);
+    return entries.ok() && std::ranges::any_of(*entries, [](const DirEntry& entry) {
+             return entry.name.starts_with(kJournalGuard);
+           });
+  });
 }
 
 void Examiner::check_broker(const State& state, const History& history, sim::Random& random) {
@@ -266,6 +274,7 @@ void Examiner::recover_and_check(State& state, sim::Random& random) {
     state.crash = Crash::kPower;
   }
   const std::shared_ptr<SimDisk> before = state.corrupted != 0 ? state.disk->clone() : nullptr;
+  const bool is_replayed = needs_replay(state);
   const auto io = process_on(state, random);
   Result<World> opened = open(state, io);
   if (!opened.ok()) {
@@ -285,7 +294,7 @@ void Examiner::recover_and_check(State& state, sim::Random& random) {
   counted.faults = state.faults;
   count(result, counted, state.crash, state.in_recovery);
   const bool complete = state.corrupted == 0 && !state.faults.has(FaultKind::kDerivedLost);
-  if (needs_replay(state) && complete && result.violations.empty()) {
+  if (is_replayed && complete && result.violations.empty()) {
     State recovered = state;
     recovered.disk = state.disk->clone();
     recovered.disk->kill(0);

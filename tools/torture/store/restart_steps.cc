@@ -22,7 +22,7 @@ StoreOptions options_of_store(const StoreWorld& world, sim::Random& random) {
   options.node_id = 1;
   options.commit = world.swarm.commit;
   options.journal_bytes_max = 64 << 10;
-  options.journal_logs_min = 1;
+  options.journal_memory_bytes = random.percent(50) ? 16 << 10 : 64 << 10;
   options.reserve_bytes = 64 << 10;
   options.shards_per_directory = 1 + random.below(world.swarm.shards_max);
   return options;

@@ -37,6 +37,23 @@ void inject_fault(Machine& machine, StepKind kind, sim::Random& random) {
   machine.inject(rule, counted);
 }
 
+/// Fails a frame, and sometimes also one of the segments that take over from it.
+void fail_journal(Machine& machine, sim::Random& random) {
+  const bool syncs = random.percent(70);
+  const auto nth = static_cast<std::int64_t>(1 + random.below(3));
+  machine.inject({.on = syncs ? FaultPoint::kFsync : FaultPoint::kWrite,
+                  .file = "oncelog.journal*",
+                  .nth = nth},
+                 syncs ? FaultKind::kSyncError : FaultKind::kWriteError);
+  if (random.percent(50)) return;
+  FaultRule segment{.on = one_of(random, {FaultPoint::kFsync, FaultPoint::kWrite}),
+                    .file = "*.log"};
+  segment.nth = static_cast<std::int64_t>(1 + random.below(5));
+  segment.sys_errno = one_of(random, {EIO, ENOSPC});
+  segment.times = one_of<std::int64_t>(random, {1, 1, 20});
+  machine.inject(segment, FaultKind::kWriteError);
+}
+
 void crash_in_step(StoreWorld& world, sim::Random& random) {
   world.machine.crash_after(random.below(4U << random.below(7)));
   for (int i = 0; i < 3 && world.is_running() && !world.session.needs_restart; ++i) {
@@ -111,7 +128,12 @@ void perform(StoreWorld& world, const Step& step) {
   // Most faults are aimed at the steps that change names.
   const bool is_frequent = step.kind == StepKind::kAppend || step.kind == StepKind::kTransaction;
   const bool has_fault = random.percent(world.swarm.fault_percent * (is_frequent ? 1 : 3) / 2);
-  if (has_fault) inject_fault(world.machine, step.kind, random);
+  const bool uses_journal = world.swarm.commit == CommitStrategy::kSharedJournal;
+  if (has_fault && uses_journal && is_frequent && random.percent(50)) {
+    fail_journal(world.machine, random);
+  } else if (has_fault) {
+    inject_fault(world.machine, step.kind, random);
+  }
   dispatch(world, step.kind, random);
   if (has_fault && random.percent(85)) world.machine.clear_faults();
 }

@@ -38,7 +38,7 @@ void focus(StoreSwarm& swarm, sim::Random& random) {
   using Kind = StepKind;
   swarm.logs = 1;
   swarm.transactional_logs = 0;
-  const std::uint64_t theme = random.below(5);
+  const std::uint64_t theme = random.below(6);
   if (theme == 0) {  // segments that a backup shares
     enable_only(swarm, {Kind::kAppend, Kind::kCompact, Kind::kBackup, Kind::kTruncate,
                         one_of(random, {Kind::kRestore, Kind::kReplicate, Kind::kRoll})});
@@ -53,6 +53,14 @@ void focus(StoreSwarm& swarm, sim::Random& random) {
     swarm.weights[static_cast<std::size_t>(Kind::kAppend)] = 25;
     swarm.large_segment_percent = 100;
     swarm.fault_percent = 50;
+  } else if (theme == 5) {  // transactions in one frame of a journal that fails
+    enable_only(swarm, {Kind::kTransaction, Kind::kRestart,
+                        one_of(random, {Kind::kReopenLog, Kind::kAppend, Kind::kCrash})});
+    swarm.weights[static_cast<std::size_t>(Kind::kTransaction)] = 30;
+    swarm.logs = swarm.transactional_logs = 2;
+    swarm.directories = swarm.shards_max = 1;
+    swarm.commit = CommitStrategy::kSharedJournal;
+    swarm.fault_percent = 60;
   } else {  // failed deletions and moves
     enable_only(swarm, {theme == 3 ? Kind::kTransaction : Kind::kAppend, Kind::kDelete, Kind::kMove,
                         one_of(random, {Kind::kCreate, Kind::kRestart})});
