@@ -245,7 +245,11 @@ void JournalWriter::finish_frame(const Status& status) {
   if (!status.ok()) fail(status.error());
   // Another sync of the file that failed in the meantime may have dropped this frame's pages.
   const bool durable = state_ == State::kOpen;
-  if (durable) waiters_.on_durable(++durable_sequence_);
+  if (durable) {
+    // In this order, because a log that is told of one entry may still wait for another one.
+    waiters_.on_durable(durable_sequence_ + 1);
+    ++durable_sequence_;
+  }
   for (PendingVoid& pending : std::exchange(in_flight_.voids, {})) {
     if (durable) {
       pending.done({});

@@ -58,9 +58,13 @@ bool send_record(StoreWorld& world, Client& client, std::size_t log, sim::Random
   const Status sent =
       client.producer->send(name_of_log(log), {.key = key_of(record), .value = value_of(record)});
   if (!transactional_call(world, "Producer::send", sent)) return false;
-  world.incarnation(log).acknowledge(record.id, kNoOffset, false);
-  return random.percent(85) ||
-         transactional_call(world, "Producer::flush", client.producer->flush());
+  // With a journal, the batch may be only in memory until the producer syncs it.
+  if (world.swarm.commit == CommitStrategy::kPerLog)
+    world.incarnation(log).acknowledge(record.id, kNoOffset, false);
+  if (random.percent(85)) return true;
+  if (!transactional_call(world, "Producer::flush", client.producer->flush())) return false;
+  world.incarnation(log).acknowledge(record.id, kNoOffset, true);
+  return true;
 }
 
 bool append_record(StoreWorld& world, Client& client, std::size_t log, sim::Random& random) {
