@@ -333,11 +333,23 @@ Status ProducerCore::sync() {
 Status ProducerCore::try_to_sync() {
   for (const auto& [name, partition] : partitions_)
     ONCELOG_TRY(resend_lost(partition));
-  // Committing the same offsets again is harmless, and simpler than finding out what was lost.
-  for (const UnsyncedOffsets& unsynced : unsynced_offsets_)
-    ONCELOG_TRY(try_to_send_offsets(unsynced.group, unsynced.offsets, AppendSync::kNow));
-  unsynced_offsets_.clear();
+  ONCELOG_TRY(sync_offsets());
   return wait_for_status(store().shard(), [this](const Done& done) { start_syncs(done); });
+}
+
+/// Sends the offsets again if their log was reloaded or reopened, which may have lost them.
+Status ProducerCore::sync_offsets() {
+  for (const UnsyncedOffsets& unsynced : unsynced_offsets_) {
+    const std::shared_ptr<LogCore> log = store().find(unsynced.log).open;
+    if (log != nullptr && unsynced.commit.is_in(*log)) {
+      ONCELOG_TRY(
+          wait_for_status(log->route(), [&log](const Done& done) { log->make_durable(done); }));
+      if (unsynced.commit.is_in(*log)) continue;
+    }
+    ONCELOG_TRY(try_to_send_offsets(unsynced.group, unsynced.offsets, AppendSync::kNow));
+  }
+  unsynced_offsets_.clear();
+  return {};
 }
 
 /// Starts all syncs at once, so that they run concurrently.
@@ -441,10 +453,10 @@ Status ProducerCore::try_to_send_offsets(const std::string& group,
   unsynced_logs_.insert(log);
   const OffsetCommit how{.producer = identity_, .guard = guard};
   if (sync == AppendSync::kNow) return backend_.offsets->commit(group, offsets, how);
-  ONCELOG_TRY_ASSIGN(const std::optional<DeferredCommit> deferred,
+  ONCELOG_TRY_ASSIGN(const DeferredCommit commit,
                      commit_deferred(*backend_.offsets, group, offsets, how));
-  if (deferred || !unsynced_offsets_.empty())
-    unsynced_offsets_.push_back({group, offsets, log, deferred.value_or(DeferredCommit{})});
+  if (!commit.is_durable || !unsynced_offsets_.empty())
+    unsynced_offsets_.push_back({group, offsets, log, commit});
   return {};
 }
 

@@ -92,6 +92,7 @@ class ProducerCore {
   Status resend_lost(const Partition& partition);
   Status sync();
   Status try_to_sync();
+  Status sync_offsets();
   void start_syncs(const Done& done);
   void on_stored(PendingBatch& pending, const AppendResult& result);
   void fail_batch(Partition& partition, const Error& why);

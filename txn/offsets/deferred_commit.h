@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +16,7 @@ namespace oncelog {
 struct DeferredCommit {
   std::weak_ptr<LogCore> log;
   std::uint64_t loads = 0;  ///< `LogCore::loads` before the append
+  bool is_durable = false;
 
   bool is_in(const LogCore& core) const {
     return log.lock().get() == &core && core.loads() == loads;
@@ -24,9 +24,9 @@ struct DeferredCommit {
 };
 
 /// As the blocking `OffsetStore::commit`, but returns before the commit is durable if the log is on
-/// the control shard. The result is then set, and the offsets count as pending at once.
-Result<std::optional<DeferredCommit>> commit_deferred(OffsetStore& store, const std::string& group,
-                                                      const std::vector<GroupOffset>& offsets,
-                                                      const OffsetCommit& how);
+/// the control shard. The offsets still count as pending at once.
+Result<DeferredCommit> commit_deferred(OffsetStore& store, const std::string& group,
+                                       const std::vector<GroupOffset>& offsets,
+                                       const OffsetCommit& how);
 
 }  // namespace oncelog

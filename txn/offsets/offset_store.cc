@@ -277,25 +277,26 @@ Status OffsetStore::commit(const std::string& group, const std::vector<GroupOffs
   return prepared.log->log().append(std::move(prepared.batch), prepared.options).status();
 }
 
-Result<std::optional<DeferredCommit>> commit_deferred(OffsetStore& store, const std::string& group,
-                                                      const std::vector<GroupOffset>& offsets,
-                                                      const OffsetCommit& how) {
+Result<DeferredCommit> commit_deferred(OffsetStore& store, const std::string& group,
+                                       const std::vector<GroupOffset>& offsets,
+                                       const OffsetCommit& how) {
   const std::shared_ptr<OffsetStoreCore>& core = OffsetStoreCore::of(store);
   ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared, core->prepare(group, offsets, how));
   const OffsetLog::Committing committing(core, *prepared.log, group);
   const std::shared_ptr<LogCore>& log = prepared.log->core();
-  const DeferredCommit commit{log, log->loads()};
+  DeferredCommit commit{log, log->loads()};
   std::vector<LogAppend> append;
   append.push_back({log, std::move(prepared.batch), prepared.options, log->shard().is_control()});
   const std::vector<Result<AppendResult>> results = append_together(std::move(append));
   ONCELOG_TRY(results.at(0).status());
   const AppendResult& result = *results.at(0);
-  if (result.durable) return std::optional<DeferredCommit>();
+  commit.is_durable = result.durable;
+  if (result.durable) return commit;
   OffsetLog::Unread unread{{}, result.last_offset + 1, commit.loads};
   for (const GroupOffset& offset : offsets)
     unread.keys.emplace_back(group, offset.partition);
   prepared.log->add_unread(std::move(unread));
-  return std::optional(commit);
+  return commit;
 }
 
 Result<VerificationToken> OffsetStore::start_verification(const std::string& group,
