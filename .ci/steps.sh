@@ -59,6 +59,7 @@ step_example_lint() {
   local root=$PWD
   cd "$root/docs/examples/rust" || return
   cargo fmt --check
+  rustfmt --check --edition 2021 "$root/bench/raft-engine/src/main.rs"
   cargo clippy --quiet --locked --offline --target-dir "$root/build/cargo" -- -D warnings
   cd "$root/docs/examples/go" || return
   diff /dev/null <(gofmt -l . 2>&1)

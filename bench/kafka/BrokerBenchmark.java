@@ -6,82 +6,119 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import oncelog.support.Broker;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Throughput of one Java producer on oncelog, default Kafka, and Kafka with flush.messages=1.
  *
  * <p>Records have 1,000 random bytes and go to the partitions in rotation. The producer has its
  * default settings, which include acks=all and idempotence. Runs are interleaved after a warm-up,
- * and ratios are those of the medians.
+ * and ratios are those of the medians. The argument --short omits the flushing Kafka.
  */
 public final class BrokerBenchmark {
-  private record Workload(String name, int partitions, boolean transactional, double target) {}
+  private record Workload(String name, int partitions, boolean transactional, double target) {
+    String topic() {
+      return "partitions-" + partitions;
+    }
+  }
 
+  // The widest topic comes last, because deleting it would disturb the runs after it.
   private static final List<Workload> WORKLOADS = List.of(
       new Workload("produce, 1 partition (records/s)", 1, false, 1.2),
       new Workload("produce, 64 partitions (records/s)", 64, false, 1.2),
-      new Workload("four-partition transactions (transactions/s)", 4, true, 5));
-  private static final int ROUNDS = (int) Env.number("ONCELOG_ROUNDS", 5);
-  private static final long RUN_NS = Env.number("ONCELOG_RUN_MS", 2500) * 1_000_000;
-  private static final int MEMORY_TARGET_MB = 64;
+      new Workload("four-partition transactions (transactions/s)", 4, true, 10),
+      new Workload("produce, 1,024 partitions (records/s)", 1024, false, 1.2));
+  private static final int MEMORY_TARGET_MB = 96;
 
   private final Sandbox box;
   private final Map<String, Object> overrides = new HashMap<>();
   private final byte[] value = new byte[1000];
+  private final boolean isShort;
+  private final int rounds;
+  private final long runNs;
   private volatile Exception failure;
-  private int runCount;
 
-  private BrokerBenchmark(Sandbox box, String[] settings) {
+  private BrokerBenchmark(Sandbox box, String[] arguments) {
     this.box = box;
     new Random(1).nextBytes(value);
-    for (String setting : settings) {
-      String[] parts = setting.split("=", 2);
-      if (parts.length != 2) {
-        throw new IllegalArgumentException("expected NAME=VALUE, got " + setting);
+    isShort = List.of(arguments).contains("--short");
+    rounds = (int) Env.number("ONCELOG_ROUNDS", isShort ? 3 : 5);
+    runNs = Env.number("ONCELOG_RUN_MS", isShort ? 1500 : 2500) * 1_000_000;
+    if (rounds < 1 || runNs < 1) {
+      throw new IllegalArgumentException("ONCELOG_ROUNDS and ONCELOG_RUN_MS must be positive");
+    }
+    for (String argument : arguments) {
+      String[] parts = argument.split("=", 2);
+      if (parts.length == 2) {
+        overrides.put(parts[0], parts[1]);
+      } else if (!argument.equals("--short")) {
+        throw new IllegalArgumentException("expected --short or NAME=VALUE, got " + argument);
       }
-      overrides.put(parts[0], parts[1]);
     }
   }
 
-  public static void main(String[] settings) throws Exception {
+  public static void main(String[] arguments) throws Exception {
     try (Sandbox box = new Sandbox()) {
-      new BrokerBenchmark(box, settings).compare();
+      new BrokerBenchmark(box, arguments).compare();
     }
   }
 
   private void compare() throws Exception {
     String options = System.getenv().getOrDefault("ONCELOG_OPTIONS", "").strip();
-    List<Broker> brokers = List.of(
-        new Serve(box, box.path("oncelog"),
-            options.isEmpty() ? new String[0] : options.split(" +")).start(),
-        kafka("flushing", "log.flush.interval.messages=1"), kafka("default"));
-    System.out.println("| Median (range) | oncelog | Kafka, flush.messages=1 | default Kafka "
-        + "| against flushing | against default | target |\n|---|---|---|---|---|---|---|");
-    for (Workload workload : WORKLOADS) {
-      for (Broker broker : brokers) {
-        measure(broker, workload, 2 * RUN_NS);
-      }
-      double[][] rates = new double[brokers.size()][ROUNDS];
-      for (int round = 0; round < ROUNDS; round++) {
-        for (int turn = 0; turn < brokers.size(); turn++) {
-          int index = (round + turn) % brokers.size();
-          rates[index][round] = measure(brokers.get(index), workload, RUN_NS);
-        }
-      }
-      report(workload, rates);
+    List<Broker> brokers = new ArrayList<>();
+    brokers.add(new Serve(box, box.path("oncelog"),
+        options.isEmpty() ? new String[0] : options.split(" +")).start());
+    brokers.add(kafka("default"));
+    if (!isShort) {
+      brokers.add(kafka("flushing", "log.flush.interval.messages=1"));
     }
-    long peak = peakMegabytes(brokers.get(0));
-    System.out.printf("| peak memory (MB) | %d | %d | %d | | | under %d%s |%n", peak,
-        peakMegabytes(brokers.get(1)), peakMegabytes(brokers.get(2)), MEMORY_TARGET_MB,
-        peak < MEMORY_TARGET_MB ? "" : ", missed");
+    System.out.printf("Medians (ranges) of %d runs of %d ms; options of serve: %s%n%n", rounds,
+        runNs / 1_000_000, options.isEmpty() ? "none" : options);
+    System.out.println("| Workload | oncelog | default Kafka | ratio "
+        + (isShort ? "" : "| Kafka, flush.messages=1 | ratio ") + "| target against default |");
+    System.out.println("|---".repeat(1 + 2 * brokers.size()) + "|");
+    for (Workload workload : WORKLOADS) {
+      report(workload, runInterleaved(brokers, workload));
+    }
+    reportMemory(brokers);
+    discard(brokers);
+  }
+
+  /** Returns the rates by broker and round. All runs of a broker append to one topic. */
+  private double[][] runInterleaved(List<Broker> brokers, Workload workload) throws Exception {
+    int position = WORKLOADS.indexOf(workload);
+    for (Broker broker : brokers) {
+      if (position > 0) {
+        String previous = WORKLOADS.get(position - 1).topic();
+        broker.clients().admin().deleteTopics(List.of(previous)).all().get();
+      }
+      var topic = new NewTopic(workload.topic(), workload.partitions(), (short) 1);
+      broker.clients().admin().createTopics(List.of(topic)).all().get();
+    }
+    for (Broker broker : brokers) {
+      // The first warm-up also lets the JVMs compile the produce path.
+      measure(broker, workload, (position == 0 ? 6 : 2) * runNs);
+    }
+    double[][] rates = new double[brokers.size()][rounds];
+    for (int round = 0; round < rounds; round++) {
+      for (int turn = 0; turn < brokers.size(); turn++) {
+        int index = (round + turn) % brokers.size();
+        rates[index][round] = measure(brokers.get(index), workload, runNs);
+      }
+    }
+    return rates;
   }
 
   /** Restores the defaults that the tests lower, and uses the JVM options of Kafka's scripts. */
@@ -95,8 +132,7 @@ public final class BrokerBenchmark {
   }
 
   private double measure(Broker broker, Workload workload, long durationNs) throws Exception {
-    String topic = "run-" + ++runCount;
-    broker.clients().createTopic(topic, workload.partitions());
+    String topic = workload.topic();
     Map<String, Object> config = new HashMap<>(overrides);
     config.put("bootstrap.servers", broker.address());
     if (workload.transactional()) {
@@ -123,7 +159,6 @@ public final class BrokerBenchmark {
     if (failure != null) {
       throw failure;
     }
-    broker.clients().admin().deleteTopics(List.of(topic)).all().get();
     return rate;
   }
 
@@ -144,18 +179,47 @@ public final class BrokerBenchmark {
     }
   }
 
-  private static void report(Workload workload, double[][] rates) {
+  private void report(Workload workload, double[][] rates) {
     System.out.print("| " + workload.name());
-    List<Double> medians = new ArrayList<>();
-    for (double[] runs : rates) {
+    double[] medians = new double[rates.length];
+    for (int index = 0; index < rates.length; index++) {
+      double[] runs = rates[index];
       Arrays.sort(runs);
-      double median = (runs[(ROUNDS - 1) / 2] + runs[ROUNDS / 2]) / 2;
-      medians.add(median);
-      System.out.printf(" | %,.0f (%,.0f-%,.0f)", median, runs[0], runs[ROUNDS - 1]);
+      medians[index] = (runs[(rounds - 1) / 2] + runs[rounds / 2]) / 2;
+      System.out.printf(" | %,.0f (%,.0f-%,.0f)", medians[index], runs[0], runs[rounds - 1]);
+      if (index > 0) {
+        System.out.printf(" | %.2f", medians[0] / medians[index]);
+      }
     }
-    double ratio = medians.get(0) / medians.get(2);
-    System.out.printf(" | %.2f | %.2f | %s%s |%n", medians.get(0) / medians.get(1), ratio,
-        workload.target(), ratio >= workload.target() ? "" : ", missed");
+    boolean met = medians[0] / medians[1] >= workload.target();
+    System.out.printf(" | %s%s |%n", workload.target(), met ? "" : ", missed");
+  }
+
+  private static void reportMemory(List<Broker> brokers) throws Exception {
+    long peak = peakMegabytes(brokers.get(0));
+    System.out.printf("| peak memory (MB) | %d", peak);
+    for (Broker kafka : brokers.subList(1, brokers.size())) {
+      System.out.printf(" | %d |", peakMegabytes(kafka));
+    }
+    System.out.printf(
+        " | under %d%s |%n", MEMORY_TARGET_MB, peak < MEMORY_TARGET_MB ? "" : ", missed");
+  }
+
+  /** Removes the data concurrently: with online discard, each file can take milliseconds. */
+  private static void discard(List<Broker> brokers) throws Exception {
+    List<Callable<Void>> removals = new ArrayList<>();
+    for (Broker broker : brokers) {
+      broker.kill();
+      try (var entries = Files.list(broker.directory())) {
+        entries.forEach(entry -> removals.add(() -> {
+          Utils.delete(entry.toFile());
+          return null;
+        }));
+      }
+    }
+    ExecutorService threads = Executors.newFixedThreadPool(32);
+    threads.invokeAll(removals); // The sandbox removes what is left, and reports errors.
+    threads.shutdown();
   }
 
   private static long peakMegabytes(Broker broker) throws Exception {
