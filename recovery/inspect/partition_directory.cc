@@ -3,10 +3,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <utility>
 
 #include "index/text_files.h"
+#include "recovery/inspect/journal_index.h"
 #include "storage/journal/journal_file.h"
 #include "storage/segment/file_names.h"
 
@@ -86,21 +86,18 @@ Result<ListedDirectory> list_directory(FileSystem& files, const std::string& pat
   return out;
 }
 
-bool is_in_use(FileSystem& files, const std::string& data_dir) {
-  const auto file = files.open(data_dir + '/' + std::string(kLockFile), OpenMode::kRead);
-  if (!file.ok()) return false;
-  const auto locked = (*file)->is_locked();
-  return locked.ok() && *locked;
+Result<bool> contains_journal(FileSystem& files, const std::string& data_dir) {
+  ONCELOG_TRY_ASSIGN(const std::vector<JournalNumber> journals, find_journals(files, data_dir));
+  return !journals.empty();
 }
 
-Result<bool> contains_journal(FileSystem& files, const std::string& data_dir) {
-  const Result<std::vector<JournalNumber>> journals = list_journals(files, data_dir);
-  if (journals.ok()) return !journals->empty();
-  if (journals.error().sys_errno != EACCES) return journals.error();
-  // A copied partition may be in a directory that the user can enter but not list.
-  const auto stat = files.stat(journal_path(data_dir, 0));
-  if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.error();
-  return stat.ok();
+/// Empty unless `entry` is the guard directory of a journal.
+std::string describe_journal_guard(const DirEntry& entry, const std::vector<DirEntry>& entries) {
+  if (unused_journal_guards({entry}).empty()) return {};
+  const std::string journal = std::string(kJournalFile) + entry.name.substr(kJournalGuard.size());
+  if (std::ranges::count(entries, journal, &DirEntry::name) > 0)
+    return "prevents Kafka from starting while " + journal + " exists";
+  return "left by a crash; prevents Kafka from starting until `oncelog recover` removes it";
 }
 
 std::string reason_to_skip(const std::string& name) {
@@ -127,14 +124,32 @@ Result<PartitionDirectory> find_partition(FileSystem& files, const std::string& 
   out.path = listed.path;
   out.data_dir = parent_directory(out.path);
   out.name = parse_partition_name(last_component(out.path));
-  out.in_use = is_in_use(files, out.data_dir);
+  out.in_use = is_data_dir_in_use(files, out.data_dir);
+  if (out.name && !is_broker_directory(last_component(out.path))) {
+    const CheckpointedState checkpointed =
+        read_checkpointed_state(files, out.data_dir, *out.name, out.notes, &out.read_errors);
+    out.checkpoints = {checkpointed.log_start, checkpointed.high_watermark,
+                       checkpointed.recovery_point, checkpointed.clean};
+  }
+  // After the checkpoints, which can cover batches of a journal that was created meanwhile.
   ONCELOG_TRY_ASSIGN(out.has_journal, contains_journal(files, out.data_dir));
-  if (!out.name || is_broker_directory(last_component(out.path))) return out;
-  const CheckpointedState checkpointed =
-      read_checkpointed_state(files, out.data_dir, *out.name, out.notes, &out.read_errors);
-  out.checkpoints = {checkpointed.log_start, checkpointed.high_watermark,
-                     checkpointed.recovery_point, checkpointed.clean};
   return out;
+}
+
+bool is_data_dir_in_use(FileSystem& files, const std::string& data_dir) {
+  const auto file = files.open(data_dir + '/' + std::string(kLockFile), OpenMode::kRead);
+  if (!file.ok()) return false;
+  const auto locked = (*file)->is_locked();
+  return locked.ok() && *locked;
+}
+
+Result<bool> is_next_to_journal(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::string absolute, files.absolute_path(directory));
+  const std::string path = normalized_path(absolute);
+  const std::string name = last_component(path);
+  if (!parse_partition_name(name) || is_broker_directory(name)) return false;
+  const Result<bool> found = contains_journal(files, parent_directory(path));
+  return !found.ok() && found.error().code == ErrorCode::kNotFound ? Result<bool>(false) : found;
 }
 
 Result<PartitionListing> list_partitions(FileSystem& files, const std::string& path) {
@@ -157,6 +172,9 @@ Result<PartitionListing> list_partitions(FileSystem& files, const std::string& p
     if (entry.type != FileType::kDirectory) continue;
     if (named && !is_broker_directory(entry.name)) {
       out.partitions.push_back(inner);
+    } else if (std::string guard = describe_journal_guard(entry, listed.entries); !guard.empty()) {
+      out.skipped.push_back({inner, std::move(guard)});
+      out.journal_guards.push_back(inner);
     } else {
       out.skipped.push_back({inner, reason_to_skip(entry.name)});
       if (named) out.metadata_log = inner;

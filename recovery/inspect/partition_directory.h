@@ -12,6 +12,11 @@ namespace oncelog {
 /// kInvalidArgument if the directory has the files of a partition and none of a data directory.
 Status refuse_partition_as_data_dir(FileSystem& files, const std::string& path);
 
+/// Whether a broker or Store holds the data directory's lock.
+bool is_data_dir_in_use(FileSystem& files, const std::string& data_dir);
+/// Whether `directory` is named like a partition and its parent has a journal.
+Result<bool> is_next_to_journal(FileSystem& files, const std::string& directory);
+
 CheckpointedState checkpointed_state_of(const PartitionDirectory& directory);
 
 /// Fails with the first I/O error on a checkpoint file. Without the recovery point, corrupt durable

@@ -14,4 +14,7 @@ Result<VerifyReport> verify_partition(FileSystem& files, const std::string& dire
                                       const CheckpointedState& checkpointed,
                                       const VerifyOptions& options = {});
 
+/// Adds JournalFindings::corruption, if it is set, as an error.
+void add_journal_finding(const Status& corruption, VerifyReport& report);
+
 }  // namespace oncelog

@@ -6,9 +6,16 @@
 #include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
+#include "recovery/inspect/partition_view.h"
 #include "recovery/inspect/verify.h"
 
 namespace oncelog {
+
+void add_journal_finding(const Status& corruption, VerifyReport& report) {
+  if (corruption.ok()) return;
+  report.findings.push_back(
+      {"", -1, kNoOffset, Severity::kError, describe_journal_corruption(corruption.error())});
+}
 
 Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path,
                                       const VerifyOptions& options) {
@@ -19,16 +26,23 @@ Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path
                           std::to_string(options.index_interval_bytes) + " and " +
                           std::to_string(options.segment_index_bytes));
   }
-  const auto verify = [&](const PartitionDirectory& directory) -> Result<VerifyReport> {
+  bool has_live_entries = false;
+  const auto verify = [&](const PartitionDirectory& directory,
+                          const PartitionView& view) -> Result<VerifyReport> {
+    has_live_entries = directory.in_use && view.journal().durable_end.has_value();
     ONCELOG_TRY(require_checkpoints(directory));
-    auto report =
-        verify_partition(files, directory.path, checkpointed_state_of(directory), options);
-    if (report.ok()) report->directory = directory;
+    ONCELOG_TRY_ASSIGN(VerifyReport report,
+                       verify_partition(view.files(), directory.path,
+                                        view.checkpointed_state(directory), options));
+    report.directory = directory;
+    add_journal_finding(view.journal().corruption, report);
     return report;
   };
   for (int pass = 1;; ++pass) {
-    ONCELOG_TRY_ASSIGN(VerifyReport report, read_with_retries(files, path, verify));
+    ONCELOG_TRY_ASSIGN(VerifyReport report, read_with_journal(files, path, verify));
     if (!report.has_errors() || pass == kPassesMax) return report;
+    // A truncation during the pass makes the log disagree with the earlier journal entries.
+    if (has_live_entries && pass < kPassesMax / 2) continue;
     // A writer that started during the pass makes the log disagree with the earlier checkpoints.
     const auto now = find_partition(files, path);
     if (!now.ok() || now->checkpoints == report.directory.checkpoints) return report;

@@ -60,9 +60,38 @@ void JournalReader::rewind() {
   entries_ = {};
   lost_frames_ = 0;
   bytes_read_ = 0;
+  is_resumed_ = false;
   for (Chunk& chunk : chunks_)
     chunk.bytes = 0;
   chunk_bytes_ = kFirstChunkBytes;
+}
+
+Result<bool> JournalReader::resume(std::int64_t position, std::uint64_t sequence) {
+  rewind();
+  position_ = position;
+  sequence_ = sequence;
+  is_resumed_ = true;
+  for (const std::int64_t at : {position, kJournalDataBegin}) {
+    Chunk& chunk = chunks_.at(current_);
+    ONCELOG_TRY(load(chunk, at, kJournalBlockBytes));
+    const std::span<const std::byte> head = loaded(at, kJournalBlockBytes);
+    chunk.bytes = 0;
+    if (head.empty()) continue;
+    const JournalFrameHeader header = decode_journal_frame_header(head);
+    if (header.generation == header_.generation && header.sequence == sequence) return true;
+  }
+  return false;
+}
+
+std::span<const std::byte> JournalReader::head_of(const JournalEntry& entry) {
+  return {reinterpret_cast<const std::byte*>(entry.topic.data()) - kJournalEntryBytes,
+          kJournalEntryBytes + entry.topic.size()};
+}
+
+std::int64_t JournalReader::position_of(const JournalEntry& entry) const {
+  const Chunk& chunk = chunks_.at(current_);
+  return chunk.position +
+         (head_of(entry).data() - chunk.memory.bytes().subspan(chunk.offset).data());
 }
 
 Result<std::optional<JournalEntry>> JournalReader::next() {
@@ -91,7 +120,7 @@ Result<bool> JournalReader::next_chunk() {
     found = try_enter_frame(kJournalDataBegin, sequence_);
   }
   chunk_bytes_ = std::min(kChunkBytesMax, chunk_bytes_ * 4);
-  return found ? Result<bool>(true) : find_later_frame();
+  return found || is_resumed_ ? Result<bool>(found) : find_later_frame();
 }
 
 /// Advances to the following chunk. Returns true if the next frame directly follows the last one.
@@ -164,14 +193,34 @@ Result<bool> JournalReader::find_later_frame() {
                          header.sequence < sequence_end_ && header.bytes > 0 &&
                          header.bytes <= std::min(kJournalFrameBytesMax, size_ - at);
       if (!later) continue;
-      const std::uint64_t lost = header.sequence - sequence_;
       if (loaded(at, header.bytes).empty()) ONCELOG_TRY(load(chunk, at, kLookAheadBytes));
-      if (!try_enter_frame(at, header.sequence)) continue;
-      lost_frames_ += lost;
-      return true;
+      const std::span<const std::byte> frame = loaded(at, header.bytes);
+      if (std::ssize(frame) < kJournalBlockBytes || !journal_frame_checksum_matches(frame))
+        continue;
+      ONCELOG_TRY_ASSIGN(const bool found, enter_next_or_later(at, header.sequence));
+      if (found) return true;
     }
   }
   return false;
+}
+
+/// A concurrent writer may have completed the next frame since it was read, so it counts as lost
+/// only if it is still invalid after a later frame was seen.
+Result<bool> JournalReader::enter_next_or_later(std::int64_t later_position,
+                                                std::uint64_t later_sequence) {
+  for (const std::int64_t at : {position_, kJournalDataBegin}) {
+    ONCELOG_TRY_ASSIGN(const bool found, reload_frame(at, sequence_));
+    if (found) return true;
+  }
+  const std::uint64_t lost = later_sequence - sequence_;
+  ONCELOG_TRY_ASSIGN(const bool found, reload_frame(later_position, later_sequence));
+  if (found) lost_frames_ += lost;
+  return found;
+}
+
+Result<bool> JournalReader::reload_frame(std::int64_t position, std::uint64_t sequence) {
+  ONCELOG_TRY(load(chunks_.at(current_), position, kFirstChunkBytes));
+  return try_enter_frame(position, sequence);
 }
 
 /// Reads up to `bytes_max` bytes into `chunk`. REQUIRES: no view into the chunk is in use.

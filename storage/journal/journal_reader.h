@@ -9,8 +9,9 @@
 // current one is parsed and the entries of the previous one are still being written. The buffers
 // use huge pages where available, which makes device reads several times as fast.
 //
-// THREADS  One at a time, except for `read_ahead`. The journal may be written concurrently (see
-// `sequence_end`).
+// THREADS  One at a time, except for `read_ahead`. The journal may be written concurrently. Unless
+// the caller holds its entries (see `sequence_end`), it must then check that the header has not
+// passed the frame at which reading ended or frames were lost.
 #pragma once
 
 #include <array>
@@ -53,6 +54,18 @@ class JournalReader {
   void read_ahead();
   /// Restarts at the first live frame.
   void rewind();
+  /// Continues where an earlier reader of this file ended, and returns whether a frame may follow.
+  /// Invalid frames are then no longer searched past, because the search reads several megabytes.
+  Result<bool> resume(std::int64_t position, std::uint64_t sequence);
+
+  /// The encoded fields and topic of an entry that a reader returned. Its batches follow them.
+  static std::span<const std::byte> head_of(const JournalEntry& entry);
+  /// The position in the file of the entry that was returned last.
+  std::int64_t position_of(const JournalEntry& entry) const;
+  /// The end of the frame that held the last entry.
+  std::int64_t next_position() const { return position_; }
+  /// The size of the file when it was opened.
+  std::int64_t size() const { return size_; }
 
   const JournalHeader& header() const { return header_; }
   /// The sequence number of the frame that held the last entry.
@@ -78,7 +91,9 @@ class JournalReader {
   Result<bool> load_following_chunk();
   std::span<const std::byte> loaded(std::int64_t position, std::int64_t bytes) const;
   bool try_enter_frame(std::int64_t position, std::uint64_t sequence);
+  Result<bool> reload_frame(std::int64_t position, std::uint64_t sequence);
   Result<bool> find_later_frame();
+  Result<bool> enter_next_or_later(std::int64_t later_position, std::uint64_t later_sequence);
 
   std::shared_ptr<File> file_;
   JournalHeader header_;
@@ -89,6 +104,7 @@ class JournalReader {
   JournalEntryCursor entries_;
   std::uint64_t lost_frames_ = 0;
   std::int64_t bytes_read_ = 0;
+  bool is_resumed_ = false;
   std::array<Chunk, 3> chunks_{};
   std::size_t current_ = 0;
   std::int64_t chunk_bytes_ =

@@ -13,5 +13,16 @@ if grep -vxFf interface.txt "$here/$1/interface.txt"; then
   echo "these flags and JSON keys of release $1 are missing"
   exit 1
 fi
+
+# The records of the logs that have a journal and are not being moved.
+journaled_records() {
+  local partition
+  for partition in journal/orders-0 move-*/[ab]/orders-[1-9]; do
+    [[ ! -d $partition ]] || "$1" consume "$partition" --offsets
+  done
+}
+journaled_records "$3" >before-replay.txt
 "$2" check
+journaled_records "$3" | diff before-replay.txt -
+[[ -s before-replay.txt ]]
 find . -name meta.properties -printf '%h\0' | xargs -0 "$3" verify

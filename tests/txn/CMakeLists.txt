@@ -53,6 +53,7 @@ target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim
 # The public API that works on files without a Store.
 oncelog_add_tests(oncelog_offline_tests unit
   offline/inspect_test.cc
+  offline/journal_view_test.cc
   offline/recorded_loss_test.cc
   offline/repair_test.cc)
 target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog_sim)

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/journal_view.h"
 #include "oncelog/partition_copy.h"
 #include "oncelog/recorded_loss.h"
 
@@ -17,7 +18,6 @@
 #include "tools/metadata/topic_catalog.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/repair_advice.h"
-#include "tools/partition/replayed_view.h"
 
 namespace oncelog::tools {
 namespace {
@@ -29,26 +29,14 @@ struct CheckpointArguments {
   bool json = false;
 };
 
-/// Returns a view without files unless a crash left a journal.
-Result<JournalView> checkpoint_source(FileSystem& files, const PartitionListing& listing) {
-  if (listing.partitions.empty()) return JournalView{};
+Status print_source_notes(FileSystem& files, const PartitionListing& listing) {
+  if (listing.partitions.empty()) return {};
   ONCELOG_TRY_ASSIGN(PartitionDirectory first, find_partition(files, listing.partitions.front()));
   if (first.in_use && listing.is_data_dir)
     print_error("the source is in use, so its partitions are copied at different moments");
-  JournalView view;
-  if (first.has_journal && !first.in_use) {
-    auto replayed = open_replayed_view(files, listing.data_dir);
-    if (replayed.ok()) {
-      view = std::move(replayed).value();
-      first.has_journal = false;
-    } else if (listing.is_data_dir || replayed.error().code != ErrorCode::kDamaged) {
-      return replayed;
-    } else {  // the segments of one partition can still be saved, with a warning
-      print_error(replayed.error());
-    }
-  }
+  first.has_journal = false;  // the copy needs no replay
   print_notes(first);
-  return view;
+  return {};
 }
 
 /// Reports missing or corrupt data in a partition that has checkpoints. The copy's checkpoints stop
@@ -98,14 +86,14 @@ Status require_no_pending_deletion(FileSystem& files, const std::string& partiti
 
 Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listing,
                                           const CheckpointArguments& arguments, bool& has_loss) {
-  ONCELOG_TRY_ASSIGN(const JournalView view, checkpoint_source(io.files(), listing));
-  // Naming the files tells the library that any journal has been replayed or warned about.
-  const CopyOptions options{arguments.hard_links, view.files ? view.files.get() : &io.files()};
+  ONCELOG_TRY(print_source_notes(io.files(), listing));
+  const std::shared_ptr<FileSystem> source_files = with_journal_cache(io.files());
+  const CopyOptions options{arguments.hard_links, source_files.get()};
   const std::string destination = absolute_path(arguments.destination);
   ONCELOG_TRY(require_outside_data_dir(destination, listing.data_dir));
   const Progress progress(text("copying {}", arguments.directory));
   for (const std::string& path : listing.partitions) {
-    if (report_source_loss(view.files ? *view.files : io.files(), path)) has_loss = true;
+    if (report_source_loss(*source_files, path)) has_loss = true;
     if (report_recorded_losses(io.files(), path)) has_loss = true;
   }
   if (!listing.is_data_dir) {
@@ -186,7 +174,8 @@ int run(const CheckpointArguments& arguments) {
   const auto listing = list_partitions((*io)->files(), arguments.directory);
   if (!listing.ok()) return fail(listing.error());
   for (const auto& [path, reason] : listing->skipped) {
-    if (!path.ends_with("/__cluster_metadata-0"))
+    if (!path.ends_with("/__cluster_metadata-0") &&
+        std::ranges::count(listing->journal_guards, path) == 0)
       print_error(text("{}: not copied: {}", path, reason));
   }
   bool has_loss = false;

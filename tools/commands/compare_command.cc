@@ -10,10 +10,10 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/each_partition.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/reader_io.h"
 
 namespace oncelog::tools {
 namespace {
@@ -280,9 +280,9 @@ PartitionListing common_partitions(const PartitionListing& first, const Partitio
 }
 
 int run(const CompareArguments& arguments) {
-  const auto io = system_io();
+  const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
-  FileSystem& files = (*io)->files();
+  FileSystem& files = *io->files;
   const auto first = list_partitions(files, arguments.first);
   if (!first.ok()) return fail(first.error());
   const auto second = list_partitions(files, arguments.second);

@@ -11,10 +11,10 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/reader_io.h"
 
 namespace oncelog::tools {
 namespace {
@@ -187,9 +187,9 @@ int run(const ConsumeArguments& options) {
              options.from_time));
     return kExitTrouble;
   }
-  const auto io = system_io();
+  const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
-  return consume((*io)->files(), options);
+  return consume(*io->files, options);
 }
 
 }  // namespace

@@ -10,11 +10,11 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/document.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/dump_batches.h"
 #include "tools/partition/dump_derived.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/reader_io.h"
 #include "tools/partition/state_json.h"
 
 namespace oncelog::tools {
@@ -242,9 +242,9 @@ int run(const DumpArguments& options) {
     print_error("--json and --jsonl are mutually exclusive");
     return kExitTrouble;
   }
-  const auto io = system_io();
+  const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
-  FileSystem& files = (*io)->files();
+  FileSystem& files = *io->files;
   if (is_regular_file(files, options.path)) {
     const auto file = identify_file(files, options.path);
     if (!file.ok()) return fail(file.error());

@@ -13,12 +13,12 @@
 #include "tools/commands/commands.h"
 #include "tools/common/document.h"
 #include "tools/common/json.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
 #include "tools/partition/each_partition.h"
 #include "tools/partition/lso_json.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/reader_io.h"
 
 namespace oncelog::tools {
 namespace {
@@ -182,9 +182,9 @@ void print_text(const PartitionInspector& loaded, const LsoExplanation& lso,
 }
 
 int run(const ExplainArguments& options) {
-  const auto io = system_io();
+  const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
-  FileSystem& files = (*io)->files();
+  FileSystem& files = *io->files;
   const auto listing = list_partitions(files, options.directory);
   if (!listing.ok()) return fail(listing.error());
   if (listing->is_data_dir && options.high_watermark)
@@ -202,7 +202,7 @@ int run(const ExplainArguments& options) {
     progress.reset();
     for (const TxnDiagnosis& diagnosis : diagnoses)
       ++counts[diagnosis.status];
-    const TimestampMs now_ms = (*io)->clock().wall_ms();
+    const TimestampMs now_ms = io->io->clock().wall_ms();
     if (options.json) {
       print_json(*loaded, *lso, diagnoses, now_ms);
     } else if (!listing->is_data_dir || !lso->open.empty() ||

@@ -171,7 +171,7 @@ Result<int> recover_all(const RecoverArguments& options) {
   }
   std::shared_ptr<Store> store;
   // A journal of deleted logs would prevent their restoration from a backup.
-  if (!listing.partitions.empty() || listing.has_journal ||
+  if (!listing.partitions.empty() || listing.has_journal || !listing.journal_guards.empty() ||
       !find_missing_partitions(listing).empty()) {
     ONCELOG_TRY_ASSIGN(store, open_store({listing.data_dir}, io));
   }

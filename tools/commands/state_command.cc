@@ -10,10 +10,10 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/document.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/each_partition.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/reader_io.h"
 #include "tools/partition/state_json.h"
 
 namespace oncelog::tools {
@@ -100,15 +100,14 @@ int print_state_of(FileSystem& files, const std::string& path, const StateArgume
 }
 
 int run(const StateArguments& options) {
-  const auto io = system_io();
+  const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
-  const auto listing = list_partitions((*io)->files(), options.directory);
+  const auto listing = list_partitions(*io->files, options.directory);
   if (!listing.ok()) return fail(listing.error());
   if (listing->is_data_dir && (options.at || options.high_watermark))
     return refuse_for_data_dir(options.at ? "--at" : "--high-watermark", *listing);
   return for_each_partition(*listing, options.json, [&](const std::string& path) {
-    return std::ferror(stdout) != 0 ? int{kExitFine}
-                                    : print_state_of((*io)->files(), path, options);
+    return std::ferror(stdout) != 0 ? int{kExitFine} : print_state_of(*io->files, path, options);
   });
 }
 

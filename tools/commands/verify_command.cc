@@ -14,10 +14,10 @@
 #include "tools/commands/commands.h"
 #include "tools/common/document.h"
 #include "tools/common/json.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/each_partition.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/reader_io.h"
 #include "tools/partition/report_json.h"
 #include "tools/partition/verify_json.h"
 
@@ -123,7 +123,7 @@ class Verification {
   }
 
   void verify_data_dir(FileSystem& files, const PartitionListing& listing) {
-    totals_.notes += std::ssize(listing.skipped);
+    totals_.notes += std::ssize(listing.skipped) - std::ssize(listing.journal_guards);
     raise(report_skipped(listing, options_.json ? &skipped_ : nullptr));
     for (const TopicPartition& name : find_absent_partitions(files, listing.data_dir)) {
       ++totals_.notes;
@@ -257,9 +257,9 @@ class Verification {
 };
 
 int run(const VerifyArguments& options) {
-  const auto io = system_io();
+  const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
-  return Verification(options).run((*io)->files());
+  return Verification(options).run(*io->files);
 }
 
 }  // namespace

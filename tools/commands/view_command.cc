@@ -7,9 +7,9 @@
 
 #include "tools/commands/commands.h"
 #include "tools/common/html/page.h"
-#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/partition.h"
+#include "tools/partition/reader_io.h"
 #include "tools/view/page.h"
 #include "tools/view/picture.h"
 
@@ -21,19 +21,19 @@ struct ViewArguments {
   std::string page = "log.html";
 };
 
-Result<std::string> render_page(Io& io, const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(const VerifyReport verified, verify_partition(io.files(), directory));
-  ONCELOG_TRY_ASSIGN(const auto loaded, PartitionInspector::open(io.files(), directory));
+Result<std::string> render_page(const ReaderIo& io, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const VerifyReport verified, verify_partition(*io.files, directory));
+  ONCELOG_TRY_ASSIGN(const auto loaded, PartitionInspector::open(*io.files, directory));
   ONCELOG_TRY_ASSIGN(const LsoExplanation lso, loaded.explain_lso());
-  ONCELOG_TRY_ASSIGN(const Picture picture, make_picture(io.files(), loaded));
+  ONCELOG_TRY_ASSIGN(const Picture picture, make_picture(*io.files, loaded));
   print_notes(loaded.directory());
-  CoordinatorView coordinator(io.files(), loaded.directory().data_dir);
-  return view_page(picture, {loaded, verified, lso, io.clock().wall_ms(),
+  CoordinatorView coordinator(*io.files, loaded.directory().data_dir);
+  return view_page(picture, {loaded, verified, lso, io.io->clock().wall_ms(),
                              coordinator.diagnose(loaded.directory(), lso)});
 }
 
 /// Starts again if a concurrent writer deletes a segment.
-Result<std::string> make_page(Io& io, const std::string& directory) {
+Result<std::string> make_page(const ReaderIo& io, const std::string& directory) {
   const Progress progress(text("reading {}", directory));
   constexpr int kAttemptsMax = 20;
   for (int attempt = 1;; ++attempt) {
@@ -44,9 +44,9 @@ Result<std::string> make_page(Io& io, const std::string& directory) {
 }
 
 int run(const ViewArguments& arguments) {
-  const auto io = system_io();
+  const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
-  const auto page = make_page(**io, arguments.directory);
+  const auto page = make_page(*io, arguments.directory);
   if (!page.ok()) return fail(page.error());
   const Status written = html::write_page(*page, arguments.page);
   if (!written.ok()) return fail(written.error());

@@ -252,10 +252,12 @@ class CatalogBuilder {
   std::string objection(const std::string& name, std::int32_t partition,
                         const TopicEntry& entry) const {
     if (entry.deleting) return "a topic of this name is being deleted";
-    const auto segments =
-        list_partition_files(files_, path_of(name, partition), PartitionFileKind::kLog);
     const bool is_next = partition == entry.partitions;
-    if (!is_next && segments.ok() && segments->empty()) return "it contains no segment";
+    if (!is_next) {
+      const auto segments =
+          list_partition_files(files_, path_of(name, partition), PartitionFileKind::kLog);
+      if (segments.ok() && segments->empty()) return "it contains no segment";
+    }
     if (entry.adopted) {
       return is_next || partition < kLonePartitionEnd
                  ? ""

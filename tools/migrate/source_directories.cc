@@ -77,7 +77,8 @@ Status SourceDirectories::add(const PartitionListing& listing, Findings& finding
                                                         data_dirs_.front(), listing.data_dir));
   }
   for (const auto& [path, reason] : listing.skipped) {
-    if (!path.ends_with("/__cluster_metadata-0"))
+    if (!path.ends_with("/__cluster_metadata-0") &&
+        std::ranges::count(listing.journal_guards, path) == 0)
       findings.notes.push_back(text("{} is skipped: {}", path, reason));
   }
   return {};

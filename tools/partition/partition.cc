@@ -46,8 +46,8 @@ std::vector<std::string> notes_of(const PartitionDirectory& directory) {
   std::vector<std::string> out = directory.notes;
   if (directory.has_journal && !directory.in_use) {
     out.push_back(directory.data_dir +
-                  "/oncelog.journal was left by a crash and may hold batches that the segments "
-                  "lack; run `oncelog recover` or `oncelog repair` to replay it");
+                  "/oncelog.journal was left by a crash; its batches are included here, but run "
+                  "`oncelog recover` before other software reads the segments");
   }
   return out;
 }
@@ -72,11 +72,13 @@ bool is_regular_file(FileSystem& files, const std::string& path) {
 }
 
 std::int64_t segment_bytes(FileSystem& files, const std::string& partition) {
-  const auto segments = list_partition_files(files, partition, PartitionFileKind::kLog);
-  if (!segments.ok()) return 0;
+  const auto entries = files.list(partition);
+  if (!entries.ok()) return 0;
   std::int64_t bytes = 0;
-  for (const PartitionFile& segment : *segments)
-    bytes += segment.size;
+  for (const DirEntry& entry : *entries) {
+    if (!entry.name.ends_with(".log")) continue;
+    if (const auto stat = files.stat(partition + '/' + entry.name); stat.ok()) bytes += stat->size;
+  }
   return bytes;
 }
 

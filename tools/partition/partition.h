@@ -16,7 +16,7 @@ std::string absolute_path(const std::string& path);
 
 /// False also if the path cannot be read.
 bool is_regular_file(FileSystem& files, const std::string& path);
-/// The size of a partition's segments, for a progress line; 0 if they cannot be listed.
+/// The size of a partition's segment files, for a progress line; 0 if they cannot be listed.
 std::int64_t segment_bytes(FileSystem& files, const std::string& partition);
 
 /// The checkpoints that were found, such as "log start offset, recovery point", or "none".

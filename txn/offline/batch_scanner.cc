@@ -7,12 +7,14 @@
 #include "recovery/plan/tail_probe.h"
 #include "storage/format/legacy_batch.h"
 #include "storage/segment/segment_scanner.h"
+#include "txn/offline/segment_view.h"
 
 namespace oncelog {
 
 struct BatchScanner::Impl {
   std::shared_ptr<File> file;
   ScanOptions options;
+  Status at_end;                          // returned after the last batch
   std::optional<SegmentScanner> scanner;  // always set; replaced by skip_invalid
 };
 
@@ -34,7 +36,9 @@ Result<BatchScanner> BatchScanner::open(FileSystem& files, const PartitionFile& 
         .at(segment.path);
   }
   auto impl = std::make_unique<Impl>();
-  ONCELOG_TRY_ASSIGN(impl->file, files.open(segment.path, OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const SegmentView viewed, view_segment(files, segment.path));
+  ONCELOG_TRY_ASSIGN(impl->file, viewed.view.files().open(viewed.path, OpenMode::kRead));
+  if (!options.end_position) impl->at_end = viewed.journal_corruption;
   impl->options.segment_base = segment.base_offset;
   impl->options.headers_only = options.headers_only;
   impl->options.end = options.end_position.value_or(-1);
@@ -44,7 +48,11 @@ Result<BatchScanner> BatchScanner::open(FileSystem& files, const PartitionFile& 
 
 Result<std::optional<SegmentBatch>> BatchScanner::next() {
   ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, impl_->scanner->next());
-  if (!batch) return std::optional<SegmentBatch>();
+  if (!batch) {
+    const std::optional<InvalidBatch>& invalid_batch = impl_->scanner->invalid_batch();
+    if (!invalid_batch || invalid_batch->kind == InvalidReason::kZeros) ONCELOG_TRY(impl_->at_end);
+    return std::optional<SegmentBatch>();
+  }
   return std::optional(SegmentBatch{batch->position, batch->header, batch->bytes});
 }
 

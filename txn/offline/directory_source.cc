@@ -70,15 +70,16 @@ Result<SourceLog> DirectorySource::describe() {
   ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files_, directory_));
   ONCELOG_TRY(require_checkpoints(partition));
   ONCELOG_TRY(require_not_obsolete(files_, partition));
+  ONCELOG_TRY_ASSIGN(view_, PartitionView::open(files_, partition));
   const Offset recovery_point = partition.checkpoints.recovery_point.value_or(0);
   ONCELOG_TRY_ASSIGN(const std::vector<Offset> bases, list_base_offsets());
-  ONCELOG_TRY_ASSIGN(active_, files_.open(segment_path(bases.back()), OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(active_, view_.files().open(segment_path(bases.back()), OpenMode::kRead));
   SourceLog log;
   log.files.file_system = &files_;
   log.files.directory = directory_;
   ONCELOG_TRY(add_sealed_segments(bases, recovery_point, log));
   Status checked = add_active_segment(bases.back(), recovery_point, log);
-  if (checked.ok()) checked = check_against_sidecar(partition.in_use, log);
+  if (checked.ok()) checked = check_against_sidecar(partition, log);
   if (const Status& fault = checked.ok() ? log.known_corruption : checked; fault.ok()) {
     fault_sightings_ = 0;
   } else if (fault.error().sys_errno == 0 && !is_persistent(fault.error(), partition.in_use)) {
@@ -93,27 +94,26 @@ Result<SourceLog> DirectorySource::describe() {
   log.high_watermark = partition.checkpoints.high_watermark;
   log.epochs = read_source_epochs(files_, directory_);
   ONCELOG_TRY(read_known_end(log));
-  if (log.known_corruption.ok() && options_.source_files == nullptr) {
-    log.known_corruption = check_against_journals(files_, partition, log.log_end);
-    if (!log.known_corruption.ok() && log.known_corruption.error().code != ErrorCode::kDamaged)
-      return log.known_corruption.error();
-  }
+  if (log.known_corruption.ok()) log.known_corruption = view_.journal().corruption;
   return log;
 }
 
-/// Only the source's sidecar can show that whole batches or segments are missing, or that an
+/// Only the source's sidecar or journal can show that batches or segments are missing, or that an
 /// invalid last batch was durable. Fails if the copy would lack the corrupt bytes.
-Status DirectorySource::check_against_sidecar(bool in_use, SourceLog& log) const {
-  if (const auto stat = files_.stat(directory_ + '/' + std::string(kSidecarFile)); !stat.ok())
-    return stat.error().code == ErrorCode::kNotFound ? Status{} : stat.status();
+Status DirectorySource::check_against_sidecar(const PartitionDirectory& partition,
+                                              SourceLog& log) const {
+  const auto stat = files_.stat(directory_ + '/' + std::string(kSidecarFile));
+  if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.status();
+  if (!stat.ok() && !view_.journal().durable_end) return {};
   const Result<LoadedLog> loaded =
-      read_with_retries(files_, directory_, [this](const PartitionDirectory& partition) {
-        return load_read_only(files_, directory_, checkpointed_state_of(partition), {});
+      read_with_retries(files_, directory_, [this](const PartitionDirectory& now) {
+        return load_read_only(view_.files(), directory_, view_.checkpointed_state(now), {});
       });
   // Checking the copy reports segments that overlap or must be split.
   if (!loaded.ok()) return loaded.error().sys_errno != 0 ? loaded.status() : Status{};
   for (const DamageFinding& finding : loaded->report.damage) {
-    if (in_use && finding.first_offset > log.log_end) continue;  // written since the description
+    // Written since the description.
+    if (partition.in_use && finding.first_offset > log.log_end) continue;
     const Error error = make_error(ErrorCode::kDamaged, finding.what)
                             .at(directory_ + '/' + finding.file, finding.position)
                             .with_offset(finding.first_offset);
@@ -150,7 +150,7 @@ Result<Offset> DirectorySource::confirm(const SourceFiles& described) {
     if (segment.base_offset < first_base) continue;
     expected.push_back(segment.base_offset);
     if (segment.base_offset == active_base) continue;
-    const Result<FileStat> stat = files_.stat(segment_path(segment.base_offset));
+    const Result<FileStat> stat = view_.files().stat(segment_path(segment.base_offset));
     if (!stat.ok() && stat.error().code == ErrorCode::kNotFound) continue;  // since the listing
     ONCELOG_TRY(stat.status());
     if (stat->size != segment.bytes || fingerprint_of(*stat) != segment.fingerprint)
@@ -164,7 +164,7 @@ Result<Offset> DirectorySource::confirm(const SourceFiles& described) {
 Result<std::vector<Offset>> DirectorySource::list_base_offsets() const {
   std::set<Offset> bases;
   for (const bool is_first : {true, false}) {
-    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, view_.files().list(directory_));
     for (const DirEntry& entry : entries) {
       const auto name = parse_file_name(entry.name);
       if (!name || name->kind != FileKind::kLog) continue;
@@ -192,7 +192,7 @@ Status DirectorySource::add_sealed_segments(const std::vector<Offset>& bases, Of
                                             SourceLog& log) const {
   for (std::size_t i = 0; i + 1 < bases.size(); ++i) {
     const std::string path = segment_path(bases[i]);
-    const Result<FileStat> listed = files_.stat(path);
+    const Result<FileStat> listed = view_.files().stat(path);
     if (!listed.ok() && listed.error().code == ErrorCode::kNotFound) {
       log.files.segments.clear();  // `confirm` fails unless retention has deleted these too
       continue;
@@ -205,10 +205,10 @@ Status DirectorySource::add_sealed_segments(const std::vector<Offset>& bases, Of
     const bool is_durable = bases[i + 1] <= recovery_point;
     // After a failed sync the bytes may be only in the page cache, and another sync succeeds
     // without writing them.
-    segment.may_hard_link = options_.hard_links && is_durable;
+    segment.may_hard_link = options_.hard_links && is_durable && !view_.is_patched(path);
     segment.has_index_files = is_durable;
-    segment.open = [&files = files_, path, before = *listed]() -> Result<std::shared_ptr<File>> {
-      ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
+    segment.open = [view = view_, path, before = *listed]() -> Result<std::shared_ptr<File>> {
+      ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, view.files().open(path, OpenMode::kRead));
       ONCELOG_TRY_ASSIGN(const FileStat now, file->stat());
       if (now.size == before.size && now.modified_ms == before.modified_ms) return file;
       return make_error(ErrorCode::kNotFound, "the segment was replaced").at(path);
@@ -272,7 +272,7 @@ Status DirectorySource::read_known_end(SourceLog& log) const {
 
 /// Any truncation below the described end removes or rewrites the last batch.
 Result<bool> DirectorySource::is_active_unchanged(Offset base_offset, Offset first_base) const {
-  auto file = files_.open(segment_path(base_offset), OpenMode::kRead);
+  auto file = view_.files().open(segment_path(base_offset), OpenMode::kRead);
   if (!file.ok() && file.error().code == ErrorCode::kNotFound) {
     if (base_offset >= first_base) return false;
     file = active_;

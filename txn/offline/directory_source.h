@@ -15,6 +15,7 @@
 #include "oncelog/partition_directory.h"
 #include "oncelog/result.h"
 
+#include "recovery/inspect/partition_view.h"
 #include "txn/copy/copy_source.h"
 
 namespace oncelog {
@@ -22,9 +23,10 @@ namespace oncelog {
 class DirectorySource final : public CopySource {
  public:
   DirectorySource(FileSystem& files, std::string directory, const CopyOptions& options)
-      : files_(files), directory_(std::move(directory)), options_(options) {}
+      : files_(files), view_(files), directory_(std::move(directory)), options_(options) {}
 
-  /// Covers the whole of each sealed segment, and the active segment's valid batches so far.
+  /// Covers the whole of each sealed segment, and the active segment's valid batches so far,
+  /// including those that are only in a journal.
   /// kDamaged if recovery would keep or save any of the active segment's remaining bytes.
   Result<SourceLog> describe() override;
   Result<Offset> confirm(const SourceFiles& described) override;
@@ -40,7 +42,7 @@ class DirectorySource final : public CopySource {
   Status add_sealed_segments(const std::vector<Offset>& bases, Offset recovery_point,
                              SourceLog& log) const;
   Status add_active_segment(Offset base_offset, Offset recovery_point, SourceLog& log);
-  Status check_against_sidecar(bool in_use, SourceLog& log) const;
+  Status check_against_sidecar(const PartitionDirectory& partition, SourceLog& log) const;
   bool is_persistent(const Error& fault, bool in_use);
   Status read_known_end(SourceLog& log) const;
   Result<bool> is_active_unchanged(Offset base_offset, Offset first_base) const;
@@ -48,6 +50,7 @@ class DirectorySource final : public CopySource {
   std::string segment_path(Offset base_offset) const;
 
   FileSystem& files_;
+  PartitionView view_;  // of the last description
   const std::string directory_;
   const CopyOptions options_;
   std::shared_ptr<File> active_;  // held open, so that it stays readable after retention

@@ -24,15 +24,24 @@ void add_committed_losses(FileSystem& files, LoadedLog& log, Offset high_waterma
     log.report.damage.push_back(std::move(loss));
 }
 
-Result<OfflineLog> load_offline(FileSystem& files, const PartitionDirectory& directory,
+Result<OfflineLog> load_offline(const PartitionView& view, const PartitionDirectory& directory,
                                 const InspectOptions& options) {
+  FileSystem& files = view.files();
   ONCELOG_TRY_ASSIGN(
       LoadedLog log,
-      load_read_only(files, directory.path, checkpointed_state_of(directory), RecoverOptions{}));
+      load_read_only(files, directory.path, view.checkpointed_state(directory), RecoverOptions{}));
   PartitionOffsets offsets;
   std::optional<Offset> known = directory.checkpoints.high_watermark;
   if (known)
     add_committed_losses(files, log, std::min(*known, options.high_watermark.value_or(*known)));
+  if (const Status& journal = view.journal().corruption; !journal.ok()) {
+    log.report.damage.push_back({DamageFinding::Kind::kShort,
+                                 {},
+                                 -1,
+                                 log.log_end,
+                                 kNoOffset,
+                                 describe_journal_corruption(journal.error())});
+  }
   if (options.high_watermark) {
     known = options.high_watermark;
     offsets.high_watermark_source = HighWatermarkSource::kOption;
@@ -46,7 +55,7 @@ Result<OfflineLog> load_offline(FileSystem& files, const PartitionDirectory& dir
   OngoingTxns txns = log.producers.txns();
   txns.on_high_watermark(offsets.high_watermark);
   offsets.last_stable = txns.last_stable(log.log_start, offsets.high_watermark);
-  return OfflineLog{directory, std::move(log), offsets, known};
+  return OfflineLog{directory, std::move(log), offsets, known, view};
 }
 
 }  // namespace
@@ -56,11 +65,12 @@ PartitionInspector::PartitionInspector(FileSystem& files, std::shared_ptr<const 
 
 Result<PartitionInspector> PartitionInspector::open(FileSystem& files, const std::string& path,
                                                     const InspectOptions& options) {
-  const auto load = [&](const PartitionDirectory& now) {
-    return load_offline(files, now, options);
+  const auto load = [&](const PartitionDirectory& now, const PartitionView& view) {
+    return load_offline(view, now, options);
   };
-  ONCELOG_TRY_ASSIGN(OfflineLog loaded, read_with_retries(files, path, load));
-  return PartitionInspector(files, std::make_shared<const OfflineLog>(std::move(loaded)));
+  ONCELOG_TRY_ASSIGN(OfflineLog loaded, read_with_journal(files, path, load));
+  FileSystem& viewed = loaded.view.files();
+  return PartitionInspector(viewed, std::make_shared<const OfflineLog>(std::move(loaded)));
 }
 
 const PartitionDirectory& PartitionInspector::directory() const {

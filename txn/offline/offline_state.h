@@ -6,6 +6,7 @@
 
 #include "oncelog/inspect.h"
 
+#include "recovery/inspect/partition_view.h"
 #include "recovery/plan/recover.h"
 
 namespace oncelog {
@@ -16,6 +17,7 @@ struct OfflineLog {
   PartitionOffsets offsets;
   /// The given or checkpointed high watermark, not clamped to the log.
   std::optional<Offset> known_high_watermark;
+  PartitionView view;  ///< through which `log` was loaded
 };
 
 ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entry);

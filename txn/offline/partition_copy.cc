@@ -9,6 +9,7 @@
 
 #include "index/derived_file.h"
 #include "index/text_files.h"
+#include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
@@ -205,7 +206,10 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   ONCELOG_TRY_ASSIGN(
       result.missing,
       find_lost_partitions(files, listing, std::move(checkpointed).value(), expected));
-  Status copied = copy_listed_partitions(io, listing, data_dir, options, result);
+  JournalCache source_files(options.source_files != nullptr ? *options.source_files : files);
+  CopyOptions cached = options;
+  cached.source_files = &source_files;
+  Status copied = copy_listed_partitions(io, listing, data_dir, cached, result);
   if (copied.ok())
     copied = finish_data_directory(files, listing.data_dir, data_dir, result.missing);
   if (copied.ok()) return result;

@@ -10,11 +10,13 @@
 #include "index/producer_snapshot.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
+#include "recovery/inspect/verify.h"
 #include "recovery/inspect/verify_file.h"
 #include "storage/base/endian.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/offline/offline_state.h"
+#include "txn/offline/segment_view.h"
 
 namespace oncelog {
 namespace {
@@ -84,13 +86,33 @@ bool is_growing(FileSystem& files, const PartitionFile& file) {
   return segments.ok() && !segments->empty() && segments->back().base_offset == file.base_offset;
 }
 
+/// Lists `directory`, and names its files as entries of `shown`.
+Result<std::vector<PartitionFile>> list_files_of_kind(FileSystem& files,
+                                                      const std::string& directory,
+                                                      const std::string& shown,
+                                                      PartitionFileKind kind) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(directory));
+  std::vector<PartitionFile> out;
+  for (const DirEntry& entry : entries) {
+    const auto name = parse_file_name(entry.name);
+    if (entry.type != FileType::kRegular || !name) continue;
+    if (name->kind != file_kind_of(kind) || name->stage != FileStage::kLive) continue;
+    const auto stat = files.stat(directory + '/' + entry.name);
+    if (!stat.ok() && stat.error().code == ErrorCode::kNotFound) continue;  // deleted concurrently
+    ONCELOG_TRY(stat.status());
+    out.push_back({shown + '/' + entry.name, name->base_offset, stat->size});
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<IdentifiedFile> identify_file(FileSystem& files, const std::string& path) {
   using enum PartitionFileKind;
   IdentifiedFile out;
   ONCELOG_TRY_ASSIGN(out.file.path, files.absolute_path(path));
-  ONCELOG_TRY_ASSIGN(const FileStat stat, files.stat(out.file.path));
+  ONCELOG_TRY_ASSIGN(const SegmentView viewed, view_segment(files, out.file.path));
+  ONCELOG_TRY_ASSIGN(const FileStat stat, viewed.view.files().stat(viewed.path));
   if (stat.type != FileType::kRegular)
     return make_error(ErrorCode::kInvalidArgument, "not a regular file").at(path);
   out.file.size = stat.size;
@@ -119,9 +141,13 @@ Result<VerifyReport> verify_file(FileSystem& files, const std::string& path,
                                  const VerifyOptions& options) {
   ONCELOG_TRY_ASSIGN(const IdentifiedFile found, identify_file(files, path));
   const PartitionFile& file = found.file;
-  auto report = verify_single_file(
-      files, {file.path, file_kind_of(found.kind), file.base_offset, found.growing}, options);
-  if (report.ok()) report->directory.path = file.path.substr(0, file.path.rfind('/'));
+  ONCELOG_TRY_ASSIGN(const SegmentView viewed, view_segment(files, file.path));
+  ONCELOG_TRY_ASSIGN(VerifyReport report, verify_single_file(viewed.view.files(),
+                                                             {viewed.path, file_kind_of(found.kind),
+                                                              file.base_offset, found.growing},
+                                                             options));
+  report.directory.path = file.path.substr(0, file.path.rfind('/'));
+  add_journal_finding(viewed.journal_corruption, report);
   return report;
 }
 
@@ -132,19 +158,11 @@ std::string PartitionFile::name() const {
 Result<std::vector<PartitionFile>> list_partition_files(FileSystem& files,
                                                         const std::string& directory,
                                                         PartitionFileKind kind) {
-  ONCELOG_TRY_ASSIGN(const auto entries, files.list(directory));
-  std::vector<PartitionFile> out;
-  for (const DirEntry& entry : entries) {
-    const auto name = parse_file_name(entry.name);
-    if (entry.type != FileType::kRegular || !name) continue;
-    if (name->kind != file_kind_of(kind) || name->stage != FileStage::kLive) continue;
-    std::string path = directory + '/' + entry.name;
-    const auto stat = files.stat(path);
-    if (!stat.ok() && stat.error().code == ErrorCode::kNotFound) continue;  // deleted concurrently
-    ONCELOG_TRY(stat.status());
-    out.push_back({std::move(path), name->base_offset, stat->size});
-  }
-  return out;
+  if (kind != PartitionFileKind::kLog) return list_files_of_kind(files, directory, directory, kind);
+  ONCELOG_TRY_ASSIGN(const auto partition, find_journaled_partition(files, directory));
+  if (!partition) return list_files_of_kind(files, directory, directory, kind);
+  ONCELOG_TRY_ASSIGN(const PartitionView view, PartitionView::open(files, *partition));
+  return list_files_of_kind(view.files(), partition->path, directory, kind);
 }
 
 Result<IndexContents<OffsetIndexRow>> read_offset_index_file(FileSystem& files,

@@ -4,8 +4,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/partition_directory.h"
+#include "recovery/inspect/partition_view.h"
 #include "recovery/inspect/repair.h"
+#include "recovery/inspect/verify.h"
 #include "storage/base/assert.h"
 #include "txn/offline/repair_session.h"
 #include "txn/offline/truncation_survey.h"
@@ -142,12 +145,15 @@ Result<RepairPlan> plan_repair(FileSystem& files, const std::string& path,
   RepairPlan plan;
   plan.options_ = options;
   plan.report_.data_dir = listing.data_dir;
+  JournalCache cached(files);
   for (const std::string& partition : listing.partitions) {
     ONCELOG_TRY_ASSIGN(const PartitionDirectory directory, find_repairable(files, partition));
+    ONCELOG_TRY_ASSIGN(const PartitionView view, PartitionView::open(cached, directory));
     ONCELOG_TRY_ASSIGN(
         const Repair repair,
-        plan_log_repair(files, directory.path, checkpointed_state_of(directory), parsed));
-    ONCELOG_TRY_ASSIGN(PartitionRepair described, describe_repair(files, directory, repair));
+        plan_log_repair(view.files(), directory.path, view.checkpointed_state(directory), parsed));
+    ONCELOG_TRY_ASSIGN(PartitionRepair described, describe_repair(view.files(), directory, repair));
+    add_journal_finding(view.journal().corruption, described.before);
     plan.report_.partitions.push_back(std::move(described));
   }
   return plan;

@@ -8,6 +8,7 @@
 #include "oncelog/inspect.h"
 #include "oncelog/internal_partitions.h"
 
+#include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/partition_directory.h"
 #include "txn/records/name_partition.h"
 #include "txn/records/txn_log_records.h"
@@ -115,16 +116,15 @@ const TransactionLogEntry* TransactionLogContents::find(ProducerId producer_id) 
 
 OpenTxnStatus TransactionLogContents::status_of(const TopicPartition& partition,
                                                 ProducerId producer_id, ProducerEpoch epoch) const {
-  const auto untracked = has_pending_journal ? OpenTxnStatus::kUnknown : OpenTxnStatus::kHanging;
   const TransactionLogEntry* const entry = find(producer_id);
-  if (entry == nullptr) return complete ? untracked : OpenTxnStatus::kUnknown;
-  if (entry->producer_id != producer_id) return untracked;
+  if (entry == nullptr) return complete ? OpenTxnStatus::kHanging : OpenTxnStatus::kUnknown;
+  if (entry->producer_id != producer_id) return OpenTxnStatus::kHanging;
   // The coordinator stores an epoch before a producer can use it, so this replica is lagging.
   if (entry->producer_epoch < epoch) return OpenTxnStatus::kUnknown;
-  if (std::ranges::count(entry->partitions, partition) == 0) return untracked;
+  if (std::ranges::count(entry->partitions, partition) == 0) return OpenTxnStatus::kHanging;
   if (entry->state == TransactionState::kOngoing) return OpenTxnStatus::kRunning;
   const bool commits = entry->state == TransactionState::kPrepareCommit;
-  if (!commits && entry->state != TransactionState::kPrepareAbort) return untracked;
+  if (!commits && entry->state != TransactionState::kPrepareAbort) return OpenTxnStatus::kHanging;
   // Version 2 stores the decision with the bumped epoch, which the next transaction then uses.
   if (entry->transaction_version >= 2 && entry->producer_epoch == epoch)
     return OpenTxnStatus::kUnknown;
@@ -134,12 +134,13 @@ OpenTxnStatus TransactionLogContents::status_of(const TopicPartition& partition,
 Result<TransactionLogContents> read_transaction_log(FileSystem& files,
                                                     const std::vector<std::string>& data_dirs) {
   TransactionLogContents out;
+  JournalCache cached(files);
   for (const std::string& data_dir : data_dirs) {
     ONCELOG_TRY_ASSIGN(const auto listed, files.list(data_dir));
     for (const DirEntry& entry : listed) {
       const auto name = parse_partition_name(entry.name);
       if (name && name->topic == kTransactionLogTopic)
-        add_coordinator_partition(files, data_dir + '/' + entry.name, name->partition, out);
+        add_coordinator_partition(cached, data_dir + '/' + entry.name, name->partition, out);
     }
   }
   std::ranges::sort(out.partitions);

@@ -36,8 +36,9 @@ struct PartitionDirectory {
   std::optional<TopicPartition> name;
   PartitionCheckpoints checkpoints;
   bool in_use = false;  ///< a broker or Store holds the data directory's lock
-  /// The data directory has a shared journal. Unless `in_use`, a crash left it, and it may hold
-  /// acknowledged batches that the segments lack. Opening and closing a Store replays it.
+  /// The data directory has a shared journal, which may hold acknowledged batches that the segment
+  /// files lack. The offline API reads them too. Unless `in_use`, a crash left the journal; opening
+  /// and closing a Store replays it.
   bool has_journal = false;
   std::vector<std::string> notes;  ///< one message per checkpoint file that was ignored
   std::vector<Error> read_errors;  ///< the I/O errors among them
@@ -64,6 +65,8 @@ struct PartitionListing {
   /// The skipped paths that are named like a partition but are not directories, such as broken
   /// links.
   std::vector<std::string> unreadable = {};
+  /// The skipped paths that only prevent Kafka from starting before a journal is replayed.
+  std::vector<std::string> journal_guards = {};
 };
 
 /// Lists the partition at `path`, or the partitions of the data directory at `path`. Errors:

@@ -52,11 +52,22 @@ class LeftJournal : public ::testing::Test {
   TemporaryDirectory root_ = TemporaryDirectory::make("oncelog-journal").value();
 };
 
-TEST_F(LeftJournal, IsToldOfByWhoReadsBesideIt) {
+TEST_F(LeftJournal, ReadersReportBatchesThatDoNotContinueTheLog) {
   const std::string log = at("data/t-0");
   for (const std::string& command :
        {"state " + log, "explain-lso " + log, "consume " + log, "compare " + log + " " + log,
-        "checkpoint " + log + " " + at("copy"), "view " + log + " -o " + at("page")}) {
+        "checkpoint " + log + " " + at("copy")}) {
+    const ProgramRun run = run_program(command);
+    EXPECT_EQ(run.exit_code, 1) << command << ": " << run.errors;
+    EXPECT_NE(run.errors.find("do not continue this log"), std::string::npos) << command;
+  }
+}
+
+TEST_F(LeftJournal, ReadersOfAnotherLogMentionIt) {
+  const std::string log = at("data/other-0");
+  for (const std::string& command :
+       {"state " + log, "explain-lso " + log, "consume " + log, "compare " + log + " " + log,
+        "view " + log + " -o " + at("page")}) {
     const ProgramRun run = run_program(command);
     EXPECT_EQ(run.exit_code, 0) << command << ": " << run.errors;
     EXPECT_NE(run.errors.find("oncelog.journal was left by a crash"), std::string::npos) << command;
@@ -72,7 +83,7 @@ TEST_F(LeftJournal, WhatDoesNotBelongToItsLogIsToldOfByWhoAppliesIt) {
 }
 
 TEST_F(LeftJournal, RecoverUnblocksARestoreIntoADirectoryWithoutPartitions) {
-  ASSERT_EQ(run_program("checkpoint " + at("data/t-0") + " " + at("backup")).exit_code, 0);
+  ASSERT_EQ(run_program("checkpoint " + at("data/t-0") + " " + at("backup")).exit_code, 1);
   std::filesystem::remove_all(at("data/t-0"));
   std::filesystem::remove_all(at("data/other-0"));
   const std::string restore = "checkpoint " + at("backup/t-0") + " " + at("data");

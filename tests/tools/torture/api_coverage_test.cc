@@ -67,7 +67,7 @@ Names read_only_functions() {
     find_partition list_partitions list_partition_files identify_file find_absent_partitions
     verify_partition verify_file verify_meta_properties plan_repair view_with_journal
     read_offset_index_file read_time_index_file read_txn_index_file read_snapshot_file
-    read_transaction_log list_recorded_losses
+    read_transaction_log list_recorded_losses with_journal_cache
 
     apply_config validate visible_records decode_internal_record relabel_batch to_string
     parse_partition_name exceeds_decode_limit LatencyHistogram::bucket_end_ns)");

@@ -148,19 +148,19 @@ TEST_F(DirectoryCopy, ReportsASegmentThatARunningLogHasLost) {
   EXPECT_TRUE(machine_.paths_with("backup/t-0/oncelog.sidecar").empty());
 }
 
-TEST_F(DirectoryCopy, ReportsRecordsThatAreOnlyInAJournal) {
+TEST_F(DirectoryCopy, IncludesRecordsThatAreOnlyInAJournal) {
   machine_.options().commit = CommitStrategy::kSharedJournal;
   machine_.options().journal_logs_min = 1;
   start_with_batches(5);
   machine_.kill();
-  EXPECT_FALSE(copy("/killed").value().corruption.has_value());
+  EXPECT_EQ(copy("/killed").value().log_end, 5);
   machine_.lose_power();
 
   const Result<PartitionCopy> copied = copy();
 
   ASSERT_OK(copied);
-  EXPECT_LT(copied->log_end, 5);
-  EXPECT_EQ(copied->corruption.value_or(Error{}).path, "/a/oncelog.journal");
+  EXPECT_EQ(copied->log_end, 5);
+  EXPECT_FALSE(copied->corruption.has_value());
 }
 
 TEST_F(DirectoryCopy, NeverCopiesTheObsoleteSourceOfAMove) {

@@ -54,7 +54,8 @@ struct RecordReadOptions {
 };
 
 /// A partition as recovery would load it, computed in memory. It takes no lock and modifies
-/// nothing, so a broker may be running. Later appends are not visible: open a new inspector.
+/// nothing, so a broker may be running. It has every record that was acknowledged before `open`,
+/// even if only a journal holds it. For later appends, open a new inspector.
 ///
 /// Calls that return a Result read files. Besides the errors listed, they can fail with kIo, or
 /// with kNotFound if a concurrent writer deleted a file; open a new inspector to continue.
@@ -72,7 +73,8 @@ class PartitionInspector {
   const PartitionDirectory& directory() const;
   const PartitionOffsets& offsets() const;
   /// What loading found. Loading may skip checkpointed data; `verify_partition` reads all of it.
-  /// `damage` also lists data that is missing below the checkpointed high watermark.
+  /// `damage` also lists data that is missing below the checkpointed high watermark, and a
+  /// corrupt journal.
   const RecoveryReport& recovery_report() const;
   /// Sorted by first offset.
   std::vector<OpenTxnInfo> open_transactions() const;

@@ -1,4 +1,7 @@
-// Reads a crashed data directory as if its journal had been replayed, without modifying it.
+// Reads a data directory as if its journals had been replayed, without modifying it.
+//
+// Every call of the offline API does that by itself, for the partition that it reads. This header
+// is for programs that read many partitions, or that read segment files with their own code.
 #pragma once
 
 #include <map>
@@ -12,7 +15,8 @@
 namespace oncelog {
 
 struct JournalView {
-  /// A read-only file system for the offline API, in which segments contain the journal's batches.
+  /// A read-only file system in which the segments contain the journals' batches, and the data
+  /// directory has no journal.
   std::shared_ptr<FileSystem> files;
   /// Offsets below these were acknowledged. A log that ends earlier has lost data.
   std::map<TopicPartition, Offset> durable_ends;
@@ -25,5 +29,11 @@ struct JournalView {
 /// - kIo, kDiskFull: a read, or a write to `scratch`, failed.
 Result<JournalView> view_with_journal(FileSystem& files, const std::string& data_dir,
                                       std::shared_ptr<File> scratch);
+
+/// Returns `files` with an index of the journals that are read through it. Pass it to the offline
+/// API in place of `files`: a journal is then scanned once instead of once per call, and later
+/// calls read only its new frames. The results are the same, also while a store is running. The
+/// index takes 56 bytes per entry. `files` must outlive the result, which any thread may use.
+std::shared_ptr<FileSystem> with_journal_cache(FileSystem& files);
 
 }  // namespace oncelog

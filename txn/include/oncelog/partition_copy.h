@@ -43,16 +43,16 @@ struct CopyOptions {
   /// Hard-link sealed segments where possible. Corruption, or a truncation by Kafka, then affects
   /// both the source and the copy.
   bool hard_links = false;
-  /// Read the source through this file system, such as that of a JournalView. The caller is then
-  /// responsible for records that are only in a journal.
+  /// Read the source through this file system, such as one from oncelog/journal_view.h.
   FileSystem* source_files = nullptr;
 };
 
 /// Copies the partition at `path` into `data_dir`, which is created if missing. The copy is
-/// independent of the source, and uses reflinks where possible. Every batch is checked and the
-/// derived files are written; then the copy appears atomically, and is durable on return. It may
-/// lack segments that retention deletes meanwhile. `data_dir` keeps its clean-shutdown marker
-/// unless the copy is corrupt. Blocks. Errors:
+/// independent of the source, uses reflinks where possible, and includes the batches that are only
+/// in the source's journal. Every batch is checked and the derived files are written; then the copy
+/// appears atomically, and is durable on return. It may lack segments that retention deletes
+/// meanwhile. `data_dir` keeps its clean-shutdown marker unless the copy is corrupt. Blocks.
+/// Errors:
 /// - those of `find_partition` (oncelog/partition_directory.h).
 /// - kInvalidArgument: the source is not named <topic>-<partition>, or is the obsolete copy of a
 /// log

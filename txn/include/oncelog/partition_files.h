@@ -1,7 +1,10 @@
-// Reads individual segment, index and snapshot files exactly as they are stored.
+// Reads individual segment, index and snapshot files as they are stored.
 //
 // Nothing here depends on the rest of the partition, so it also works on a log that cannot be
 // loaded. For the log as recovery would see it, use oncelog/inspect.h.
+//
+// A segment includes its batches that are only in the data directory's journal, so it can be longer
+// than its file, or have no file yet. See oncelog/journal_view.h to read many segments faster.
 //
 // THREADS  any thread. Calls block, take no lock and modify nothing. Besides the errors listed,
 // every read can fail with kIo, or with kNotFound if a concurrent writer deleted the file.
@@ -110,7 +113,8 @@ class BatchScanner {
   ~BatchScanner();
 
   /// The next batch, or nothing at the end of the file or at invalid bytes. After an error, open a
-  /// new scanner.
+  /// new scanner. Without an `end_position`, a log's last segment ends with kDamaged if the journal
+  /// is corrupt, because acknowledged batches may be missing.
   Result<std::optional<SegmentBatch>> next();
   /// Set if `next` stopped before the end of the file.
   std::optional<InvalidBytes> invalid() const;

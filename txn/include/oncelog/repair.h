@@ -86,7 +86,7 @@ class RepairPlan {
 };
 
 /// Plans the repair of a partition directory, or of every partition in a data directory. Reads all
-/// batches, takes no lock and modifies nothing. Errors:
+/// batches, including those that are only in a journal, takes no lock and modifies nothing. Errors:
 /// - those of `list_partitions`.
 /// - kInvalidArgument: a directory is not named <topic>-<partition>, or `topic_id` is invalid.
 /// - kDamaged: meta.properties is malformed.

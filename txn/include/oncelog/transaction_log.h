@@ -51,7 +51,7 @@ struct TransactionLogContents {
   std::vector<Error> errors;
   /// Every partition of the topic was read, so an id without an entry has no coordinator.
   bool complete = false;
-  /// A crash left a journal, which may hold later records. No transaction is then called hanging.
+  /// A crash left a journal. Its records are included in `entries`.
   bool has_pending_journal = false;
 
   /// The entry with this current or previous producer id, or null.

@@ -96,6 +96,13 @@ public final class Kafka implements Broker {
     return this;
   }
 
+  /** Starts a node that is expected to fail, and waits for its exit. */
+  public Outcome startAndAwaitExit() throws Exception {
+    launch(Jvm.command());
+    Wait.until("the exit of Kafka", () -> !process.isAlive());
+    return process.await();
+  }
+
   /** Starts the node with the given command line, up to the main class. */
   public Kafka startWith(String... jvm) throws Exception {
     launch(List.of(jvm));
