@@ -338,8 +338,9 @@ TEST(JournalOfAStore, ReadersSeeEachAcknowledgedRecordWhileItRunsAndAfterAKill) 
   log.reset();
   sim.kill();
 
-  ASSERT_TRUE(list_partitions(reader.files(), "data").value().has_journal);
-  expect_readers_see(reader.files(), 14);
+  SimIo later(disk);
+  ASSERT_TRUE(list_partitions(later.files(), "data").value().has_journal);
+  expect_readers_see(later.files(), 14);
 }
 
 }  // namespace
