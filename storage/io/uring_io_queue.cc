@@ -305,7 +305,8 @@ void UringIoQueue::finish(std::uint64_t token, std::int64_t result,
   ONCELOG_ASSERT(in_kernel_ > 0);
   --in_kernel_;
   if ((token & kLinkedSync) != 0) {
-    operation.sync_result = result;
+    // A partial submission breaks the link, and a sync that ends first has not covered the write.
+    if (result < 0 || operation.entries_in_kernel == 1) operation.sync_result = result;
   } else {
     operation.result = result;
   }

@@ -30,7 +30,9 @@ void FrameWaiters::on_durable(std::uint64_t frame) {
 void FrameWaiters::collect_syncs() {
   std::erase_if(syncing_, [this](const Waiter& waiter) {
     const JournalClient* const client = waiter.log->client();
-    if (client != nullptr && client->is_durable(waiter.end)) return true;
+    if (client != nullptr ? client->is_durable(waiter.end)
+                          : waiter.log->acknowledged_end() >= waiter.end.offset)
+      return true;
     if (waiter.log->is_healthy()) return false;
     loss_ = make_error(ErrorCode::kIo, "the journal failed, and " +
                                            to_string(waiter.log->name().partition) +

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "txn/shard/shard_calls.h"
-
 namespace oncelog {
 namespace {
 
@@ -105,6 +104,11 @@ Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t
     for (const TopicPartition& name : names) {
       const std::shared_ptr<LogCore> log = store.find(name).open;
       if (log == nullptr) return make_error(ErrorCode::kNotOpen, "the store was closed");
+      // A coordinator that was closed may have left records that readers cannot see yet.
+      if (store.uses_journal()) {
+        ONCELOG_TRY(
+            wait_for_status(log->route(), [&log](const Done& done) { log->make_durable(done); }));
+      }
       ONCELOG_TRY(load(log));
     }
   }
