@@ -33,8 +33,8 @@ class RingQueue {
   /// REQUIRES: !empty()
   void pop_front() {
     front() = T{};
-    begin_ = (begin_ + 1) & (slots_.size() - 1);
-    --size_;
+    // A queue that is mostly empty then keeps to one slot, which is more likely to be cached.
+    begin_ = --size_ == 0 ? 0 : (begin_ + 1) & (slots_.size() - 1);
   }
 
  private:

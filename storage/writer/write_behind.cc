@@ -47,7 +47,7 @@ bool SegmentWriter::stage_group() {
     return false;
   }
   bool is_wanted_durable = false;
-  const std::int64_t bytes = take_group(group_buffers_, is_wanted_durable);
+  const std::int64_t bytes = take_group(journal_router_.group_bytes_wanted(), is_wanted_durable);
   if (bytes == 0) return false;
   const std::int64_t begin = position_;
   for (const Buffer& batches : group_buffers_) {
@@ -117,7 +117,8 @@ void SegmentWriter::end_frame() {
   journal_router_.on_frame_done();
   notify_and_submit();
   // In the middle of a fallback, later frames wait for a sync that this writer will not do.
-  if (failure_after_frames_ && (!journal_router_.has_pending_frames() || !may_stage())) {
+  if (failure_after_frames_ &&
+      (!journal_router_.has_pending_frames() || !journal_router_.takes(0))) {
     const Error failure = *failure_after_frames_;
     abandon(failure);
     owner_.on_writer_failed(failure);

@@ -409,7 +409,8 @@ void Appender::on_progress() {
       env_.shard->at_round_end(self, [this] { tail_.writer().pump(); });
     });
   }
-  tasks_.check_idle();
+  const bool is_journaled = tail_.ends().file_end() < tail_.ends().staged_end();
+  tasks_.check_idle(is_journaled ? last_append_ns_ + kJournalTickNs : kNextTick);
 }
 
 void Appender::resume() {
@@ -474,7 +475,8 @@ void Appender::on_writer_failed(const Error& error) {
 }
 
 void Appender::stop(const Error& why) {
-  if (lifecycle_.is_open() && tail_.writer().fail_after_frames(why))
+  const bool can_reload = lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading);
+  if (can_reload && tail_.writer().fail_after_frames(why))
     return lifecycle_.transition(LogPhase::kReloading);
   tail_.writer().abandon(why);
   on_writer_failed(why);

@@ -69,6 +69,8 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
   if (is_due || (sidecar_.is_stale() && idle_ns >= kSidecarIdleNs)) save_sidecar({});
 
   const std::int64_t next_ns = checkpoint_high_watermark(now);
+  if (idle_ns < kIdleNs && ends.file_end() < ends.staged_end())
+    return std::min(next_ns, last_append_ns + kJournalTickNs);
   if (idle_ns < kIdleNs || unsynced_since_ns_) return kNextTick;
   if (idle_ns < kTrimIdleNs) return std::min(next_ns, last_append_ns + kTrimIdleNs);
   return sidecar_.is_stale() ? std::min(next_ns, last_append_ns + kSidecarIdleNs) : next_ns;

@@ -36,7 +36,8 @@ class InFlightIo {
   bool has_unsubmitted() const { return !unsubmitted_.empty(); }
   /// Whether there is exactly one request, which a waiting `poll` would run as a blocking call.
   bool has_lone_blocking_call(DriverKind driver) const {
-    return count_ == 1 && has_unsubmitted() && policy_.allows(driver, cost_of(unsubmitted_[0]), 1, 1);
+    return count_ == 1 && has_unsubmitted() &&
+           policy_.allows(driver, cost_of(unsubmitted_[0]), 1, 1);
   }
   BlockingPolicy& policy() { return policy_; }
 

@@ -306,11 +306,16 @@ std::int64_t Shard::bounded_timeout(std::int64_t timeout_ns) const {
   return timeout_ns < 0 ? left : std::min(timeout_ns, left);
 }
 
+/// A lone request, typically the sync after a write or the next journal frame, is submitted before
+/// messages and callbacks run. The next group grows meanwhile. Not in consecutive rounds, or
+/// messages would starve.
+bool Shard::goes_first() const {
+  return in_flight_.has_unsubmitted() && in_flight_.count() == 1 && !io_went_first_;
+}
+
 std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own) {
   driven = this;
-  // Submit a lone request, typically the sync after a write, before messages can start another
-  // write. The next group grows meanwhile. Not in consecutive rounds, or messages would starve.
-  io_went_first_ = in_flight_.has_unsubmitted() && in_flight_.count() == 1 && !io_went_first_;
+  io_went_first_ = goes_first();
   std::size_t handled = 0;
   if (!io_went_first_) {
     handled = run_messages();
@@ -435,7 +440,7 @@ void Shard::thread_main() {
       // Sleeps only while something is in flight: an idle shard's token is free for callers.
       do
         drive_once(has_work() ? -1 : 0, DriverKind::kOwnThread);
-      while (has_work() && callbacks_.empty());
+      while (has_work() && (callbacks_.empty() || goes_first()));
       lock.lock();
       if (Waiter* const next = release_token(false, false)) {  // this thread checks for work itself
         lock.unlock();

@@ -169,6 +169,7 @@ class Shard {
   void drain_callbacks_once();
   void thread_main();
   bool has_work() const;
+  bool goes_first() const;
   Waiter* release_token(bool work_is_left, bool callbacks_are_left);
   void notify_callback_runner();
   void wait_for_token(std::unique_lock<std::mutex>& lock, std::int64_t timeout_ns);

@@ -89,8 +89,8 @@ void LogTasks::when_idle(std::function<void()> then) {
   check_idle();
 }
 
-void LogTasks::check_idle() {
-  timer_.wake();
+void LogTasks::check_idle(std::int64_t wake_ns) {
+  timer_.wake_by(wake_ns);
   if (idle_waiters_.empty() || !idle()) return;
   // Posted, because the caller may be inside the writer, which a waiter may replace.
   for (std::function<void()>& waiter : std::exchange(idle_waiters_, {})) {

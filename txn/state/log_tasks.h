@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -53,8 +54,8 @@ class LogTasks {
 
   /// Runs `then` once nothing is queued, in flight or being saved.
   void when_idle(std::function<void()> then);
-  /// Call when the writer may have become idle. Also wakes the timer.
-  void check_idle();
+  /// Call when the writer may have become idle. Also wakes the timer, by `wake_ns`.
+  void check_idle(std::int64_t wake_ns = kNextTick);
 
  private:
   struct RetriedTask {

@@ -15,6 +15,8 @@ namespace oncelog {
 
 /// The interval of the store's tick, and so the resolution of deadlines.
 inline constexpr std::int64_t kTickMs = 50;
+/// The interval for a busy log whose appends the journal commits. A shard may have thousands.
+inline constexpr std::int64_t kJournalTickNs = 500'000'000;
 /// Deadlines are times of the monotonic clock, or one of these.
 inline constexpr std::int64_t kNextTick = std::numeric_limits<std::int64_t>::min();
 inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
@@ -30,6 +32,10 @@ class LogTimer {
   /// The log has changed, so its deadline is recomputed at the next tick.
   void wake() {
     if (due_ns_ != kNextTick) set(kNextTick);
+  }
+  /// As `wake`, but a deadline that is already set suffices if it is not later than `at_ns`.
+  void wake_by(std::int64_t at_ns) {
+    if (due_ns_ > at_ns) set(at_ns);
   }
 
  private:
