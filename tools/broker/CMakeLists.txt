@@ -10,6 +10,7 @@ add_library(oncelog_broker STATIC
   ../metadata/expected_partitions.cc
   ../metadata/metadata_record.cc
   ../metadata/topic_catalog.cc
+  ../metadata/topic_copies.cc
   ../metadata/topic_file.cc
   ../metadata/topic_id.cc
   apis.cc
@@ -20,6 +21,7 @@ add_library(oncelog_broker STATIC
   client.cc
   configs.cc
   connection.cc
+  data_directories.cc
   event_log.cc
   fetch.cc
   frame_reader.cc
@@ -31,6 +33,7 @@ add_library(oncelog_broker STATIC
   metadata.cc
   net/event_loop.cc
   net/output.cc
+  no_coordinator.cc
   offsets.cc
   produce.cc
   producers.cc

@@ -2,10 +2,13 @@
 #include "tools/broker/broker.h"
 
 #include <algorithm>
+#include <functional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "tools/broker/ask.h"
+#include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/stray_partitions.h"
@@ -13,9 +16,33 @@
 namespace oncelog::tools::broker {
 namespace {
 
-StoreOptions store_options(const BrokerOptions& options) {
+constexpr std::int64_t kJournalMemoryBytes = 32 << 20;  // of all shards together
+constexpr std::int64_t kShardMemoryBytesMin = 1 << 20;
+
+void choose_defaults(BrokerOptions& options) {
+  if (options.offsets_partitions == 0) options.offsets_partitions = options.internal_partitions;
+  if (options.transaction_partitions == 0)
+    options.transaction_partitions = options.internal_partitions;
+  if (options.metadata_dir.empty())
+    options.metadata_dir = find_metadata_dir(options.io->files(), options.data_dirs);
+  // Kafka cannot replay a journal, so it could not take over after a crash.
+  if (!options.commit) {
+    options.commit =
+        options.metadata_dir.empty() ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
+  }
+  if (options.journal_memory_bytes == 0) {
+    const std::int64_t shards = std::ssize(options.data_dirs) * options.shards;
+    options.journal_memory_bytes = std::max(kJournalMemoryBytes / shards, kShardMemoryBytesMin);
+  }
+}
+
+StoreOptions store_options(const BrokerOptions& options, std::function<void()> directory_failed) {
   StoreOptions store;
-  store.data_dirs = {options.data_dir};
+  store.data_dirs = options.data_dirs;
+  store.commit = options.commit.value_or(CommitStrategy::kPerLog);
+  store.shards_per_directory = static_cast<std::size_t>(options.shards);
+  store.journal_bytes_max = options.journal_bytes_max;
+  store.journal_memory_bytes = options.journal_memory_bytes;
   store.io = options.io;
   store.driver = options.driver;
   store.node_id = options.node_id;
@@ -26,8 +53,13 @@ StoreOptions store_options(const BrokerOptions& options) {
   // Active segments may take half of the descriptors, and connections a third.
   store.open_files_max =
       std::clamp<std::size_t>(options.io->files().descriptor_limit() / 16, 8, store.open_files_max);
-  if (options.is_trial) store.reserve_bytes = 0;
-  store.listener = [](const StoreEvent& event) {
+  if (options.is_trial) {
+    store.reserve_bytes = 0;
+    store.commit = CommitStrategy::kPerLog;
+    store.shards_per_directory = 1;
+  }
+  store.listener = [failed = std::move(directory_failed)](const StoreEvent& event) {
+    if (event.kind == StoreEvent::Kind::kDirectoryFailed) failed();
     const bool routine =
         event.kind == StoreEvent::Kind::kRecovered || event.kind == StoreEvent::Kind::kRolled;
     if (!routine) log_line(to_string(event));
@@ -38,13 +70,13 @@ StoreOptions store_options(const BrokerOptions& options) {
 TopicOptions topic_options(const BrokerOptions& options) {
   TopicOptions topics;
   topics.io = options.io;
-  topics.data_dir = options.data_dir;
+  topics.data_dirs = options.data_dirs;
   topics.metadata_dir = options.metadata_dir;
   topics.defaults = options.topic_defaults;
   topics.log = options.log;
   topics.partitions_max = options.partitions_max;
   topics.logs_max = options.logs_max;
-  topics.opens_only_internal = options.is_trial;
+  topics.is_trial = options.is_trial;
   topics.log.txn_verification = true;  // the coordinator asks for it anyway
   const TopicConfig config{{"cleanup.policy", "compact"}, {"segment.bytes", "104857600"}};
   topics.internal.emplace(kOffsetsTopic, TopicEntry{options.offsets_partitions, config});
@@ -62,14 +94,14 @@ Broker::Broker(Loop& loop, BrokerOptions options)
 Broker::~Broker() = default;
 
 Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) {
+  if (options.data_dirs.empty() || options.shards < 1)
+    return make_error(ErrorCode::kInvalidArgument, "a broker needs a data directory and a shard");
   if (!options.io) {
     SystemIoOptions system;
     system.inherit_ownership = true;
     ONCELOG_TRY_ASSIGN(options.io, make_system_io(system));
   }
-  if (options.offsets_partitions == 0) options.offsets_partitions = options.internal_partitions;
-  if (options.transaction_partitions == 0)
-    options.transaction_partitions = options.internal_partitions;
+  choose_defaults(options);
   auto broker = std::make_unique<Broker>(loop, std::move(options));
   const Status started = broker->start();
   if (started.ok()) return broker;
@@ -81,8 +113,19 @@ Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) 
 Status Broker::start() {
   ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> strays,
                      set_strays_aside(topic_options(options_)));
-  ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_)));
-  cluster_id_ = read_meta_property(options_.io->files(), options_.data_dir, "cluster.id");
+  const auto directory_failed = [&loop = loop_, weak = std::weak_ptr(self_)] {
+    if (weak.expired()) return;
+    loop.post([weak] {
+      if (const auto self = weak.lock()) (*self)->check_directories();
+    });
+  };
+  ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_, directory_failed)));
+  const DataDirectories directories = data_directories_of(*store_);
+  offline_directories_ = directories.offline;
+  for (const std::string& data_dir : directories.online) {
+    if (cluster_id_.empty())
+      cluster_id_ = read_meta_property(options_.io->files(), data_dir, "cluster.id");
+  }
   topics_ = std::make_unique<Topics>(loop_, store_, topic_options(options_));
   ONCELOG_TRY(topics_->load());
   // The store may remember a stray's name, which would prevent extending the topic. It finds no
@@ -92,7 +135,41 @@ Status Broker::start() {
     Status forgotten = store_->delete_log(name);
     if (!forgotten.ok() && forgotten.error().code != ErrorCode::kNotFound) return forgotten;
   }
+  if (offline_directories_.empty() || are_internal_topics_online()) return open_coordinators();
+  log_event(Level::kError, "coordinators_offline", "broker",
+            "an internal topic is in an offline data directory; consumer groups and transactions "
+            "are unavailable until the broker starts with that directory");
+  topics_->attach(nullptr);
+  return {};
+}
 
+bool Broker::are_internal_topics_online() const {
+  const auto is_online = [this](std::string_view name) {
+    const Topic* const topic = topics_->find(std::string(name));
+    return topic != nullptr && std::ranges::all_of(topic->partitions, [](const auto& partition) {
+             return partition->log != nullptr;
+           });
+  };
+  return is_online(kOffsetsTopic) && is_online(kTransactionsTopic);
+}
+
+/// Asks on a worker, because the store also reads the free space of the failed disk.
+void Broker::check_directories() {
+  ask(
+      loop_, [store = store_] { return data_directories_of(*store).offline; },
+      [weak = std::weak_ptr(self_)](const std::vector<std::string>& offline) {
+        const auto self = weak.lock();
+        if (!self) return;
+        Broker& broker = **self;
+        for (const std::string& data_dir : offline) {
+          if (std::ranges::count(broker.offline_directories_, data_dir) == 0)
+            broker.offline_directories_.push_back(data_dir);
+          broker.topics_->take_offline(data_dir);
+        }
+      });
+}
+
+Status Broker::open_coordinators() {
   OffsetStoreOptions offsets;
   offsets.partitions = partitions_of(kOffsetsTopic);
   offsets.metadata_bytes_max = options_.offset_metadata_bytes_max;
@@ -120,7 +197,7 @@ std::int32_t Broker::partitions_of(std::string_view topic) const {
 }
 
 Status Broker::close() {
-  const Status decided = coordinator_->close();
+  const Status decided = coordinator_ ? coordinator_->close() : Status();
   const Status closed = store_->close();
   return decided.ok() ? closed : decided;
 }

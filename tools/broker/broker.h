@@ -1,11 +1,13 @@
-// The broker: one node on one data directory, made of the library's public parts.
+// The broker: one node on one or more data directories, made of the library's public parts.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "oncelog/io.h"
 #include "oncelog/log_options.h"
@@ -14,6 +16,7 @@
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
+#include "tools/broker/copied_records.h"
 #include "tools/broker/groups/group.h"
 #include "tools/broker/held_files.h"
 #include "tools/broker/net/loop.h"
@@ -29,7 +32,7 @@ using BrokerSettings = std::map<std::string, std::string>;
 
 /// broker_settings.cc has Kafka's names for these.
 struct BrokerOptions {
-  std::string data_dir;
+  std::vector<std::string> data_dirs;
   std::string host = "127.0.0.1";  ///< clients are told to connect to this address,
   std::int32_t port = 9092;        ///< and this port
   std::int32_t node_id = 0;
@@ -43,8 +46,8 @@ struct BrokerOptions {
   LogOptions log = {};               ///< defaults of topics
   std::shared_ptr<Io> io = nullptr;  ///< null: the machine's
   Driver driver = Driver::kOwnThread;
-  TopicConfig topic_defaults = {};          ///< set by the operator; applied on top of `log`
-  std::string metadata_dir = {};            ///< of Kafka's metadata log; empty: `data_dir`
+  TopicConfig topic_defaults = {};  ///< set by the operator; applied on top of `log`
+  std::string metadata_dir = {};    ///< of Kafka's metadata log; empty: in `data_dirs`, if anywhere
   std::int32_t offsets_partitions = 0;      ///< 0: `internal_partitions`
   std::int32_t transaction_partitions = 0;  ///< 0: `internal_partitions`
   bool delete_topics = true;
@@ -57,6 +60,11 @@ struct BrokerOptions {
   std::int64_t offset_expiry_interval_ms = 600'000;
   GroupOptions group = {};
   CoordinatorOptions coordinator = {};  ///< the partition counts are taken from the topics
+  /// Unset: the shared journal, unless there is a metadata log, with which Kafka may run next.
+  std::optional<CommitStrategy> commit = {};
+  std::int32_t shards = 1;                                            ///< per data directory
+  std::int64_t journal_bytes_max = StoreOptions().journal_bytes_max;  ///< per shard
+  std::int64_t journal_memory_bytes = 0;  ///< per shard; 0: 32 MiB divided among the shards
   /// Only find out whether the broker can start: leave out the partitions of ordinary topics, whose
   /// failure does not prevent that, and the disk space reserve.
   bool is_trial = false;
@@ -73,13 +81,20 @@ class Broker {
   ~Broker();
 
   Loop& loop() { return loop_; }
+  /// With the defaults that depend on the directories filled in.
   const BrokerOptions& options() const { return options_; }
   const std::string& cluster_id() const { return cluster_id_; }
   Topics& topics() { return *topics_; }
   Store& store() { return *store_; }
+  const HeldFiles& held_files() const { return held_files_; }
+  const CopiedRecords& copied_records() const { return copied_records_; }
+  /// As far as the loop has been notified.
+  const std::vector<std::string>& offline_directories() const { return offline_directories_; }
+  /// False if an internal topic was in an offline data directory at startup. The next three
+  /// functions must not be called then.
+  bool has_coordinators() const { return coordinator_ != nullptr; }
   /// For who reads apart from the loop: it may outlive the broker a little.
   const std::shared_ptr<OffsetStore>& offsets() { return offsets_; }
-  const HeldFiles& held_files() const { return held_files_; }
   Groups& groups() { return *groups_; }
   TransactionCoordinator& coordinator() { return *coordinator_; }
   RejectionLog& rejections() { return rejections_; }
@@ -89,11 +104,18 @@ class Broker {
 
  private:
   Status start();
+  Status open_coordinators();
+  bool are_internal_topics_online() const;
+  void check_directories();
   std::int32_t partitions_of(std::string_view topic) const;
 
   Loop& loop_;
   const BrokerOptions options_;
   const HeldFiles held_files_;
+  const CopiedRecords copied_records_;
+  /// Tasks that the store's events post hold it weakly, because they can outlive the broker.
+  const std::shared_ptr<Broker* const> self_ = std::make_shared<Broker* const>(this);
+  std::vector<std::string> offline_directories_;
   std::string cluster_id_;
   std::shared_ptr<Store> store_;
   std::unique_ptr<Topics> topics_;

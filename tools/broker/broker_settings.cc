@@ -18,6 +18,8 @@ namespace {
 using DescribedConfig = DescribeConfigsResponse::Config;
 
 constexpr const char* kMetadataLogDir = "metadata.log.dir";
+constexpr const char* kLogDirs = "log.dirs";
+constexpr const char* kLogDir = "log.dir";  // applies if log.dirs is not set
 
 struct BoundSetting {
   std::string name;
@@ -51,6 +53,8 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
       {"group.initial.rebalance.delay.ms", &options.group.initial_delay_ms},
       {"group.max.session.timeout.ms", &options.group.session_timeout_max_ms, 1},
       {"group.min.session.timeout.ms", &options.group.session_timeout_min_ms, 1},
+      {"journal.bytes.max", &options.journal_bytes_max, 64 << 10},
+      {"journal.memory.bytes", &options.journal_memory_bytes, 16 << 10},
       {"log.cleaner.backoff.ms", &options.compaction_interval_ms, 0, INT32_MAX},
       {"log.cleaner.dedupe.buffer.size", &options.log.cleaner_memory_bytes_max, 1024},
       {"log.cleaner.enable", &options.compaction},
@@ -64,6 +68,7 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
       {"offsets.topic.num.partitions", &options.offsets_partitions, 1, 1000},
       {"producer.id.expiration.check.interval.ms", &options.producer_expiry_interval_ms, 1},
       {"producer.id.expiration.ms", &options.log.producer_expiration_ms, 1},
+      {"shards.per.directory", &options.shards, 1, 64},
       {"transaction.max.timeout.ms", &options.coordinator.timeout_max_ms, 1},
       {"transaction.state.log.num.partitions", &options.transaction_partitions, 1, 1000},
       {"transactional.id.expiration.ms", &options.coordinator.id_expiration_ms, 1, INT32_MAX},
@@ -120,6 +125,19 @@ DescribedConfig describe_setting(const Setting& setting, const TopicConfig& conf
   return out;
 }
 
+Result<std::vector<std::string>> split_directories(const char* name, const std::string& list) {
+  std::vector<std::string> paths;
+  for (std::size_t begin = 0; begin <= list.size();) {
+    const std::size_t end = std::min(list.find(',', begin), list.size());
+    const std::string_view path = trim_blanks(std::string_view(list).substr(begin, end - begin));
+    if (!path.empty()) paths.emplace_back(path);
+    begin = end + 1;
+  }
+  if (!paths.empty()) return paths;
+  return make_error(ErrorCode::kInvalidArgument,
+                    text("{} must list at least one directory, got \"{}\"", name, list));
+}
+
 /// Removes the first line from `rest` and returns it without surrounding blanks.
 std::string_view take_line(std::string_view& rest) {
   const std::string_view line = rest.substr(0, rest.find_first_of("\r\n"));
@@ -162,7 +180,7 @@ Result<BrokerSettings> parse_properties(std::string_view contents) {
 
 bool is_broker_setting(std::string_view name) {
   BrokerOptions options;
-  return name == kMetadataLogDir ||
+  return name == kMetadataLogDir || name == kLogDirs || name == kLogDir ||
          std::ranges::count(kBrokerSynonyms, name, &BrokerSynonym::broker_name) > 0 ||
          std::ranges::count(bind_settings(options), name, &BoundSetting::name) > 0;
 }
@@ -173,6 +191,10 @@ Status apply_settings(BrokerOptions& options, const BrokerSettings& settings) {
       return make_error(ErrorCode::kInvalidArgument, text("unsupported broker setting {}", name));
   }
   if (settings.contains(kMetadataLogDir)) options.metadata_dir = settings.at(kMetadataLogDir);
+  if (const char* const name = settings.contains(kLogDirs) ? kLogDirs : kLogDir;
+      settings.contains(name)) {
+    ONCELOG_TRY_ASSIGN(options.data_dirs, split_directories(name, settings.at(name)));
+  }
   for (const BoundSetting& setting : bind_settings(options)) {
     if (settings.contains(setting.name)) ONCELOG_TRY(setting.assign(settings.at(setting.name)));
   }
@@ -200,7 +222,10 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
   for (const BoundSetting& setting : bind_settings(copy))
     add(setting.name, setting.type(), setting.value());
   add("default.replication.factor", ConfigType::kInt, "1");
-  add("log.dirs", ConfigType::kString, options.data_dir);
+  std::string directories;
+  for (const std::string& path : options.data_dirs)
+    directories += text("{}{}", directories.empty() ? "" : ",", path);
+  add(kLogDirs, ConfigType::kString, directories);
   add("min.insync.replicas", ConfigType::kInt, "1");
   for (const BrokerSynonym& synonym : kBrokerSynonyms) {
     const Setting* const setting = find_topic_setting(synonym.topic_name);

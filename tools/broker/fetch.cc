@@ -1,7 +1,8 @@
 // Fetch: what partitions have for a reader, now or as soon as there is enough of it.
 //
-// The first look may have to read from the disk, and runs where that holds up nobody. Who has
-// waited gets what was just written, and that is in memory.
+// Batches in segment files are sent with sendfile. Finding them may read from the disk, so the
+// first attempt runs on a worker. The newest batches are only in the log's memory: they are copied
+// into the response on the loop, without a system call.
 #include "oncelog/fetch.h"
 
 #include <algorithm>
@@ -21,6 +22,27 @@ constexpr std::int64_t kLookAgainMs = 5;
 /// sealed, its remaining partitions return no records, as they do at the byte limit. While all
 /// responses together exhaust their budget, one such file is enough.
 constexpr std::size_t kSealedFilesMax = 128;
+/// Up to this many bytes before the end of the files are copied together with the batches in
+/// memory. A consumer that is further behind gets file ranges up to that end.
+constexpr std::int64_t kCopiedFileBytesMax = 64 << 10;
+
+/// A new buffer would be allocated and zeroed for every request.
+FetchBuffer& thread_buffer() {
+  thread_local FetchBuffer buffer;
+  return buffer;
+}
+
+/// Estimates the bytes from `wanted.offset` to `end` by the size of the first batch.
+std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
+  const std::int64_t limit = std::exchange(wanted.bytes_max, 0);
+  wanted.at_least_one = true;
+  const Result<FetchPage> first = log.fetch(wanted, thread_buffer());
+  if (!first.ok() || first->next_offset <= wanted.offset) return limit;
+  const double batches = static_cast<double>(end - wanted.offset) /
+                         static_cast<double>(first->next_offset - wanted.offset);
+  const double bytes = std::max(batches, 1.0) * static_cast<double>(first->bytes);
+  return static_cast<std::int64_t>(std::min(bytes, static_cast<double>(INT32_MAX)));
+}
 
 using Wanted = FetchPartitionsRequest::Partition;
 using Found = FetchPartitionsResponse::Partition;
@@ -54,9 +76,11 @@ KafkaError check_divergence(const Log& log, const Wanted& asked, Found& out) {
 class PartitionReader {
  public:
   PartitionReader(const FetchPartitionsRequest& request, std::int16_t version, std::int32_t node,
-                  const HeldFiles& held)
+                  const HeldFiles& held, const CopiedRecords& copied)
       : request_(request),
         held_(held),
+        copied_(copied),
+        copy_bytes_left_(copied.allowance()),
         version_(version),
         node_(node),
         isolation_(request.isolation == 1 ? Isolation::kReadCommitted
@@ -73,13 +97,16 @@ class PartitionReader {
  private:
   KafkaError check(const FetchSource& source, const Wanted& asked, Found& out);
   Result<FetchPage> fetch(const Log& log, const Wanted& asked);
+  FetchRequest choose_form(const Log& log, FetchRequest wanted) const;
+  void take_records(const Log& log, const FetchPage& page, RecordSet& out);
 
   const FetchPartitionsRequest& request_;
   const HeldFiles& held_;
+  const CopiedRecords& copied_;
+  std::int64_t copy_bytes_left_;
   const std::int16_t version_;
   const std::int32_t node_;
   const Isolation isolation_;
-  FetchBuffer buffer_;
   std::int64_t bytes_ = 0;
   std::int64_t available_bytes_ = 0;
   std::size_t sealed_files_ = 0;
@@ -105,6 +132,47 @@ KafkaError PartitionReader::check(const FetchSource& source, const Wanted& asked
   return error == KafkaError::kNone ? check_divergence(*partition->log, asked, out) : error;
 }
 
+/// Chooses between file ranges and bytes, and lowers the byte limit to match. The log serves either
+/// form at any offset, so a wrong estimate or a concurrent write only costs time.
+FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) const {
+  const Offset file_end = log.file_end();
+  if (wanted.offset < file_end) {
+    if (visible_end(log.offsets(), isolation_) <= file_end) return wanted;
+    if (wanted.bytes_max == 0 && !wanted.at_least_one) return wanted;
+    const std::int64_t in_files = estimate_bytes(log, wanted, file_end);
+    if (in_files > std::min({kCopiedFileBytesMax, wanted.bytes_max, copy_bytes_left_})) {
+      wanted.bytes_max = std::min(wanted.bytes_max, in_files);
+      return wanted;
+    }
+  }
+  wanted.file_ranges_only = false;
+  wanted.verify_crc = false;  // the consumer checks it
+  wanted.bytes_max = std::min(wanted.bytes_max, copy_bytes_left_);
+  return wanted;
+}
+
+void PartitionReader::take_records(const Log& log, const FetchPage& page, RecordSet& out) {
+  bytes_ += page.bytes;
+  if (!page.batches().empty()) {
+    out.copied.reserve(static_cast<std::size_t>(page.bytes));
+    for (const RecordBatchView& batch : page.batches())
+      out.copied.insert(out.copied.end(), batch.bytes().begin(), batch.bytes().end());
+    out.charge = copied_.charge(page.bytes);
+    copy_bytes_left_ = std::max<std::int64_t>(copy_bytes_left_ - page.bytes, 0);
+    if (page.bytes > CopiedRecords::kResponseBytesMax) thread_buffer() = FetchBuffer();
+    return;
+  }
+  out.files.assign(page.file_ranges().begin(), page.file_ranges().end());
+  if (out.files.empty()) return;
+  // The active segment is open anyway, unlike the temporary file for batches in memory.
+  const bool ends_in_active =
+      page.next_offset >= page.high_watermark && page.next_offset <= log.file_end();
+  const std::size_t sealed = out.files.size() - (ends_in_active ? 1U : 0U);
+  for (std::size_t i = 0; i < sealed; ++i)
+    out.files[i].file = held_.hold(out.files[i].file);
+  sealed_files_ += sealed;
+}
+
 Result<FetchPage> PartitionReader::fetch(const Log& log, const Wanted& asked) {
   FetchRequest wanted;
   wanted.offset = asked.offset;
@@ -113,10 +181,10 @@ Result<FetchPage> PartitionReader::fetch(const Log& log, const Wanted& asked) {
   wanted.at_least_one = bytes_ == 0;  // else a batch larger than both limits could never be read
   wanted.isolation = isolation_;
   wanted.file_ranges_only = true;
-  Result<FetchPage> page = log.fetch(wanted, buffer_);
+  Result<FetchPage> page = log.fetch(choose_form(log, wanted), thread_buffer());
   if (!page.ok() && page.error().code == ErrorCode::kOffsetGap) {
     wanted.offset = page.error().offset;  // a reader cannot know of it, and goes on behind
-    page = log.fetch(wanted, buffer_);
+    page = log.fetch(choose_form(log, wanted), thread_buffer());
   }
   if (page.ok()) {
     const Offset end =
@@ -138,17 +206,10 @@ Found PartitionReader::read(const FetchSource& source, const Wanted& asked) {
       out.high_watermark = page->high_watermark;
       out.last_stable = page->last_stable_offset;
       out.log_start = page->log_start;
-      out.records.files.assign(page->file_ranges().begin(), page->file_ranges().end());
       if (isolation_ == Isolation::kReadCommitted) out.aborted.emplace();
       for (const AbortedRange& range : page->aborted())
         out.aborted->push_back({range.producer_id, range.first_offset});
-      bytes_ += page->bytes;
-      // The active segment is open anyway.
-      const bool ends_in_active = page->bytes > 0 && page->next_offset >= page->high_watermark;
-      const std::size_t sealed = out.records.files.size() - (ends_in_active ? 1U : 0U);
-      for (std::size_t i = 0; i < sealed; ++i)
-        out.records.files[i].file = held_.hold(out.records.files[i].file);
-      sealed_files_ += sealed;
+      take_records(*source.partition->log, *page, out.records);
     } else {
       out.error = error_of(page.error());
     }
@@ -164,6 +225,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
       : broker_(broker),
         node_(this_broker(broker)),
         held_(broker.held_files()),
+        copied_(broker.copied_records()),
         context_(std::move(context)),
         request_(std::move(request)),
         reply_(std::move(reply)) {}
@@ -196,6 +258,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   Broker& broker_;
   const BrokerNode node_;
   const HeldFiles held_;
+  const CopiedRecords copied_;
   const RequestContext context_;
   const FetchPartitionsRequest request_;
   const Reply<FetchPartitionsResponse> reply_;
@@ -207,7 +270,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
 
 void FetchCall::look(bool may_block) {
   const auto look = std::make_shared<Look>();
-  bool finds_records = false;
+  bool reads_files = false;
   for (const ByTopic<Wanted>& topic : request_.topics) {
     // Resolved on every look: the topic can be deleted and recreated while the request waits.
     const std::string* const name =
@@ -218,14 +281,16 @@ void FetchCall::look(bool may_block) {
         continue;
       }
       const auto partition = broker_.topics().find(*name, asked.partition);
-      finds_records =
-          finds_records || (partition && partition->log &&
-                            visible_end(partition->log->offsets(), isolation()) > asked.offset);
+      if (may_block && !reads_files && partition && partition->log) {
+        const Log& log = *partition->log;
+        reads_files =
+            asked.offset < std::min(visible_end(log.offsets(), isolation()), log.file_end());
+      }
       look->partitions.push_back({partition});
     }
   }
   const auto judge = [self = shared_from_this(), look] { self->judge(look); };
-  if (!may_block || !finds_records) {
+  if (!reads_files) {
     read(*look);
     return judge();
   }
@@ -234,7 +299,7 @@ void FetchCall::look(bool may_block) {
 
 /// Any thread.
 void FetchCall::read(Look& look) const {
-  PartitionReader reader(request_, context_.version, node_.node, held_);
+  PartitionReader reader(request_, context_.version, node_.node, held_, copied_);
   std::size_t next = 0;
   look.response.topics = answer_each(request_.topics, [&](const std::string&, const Wanted& asked) {
     return reader.read(look.partitions[next++], asked);

@@ -34,6 +34,9 @@ constexpr std::int16_t kProduceTransactionsV2From = 12;
 
 /// Per response. A small compressed batch can hold millions of invalid records.
 constexpr std::size_t kRecordErrorsMax = 10'000;
+/// `begin_write` stores the transaction's whole partition list for each partition that it adds.
+/// With more partitions than this in a request, one flush costs less.
+constexpr std::size_t kAddedSinglyMax = 64;
 
 /// Maps coordinator errors to ones that make a client of this version retry, abort or give up.
 KafkaError produce_error(const Error& error, std::int16_t version) {
@@ -82,8 +85,10 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     std::atomic<std::size_t> pending{1};  // one more until all have been started
   };
 
-  void admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome);
+  void admit(const std::string& topic, const Topic* known, std::span<std::byte> bytes,
+             Outcome& outcome);
   void add_all(TransactionalProducer producer);
+  bool shares_journal() const;
   void verify_all();
   void append_all();
   Result<Buffer> batch_of(std::span<std::byte> bytes) const;
@@ -108,21 +113,26 @@ void ProduceCall::run() {
       });
   for (std::size_t i = 0; i < request_.topics.size(); ++i) {
     const ByTopic<ProduceRequest::Partition>& topic = request_.topics[i];
+    const Topic* const known = broker_.topics().find(topic.topic);
+    if (i == 0) slots_.reserve(topic.partitions.size());
     for (std::size_t j = 0; j < topic.partitions.size(); ++j)
-      admit(topic.topic, topic.partitions[j].records.bytes, response_.topics[i].partitions[j]);
+      admit(topic.topic, known, topic.partitions[j].records.bytes,
+            response_.topics[i].partitions[j]);
   }
   if (slots_.empty()) return respond();
   if (request_.transactional_id) return verify_all();
   append_all();
 }
 
-void ProduceCall::admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome) {
+void ProduceCall::admit(const std::string& topic, const Topic* known, std::span<std::byte> bytes,
+                        Outcome& outcome) {
   const auto refuse = [&](KafkaError error, const std::string& reason) {
     reject(topic, outcome, error, reason);
   };
-  Slot slot{broker_.topics().find(topic, outcome.partition), bytes, &outcome};
-  if (!slot.partition)
+  const auto index = static_cast<std::size_t>(outcome.partition);
+  if (known == nullptr || index >= known->partitions.size())
     return refuse(KafkaError::kUnknownTopicOrPartition, "the partition does not exist");
+  Slot slot{known->partitions[index], bytes, &outcome};
   if (request_.acks < -1 || request_.acks > 1)
     return refuse(KafkaError::kInvalidRequiredAcks,
                   text("acks is {}, must be -1, 0 or 1", request_.acks));
@@ -137,11 +147,21 @@ void ProduceCall::admit(const std::string& topic, std::span<std::byte> bytes, Ou
     return refuse(KafkaError::kUnsupportedCompressionType,
                   text("zstd needs Produce version 7, not {}", context_.version));
   }
+  if (request_.transactional_id && !broker_.has_coordinators())
+    return refuse(KafkaError::kNotEnoughReplicas, "the transaction coordinator is offline");
   slots_.push_back(std::move(slot));
 }
 
-/// Adds all partitions to the transaction with one flush of the coordinator's log. `begin_write`
-/// would add them one at a time. It runs after this, and reports any error per partition.
+/// Whether `begin_write` needs no flush, because the coordinator's records precede the batches in
+/// one journal.
+bool ProduceCall::shares_journal() const {
+  const BrokerOptions& options = broker_.options();
+  return options.commit == CommitStrategy::kSharedJournal && options.shards == 1 &&
+         options.data_dirs.size() == 1 && options.log.durability == Durability::kDurable;
+}
+
+/// Adds all partitions to the transaction with one flush of the coordinator's log, where
+/// `begin_write` would flush once for each. That runs after this, and reports errors per partition.
 void ProduceCall::add_all(TransactionalProducer producer) {
   std::vector<TopicPartition> names;
   for (const Slot& slot : slots_) {
@@ -158,7 +178,8 @@ void ProduceCall::verify_all() {
       std::make_shared<Stage>(broker_.loop(), [self = shared_from_this()] { self->append_all(); });
   TransactionalProducer producer{
       *request_.transactional_id, {}, context_.version >= kProduceTransactionsV2From ? 2 : 1};
-  if (producer.transaction_version == 2) add_all(producer);
+  if (producer.transaction_version == 2 && (!shares_journal() || slots_.size() > kAddedSinglyMax))
+    add_all(producer);
   for (Slot& slot : slots_) {
     if (!slot.header || !slot.header->is_transactional()) continue;
     const auto verified = [stage, &slot](const Result<VerificationToken>& guard) {

@@ -1,4 +1,4 @@
-// DescribeLogDirs and ListPartitionReassignments, for one node with one data directory.
+// DescribeLogDirs and ListPartitionReassignments, for one node.
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "tools/broker/ask.h"
 #include "tools/broker/broker.h"
+#include "tools/broker/data_directories.h"
 #include "tools/broker/handlers.h"
 
 namespace oncelog::tools::broker {
@@ -36,21 +37,22 @@ LogsByName requested_logs(const Topics& topics, const DescribeLogDirsRequest& re
 }
 
 /// Blocks.
-DescribeLogDirsResponse::Directory measure_log_dir(FileSystem& files, const std::string& path,
+DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directory,
                                                    const LogsByName& logs) {
   DescribeLogDirsResponse::Directory out;
   std::error_code error;
+  const std::string& path = directory.path;
   out.path = std::filesystem::absolute(path, error).string();
-  const Result<std::int64_t> usable = files.free_bytes(path);
-  if (!usable.ok()) {
+  if (directory.state == DataDirSummary::State::kFailed || directory.free_bytes < 0) {
     out.error = KafkaError::kKafkaStorageError;
     return out;
   }
-  out.usable_bytes = *usable;
+  out.usable_bytes = directory.free_bytes;
   // FileSystem does not report the size of a volume.
   const std::filesystem::space_info space = std::filesystem::space(path, error);
   if (!error) out.total_bytes = static_cast<std::int64_t>(space.capacity);
   for (const auto& [name, log] : logs) {
+    if (data_dir_of(log->directory()) != path) continue;
     const Result<LogState> state = log->state();
     if (!state.ok()) continue;  // deleted or taken offline since the request began
     std::int64_t bytes = 0;
@@ -69,9 +71,12 @@ DescribeLogDirsResponse::Directory measure_log_dir(FileSystem& files, const std:
 
 void describe_log_dirs(Broker& broker, const RequestContext&, DescribeLogDirsRequest request,
                        Reply<DescribeLogDirsResponse> reply) {
-  const auto measure = [io = broker.options().io, path = broker.options().data_dir,
+  const auto measure = [store = broker.store().shared_from_this(),
                         logs = requested_logs(broker.topics(), request)] {
-    return DescribeLogDirsResponse{KafkaError::kNone, {measure_log_dir(io->files(), path, logs)}};
+    DescribeLogDirsResponse response;
+    for (const DataDirSummary& directory : store->data_dirs())
+      response.directories.push_back(measure_log_dir(directory, logs));
+    return response;
   };
   ask(broker.loop(), measure, std::move(reply));
 }

@@ -1,6 +1,7 @@
-// Renames stray partition directories under the data directory's lock.
+// Renames stray partition directories under the locks of their data directories.
 #include "tools/broker/stray_partitions.h"
 
+#include <map>
 #include <memory>
 #include <random>
 #include <string>
@@ -9,6 +10,7 @@
 #include "tools/broker/event_log.h"
 #include "tools/common/text.h"
 #include "tools/metadata/topic_catalog.h"
+#include "tools/metadata/topic_copies.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -22,11 +24,21 @@ std::string stray_name(const TopicPartition& name) {
 }
 
 Result<std::vector<StrayPartition>> find_strays(const TopicOptions& options) {
-  Result<TopicCatalog> catalog =
-      read_topic_catalog(options.io->files(), options.data_dir, options.metadata_dir);
+  FileSystem& files = options.io->files();
+  CatalogSources sources{{}, {}, options.metadata_dir};
+  // The store reports a directory that cannot be listed, or creates it.
+  for (const std::string& data_dir : options.data_dirs) {
+    if (files.list(data_dir).ok()) sources.data_dirs.push_back(data_dir);
+  }
+  if (sources.data_dirs.empty()) return std::vector<StrayPartition>();
+  ONCELOG_TRY_ASSIGN(TopicCopies copies, load_topic_copies(files, sources.data_dirs));
+  sources.stored = std::move(copies.contents);
+  Result<TopicCatalog> catalog = read_topic_catalog(files, std::move(sources));
   if (catalog.ok()) return std::move(catalog->strays);
-  // The data directory may not exist yet. Loading the topics reports any other missing path.
-  if (catalog.error().code == ErrorCode::kNotFound) return std::vector<StrayPartition>();
+  // Loading the topics reports these, unless the store takes the directory offline.
+  const ErrorCode code = catalog.error().code;
+  if (code == ErrorCode::kNotFound || (code == ErrorCode::kIo && options.data_dirs.size() > 1))
+    return std::vector<StrayPartition>();
   return catalog.error();
 }
 
@@ -37,21 +49,28 @@ Result<std::vector<TopicPartition>> set_strays_aside(const TopicOptions& options
   ONCELOG_TRY_ASSIGN(std::vector<StrayPartition> strays, find_strays(options));
   if (strays.empty()) return names;
   FileSystem& files = options.io->files();
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> lock,
-                     files.open(options.data_dir + "/.lock", OpenMode::kCreate));
-  ONCELOG_TRY(lock->lock());
+  std::map<std::string, std::shared_ptr<File>> locks;
+  for (const StrayPartition& stray : strays) {
+    std::shared_ptr<File>& lock = locks[stray.data_dir];
+    if (lock) continue;
+    ONCELOG_TRY_ASSIGN(lock, files.open(stray.data_dir + "/.lock", OpenMode::kCreate));
+    ONCELOG_TRY(lock->lock());
+  }
   ONCELOG_TRY_ASSIGN(strays, find_strays(options));
   for (const StrayPartition& stray : strays) {
-    const std::string path = text("{}/{}", options.data_dir, stray_name(stray.name));
-    ONCELOG_TRY(files.rename(text("{}/{}", options.data_dir, to_string(stray.name)), path));
+    if (!locks.contains(stray.data_dir)) continue;  // it is new; loading the topics reports it
+    const std::string path = text("{}/{}", stray.data_dir, stray_name(stray.name));
+    ONCELOG_TRY(files.rename(text("{}/{}", stray.data_dir, to_string(stray.name)), path));
     log_event(Level::kWarn, "partition_stray", to_string(stray.name),
               text("the directory has the id {} of a deleted topic, and the topic's id is now {}; "
                    "it is not served, and is kept as {}",
                    format_topic_id(stray.id), format_topic_id(stray.current_id), path));
     names.push_back(stray.name);
   }
-  ONCELOG_TRY(files.sync_directory(options.data_dir));
-  ONCELOG_TRY(lock->close());
+  for (const auto& [data_dir, lock] : locks) {
+    ONCELOG_TRY(files.sync_directory(data_dir));
+    ONCELOG_TRY(lock->close());
+  }
   return names;
 }
 

@@ -235,7 +235,7 @@ void delete_topics(Broker& broker, const RequestContext& context, DeleteTopicsRe
       report(result, {KafkaError::kUnknownTopicOrPartition, "the topic was deleted concurrently"});
     if (result.error != KafkaError::kNone) return next();
     broker.topics().remove(result.name, [&broker, &result, next](const Status& status) {
-      if (broker.topics().find(result.name) == nullptr)
+      if (broker.topics().find(result.name) == nullptr && broker.has_coordinators())
         broker.coordinator().forget_absent(result.name);
       report(result, refusal_of(status, KafkaError::kInvalidTopic));
       next();

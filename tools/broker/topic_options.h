@@ -5,6 +5,7 @@
 #include <limits>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "oncelog/io.h"
 #include "oncelog/log_options.h"
@@ -17,14 +18,14 @@ inline constexpr std::int32_t kUnlimitedLogs = std::numeric_limits<std::int32_t>
 
 struct TopicOptions {
   std::shared_ptr<Io> io;
-  std::string data_dir;
-  std::string metadata_dir = {};  ///< of Kafka's metadata log; empty: `data_dir`
+  std::vector<std::string> data_dirs;
+  std::string metadata_dir = {};  ///< of Kafka's metadata log; empty: there is none
   LogOptions log = {};
   TopicConfig defaults = {};               ///< the operator's defaults, applied to `log`
   TopicEntries internal = {};              ///< created if they do not exist
   std::int32_t partitions_max = 10'000;    ///< of one topic
   std::int32_t logs_max = kUnlimitedLogs;  ///< of all topics; checked only for new partitions
-  bool opens_only_internal = false;        ///< the other partitions stay offline
+  bool is_trial = false;  ///< only the internal topics are opened, and no log is moved
 };
 
 }  // namespace oncelog::tools::broker

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
 #include "tools/common/text.h"
 #include "tools/metadata/topic_catalog.h"
@@ -15,7 +16,7 @@
 namespace oncelog::tools::broker {
 namespace {
 
-using PartitionNumbers = std::set<std::int32_t>;
+using PresentPartitions = std::map<std::int32_t, std::string>;  // with their directories
 
 bool is_retention_certain(const TopicEntry& entry, const TopicConfig& defaults,
                           bool was_compacted) {
@@ -53,7 +54,7 @@ void keep_until_configured(const std::string& name, TopicEntry& entry, const Top
 }
 
 /// Empty if all partitions are present.
-std::string describe_missing(std::int32_t count, const PartitionNumbers& present) {
+std::string describe_missing(std::int32_t count, const PresentPartitions& present) {
   constexpr std::int32_t kListedMax = 20;
   std::string list;
   std::int32_t missing = 0;
@@ -68,27 +69,26 @@ std::string describe_missing(std::int32_t count, const PartitionNumbers& present
 
 /// Whether an incomplete internal topic can only be the result of a crash while the library was
 /// creating it.
-bool is_interrupted_creation(const TopicOptions& options, const std::string& name,
-                             const PartitionNumbers& present) {
+bool is_interrupted_creation(const TopicOptions& options, const PresentPartitions& present) {
   FileSystem& files = options.io->files();
-  const bool is_from_zookeeper = !read_meta_property(files, options.data_dir, "broker.id").empty();
-  return !is_from_zookeeper && std::ranges::all_of(present, [&](std::int32_t partition) {
-    const Result<bool> written =
-        was_ever_written(files, text("{}/{}-{}", options.data_dir, name, partition));
+  const bool is_from_zookeeper =
+      !read_meta_property(files, options.data_dirs.front(), "broker.id").empty();
+  return !is_from_zookeeper && std::ranges::all_of(present, [&](const auto& partition) {
+    const Result<bool> written = was_ever_written(files, partition.second);
     return written.ok() && !*written;
   });
 }
 
 Status plan_missing(const TopicOptions& options, const std::string& name,
-                    const PartitionNumbers& present, StartupPlan& plan) {
+                    const PresentPartitions& present, bool is_any_offline, StartupPlan& plan) {
   TopicEntry& entry = plan.current.topics.at(name);
   const std::string missing = describe_missing(entry.partitions, present);
   if (missing.empty()) return {};
-  const auto stored = plan.stored.topics.find(name);
-  const bool is_stored = stored != plan.stored.topics.end();
+  const auto stored = plan.stored.contents.topics.find(name);
+  const bool is_stored = stored != plan.stored.contents.topics.end();
   const auto count = static_cast<std::int32_t>(present.size());
   // Version 0.1.0, which had no ids, stored the new count first and then created the logs in order.
-  if (is_stored && stored->second.id == kNoTopicId && !entry.kafka_config &&
+  if (!is_any_offline && is_stored && stored->second.id == kNoTopicId && !entry.kafka_config &&
       present.lower_bound(count) == present.end()) {
     log_event(Level::kWarn, "partitions_missing", name,
               text("{}; resuming their creation", missing));
@@ -96,11 +96,11 @@ Status plan_missing(const TopicOptions& options, const std::string& name,
     entry.partitions = count;
     return {};
   }
-  if (!options.internal.contains(name)) {
+  if (is_any_offline || !options.internal.contains(name)) {
     log_event(Level::kWarn, "partitions_missing", name, text("{}; they are offline", missing));
     return {};
   }
-  if (!is_stored && entry.adopted && is_interrupted_creation(options, name, present)) {
+  if (!is_stored && entry.adopted && is_interrupted_creation(options, present)) {
     plan.to_add[name] = entry;
     plan.current.creating[name] = std::exchange(entry.partitions, 0);
     return {};
@@ -110,37 +110,58 @@ Status plan_missing(const TopicOptions& options, const std::string& name,
                          "brokers or log directories, or create them as empty directories to start "
                          "without their state",
                          name, missing))
-      .at(options.data_dir);
+      .at(options.data_dirs.front());
+}
+
+Result<std::string> read_cleaner_checkpoints(FileSystem& files,
+                                             const std::vector<std::string>& data_dirs) {
+  std::string all;
+  for (const std::string& data_dir : data_dirs) {
+    const Result<std::string> one = read_text(files, data_dir + "/cleaner-offset-checkpoint");
+    if (!one.ok() && one.error().code != ErrorCode::kNotFound) return one.error();
+    if (one.ok()) all += *one;
+  }
+  return all;
+}
+
+void log_notes(const std::vector<CatalogNote>& notes) {
+  for (const CatalogNote& note : notes)
+    log_event(Level::kWarn, note.event, note.about, note.message);
 }
 
 }  // namespace
 
-Result<StartupPlan> plan_startup(const TopicOptions& options, const std::vector<LogSummary>& logs) {
+Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store) {
   FileSystem& files = options.io->files();
+  const DataDirectories directories = data_directories_of(store);
+  if (directories.online.empty())
+    return make_error(ErrorCode::kIo, "all data directories are offline");
   StartupPlan plan;
-  ONCELOG_TRY_ASSIGN(plan.stored, load_topics(files, options.data_dir));
-  std::vector<TopicPartition> names;
-  names.reserve(logs.size());
-  for (const LogSummary& log : logs)
-    names.push_back(log.name);
-  ONCELOG_TRY_ASSIGN(TopicCatalog catalog,
-                     read_topic_catalog(files, options.data_dir, options.metadata_dir, names));
+  ONCELOG_TRY_ASSIGN(plan.stored, load_topic_copies(files, options.data_dirs, directories.offline));
+  CatalogSources sources{plan.stored.contents, directories.online, options.metadata_dir};
+  if (std::ranges::count(directories.offline, options.metadata_dir) > 0 &&
+      !read_cluster_metadata(files, options.metadata_dir).ok()) {
+    sources.metadata_dir.clear();
+  }
+  std::map<std::string, PresentPartitions> present;
+  for (const LogSummary& log : store.logs()) {
+    sources.logs.push_back(log.name);
+    present[log.name.topic].emplace(log.name.partition, log.directory);
+  }
+  ONCELOG_TRY_ASSIGN(TopicCatalog catalog, read_topic_catalog(files, std::move(sources)));
   if (!catalog.strays.empty()) {
+    const StrayPartition& stray = catalog.strays.front();
     return make_error(ErrorCode::kBusy,
                       "a deleted topic's directory appeared during startup; retry")
-        .at(text("{}/{}", options.data_dir, to_string(catalog.strays.front().name)));
+        .at(text("{}/{}", stray.data_dir, to_string(stray.name)));
   }
-  for (const CatalogNote& note : catalog.notes)
-    log_event(Level::kWarn, note.event, note.about, note.message);
+  log_notes(plan.stored.notes);
+  log_notes(catalog.notes);
   plan.current = {std::move(catalog.topics), std::move(catalog.creating), catalog.metadata_end,
                   std::move(catalog.deleted)};
-  Result<std::string> cleaned = read_text(files, options.data_dir + "/cleaner-offset-checkpoint");
-  if (!cleaned.ok() && cleaned.error().code == ErrorCode::kNotFound) cleaned = std::string();
-  ONCELOG_TRY(cleaned.status());
+  ONCELOG_TRY_ASSIGN(const std::string cleaned,
+                     read_cleaner_checkpoints(files, directories.online));
 
-  std::map<std::string, PartitionNumbers> present;
-  for (const LogSummary& log : logs)
-    present[log.name.topic].insert(log.name.partition);
   for (const auto& [name, internal] : options.internal) {
     if (const auto found = plan.current.topics.find(name); found != plan.current.topics.end()) {
       found->second.config.insert(internal.config.begin(), internal.config.end());
@@ -151,8 +172,8 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const std::vector<
   }
   for (auto& [name, entry] : plan.current.topics) {
     if (entry.deleting) continue;
-    keep_until_configured(name, entry, options.defaults, *cleaned);
-    ONCELOG_TRY(plan_missing(options, name, present[name], plan));
+    keep_until_configured(name, entry, options.defaults, cleaned);
+    ONCELOG_TRY(plan_missing(options, name, present[name], !directories.offline.empty(), plan));
   }
   std::erase_if(plan.current.topics,
                 [](const auto& topic) { return topic.second.partitions == 0; });

@@ -1,4 +1,5 @@
-// Decides at startup which topics a data directory has, and which of them may lose old records.
+// Decides at startup which topics the data directories have, and which of them may lose old
+// records.
 #pragma once
 
 #include <vector>
@@ -7,19 +8,20 @@
 #include "oncelog/store.h"
 
 #include "tools/broker/topic_options.h"
+#include "tools/metadata/topic_copies.h"
 #include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 
 struct StartupPlan {
-  TopicFile stored;     ///< the topics file as it is
+  TopicCopies stored;   ///< the topics file as it is
   TopicFile current;    ///< the topics that exist
   TopicEntries to_add;  ///< topics to create or extend
 };
 
 /// Logs its warnings and modifies nothing. Errors:
-/// - those of `read_topic_catalog`.
-/// - kNotFound: the directory has only a part of an internal topic.
-Result<StartupPlan> plan_startup(const TopicOptions& options, const std::vector<LogSummary>& logs);
+/// - those of `load_topic_copies` and `read_topic_catalog`.
+/// - kNotFound: a part of an internal topic is missing, although no data directory is offline.
+Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store);
 
 }  // namespace oncelog::tools::broker

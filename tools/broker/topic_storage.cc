@@ -6,6 +6,7 @@
 #include <random>
 #include <set>
 
+#include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/topic_config.h"
 #include "tools/broker/topic_startup.h"
@@ -49,11 +50,18 @@ Status begin_leading(Log& log) {
 }  // namespace
 
 Result<std::vector<OpenOutcome>> TopicStorage::load() {
-  ONCELOG_TRY_ASSIGN(StartupPlan plan, plan_startup(options_, store_->logs()));
+  ONCELOG_TRY_ASSIGN(StartupPlan plan, plan_startup(options_, *store_));
   file_ = std::move(plan.current);
-  make_ids_unique(file_.topics, plan.stored.topics);
+  make_ids_unique(file_.topics, plan.stored.contents.topics);
+  run_ = format_topic_id(random_topic_id());
+  history_ = plan.stored.history;
+  const DataDirectories directories = data_directories_of(*store_);
   // A killed process may have replaced the file without syncing the directory.
-  is_saved_ = file_ == plan.stored && options_.io->files().sync_directory(options_.data_dir).ok();
+  is_saved_ = file_ == plan.stored.contents &&
+              std::ranges::all_of(directories.online, [&](const std::string& data_dir) {
+                return std::ranges::count(plan.stored.current_in, data_dir) > 0 &&
+                       options_.io->files().sync_directory(data_dir).ok();
+              });
   for (const auto& [name, count] : std::map(file_.creating))
     static_cast<void>(clean_up(name));
   std::vector<OpenOutcome> logs = open_logs();
@@ -61,7 +69,8 @@ Result<std::vector<OpenOutcome>> TopicStorage::load() {
     const Result<std::vector<OpenOutcome>> added = add_partitions(name, entry);
     if (added.ok()) {
       logs.insert(logs.end(), added->begin(), added->end());
-    } else if (options_.internal.contains(name)) {
+      if (options_.internal.contains(name)) gather_internal(*added);
+    } else if (options_.internal.contains(name) && directories.offline.empty()) {
       return added.error();
     } else {
       log_event(Level::kWarn, "creation_undone", name, to_string(added.error()));
@@ -72,13 +81,23 @@ Result<std::vector<OpenOutcome>> TopicStorage::load() {
   return logs;
 }
 
+/// The coordinators need all their partitions to start, so these should depend on only one disk.
+void TopicStorage::gather_internal(const std::vector<OpenOutcome>& logs) {
+  const std::vector<std::string> online = data_directories_of(*store_).online;
+  if (online.size() < 2 || options_.is_trial) return;
+  for (const OpenOutcome& created : logs) {
+    if (const Status moved = store_->move_log(created.name, online.front()); !moved.ok())
+      log_event(Level::kWarn, "move_failed", to_string(created.name), to_string(moved.error()));
+  }
+}
+
 std::vector<OpenOutcome> TopicStorage::open_logs() {
   std::map<std::string, LogOptions> options;
   for (const auto& [name, entry] : file_.topics) {
     if (!entry.deleting) options[name] = options_of(name, entry.config);
   }
   const auto is_partition = [&](const TopicPartition& name) {
-    if (options_.opens_only_internal && !options_.internal.contains(name.topic)) return false;
+    if (options_.is_trial && !options_.internal.contains(name.topic)) return false;
     return options.contains(name.topic) && name.partition < file_.topics.at(name.topic).partitions;
   };
   std::vector<OpenOutcome> logs = store_->open_logs([&](const TopicPartition& name) {
@@ -96,6 +115,7 @@ std::vector<OpenOutcome> TopicStorage::open_logs() {
 
 void TopicStorage::attach(std::shared_ptr<OffsetStore> offsets) {
   offsets_ = std::move(offsets);
+  is_attached_ = true;
   for (const auto& [name, entry] : TopicEntries(file_.topics)) {
     if (entry.deleting) static_cast<void>(clean_up(name));
   }
@@ -114,14 +134,43 @@ LogOptions TopicStorage::options_of(const std::string& name, const TopicConfig& 
   return options;
 }
 
+/// Runs `step` in every online directory, and succeeds if it does in one. The result is kDiskFull
+/// only if every directory is full.
+Status TopicStorage::in_any_directory(const std::function<Status(const std::string&)>& step) {
+  Status outcome;
+  bool has_succeeded = false;
+  for (const std::string& data_dir : data_directories_of(*store_).online) {
+    const Status status = step(data_dir);
+    has_succeeded = has_succeeded || status.ok();
+    if (!status.ok() && (outcome.ok() || failed_with(outcome, ErrorCode::kDiskFull)))
+      outcome = status;
+  }
+  if (has_succeeded) return {};
+  return outcome.ok() ? make_error(ErrorCode::kIo, "all data directories are offline") : outcome;
+}
+
+Status TopicStorage::write_copies(TopicFile contents) {
+  if (!history_.empty() || store_->data_dirs().size() > 1) count_write(history_, run_);
+  contents.history = history_;
+  outdated_.clear();
+  ONCELOG_TRY(in_any_directory([&](const std::string& data_dir) {
+    Status saved = save_topics(options_.io->files(), data_dir, contents);
+    if (!saved.ok()) outdated_.emplace(data_dir, saved.error());
+    return saved;
+  }));
+  for (const auto& [data_dir, error] : outdated_)
+    log_event(Level::kWarn, "topics_not_saved", data_dir, to_string(error));
+  return {};
+}
+
 Status TopicStorage::save() {
-  if (!is_saved_) ONCELOG_TRY(save_topics(options_.io->files(), options_.data_dir, file_));
+  if (!is_saved_) ONCELOG_TRY(write_copies(file_));
   is_saved_ = true;
   return {};
 }
 
 Status TopicStorage::commit(TopicFile next) {
-  Status saved = save_topics(options_.io->files(), options_.data_dir, next);
+  Status saved = write_copies(next);
   is_saved_ = saved.ok();
   if (saved.ok()) {
     file_ = std::move(next);
@@ -177,6 +226,9 @@ Result<std::vector<OpenOutcome>> TopicStorage::create_logs(const std::string& na
   std::vector<OpenOutcome> logs = store_->create_logs(wanted);
   for (const OpenOutcome& created : logs) {
     ONCELOG_TRY(created.log.status());
+    // An outdated copy could still call an earlier topic of this name deleted.
+    const auto outdated = outdated_.find(data_dir_of((*created.log)->directory()));
+    if (outdated != outdated_.end()) return outdated->second;
     if (!options_.internal.contains(name)) ONCELOG_TRY(begin_leading(**created.log));
   }
   return logs;
@@ -210,8 +262,8 @@ Status TopicStorage::mark_deleted(const std::string& name) {
     return save_deletion(name);
   }
   // A topic that the next start may delete must not accept more records.
-  const Result<TopicFile> on_disk = load_topics(options_.io->files(), options_.data_dir);
-  if (!on_disk.ok() || *on_disk == next) file_ = std::move(next);
+  const Result<TopicCopies> on_disk = load_topic_copies(options_.io->files(), options_.data_dirs);
+  if (!on_disk.ok() || on_disk->contents == next) file_ = std::move(next);
   return committed;
 }
 
@@ -219,14 +271,16 @@ Status TopicStorage::mark_deleted(const std::string& name) {
 Status TopicStorage::save_deletion(const std::string& name) {
   if (Status saved = save(); !failed_with(saved, ErrorCode::kDiskFull)) return saved;
   FileSystem& files = options_.io->files();
-  Status marked = files.open(marker_path(name), OpenMode::kCreate).status();
-  if (marked.ok()) marked = files.sync_directory(options_.data_dir);
+  const Status marked = in_any_directory([&](const std::string& data_dir) -> Status {
+    ONCELOG_TRY(files.open(marker_path(data_dir, name), OpenMode::kCreate).status());
+    return files.sync_directory(data_dir);
+  });
   // Without room even for an empty file, deleting the logs is the only way to get any.
   return failed_with(marked, ErrorCode::kDiskFull) ? Status() : marked;
 }
 
-std::string TopicStorage::marker_path(const std::string& name) const {
-  return text("{}/{}", options_.data_dir, deletion_marker(file_, file_.topics.at(name)));
+std::string TopicStorage::marker_path(const std::string& data_dir, const std::string& name) const {
+  return text("{}/{}", data_dir, deletion_marker(file_, file_.topics.at(name)));
 }
 
 Status TopicStorage::clean_up(const std::string& name) {
@@ -272,20 +326,24 @@ Status TopicStorage::undo_creation(const std::string& name) {
 std::set<TopicId> TopicStorage::ids_of(const std::string& name) const {
   const TopicEntry& entry = file_.topics.at(name);
   std::set<TopicId> ids{entry.id};
-  for (const TopicPartition& partition : logs_between(name, 0, entry.partitions)) {
-    const Result<TopicId> id = read_partition_topic_id(
-        options_.io->files(), text("{}/{}", options_.data_dir, to_string(partition)));
+  for (const LogSummary& log : store_->logs()) {
+    if (log.name.topic != name || log.name.partition >= entry.partitions) continue;
+    const Result<TopicId> id = read_partition_topic_id(options_.io->files(), log.directory);
     if (id.ok()) ids.insert(*id);
   }
   return ids;
 }
 
 Status TopicStorage::finish_deletion(const std::string& name) {
-  if (!offsets_ || !file_.topics.contains(name) || !file_.topics.at(name).deleting) return {};
+  if (!is_attached_ || !file_.topics.contains(name) || !file_.topics.at(name).deleting) return {};
   ONCELOG_TRY(save_deletion(name));
   const std::set<TopicId> ids = ids_of(name);
   const Status deleted =
       delete_logs(name, 0, file_.topics.at(name).partitions, "the topic was deleted");
+  if (!offsets_) {
+    return make_error(ErrorCode::kIo,
+                      "cannot delete the topic's group offsets while the coordinators are offline");
+  }
   ONCELOG_TRY_ASSIGN(const std::size_t removed, offsets_->remove_topic(name));
   if (removed > 0)
     log_event(Level::kInfo, "offsets_deleted", name,
@@ -294,10 +352,11 @@ Status TopicStorage::finish_deletion(const std::string& name) {
   // A restored backup of the topic would have the id in the marker's name, so the marker must not
   // outlive the entry that makes a later start remove it.
   ONCELOG_TRY(save());
-  Status unmarked = options_.io->files().unlink(marker_path(name));
-  if (unmarked.ok() || failed_with(unmarked, ErrorCode::kNotFound))
-    unmarked = options_.io->files().sync_directory(options_.data_dir);
-  ONCELOG_TRY(unmarked);
+  ONCELOG_TRY(in_any_directory([&](const std::string& data_dir) -> Status {
+    Status unmarked = options_.io->files().unlink(marker_path(data_dir, name));
+    if (!unmarked.ok() && !failed_with(unmarked, ErrorCode::kNotFound)) return unmarked;
+    return options_.io->files().sync_directory(data_dir);
+  }));
   TopicFile next = file_;
   next.topics.erase(name);
   for (const TopicId& id : ids)

@@ -1,7 +1,8 @@
 // The durable side of topics: oncelog.topics, the partitions' logs and their group offsets.
 //
 // INVARIANTS
-//   A change commits when the topics file is replaced, and is served only after that.
+//   A change commits when the topics file is replaced in one data directory, and is served only
+//   after that was tried in all that are online. No log is created next to an outdated copy.
 //   The file announces new partitions before their logs exist, and keeps a deleted topic until its
 //   logs and offsets are gone. Leftovers are therefore never adopted, and are removed before the
 //   name is used again.
@@ -9,6 +10,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -34,7 +37,8 @@ class TopicStorage {
   /// Determines the topics, opens their logs and creates the internal topics. Returns an outcome
   /// for each partition that has a directory.
   Result<std::vector<OpenOutcome>> load();
-  /// Resumes interrupted deletions. Call it once, after `load` and before any change.
+  /// Resumes interrupted deletions. Call it once, after `load` and before any change. If
+  /// `offsets` is null, deletions remain unfinished.
   void attach(std::shared_ptr<OffsetStore> offsets);
   const TopicEntries& entries() const { return file_.topics; }
 
@@ -49,11 +53,14 @@ class TopicStorage {
   Status clean_up(const std::string& name);
 
  private:
+  Status in_any_directory(const std::function<Status(const std::string&)>& step);
+  Status write_copies(TopicFile contents);
   Status save();
   Status save_deletion(const std::string& name);
   Status commit(TopicFile next);
   std::vector<OpenOutcome> open_logs();
-  std::string marker_path(const std::string& name) const;
+  std::string marker_path(const std::string& data_dir, const std::string& name) const;
+  void gather_internal(const std::vector<OpenOutcome>& logs);
   LogOptions options_of(const std::string& name, const TopicConfig& config) const;
   Result<std::vector<OpenOutcome>> create_logs(const std::string& name, const TopicEntry& entry,
                                                std::int32_t begin);
@@ -68,8 +75,12 @@ class TopicStorage {
   const std::shared_ptr<Store> store_;
   const TopicOptions options_;
   std::shared_ptr<OffsetStore> offsets_;
+  bool is_attached_ = false;
   TopicFile file_;
-  bool is_saved_ = false;  // the disk is known to hold `file_` durably
+  std::string run_;  // identifies this process in `history_`
+  TopicHistory history_;
+  std::map<std::string, Error> outdated_;  // directories in which the last write failed
+  bool is_saved_ = false;                  // the disk is known to hold `file_` durably
 };
 
 }  // namespace oncelog::tools::broker

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "tools/broker/ask.h"
+#include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/topic_config.h"
 #include "tools/common/text.h"
@@ -52,7 +53,7 @@ Status Topics::load() {
   }
   serve(logs);
   if (std::ssize(logs) > options_.logs_max) {
-    log_event(Level::kWarn, "descriptor_limit_low", options_.data_dir,
+    log_event(Level::kWarn, "descriptor_limit_low", options_.data_dirs.front(),
               text("{} partitions need an open file limit (ulimit -n) of at least {}; below that, "
                    "partitions and connections can fail",
                    logs.size(), 2 * logs.size()));
@@ -70,7 +71,8 @@ void Topics::publish(const std::string& name) {
   for (auto i = static_cast<std::int32_t>(topic.partitions.size()); i < entry.partitions; ++i) {
     auto partition = std::make_shared<Partition>();
     partition->name = {name, i};
-    partition->trouble = make_error(ErrorCode::kIo, "the partition is not in this data directory");
+    partition->trouble =
+        make_error(ErrorCode::kIo, "the partition is in none of the data directories");
     topic.partitions.push_back(std::move(partition));
   }
 }
@@ -86,6 +88,16 @@ void Topics::serve(const std::vector<OpenOutcome>& logs) {
     } else {
       partition.trouble = log.error();
       log_event(Level::kError, "not_served", to_string(name), to_string(log.error()));
+    }
+  }
+}
+
+void Topics::take_offline(const std::string& data_dir) {
+  const Error why = make_error(ErrorCode::kIo, text("the data directory {} is offline", data_dir));
+  for (auto& [name, topic] : topics_) {
+    for (std::shared_ptr<Partition>& partition : topic.partitions) {
+      if (partition->log && data_dir_of(partition->log->directory()) == data_dir)
+        partition = std::make_shared<Partition>(Partition{partition->name, nullptr, nullptr, why});
     }
   }
 }

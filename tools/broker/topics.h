@@ -25,7 +25,8 @@
 
 namespace oncelog::tools::broker {
 
-/// One partition that is served.
+/// One partition that is served. Requests and workers keep it while it may go offline, so it is
+/// replaced then and not modified.
 struct Partition {
   TopicPartition name;
   std::shared_ptr<Log> log;            ///< null: it did not open, and `trouble` says why
@@ -67,6 +68,9 @@ class Topics {
   Status load();
   /// Completes the startup, once the offset store is open.
   void attach(std::shared_ptr<OffsetStore> offsets) { storage_->attach(std::move(offsets)); }
+
+  /// Takes the partitions of a failed data directory offline.
+  void take_offline(const std::string& data_dir);
 
   const std::map<std::string, Topic>& all() const { return topics_; }
   /// Null if there is none; valid until the loop's next task.

@@ -1,4 +1,4 @@
-// `oncelog serve`: a Kafka broker on one data directory.
+// `oncelog serve`: a Kafka broker on one or more data directories.
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -39,7 +39,7 @@ constexpr std::int64_t kPatienceMs = 2'000;
 constexpr unsigned kCloseSecondsMax = 25;
 
 struct ServeArguments {
-  std::string data_dir;
+  std::vector<std::string> data_dirs;
   std::string address;
   std::optional<std::int64_t> port;
   std::string advertised;
@@ -48,7 +48,9 @@ struct ServeArguments {
   std::string config_file;
   std::vector<std::string> overrides;
   std::int64_t connections_max = 10'000;
-  std::int64_t request_memory_mib = 64;
+  std::optional<std::int64_t> request_memory_mib;
+  std::string commit;
+  std::optional<std::int64_t> shards;
   std::string durability;
   bool no_auto_create = false;
 };
@@ -170,7 +172,20 @@ Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments) {
   }
   broker::BrokerOptions options;
   ONCELOG_TRY(broker::apply_settings(options, settings));
-  options.data_dir = arguments.data_dir;
+  if (!arguments.data_dirs.empty()) {
+    if (!options.data_dirs.empty() && options.data_dirs != arguments.data_dirs) {
+      log_event(Level::kWarn, "setting_ignored", "broker",
+                "the directories on the command line take precedence over log.dirs");
+    }
+    options.data_dirs = arguments.data_dirs;
+  }
+  if (options.data_dirs.empty()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "DIR is required unless log.dirs is set with --config or --override");
+  }
+  if (arguments.commit == "journal") options.commit = CommitStrategy::kSharedJournal;
+  if (arguments.commit == "per-log") options.commit = CommitStrategy::kPerLog;
+  if (arguments.shards) options.shards = static_cast<std::int32_t>(*arguments.shards);
   if (arguments.no_auto_create) options.auto_create = false;
   if (arguments.partitions) options.partitions = static_cast<std::int32_t>(*arguments.partitions);
   if (arguments.durability == "written") options.log.durability = Durability::kWritten;
@@ -181,10 +196,13 @@ Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments) {
 /// whatever reason, has changed nothing.
 Status try_start(broker::BrokerOptions options) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<PreviewIo> view, preview_io());
-  options.data_dir = absolute_path(options.data_dir);
-  if (!options.metadata_dir.empty()) options.metadata_dir = absolute_path(options.metadata_dir);
-  const std::string data_dir = options.data_dir;
-  const std::string metadata_dir = options.metadata_dir;
+  for (std::string& data_dir : options.data_dirs)
+    data_dir = absolute_path(data_dir);
+  std::vector<std::string> directories = options.data_dirs;
+  if (!options.metadata_dir.empty()) {
+    options.metadata_dir = absolute_path(options.metadata_dir);
+    directories.push_back(options.metadata_dir);
+  }
   options.io = view;
   options.driver = Driver::kCaller;
   options.is_trial = true;
@@ -194,8 +212,10 @@ Status try_start(broker::BrokerOptions options) {
   if (started.ok()) return started;
   // The view keeps large writes in $TMPDIR, which the real start does not need.
   const Error& error = started.error();
-  const bool is_unrelated = error.sys_errno != 0 && !error.path.starts_with(data_dir) &&
-                            (metadata_dir.empty() || !error.path.starts_with(metadata_dir));
+  const bool is_unrelated =
+      error.sys_errno != 0 && std::ranges::none_of(directories, [&error](const std::string& path) {
+        return error.path.starts_with(path);
+      });
   return is_unrelated ? Status() : started;
 }
 
@@ -208,6 +228,36 @@ Result<std::unique_ptr<broker::HttpServer>> serve_status(broker::EventLoop& loop
   ONCELOG_TRY(server->start());
   log_event(Level::kInfo, "status_page", address, text("http://{}/", address));
   return server;
+}
+
+broker::Server::Limits server_limits(const ServeArguments& arguments,
+                                     const broker::BrokerOptions& options, std::int32_t files_max) {
+  broker::Server::Limits limits;
+  limits.connections_max =
+      static_cast<std::size_t>(std::min<std::int64_t>(arguments.connections_max, files_max / 3));
+  // By default, requests and journals have 64 MiB together.
+  const std::int64_t mib = arguments.request_memory_mib.value_or(
+      options.commit == CommitStrategy::kSharedJournal ? 32 : 64);
+  limits.memory_bytes_max = static_cast<std::size_t>(mib) << 20;
+  return limits;
+}
+
+void log_start(broker::Broker& node, const ServeArguments& arguments, const std::string& address) {
+  const broker::BrokerOptions& options = node.options();
+  std::string commit = "per-log: each partition syncs its own segment";
+  if (options.commit == CommitStrategy::kSharedJournal) {
+    commit = text("journal: each shard has a journal of {} bytes and {} bytes of memory",
+                  options.journal_bytes_max, options.journal_memory_bytes);
+  } else if (arguments.commit == "auto") {
+    commit += text(", because {} has Kafka's metadata log", options.metadata_dir);
+  }
+  log_event(Level::kInfo, "commit_strategy", "broker", commit);
+  std::string directories;
+  for (const std::string& data_dir : options.data_dirs)
+    directories += data_dir + ", ";
+  log_event(Level::kInfo, "serving", address,
+            text("{} topics in {}{}", node.topics().all().size(), directories,
+                 node.store().io_description()));
 }
 
 Status serve(const ServeArguments& arguments) {
@@ -232,14 +282,14 @@ Status serve(const ServeArguments& arguments) {
   // Clients that connect while logs are opened wait in the socket's queue.
   options.logs_max = files_max / 2;
   ONCELOG_TRY(try_start(options));
+  // The store then sees all appends of a loop iteration at once, and commits them together.
+  options.driver = Driver::kCaller;
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::Broker> node,
                      broker::Broker::open(*loop, std::move(options)));
+  ONCELOG_TRY(loop->drive(node->store().native_handle(), [&node] { node->store().poll(); }));
 
-  broker::Server::Limits limits;
-  limits.connections_max =
-      static_cast<std::size_t>(std::min<std::int64_t>(arguments.connections_max, files_max / 3));
-  limits.memory_bytes_max = static_cast<std::size_t>(arguments.request_memory_mib) << 20;
-  broker::Server server(*loop, *node, std::move(socket), limits);
+  broker::Server server(*loop, *node, std::move(socket),
+                        server_limits(arguments, node->options(), files_max));
   ONCELOG_TRY(server.start());
   std::unique_ptr<broker::HttpServer> status;
   if (arguments.status_port) {
@@ -249,9 +299,7 @@ Status serve(const ServeArguments& arguments) {
     log_event(Level::kInfo, "stopping", "broker", "");
     server.close(kPatienceMs, [&] { loop->stop(); });
   }));
-  log_event(Level::kInfo, "serving", text("{}:{}", listener.bound.host, port),
-            text("{} topics in {}, {}", node->topics().all().size(), arguments.data_dir,
-                 node->store().io_description()));
+  log_start(*node, arguments, text("{}:{}", listener.bound.host, port));
   loop->run();
   limit_closing();
   Status closed = node->close();
@@ -264,12 +312,13 @@ Status serve(const ServeArguments& arguments) {
 void add_serve(Cli& cli) {
   const auto arguments = std::make_shared<ServeArguments>();
   cli.add("serve",
-          "Run a single-node Kafka broker on a data directory.\n"
+          "Run a single-node Kafka broker on one or more data directories.\n"
           "For development, tests and small deployments; no replication, TLS or SASL.\n"
           "By default, records are synced to disk before they are acknowledged. Existing topics\n"
           "of unknown configuration get retention.ms=-1. SIGTERM shuts down cleanly.",
           "oncelog serve data & echo hello | kcat -b 127.0.0.1 -t greetings -P")
-      .path("DIR,--data", arguments->data_dir, "data directory; created if missing")
+      .texts("DIR,--data", arguments->data_dirs,
+             "data directories, one per disk; created if new (default: log.dirs)")
       .text("--listen", arguments->address, "HOST or HOST:PORT to listen on (default 127.0.0.1)")
       .number("--port", arguments->port, "port to listen on (default 9092); 0: any", 0, 65535)
       .text("--advertise", arguments->advertised,
@@ -285,10 +334,16 @@ void add_serve(Cli& cli) {
       .flag("--no-auto-create", arguments->no_auto_create, "disable automatic topic creation")
       .choice("--durability", arguments->durability, {"durable", "written"},
               "durability of acks=1; acks=all always waits for fsync")
+      .choice("--commit", arguments->commit, {"auto", "journal", "per-log"},
+              "sync one shared journal, or each partition's segment; auto: per-log only with "
+              "Kafka's metadata log")
+      .number("--shards", arguments->shards,
+              "shards per data directory, each with its own thread and journal (default 1)", 1, 64)
       .number("--connections", arguments->connections_max,
               "maximum connections, capped at a third of the open file limit", 1, 1'000'000)
       .number("--request-memory", arguments->request_memory_mib,
-              "memory for in-flight requests, in MiB", 1, 1 << 20)
+              "memory for in-flight requests, in MiB (default 32; 64 with per-log syncs)", 1,
+              1 << 20)
       .action([arguments] {
         if (arguments->address.empty()) arguments->address = "127.0.0.1";
         const Status served = serve(*arguments);

@@ -187,7 +187,9 @@ Command& Command::flag(std::string_view names, bool& into, std::string_view help
 
 Command& Command::texts(std::string_view names, std::vector<std::string>& into,
                         std::string_view help) {
-  impl_->app->add_option(std::string(names), into, std::string(help))->allow_extra_args(false);
+  CLI::Option* const option = impl_->app->add_option(std::string(names), into, std::string(help));
+  option->allow_extra_args(option->get_positional());
+  if (option->get_positional()) option->transform(resolve_directory_links);
   return *this;
 }
 

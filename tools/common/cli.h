@@ -41,7 +41,7 @@ class Command {
   Command& paths(std::string_view name, std::vector<std::string>& into, std::string_view help);
   Command& flag(std::string_view names, bool& into, std::string_view help);
   Command& text(std::string_view names, std::string& into, std::string_view help);
-  /// An option that can be repeated, with one value each time.
+  /// A repeatable option with one value each time, or optional `paths` if it is positional.
   Command& texts(std::string_view names, std::vector<std::string>& into, std::string_view help);
   Command& number(std::string_view names, std::int64_t& into, std::string_view help,
                   std::int64_t min, std::int64_t max = INT64_MAX);

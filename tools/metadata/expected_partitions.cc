@@ -43,18 +43,19 @@ const ClusterPartition* find_assignment(const std::optional<ClusterMetadata>& cl
   return partition == topic->second.partitions.end() ? nullptr : &partition->second;
 }
 
-std::vector<ExpectedPartition> expected_of(const TopicEntries& topics,
+std::vector<ExpectedPartition> expected_of(const TopicFile& file,
                                            const std::optional<ClusterMetadata>& cluster,
                                            const DirectoryIdentity& here) {
   std::vector<ExpectedPartition> expected;
-  for (const auto& [topic, entry] : topics) {
+  for (const auto& [topic, entry] : file.topics) {
     // The partition count of an adopted topic is only a guess from the directories.
     if (entry.deleting || entry.adopted) continue;
     for (std::int32_t partition = 0; partition < entry.partitions; ++partition) {
       const TopicPartition name{topic, partition};
       const ClusterPartition* const assignment = find_assignment(cluster, name, entry.id);
       if (assignment == nullptr) {
-        expected.push_back({name, "oncelog.topics"});
+        // The copy in one of several data directories also lists the partitions of the others.
+        if (file.history.empty()) expected.push_back({name, "oncelog.topics"});
       } else if (is_assigned_here(*assignment, here)) {
         expected.push_back({name, "Kafka's metadata log"});
       }
@@ -71,10 +72,10 @@ ExpectedPartitions read_expected_partitions(FileSystem& files, const std::string
                                files.stat(data_dir + "/recovery-point-offset-checkpoint").ok()};
   const auto cluster = read_cluster_metadata(files, data_dir);
   const Result<TopicCatalog> catalog = read_topic_catalog(files, data_dir);
-  if (cluster.ok() && catalog.ok()) return {expected_of(catalog->topics, *cluster, here), {}};
+  if (cluster.ok() && catalog.ok()) return {expected_of(*catalog, *cluster, here), {}};
   // oncelog.topics may still be readable.
   const Result<TopicFile> stored = load_topics(files, data_dir);
-  return {expected_of(stored.ok() ? stored->topics : TopicEntries(), std::nullopt, here),
+  return {expected_of(stored.ok() ? *stored : TopicFile(), std::nullopt, here),
           cluster.ok() ? catalog.status() : cluster.status()};
 }
 

@@ -44,17 +44,13 @@ bool contradicts(const TopicConfig& a, const TopicConfig& b, const std::string& 
 
 class CatalogBuilder {
  public:
-  CatalogBuilder(FileSystem& files, std::string data_dir, TopicFile stored)
-      : files_(files), data_dir_(std::move(data_dir)), catalog_{std::move(stored), {}} {}
+  CatalogBuilder(FileSystem& files, std::vector<std::string> data_dirs, TopicFile stored)
+      : files_(files), data_dirs_(std::move(data_dirs)), catalog_{std::move(stored), {}} {}
 
   Result<TopicCatalog> build(const std::optional<ClusterMetadata>& cluster,
                              const std::vector<TopicPartition>& logs) && {
-    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(data_dir_));
-    for (const DirEntry& entry : entries) {
-      const std::optional<TopicPartition> name = parse_partition_name(entry.name);
-      if (name && entry.type != FileType::kRegular && name->topic != kMetadataTopic)
-        present_[name->topic].insert(name->partition);
-    }
+    for (const std::string& data_dir : data_dirs_)
+      ONCELOG_TRY(list(data_dir));
     for (const TopicPartition& name : logs) {
       if (name.topic != kMetadataTopic && present_[name.topic].insert(name.partition).second)
         offline_.insert(name);
@@ -71,16 +67,34 @@ class CatalogBuilder {
     for (const auto& [name, entry] : catalog_.topics)
       ++uses[entry.id];
     for (auto& [name, entry] : catalog_.topics) {
-      const bool is_marked = std::ranges::binary_search(entries, deletion_marker(catalog_, entry),
-                                                        {}, &DirEntry::name);
+      const bool is_marked = other_names_.contains(deletion_marker(catalog_, entry));
       if (is_marked && uses[entry.id] == 1) entry.deleting = true;
     }
     return std::move(catalog_);
   }
 
  private:
+  Status list(const std::string& data_dir) {
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(data_dir));
+    for (const DirEntry& entry : entries) {
+      const std::optional<TopicPartition> name = parse_partition_name(entry.name);
+      if (name && entry.type != FileType::kRegular && name->topic != kMetadataTopic) {
+        present_[name->topic].insert(name->partition);
+        homes_.emplace(*name, data_dir);
+      } else {
+        other_names_.insert(entry.name);
+      }
+    }
+    return {};
+  }
+
+  const std::string& home_of(const std::string& topic, std::int32_t partition) const {
+    const auto home = homes_.find({topic, partition});
+    return home == homes_.end() ? data_dirs_.front() : home->second;
+  }
+
   std::string path_of(const std::string& topic, std::int32_t partition) const {
-    return text("{}/{}-{}", data_dir_, topic, partition);
+    return text("{}/{}-{}", home_of(topic, partition), topic, partition);
   }
 
   Result<TopicId> stored_id(const std::string& topic, std::int32_t partition) const {
@@ -120,7 +134,7 @@ class CatalogBuilder {
       for (const std::int32_t partition : std::set(partitions)) {
         ONCELOG_TRY_ASSIGN(const TopicId id, stored_id(name, partition));
         if (!former.contains(id)) continue;
-        catalog_.strays.push_back({{name, partition}, id, current});
+        catalog_.strays.push_back({{name, partition}, id, current, home_of(name, partition)});
         partitions.erase(partition);
       }
     }
@@ -175,7 +189,7 @@ class CatalogBuilder {
       return true;
     });
     const TopicConfig defaults =
-        dynamic_defaults(cluster, read_meta_property(files_, data_dir_, "node.id"));
+        dynamic_defaults(cluster, read_meta_property(files_, data_dirs_.front(), "node.id"));
     for (const auto& [name, topic] : cluster.topics) {
       if (topic.partitions.empty()) continue;
       ONCELOG_TRY_ASSIGN(const bool is_other, has_other_id(name, topic.id));
@@ -291,11 +305,23 @@ class CatalogBuilder {
   }
 
   FileSystem& files_;
-  const std::string data_dir_;
+  const std::vector<std::string> data_dirs_;
   TopicCatalog catalog_;
   std::map<std::string, std::set<std::int32_t>> present_;  // partition directories by topic
   std::set<TopicPartition> offline_;  // those of `present_` that are in a missing data directory
+  std::map<TopicPartition, std::string> homes_;  // the data directories of the others
+  std::set<std::string> other_names_;            // in any data directory
 };
+
+Result<std::optional<ClusterMetadata>> read_named_metadata(FileSystem& files,
+                                                           const std::string& metadata_dir) {
+  if (metadata_dir.empty()) return std::optional<ClusterMetadata>();
+  ONCELOG_TRY_ASSIGN(std::optional<ClusterMetadata> cluster,
+                     read_cluster_metadata(files, metadata_dir));
+  if (cluster) return cluster;
+  return make_error(ErrorCode::kNotFound, "metadata.log.dir has no __cluster_metadata-0")
+      .at(metadata_dir);
+}
 
 }  // namespace
 
@@ -304,12 +330,16 @@ Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& da
                                         const std::vector<TopicPartition>& logs) {
   ONCELOG_TRY_ASSIGN(TopicFile stored, load_topics(files, data_dir));
   ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> cluster,
-                     read_cluster_metadata(files, metadata_dir.empty() ? data_dir : metadata_dir));
-  if (!cluster && !metadata_dir.empty()) {
-    return make_error(ErrorCode::kNotFound, "metadata.log.dir has no __cluster_metadata-0")
-        .at(metadata_dir);
-  }
-  return CatalogBuilder(files, data_dir, std::move(stored)).build(cluster, logs);
+                     metadata_dir.empty() ? read_cluster_metadata(files, data_dir)
+                                          : read_named_metadata(files, metadata_dir));
+  return CatalogBuilder(files, {data_dir}, std::move(stored)).build(cluster, logs);
+}
+
+Result<TopicCatalog> read_topic_catalog(FileSystem& files, CatalogSources sources) {
+  ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> cluster,
+                     read_named_metadata(files, sources.metadata_dir));
+  return CatalogBuilder(files, std::move(sources.data_dirs), std::move(sources.stored))
+      .build(cluster, sources.logs);
 }
 
 Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir) {

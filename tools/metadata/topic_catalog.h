@@ -25,6 +25,7 @@ struct StrayPartition {
   TopicPartition name;
   TopicId id = {};
   TopicId current_id = {};
+  std::string data_dir = {};
 };
 
 /// The contents that oncelog.topics should have now. Topics with `deleting` no longer exist, and
@@ -40,6 +41,15 @@ struct TopicCatalog : TopicFile {
 Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& data_dir,
                                         const std::string& metadata_dir = {},
                                         const std::vector<TopicPartition>& logs = {});
+
+struct CatalogSources {
+  TopicFile stored;
+  std::vector<std::string> data_dirs;  ///< those that can be listed; at least one
+  std::string metadata_dir = {};       ///< must have Kafka's metadata log, unless it is empty
+  std::vector<TopicPartition> logs = {};
+};
+/// The same for a broker with any number of data directories.
+Result<TopicCatalog> read_topic_catalog(FileSystem& files, CatalogSources sources);
 
 /// Whether any segment file in a partition directory has a batch or a base offset above 0.
 Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir);

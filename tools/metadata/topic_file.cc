@@ -92,6 +92,10 @@ std::string encode_topics(const TopicFile& contents) {
   for (const DeletedTopic& topic : contents.deleted)
     deleted.push(Json::object({{"name", topic.name}, {"id", format_topic_id(topic.id)}}));
   if (!contents.deleted.empty()) document.set("deleted", std::move(deleted));
+  Json history = Json::array();
+  for (const TopicWrites& writes : contents.history)
+    history.push(Json::object({{"run", writes.run}, {"count", writes.count}}));
+  if (!contents.history.empty()) document.set("history", std::move(history));
   return to_text(document) + '\n';
 }
 
@@ -116,6 +120,12 @@ Result<TopicFile> decode_topics(std::string_view json) {
     const std::optional<TopicId> id = parse_topic_id(item["id"].as_string());
     if (!id) return invalid_file(text("invalid deleted topic {}", to_text(item)));
     contents.deleted.push_back({std::string(item["name"].as_string()), *id});
+  }
+  for (const Json& item : document["history"].items()) {
+    const TopicWrites writes{std::string(item["run"].as_string()), item["count"].as_integer()};
+    if (writes.run.empty() || writes.count < 1)
+      return invalid_file(text("invalid history entry {}", to_text(item)));
+    contents.history.push_back(writes);
   }
   contents.metadata_end = document["metadata_end"].as_integer(kNoOffset);
   return contents;

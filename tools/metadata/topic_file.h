@@ -40,6 +40,14 @@ struct TopicEntry {
 };
 using TopicEntries = std::map<std::string, TopicEntry>;  ///< by name
 
+/// How often one broker process wrote the file.
+struct TopicWrites {
+  std::string run;  ///< a random id of the process
+  std::int64_t count = 0;
+  friend bool operator==(const TopicWrites&, const TopicWrites&) = default;
+};
+using TopicHistory = std::vector<TopicWrites>;  ///< the latest writer is last
+
 struct TopicFile {
   TopicEntries topics = {};
   /// Target partition counts of unfinished creations and extensions. Partitions past the count in
@@ -50,6 +58,8 @@ struct TopicFile {
   /// returns later. A different id alone does not: `oncelog produce` and version 0.1.0 give each
   /// partition an id of its own.
   std::vector<DeletedTopic> deleted = {};
+  /// Orders the copies in several data directories. Empty if the broker has only ever had one.
+  TopicHistory history = {};
   friend bool operator==(const TopicFile&, const TopicFile&) = default;
 };
 

@@ -3,7 +3,9 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_broker_tests unit
     adopted_topics_test.cc
     captured_test.cc
+    data_directories_test.cc
     excess_test.cc
+    journal_test.cc
     pipelining_test.cc
     produce_fetch_test.cc
     recent_versions_test.cc
@@ -17,6 +19,7 @@ if(ONCELOG_BUILD_TOOLS)
   target_link_libraries(oncelog_broker_tests PRIVATE oncelog_tools)
   oncelog_add_tests(oncelog_topics_tests unit
     ../metadata/cluster_metadata_test.cc
+    ../metadata/topic_copies_test.cc
     group_offsets_test.cc
     settings_test.cc
     sim_broker.cc

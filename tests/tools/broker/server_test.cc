@@ -58,11 +58,15 @@ class RunningBroker {
     const std::int32_t number = port_of(socket);
     loop_ = EventLoop::make().value();
     BrokerOptions options;
-    options.data_dir = directory_.path();
+    options.data_dirs = {directory_.path()};
     options.port = number;
     options.internal_partitions = 1;
     options.logs_max = 500;
+    options.journal_bytes_max = 8 << 20;
+    options.driver = Driver::kCaller;
     const std::unique_ptr<Broker> broker = Broker::open(*loop_, options).value();
+    Store& store = broker->store();
+    EXPECT_TRUE(loop_->drive(store.native_handle(), [&store] { store.poll(); }).ok());
     Server server(*loop_, *broker, std::move(socket), limits);
     server_ = &server;
     EXPECT_TRUE(server.start().ok());

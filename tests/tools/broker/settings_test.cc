@@ -25,12 +25,24 @@ TEST(BrokerSettings, AreRefusedByName) {
                                                   {"log.retention.ms", "0"},
                                                   {"log.cleanup.policy", "keep"},
                                                   {"num.partitions", "0"},
+                                                  {"log.dirs", " , "},
+                                                  {"shards.per.directory", "65"},
+                                                  {"journal.bytes.max", "100"},
+                                                  {"journal.memory.bytes", "0"},
                                                   {"delete.topic.enable", "1"},
                                                   {"group.max.session.timeout.ms", "5"}}) {
     BrokerOptions options;
     EXPECT_NE(apply_settings(options, {{name, value}}).error().message.find(name),
               std::string::npos);
   }
+}
+
+TEST(BrokerSettings, ListTheDataDirectories) {
+  BrokerOptions options;
+  ASSERT_TRUE(apply_settings(options, {{"log.dir", "/one"}}).ok());
+  EXPECT_EQ(options.data_dirs, std::vector<std::string>{"/one"});
+  ASSERT_TRUE(apply_settings(options, {{"log.dir", "/one"}, {"log.dirs", "/a , /b,"}}).ok());
+  EXPECT_EQ(options.data_dirs, (std::vector<std::string>{"/a", "/b"}));
 }
 
 TEST(BrokerSettings, TakeEffect) {

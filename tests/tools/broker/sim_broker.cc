@@ -24,9 +24,10 @@ bool SimLoop::run_one() {
 }
 
 SimBroker::SimBroker(const std::function<void(BrokerOptions&)>& adjust,
-                     std::shared_ptr<SimDisk> disk)
-    : disk_(std::move(disk)) {
-  options_.data_dir = "/data";
+                     std::shared_ptr<SimDisk> disk, std::shared_ptr<FaultPlan> faults)
+    : disk_(std::move(disk)), faults_(std::move(faults)) {
+  options_.data_dirs = {"/data"};
+  options_.journal_bytes_max = 256 << 10;
   options_.driver = Driver::kCaller;
   options_.internal_partitions = 1;
   options_.log.zero_ahead_commits = kUnlimited;  // fewer operations
@@ -43,6 +44,7 @@ Status SimBroker::start() {
   loop_ = std::make_unique<SimLoop>(*clock_);
   BrokerOptions options = options_;
   options.io = io_;
+  if (faults_) options.io = std::make_shared<FaultIo>(io_, faults_);
   ONCELOG_TRY_ASSIGN(broker_, Broker::open(*loop_, std::move(options)));
   return {};
 }
@@ -113,6 +115,7 @@ void SimClient::send(Encoded answer) {
   };
   for (const Encoded::Insert& insert : answer.files) {
     add_bytes(insert.at);
+    file_bytes_ += insert.range.bytes;
     std::vector<std::byte> part(static_cast<std::size_t>(insert.range.bytes));
     const auto read = insert.range.file->read_at(insert.range.position, part);
     if (!read.ok() || *read != part.size()) faults_ += "a range of a file cannot be read; ";

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/fault_io.h"
 #include "oncelog/sim.h"
 
 #include "tools/broker/apis.h"
@@ -51,12 +52,15 @@ class SimLoop final : public Loop {
 class SimBroker {
  public:
   explicit SimBroker(const std::function<void(BrokerOptions&)>& adjust = {},
-                     std::shared_ptr<SimDisk> disk = std::make_shared<SimDisk>());
+                     std::shared_ptr<SimDisk> disk = std::make_shared<SimDisk>(),
+                     std::shared_ptr<FaultPlan> faults = nullptr);
   SimBroker(const SimBroker&) = delete;
   SimBroker& operator=(const SimBroker&) = delete;
   ~SimBroker();
 
   Broker& broker() { return *broker_; }
+  /// For the next start.
+  BrokerOptions& options() { return options_; }
   SimIo& io() { return *io_; }
   std::int64_t now_ms() { return clock_->wall_ms(); }
   /// Lets everything go on until `done`; false when that takes longer than a minute of its time.
@@ -75,6 +79,7 @@ class SimBroker {
  private:
   BrokerOptions options_;
   std::shared_ptr<SimDisk> disk_;
+  std::shared_ptr<FaultPlan> faults_;
   std::shared_ptr<SimClock> clock_ = std::make_shared<SimClock>();
   std::uint64_t lives_ = 0;
   std::shared_ptr<SimIo> io_;
@@ -131,6 +136,8 @@ class SimClient final : public Transport {
   }
   std::size_t answer_count() const { return answers_.size(); }
   std::int32_t last_correlation() const { return last_correlation_; }
+  /// The bytes of all responses that were sent as file ranges.
+  std::int64_t file_bytes() const { return file_bytes_; }
   bool is_ready() const { return session_->is_ready(); }
   bool is_closed() const { return closed_; }
   const std::string& closed_why() const { return why_; }
@@ -148,6 +155,7 @@ class SimClient final : public Transport {
   std::vector<std::byte> taken_;
   std::int32_t correlation_ = 0;
   std::int32_t last_correlation_ = 0;
+  std::int64_t file_bytes_ = 0;
   bool running_ = false;
   bool closed_ = false;
   std::string why_;

@@ -205,7 +205,7 @@ TEST(TopicDeletion, ThatCannotRemoveADirectoryDoesNotBlockTheStart) {
   forbid_renames(*io);
   SimLoop loop(io->clock());
   const auto node =
-      Broker::open(loop, {.data_dir = "/data", .io = io, .driver = Driver::kCaller}).value();
+      Broker::open(loop, {.data_dirs = {"/data"}, .io = io, .driver = Driver::kCaller}).value();
   EXPECT_EQ(node->topics().find("t"), nullptr);
   EXPECT_EQ(node->store().logs().size(), 3U);
 }

@@ -29,7 +29,7 @@ std::string partition_states(SimBroker& sim, const std::string& topic) {
 
 std::ptrdiff_t count_paths(const SimDisk& disk, const std::string& prefix) {
   return std::ranges::count_if(disk.paths(),
-                               [&](const auto& path) { return path.starts_with(prefix); });
+                               [&](const auto& path) { return ('/' + path).starts_with(prefix); });
 }
 
 MetadataLog kafka_topic(const TopicConfig& config = {}) {
@@ -152,7 +152,7 @@ TEST(TopicStartup, RefusesAPartOfAnInternalTopic) {
   SimLoop loop(io->clock());
 
   const Error error =
-      Broker::open(loop, {.data_dir = "/data", .io = io, .driver = Driver::kCaller}).error();
+      Broker::open(loop, {.data_dirs = {"/data"}, .io = io, .driver = Driver::kCaller}).error();
 
   EXPECT_NE(error.message.find("2 of 3 partitions (1, 2)"), std::string::npos) << error.message;
   for (const char* const path : {"/data/__consumer_offsets-1", "/data/__t", "/data/oncelog.topics"})
@@ -184,9 +184,9 @@ TEST(TopicStartup, CountsThePartitionsOfAMissingDataDirectory) {
   ASSERT_OK(machine.store().move_log({"t", 2}, "/other"));
   ASSERT_OK(machine.store().close());
   ASSERT_OK(machine.start({"/data"}));
-  const TopicOptions options{.io = std::make_shared<SimIo>(disk), .data_dir = "/data"};
+  const TopicOptions options{.io = std::make_shared<SimIo>(disk), .data_dirs = {"/data"}};
 
-  const Result<StartupPlan> plan = plan_startup(options, machine.store().logs());
+  const Result<StartupPlan> plan = plan_startup(options, machine.store());
 
   ASSERT_OK(plan);
   EXPECT_EQ(plan->current.topics.at("t").partitions, 3);

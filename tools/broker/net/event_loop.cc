@@ -91,11 +91,22 @@ void EventLoop::forget(int descriptor) {
   watched_.erase(descriptor);
 }
 
+Status EventLoop::drive(int descriptor, Task poll) {
+  epoll_event event{};
+  event.events = EPOLLIN;
+  event.data.fd = descriptor;
+  if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, descriptor, &event) != 0)
+    return system_error("cannot watch a descriptor");
+  poll_ = std::move(poll);
+  return {};
+}
+
 void EventLoop::run() {
   while (!stopped_) {
     run_events(timeout_ms());
     run_timers();
     run_tasks();
+    if (poll_) poll_();
   }
 }
 

@@ -39,6 +39,10 @@ class EventLoop final : public Loop {
   Status watch(int descriptor, std::uint32_t events, Ready ready);
   void forget(int descriptor);
 
+  /// Calls `poll` at the end of every iteration, and starts one while `descriptor` is readable. It
+  /// thereby sees the work of all events and tasks of an iteration at once. For one descriptor.
+  Status drive(int descriptor, Task poll);
+
   /// Runs on this thread until `stop`.
   void run();
   void stop() { stopped_ = true; }
@@ -53,6 +57,7 @@ class EventLoop final : public Loop {
   const Descriptor wake_;  // an eventfd
   std::unordered_map<int, std::shared_ptr<Ready>> watched_;
   TimerQueue timers_;  // by the monotonic clock, in ns
+  Task poll_;
   bool stopped_ = false;
   std::mutex mutex_;
   std::vector<Task> tasks_;  // guarded by mutex_

@@ -14,7 +14,7 @@ namespace oncelog::tools::broker {
 
 void Output::add(Encoded message) {
   constexpr std::size_t kJoinedBytesMax = 64 << 10;
-  if (messages_.empty() || !message.files.empty() ||
+  if (messages_.empty() || !message.files.empty() || !message.charges.empty() ||
       messages_.back().bytes.size() + message.bytes.size() > kJoinedBytesMax) {
     messages_.push_back(std::move(message));
     return;

@@ -11,7 +11,7 @@
 namespace oncelog::tools::broker {
 
 /// Ranges of files go from the page cache to the socket by themselves: a reader that is slow holds
-/// files open, and no memory. THREADS  one.
+/// files open, and only the memory of the newest batches. THREADS  one.
 class Output {
  public:
   /// Small messages are joined to the one before them and sent in the same system call.

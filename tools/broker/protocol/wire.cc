@@ -21,7 +21,7 @@ std::size_t bytes_of(const std::vector<FileRange>& files) {
 }  // namespace
 
 std::size_t RecordSet::size() const {
-  return bytes.size() + bytes_of(files);
+  return bytes.size() + copied.size() + bytes_of(files);
 }
 
 std::size_t Encoded::size() const {
@@ -177,6 +177,8 @@ void Wire::records(RecordSet& value) {
     return;
   }
   append(value.bytes);
+  append(value.copied);
+  if (value.charge) out_.charges.push_back(value.charge);
   for (const FileRange& range : value.files)
     out_.files.push_back({out_.bytes.size(), range});
 }

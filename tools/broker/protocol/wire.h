@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -34,10 +35,12 @@ namespace oncelog::tools::broker {
 using TopicId = std::array<std::uint8_t, 16>;
 
 /// The record batches of one partition. Read: a part of the message's bytes, which it borrows.
-/// Written: those bytes, or ranges of files that the kernel sends by itself.
+/// Written: those bytes, bytes of its own, or ranges of files that the kernel sends by itself.
 struct RecordSet {
   std::span<std::byte> bytes = {};
   std::vector<FileRange> files = {};
+  std::vector<std::byte> copied = {};
+  std::shared_ptr<void> charge = nullptr;  ///< for `copied`; held until the message is sent
 
   std::size_t size() const;
 };
@@ -49,7 +52,8 @@ struct Encoded {
     FileRange range;
   };
   std::vector<std::byte> bytes;
-  std::vector<Insert> files;  ///< by `at`
+  std::vector<Insert> files;                        ///< by `at`
+  std::vector<std::shared_ptr<void>> charges = {};  ///< of its record sets
 
   std::size_t size() const;
 };

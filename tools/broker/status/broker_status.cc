@@ -24,7 +24,8 @@ std::shared_ptr<Known> look_around(Broker& broker) {
   known->status.now_ms = broker.loop().now_ms();
   known->status.cluster_id = broker.cluster_id();
   known->status.store = broker.store().metrics();
-  known->offsets = broker.offsets();
+  known->status.offline_directories = broker.offline_directories();
+  known->status.has_coordinators = broker.has_coordinators();
   for (const auto& [name, topic] : broker.topics().all()) {
     for (const std::shared_ptr<Partition>& partition : topic.partitions) {
       PartitionStatus status{.name = partition->name};
@@ -36,6 +37,8 @@ std::shared_ptr<Known> look_around(Broker& broker) {
       known->status.partitions.push_back(std::move(status));
     }
   }
+  if (!broker.has_coordinators()) return known;
+  known->offsets = broker.offsets();
   for (const auto& [name, group] : broker.groups().all()) {
     const GroupMetadata metadata = group->metadata();
     known->status.groups.push_back({.name = name,
@@ -111,10 +114,12 @@ void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> don
     loop.block(
         [known] {
           look_at_logs(*known);
-          look_at_offsets(*known);
+          if (known->offsets) look_at_offsets(*known);
         },
         [known, done] { done(known->status); });
   };
+  if (!broker.has_coordinators())
+    return look_further(Result<std::vector<TransactionInfo>>(std::vector<TransactionInfo>()));
   broker.coordinator().list(
       on_loop<Result<std::vector<TransactionInfo>>>(broker.loop(), look_further));
 }

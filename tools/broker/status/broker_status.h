@@ -60,13 +60,15 @@ struct BrokerStatus {
   std::vector<GroupStatus> groups;            ///< by name
   std::vector<TransactionInfo> transactions;  ///< by id
   StoreMetrics store = {};
+  std::vector<std::string> offline_directories = {};
+  bool has_coordinators = true;
 };
 
 /// Looks at everything; what waits does so apart from the loop. Nothing of it is one instant.
 void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> done);
 
 Json to_json(const BrokerStatus& status);
-/// Groups and transactions in Prometheus' text format; the store has the rest.
+/// Offline partitions, groups and transactions in Prometheus' text format; the store has the rest.
 std::string metrics_text(const BrokerStatus& status);
 
 }  // namespace oncelog::tools::broker

@@ -75,6 +75,12 @@ function topicTable(status, partitions, label) {
                                       heldText(one, status.nowMs)]));
 }
 
+function drawTroubles(status) {
+  const lines = status.offlineDirectories.map(path => 'Data directory ' + path + ' is offline.');
+  if (!status.coordinatorsOnline) lines.push('Consumer groups and transactions are unavailable.');
+  find('troubles').replaceChildren(...lines.map(line => element('p', {class: 'trouble'}, line)));
+}
+
 function drawTopics(status) {
   const own = status.partitions.filter(one => !isInternal(one));
   const internal = status.partitions.filter(isInternal);
@@ -183,6 +189,7 @@ function draw(status) {
       element('b', {}, count(rate(status, one => one.appends)) + ' appends/s'), ', ' +
       count(rate(status, one => one.appendedBytes) / 1024) + ' KiB/s · cluster ' +
       status.clusterId + ' · ' + new Date(status.nowMs).toISOString().slice(11, 19) + ' UTC');
+  drawTroubles(status);
   drawTopics(status);
   drawGroups(status);
   drawTransactions(status);

@@ -99,6 +99,8 @@ Json to_json(const BrokerStatus& status) {
   const StoreMetrics& store = status.store;
   return Json::object({{"nowMs", status.now_ms},
                        {"clusterId", status.cluster_id},
+                       {"offlineDirectories", Json::array_of(status.offline_directories)},
+                       {"coordinatorsOnline", status.has_coordinators},
                        {"appends", store.appends},
                        {"appendedBytes", store.appended_bytes},
                        {"partitions", array_json(status.partitions, partition_json)},
@@ -112,7 +114,14 @@ Json to_json(const BrokerStatus& status) {
 }
 
 std::string metrics_text(const BrokerStatus& status) {
-  std::string out =
+  const auto offline = std::ranges::count_if(
+      status.partitions, [](const PartitionStatus& one) { return !one.trouble.empty(); });
+  std::string out = text(
+      "# HELP oncelog_offline_partitions Partitions that the broker does not serve.\n"
+      "# TYPE oncelog_offline_partitions gauge\n"
+      "oncelog_offline_partitions {}\n",
+      offline);
+  out +=
       "# HELP oncelog_group_members Members of a consumer group.\n"
       "# TYPE oncelog_group_members gauge\n";
   for (const GroupStatus& group : status.groups) {

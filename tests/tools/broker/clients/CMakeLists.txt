@@ -13,6 +13,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_broker_clients_tests unit
     other_clients_test.cc
     running_broker.cc
+    serve_options_test.cc
     ${rdkafka_sources})
   target_link_libraries(oncelog_broker_clients_tests PRIVATE oncelog_test_support)
   target_compile_definitions(oncelog_broker_clients_tests PRIVATE

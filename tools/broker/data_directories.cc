@@ -1,0 +1,33 @@
+// Queries of the store and the file system about data directories.
+#include "tools/broker/data_directories.h"
+
+#include <algorithm>
+
+#include "tools/common/text.h"
+#include "tools/metadata/metadata_record.h"
+
+namespace oncelog::tools::broker {
+
+DataDirectories data_directories_of(const Store& store) {
+  DataDirectories out;
+  for (const DataDirSummary& directory : store.data_dirs()) {
+    const bool has_failed = directory.state == DataDirSummary::State::kFailed;
+    (has_failed ? out.offline : out.online).push_back(directory.path);
+  }
+  return out;
+}
+
+std::string data_dir_of(const std::string& partition_dir) {
+  return partition_dir.substr(0, partition_dir.rfind('/'));
+}
+
+std::string find_metadata_dir(FileSystem& files, const std::vector<std::string>& data_dirs) {
+  const std::string name = text("{}-0", kMetadataTopic);
+  for (const std::string& data_dir : data_dirs) {
+    const Result<std::vector<DirEntry>> entries = files.list(data_dir);
+    if (entries.ok() && std::ranges::count(*entries, name, &DirEntry::name) > 0) return data_dir;
+  }
+  return "";
+}
+
+}  // namespace oncelog::tools::broker
