@@ -37,8 +37,14 @@ constexpr int kReportDescriptor = 3;
 struct DemoArguments {
   std::string directory;
   std::int64_t seconds = 5;
+  std::string commit;
   bool json = false;
 };
+
+/// The hidden command that is the writing process.
+const char* writer_command(CommitStrategy commit) {
+  return commit == CommitStrategy::kSharedJournal ? "demo-writer" : "demo-writer-per-log";
+}
 
 /// The process that writes, and the acknowledgements that it reports.
 class Writer {
@@ -51,9 +57,10 @@ class Writer {
     if (reports_ >= 0) ::close(reports_);
   }
 
-  Status start() {
-    const auto become_writer = [this](int descriptor) {
-      return exec_own_command("demo-writer", directory_.c_str(), descriptor, kReportDescriptor);
+  Status start(CommitStrategy commit) {
+    const auto become_writer = [this, commit](int descriptor) {
+      return exec_own_command(writer_command(commit), directory_.c_str(), descriptor,
+                              kReportDescriptor);
     };
     ONCELOG_TRY_ASSIGN(const PipedChild child,
                        start_piped_child(ChildLifetime::kDiesWithParent, become_writer));
@@ -144,13 +151,15 @@ struct Report {
 };
 
 /// Opens what the kill left and checks it.
-Result<Report> recover_and_check(const std::string& directory, const AckBook& book) {
+Result<Report> recover_and_check(const std::string& directory, CommitStrategy commit,
+                                 const AckBook& book) {
   Report report;
   report.batches = book.batches();
   report.records = book.records();
   const auto start = SteadyClock::now();
   StoreOptions options;
   options.data_dirs = {directory};
+  options.commit = commit;
   std::shared_ptr<Store> store;
   const auto open = [&]() -> Status {
     ONCELOG_TRY_ASSIGN(store, Store::open(options));
@@ -232,16 +241,18 @@ void check_coverage(const AckBook& book, Report& report) {
 }
 
 int run_in(const std::string& directory, const DemoArguments& options) {
+  const CommitStrategy commit =
+      options.commit == "journal" ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
   AckBook book;
   {
     Writer writer(directory);
-    if (const Status started = writer.start(); !started.ok()) return fail(started.error());
+    if (const Status started = writer.start(commit); !started.ok()) return fail(started.error());
     std::random_device random;
     const auto extra = std::chrono::milliseconds(random() % 200);
     const auto deadline = SteadyClock::now() + std::chrono::seconds(options.seconds) + extra;
     if (!options.json)
-      print_line("writing to {} partitions in {} for {} s, then kill -9 ...", demo::kPartitions,
-                 directory, options.seconds);
+      print_line("writing to {} partitions in {} for {} s with --commit {}, then kill -9 ...",
+                 demo::kPartitions, directory, options.seconds, options.commit);
     std::fflush(stdout);
     if (!writer.collect_until(deadline, book) || !writer.collect_until_covered(book)) {
       print_error("the writer process exited unexpectedly");
@@ -249,7 +260,7 @@ int run_in(const std::string& directory, const DemoArguments& options) {
     }
     writer.kill_and_drain(book);
   }
-  auto report = recover_and_check(directory, book);
+  auto report = recover_and_check(directory, commit, book);
   if (!report.ok()) {
     print_error(report.error());
     return kExitDamaged;
@@ -301,15 +312,20 @@ void add_demo(Cli& cli) {
   demo.text("--dir", options->directory,
             "empty directory to write to and keep (default: a temporary one)")
       .number("--seconds", options->seconds, "how long to write", 1, 3600)
+      .choice("--commit", options->commit, {"journal", "per-log"},
+              "sync one shared journal, or each partition's segment")
       .flag("--json", options->json, "print a JSON object")
       .action([options] { return run(*options); });
   add_demo_pipeline(demo);
 
   const auto writer_directory = std::make_shared<std::string>();
-  cli.add_hidden("demo-writer")
-      .path("DIR", *writer_directory, "data directory")
-      .action(
-          [writer_directory] { return demo::run_writer(*writer_directory, kReportDescriptor); });
+  for (const CommitStrategy commit : {CommitStrategy::kSharedJournal, CommitStrategy::kPerLog}) {
+    cli.add_hidden(writer_command(commit))
+        .path("DIR", *writer_directory, "data directory")
+        .action([writer_directory, commit] {
+          return demo::run_writer(*writer_directory, commit, kReportDescriptor);
+        });
+  }
 }
 
 }  // namespace oncelog::tools

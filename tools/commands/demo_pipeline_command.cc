@@ -25,6 +25,7 @@ struct PipelineArguments {
   std::string directory;
   std::int64_t kills = 20;
   std::optional<std::int64_t> seed;
+  std::string commit;
   bool at_least_once = false;
   bool json = false;
 };
@@ -44,18 +45,23 @@ class PipelineRun {
     for (std::int64_t i = 0; i < options_.kills; ++i)
       ONCELOG_TRY(live_and_die(i));
     ONCELOG_TRY(finish());
-    ONCELOG_TRY_ASSIGN(Backend backend, demo::open_backend(directory_));
+    ONCELOG_TRY_ASSIGN(Backend backend, demo::open_backend(directory_, commit()));
     ONCELOG_TRY_ASSIGN(report_.check, demo::check_pipeline(backend));
     ONCELOG_TRY(demo::close_backend(backend));
     return report_;
   }
 
  private:
+  CommitStrategy commit() const {
+    return options_.commit == "journal" ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
+  }
+
   demo::PipelineLife next_life() {
     demo::PipelineLife life;
     life.directory = directory_;
     life.guarantee =
         options_.at_least_once ? demo::Guarantee::kAtLeastOnce : demo::Guarantee::kExactlyOnce;
+    life.commit = commit();
     life.seed = random_();
     return life;
   }
@@ -190,6 +196,8 @@ void add_demo_pipeline(Command& demo) {
             "run without transactions, to show the resulting duplicates")
       .text("--dir", options->directory,
             "empty directory to write to and keep (default: a temporary one)")
+      .choice("--commit", options->commit, {"journal", "per-log"},
+              "sync one shared journal, or each partition's segment")
       .number("--seed", options->seed, "random seed for the input and the kill times", 0)
       .flag("--json", options->json, "print a JSON object")
       .action([options] { return run(*options); });

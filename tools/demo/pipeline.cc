@@ -23,10 +23,11 @@ TopicPartition results_partition() {
   return {"results", 0};
 }
 
-Result<Backend> open_backend(const std::string& directory) {
+Result<Backend> open_backend(const std::string& directory, CommitStrategy commit) {
   Backend backend;
   StoreOptions options;
   options.data_dirs = {directory};
+  options.commit = commit;
   ONCELOG_TRY_ASSIGN(backend.store, Store::open(options));
   std::vector<TopicPartition> names{counts_partition(), results_partition()};
   for (std::int32_t partition = 0; partition < kInputPartitions; ++partition)

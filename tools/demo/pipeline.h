@@ -29,7 +29,8 @@ TopicPartition results_partition();
 std::string record_text(const OptionalBytes& bytes);
 
 /// What the demo runs on: a store with the topics above, a coordinator and an offset store.
-Result<Backend> open_backend(const std::string& directory);
+Result<Backend> open_backend(const std::string& directory,
+                             CommitStrategy commit = CommitStrategy::kSharedJournal);
 /// Closes it cleanly.
 Status close_backend(Backend& backend);
 
@@ -93,6 +94,7 @@ struct PipelineLife {
   bool two_instances = false;
   bool finish = false;
   std::uint64_t seed = 0;
+  CommitStrategy commit = CommitStrategy::kSharedJournal;
 };
 int run_pipeline_life(const PipelineLife& life, int bell);
 

@@ -47,7 +47,7 @@ class Life {
   Life(const PipelineLife& life, int bell) : life_(life), bell_(bell) {}
 
   Status run() {
-    ONCELOG_TRY_ASSIGN(backend_, open_backend(life_.directory));
+    ONCELOG_TRY_ASSIGN(backend_, open_backend(life_.directory, life_.commit));
     if (life_.finish) {
       ONCELOG_TRY(run_pipeline());
       return close_backend(backend_);

@@ -13,6 +13,7 @@
 
 #include "oncelog/buffer.h"
 #include "oncelog/log_options.h"
+#include "oncelog/store.h"
 #include "oncelog/types.h"
 
 namespace oncelog::tools::demo {
@@ -58,6 +59,6 @@ std::optional<Acknowledgement> decode(std::string_view line);
 
 /// The writing process: appends until it is killed and reports each acknowledgement on
 /// `descriptor`. Exit code of a process that was not killed: something failed.
-int run_writer(const std::string& directory, int descriptor);
+int run_writer(const std::string& directory, CommitStrategy commit, int descriptor);
 
 }  // namespace oncelog::tools::demo

@@ -75,8 +75,9 @@ class ProducerThread {
 
 }  // namespace
 
-int run_writer(const std::string& directory, int descriptor) {
+int run_writer(const std::string& directory, CommitStrategy commit, int descriptor) {
   StoreOptions options;
+  options.commit = commit;
   options.data_dirs = {directory};
   const auto store = Store::open(options);
   if (!store.ok()) return fail(store.error());
