@@ -52,7 +52,7 @@ class PartitionView {
   FileSystem& files() const { return *files_; }
   const JournalFindings& journal() const { return journal_; }
   bool is_patched(const std::string& path) const { return patched_ && patched_->is_patched(path); }
-  /// The partition's checkpoints, with the durable floor that the journal proves.
+  /// The partition's checkpoints, with the durable floor that a journal left by a crash proves.
   CheckpointedState checkpointed_state(const PartitionDirectory& partition) const;
 
  private:

@@ -316,6 +316,39 @@ TEST_F(JournalWriterRace, ACleanCloseLosesNoRecord) {
                      [](const Offsets& seen) { EXPECT_EQ(seen, offsets_below(5)); });
 }
 
+TEST_F(JournalWriterRace, ATruncationIsNotCorruption) {
+  const Bytes before = image_.file();
+  image_.void_all();
+  const auto written = [&] {
+    restore(before);
+    write_segment(0, 3);
+    write_segment(3, 5);
+  };
+  const auto truncate = [&] {
+    put(kViewedJournal, image_.file());
+    write_segment(3, 4);
+  };
+  const std::shared_ptr<File> lock = files().open("data/.lock", OpenMode::kCreate).value();
+  ASSERT_OK(lock->lock());
+  SimIo reader(disk_);
+  for (int turn = 1, operations = 1; operations >= turn - 1; ++turn) {
+    written();
+    operations = 0;
+    reader.on_operation([&](const SimOperation&) {
+      if (++operations == turn) truncate();
+    });
+    const Result<VerifyReport> report = verify_partition(reader.files(), kViewedLog);
+    ASSERT_OK(report);
+    EXPECT_FALSE(report->has_errors()) << "at operation " << turn;
+    written();
+    operations = 0;
+    const Result<PartitionInspector> log = PartitionInspector::open(reader.files(), kViewedLog);
+    reader.on_operation(nullptr);
+    ASSERT_OK(log);
+    EXPECT_TRUE(log->recovery_report().damage.empty()) << "at operation " << turn;
+  }
+}
+
 TEST(JournalOfAStore, ReadersSeeEachAcknowledgedRecordWhileItRunsAndAfterAKill) {
   const auto disk = std::make_shared<SimDisk>();
   SimStore sim(disk);
