@@ -209,7 +209,7 @@ Status JournalTarget::create_segment_of(const JournalEntry& entry) {
   if (!is_missing || aside_ || ONCELOG_MUTANT(kRolledSegmentLost)) return {};
   ONCELOG_TRY(files_.open(path_of(entry.segment_base), OpenMode::kCreate).status());
   last_base_ = entry.segment_base;
-  return {};
+  return files_.sync_directory(directory_);  // a later segment must not survive without this one
 }
 
 /// Restores an entry to a log that has no valid topic id, if the log's batches show that it belongs

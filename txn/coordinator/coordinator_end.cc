@@ -168,7 +168,9 @@ CoordinatorCore::Logs CoordinatorCore::logs_on_one_shard(const TxnMetadata& txn)
   Logs logs;
   for (const TopicPartition& partition : partitions_of(txn.record)) {
     logs.push_back(store_.find(partition).open);
-    if (logs.back() == nullptr || &logs.back()->shard() != &shard) return {};
+    const LogCore* const log = logs.back().get();
+    if (log == nullptr || &log->shard() != &shard) return {};
+    if (log->options().durability != Durability::kDurable) return {};
   }
   return logs;
 }
