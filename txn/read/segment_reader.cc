@@ -51,7 +51,9 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
   const bool in_place = !request_.file_ranges_only;
   if (!begin && in_place) {
     const OffsetIndex::Range range = open_->indexes->offset->range_of(request_.offset);
-    ONCELOG_TRY_ASSIGN(const bool done, walk(range.begin, range.last.value_or(size_), true));
+    const std::int64_t first = skip_to_tail(range.begin);
+    ONCELOG_TRY_ASSIGN(const bool done,
+                       walk(first, std::max(first, range.last.value_or(size_)), true));
     if (done) return result_;
     if (result_.position >= 0) return scan(position_);
   }
@@ -70,6 +72,15 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
     begin = position_;
   }
   return scan(*begin);
+}
+
+/// Moves a start position to the tail in memory if that has the wanted offset, which saves a read.
+std::int64_t SegmentReader::skip_to_tail(std::int64_t position) const {
+  if (open_->tail == nullptr) return position;
+  const std::int64_t tail = open_->tail->stored_end();
+  if (tail <= position || tail >= size_) return position;
+  const Result<Offset> first = locator().offset_at(tail);
+  return first.ok() && *first <= request_.offset ? tail : position;
 }
 
 /// The fast path: adds valid v2 batches. Returns false if the slow path must continue at

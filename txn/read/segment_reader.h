@@ -52,6 +52,7 @@ class SegmentReader {
   void advance_past(const BatchHeader& header);
   void restart_buffer();
   std::int64_t room() const { return request_.bytes_max - page_.stored_bytes(); }
+  std::int64_t skip_to_tail(std::int64_t position) const;
   Status choose_range_file(const ScannedBatch& batch);
   Result<SegmentRead> scan(std::int64_t begin);
 
