@@ -32,9 +32,14 @@ std::vector<std::string> files_under(const SimDisk& disk, const std::string& pre
 }
 
 /// What a copy of the log made now must contain.
-Incarnation copy_of(Incarnation log) {
+Incarnation copy_of(const StoreWorld& world, Incarnation log) {
   log.sync();
   log.directory.clear();
+  // A record that was not stored yet can be missing, even if its transaction commits later.
+  for (ModelRecord& record : log.records) {
+    if (record.acknowledged || record.transaction == kNoTransaction) continue;
+    if (world.known.outcomes[record.transaction] != Outcome::kCommitted) record.removable = true;
+  }
   return log;
 }
 
@@ -88,7 +93,7 @@ void back_up_directory(StoreWorld& world, const std::string& directory, sim::Ran
   for (std::size_t log = 0; log < world.swarm.logs; ++log) {
     const NameModel& name = world.known.names[log];
     if (name.may_be_absent || name.candidates.back().directory != directory) continue;
-    backup.logs[log] = {{copy_of(name.candidates.back())}, false};
+    backup.logs[log] = {{copy_of(world, name.candidates.back())}, false};
     if (log >= world.swarm.transactional_logs) backup.restorable.push_back(log);
   }
   complete_backup(world, backup, random);
@@ -155,13 +160,13 @@ void back_up(StoreWorld& world, std::size_t log, sim::Random& random) {
   const bool is_decided =
       state.ok() && state->open_txns.empty() && offsets.last_stable == offsets.log_end;
   Backup& backup = add_backup(world);
-  NameModel& copy = backup.logs[log] = {{copy_of(world.incarnation(log))}, true};
+  NameModel& copy = backup.logs[log] = {{copy_of(world, world.incarnation(log))}, true};
   world.trace("  " + handle.directory() + " to " + backup.path);
   if (random.percent(25)) {
     interfere_with_copy(world, log, backup.path, random, [&] {
       // A copy of the earlier state may lack the segments that were deleted meanwhile.
       copy.candidates.front().allow_removal_below(world.incarnation(log).start_min);
-      copy.candidates.push_back(copy_of(world.incarnation(log)));
+      copy.candidates.push_back(copy_of(world, world.incarnation(log)));
     });
   }
   const bool by_log = random.percent(45);
