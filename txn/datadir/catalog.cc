@@ -35,7 +35,8 @@ void Catalog::load(CatalogContents contents, const std::vector<Replica>& replica
     Saved& saved = saved_[replica.data_dir];
     if (replica.found == nullptr) continue;
     saved.disowned = obsolete_names(replica.found->contents, replica.id);
-    if (replica.found->self == replica.id && replica.found->contents == contents_)
+    saved.has_id = replica.found->self == replica.id;
+    if (saved.has_id && replica.found->contents == contents_)
       saved.generation = contents_.generation;
   }
 }
@@ -164,6 +165,15 @@ Status Catalog::confirm(const TopicPartition& name) {
   return write(*home);
 }
 
+Status Catalog::confirm_id(DataDir& data_dir) {
+  {
+    const MutexLock lock(mutex_);
+    if (!is_persistent_ || saved_.at(&data_dir).has_id) return {};
+  }
+  const MutexLock writing(write_mutex_);
+  return write(data_dir);
+}
+
 void Catalog::propagate() {
   if (!is_persistent_) return;
   const MutexLock writing(write_mutex_);
@@ -200,7 +210,7 @@ Status Catalog::write(DataDir& data_dir) {
   const MutexLock lock(mutex_);
   Saved& saved = saved_.at(&data_dir);
   if (written.ok()) {
-    saved = {contents_.generation, std::move(disowned)};
+    saved = {contents_.generation, std::move(disowned), true};
   } else if (may_be_replaced) {
     saved.disowned.merge(disowned);
   }

@@ -66,6 +66,9 @@ class Catalog {
   Status retire(const std::set<DirectoryId>& ids);
   /// Succeeds when the file in the log's own directory agrees that the log is there.
   Status confirm(const TopicPartition& name);
+  /// Succeeds when the directory has a file with its id. Without one it gets another id at the next
+  /// startup, and a log that has left it would seem to be on a missing disk.
+  Status confirm_id(DataDir& data_dir);
   /// Updates the files that are outdated. A directory that cannot be written is tried again by the
   /// next call.
   void propagate();
@@ -74,6 +77,7 @@ class Catalog {
   struct Saved {
     std::optional<std::uint64_t> generation;  // of the file; empty if missing or outdated
     std::set<TopicPartition> disowned;        // logs that the file may list as obsolete here
+    bool has_id = false;
   };
   Status commit_locked(const Changes& changes, DataDir* first) ONCELOG_REQUIRES(write_mutex_);
   Changes exchange_entries(const Changes& changes) ONCELOG_EXCLUDES(mutex_);

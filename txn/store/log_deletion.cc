@@ -49,6 +49,7 @@ Status begin_deletion(Io& io, DataDirSet& directories, const TopicPartition& nam
   }
   DataDir& home = *log.location.data_dir;
   ONCELOG_TRY(home.failure());
+  ONCELOG_TRY(catalog.confirm_id(home));
   log.is_unclean = true;
   home.note_data_loss();
   if (log.core) ONCELOG_TRY(log.core->abandon_and_wait("the log was deleted"));

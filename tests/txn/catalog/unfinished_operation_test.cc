@@ -55,6 +55,23 @@ TEST_F(UnfinishedOperation, ACrashInAMoveLeavesOneLogWhicheverDiskIsMissing) {
       [](SimMachine& crashed) { expect_one_log_whichever_disk_is_missing(crashed, 2); });
 }
 
+TEST_F(UnfinishedOperation, ADeletionInADirectoryWithoutACatalogDoesNotLookLikeAMissingDisk) {
+  ASSERT_OK(store().close());
+  for (const char* const path : {"/a/oncelog.catalog", "/b/oncelog.catalog"})
+    ASSERT_OK(machine_.disk().remove_file(path));
+  fail_always(FaultPoint::kCreate, "/b/oncelog.tmp.oncelog.catalog");
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+  ASSERT_EQ(machine_.paths_with("oncelog.catalog").size(), 1U);
+  machine_.faults().clear();
+
+  machine_.for_each_crash_state([&] { ASSERT_OK(store().delete_log(kFarLog)); },
+                                [](SimMachine& crashed) {
+                                  ASSERT_OK(crashed.start({"/a", "/b"}));
+                                  if (!lists_log(crashed, kFarLog)) return;
+                                  EXPECT_EQ(log_end_of(crashed, kFarLog), 2);
+                                });
+}
+
 TEST_F(UnfinishedOperation, ErrorsInAMoveLeaveOneLogWhicheverDiskIsMissing) {
   ASSERT_OK(store().close());
   for (const int sys_errno : {EIO, ENOSPC, EMFILE}) {
