@@ -68,9 +68,15 @@ Result<PartitionInspector> PartitionInspector::open(FileSystem& files, const std
   const auto load = [&](const PartitionDirectory& now, const PartitionView& view) {
     return load_offline(view, now, options);
   };
-  ONCELOG_TRY_ASSIGN(OfflineLog loaded, read_with_journal(files, path, load));
-  FileSystem& viewed = loaded.view.files();
-  return PartitionInspector(viewed, std::make_shared<const OfflineLog>(std::move(loaded)));
+  constexpr int kAttemptsMax = 3;
+  for (int attempt = 1;; ++attempt) {
+    ONCELOG_TRY_ASSIGN(OfflineLog loaded, read_with_journal(files, path, load));
+    // A concurrent truncation makes the log end below checkpoints that were read before it.
+    if (loaded.directory.in_use && !loaded.log.report.damage.empty() && attempt < kAttemptsMax)
+      continue;
+    FileSystem& viewed = loaded.view.files();
+    return PartitionInspector(viewed, std::make_shared<const OfflineLog>(std::move(loaded)));
+  }
 }
 
 const PartitionDirectory& PartitionInspector::directory() const {
