@@ -12,7 +12,6 @@ namespace oncelog::test {
 inline void use_small_journal(StoreOptions& options) {
   options.commit = CommitStrategy::kSharedJournal;
   options.journal_bytes_max = 64 << 10;
-  options.journal_logs_min = 1;
 }
 
 /// ONCELOG_TEST_COMMIT=journal: the tests that are run once more for the shared journal.

@@ -57,6 +57,7 @@ class Liar {
     out.topic_id = JournalledLog::name_of(0).topic_id;
     out.topic = "t";
     out.kind = random_.percent(85) ? JournalEntry::Kind::kBatches : JournalEntry::Kind::kVoid;
+    if (random_.percent(15)) out.kind = JournalEntry::Kind::kNewSegment;
     out.end_offset = number();
     if (random_.percent(30)) out.segment_base = number();
     if (random_.percent(50)) out.position = number();

@@ -162,6 +162,7 @@ TEST_F(JournalReplayTest, LeavesNothingUnsyncedWhenABrokerHasOpenedALog) {
 
 // A sync that failed leaves the pages readable and clean: what is there must be written again.
 TEST_F(JournalReplayTest, WritesAgainWhatAFailedSyncLeftInThePageCache) {
+  logs_->log(0).write_tail();
   const auto file = logs_->io().files().open(logs_->log(0).path(), OpenMode::kReadWrite).value();
   logs_->io().fail_at(logs_->io().operation_count(), EIO);
   ASSERT_FALSE(file->sync().ok());

@@ -13,9 +13,11 @@
 #include "oncelog/fault_io.h"
 #include "oncelog/sim.h"
 
+#include "storage/base/endian.h"
 #include "storage/journal/journal_file.h"
 #include "storage/journal/journal_frame.h"
 #include "storage/journal/journal_reader.h"
+#include "tests/storage/format/hex.h"
 
 namespace oncelog {
 namespace {
@@ -147,6 +149,62 @@ TEST(JournalFormat, AHeaderWithAnyOtherBitIsNone) {
     bad[at] ^= std::byte{1};
     EXPECT_EQ(decode_journal_header(bad).error().code, ErrorCode::kDamaged) << at;
   }
+}
+
+TEST(JournalFormat, WritesFormatTwoAndRefusesALaterOne) {
+  std::vector<std::byte> block = encode_journal_header({.generation = 5});
+  EXPECT_EQ(load_be<std::int32_t>(block, 8), 2);
+
+  for (const std::int32_t format : {0, 3}) {
+    store_be(std::span(block), 8, format);  // the checksum does not cover this field
+    EXPECT_EQ(decode_journal_header(block).error().code, ErrorCode::kDamaged) << format;
+  }
+}
+
+TEST(JournalFormat, StoresANewSegmentAsKindThreeAndRefusesKindFour) {
+  JournalEntry written = entry_of(123);
+  written.kind = JournalEntry::Kind::kNewSegment;
+  written.position = 0;
+  written.previous_position = -1;
+  std::vector<Buffer> batches;
+  batches.push_back(text_batches("abc"));
+  JournalFrame building;
+  building.add(written, batches);
+  const Buffer finished = building.finish(kGeneration, 1);
+  std::vector<std::byte> frame(finished.bytes().begin(), finished.bytes().end());
+
+  EXPECT_EQ(frame[kJournalFrameHeaderBytes], std::byte{3});
+  const JournalEntry entry = JournalEntryCursor(frame).next().value();
+  EXPECT_EQ(entry.kind, JournalEntry::Kind::kNewSegment);
+  EXPECT_EQ(entry.segment_base, 100);
+  EXPECT_EQ(entry.batches.size(), 3U);
+
+  frame[kJournalFrameHeaderBytes] = std::byte{4};
+  seal_journal_frame(frame, kGeneration, 1, 1);
+  EXPECT_EQ(JournalEntryCursor(frame).next().error().code, ErrorCode::kDamaged);
+}
+
+// Assembled from the tables in docs/journal.md, with the checksums of the xxHash library.
+TEST_F(JournalFrames, OfFormatOneAreStillRead) {
+  std::vector<std::byte> header = test::from_hex(
+      "4f4e43454c4f474a 00000001 a9275b9398df2343 000000000000004d 0000000000000000 "
+      "0000000000002000 0000000000000001 01");
+  std::vector<std::byte> frame = test::from_hex(
+      "74fc72d56e382b86 000000000000004d 0000000000000001 00001000 00000001 01 06 "
+      "09090909090909090909090909090909 00000003 000000000000007b 0000000000000064 "
+      "0000000000000fa0 0000000000000f3c deadbeef 000000000000005a 00000003 6f7264657273 616263");
+  header.resize(4096);
+  frame.resize(4096);
+  ASSERT_TRUE(file_->write_at(0, header).ok());
+  ASSERT_TRUE(file_->write_at(4096, header).ok());
+  put(0, frame);
+
+  EXPECT_EQ(read(), "abc ");
+  const JournalEntry entry = JournalEntryCursor(frame).next().value();
+  EXPECT_EQ(entry.kind, JournalEntry::Kind::kBatches);
+  EXPECT_EQ(entry.topic, "orders");
+  EXPECT_EQ(entry.end_offset, 123);
+  EXPECT_EQ(entry.position, 4000);
 }
 
 TEST_F(JournalFrames, AreReadInOrderAndOverTheEndOfTheRing) {

@@ -55,55 +55,78 @@ void JournalledLog::append(std::size_t bytes, std::uint64_t tag) {
   journal_.want_turn(log_);
 }
 
-void JournalledLog::take_turn(bool shared) {
-  if (written_ == bytes_.size()) return;
-  const auto first = std::find_if(batches_.begin(), batches_.end(),
-                                  [this](const Batch& batch) { return batch.begin == written_; });
-  const std::span<const std::byte> group = std::span(bytes_).subspan(written_);
-  const auto size = static_cast<std::int64_t>(group.size());
+void JournalledLog::take_turn() {
+  if (staged_ == bytes_.size()) return;
+  const auto size = static_cast<std::int64_t>(bytes_.size() - staged_);
   JournalWriter::Room room = JournalWriter::Room::kNo;
-  if (shared && size <= kSharedBytesMax && acknowledged_ == written_)
-    room = journal_.room_for(log_, size);
-  if (room == JournalWriter::Room::kLater) {
-    journal_.want_turn(log_);
-    return;
-  }
-  if (room == JournalWriter::Room::kYes) {
-    JournalEntry entry;
-    entry.position = static_cast<std::int64_t>(written_);
-    entry.end_offset = static_cast<Offset>(batches_.size());
-    if (first != batches_.begin()) {
-      entry.previous_position = static_cast<std::int64_t>((first - 1)->begin);
-      entry.previous_crc = (first - 1)->crc;
-    }
-    std::vector<Buffer> batches;
-    batches.push_back(Buffer::copy_of(group));
-    journal_.add(log_, entry, batches, entry.end_offset + 1);
-    ++shared_groups_;
-    ++frames_;
-  }
-  EXPECT_TRUE(file_->write_at(static_cast<std::int64_t>(written_), group).ok());
-  written_ = bytes_.size();
-  if (room == JournalWriter::Room::kNo) sync_file();
+  if (size <= kSharedBytesMax && (acknowledged_ == staged_ || !frames_.empty()))
+    room = journal_.ask_for_room(log_, size);
+  if (room == JournalWriter::Room::kYes) return stage();
+  if (room == JournalWriter::Room::kLater || !frames_.empty()) return journal_.want_turn(log_);
+  released_ = staged_ = bytes_.size();
+  sync_file();
 }
 
-void JournalledLog::on_frame_done(Offset end_offset, std::int64_t mark, bool durable) {
-  EXPECT_EQ(mark, end_offset + 1);
-  --frames_;
-  if (!durable) {
-    sync_file();
-    return;
+void JournalledLog::stage() {
+  const auto first = std::find_if(batches_.begin(), batches_.end(),
+                                  [this](const Batch& batch) { return batch.begin == staged_; });
+  JournalEntry entry;
+  entry.position = static_cast<std::int64_t>(staged_);
+  entry.end_offset = static_cast<Offset>(batches_.size());
+  if (first != batches_.begin()) {
+    entry.previous_position = static_cast<std::int64_t>((first - 1)->begin);
+    entry.previous_crc = (first - 1)->crc;
   }
+  std::vector<Buffer> batches;
+  batches.push_back(Buffer::copy_of(std::span(bytes_).subspan(staged_)));
+  staged_ = bytes_.size();
+  journal_.add(log_, entry, batches, {entry.end_offset, static_cast<std::int64_t>(staged_)});
+  frames_.push_back(journal_.next_sequence());
+  journal_.tails().on_added(log_, frames_.back(), static_cast<std::int64_t>(staged_ - written_));
+  journal_.want_entries_of(log_);
+  ++shared_groups_;
+}
+
+void JournalledLog::on_frame_durable(const LogMark& end) {
   EXPECT_TRUE(journal_.is_open()) << "a sync of the file has failed, and taken this frame with it";
-  acknowledged_ = std::max(acknowledged_, batches_[static_cast<std::size_t>(end_offset) - 1].end);
+  acknowledged_ = std::max(acknowledged_, static_cast<std::size_t>(end.bytes));
+  end_frame(end);
+}
+
+void JournalledLog::on_frame_failed(const LogMark& end) {
+  sync_wanted_ = static_cast<std::size_t>(end.bytes);
+  end_frame(end);
+}
+
+void JournalledLog::on_frame_lost(const Error& cause) {
+  ADD_FAILURE() << "an entry is lost although there is no fence: " << to_string(cause);
+}
+
+void JournalledLog::end_frame(const LogMark& end) {
+  released_ = static_cast<std::size_t>(end.bytes);
+  EXPECT_EQ(released_, batches_.at(static_cast<std::size_t>(end.offset) - 1).end);
+  frames_.pop_front();
+  if (sync_wanted_ && *sync_wanted_ <= released_) sync_file();
+}
+
+void JournalledLog::write_tail() {
+  TailScheduler::on_write_begun(log_, frames_.empty() ? 0 : frames_.front());
+  const auto tail = std::span(bytes_).subspan(written_, released_ - written_);
+  if (!tail.empty()) {
+    EXPECT_TRUE(file_->write_at(static_cast<std::int64_t>(written_), tail).ok());
+  }
+  written_ = released_;
+  journal_.on_tail_written(log_, static_cast<std::int64_t>(staged_ - written_));
 }
 
 void JournalledLog::sync_file() {
-  JournalWriter::on_sync_begun(log_);
-  const std::size_t covers = written_;
+  if (!sync_wanted_) sync_wanted_ = staged_;
+  if (released_ < *sync_wanted_) return;
+  sync_wanted_.reset();
+  write_tail();
   if (!file_->sync().ok()) return;
-  acknowledged_ = std::max(acknowledged_, covers);
-  journal_.on_synced(log_);
+  acknowledged_ = std::max(acknowledged_, written_);
+  journal_.on_synced(log_, frames_.empty() ? journal_.next_sequence() : frames_.front());
 }
 
 void JournalledLog::cut(std::size_t count, std::function<void(Status)> done) {
@@ -115,7 +138,7 @@ void JournalledLog::cut(std::size_t count, std::function<void(Status)> done) {
           const std::size_t end = kept < batches_.size() ? batches_[kept].begin : bytes_.size();
           batches_.resize(kept);
           bytes_.resize(end);
-          written_ = acknowledged_ = end;
+          staged_ = released_ = written_ = acknowledged_ = end;
           EXPECT_TRUE(file_->truncate(static_cast<std::int64_t>(end)).ok());
           EXPECT_TRUE(file_->sync().ok());
         }
@@ -148,7 +171,6 @@ JournalledLogs::JournalledLogs(std::shared_ptr<SimDisk> disk, std::uint64_t seed
   journal.directory = kJournalRoot;
   journal.generation = seed * 2 + 1;
   journal.bytes_max = journal_bytes;
-  journal.logs_min = 1;
   journal_ = std::make_unique<JournalWriter>(io_->files(), driver, journal);
   for (std::size_t i = 0; i < logs; ++i) {
     const auto partition = static_cast<std::int32_t>(i);

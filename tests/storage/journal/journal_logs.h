@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,7 @@ namespace oncelog::test {
 
 inline constexpr const char* kJournalRoot = "data";
 
-/// One log with one segment, written as the segment writer writes.
+/// One log with one segment. Its writes and syncs block, and happen when the journal asks for them.
 class JournalledLog final : public JournalClient {
  public:
   JournalledLog(SimIo& io, JournalWriter& journal, std::int32_t partition);
@@ -29,9 +30,17 @@ class JournalledLog final : public JournalClient {
   /// The last `count` batches go: synced, made void, cut. `done` hears of it.
   void cut(std::size_t count, std::function<void(Status)> done);
 
-  void take_turn(bool shared) override;
-  void on_frame_done(Offset end_offset, std::int64_t mark, bool durable) override;
+  void take_turn() override;
+  void on_frame_durable(const LogMark& end) override;
+  void on_frame_failed(const LogMark& end) override;
+  void on_frame_lost(const Error& cause) override;
+  void write_tail() override;
   void sync_file() override;
+  void on_shared_sync_begun() override {}
+  void on_shared_sync_done() override {}
+  bool is_durable(const LogMark& end) const override {
+    return static_cast<std::size_t>(end.bytes) <= acknowledged_;
+  }
   bool has_failed() const override { return false; }
 
   /// All bytes appended, and how many of them are acknowledged.
@@ -41,7 +50,7 @@ class JournalledLog final : public JournalClient {
   std::string path() const;
   JournalLog& journal_log() { return log_; }
   /// Everything is acknowledged, and no frame is waited for.
-  bool is_quiet() const { return acknowledged_ == bytes_.size() && frames_ == 0; }
+  bool is_quiet() const { return acknowledged_ == bytes_.size() && frames_.empty(); }
   static JournalLogName name_of(std::int32_t partition);
 
  private:
@@ -51,15 +60,21 @@ class JournalledLog final : public JournalClient {
     std::uint32_t crc;
   };
 
+  void stage();
+  void end_frame(const LogMark& end);
+
   JournalWriter& journal_;
   JournalLog& log_;
   std::shared_ptr<File> file_;
   std::vector<std::byte> bytes_;
   std::vector<Batch> batches_;
-  std::size_t written_ = 0;  // bytes in the file
+  std::size_t staged_ = 0;    // bytes in frames or in the file
+  std::size_t released_ = 0;  // bytes that may be written to the file
+  std::size_t written_ = 0;   // bytes in the file
   std::size_t acknowledged_ = 0;
   std::size_t shared_groups_ = 0;
-  std::size_t frames_ = 0;  // with entries of this log, not yet durable
+  std::deque<std::uint64_t> frames_;        // of this log's entries that are not yet durable
+  std::optional<std::size_t> sync_wanted_;  // once `released_` reaches this
 };
 
 /// The logs, their journal and the shard that drives them.

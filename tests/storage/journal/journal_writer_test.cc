@@ -91,7 +91,8 @@ TEST(JournalWriter, ALogThatRejoinsDuringASyncHoldsNoFrameFromBeforeItsFailure) 
     logs.settle();
   }
 
-  logs.journal().on_synced(logs.journal().join(JournalledLog::name_of(0), logs.log(0)));
+  logs.journal().on_synced(logs.journal().join(JournalledLog::name_of(0), logs.log(0)),
+                           logs.journal().next_sequence());
   logs.settle();
 
   EXPECT_FALSE(failed.holds_entries());
@@ -180,8 +181,7 @@ TEST(JournalWriter, AllOfALargeJournalIsReadAsItWasWritten) {
       logs.log(log).append(3900, i);  // together a frame of 12 KiB
     logs.settle();
   }
-  const std::array files{log_bytes(logs.disk(), 0), log_bytes(logs.disk(), 1),
-                         log_bytes(logs.disk(), 2)};
+  const std::array files{logs.log(0).bytes(), logs.log(1).bytes(), logs.log(2).bytes()};
   const std::string path = std::string(kJournalRoot) + '/' + std::string(kJournalFile);
   auto reader = JournalReader::open(logs.io().files().open(path, OpenMode::kRead).value());
   ASSERT_TRUE(reader.ok());

@@ -108,7 +108,7 @@ TEST_F(LogJournal, ALogWhoseFileCannotBeSyncedIsOpenedAgainFromTheJournal) {
   rule.on = FaultPoint::kFsync;
   rule.file = "*.log";
   ASSERT_TRUE(store_.faults().add(rule).ok());
-  ASSERT_TRUE(log_->flush().ok());  // durable it is, by the journal
+  ASSERT_FALSE(log_->flush().ok());
   settle();
   ASSERT_FALSE(log_->close().ok());
 
@@ -137,14 +137,15 @@ TEST_F(LogJournal, AFailedJournalIsReplacedByTheLogsOwnSyncs) {
   EXPECT_EQ(end(), 2);
 }
 
-TEST_F(LogJournal, AFullDiskTakesTheLogBackAndNothingOfItReturns) {
+TEST_F(LogJournal, ARejectedAppendThatBypassedTheJournalDoesNotReturn) {
   must_append(*log_, make_batch({}));
   FaultRule rule;
   rule.on = FaultPoint::kWrite;
+  rule.nth = 2;  // after the tail
   rule.file = "*.log";
   rule.sys_errno = ENOSPC;
   ASSERT_TRUE(store_.faults().add(rule).ok());
-  ASSERT_EQ(refusal(*log_, make_batch({.value = "refused"})), ErrorCode::kDiskFull);
+  ASSERT_EQ(refusal(*log_, make_batch({.value = std::string(70'000, 'x')})), ErrorCode::kDiskFull);
   ASSERT_EQ(must_append(*log_, make_batch({.value = "after"})), 2);
 
   lose_power();

@@ -10,6 +10,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   producer_test.cc
   producer_timeout_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)
+oncelog_add_journal_runs(oncelog_clients_tests unit)
 
 # A crash at every I/O operation of transactions, from the coordinator to the consumer.
 oncelog_add_tests(oncelog_clients_sweep_tests crash
@@ -17,3 +18,4 @@ oncelog_add_tests(oncelog_clients_sweep_tests crash
   producer_sweep_test.cc
   ../coordinator/coordinator_sweep_test.cc)
 target_link_libraries(oncelog_clients_sweep_tests PRIVATE oncelog_test_support)
+oncelog_add_journal_runs(oncelog_clients_sweep_tests crash)

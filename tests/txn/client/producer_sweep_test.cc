@@ -96,7 +96,7 @@ TEST_P(ProducerSweep, EveryPowerLossLeavesOneOutcomeAndNoHangingTransaction) {
       }
     }
   }
-  EXPECT_GT(state, 200U);
+  EXPECT_GT(state, 60U);  // about 90 with a journal, and over 200 without
 }
 
 // With the last epoch, the producer id changes between the two transactions.

@@ -296,7 +296,11 @@ TEST(LogShortage, AFailedSyncOfATruncationIsFatal) {
 
 TEST(LogShortage, TheWriterReportsASyncThatFailsAfterTheShortage) {
   struct Recorder final : SegmentWriter::Owner {
-    void on_writes_done(std::size_t /*count*/) override {}
+    void on_writes_done(std::size_t /*count*/, bool /*staged*/) override {}
+    std::shared_ptr<TailFile> on_roll_staged(Offset /*base*/) override { return nullptr; }
+    void write_behind(std::function<Status()> write, std::function<void(Status)> done) override {
+      done(write());
+    }
     void on_progress() override {}
     void on_roll_needed(Offset /*base*/) override {}
     void on_writer_failed(const Error& error) override { errnos.push_back(error.sys_errno); }

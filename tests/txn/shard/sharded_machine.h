@@ -67,8 +67,7 @@ struct ShardedMachine {
                        .driver = Driver::kCaller,
                        .background = false,
                        .commit = CommitStrategy::kSharedJournal,
-                       .journal_bytes_max = 256 << 10,
-                       .journal_logs_min = 1};
+                       .journal_bytes_max = 256 << 10};
   std::shared_ptr<SimIo> io;
   std::shared_ptr<Store> store;
   ManyLogs logs;

@@ -28,7 +28,6 @@ class ShardedThreads : public ::testing::TestWithParam<IoBackend> {
                           .retention_interval_ms = 1,
                           .commit = CommitStrategy::kSharedJournal,
                           .journal_bytes_max = 256 << 10,
-                          .journal_logs_min = 1,
                           .reserve_bytes = 0,
                           .shards_per_directory = 2})
                  .value();

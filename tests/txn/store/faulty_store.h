@@ -23,7 +23,6 @@ class FaultyStore : public ::testing::Test {
     options_.data_dirs = {"one"};
     options_.reserve_bytes = 0;
     options_.journal_bytes_max = 256 << 10;
-    options_.journal_logs_min = 1;
     options_.listener = [this](const StoreEvent& event) { events_.push_back(event); };
   }
   /// Opens the store in a new simulated process.

@@ -196,12 +196,13 @@ TEST_F(IoPaths, CommitsThatStartDuringASlowSyncShareTheJournal) {
 
   for (const std::shared_ptr<Log>& log : logs) {
     start_append(*log);
-    EXPECT_TRUE(poll_until([&] { return log->offsets().log_end == 1; }));
+    store_->poll();
+    EXPECT_TRUE(poll_until([] { return fdatasync_gate.waiting > 0; }));
   }
   fdatasync_gate.closed = false;
 
   EXPECT_TRUE(poll_until([&] { return acknowledged_ == 20; }));
-  EXPECT_EQ(store_->metrics().syncs.worker, 4U) << "the first two logs, then two frames";
+  EXPECT_EQ(store_->metrics().syncs.worker, 2U) << "a frame for the first log and one for the rest";
 }
 
 TEST_F(IoPaths, TimersWakeAnEventLoop) {
