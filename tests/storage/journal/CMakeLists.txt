@@ -4,8 +4,10 @@ oncelog_add_tests(oncelog_journal_tests unit
   ${PROJECT_SOURCE_DIR}/tests/recovery/journal/journal_identity_test.cc
   ${PROJECT_SOURCE_DIR}/tests/recovery/journal/journal_lies_test.cc
   journal_logs.cc
+  ${PROJECT_SOURCE_DIR}/tests/recovery/journal/journal_new_segment_test.cc
   ${PROJECT_SOURCE_DIR}/tests/recovery/journal/journal_replay_test.cc
   journal_ring_test.cc
   journal_torture_test.cc
-  journal_writer_test.cc)
+  journal_writer_test.cc
+  tail_file_test.cc)
 target_link_libraries(oncelog_journal_tests PRIVATE oncelog_sim)
