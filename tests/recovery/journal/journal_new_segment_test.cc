@@ -65,13 +65,11 @@ class NewSegmentReplay : public ::testing::Test {
   JournalFrame frame_;
 };
 
-TEST_F(NewSegmentReplay, CreatesTheSegmentDurablyEvenAfterACrashInAnEarlierReplay) {
+TEST_F(NewSegmentReplay, CreatesTheSegmentsDurablyEvenAfterACrashInAnEarlierReplay) {
   add(Kind::kBatches, 0, 0);
   add(Kind::kNewSegment, 1, 1);
   add(Kind::kNewSegment, 2, 2);
   save_journal();
-  // A roll is deferred only after the previous one has created its file.
-  ASSERT_OK(disk_->write_file("data/t-0/" + file_name(FileKind::kLog, 1), {}));
 
   bool has_crashed = true;
   for (std::uint64_t run = 0; has_crashed; ++run) {
