@@ -13,6 +13,7 @@ add_library(oncelog_torture STATIC
   check/tally.cc
   check/violation.cc
   kafka/directory_image.cc
+  kafka/journal_guard.cc
   kafka/loader.cc
   kafka/stored_segments.cc
   kill/channel.cc
@@ -48,6 +49,8 @@ add_library(oncelog_torture STATIC
   sim/run.cc
   sim/seeds.cc
   sim/shrink.cc
+  txn/commit_settings.cc
+  txn/journal_faults.cc
   txn/local_txn_world.cc
   txn/offsets_run.cc
   txn/producer_run.cc

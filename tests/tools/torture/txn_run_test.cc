@@ -14,7 +14,7 @@ namespace oncelog::torture {
 namespace {
 
 TEST(TxnTorture, BreaksNoPromiseAndRepeatsFromItsSeed) {
-  std::uint64_t crashes = 0;
+  TxnRunResult all;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     TxnRunOptions options;
     options.seed = seed;
@@ -24,9 +24,16 @@ TEST(TxnTorture, BreaksNoPromiseAndRepeatsFromItsSeed) {
     ASSERT_EQ(run.violations, std::vector<std::string>()) << "seed " << seed;
     EXPECT_GT(run.commits, 0U);
     EXPECT_EQ(run_txn_seed(options).trace_hash, run.trace_hash) << "seed " << seed;
-    crashes += run.crashes;
+    all.add(run);
   }
-  EXPECT_GT(crashes, 20U);
+  EXPECT_GT(all.crashes, 20U);
+  EXPECT_GE(all.journal_seeds, 10U);
+  for (const JournalUse& use : {all.by_coordinator, all.by_producer}) {
+    EXPECT_GT(use.commits_in_one_sync, 20U);
+    EXPECT_GT(use.commits_in_several_syncs, 20U);
+    EXPECT_GT(use.segment_failures, 0U);
+    EXPECT_GT(use.journal_failures, use.segment_failures);
+  }
 }
 
 TEST(TxnHistory, TellsPartsLeftoversAndStrangers) {

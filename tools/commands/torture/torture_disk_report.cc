@@ -95,6 +95,8 @@ void print_disk_summary(const DiskReport& report) {
   print_line("{} crash states in {:.1f} s ({} per minute), {} with a coordinator, {} recoveries",
              total.states, result.seconds, per_minute(total.states, result.seconds),
              total.txn_states, total.recoveries);
+  print_line("{} crash states with the shared journal, {} of them with a coordinator",
+             total.journal_states, total.txn_journal_states);
   if (total.torn_unmountable > 0) {
     print_line("{} states are mountable only if 4 KiB writes are atomic", total.torn_unmountable);
   }
@@ -125,6 +127,8 @@ Json disk_summary_json(const DiskReport& report) {
                        {"crash_states", total.states},
                        {"in_recovery", total.in_recovery},
                        {"coordinator_states", total.txn_states},
+                       {"shared_journal_states", total.journal_states},
+                       {"shared_journal_coordinator_states", total.txn_journal_states},
                        {"recoveries", total.recoveries},
                        {"acked_checked", total.acked_checked},
                        {"unmountable", total.unmountable},
@@ -185,6 +189,7 @@ torture::HtmlReport disk_html(const DiskReport& report) {
                 {"crash states", text("{} in {:.1f} s, {} per minute", total.states, result.seconds,
                                       per_minute(total.states, result.seconds))},
                 {"with a power loss during recovery", text("{}", total.in_recovery)},
+                {"with the shared journal", text("{}", total.journal_states)},
                 {"with a coordinator", text("{}", total.txn_states)},
                 {"recoveries", text("{}", total.recoveries)},
                 {"acknowledged records checked", text("{}", total.acked_checked)},

@@ -26,6 +26,7 @@ Json json_of(const full::Tally& tally) {
   return Json::object({{"mode", "full"},
                        {"seconds", rounded(tally.seconds)},
                        {"rounds", tally.rounds},
+                       {"shared_journal_rounds", tally.journal_rounds},
                        {"kills_on_full_disk", tally.kills_on_full_disk},
                        {"kills_under_load", tally.kills_under_load},
                        {"closes_on_full_disk", tally.closes_on_full_disk},
@@ -37,7 +38,8 @@ Json json_of(const full::Tally& tally) {
 }
 
 void print(const full::Tally& tally) {
-  print_line("rounds:             {} in {:.0f} s", tally.rounds, tally.seconds);
+  print_line("rounds:             {} in {:.0f} s, {} with the shared journal", tally.rounds,
+             tally.seconds, tally.journal_rounds);
   print_line("killed:             {} times on the full disk, {} under load",
              tally.kills_on_full_disk, tally.kills_under_load);
   print_line("closed when full:   {} times", tally.closes_on_full_disk);

@@ -135,6 +135,7 @@ HtmlReport kill_html(const torture::KillResult& result,
       {"with an open transaction", percent_text(tally.open_txn, tally.states)},
       {"with three segments or more", percent_text(tally.three_segments, tally.states)},
       {"driven by the store's own thread", percent_text(tally.own_thread, tally.states)},
+      {"with the shared journal", percent_text(tally.shared_journal, tally.states)},
       {"closed cleanly in between", text("{}", tally.clean_closes)},
       {"coordinators killed", text("{} times in {} directories, in {} transactions",
                                    tally.txn_kills, tally.txn_worlds, tally.transactions)}};

@@ -53,6 +53,7 @@ Json kill_json(const KillResult& result) {
        {"worlds", tally.worlds},
        {"coordinator", Json::object({{"worlds", tally.txn_worlds},
                                      {"kills", tally.txn_kills},
+                                     {"shared_journal_kills", tally.txn_journal_kills},
                                      {"transactions", tally.transactions}})},
        {"coverage",
         Json::object(
@@ -60,6 +61,7 @@ Json kill_json(const KillResult& result) {
              {"three_segments_percent", rounded(percent(tally.three_segments, tally.states))},
              {"crashed_in_recovery_percent",
               rounded(percent(tally.states_after_recovery, tally.states))},
+             {"shared_journal_percent", rounded(percent(tally.shared_journal, tally.states))},
              {"own_thread_percent", rounded(percent(tally.own_thread, tally.states))}})}});
 }
 
@@ -78,6 +80,10 @@ void print_kills(const KillResult& result) {
              percent(tally.own_thread, tally.states));
   print_line("coordinators killed:   {} times in {} directories, in {} transactions",
              tally.txn_kills, tally.txn_worlds, tally.transactions);
+  print_line(
+      "shared journal:        {:.1f} % of the crash states, {:.1f} % of the coordinator kills",
+      percent(tally.shared_journal, tally.states),
+      percent(tally.txn_journal_kills, tally.txn_kills));
   print_line("violations:            {}", tally.violations);
 }
 

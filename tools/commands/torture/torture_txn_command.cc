@@ -21,6 +21,26 @@ struct TortureTxnArguments {
   bool json = false;
 };
 
+Json journal_use_json(const torture::JournalUse& use) {
+  return Json::object({{"commits_in_one_sync", use.commits_in_one_sync},
+                       {"commits_in_several_syncs", use.commits_in_several_syncs},
+                       {"journal_failures", use.journal_failures},
+                       {"segment_failures", use.segment_failures}});
+}
+
+Json shared_journal_json(const torture::TxnRunResult& all) {
+  return Json::object({{"seeds", all.journal_seeds},
+                       {"coordinator", journal_use_json(all.by_coordinator)},
+                       {"producer", journal_use_json(all.by_producer)}});
+}
+
+void print_journal_use(const std::string& client, const torture::JournalUse& use) {
+  print_line(
+      "  {}: {} commits in one sync, {} in several; {} journal failures, {} with a segment failure",
+      client, use.commits_in_one_sync, use.commits_in_several_syncs, use.journal_failures,
+      use.segment_failures);
+}
+
 int run(const TortureTxnArguments& arguments) {
   const Result<SeedRange> range =
       choose_seeds(arguments.seeds, arguments.only ? arguments.only : arguments.first);
@@ -49,12 +69,16 @@ int run(const TortureTxnArguments& arguments) {
                                            {"commits", all.commits},
                                            {"crashes", all.crashes},
                                            {"refused", all.refused},
+                                           {"shared_journal", shared_journal_json(all)},
                                            {"violations", all.violations.size()}})));
   } else {
     print_line(
         "{} seeds: {} transactions, {} committed; {} crashes; {} late or fenced calls; {} "
         "violations",
         runs, all.transactions, all.commits, all.crashes, all.refused, all.violations.size());
+    print_line("{} seeds with the shared journal", all.journal_seeds);
+    print_journal_use("coordinator", all.by_coordinator);
+    print_journal_use("Producer", all.by_producer);
   }
   return all.violations.empty() ? kExitFine : kExitDamaged;
 }
@@ -66,7 +90,8 @@ void add_torture_txn(Command& torture) {
   torture
       .add("txn",
            "Crash multi-partition transactions on a simulated disk.\n"
-           "Injects lost responses, zombie producers, delayed requests, timeouts and crashes.\n"
+           "Injects lost responses, zombie producers, delayed requests, timeouts, crashes, and\n"
+           "I/O errors in the shared journal and in segments.\n"
            "Exits with 1 if the logs contradict the responses to clients.",
            "oncelog torture txn --seconds 20")
       .number("--seconds", arguments->seconds, kSecondsHelp, 1, 86400)

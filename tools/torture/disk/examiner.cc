@@ -9,7 +9,9 @@
 #include "storage/io/os_error.h"
 #include "tools/torture/disk/txn_rounds.h"
 #include "tools/torture/disk/world.h"
+#include "tools/torture/kafka/journal_guard.h"
 #include "tools/torture/load/workload.h"
+#include "tools/torture/txn/commit_settings.h"
 
 namespace oncelog::torture::disk {
 namespace {
@@ -162,9 +164,10 @@ void Examiner::check(State& state, const std::string& directory, sim::Random& ra
 void Examiner::check_logs(State& state, const std::string& directory, const std::shared_ptr<Io>& io,
                           sim::Random& random, Report& report, std::vector<Violation>& violations) {
   const Swarm swarm = draw_disk_swarm(seed_, directory);
+  report.counts.journal_states = swarm.commit == CommitStrategy::kSharedJournal ? 1 : 0;
   const bool broker = random.percent(kBrokerPercent);
-  // A journal has to be replayed before a broker may have the directory.
-  const bool replay_first = swarm.commit == CommitStrategy::kSharedJournal;
+  // Kafka refuses a directory with a guard. Without one, it must find all the data.
+  const bool replay_first = kafka::has_journal_guard(io->files(), swarm.data_dirs);
   if (broker && !replay_first) check_broker(state, *io, violations);
   {
     Workload world(swarm, state.history, {});
@@ -194,6 +197,8 @@ void Examiner::check_txns(State& state, const std::string& directory, const std:
     violations.push_back({Invariant::kTransactionSplit, 0, std::move(what)});
   report.counts.acked_checked = state.txns_recovered.values();
   report.counts.txn_states = 1;
+  if (commit_strategy_of(seed_) == CommitStrategy::kSharedJournal)
+    report.counts.journal_states = report.counts.txn_journal_states = 1;
   note_served(state, violations);
 }
 

@@ -35,6 +35,8 @@ void Counts::add(const Counts& other) {
   torn_unmountable += other.torn_unmountable;
   acked_checked += other.acked_checked;
   txn_states += other.txn_states;
+  journal_states += other.journal_states;
+  txn_journal_states += other.txn_journal_states;
   violated += other.violated;
   violations += other.violations;
   writes += other.writes;

@@ -22,8 +22,10 @@ struct Counts {
   std::uint64_t unmountable = 0;
   std::uint64_t torn_unmountable = 0;  ///< unless what is torn is torn at 4 KiB, not at 512 bytes
   std::uint64_t acked_checked = 0;
-  std::uint64_t txn_states = 0;  ///< states of transactions over several logs
-  std::uint64_t violated = 0;    ///< states with a violation
+  std::uint64_t txn_states = 0;          ///< states of transactions over several logs
+  std::uint64_t journal_states = 0;      ///< states of disks written with the shared journal
+  std::uint64_t txn_journal_states = 0;  ///< states that count as both
+  std::uint64_t violated = 0;            ///< states with a violation
   std::uint64_t violations = 0;
   std::uint64_t writes = 0;  ///< recorded
   std::uint64_t flushes = 0;

@@ -5,6 +5,7 @@
 
 #include "storage/sim/random.h"
 #include "tools/torture/disk/world.h"
+#include "tools/torture/txn/commit_settings.h"
 #include "tools/torture/txn/local_txn_world.h"
 #include "tools/torture/txn/txn_run.h"
 
@@ -29,7 +30,7 @@ std::vector<std::string> write_transactions(const std::string& directory, std::u
   const auto io = small_io(IoBackend::kAutomatic);
   if (!io.ok()) return {to_string(io.error())};
   const Driver driver = sim::Random(seed).percent(50) ? Driver::kOwnThread : Driver::kCaller;
-  LocalTxnWorld world({*io, data_dir_in(directory), driver, 0});
+  LocalTxnWorld world({*io, data_dir_in(directory), driver, 0, commit_strategy_of(seed)});
   TxnHistory history(std::move(tell));
   TxnRunOptions run;
   run.seed = seed;
@@ -40,7 +41,9 @@ std::vector<std::string> write_transactions(const std::string& directory, std::u
 std::vector<std::string> recover_transactions(const TxnRecovery& recovery, TxnHistory& history) {
   // What nobody decided ends because its time is over, or when somebody takes the id.
   const std::int64_t ahead_ms = sim::Random(recovery.seed).percent(50) ? kDayMs : 0;
-  LocalTxnWorld world({recovery.io, data_dir_in(recovery.directory), Driver::kCaller, ahead_ms});
+  // The commit strategy need not be the writer's.
+  LocalTxnWorld world({recovery.io, data_dir_in(recovery.directory), Driver::kCaller, ahead_ms,
+                       commit_strategy_of(recovery.seed)});
   TxnRunOptions run;
   run.seed = recovery.seed;
   run.steps = recovery.steps;

@@ -37,6 +37,15 @@ std::int64_t now_ms() {
       .count();
 }
 
+/// With a journal, the reserve also has room for the tails, in the three quarters that logs may
+/// use.
+std::int64_t whole_reserve_bytes(const StoreOptions& options) {
+  if (options.commit == CommitStrategy::kPerLog) return kReserveBytes;
+  const std::int64_t tail_bytes = std::min(options.journal_memory_bytes, options.journal_bytes_max);
+  return kReserveBytes +
+         tail_bytes / 3 * 4 * static_cast<std::int64_t>(options.shards_per_directory);
+}
+
 bool comes_true(const std::function<bool()>& condition) {
   for (int i = 0; i < kPatienceMs; ++i) {
     if (condition()) return true;
@@ -137,7 +146,7 @@ class Writer {
 
 class Life {
  public:
-  Life(Board& board, std::string directory) : board_(board), directory_(std::move(directory)) {}
+  Life(Board& board, StoreOptions settings) : board_(board), settings_(std::move(settings)) {}
 
   Status run() {
     ONCELOG_TRY(open());
@@ -148,7 +157,8 @@ class Life {
     // It takes a new store some seconds. Without a reserve nothing is promised.
     const auto is_ready = [this] {
       const DataDirSummary disk = store_->data_dirs().front();
-      return disk.state != DataDirSummary::State::kUsable || disk.reserve_bytes >= kReserveBytes;
+      return disk.state != DataDirSummary::State::kUsable ||
+             disk.reserve_bytes >= whole_reserve_bytes(settings_);
     };
     if (!comes_true(is_ready)) return broken("the reserve was not allocated despite free space");
     begin_transaction();
@@ -172,8 +182,7 @@ class Life {
 
  private:
   Status open() {
-    StoreOptions options;
-    options.data_dirs = {directory_};
+    StoreOptions options = settings_;
     options.reserve_bytes = kReserveBytes;
     options.retention_interval_ms = 1'000;
     ONCELOG_TRY_ASSIGN(store_, Store::open(options));
@@ -291,7 +300,7 @@ class Life {
   }
 
   Board& board_;
-  const std::string directory_;
+  const StoreOptions settings_;
   std::shared_ptr<Store> store_;
   std::shared_ptr<Log> transactions_;
   std::shared_ptr<TransactionCoordinator> coordinator_;
@@ -302,8 +311,8 @@ class Life {
 
 }  // namespace
 
-int live(Board& board, const std::string& directory) {
-  Life life(board, directory);
+int live(Board& board, const StoreOptions& settings) {
+  Life life(board, settings);
   const Status lived = life.run();
   if (!lived.ok()) board.complain(to_string(lived.error()));
   return board.complaint[0] == '\0' ? 0 : 1;

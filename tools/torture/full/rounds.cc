@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <new>
@@ -23,6 +24,7 @@
 #include "tools/torture/full/board.h"
 #include "tools/torture/full/life.h"
 #include "tools/torture/kill/child.h"
+#include "tools/torture/txn/commit_settings.h"
 
 namespace oncelog::torture::full {
 namespace {
@@ -84,6 +86,18 @@ class SharedBoard {
   Board* board_;
 };
 
+/// The largest journals and their reserve take a quarter of the disk.
+StoreOptions draw_settings(CommitStrategy commit, sim::Random& random) {
+  constexpr std::array<std::int64_t, 3> kJournalBytes{64 << 10, 1 << 20, 4 << 20};
+  constexpr std::array<std::int64_t, 3> kMemoryBytes{16 << 10, 256 << 10, 2 << 20};
+  StoreOptions options;
+  options.commit = commit;
+  options.journal_bytes_max = kJournalBytes.at(random.below(kJournalBytes.size()));
+  options.journal_memory_bytes = kMemoryBytes.at(random.below(kMemoryBytes.size()));
+  options.shards_per_directory = random.percent(70) ? 1 : 2;
+  return options;
+}
+
 class Rounds {
  public:
   Rounds(const SmallDisk& disk, SharedBoard& board)
@@ -92,10 +106,16 @@ class Rounds {
   /// One time full, and one time with space. False when a promise was broken.
   Result<bool> run(std::uint64_t seed) {
     random_ = sim::Random(seed);
+    const CommitStrategy commit = commit_strategy_of(seed);
+    if (writer_ && settings_.commit != commit) kill_under_load();
+    if (!writer_) settings_ = draw_settings(commit, random_);
     ONCELOG_TRY(live());
     if (!comes_true([this] { return board_->is_ready.load(); })) return false;
     pause(random_.below(60));
+    // The disk then fills while the tails are only in the journal, so replay needs the reserve.
+    if (random_.percent(25)) kill_under_load();
     ONCELOG_TRY(ballast_.fill());
+    ONCELOG_TRY(live());
     if (!reach(Step::kFull)) return false;
     if (random_.percent(50)) {
       // The next life opens on the full disk, and does the same there.
@@ -114,11 +134,9 @@ class Rounds {
     }
     ballast_.free();
     if (!reach(Step::kSpace)) return false;
-    if (random_.percent(30)) {
-      writer_.reset();
-      ++tally_.kills_under_load;
-    }
+    if (random_.percent(30)) kill_under_load();
     ++tally_.rounds;
+    if (commit == CommitStrategy::kSharedJournal) ++tally_.journal_rounds;
     return true;
   }
 
@@ -139,13 +157,20 @@ class Rounds {
     std::this_thread::sleep_for(std::chrono::milliseconds(ms));
   }
 
+  void kill_under_load() {
+    writer_.reset();
+    ++tally_.kills_under_load;
+  }
+
   Status live() {
     if (writer_) return {};
     board_->wanted = Step::kLoad;
     board_->reached = Step::kLoad;
     board_->is_ready = false;
     Board& board = *board_;
-    ONCELOG_TRY_ASSIGN(Child child, Child::start([&](int) { return full::live(board, data_); }));
+    settings_.data_dirs = {data_};
+    ONCELOG_TRY_ASSIGN(Child child,
+                       Child::start([&](int) { return full::live(board, settings_); }));
     writer_.emplace(std::move(child));
     return {};
   }
@@ -176,6 +201,7 @@ class Rounds {
   Ballast ballast_;
   SharedBoard& board_;
   sim::Random random_{0};
+  StoreOptions settings_;        // of the writer
   std::optional<Child> writer_;  // killed when it goes
   Tally tally_;
   std::string violation_;

@@ -13,6 +13,7 @@ namespace oncelog::torture::full {
 
 struct Tally {
   std::int64_t rounds = 0;
+  std::int64_t journal_rounds = 0;  ///< of them, with the shared journal
   std::int64_t kills_on_full_disk = 0;
   std::int64_t kills_under_load = 0;
   std::int64_t closes_on_full_disk = 0;

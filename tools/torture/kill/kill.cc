@@ -23,6 +23,7 @@
 #include "tools/common/child_process.h"
 #include "tools/torture/kill/descriptors.h"
 #include "tools/torture/kill/txn_process.h"
+#include "tools/torture/txn/commit_settings.h"
 #include "tools/torture/txn/txn_run.h"
 
 namespace oncelog::torture {
@@ -151,6 +152,8 @@ class Worker {
     }
     ++tally_.txn_worlds;
     tally_.txn_kills += result.crashes;
+    if (commit_strategy_of(seed) == CommitStrategy::kSharedJournal)
+      tally_.txn_journal_kills += result.crashes;
     tally_.transactions += result.transactions;
     tally_.violations += result.violations.size();
     report();

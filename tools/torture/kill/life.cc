@@ -17,6 +17,7 @@
 #include "storage/base/assert.h"
 #include "tools/torture/check/broker_check.h"
 #include "tools/torture/check/check.h"
+#include "tools/torture/kafka/journal_guard.h"
 #include "tools/torture/kill/descriptors.h"
 #include "tools/torture/kill/messages.h"
 #include "tools/torture/kill/open_when_free.h"
@@ -77,6 +78,8 @@ class Life : private EventSink {
   bool report(const std::vector<Violation>& violations);
   bool open();
   bool recover();
+  Status replay_journals();
+  std::vector<Violation> check_for_kafka();
   void check_broker(FileSystem& files, std::vector<Violation>& out) const;
   std::set<std::string> temp_files(FileSystem& files) const;
   void check_temp_files(FileSystem& files, std::vector<Violation>& out) const;
@@ -118,15 +121,40 @@ bool Life::open() {
   auto io = make_system_io(options);
   if (!io.ok()) return report({{Invariant::kDoesNotOpen, 0, to_string(io.error())}});
   io_ = std::move(io).value();
-  std::vector<Violation> violations;
-  check_broker(io_->files(), violations);
-  if (!report(violations)) return false;
+  if (!report(check_for_kafka())) return false;
   const Status opened = open_when_free([this] {
     workload_.abandon();
     return workload_.open(io_);
   });
   if (opened.ok()) return true;
   return report({{Invariant::kDoesNotOpen, 0, "the store: " + to_string(opened.error())}});
+}
+
+/// Opens and closes the store without its logs, whose recovery is left to the next user.
+Status Life::replay_journals() {
+  const StoreOptions options = store_options_of(swarm_, io_, random_.below(kSwarmShardsMax));
+  return open_when_free([&options]() -> Status {
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, Store::open(options));
+    return store->close();
+  });
+}
+
+/// Kafka must either refuse the directories or find all the data. Some of those that it refuses are
+/// replayed first; the others stay as they are, for a store that serves during the replay.
+std::vector<Violation> Life::check_for_kafka() {
+  const auto is_guarded = [this] {
+    return kafka::has_journal_guard(io_->files(), swarm_.data_dirs);
+  };
+  if (plan_.crash != Crash::kNone && is_guarded()) {
+    if (random_.percent(50)) return {};
+    const Status replayed = replay_journals();
+    if (!replayed.ok())
+      return {{Invariant::kDoesNotOpen, 0, "replay: " + to_string(replayed.error())}};
+  }
+  if (is_guarded()) return {{Invariant::kLeak, 0, "a clean close leaves a journal's guard"}};
+  std::vector<Violation> violations;
+  check_broker(io_->files(), violations);
+  return violations;
 }
 
 void Life::check_broker(FileSystem& files, std::vector<Violation>& out) const {

@@ -11,6 +11,7 @@
 
 #include "storage/io/os_error.h"
 #include "tools/torture/kill/open_when_free.h"
+#include "tools/torture/txn/commit_settings.h"
 #include "tools/torture/txn/local_txn_world.h"
 
 namespace oncelog::torture {
@@ -29,7 +30,8 @@ TxnProcess::TxnProcess(std::uint64_t seed, std::string data_dir, Channel& channe
     : random_(seed),
       data_dir_(std::move(data_dir)),
       channel_(channel),
-      driver_(random_.percent(60) ? Driver::kOwnThread : Driver::kCaller) {}
+      driver_(random_.percent(60) ? Driver::kOwnThread : Driver::kCaller),
+      commit_(commit_strategy_of(seed)) {}
 
 void TxnProcess::crash_soon() {
   const std::uint64_t bits = kDoomBitsMin + random_.below(kDoomBitsMax - kDoomBitsMin + 1);
@@ -113,7 +115,7 @@ int TxnProcess::serve(int calls, int bell) {
   };
   const auto io = make_system_io();
   if (!io.ok()) return answer(io.error()) ? 0 : 1;
-  LocalTxnWorld server({*io, data_dir_, driver_, ahead_ms_});
+  LocalTxnWorld server({*io, data_dir_, driver_, ahead_ms_, commit_});
   const Status opened = open_when_free([&server] { return server.open(); });
   if (!opened.ok()) return answer(opened.error()) ? 0 : 1;
   if (!answer(TxnAnswer{})) return 1;

@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "oncelog/store.h"
+
 #include "storage/io/unique_fd.h"
 #include "storage/sim/random.h"
 #include "tools/torture/kill/channel.h"
@@ -17,7 +19,8 @@ namespace oncelog::torture {
 /// The clients live on in this process. Forks, so the calling process has no thread.
 class TxnProcess final : public TxnWorld {
  public:
-  /// `seed`: of when it is killed. Borrows the channel, for nothing else meanwhile.
+  /// `seed`: of its commit strategy and of when it is killed. Borrows the channel, for nothing else
+  /// meanwhile.
   TxnProcess(std::uint64_t seed, std::string data_dir, Channel& channel);
 
   Status open() override;
@@ -36,6 +39,7 @@ class TxnProcess final : public TxnWorld {
   std::string data_dir_;
   Channel& channel_;
   Driver driver_;
+  CommitStrategy commit_;
   std::int64_t ahead_ms_ = 0;  // of the processes' clock
   std::optional<Child> child_;
   UniqueFd calls_;  // a byte for each

@@ -49,12 +49,14 @@ void KillTally::add(const KillTally& other) {
   states += other.states;
   states_after_recovery += other.states_after_recovery;
   own_thread += other.own_thread;
+  shared_journal += other.shared_journal;
   acknowledged_checked += other.acknowledged_checked;
   violations += other.violations;
   open_txn += other.open_txn;
   three_segments += other.three_segments;
   txn_worlds += other.txn_worlds;
   txn_kills += other.txn_kills;
+  txn_journal_kills += other.txn_journal_kills;
   transactions += other.transactions;
 }
 
@@ -227,6 +229,7 @@ void KillWorld::settle(const Recovered& recovered, Crash crash) {
     ++tally_.states;
     if (killed_in_recovery_) ++tally_.states_after_recovery;
     if (swarm_.driver == Driver::kOwnThread) ++tally_.own_thread;
+    if (swarm_.commit == CommitStrategy::kSharedJournal) ++tally_.shared_journal;
     if (recovered.open_txn) ++tally_.open_txn;
     if (recovered.segments_most >= 3) ++tally_.three_segments;
   }

@@ -28,6 +28,7 @@ struct KillTally {
   std::uint64_t states = 0;                 ///< recovered after a kill, and every promise checked
   std::uint64_t states_after_recovery = 0;  ///< of those: killed in recovery before
   std::uint64_t own_thread = 0;             ///< of those: driven by the store's own thread
+  std::uint64_t shared_journal = 0;         ///< of those: with that commit strategy
   std::uint64_t acknowledged_checked = 0;
   std::uint64_t violations = 0;
   std::uint64_t open_txn = 0;        ///< states
@@ -36,6 +37,7 @@ struct KillTally {
   /// nowhere else.
   std::uint64_t txn_worlds = 0;
   std::uint64_t txn_kills = 0;
+  std::uint64_t txn_journal_kills = 0;  ///< of those kills: with the shared journal
   std::uint64_t transactions = 0;
 
   void add(const KillTally& other);

@@ -11,6 +11,7 @@
 
 #include "storage/sim/random.h"
 #include "tools/torture/check/broker_check.h"
+#include "tools/torture/kafka/journal_guard.h"
 #include "tools/torture/load/workload.h"
 #include "tools/torture/sim/examine.h"
 
@@ -127,8 +128,8 @@ Result<PowerVerdict> verify_after_power(const std::string& directory, const AckR
   const auto add = [&](std::vector<Violation> more) {
     std::move(more.begin(), more.end(), std::back_inserter(verdict.violations));
   };
-  // A journal has to be replayed before a broker may have the directory.
-  const bool replay_first = swarm.commit == CommitStrategy::kSharedJournal;
+  // Kafka refuses a directory with a guard. Without one, it must find all the data.
+  const bool replay_first = kafka::has_journal_guard(io->files(), swarm.data_dirs);
   if (!replay_first) add(check_broker_of(swarm, *io, history));
   Result<World> world = open_world(swarm, swarm.logs, io);
   if (!world.ok()) {

@@ -4,6 +4,8 @@
 #include <atomic>
 #include <utility>
 
+#include "tools/torture/txn/commit_settings.h"
+
 namespace oncelog::torture {
 
 /// Passes everything on; only its wall clock is ahead.
@@ -35,14 +37,19 @@ LocalTxnWorld::LocalTxnWorld(const LocalTxnOptions& options)
     : io_(std::make_shared<AheadIo>(options.io, options.ahead_ms)),
       data_dir_(options.data_dir),
       driver_(options.driver),
+      commit_(options.commit),
       server_([io = io_](std::int64_t ms) { io->pass_ms(ms); }) {}
 
 LocalTxnWorld::~LocalTxnWorld() = default;
 
 Status LocalTxnWorld::open() {
   // Real threads make the run unrepeatable anyway.
-  const auto shards = static_cast<std::size_t>(1 + io_->clock().wall_ms() % 3);
-  return server_.open(io_, data_dir_, driver_, shards);
+  sim::Random random(static_cast<std::uint64_t>(io_->clock().wall_ms()));
+  StoreOptions options = draw_commit_settings(commit_, random);
+  options.data_dirs = {data_dir_};
+  options.io = io_;
+  options.driver = driver_;
+  return server_.open(options);
 }
 
 }  // namespace oncelog::torture

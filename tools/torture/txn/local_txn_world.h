@@ -15,6 +15,7 @@ struct LocalTxnOptions {
   std::string data_dir;
   Driver driver = Driver::kCaller;
   std::int64_t ahead_ms = 0;  ///< of the wall clock: time that has passed in lives before
+  CommitStrategy commit = CommitStrategy::kPerLog;
 };
 
 class LocalTxnWorld final : public TxnWorld {
@@ -35,6 +36,7 @@ class LocalTxnWorld final : public TxnWorld {
   std::shared_ptr<AheadIo> io_;
   std::string data_dir_;
   Driver driver_;
+  CommitStrategy commit_;
   TxnServer server_;
 };
 

@@ -15,6 +15,7 @@
 #include "oncelog/sim.h"
 
 #include "storage/sim/random.h"
+#include "tools/torture/txn/commit_settings.h"
 
 namespace oncelog::torture {
 namespace {
@@ -103,12 +104,11 @@ class OffsetsRun {
     simulation.seed = random_.next();
     simulation.clock = clock_;
     io_ = std::make_shared<SimIo>(disk_, simulation);
-    ONCELOG_TRY_ASSIGN(backend_.store,
-                       Store::open({.data_dirs = {"data"},
-                                    .io = io_,
-                                    .driver = Driver::kCaller,
-                                    .background = false,
-                                    .shards_per_directory = 1 + simulation.seed % 3}));
+    StoreOptions store = draw_mixed_commit_settings(commit_strategy_of(options_.seed), random_);
+    store.data_dirs = {"data"};
+    store.io = io_;
+    store.driver = Driver::kCaller;
+    ONCELOG_TRY_ASSIGN(backend_.store, Store::open(store));
     LogOptions compacted;
     compacted.cleanup_delete = false;
     compacted.cleanup_compact = true;
@@ -127,9 +127,14 @@ class OffsetsRun {
 
   /// An interrupted step either took effect (`model_`) or did not (`alternative`).
   Status recover(OffsetsModel alternative) {
-    note("power loss");
+    note("crash");
     ++result_.crashes;
-    disk_->power_cut(random_.percent(50) ? PowerCut::kSubset : PowerCut::kTorn, random_.next());
+    if (random_.percent(30)) {
+      disk_->kill(random_.next());
+    } else {
+      const PowerCut loss = random_.percent(50) ? PowerCut::kSubset : PowerCut::kTorn;
+      disk_->power_cut(loss, random_.next());
+    }
     producers_.clear();
     in_transaction_.clear();
     log_ = nullptr;

@@ -15,6 +15,8 @@
 #include "oncelog/sim.h"
 
 #include "storage/sim/random.h"
+#include "tools/torture/txn/commit_settings.h"
+#include "tools/torture/txn/journal_faults.h"
 #include "tools/torture/txn/txn_server.h"
 
 namespace oncelog::torture {
@@ -22,7 +24,12 @@ namespace {
 
 class ProducerRun {
  public:
-  explicit ProducerRun(const TxnRunOptions& options) : options_(options), random_(options.seed) {}
+  explicit ProducerRun(const TxnRunOptions& options)
+      : options_(options),
+        random_(options.seed),
+        commit_(commit_strategy_of(options.seed)),
+        has_written_log_(commit_ == CommitStrategy::kPerLog || random_.percent(35)),
+        injects_faults_(random_.percent(50)) {}
 
   TxnRunResult run() {
     Status status = replace_producer();
@@ -30,10 +37,16 @@ class ProducerRun {
       if (random_.percent(options_.crash_percent))
         io_->crash_at(io_->operation_count() + random_.below(30));
       status = step();
-      if (io_->dead()) status = replace_producer();
+      if (io_->dead() || (!status.ok() && faults_.explains(status.error())))
+        status = replace_producer();
     }
-    if (status.ok()) status = replace_producer();
     if (!status.ok()) violated(to_string(status.error()));
+    status = replace_producer();
+    if (!status.ok()) violated(to_string(status.error()));
+    if (status.ok() && history_.size() > 0) {
+      const bool committed = history_.outcome(history_.size() - 1) == TxnOutcome::kCommitted;
+      note(committed ? "the last transaction is committed" : "the last transaction is aborted");
+    }
     result_.transactions = history_.size();
     result_.trace_hash ^= io_->trace_hash();
     return std::move(result_);
@@ -43,13 +56,18 @@ class ProducerRun {
   void note(const std::string& line) const {
     if (options_.trace) options_.trace("producer: " + line);
   }
-  void violated(const std::string& what) { result_.violations.push_back("producer: " + what); }
+  void violated(const std::string& what) {
+    note("VIOLATION: " + what);
+    result_.violations.push_back("producer: " + what);
+  }
 
   void crash() {
     constexpr std::array kLosses{PowerCut::kNoneKept, PowerCut::kPrefix, PowerCut::kSubset,
                                  PowerCut::kTorn};
     note("crash");
     ++result_.crashes;
+    result_.by_producer.count_failures(faults_);
+    faults_ = {};
     result_.trace_hash ^= io_->trace_hash();
     if (random_.percent(20)) {
       disk_->kill(random_.next());
@@ -66,7 +84,7 @@ class ProducerRun {
       if (logs_[i] || !random_.percent(percent)) continue;
       LogOptions small;
       small.segment_bytes = 4096;
-      if (i == 0) small.durability = Durability::kWritten;
+      if (i == 0 && has_written_log_) small.durability = Durability::kWritten;
       ONCELOG_TRY_ASSIGN(logs_[i],
                          backend_.store->open_log({"t", static_cast<std::int32_t>(i)}, small));
     }
@@ -80,14 +98,14 @@ class ProducerRun {
     simulation.seed = random_.next();
     simulation.clock = clock_;
     io_ = std::make_shared<SimIo>(disk_, simulation);
-    StoreOptions store{
-        .data_dirs = {"data"}, .io = io_, .driver = Driver::kCaller, .background = false};
-    store.shards_per_directory = 1 + simulation.seed % 3;
-    if (options_.seed % 3 == 0) {
-      store.commit = CommitStrategy::kSharedJournal;
-      store.journal_bytes_max = 64 << 10;
-      store.journal_logs_min = options_.seed % 2 == 0 ? 1 : 2;
-    }
+    count_syncs(*io_, syncs_);
+    StoreOptions store = draw_mixed_commit_settings(commit_, random_);
+    store.data_dirs = {"data"};
+    store.io = faults_.wrap(io_);
+    store.driver = Driver::kCaller;
+    has_journal_ = store.commit == CommitStrategy::kSharedJournal;
+    note(std::string(has_journal_ ? "journal" : "per-log syncs") +
+         ", shards: " + std::to_string(store.shards_per_directory));
     ONCELOG_TRY_ASSIGN(backend_.store, Store::open(store));
     ONCELOG_TRY(open_logs(70));
     if (random_.percent(20)) io_->crash_at(io_->operation_count() + random_.below(150));
@@ -99,7 +117,9 @@ class ProducerRun {
 
   Result<Backend> reopen(const Error& why) {
     note("retry after " + to_string(why));
-    if (io_->dead()) ONCELOG_TRY(restart());
+    const bool has_failed = faults_.explains(why);
+    if (has_failed && random_.percent(40)) return why;  // the producer retries on the failed store
+    if (io_->dead() || has_failed) ONCELOG_TRY(restart());
     ONCELOG_TRY(open_logs(100));
     return backend_;
   }
@@ -133,7 +153,14 @@ class ProducerRun {
     }
   }
 
+  void maybe_fail_journal(std::uint64_t percent) {
+    if (!has_journal_ || !injects_faults_ || !random_.percent(percent)) return;
+    note("the journal will fail");
+    faults_.arm(random_);
+  }
+
   Status step() {
+    maybe_fail_journal(1);
     const std::uint64_t dice = random_.below(100);
     const std::size_t log = random_.below(kTxnLogs);
     if (!txn_) {
@@ -163,8 +190,13 @@ class ProducerRun {
     note(commit ? "commit" : "abort");
     const std::size_t txn = *std::exchange(txn_, std::nullopt);
     history_.set_outcome(txn, commit ? TxnOutcome::kUnknown : TxnOutcome::kAborted);
+    maybe_fail_journal(15);
     if (!commit) return producer_->abort();
+    const std::uint64_t crashes = result_.crashes;
+    const std::uint64_t syncs = syncs_;
     ONCELOG_TRY(producer_->commit());
+    if (has_journal_ && result_.crashes == crashes)
+      result_.by_producer.count_commit(syncs_ - syncs);
     history_.set_outcome(txn, TxnOutcome::kCommitted);
     ++result_.commits;
     return random_.percent(20) ? check() : Status();
@@ -200,9 +232,15 @@ class ProducerRun {
 
   const TxnRunOptions& options_;
   sim::Random random_;
+  CommitStrategy commit_;
+  bool has_written_log_;  // t-0 is kWritten, so its transactions cannot commit in one frame
+  bool injects_faults_;
   std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
   std::shared_ptr<SimClock> clock_ = std::make_shared<SimClock>();
   std::shared_ptr<SimIo> io_;
+  std::uint64_t syncs_ = 0;
+  JournalFaults faults_;
+  bool has_journal_ = false;
   Backend backend_;
   std::array<std::shared_ptr<Log>, kTxnLogs> logs_;
   std::unique_ptr<Producer> producer_;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "storage/sim/random.h"
+#include "tools/torture/txn/commit_settings.h"
 #include "tools/torture/txn/offsets_run.h"
 #include "tools/torture/txn/producer_run.h"
 #include "tools/torture/txn/sim_txn_world.h"
@@ -365,6 +366,9 @@ void TxnRunResult::add(const TxnRunResult& other) {
   commits += other.commits;
   crashes += other.crashes;
   refused += other.refused;
+  journal_seeds += other.journal_seeds;
+  by_coordinator.add(other.by_coordinator);
+  by_producer.add(other.by_producer);
   violations.insert(violations.end(), other.violations.begin(), other.violations.end());
 }
 
@@ -373,9 +377,12 @@ TxnRunResult run_txns(const TxnRunOptions& options, TxnWorld& world, TxnHistory&
 }
 
 TxnRunResult run_txn_seed(const TxnRunOptions& options) {
-  SimTxnWorld world(options.seed * 7919 + 1);
+  const CommitStrategy commit = commit_strategy_of(options.seed);
+  SimTxnWorld world(options.seed * 7919 + 1, commit);
   TxnHistory history;
   TxnRunResult result = run_txns(options, world, history);
+  result.journal_seeds = commit == CommitStrategy::kSharedJournal ? 1 : 0;
+  result.by_coordinator = world.journal_use();
   const TxnRunResult offsets = run_offsets_seed(options);
   result.add(offsets);
   const TxnRunResult producer = run_producer_seed(options);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/torture/txn/journal_use.h"
 #include "tools/torture/txn/txn_history.h"
 #include "tools/torture/txn/txn_world.h"
 
@@ -26,6 +27,10 @@ struct TxnRunResult {
   std::uint64_t refused = 0;            ///< calls of fenced producers and late requests
   std::vector<std::string> violations;  ///< the run ends with the first step that has some
   std::uint64_t trace_hash = 0;         ///< run_txn_seed: equal for equal runs
+  // Only in the simulator:
+  std::uint64_t journal_seeds = 0;  ///< seeds whose usual commit strategy is the shared journal
+  JournalUse by_coordinator;
+  JournalUse by_producer;
 
   void add(const TxnRunResult& other);
 };

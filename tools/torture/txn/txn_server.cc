@@ -34,17 +34,10 @@ Result<std::vector<std::string>> committed_values(const Log& log) {
   }
 }
 
-Status TxnServer::open(std::shared_ptr<Io> io, const std::string& data_dir, Driver driver,
-                       std::size_t shards) {
+Status TxnServer::open(const StoreOptions& options) {
   abandon();
-  io_ = std::move(io);
-  driver_ = driver;
-  StoreOptions options;
-  options.data_dirs = {data_dir};
-  options.io = io_;
-  options.driver = driver;
-  options.background = false;
-  options.shards_per_directory = shards;
+  io_ = options.io;
+  driver_ = options.driver;
   ONCELOG_TRY_ASSIGN(store_, Store::open(options));
   for (std::size_t log = 0; log < kTxnLogs; ++log) {
     LogOptions small;

@@ -26,8 +26,8 @@ class TxnServer {
   explicit TxnServer(std::function<void(std::int64_t)> pass_ms) : pass_ms_(std::move(pass_ms)) {}
 
   /// Opens everything in the data directory; small segments, two logs of the coordinator's state.
-  Status open(std::shared_ptr<Io> io, const std::string& data_dir, Driver driver,
-              std::size_t shards);
+  /// REQUIRES: `options.io` is set.
+  Status open(const StoreOptions& options);
   /// REQUIRES: open.
   Result<TxnAnswer> answer(const TxnCall& call);
   /// Lets go of everything as it is.
