@@ -75,6 +75,7 @@ class JournalReplayer {
 
  private:
   bool is_wanted(const JournalEntry& entry) const;
+  Status make_frame_durable(const JournalReader& reader);
   Status find_voids(JournalReader& reader);
   Status apply(JournalReader& reader);
   Status take_entries(JournalReader& reader);
@@ -89,6 +90,8 @@ class JournalReplayer {
   bool closed_by_other_ = false;
   std::unordered_map<JournalLogName, LiveEntries, LogNameHash> logs_;
   std::vector<JournalTarget*> targets_;  // in the order of their first entries
+  std::string path_;                     // of the journal that is being replayed
+  std::uint64_t durable_sequence_ = 0;   // its last frame that is known to be durable
   bool at_end_ = false;
   bool chunk_done_ = true;
   std::optional<JournalEntry> entry_;  // the next entry, read but not yet accepted
@@ -104,10 +107,21 @@ bool JournalReplayer::is_wanted(const JournalEntry& entry) const {
   return options_.only == nullptr || *options_.only == log_name_of(entry);
 }
 
+/// The last frame of a chunk is rewritten too, because only a later read shows whether more follow.
+Status JournalReplayer::make_frame_durable(const JournalReader& reader) {
+  if (!options_.rewrites_last_frame || reader.sequence() <= durable_sequence_) return {};
+  durable_sequence_ = reader.sequence();
+  if (reader.is_followed()) return {};
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path_, OpenMode::kReadWrite));
+  ONCELOG_TRY(file->write_at(reader.next_position() - std::ssize(reader.frame()), reader.frame()));
+  return file->sync();
+}
+
 Status JournalReplayer::find_voids(JournalReader& reader) {
   for (;;) {
     ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());
     if (!entry) return {};
+    ONCELOG_TRY(make_frame_durable(reader));
     if (!is_wanted(*entry)) continue;
     LiveEntries& log = logs_[log_name_of(*entry)];
     if (entry->kind == JournalEntry::Kind::kVoid) {
@@ -147,6 +161,7 @@ Status JournalReplayer::take_entries(JournalReader& reader) {
       ONCELOG_TRY_ASSIGN(entry_, reader.next_in_chunk());
       chunk_done_ = !entry_;
       if (chunk_done_) return {};
+      ONCELOG_TRY(make_frame_durable(reader));
       ONCELOG_TRY_ASSIGN(target_, target_of(*entry_, reader.header().has_no_voids));
     }
     if (target_ != nullptr) {
@@ -211,8 +226,9 @@ Status JournalReplayer::sync_or_defer() {
 }
 
 Status JournalReplayer::replay(JournalNumber number) {
-  const std::string path = journal_path(data_dir_, number);
-  Result<std::shared_ptr<File>> file = files_.open(path, OpenMode::kReadDirect);
+  path_ = journal_path(data_dir_, number);
+  durable_sequence_ = 0;
+  Result<std::shared_ptr<File>> file = files_.open(path_, OpenMode::kReadDirect);
   if (!file.ok()) return file.error().code == ErrorCode::kNotFound ? Status{} : file.status();
   // The last writes of a killed process may be only in the page cache. Without a sync, this replay
   // could obey a void entry that a power loss then removes before the next replay.
@@ -230,7 +246,7 @@ Status JournalReplayer::replay(JournalNumber number) {
   }
   if (Status applied = apply(reader); !applied.ok()) {
     Error error = std::move(applied).error();
-    if (error.path.empty()) error.path = path;
+    if (error.path.empty()) error.path = path_;
     return error;
   }
   out_.bytes_read += reader.bytes_read();

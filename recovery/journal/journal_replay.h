@@ -4,8 +4,8 @@
 // After a crash, segments may lack acknowledged batches that the journal has. Entries are
 // replayed in order. Each one that no later entry voids is written to its position even if it
 // appears to be there, because a failed sync may have left it only in the page cache. The files are
-// then synced, here or by the caller. The journal is not modified, so replay can restart after a
-// crash at any step; the caller removes it once everything is durable. See
+// then synced, here or by the caller. The journal's bytes do not change, so replay can restart
+// after a crash at any step; the caller removes it once everything is durable. See
 // docs/journal.md#failure-cases.
 //
 // A log that another writer has opened since is not modified, because that writer may have changed
@@ -71,6 +71,9 @@ struct JournalReplayOptions {
   std::optional<JournalHeader> from = {};
   std::set<TopicPartition> skipped = {};      ///< logs whose entries are not replayed
   std::optional<JournalNumber> journal = {};  ///< one journal; none: all
+  /// Rewrites the last frame before its entries are used. If its sync failed, it may be only in the
+  /// page cache, and a power loss would leave some of its entries in segments and lose the others.
+  bool rewrites_last_frame = false;
 };
 
 /// Replays the journals in `data_dir`, if any. Their order does not matter, because no log has

@@ -171,11 +171,19 @@ bool JournalReader::try_enter_frame(std::int64_t position, std::uint64_t sequenc
   if (!is_plausible) return false;
   const std::span<const std::byte> frame = loaded(position, header.bytes);
   if (frame.empty() || !journal_frame_checksum_matches(frame)) return false;
+  frame_ = frame;
   entries_ = JournalEntryCursor(frame);
   position_ = position + header.bytes;
   sequence_ = sequence + 1;
   bytes_read_ += header.bytes;
   return true;
+}
+
+bool JournalReader::is_followed() const {
+  const std::span<const std::byte> head = loaded(position_, kJournalBlockBytes);
+  if (head.empty()) return false;
+  const JournalFrameHeader next = decode_journal_frame_header(head);
+  return next.generation == header_.generation && next.sequence == sequence_;
 }
 
 /// The writer starts a frame only after the previous one is durable. A valid frame after an invalid

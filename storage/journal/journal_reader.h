@@ -64,6 +64,11 @@ class JournalReader {
   std::int64_t position_of(const JournalEntry& entry) const;
   /// The end of the frame that held the last entry.
   std::int64_t next_position() const { return position_; }
+  /// That frame's bytes. REQUIRES: an entry of it has just been returned.
+  std::span<const std::byte> frame() const { return frame_; }
+  /// Whether the current chunk shows that a later frame was started, and so that this one was
+  /// durable.
+  bool is_followed() const;
   /// The size of the file when it was opened.
   std::int64_t size() const { return size_; }
 
@@ -101,6 +106,7 @@ class JournalReader {
   std::uint64_t sequence_end_ = 0;
   std::int64_t position_ = 0;   // where the next frame is expected
   std::uint64_t sequence_ = 0;  // its sequence number
+  std::span<const std::byte> frame_;
   JournalEntryCursor entries_;
   std::uint64_t lost_frames_ = 0;
   std::int64_t bytes_read_ = 0;

@@ -195,6 +195,7 @@ Status DataDirSet::set_aside_obsolete_copies(const TopicPartition& name) {
 
 Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity) {
   JournalReplayOptions replay;
+  replay.rewrites_last_frame = true;
   // The segment cache is still empty, so the replays can share its descriptor budget.
   replay.unsynced_files_max =
       std::min(options_.open_files_max / 2, io_.files().descriptor_limit() / 4 / data_dirs_.size());
