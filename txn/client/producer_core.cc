@@ -103,7 +103,17 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
   return identity;
 }
 
+std::uint64_t ProducerCore::count_losses() const {
+  std::uint64_t count = 0;
+  for (const auto& [name, partition] : partitions_) {
+    if (const std::shared_ptr<LogCore> log = partition.written_to.lock()) count += log->losses();
+  }
+  return count;
+}
+
 bool ProducerCore::may_retry(const Error& error) const {
+  // The attempt met a log that had just dropped unsynced batches. The next one resends them.
+  if (count_losses() != losses_before_attempt_) return true;
   return is_one_of(kTransientErrors, error) || (options_.reopen && is_one_of(kReopenErrors, error));
 }
 
@@ -114,6 +124,7 @@ void ProducerCore::pause() const {
 Status ProducerCore::with_retries(const std::function<Status()>& attempt) {
   // Pauses are counted, not measured: a clock may jump.
   for (std::int64_t paused_ms = 0;; paused_ms += options_.retry_ms) {
+    losses_before_attempt_ = count_losses();
     Status status = attempt();
     if (status.ok() || !may_retry(status.error())) return status;
     if (paused_ms >= options_.delivery_timeout_ms) return status;
@@ -241,12 +252,14 @@ Status ProducerCore::try_to_send(std::vector<PendingBatch>& left) {
   std::vector<LogAppend> appends;
   appends.reserve(left.size());
   for (PendingBatch& pending : left) {
-    pending.log = store().find(pending.partition->name).open;
+    const std::shared_ptr<LogCore> log = store().find(pending.partition->name).open;
+    pending.log = log;
+    pending.losses = log == nullptr ? 0 : log->losses();
     // An offset that is reported to a callback must not change when lost batches are resent.
     const bool reported = std::ranges::any_of(pending.partition->callbacks,
                                               [](const Callback& done) { return done != nullptr; });
     // Copied, because the log modifies the buffer and may still write it after reporting a failure.
-    appends.push_back({pending.log.lock(),
+    appends.push_back({log,
                        Buffer::copy_of(pending.batch.bytes()),
                        {.guard = pending.guard},
                        sync_mode() == AppendSync::kDeferred && !reported});
@@ -273,8 +286,7 @@ Status ProducerCore::join_transaction(std::vector<PendingBatch>& batches) {
   std::vector<TopicPartition> joining;
   for (const PendingBatch& pending : batches) {
     Partition& partition = *pending.partition;
-    if (store().find(partition.name).open != partition.written_to.lock())
-      partition.in_transaction = false;
+    if (!partition.is_kept_by(store().find(partition.name).open)) partition.in_transaction = false;
     if (!partition.in_transaction) joining.push_back(partition.name);
   }
   if (joining.empty()) return {};
@@ -300,10 +312,10 @@ Result<VerificationToken> ProducerCore::guard_for(LogCore& log, Sequence sequenc
   });
 }
 
-/// Appends the unsynced batches that the log lost when it was reopened.
+/// Appends the unsynced batches that the log lost when it was reopened or reloaded.
 Status ProducerCore::resend_lost(const Partition& partition) {
   const std::shared_ptr<LogCore> log = store().find(partition.name).open;
-  if (partition.unsynced.empty() || log == nullptr || log == partition.written_to.lock()) return {};
+  if (partition.unsynced.empty() || log == nullptr || partition.is_kept_by(log)) return {};
   ONCELOG_TRY_ASSIGN(const Sequence expected, run_and_wait<Sequence>(log->route(), [&] {
                        return expected_sequence(*log, identity_);
                      }));
@@ -323,18 +335,18 @@ Status ProducerCore::resend_lost(const Partition& partition) {
 /// Makes the transaction's batches and its list of partitions durable.
 Status ProducerCore::sync() {
   if (unsynced_logs_.empty()) return {};
-  ONCELOG_TRY(with_retries([&] { return try_to_sync(); }));
-  unsynced_logs_.clear();
-  for (auto& [name, partition] : partitions_)
-    partition.unsynced = {};
-  return {};
+  return with_retries([&] { return try_to_sync(); });
 }
 
 Status ProducerCore::try_to_sync() {
   for (const auto& [name, partition] : partitions_)
     ONCELOG_TRY(resend_lost(partition));
   ONCELOG_TRY(sync_offsets());
-  return wait_for_status(store().shard(), [this](const Done& done) { start_syncs(done); });
+  ONCELOG_TRY(wait_for_status(store().shard(), [this](const Done& done) { start_syncs(done); }));
+  unsynced_logs_.clear();
+  for (auto& [name, partition] : partitions_)
+    partition.unsynced = {};
+  return {};
 }
 
 /// Sends the offsets again if their log was reloaded or reopened, which may have lost them.
@@ -387,6 +399,7 @@ void ProducerCore::on_stored(PendingBatch& pending, const AppendResult& result) 
   Partition& partition = *pending.partition;
   partition.in_transaction = is_transactional();
   partition.written_to = pending.log;
+  partition.losses = pending.losses;
   if (is_transactional()) unsynced_logs_.insert(partition.name);
   if (is_transactional() && !result.durable) {
     partition.unsynced.add({partition.next_sequence, std::move(pending.batch)});
@@ -471,7 +484,8 @@ bool ProducerCore::has_batches(const LogCore& log) const {
   return expected.ok() && *expected == found->second.next_sequence;
 }
 
-/// Commits with one flush. Returns false if that is not possible, and nothing was decided.
+/// Commits with one flush if it can, and returns whether it did. After an unknown outcome every
+/// attempt asks the coordinator first, because a committed transaction can no longer be synced.
 Result<bool> ProducerCore::commit_unsynced() {
   if (unsynced_logs_.empty() || !(store().uses_journal() || may_be_decided_)) return false;
   ONCELOG_TRY(check_not_in_callback());
@@ -480,10 +494,10 @@ Result<bool> ProducerCore::commit_unsynced() {
   unsynced->has_batches = [this](const LogCore& log) { return has_batches(log); };
   may_be_decided_ = true;
   ONCELOG_TRY(with_retries([&]() -> Status {
+    unsynced->needs_sync = false;
     const Status ended = try_end(true, unsynced);
-    return unsynced->needs_sync ? Status{} : ended;
+    return unsynced->needs_sync ? try_to_sync() : ended;
   }));
-  may_be_decided_ = false;
   return !unsynced->needs_sync;
 }
 

@@ -54,12 +54,19 @@ class ProducerCore {
     std::vector<Callback> callbacks;  // one per record of the open or in-flight batch
     UnsyncedBatches unsynced;
     std::weak_ptr<LogCore> written_to;  // by the last batch; detects a reopened log
+    std::uint64_t losses = 0;           // of that log before that batch
+
+    /// Whether `log` has kept the batches and the verification state.
+    bool is_kept_by(const std::shared_ptr<LogCore>& log) const {
+      return log == written_to.lock() && (log == nullptr || log->losses() == losses);
+    }
   };
   struct PendingBatch {
     Partition* partition = nullptr;
     Buffer batch;
     VerificationToken guard = 0;
     std::weak_ptr<LogCore> log = {};
+    std::uint64_t losses = 0;
   };
 
   struct UnsyncedOffsets {
@@ -107,6 +114,7 @@ class ProducerCore {
   /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
   Status with_retries(const std::function<Status()>& attempt);
   bool may_retry(const Error& error) const;
+  std::uint64_t count_losses() const;
   void pause() const;
 
   Backend backend_;
@@ -115,7 +123,8 @@ class ProducerCore {
   std::map<TopicPartition, Partition> partitions_;
   std::set<TopicPartition> unsynced_logs_;  // written by the transaction since the last `sync`
   std::vector<UnsyncedOffsets> unsynced_offsets_;
-  bool may_be_decided_ = false;  // a commit without a sync has an unknown outcome
+  bool may_be_decided_ = false;  // a commit without a sync was attempted
+  std::uint64_t losses_before_attempt_ = 0;
   bool in_transaction_ = false;
   bool needs_end_ = false;  // the coordinator may have begun the transaction
   Status failure_;          // fails the transaction until `abort`

@@ -235,6 +235,7 @@ void LogReloader::recover() {
   // was only staged when the journal failed is lost, which its caller detects.
   const Offset acked_end = std::min(tail_.acks().acked_end(), tail_.ends().written_end());
   const Offset end = std::max({acked_end, segments_.high_watermark(), tail_.ends().durable_end()});
+  if (tail_.acks().acked_end() > end) ++losses_;
   segments_.limit_reads(end);
   hide_segments_from(end);
   CheckpointedState checkpointed;
