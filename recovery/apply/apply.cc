@@ -54,7 +54,8 @@ class PlanExecutor {
   Status split_segments();
   Status finish_names();
   Status remove(const std::string& name);
-  Status drop_segments();
+  Status drop_segments(std::size_t begin, std::size_t end);
+  Status drop_segments_and_sidecar();
   Status drop_segment(std::size_t i);
   Status truncate_segments(bool sync);
   Status write_derived_files();
@@ -160,12 +161,25 @@ Status PlanExecutor::finish_names() {
 
 /// Removes the highest segment first, so that the invalid batch remains until all later ones are
 /// gone.
-Status PlanExecutor::drop_segments() {
-  if (plan_.segments_kept == plan_.segments.size()) return {};
-  for (std::size_t i = plan_.segments.size(); i-- > plan_.segments_kept;) {
+Status PlanExecutor::drop_segments(std::size_t begin, std::size_t end) {
+  for (std::size_t i = end; i-- > begin;)
     ONCELOG_TRY(drop_segment(i));
-  }
-  return files_.sync_directory(plan_.directory);
+  return {};
+}
+
+/// A trusted sidecar may be the only evidence that a gap is a loss and not the work of compaction,
+/// so it stays until the segments after the truncation point are gone. An untrusted one goes first,
+/// because those segments may hold the only signs of another writer.
+Status PlanExecutor::drop_segments_and_sidecar() {
+  const std::size_t count = plan_.segments.size();
+  const bool keeps_evidence = plan_.truncation && !plan_.sidecar.must_be_removed;
+  const std::size_t later = keeps_evidence ? plan_.truncation->segment + 1 : count;
+  ONCELOG_TRY(drop_segments(later, count));
+  // A killed recovery may have removed one of them without syncing.
+  if (keeps_evidence && plan_.removes_sidecar) ONCELOG_TRY(files_.sync_directory(plan_.directory));
+  ONCELOG_TRY(remove_sidecar());
+  ONCELOG_TRY(remove_snapshots());
+  return drop_segments(plan_.segments_kept, later);
 }
 
 Status PlanExecutor::drop_segment(std::size_t i) {
@@ -401,9 +415,7 @@ Status PlanExecutor::run(const RecoveryEffects& effects) {
   if (plan_.lowers_floor && effects.before_truncation) {
     ONCELOG_TRY(effects.before_truncation(plan_.log_end));
   }
-  ONCELOG_TRY(remove_sidecar());
-  ONCELOG_TRY(remove_snapshots());
-  ONCELOG_TRY(drop_segments());
+  ONCELOG_TRY(drop_segments_and_sidecar());
   ONCELOG_TRY(truncate_segments(true));
   ONCELOG_TRY(start_empty_segment());
   // Sync before writing derived files. Preallocated indexes are the only sign that Kafka, which

@@ -62,6 +62,24 @@ std::vector<State> states() {
   CheckpointedState above = root_at(0);
   above.log_start = 100;
   out.push_back({"log start above the end", start, above});
+  // Only the sidecar shows that the batches before the second segment are missing.
+  for (const std::int64_t window : {kUnsyncedUnlimited, std::int64_t{kWindow}}) {
+    LogImage gap;
+    gap.add();
+    gap.checkpoint(window);
+    const Placed lost = gap.add();
+    gap.add();
+    gap.roll();
+    gap.add();
+    gap.log(0).resize(static_cast<std::size_t>(lost.position));
+    if (window == kWindow) {
+      out.push_back({"gap that is cut", gap, root_at(1), OnDamage::kCut});
+    } else {
+      CheckpointedState inside = root_at(1);
+      inside.log_start = lost.first_offset + 1;
+      out.push_back({"log start inside a gap", gap, inside});
+    }
+  }
   return out;
 }
 
