@@ -103,17 +103,19 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
   return identity;
 }
 
-std::uint64_t ProducerCore::count_losses() const {
+std::uint64_t ProducerCore::count_recoveries() const {
   std::uint64_t count = 0;
   for (const auto& [name, partition] : partitions_) {
-    if (const std::shared_ptr<LogCore> log = partition.written_to.lock()) count += log->losses();
+    std::shared_ptr<LogCore> log = partition.written_to.lock();
+    if (log == nullptr) log = store().find(name).open;
+    if (log != nullptr) count += log->recoveries();
   }
   return count;
 }
 
 bool ProducerCore::may_retry(const Error& error) const {
-  // The attempt met a log that had just dropped unsynced batches. The next one resends them.
-  if (count_losses() != losses_before_attempt_) return true;
+  // A log dropped its unsynced batches and verification state. The next attempt restores both.
+  if (count_recoveries() != recoveries_before_attempt_) return true;
   return is_one_of(kTransientErrors, error) || (options_.reopen && is_one_of(kReopenErrors, error));
 }
 
@@ -124,7 +126,7 @@ void ProducerCore::pause() const {
 Status ProducerCore::with_retries(const std::function<Status()>& attempt) {
   // Pauses are counted, not measured: a clock may jump.
   for (std::int64_t paused_ms = 0;; paused_ms += options_.retry_ms) {
-    losses_before_attempt_ = count_losses();
+    recoveries_before_attempt_ = count_recoveries();
     Status status = attempt();
     if (status.ok() || !may_retry(status.error())) return status;
     if (paused_ms >= options_.delivery_timeout_ms) return status;
@@ -254,7 +256,7 @@ Status ProducerCore::try_to_send(std::vector<PendingBatch>& left) {
   for (PendingBatch& pending : left) {
     const std::shared_ptr<LogCore> log = store().find(pending.partition->name).open;
     pending.log = log;
-    pending.losses = log == nullptr ? 0 : log->losses();
+    pending.recoveries = log == nullptr ? 0 : log->recoveries();
     // An offset that is reported to a callback must not change when lost batches are resent.
     const bool reported = std::ranges::any_of(pending.partition->callbacks,
                                               [](const Callback& done) { return done != nullptr; });
@@ -399,7 +401,7 @@ void ProducerCore::on_stored(PendingBatch& pending, const AppendResult& result) 
   Partition& partition = *pending.partition;
   partition.in_transaction = is_transactional();
   partition.written_to = pending.log;
-  partition.losses = pending.losses;
+  partition.recoveries = pending.recoveries;
   if (is_transactional()) unsynced_logs_.insert(partition.name);
   if (is_transactional() && !result.durable) {
     partition.unsynced.add({partition.next_sequence, std::move(pending.batch)});

@@ -54,11 +54,11 @@ class ProducerCore {
     std::vector<Callback> callbacks;  // one per record of the open or in-flight batch
     UnsyncedBatches unsynced;
     std::weak_ptr<LogCore> written_to;  // by the last batch; detects a reopened log
-    std::uint64_t losses = 0;           // of that log before that batch
+    std::uint64_t recoveries = 0;       // of that log before that batch
 
     /// Whether `log` has kept the batches and the verification state.
     bool is_kept_by(const std::shared_ptr<LogCore>& log) const {
-      return log == written_to.lock() && (log == nullptr || log->losses() == losses);
+      return log == written_to.lock() && (log == nullptr || log->recoveries() == recoveries);
     }
   };
   struct PendingBatch {
@@ -66,7 +66,7 @@ class ProducerCore {
     Buffer batch;
     VerificationToken guard = 0;
     std::weak_ptr<LogCore> log = {};
-    std::uint64_t losses = 0;
+    std::uint64_t recoveries = 0;
   };
 
   struct UnsyncedOffsets {
@@ -114,7 +114,7 @@ class ProducerCore {
   /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
   Status with_retries(const std::function<Status()>& attempt);
   bool may_retry(const Error& error) const;
-  std::uint64_t count_losses() const;
+  std::uint64_t count_recoveries() const;
   void pause() const;
 
   Backend backend_;
@@ -124,7 +124,7 @@ class ProducerCore {
   std::set<TopicPartition> unsynced_logs_;  // written by the transaction since the last `sync`
   std::vector<UnsyncedOffsets> unsynced_offsets_;
   bool may_be_decided_ = false;  // a commit without a sync was attempted
-  std::uint64_t losses_before_attempt_ = 0;
+  std::uint64_t recoveries_before_attempt_ = 0;
   bool in_transaction_ = false;
   bool needs_end_ = false;  // the coordinator may have begun the transaction
   Status failure_;          // fails the transaction until `abort`

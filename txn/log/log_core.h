@@ -74,7 +74,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::string topic_id() const { return metadata_.topic_id(); }
   /// Counts the reloads, in which appends that were not durable can be lost.
   std::uint64_t loads() const { return loads_; }
-  std::uint64_t losses() const { return reloader_.losses(); }
+  std::uint64_t recoveries() const { return reloader_.recoveries(); }
   DamageMonitor& damage() { return damage_; }
   Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const {
     return appender_.validate(std::move(bytes), append);

@@ -235,7 +235,7 @@ void LogReloader::recover() {
   // was only staged when the journal failed is lost, which its caller detects.
   const Offset acked_end = std::min(tail_.acks().acked_end(), tail_.ends().written_end());
   const Offset end = std::max({acked_end, segments_.high_watermark(), tail_.ends().durable_end()});
-  if (tail_.acks().acked_end() > end) ++losses_;
+  is_recovering_ = true;
   segments_.limit_reads(end);
   hide_segments_from(end);
   CheckpointedState checkpointed;
@@ -378,6 +378,7 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     const bool restored = restore_assigned_epoch(*loaded);
     const bool covered = loaded->sidecar_covers;
     status = install_(std::move(loaded).value());
+    if (std::exchange(is_recovering_, false)) ++recoveries_;
     if (status.ok() && (inside_batch || restored)) derived_files_.save_epochs(metadata_.epochs());
     if (status.ok() && !covered) {
       // I11: without a sidecar, the next open would treat the log as written by Kafka.

@@ -54,8 +54,8 @@ class LogReloader {
   /// Reloads from another directory. `final_files` is called once the log is idle.
   void move_to(const LogDestination& move, const std::function<FinalFiles()>& final_files,
                const Done& done);
-  /// Changes when a reload drops deferred appends that were acknowledged. Any thread.
-  std::uint64_t losses() const { return losses_; }
+  /// Counts the finished reloads after a failure, which can drop deferred appends. Any thread.
+  std::uint64_t recoveries() const { return recoveries_; }
 
  private:
   struct MoveTarget {
@@ -87,7 +87,8 @@ class LogReloader {
   std::function<void()> unfinished_truncation_;  // an interrupted truncation
   std::shared_ptr<MoveTarget> move_target_;      // during a move
   std::function<Status()> confirm_move_;         // see LogDestination::confirm
-  std::atomic<std::uint64_t> losses_{0};
+  bool is_recovering_ = false;
+  std::atomic<std::uint64_t> recoveries_{0};
   std::int64_t retry_at_ns_ = 0;
 };
 
