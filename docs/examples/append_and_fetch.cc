@@ -6,7 +6,8 @@
 #include <oncelog/store.h>
 
 int main() {
-  auto store = oncelog::Store::open({.data_dirs = {"data"}});
+  auto store = oncelog::Store::open(
+      {.data_dirs = {"data"}, .commit = oncelog::CommitStrategy::kSharedJournal});
   if (!store.ok()) return 2;
   auto log = (*store)->open_log({.topic = "orders", .partition = 0}, oncelog::LogOptions{});
   if (!log.ok()) return 1;

@@ -7,6 +7,7 @@
 
 #include "storage/base/message_text.h"
 #include "storage/base/xxh3.h"
+#include "storage/journal/journal_loss.h"
 
 namespace oncelog {
 namespace {
@@ -63,8 +64,17 @@ Status JournalIndex::update_all() {
   std::map<JournalNumber, Journal> updated;
   for (const JournalNumber number : numbers) {
     const auto file = files_.open(journal_path(data_dir_, number), OpenMode::kReadDirect);
-    // A journal is removed only once its entries are in their segments.
-    if (!file.ok() && file.error().code == ErrorCode::kNotFound) continue;
+    if (!file.ok() && file.error().code == ErrorCode::kNotFound) {
+      // A store removes a journal only once its entries are in their segments.
+      ONCELOG_TRY_ASSIGN(const bool is_lost, is_journal_lost(files_, data_dir_, number));
+      if (is_lost) {
+        updated[number].corruption =
+            make_error(ErrorCode::kDamaged,
+                       to_string(JournalLoss{JournalLoss::Cause::kMissing, number}))
+                .at(data_dir_);
+      }
+      continue;
+    }
     ONCELOG_TRY(file.status());
     Journal& journal = updated[number] = std::move(known[number]);
     Status status = update(*file, journal);
@@ -122,6 +132,12 @@ void JournalIndex::Journal::advance_to(const JournalHeader& newer) {
 
 /// Stops after one lap at the latest, because the writer may be faster.
 Status JournalIndex::scan(JournalReader& reader, Journal& journal) const {
+  if (reader.is_truncated()) {
+    journal.corruption =
+        make_error(ErrorCode::kDamaged,
+                   "corrupt journal: it was truncated; logs may have lost acknowledged batches")
+            .at(journal.file->path(), reader.size());
+  }
   while (reader.bytes_read() < reader.size()) {
     ONCELOG_TRY_ASSIGN(const bool found, reader.next_chunk());
     if (!found) break;

@@ -97,7 +97,7 @@ std::string describe_journal_guard(const DirEntry& entry, const std::vector<DirE
   const std::string journal = std::string(kJournalFile) + entry.name.substr(kJournalGuard.size());
   if (std::ranges::count(entries, journal, &DirEntry::name) > 0)
     return "prevents Kafka from starting while " + journal + " exists";
-  return "left by a crash; prevents Kafka from starting until `oncelog recover` removes it";
+  return "its journal is missing; `oncelog recover` records the loss";
 }
 
 std::string reason_to_skip(const std::string& name) {

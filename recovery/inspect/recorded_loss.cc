@@ -10,6 +10,7 @@
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
+#include "storage/journal/journal_loss.h"
 
 namespace oncelog {
 namespace {
@@ -30,6 +31,8 @@ Offset leading_offset(std::string_view text) {
 }  // namespace
 
 std::string to_string(const RecordedLoss& loss) {
+  if (const std::optional<JournalLoss> journal = parse_journal_loss(loss.file))
+    return to_string(*journal) + " (" + loss.file + ')';
   return "committed records were lost at " +
          offset_range_text(loss.first_offset, loss.last_offset) +
          ", below the high watermark of an earlier run";
@@ -61,6 +64,7 @@ Result<std::vector<RecordedLoss>> list_recorded_losses(FileSystem& files,
   std::vector<RecordedLoss> losses;
   for (const DirEntry& entry : entries) {
     std::optional<RecordedLoss> loss = parse_loss_file_name(entry.name);
+    if (parse_journal_loss(entry.name)) loss = {kNoOffset, kNoOffset, entry.name};
     if (loss && entry.type == FileType::kRegular) losses.push_back(*std::move(loss));
   }
   std::ranges::stable_sort(losses, {}, &RecordedLoss::first_offset);

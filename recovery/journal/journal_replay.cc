@@ -17,6 +17,7 @@
 
 #include "index/text_files.h"
 #include "recovery/journal/journal_target.h"
+#include "storage/base/message_text.h"
 #include "storage/journal/journal_reader.h"
 #include "storage/segment/file_names.h"
 
@@ -75,6 +76,8 @@ class JournalReplayer {
 
  private:
   bool is_wanted(const JournalEntry& entry) const;
+  Status note_if_lost(JournalNumber number);
+  void note_losses(const JournalReader& reader, JournalNumber number);
   Status make_frame_durable(const JournalReader& reader);
   Status find_voids(JournalReader& reader);
   Status apply(JournalReader& reader);
@@ -92,6 +95,7 @@ class JournalReplayer {
   std::vector<JournalTarget*> targets_;  // in the order of their first entries
   std::string path_;                     // of the journal that is being replayed
   std::uint64_t durable_sequence_ = 0;   // its last frame that is known to be durable
+  std::set<TopicPartition> orphaned_;    // its vanished logs with live entries
   bool at_end_ = false;
   bool chunk_done_ = true;
   std::optional<JournalEntry> entry_;  // the next entry, read but not yet accepted
@@ -146,6 +150,7 @@ Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, boo
   if (!log.target) {
     const TopicPartition name{std::string(entry.topic), entry.partition};
     ONCELOG_TRY(check_topic_name(name.topic));
+    if (options_.vanished.contains(name)) orphaned_.insert(name);
     log.target = std::make_unique<JournalTarget>(files_, data_dir_, name, checkpointed_of_(name),
                                                  closed_by_other_, files_to_hold_);
     targets_.push_back(log.target.get());
@@ -229,7 +234,8 @@ Status JournalReplayer::replay(JournalNumber number) {
   path_ = journal_path(data_dir_, number);
   durable_sequence_ = 0;
   Result<std::shared_ptr<File>> file = files_.open(path_, OpenMode::kReadDirect);
-  if (!file.ok()) return file.error().code == ErrorCode::kNotFound ? Status{} : file.status();
+  if (!file.ok())
+    return file.error().code == ErrorCode::kNotFound ? note_if_lost(number) : file.status();
   // The last writes of a killed process may be only in the page cache. Without a sync, this replay
   // could obey a void entry that a power loss then removes before the next replay.
   const bool in_use = options_.sequence_end != std::numeric_limits<std::uint64_t>::max();
@@ -250,11 +256,32 @@ Status JournalReplayer::replay(JournalNumber number) {
     return error;
   }
   out_.bytes_read += reader.bytes_read();
-  if (reader.lost_frames() > 0) {
-    out_.notes.push_back(journal_file_name(number) + ": " + std::to_string(reader.lost_frames()) +
-                         " frames are corrupt: logs may have lost acknowledged batches");
-  }
+  note_losses(reader, number);
   return {};
+}
+
+Status JournalReplayer::note_if_lost(JournalNumber number) {
+  ONCELOG_TRY_ASSIGN(const bool is_lost, is_journal_lost(files_, data_dir_, number));
+  if (is_lost) out_.losses.push_back({JournalLoss::Cause::kMissing, number});
+  return {};
+}
+
+void JournalReplayer::note_losses(const JournalReader& reader, JournalNumber number) {
+  const std::uint64_t generation = reader.header().generation;
+  if (reader.lost_frames() > 0) {
+    out_.notes.push_back(
+        journal_file_name(number) + ": " +
+        count_text(static_cast<std::int64_t>(reader.lost_frames()), "corrupt frame") +
+        ": logs may have lost acknowledged batches");
+  }
+  if (reader.lost_frames() > 0 || reader.is_truncated())
+    out_.losses.push_back({JournalLoss::Cause::kCorrupt, number, generation});
+  if (!orphaned_.empty())
+    out_.losses.push_back({JournalLoss::Cause::kOrphaned, number, generation});
+  for (const TopicPartition& name : std::exchange(orphaned_, {})) {
+    out_.notes.push_back(journal_file_name(number) + ": cannot restore the records of " +
+                         to_string(name) + ", which has no directory");
+  }
 }
 
 Result<JournalReplay> JournalReplayer::finish() {

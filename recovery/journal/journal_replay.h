@@ -29,6 +29,7 @@
 #include "recovery/plan/recover.h"
 #include "storage/journal/journal_file.h"
 #include "storage/journal/journal_format.h"
+#include "storage/journal/journal_loss.h"
 
 namespace oncelog {
 
@@ -52,6 +53,7 @@ struct JournalReplay {
   std::int64_t bytes_read = 0;
   std::int64_t bytes_written = 0;
   std::vector<JournalNumber> journals;  ///< those that were found
+  std::vector<JournalLoss> losses;      ///< for the caller to record
 };
 
 /// Runs task(0) to task(count - 1), concurrently if threads are available.
@@ -74,6 +76,8 @@ struct JournalReplayOptions {
   /// Rewrites the last frame before its entries are used. If its sync failed, it may be only in the
   /// page cache, and a power loss would leave some of its entries in segments and lose the others.
   bool rewrites_last_frame = false;
+  /// Logs that have no directory although they were not deleted. Their entries are a loss.
+  std::set<TopicPartition> vanished = {};
 };
 
 /// Replays the journals in `data_dir`, if any. Their order does not matter, because no log has

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <span>
 #include <vector>
 
@@ -41,8 +42,18 @@ Status unless_code(ErrorCode expected, Status status) {
   return !status.ok() && status.error().code == expected ? Status{} : std::move(status);
 }
 
-Status remove_guard(FileSystem& files, const std::string& directory, JournalNumber number) {
-  return unless_code(ErrorCode::kNotFound, files.remove_directory(guard_path(directory, number)));
+Result<bool> path_exists(FileSystem& files, const std::string& path) {
+  const Result<FileStat> stat = files.stat(path);
+  if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.error();
+  return stat.ok();
+}
+
+/// REQUIRES: the journal has been renamed into place.
+Status create_guard(FileSystem& files, const std::string& directory, JournalNumber number) {
+  ONCELOG_TRY(files.sync_directory(directory));
+  ONCELOG_TRY(
+      unless_code(ErrorCode::kAlreadyExists, files.make_directory(guard_path(directory, number))));
+  return files.sync_directory(directory);
 }
 
 }  // namespace
@@ -61,7 +72,28 @@ std::string journal_temp_path(const std::string& directory, JournalNumber number
 
 Result<std::vector<JournalNumber>> list_journals(FileSystem& files, const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
-  return numbers_of(kJournalFile, entries);
+  std::vector<JournalNumber> numbers;
+  std::ranges::set_union(numbers_of(kJournalFile, entries), numbers_of(kJournalGuard, entries),
+                         std::back_inserter(numbers));
+  return numbers;
+}
+
+Result<bool> is_journal_lost(FileSystem& files, const std::string& directory,
+                             JournalNumber number) {
+  // Twice, because a running store may remove or create both between two calls.
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    ONCELOG_TRY_ASSIGN(const bool has_journal, path_exists(files, journal_path(directory, number)));
+    if (has_journal) return false;
+    ONCELOG_TRY_ASSIGN(const bool has_guard, path_exists(files, guard_path(directory, number)));
+    if (!has_guard) return false;
+  }
+  return true;
+}
+
+Status remove_journal_guard(FileSystem& files, const std::string& directory, JournalNumber number) {
+  ONCELOG_TRY(
+      unless_code(ErrorCode::kNotFound, files.remove_directory(guard_path(directory, number))));
+  return files.sync_directory(directory);
 }
 
 Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end) {
@@ -88,17 +120,14 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
       ONCELOG_TRY(file->write_at(at, encode_journal_header(header)));
     ONCELOG_TRY(write_journal_zeros(*file, kJournalDataBegin, size));
     ONCELOG_TRY(file->close());
-    ONCELOG_TRY(unless_code(ErrorCode::kAlreadyExists,
-                            files.make_directory(guard_path(directory, number))));
     return files.rename(temp, journal_path(directory, number));
   };
   Status status = write_and_rename();
   if (!status.ok()) {
     static_cast<void>(files.unlink(temp));
-    static_cast<void>(remove_guard(files, directory, number));
     return std::move(status).error();
   }
-  status = files.sync_directory(directory);
+  status = create_guard(files, directory, number);
   Result<std::shared_ptr<File>> opened =
       status.ok() ? files.open(journal_path(directory, number), OpenMode::kCreate) : status.error();
   if (!opened.ok())
@@ -107,9 +136,9 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
 }
 
 Status remove_journal_file(FileSystem& files, const std::string& directory, JournalNumber number) {
+  // Kafka may have the segments from here on, even if a crash keeps the journal.
+  ONCELOG_TRY(remove_journal_guard(files, directory, number));
   ONCELOG_TRY(unless_code(ErrorCode::kNotFound, files.unlink(journal_path(directory, number))));
-  // Kafka may have the segments from here on, even if a crash brings the journal back.
-  ONCELOG_TRY(remove_guard(files, directory, number));
   return files.sync_directory(directory);
 }
 

@@ -2,6 +2,7 @@
 //
 // INVARIANTS  A journal gets its name only after its header blocks are durable (temporary file,
 // fsync, rename, directory fsync). An invalid header is therefore corruption, never a torn write.
+// A guard exists only while its journal does, so a guard alone means that the journal was lost.
 #pragma once
 
 #include <cstdint>
@@ -25,8 +26,12 @@ std::string journal_file_name(JournalNumber number);
 std::string journal_path(const std::string& directory, JournalNumber number);
 /// The path where a new version of the journal is written before it is renamed.
 std::string journal_temp_path(const std::string& directory, JournalNumber number);
-/// The journals in a data directory, in ascending order.
+/// The journals in a data directory, in ascending order. Includes those that only a guard names.
 Result<std::vector<JournalNumber>> list_journals(FileSystem& files, const std::string& directory);
+
+/// Whether the guard exists without its journal. A store may be using the directory.
+Result<bool> is_journal_lost(FileSystem& files, const std::string& directory, JournalNumber number);
+Status remove_journal_guard(FileSystem& files, const std::string& directory, JournalNumber number);
 
 /// The guards (`kJournalGuard`) in a data directory's listing whose journal does not exist.
 std::vector<std::string> unused_journal_guards(const std::vector<DirEntry>& entries);

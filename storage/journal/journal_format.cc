@@ -25,7 +25,8 @@ constexpr Field kHeaderVersion{kGeneration.end(), 8};
 constexpr Field kStartPosition{kHeaderVersion.end(), 8};
 constexpr Field kStartSequence{kStartPosition.end(), 8};
 constexpr Field kPlain{kStartSequence.end(), 1};
-static_assert(kPlain.end() == 53);
+constexpr Field kFileBytesMin{kPlain.end(), 8};
+static_assert(kFileBytesMin.end() == 61);
 }  // namespace header_field
 
 namespace frame_field {
@@ -74,6 +75,7 @@ std::vector<std::byte> encode_journal_header(const JournalHeader& header) {
   store_be(out, kStartPosition.offset, header.start_position);
   store_be(out, kStartSequence.offset, header.start_sequence);
   store_be(out, kPlain.offset, static_cast<std::uint8_t>(header.has_no_voids ? 1 : 0));
+  store_be(out, kFileBytesMin.offset, header.file_bytes_min);
   store_be(out, kChecksum.offset, hash_after(block, kChecksum));
   return block;
 }
@@ -97,6 +99,7 @@ Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
   header.start_position = load_be<std::int64_t>(block, kStartPosition.offset);
   header.start_sequence = load_be<std::uint64_t>(block, kStartSequence.offset);
   header.has_no_voids = load_be<std::uint8_t>(block, kPlain.offset) == 1;
+  header.file_bytes_min = load_be<std::int64_t>(block, kFileBytesMin.offset);
   const bool is_valid =
       header.start_position >= kJournalDataBegin && header.start_position % kJournalBlockBytes == 0;
   if (!is_valid) return damaged_journal("invalid start position in the journal header");

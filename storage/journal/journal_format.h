@@ -45,6 +45,7 @@ struct JournalHeader {
   std::uint64_t start_sequence = 1;  ///< sequence number of the first live frame
   /// True if no live frame has a void entry, so that replay can skip the pass that collects them.
   bool has_no_voids = false;
+  std::int64_t file_bytes_min = 0;  ///< the file had durably reached this size
   friend bool operator==(const JournalHeader&, const JournalHeader&) = default;
 };
 

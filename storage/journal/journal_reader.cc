@@ -36,6 +36,11 @@ Result<JournalReader> JournalReader::open(std::shared_ptr<File> file, std::uint6
       continue;
     }
     const Result<JournalHeader> header = decode_journal_header(block);
+    if (header.ok() && header->file_bytes_min > stat.size) {
+      // A concurrent writer may have grown the file since.
+      ONCELOG_TRY_ASSIGN(const FileStat now, reader.file_->stat());
+      if (header->file_bytes_min > now.size) reader.is_truncated_ = true;
+    }
     if (!header.ok()) {
       fault = header.error();
     } else if (!from && header->start_position > stat.size) {

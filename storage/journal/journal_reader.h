@@ -77,6 +77,8 @@ class JournalReader {
   std::uint64_t sequence() const { return sequence_ - 1; }
   /// The number of invalid or missing frames that later valid frames follow.
   std::uint64_t lost_frames() const { return lost_frames_; }
+  /// Whether the file is shorter than a header says that it has been.
+  bool is_truncated() const { return is_truncated_; }
   /// The total size of the frames read since the last `rewind`.
   std::int64_t bytes_read() const { return bytes_read_; }
 
@@ -109,6 +111,7 @@ class JournalReader {
   std::span<const std::byte> frame_;
   JournalEntryCursor entries_;
   std::uint64_t lost_frames_ = 0;
+  bool is_truncated_ = false;
   std::int64_t bytes_read_ = 0;
   bool is_resumed_ = false;
   std::array<Chunk, 3> chunks_{};

@@ -130,6 +130,7 @@ void JournalWriter::advance_start(bool force) {
   const std::int64_t freed = ring_.distance(ring_.start(), next.start_position);
   if (!force && freed < (options_.bytes_max - kJournalDataBegin) / 8) return;
   ++next.version;
+  next.file_bytes_min = ring_.ready_end();
   header_in_flight_ = true;
   const auto block = static_cast<std::int64_t>(next.version % 2);
   const auto memory = std::make_shared<ReadMemory>(std::size_t{kJournalBlockBytes});  // aligned

@@ -34,6 +34,7 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
 
 void JournalWriter::start() {
   const std::int64_t size = std::min(kFirstFileBytes, options_.bytes_max);
+  header_.file_bytes_min = size;
   struct Opened {
     std::shared_ptr<File> file;
     std::optional<SharedSync::Batch> batch;

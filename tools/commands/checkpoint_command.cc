@@ -96,6 +96,7 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
     if (report_source_loss(*source_files, path)) has_loss = true;
     if (report_recorded_losses(io.files(), path)) has_loss = true;
   }
+  if (report_recorded_losses(io.files(), listing.data_dir)) has_loss = true;
   if (!listing.is_data_dir) {
     const std::string& path = listing.partitions.front();
     ONCELOG_TRY(require_no_pending_deletion(io.files(), path, destination));

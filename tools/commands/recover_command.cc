@@ -162,6 +162,22 @@ int recover_missing(Store& store, const PartitionListing& listing, const Recover
   return code;
 }
 
+/// Returns the losses of the data directory's journals. Opening the store has printed them.
+Result<std::vector<RecordedLoss>> recover_journal_losses(FileSystem& files,
+                                                         const PartitionListing& listing,
+                                                         bool accept, bool json) {
+  ONCELOG_TRY_ASSIGN(std::vector<RecordedLoss> losses,
+                     accept ? accept_recorded_losses(files, listing.data_dir)
+                            : list_recorded_losses(files, listing.data_dir));
+  if (losses.empty() || json) return losses;
+  if (accept) {
+    print_line("{}: the loss of journal records is acknowledged", listing.data_dir);
+  } else {
+    print_line("next: {}", step_for_recorded_loss(listing.data_dir));
+  }
+  return losses;
+}
+
 Result<int> recover_all(const RecoverArguments& options) {
   ONCELOG_TRY_ASSIGN(const auto io, writer_io(options.dry_run));
   ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io->files(), options.path));
@@ -171,7 +187,7 @@ Result<int> recover_all(const RecoverArguments& options) {
   }
   std::shared_ptr<Store> store;
   // A journal of deleted logs would prevent their restoration from a backup.
-  if (!listing.partitions.empty() || listing.has_journal || !listing.journal_guards.empty() ||
+  if (!listing.partitions.empty() || listing.has_journal ||
       !find_missing_partitions(listing).empty()) {
     ONCELOG_TRY_ASSIGN(store, open_store({listing.data_dir}, io));
   }
@@ -193,9 +209,18 @@ Result<int> recover_all(const RecoverArguments& options) {
   if (store) code = std::max(code, recover_missing(*store, listing, options, missing));
   const Status closed = store ? store->close() : Status{};
   if (!closed.ok()) code = std::max(code, fail(closed.error()));
+  const bool accepts = options.accept_loss && listing.is_data_dir;
+  ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
+                     recover_journal_losses(io->files(), listing, accepts, options.json));
+  if (!losses.empty() && !accepts) code = std::max<int>(code, kExitDamaged);
+  Json::Array journal_losses;
+  for (const RecordedLoss& loss : losses)
+    journal_losses.push_back(Json::object({{"file", loss.file}, {"accepted", accepts}}));
   if (options.json) {
-    options.print_json(Json::object(
-        {{"ok", code == kExitFine}, {"logs", std::move(logs)}, {"missing", std::move(missing)}}));
+    options.print_json(Json::object({{"ok", code == kExitFine},
+                                     {"logs", std::move(logs)},
+                                     {"missing", std::move(missing)},
+                                     {"journalLosses", std::move(journal_losses)}}));
   }
   return code;
 }

@@ -113,10 +113,10 @@ Result<RepairReport> repair_listed(const std::shared_ptr<Io>& io, const Partitio
     return error;
   }
   // A journal left by a crash may hold batches that the segments lack.
-  if (listing.has_journal || !listing.journal_guards.empty()) {
+  if (listing.has_journal) {
     ONCELOG_TRY_ASSIGN(const auto store, open_store({listing.data_dir}, io));
     ONCELOG_TRY(store->close());
-    if (listing.has_journal && !arguments.json) {
+    if (!arguments.json) {
       print_line("{}: {}", listing.data_dir,
                  arguments.dry_run ? "would replay the journal first" : "replayed the journal");
     }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "oncelog/partition_files.h"
+#include "oncelog/recorded_loss.h"
 #include "oncelog/verify.h"
 
 #include "tools/commands/commands.h"
@@ -132,6 +133,12 @@ class Verification {
         print_line(
             "note: {}/{}: has a checkpoint entry but no directory; it was deleted, moved or lost",
             listing.data_dir, to_string(name));
+    }
+    const Result<std::vector<RecordedLoss>> losses = list_recorded_losses(files, listing.data_dir);
+    if (!losses.ok()) return raise(fail(losses.error()));
+    for (const RecordedLoss& loss : *losses) {
+      ++totals_.errors;
+      raise(fail(make_error(ErrorCode::kDamaged, to_string(loss)).at(listing.data_dir)));
     }
     const Status meta = verify_meta_properties(files, listing.data_dir);
     if (meta.ok()) return;

@@ -65,6 +65,17 @@ const CatalogRecovery::Source& CatalogRecovery::source_of(const DataDir* data_di
   return *found;
 }
 
+std::set<TopicPartition> CatalogRecovery::vanished_from(const DataDir& data_dir) const {
+  const Source& source = source_of(&data_dir);
+  std::set<TopicPartition> names;
+  if (!source.file) return names;
+  for (const auto& [name, entry] : source.file->contents.entries) {
+    const bool is_here = entry.current && entry.current->directory == source.file->self;
+    if (is_here && !scan_.has_directory(data_dir, name)) names.insert(name);
+  }
+  return names;
+}
+
 bool CatalogRecovery::is_usable(const DirectoryId& id) const {
   const Source* const source = find_source(id);
   return source != nullptr && !source->data_dir->has_failed();

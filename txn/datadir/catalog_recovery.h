@@ -9,6 +9,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,6 +41,8 @@ class CatalogRecovery {
   /// - kInvalidArgument: a directory has been retired.
   /// - kAlreadyExists: a partition has two directories, and nothing shows which one is the log.
   Status check();
+  /// The logs that the directory's own catalog places in it, but that have no directory there.
+  std::set<TopicPartition> vanished_from(const DataDir& data_dir) const;
   /// Loads `catalog` and returns the logs. Call it after the data directories have been synced.
   Result<std::map<TopicPartition, LogLocation>> finish(Catalog& catalog,
                                                        std::vector<std::string>& notes);

@@ -22,6 +22,14 @@ Error restore_failure(Error cause) {
   return cause;
 }
 
+Error with_next_step(Error cause) {
+  if (cause.code == ErrorCode::kDamaged && cause.path.find(kJournalFile) != std::string::npos) {
+    cause.message +=
+        "; to give up the records that only this journal has, move it out of the data directory";
+  }
+  return cause;
+}
+
 }  // namespace
 
 /// The log whose directory is, or contains, `path`.
@@ -60,7 +68,13 @@ Result<JournalReplay> ReplayedJournal::replay(
     options.skipped.insert(*owner);
     replayed = replay_journal(files_, directory_, checkpointed_state_of, options);
   }
-  if (!replayed.ok() || !replayed->found) return replayed;
+  if (!replayed.ok()) return with_next_step(std::move(replayed).error());
+  for (const JournalLoss& loss : replayed->losses) {
+    ONCELOG_TRY(record_journal_loss(files_, directory_, loss));
+    if (loss.cause == JournalLoss::Cause::kMissing)
+      ONCELOG_TRY(remove_journal_guard(files_, directory_, loss.number));
+  }
+  if (!replayed->found) return replayed;
   for (const ReplayedLog& log : replayed->logs)
     held.try_emplace(log.name);
   const bool is_durable = replayed->unsynced.empty();

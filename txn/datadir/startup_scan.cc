@@ -6,7 +6,7 @@
 #include <set>
 
 #include "index/derived_file.h"
-#include "storage/journal/journal_file.h"
+#include "storage/journal/journal_format.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/catalog_file.h"
 #include "txn/datadir/legacy_move_markers.h"
@@ -22,8 +22,6 @@ bool is_blank_listing(const std::vector<DirEntry>& entries) {
 
 void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
   ++data_dirs_;
-  for (const std::string& name : unused_journal_guards(entries))
-    guards_.push_back({&data_dir, data_dir.path() + '/' + name});
   for (const DirEntry& entry : entries) {
     const std::string path = data_dir.path() + '/' + entry.name;
     if (entry.type == FileType::kRegular && entry.name.starts_with(kTempPrefix)) {
@@ -31,6 +29,7 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
     }
     if (entry.type != FileType::kDirectory || entry.name.starts_with(kJournalGuard)) continue;
     const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
+    if (name) names_[&data_dir].insert(name->partition);
     if (!name || is_broker_directory(entry.name)) {
       notes_.push_back(path + ": not a partition directory; ignored");
     } else if (name->state == DirectoryState::kLive) {
@@ -43,6 +42,11 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
       notes_.push_back(path + ": stray or future replica; ignored");
     }
   }
+}
+
+bool StartupScan::has_directory(const DataDir& data_dir, const TopicPartition& name) const {
+  const auto found = names_.find(&data_dir);
+  return found != names_.end() && found->second.contains(name);
 }
 
 /// A `-future` directory without oncelog's marker belongs to Kafka and is kept.
@@ -70,10 +74,9 @@ void StartupScan::remove_leftovers() {
   std::set<const DataDir*> written;
   for (const auto& [data_dir, path, name] : directories_) {
     if (written.insert(data_dir).second && data_dir->dirty()) warn(data_dir->write());
-    warn(remove_partition_directory(io_.files(), path));
-  }
-  for (const Leftover& guard : guards_) {
-    if (!guard.data_dir->has_failed()) warn(io_.files().remove_directory(guard.path));
+    // So would entries in the journal, until the catalog has recorded the deletion.
+    const Status released = data_dir->replayed_journal().sync_and_release(name);
+    warn(released.ok() ? remove_partition_directory(io_.files(), path) : released);
   }
   for (const Leftover& file : temporary_files_) {
     if (!file.data_dir->has_failed()) warn(remove_if_exists(io_.files(), file.path));

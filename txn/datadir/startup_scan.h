@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ class StartupScan {
   /// Cleans up in the data directories that have not failed. Errors become warnings.
   void remove_leftovers();
   const Found& partitions() const { return partitions_; }
+  /// Whether the partition has a directory there, including one that is being deleted or moved.
+  bool has_directory(const DataDir& data_dir, const TopicPartition& name) const;
 
  private:
   struct Leftover {
@@ -46,8 +49,8 @@ class StartupScan {
   std::vector<std::string>& notes_;
   int data_dirs_ = 0;
   Found partitions_;
+  std::map<const DataDir*, std::set<TopicPartition>> names_;
   std::vector<Leftover> directories_;  // deleted logs and incomplete copies
-  std::vector<Leftover> guards_;       // of journals that no longer exist
   std::vector<Leftover> temporary_files_;
 };
 

@@ -23,6 +23,12 @@ constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
 constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
 constexpr std::int64_t kProducerBytes = 200;  // approximate size of a producer in the sidecar
 
+/// After a truncation inside a batch, the high watermark can be above the last stored batch. The
+/// next open would take such a checkpoint for a loss.
+Offset stored_high_watermark(const SegmentSet& segments) {
+  return std::min(segments.high_watermark(), std::max(segments.data_end(), segments.log_start()));
+}
+
 }  // namespace
 
 CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWriter& derived_files,
@@ -83,7 +89,7 @@ std::int64_t CheckpointScheduler::checkpoint_high_watermark(std::int64_t now_ns)
   if (now_ns < due_ns) return due_ns;
   last_high_watermark_save_ns_ = now_ns;
   // A durable log that ends below this checkpoint is reported as having lost records.
-  Offset checkpointed = segments_.high_watermark();
+  Offset checkpointed = stored_high_watermark(segments_);
   if (metadata_.options().durability == Durability::kDurable)
     checkpointed = std::min(checkpointed, tail_.ends().durable_end());
   env_.data_dir->set_high_watermark(metadata_.name(), checkpointed);
@@ -147,7 +153,8 @@ FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
   const Offset first = segments_.all().front()->base_offset();
   const bool is_known_by_files = segments_.log_start() <= first && !left_deleted;
   if (!is_known_by_files) out.log_start = segments_.log_start();
-  if (segments_.embedder_sets_high_watermark()) out.high_watermark = segments_.high_watermark();
+  if (segments_.embedder_sets_high_watermark())
+    out.high_watermark = stored_high_watermark(segments_);
   return out;
 }
 

@@ -8,6 +8,8 @@
 #include <tuple>
 #include <utility>
 
+#include "oncelog/recorded_loss.h"
+
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
 #include "storage/io/shortage.h"
@@ -53,7 +55,7 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
-    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity)));
+    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity, recovery)));
   scan.remove_leftovers();
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     if (options_.background && !data_dir->has_failed()) {
@@ -193,8 +195,10 @@ Status DataDirSet::set_aside_obsolete_copies(const TopicPartition& name) {
   return status;
 }
 
-Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity) {
+Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity,
+                           const CatalogRecovery& recovery) {
   JournalReplayOptions replay;
+  replay.vanished = recovery.vanished_from(data_dir);
   replay.rewrites_last_frame = true;
   // The segment cache is still empty, so the replays can share its descriptor budget.
   replay.unsynced_files_max =
@@ -207,6 +211,12 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   ONCELOG_TRY(io_.files().sync_directory(data_dir.path()));
   // The replay consults the clean-shutdown marker, which `begin` removes.
   ONCELOG_TRY(data_dir.replay_journal(replay, notes_));
+  ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
+                     list_recorded_losses(io_.files(), data_dir.path()));
+  for (const RecordedLoss& loss : losses) {
+    notes_.push_back(data_dir.path() + ": " + to_string(loss));
+    events_.emit(StoreEvent::Kind::kDamaged, {}, notes_.back());
+  }
   if (data_dir.meta() || !identity) return data_dir.mark_unclean();
   MetaProperties meta = *identity;
   if (meta.version == 1) {

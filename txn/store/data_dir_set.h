@@ -77,7 +77,8 @@ class DataDirSet {
                                                        CatalogRecovery& recovery);
   Status lock_and_scan(const std::string& path, StartupScan& scan, CatalogRecovery& recovery);
   Status mark_unavailable(const std::string& path, const Error& error);
-  Status prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity);
+  Status prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity,
+                 const CatalogRecovery& recovery);
   void apply_catalog();
   void erase_checkpoints_elsewhere(const std::map<TopicPartition, LogLocation>& logs);
   std::map<std::string, std::size_t> count_logs_in_omitted() const;

@@ -4,6 +4,9 @@
 // the checkpoint, so the loss is first recorded in the partition directory. `verify_partition` and
 // every later open report it until it is accepted.
 //
+// A corrupt or missing journal can affect any log. That loss is recorded in the data directory,
+// with kNoOffset for both offsets, and `Store::open` reports it until it is accepted.
+//
 // THREADS  any thread. Calls block and take no lock.
 #pragma once
 
@@ -19,17 +22,18 @@ namespace oncelog {
 struct RecordedLoss {
   Offset first_offset = 0;  ///< offsets at the end of a log may have been assigned again since
   Offset last_offset = 0;
-  std::string file;  ///< "oncelog-lost-<first>-<last>", an empty file in the partition directory
+  std::string
+      file;  ///< "oncelog-lost-<first>-<last>" or "oncelog-lost-journal-*", in the directory
 };
 /// Describes the loss for people; the wording may change between releases.
 std::string to_string(const RecordedLoss& loss);
 
-/// The losses of a partition directory that have not been accepted, by offset. Errors:
+/// The losses of a partition or data directory that have not been accepted, by offset. Errors:
 /// - kNotFound, kIo: the directory cannot be listed.
 Result<std::vector<RecordedLoss>> list_recorded_losses(FileSystem& files,
                                                        const std::string& directory);
 
-/// Durably removes the recorded losses of a partition directory, and returns them. The metrics of
+/// Durably removes the recorded losses of a directory, and returns them. The metrics of
 /// an open log include them until it is reopened. Errors:
 /// - kNotFound, kIo: the directory cannot be listed or modified.
 Result<std::vector<RecordedLoss>> accept_recorded_losses(FileSystem& files,

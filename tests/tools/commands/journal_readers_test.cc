@@ -115,13 +115,25 @@ TEST_F(CommandsAfterAKill, TheGuardIsDescribedAndIsNotAFinding) {
   expect_output("verify @data --json", with_guard.substr(with_guard.find("\"noteCount\""), 14));
 }
 
-TEST_F(CommandsAfterAKill, RecoverRemovesAGuardWithoutAJournal) {
+TEST_F(CommandsAfterAKill, ARemovedJournalIsAnErrorUntilTheLossIsAccepted) {
   std::filesystem::remove(at("data/oncelog.journal"));
-  expect_output("verify @data", "until `oncelog recover` removes it");
+  const char* const loss = "oncelog.journal was removed before its replay";
 
-  run("recover @data");
+  expect_failure("consume @data/t-0", 1, loss);
+  for (const char* command :
+       {"verify @data", "recover @data", "verify @data", "checkpoint @data @copy"}) {
+    expect_failure(command, 1, loss);
+  }
+  expect_output("recover @data --accept-loss", "the loss of journal records is acknowledged");
 
+  run("verify @data");
   EXPECT_FALSE(std::filesystem::exists(at("data/run_oncelog_recover_first")));
+}
+
+TEST_F(CommandsAfterAKill, AnInvalidHeaderNamesTheWayOut) {
+  write_journal({});
+
+  expect_failure("recover @data", 1, "move it out of the data directory");
 }
 
 TEST_F(CommandsAfterAKill, CommandsThatWriteReplayFirst) {

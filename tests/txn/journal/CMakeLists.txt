@@ -4,6 +4,7 @@ oncelog_add_tests(oncelog_write_behind_tests unit
   frame_overlap_test.cc
   full_disk_tail_test.cc
   guard_test.cc
+  journal_loss_test.cc
   journal_flushes_test.cc
   journal_machine.cc
   one_frame_commit_test.cc

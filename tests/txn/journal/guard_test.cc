@@ -103,19 +103,23 @@ TEST(JournalGuard, ExistsForEachShardUntilAnyStoreHasReplayedIt) {
   EXPECT_EQ(numbers_in(machine.log(1)), Numbers{0});
 }
 
-TEST(JournalGuard, WithoutAJournalIsRemovedAtStartup) {
+TEST(JournalGuard, NeverOutlivesItsJournalInACrash) {
   JournalMachine machine;
-  machine.start();
-  machine.kill();
-  ASSERT_OK(machine.disk().remove_file("data/oncelog.journal"));
-  ASSERT_TRUE(machine.has_path(kGuardPath));
-  machine.options().commit = CommitStrategy::kPerLog;
+  const auto start_and_close = [&] {
+    machine.start();
+    append_records(machine.log(), 1);
+    EXPECT_OK(machine.store().close());
+  };
+  int with_guard = 0;
 
-  machine.start();
+  machine.for_each_crash(machine.record(start_and_close, [] { return 0; }),
+                         [&](JournalMachine& crashed, std::int64_t) {
+                           if (!crashed.has_path(kGuardPath)) return;
+                           ++with_guard;
+                           EXPECT_TRUE(crashed.disk().read_file("data/oncelog.journal").ok());
+                         });
 
-  EXPECT_FALSE(machine.has_path(kGuardPath));
-  for (const std::string& note : machine.store().notes())
-    EXPECT_EQ(note.find("run_oncelog_recover_first"), std::string::npos) << note;
+  EXPECT_GE(with_guard, 3);
 }
 
 }  // namespace

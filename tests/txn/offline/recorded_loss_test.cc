@@ -187,6 +187,21 @@ TEST_F(DamageReports, ExcludeATruncationInsideABatch) {
   EXPECT_EQ(recorded(), Ranges());
 }
 
+TEST_F(DamageReports, ExcludeACloseAfterATruncationInsideABatch) {
+  const LogOptions options{.visibility = Visibility::kEmbedder};
+  std::shared_ptr<Log> log = sim_.open_log(options);
+  must_append(*log, make_batch({.count = 2}));
+  must_append(*log, make_batch({.count = 5}));
+  ASSERT_OK(log->set_high_watermark(7));
+  ASSERT_OK(log->truncate(4));
+
+  ASSERT_OK(log->close());
+  restart(sim_, log, Restart::kPower, options);
+
+  EXPECT_EQ(log->offsets().high_watermark, 2);
+  EXPECT_EQ(recorded(), Ranges());
+}
+
 TEST_F(DamageReports, IgnoreFilesThatOnlyLookLikeALoss) {
   sim_.open_log();
   for (const char* const suffix : {"", "1", "2-1", "1-2.bak", "-1-2", "0-99999999999999999999"})

@@ -283,6 +283,10 @@ void Examiner::recover_and_check(State& state, sim::Random& random) {
     }
     return;
   }
+  for (const std::string& note : opened->store->notes()) {
+    if (state.corrupted == 0 && note.find("oncelog-lost-journal-") != std::string::npos)
+      report({{Invariant::kUnexpectedError, 0, note}}, state);
+  }
   World world = std::move(opened).value();
   CheckResult result =
       check_.run(world.logs, world.errors, *moment.history,

@@ -39,6 +39,10 @@ bool open_store(StoreWorld& world, sim::Random& random) {
     world.attempted("Store::open", store.status());
     if (store.ok()) {
       world.session.backend.store = std::move(store).value();
+      for (const std::string& note : world.session.backend.store->notes()) {
+        if (note.find("oncelog-lost-journal-") != std::string::npos)  // no step loses a journal
+          world.fail(Invariant::kUnexpectedError, 0, note);
+      }
       return world.is_running();
     }
     if (world.machine.has_crashed()) return false;

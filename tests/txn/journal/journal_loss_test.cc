@@ -1,0 +1,102 @@
+// Records that a journal cannot give back are reported at every start, until the loss is accepted.
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/recorded_loss.h"
+
+#include "tests/txn/journal/journal_machine.h"
+
+namespace oncelog::testing {
+namespace {
+
+constexpr const char* kJournalPath = "data/oncelog.journal";
+constexpr std::size_t kFrameBytes = 4096;
+
+std::vector<RecordedLoss> journal_losses(JournalMachine& machine) {
+  SimIo io(machine.disk().clone());
+  return list_recorded_losses(io.files(), "data").value();
+}
+
+/// Starts twice, so that the second start has only the record. Returns the record's bytes.
+std::vector<std::byte> expect_reported(JournalMachine& machine, const std::string& cause) {
+  for (int start = 0; start < 2; ++start) {
+    machine.start(0);
+    const auto names_cause = [&](const std::string& note) { return note.ends_with(cause + ')'); };
+    EXPECT_EQ(std::ranges::count_if(machine.store().notes(), names_cause), 1);
+    EXPECT_NE(machine.store().metrics_text().value().find("{event=\"damaged\"} 1"),
+              std::string::npos);
+    machine.lose_power();
+  }
+  const std::vector<RecordedLoss> losses = journal_losses(machine);
+  EXPECT_EQ(losses.size(), 1U);
+  return machine.disk().read_file("data/" + losses.at(0).file).value();
+}
+
+/// A killed store. Its journal has three frames of one block, each with one record of t-0.
+class JournalLossTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    machine_.start();
+    for (int i = 0; i < 3; ++i)
+      append_records(machine_.log(), 1);
+    machine_.kill();
+    journal_ = machine_.disk().read_file(kJournalPath).value();
+  }
+
+  JournalMachine machine_;
+  std::vector<std::byte> journal_;
+};
+
+TEST_F(JournalLossTest, AnIntactJournalRecordsNothing) {
+  machine_.start();
+
+  EXPECT_TRUE(journal_losses(machine_).empty());
+}
+
+TEST_F(JournalLossTest, ACorruptFrameIsReportedAndTheJournalIsKept) {
+  journal_.at(3 * kFrameBytes + 100) ^= std::byte{1};
+  ASSERT_OK(machine_.disk().write_file(kJournalPath, journal_));
+
+  EXPECT_TRUE(expect_reported(machine_, ".corrupt") == journal_);
+}
+
+TEST_F(JournalLossTest, ATruncationAtAFrameBoundaryIsReported) {
+  journal_.resize(4 * kFrameBytes);
+  ASSERT_OK(machine_.disk().write_file(kJournalPath, journal_));
+
+  EXPECT_TRUE(expect_reported(machine_, ".corrupt") == journal_);
+}
+
+TEST_F(JournalLossTest, ARemovedJournalIsReported) {
+  ASSERT_OK(machine_.disk().remove_file(kJournalPath));
+
+  EXPECT_TRUE(expect_reported(machine_, ".missing").empty());
+}
+
+TEST_F(JournalLossTest, APartitionThatWasMovedAwayIsReportedAndTheJournalIsKept) {
+  const std::shared_ptr<SimDisk> disk = machine_.disk().clone();
+  ASSERT_OK(SimIo(disk).files().rename("data/t-0", "elsewhere"));
+  JournalMachine moved(0, disk);
+
+  EXPECT_TRUE(expect_reported(moved, ".orphaned") == journal_);
+}
+
+TEST_F(JournalLossTest, ADeletionIsNoLossWhereverItIsInterrupted) {
+  machine_.start();
+  append_records(machine_.log(), 1);
+  const auto delete_log = [&] { EXPECT_OK(machine_.store().delete_log({"t", 0})); };
+
+  machine_.for_each_crash(machine_.record(delete_log, [] { return 0; }),
+                          [](JournalMachine& crashed, std::int64_t) {
+                            crashed.start(0);
+                            EXPECT_FALSE(crashed.has_path(".orphaned"));
+                          });
+}
+
+}  // namespace
+}  // namespace oncelog::testing
