@@ -150,7 +150,7 @@ Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, boo
   if (!log.target) {
     const TopicPartition name{std::string(entry.topic), entry.partition};
     ONCELOG_TRY(check_topic_name(name.topic));
-    if (options_.vanished.contains(name)) orphaned_.insert(name);
+    if (options_.has_vanished && options_.has_vanished(name)) orphaned_.insert(name);
     log.target = std::make_unique<JournalTarget>(files_, data_dir_, name, checkpointed_of_(name),
                                                  closed_by_other_, files_to_hold_);
     targets_.push_back(log.target.get());

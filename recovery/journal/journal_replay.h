@@ -76,8 +76,8 @@ struct JournalReplayOptions {
   /// Rewrites the last frame before its entries are used. If its sync failed, it may be only in the
   /// page cache, and a power loss would leave some of its entries in segments and lose the others.
   bool rewrites_last_frame = false;
-  /// Logs that have no directory although they were not deleted. Their entries are a loss.
-  std::set<TopicPartition> vanished = {};
+  /// Whether a log has no directory although it was not deleted, so that its entries are a loss.
+  std::function<bool(const TopicPartition&)> has_vanished = {};
 };
 
 /// Replays the journals in `data_dir`, if any. Their order does not matter, because no log has

@@ -65,15 +65,16 @@ const CatalogRecovery::Source& CatalogRecovery::source_of(const DataDir* data_di
   return *found;
 }
 
-std::set<TopicPartition> CatalogRecovery::vanished_from(const DataDir& data_dir) const {
-  const Source& source = source_of(&data_dir);
-  std::set<TopicPartition> names;
-  if (!source.file) return names;
-  for (const auto& [name, entry] : source.file->contents.entries) {
-    const bool is_here = entry.current && entry.current->directory == source.file->self;
-    if (is_here && !scan_.has_directory(data_dir, name)) names.insert(name);
-  }
-  return names;
+bool CatalogRecovery::has_vanished(const DataDir& data_dir, const TopicPartition& name) const {
+  if (scan_.has_directory(data_dir, name)) return false;
+  // A deletion erases the checkpoints and updates a catalog before it removes the directory.
+  if (data_dir.checkpointed_state_of(name).recovery_point) return true;
+  const CatalogContents merged = merge_files();
+  const bool has_all_catalogs = std::ranges::all_of(
+      merged.members, [this](const auto& member) { return is_usable(member.first); });
+  const auto entry = merged.entries.find(name);
+  return has_all_catalogs && entry != merged.entries.end() && entry->second.current &&
+         entry->second.current->directory == source_of(&data_dir).id;
 }
 
 bool CatalogRecovery::is_usable(const DirectoryId& id) const {

@@ -9,7 +9,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,8 +40,8 @@ class CatalogRecovery {
   /// - kInvalidArgument: a directory has been retired.
   /// - kAlreadyExists: a partition has two directories, and nothing shows which one is the log.
   Status check();
-  /// The logs that the directory's own catalog places in it, but that have no directory there.
-  std::set<TopicPartition> vanished_from(const DataDir& data_dir) const;
+  /// Whether the checkpoints or the catalog place the log there, but it has no directory.
+  bool has_vanished(const DataDir& data_dir, const TopicPartition& name) const;
   /// Loads `catalog` and returns the logs. Call it after the data directories have been synced.
   Result<std::map<TopicPartition, LogLocation>> finish(Catalog& catalog,
                                                        std::vector<std::string>& notes);

@@ -198,7 +198,9 @@ Status DataDirSet::set_aside_obsolete_copies(const TopicPartition& name) {
 Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity,
                            const CatalogRecovery& recovery) {
   JournalReplayOptions replay;
-  replay.vanished = recovery.vanished_from(data_dir);
+  replay.has_vanished = [&](const TopicPartition& name) {
+    return recovery.has_vanished(data_dir, name);
+  };
   replay.rewrites_last_frame = true;
   // The segment cache is still empty, so the replays can share its descriptor budget.
   replay.unsynced_files_max =

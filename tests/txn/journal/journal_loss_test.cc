@@ -79,6 +79,13 @@ TEST_F(JournalLossTest, ARemovedJournalIsReported) {
 }
 
 TEST_F(JournalLossTest, APartitionThatWasMovedAwayIsReportedAndTheJournalIsKept) {
+  machine_.start();
+  ASSERT_OK(machine_.store().close());  // writes the checkpoints
+  machine_.drop_store();
+  machine_.start();
+  append_records(machine_.log(), 1);
+  machine_.kill();
+  journal_ = machine_.disk().read_file(kJournalPath).value();
   const std::shared_ptr<SimDisk> disk = machine_.disk().clone();
   ASSERT_OK(SimIo(disk).files().rename("data/t-0", "elsewhere"));
   JournalMachine moved(0, disk);
