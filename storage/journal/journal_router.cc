@@ -30,10 +30,6 @@ JournalRouter::Route JournalRouter::choose_route(std::int64_t bytes) {
   return Route::kNotYet;
 }
 
-std::int64_t JournalRouter::group_bytes_wanted() const {
-  return binding_.writer->group_bytes_wanted();
-}
-
 void JournalRouter::add(const Group& group) {
   JournalEntry entry;
   if (!group.has_file && group.position == 0) entry.kind = JournalEntry::Kind::kNewSegment;

@@ -57,9 +57,6 @@ class JournalRouter {
   /// REQUIRES: takes(bytes).
   Route choose_route(std::int64_t bytes);
 
-  /// See `JournalWriter::group_bytes_wanted`.
-  std::int64_t group_bytes_wanted() const;
-
   struct Group {
     const std::vector<Buffer>& batches;
     std::int64_t position = 0;  ///< in the segment

@@ -132,7 +132,6 @@ void JournalWriter::want_frame() {
 void JournalWriter::end_round() {
   ending_round_ = true;
   needs_ring_space_ = false;
-  if (overlap_.awaits_appends() && !turns_.empty()) overlap_.on_appends(now_ns());
   taking_turns_.swap(turns_);
   for (JournalLog* const log : taking_turns_) {
     log->turn_wanted_ = false;
@@ -164,14 +163,9 @@ JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int6
   // NOLINTNEXTLINE(readability-suspicious-call-argument): `frame` is a size in bytes
   const bool fits = frame <= frame_bytes_max_ && ring_.place(frame, kReserveBytes);
   if (!fits && building_.frame.empty()) return wait_for_ring();
-  if (fits && tails_.has_memory() && group_bytes_wanted() > 0) return Room::kYes;
+  if (fits && tails_.has_memory()) return Room::kYes;
   want_frame();
   return Room::kLater;
-}
-
-std::int64_t JournalWriter::group_bytes_wanted() const {
-  if (!ending_round_ || frame_in_flight_) return frame_bytes_max_;
-  return overlap_.first_frame_bytes() - building_.frame.content_bytes();
 }
 
 /// If every log synced its own segment whenever the ring is full, the journal would not catch up.
@@ -240,7 +234,6 @@ void JournalWriter::submit_frame() {
   std::swap(building_, in_flight_);
   frame_wanted_ = false;
   frame_in_flight_ = true;
-  overlap_.on_submitted(now_ns(), bytes);
   write_durably(in_flight_.frame.finish(header_.generation, next_sequence_), *position,
                 [this](const Status& status) { finish_frame(status); });
   ++next_sequence_;
@@ -254,18 +247,12 @@ void JournalWriter::finish_frame(const Status& status) {
   if (!status.ok()) fail(status.error());
   // Another sync of the file that failed in the meantime may have dropped this frame's pages.
   const bool durable = state_ == State::kOpen;
-  std::vector<PendingVoid> voids = std::exchange(in_flight_.voids, {});
   if (durable) {
-    overlap_.on_completed(now_ns());
-    if (overlap_.is_on() && frame_wanted_) {
-      reclaim_space();  // the header gets its turn first
-      if (!header_in_flight_) submit_frame();
-    }
     // In this order, because a log that is told of one entry may still wait for another one.
     waiters_.on_durable(durable_sequence_ + 1);
     ++durable_sequence_;
   }
-  for (PendingVoid& pending : voids) {
+  for (PendingVoid& pending : std::exchange(in_flight_.voids, {})) {
     if (durable) {
       pending.done({});
     } else {

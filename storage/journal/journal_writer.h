@@ -31,7 +31,6 @@
 #include "oncelog/result.h"
 
 #include "storage/io/shared_sync.h"
-#include "storage/journal/frame_overlap.h"
 #include "storage/journal/frame_waiters.h"
 #include "storage/journal/held_entries.h"
 #include "storage/journal/journal_file.h"
@@ -64,8 +63,6 @@ class JournalWriter {
     std::function<void(std::function<void()>)> at_round_end;
     /// Optional. Reports that the journal is permanently unusable.
     std::function<void(const Error&)> on_failure = nullptr;
-    /// Without one, frames do not overlap with their callers; see FrameOverlap.
-    Clock* clock = nullptr;
   };
 
   JournalWriter(FileSystem& files, Driver driver, const Options& options);
@@ -97,8 +94,6 @@ class JournalWriter {
   };
   /// Starts making room if the answer is kLater.
   Room ask_for_room(const JournalLog& log, std::int64_t batches_bytes);
-  /// A group that has reached this size leaves its other appends to the next turn.
-  std::int64_t group_bytes_wanted() const;
   /// Adds an entry to the next frame. Its log name and batches are taken from `log` and `batches`.
   /// The frame is written once something wants it, or after a tick or two.
   /// REQUIRES: `ask_for_room` returned kYes.
@@ -179,9 +174,6 @@ class JournalWriter {
   void want_frame();
   std::uint64_t last_pending_frame() const;
   Room wait_for_ring();
-  std::int64_t now_ns() const {
-    return driver_.clock == nullptr ? 0 : driver_.clock->monotonic_ns();
-  }
   void submit_frame();
   void finish_frame(const Status& status);
   void write_durably(Buffer bytes, std::int64_t position, std::function<void(Status)> done);
@@ -221,7 +213,6 @@ class JournalWriter {
   std::map<TopicPartition, JournalLog*> newest_;  // excludes deleted logs
   std::multimap<TopicPartition, JournalLog*> deleted_;
   FrameWaiters waiters_;
-  FrameOverlap overlap_;
   TailScheduler tails_;
   HeldEntries held_;
   SharedSyncState shared_sync_;

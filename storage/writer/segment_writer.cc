@@ -187,17 +187,16 @@ void SegmentWriter::start_piece() {
   submit_batches(std::move(request), false);
 }
 
-/// Moves the next group from the queue to `group_buffers_`, and returns its size; 0 if it has to
-/// wait.
-std::int64_t SegmentWriter::take_group(std::int64_t bytes_wanted, bool& is_wanted_durable) {
+/// Moves the next group from the queue to `buffers`, and returns its size; 0 if it has to wait.
+std::int64_t SegmentWriter::take_group(std::vector<Buffer>& buffers, bool& is_wanted_durable) {
   std::int64_t bytes = 0;
-  while (bytes < bytes_wanted && !queue_.empty() && queue_.front().kind == Item::Kind::kWrite) {
+  while (!queue_.empty() && queue_.front().kind == Item::Kind::kWrite) {
     Item& item = queue_.front();
     if (!group_fits(bytes, std::ssize(item.bytes))) break;
     bytes += std::ssize(item.bytes);
     submitted_.offset = item.end_offset;
     if (item.durable || item.end_offset <= durable_wanted_end_) is_wanted_durable = true;
-    group_buffers_.push_back(std::move(item.bytes));
+    buffers.push_back(std::move(item.bytes));
     queue_.pop_front();
   }
   if (bytes == 0) request_room();
@@ -207,7 +206,7 @@ std::int64_t SegmentWriter::take_group(std::int64_t bytes_wanted, bool& is_wante
 void SegmentWriter::start_group() {
   ONCELOG_ASSERT(!write_in_flight_ && !split_);
   bool is_wanted_durable = false;
-  if (take_group(options_.group_bytes_max, is_wanted_durable) == 0) return;
+  if (take_group(group_buffers_, is_wanted_durable) == 0) return;
   if (is_wanted_durable) request_sync_to(submitted_.offset);
   IoRequest request;
   request.buffers = std::move(group_buffers_);

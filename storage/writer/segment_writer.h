@@ -211,7 +211,7 @@ class SegmentWriter final : public JournalClient {
   bool start_write();
   bool must_split(const Item& item) const;
   void start_piece();
-  std::int64_t take_group(std::int64_t bytes_wanted, bool& is_wanted_durable);
+  std::int64_t take_group(std::vector<Buffer>& buffers, bool& is_wanted_durable);
   void start_group();
   void request_room();
   void request_sync_to(Offset end) { sync_wanted_end_ = std::max(sync_wanted_end_, end); }

@@ -47,7 +47,7 @@ bool SegmentWriter::stage_group() {
     return false;
   }
   bool is_wanted_durable = false;
-  const std::int64_t bytes = take_group(journal_router_.group_bytes_wanted(), is_wanted_durable);
+  const std::int64_t bytes = take_group(group_buffers_, is_wanted_durable);
   if (bytes == 0) return false;
   const std::int64_t begin = position_;
   for (const Buffer& batches : group_buffers_) {

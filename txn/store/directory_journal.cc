@@ -112,7 +112,6 @@ JournalWriter::Driver DirectoryJournal::make_driver() {
   driver.background = background();
   driver.at_round_end = [this](std::function<void()> task) { run_after_round(std::move(task)); };
   driver.on_failure = [this](const Error& error) { report_failure(error); };
-  driver.clock = &shard_.io().clock();
   return driver;
 }
 

@@ -1,7 +1,6 @@
 # Stores that commit through the journal and write their segments later.
 oncelog_add_tests(oncelog_write_behind_tests unit
   deferred_roll_test.cc
-  frame_overlap_test.cc
   full_disk_tail_test.cc
   guard_test.cc
   journal_loss_test.cc
@@ -9,5 +8,6 @@ oncelog_add_tests(oncelog_write_behind_tests unit
   journal_machine.cc
   one_frame_commit_test.cc
   tail_fetch_test.cc
-  tail_write_test.cc)
+  tail_write_test.cc
+  waiting_callers_test.cc)
 target_link_libraries(oncelog_write_behind_tests PRIVATE oncelog_test_support)

@@ -1,4 +1,4 @@
-// Callers that wait for their appends share one frame on a slow disk, and two on a fast one.
+// Callers that wait for their appends share one frame.
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -49,18 +49,17 @@ class WaitingCallers {
   std::vector<std::int64_t> sent_ = std::vector<std::int64_t>(kLogs);
 };
 
-TEST(FrameOverlap, SplitsTheCallersOnlyOnAFastDisk) {
-  WaitingCallers slow(2'000'000);
-  WaitingCallers fast(100'000);
+TEST(JournalCallers, ShareOneFramePerRound) {
+  for (const std::int64_t sync_ns : {2'000'000, 100'000}) {
+    WaitingCallers callers(sync_ns);
 
-  slow.run();
-  fast.run();
+    callers.run();
 
-  EXPECT_LE(slow.journal_writes(), WaitingCallers::kRounds + 5) << "the frames and a few headers";
-  EXPECT_GE(fast.journal_writes(), WaitingCallers::kRounds * 3 / 2);
+    EXPECT_LE(callers.journal_writes(), WaitingCallers::kRounds + 5) << "frames and a few headers";
+  }
 }
 
-TEST(FrameOverlap, LosesNothingInAnyCrashStateEvenIfAFrameFails) {
+TEST(JournalCallers, LoseNothingInAnyCrashStateEvenIfAFrameFails) {
   for (const std::int64_t failing_sync : {0, 15, 16}) {
     WaitingCallers callers(100'000);
     if (failing_sync > 0) {
