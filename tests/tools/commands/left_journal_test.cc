@@ -89,8 +89,10 @@ TEST_F(LeftJournal, RecoverUnblocksARestoreIntoADirectoryWithoutPartitions) {
   const std::string restore = "checkpoint " + at("backup/t-0") + " " + at("data");
   ASSERT_NE(run_program(restore).errors.find("run `oncelog recover`"), std::string::npos);
 
-  EXPECT_EQ(run_program("recover " + at("data")).exit_code, 0);
+  const ProgramRun recovered = run_program("recover " + at("data"));
 
+  EXPECT_EQ(recovered.exit_code, 1);
+  EXPECT_NE(recovered.errors.find("cannot restore the records of t-0"), std::string::npos);
   const ProgramRun restored = run_program(restore);
   EXPECT_EQ(restored.exit_code, 0) << restored.errors;
 }
