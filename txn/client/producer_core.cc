@@ -355,9 +355,9 @@ Status ProducerCore::try_to_sync() {
 Status ProducerCore::sync_offsets() {
   for (const UnsyncedOffsets& unsynced : unsynced_offsets_) {
     const std::shared_ptr<LogCore> log = store().find(unsynced.log).open;
+    const auto make_durable = [&log](const Done& done) { log->make_durable(done); };
     if (log != nullptr && unsynced.commit.is_in(*log)) {
-      ONCELOG_TRY(
-          wait_for_status(log->route(), [&log](const Done& done) { log->make_durable(done); }));
+      ONCELOG_TRY(wait_for_status(log->route(), make_durable));
       if (unsynced.commit.is_in(*log)) continue;
     }
     ONCELOG_TRY(try_to_send_offsets(unsynced.group, unsynced.offsets, AppendSync::kNow));

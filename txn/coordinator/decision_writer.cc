@@ -22,17 +22,17 @@ void write_with_markers(LogCore& log, const std::shared_ptr<DecisionWrite>& writ
     progress->decided = status;
     finish_one();
   };
-  if (append_in_order(log, std::move(write->record), write->logs, AppendSync::kNow, on_decided)) {
-    for (const std::shared_ptr<LogCore>& partition : write->logs) {
-      ++progress->left;
-      write_marker(partition, write->marker,
-                   [&shard = log.shard(), write, partition, finish_one](const Status& status) {
-                     shard.dispatch([write, partition, finish_one, status] {  // it may have moved
-                       if (status.ok()) write->marked.push_back(partition->name());
-                       finish_one();
-                     });
+  if (!append_in_order(log, std::move(write->record), write->logs, AppendSync::kNow, on_decided))
+    return finish_one();
+  for (const std::shared_ptr<LogCore>& partition : write->logs) {
+    ++progress->left;
+    write_marker(partition, write->marker,
+                 [&shard = log.shard(), write, partition, finish_one](const Status& status) {
+                   shard.dispatch([write, partition, finish_one, status] {  // it may have moved
+                     if (status.ok()) write->marked.push_back(partition->name());
+                     finish_one();
                    });
-    }
+                 });
   }
   finish_one();
 }
