@@ -67,9 +67,11 @@ const CatalogRecovery::Source& CatalogRecovery::source_of(const DataDir* data_di
 
 bool CatalogRecovery::has_vanished(const DataDir& data_dir, const TopicPartition& name) const {
   if (scan_.has_directory(data_dir, name)) return false;
-  // A deletion erases the checkpoints and updates a catalog before it removes the directory.
-  if (data_dir.checkpointed_state_of(name).recovery_point) return true;
+  // A deletion erases the checkpoints and updates a catalog before it removes the directory. The
+  // checkpoints count only without a catalog, because a failed move can leave one behind.
   const CatalogContents merged = merge_files();
+  if (merged.members.empty())
+    return data_dir.checkpointed_state_of(name).recovery_point.has_value();
   const bool has_all_catalogs = std::ranges::all_of(
       merged.members, [this](const auto& member) { return is_usable(member.first); });
   const auto entry = merged.entries.find(name);
