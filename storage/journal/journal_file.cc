@@ -27,7 +27,8 @@ std::vector<JournalNumber> numbers_of(std::string_view stem, const std::vector<D
     const std::string& name = entry.name;
     if (!name.starts_with(stem)) continue;
     JournalNumber number = 0;
-    std::from_chars(name.data() + name.rfind('.') + 1, name.data() + name.size(), number);
+    const std::size_t suffix = name.rfind('.') + 1;  // 0 if there is no dot
+    std::from_chars(name.data() + suffix, name.data() + name.size(), number);
     if (name == numbered_name(stem, number)) numbers.push_back(number);
   }
   std::ranges::sort(numbers);
