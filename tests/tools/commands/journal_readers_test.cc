@@ -124,6 +124,8 @@ TEST_F(CommandsAfterAKill, ARemovedJournalIsAnErrorUntilTheLossIsAccepted) {
        {"verify @data", "recover @data", "verify @data", "checkpoint @data @copy"}) {
     expect_failure(command, 1, loss);
   }
+  expect_output("recover @data --accept-loss --dry-run --json",
+                R"("journalLosses":[{"file":"oncelog-lost-journal-0-0.missing","accepted":true}])");
   expect_output("recover @data --accept-loss", "the loss of journal records is acknowledged");
 
   run("verify @data");
