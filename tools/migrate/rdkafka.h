@@ -27,6 +27,10 @@
   X(rd_kafka_ConfigResource_set_config)          \
   X(rd_kafka_CreateTopics)                       \
   X(rd_kafka_CreateTopics_result_topics)         \
+  X(rd_kafka_DeleteTopic_destroy)                \
+  X(rd_kafka_DeleteTopic_new)                    \
+  X(rd_kafka_DeleteTopics)                       \
+  X(rd_kafka_DeleteTopics_result_topics)         \
   X(rd_kafka_DescribeConfigs)                    \
   X(rd_kafka_DescribeConfigs_result_resources)   \
   X(rd_kafka_NewTopic_destroy)                   \
@@ -44,7 +48,9 @@
   X(rd_kafka_conf_set_log_cb)                    \
   X(rd_kafka_conf_set_opaque)                    \
   X(rd_kafka_consume_callback)                   \
+  X(rd_kafka_consume_callback_queue)             \
   X(rd_kafka_consume_start)                      \
+  X(rd_kafka_consume_start_queue)                \
   X(rd_kafka_consume_stop)                       \
   X(rd_kafka_consumer_group_metadata_destroy)    \
   X(rd_kafka_consumer_group_metadata_new)        \
