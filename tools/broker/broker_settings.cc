@@ -21,22 +21,42 @@ constexpr const char* kMetadataLogDir = "metadata.log.dir";
 constexpr const char* kLogDirs = "log.dirs";
 constexpr const char* kLogDir = "log.dir";  // applies if log.dirs is not set
 
+constexpr std::int64_t kTimerMsMax = std::int64_t{1} << 40;  // 34 years; does not overflow a timer
+
+struct ValueRange {
+  std::int64_t min = INT64_MIN;
+  std::int64_t max = INT64_MAX;
+};
+
 struct BoundSetting {
   std::string name;
   std::variant<bool*, std::int32_t*, std::int64_t*> member;
-  std::int64_t min = 0;
-  std::int64_t max = INT64_MAX;
+  ValueRange accepted = {0};
+  ValueRange effective = {};  ///< an accepted value is clamped to this range
+  bool is_double = false;     ///< in Kafka; the fraction is dropped
 
   ConfigType type() const {
+    if (is_double) return ConfigType::kDouble;
     if (std::holds_alternative<bool*>(member)) return ConfigType::kBoolean;
     return std::holds_alternative<std::int32_t*>(member) ? ConfigType::kInt : ConfigType::kLong;
   }
   std::string value() const {
-    return std::visit([](const auto* from) { return text("{}", *from); }, member);
+    const std::string value =
+        std::visit([](const auto* from) { return text("{}", *from); }, member);
+    return is_double && parse_integer(value) == kUnlimited ? "1.7976931348623157E308" : value;
+  }
+  Result<std::int64_t> parse(std::string_view given) const {
+    ONCELOG_TRY_ASSIGN(const std::string checked,
+                       check_value({name, type(), {}, accepted.min, accepted.max}, given));
+    if (!is_double) return parse_integer(checked).value_or(checked == "true" ? 1 : 0);
+    const double number = parse_double(given).value_or(0);
+    if (number > 0) return number < 0x1p63 ? static_cast<std::int64_t>(number) : kUnlimited;
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("invalid value \"{}\" for {}: expected a positive number", given, name));
   }
   Status assign(std::string_view given) const {
-    ONCELOG_TRY_ASSIGN(const std::string checked, check_value({name, type(), {}, min, max}, given));
-    const std::int64_t number = parse_integer(checked).value_or(checked == "true" ? 1 : 0);
+    ONCELOG_TRY_ASSIGN(const std::int64_t parsed, parse(given));
+    const std::int64_t number = std::clamp(parsed, effective.min, effective.max);
     std::visit([number](auto* to) { *to = static_cast<std::decay_t<decltype(*to)>>(number); },
                member);
     return {};
@@ -45,42 +65,45 @@ struct BoundSetting {
 
 /// The settings that are not defaults of topic settings.
 std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
+  const ValueRange partitions{1, options.partitions_max};
+  LogOptions& log = options.log;
   return {
       {"auto.create.topics.enable", &options.auto_create},
       {"broker.id", &options.node_id},
       {"delete.topic.enable", &options.delete_topics},
-      {"fetch.max.bytes", &options.fetch_bytes_max, 1024, 1 << 30},
-      {"group.initial.rebalance.delay.ms", &options.group.initial_delay_ms},
-      {"group.max.session.timeout.ms", &options.group.session_timeout_max_ms, 1},
-      {"group.min.session.timeout.ms", &options.group.session_timeout_min_ms, 1},
-      {"journal.bytes.max", &options.journal_bytes_max, 64 << 10},
-      {"journal.memory.bytes", &options.journal_memory_bytes, 16 << 10},
-      {"log.cleaner.backoff.ms", &options.compaction_interval_ms, 0, INT32_MAX},
-      {"log.cleaner.dedupe.buffer.size", &options.log.cleaner_memory_bytes_max, 1024},
+      {"fetch.max.bytes", &options.fetch_bytes_max, {1024}, {1024, 1 << 30}},
+      {"group.initial.rebalance.delay.ms", &options.group.initial_delay_ms, {}, {0}},
+      {"group.max.session.timeout.ms", &options.group.session_timeout_max_ms, {1}},
+      {"group.min.session.timeout.ms", &options.group.session_timeout_min_ms, {}, {1}},
+      {"journal.bytes.max", &options.journal_bytes_max, {64 << 10}},
+      {"journal.memory.bytes", &options.journal_memory_bytes, {16 << 10}},
+      {"log.cleaner.backoff.ms", &options.compaction_interval_ms},
+      {"log.cleaner.dedupe.buffer.size", &log.cleaner_memory_bytes_max, {0}, {1024}},
       {"log.cleaner.enable", &options.compaction},
-      {"log.cleaner.io.max.bytes.per.second", &options.log.cleaner_bytes_per_second_max, 1024},
-      {"log.retention.check.interval.ms", &options.retention_interval_ms, 1, INT32_MAX},
+      {"log.cleaner.io.max.bytes.per.second", &log.cleaner_bytes_per_second_max, {}, {1024}, true},
+      {"log.retention.check.interval.ms", &options.retention_interval_ms, {1}},
       {"node.id", &options.node_id},
-      {"num.partitions", &options.partitions, 1, options.partitions_max},
-      {"offset.metadata.max.bytes", &options.offset_metadata_bytes_max, 0, INT16_MAX},
-      {"offsets.retention.check.interval.ms", &options.offset_expiry_interval_ms, 1, INT32_MAX},
-      {"offsets.retention.minutes", &options.offset_retention_minutes, 1},
-      {"offsets.topic.num.partitions", &options.offsets_partitions, 1, 1000},
-      {"producer.id.expiration.check.interval.ms", &options.producer_expiry_interval_ms, 1},
-      {"producer.id.expiration.ms", &options.log.producer_expiration_ms, 1},
-      {"shards.per.directory", &options.shards, 1, 64},
-      {"transaction.max.timeout.ms", &options.coordinator.timeout_max_ms, 1},
-      {"transaction.state.log.num.partitions", &options.transaction_partitions, 1, 1000},
-      {"transactional.id.expiration.ms", &options.coordinator.id_expiration_ms, 1, INT32_MAX},
+      {"num.partitions", &options.partitions, partitions},
+      {"offset.metadata.max.bytes", &options.offset_metadata_bytes_max, {}, {0, INT16_MAX}},
+      {"offsets.retention.check.interval.ms",
+       &options.offset_expiry_interval_ms,
+       {1},
+       {1, kTimerMsMax}},
+      {"offsets.retention.minutes", &options.offset_retention_minutes, {1}},
+      {"offsets.topic.num.partitions", &options.offsets_partitions, partitions},
+      {"producer.id.expiration.check.interval.ms", &options.producer_expiry_interval_ms, {1}},
+      {"producer.id.expiration.ms", &log.producer_expiration_ms, {1}},
+      {"shards.per.directory", &options.shards, {1, 64}},
+      {"transaction.max.timeout.ms", &options.coordinator.timeout_max_ms, {1}},
+      {"transaction.state.log.num.partitions", &options.transaction_partitions, partitions},
+      {"transactional.id.expiration.ms", &options.coordinator.id_expiration_ms, {1, INT32_MAX}},
   };
 }
 
 /// Converts a broker setting's value to that of its topic setting.
 Result<std::string> topic_default_of(const BrokerSynonym& synonym, std::string value) {
-  if (synonym.factor != 1) {
-    ONCELOG_TRY(check_value({synonym.broker_name, ConfigType::kInt}, value));
+  if (synonym.factor != 1)
     value = std::to_string(parse_integer(value).value_or(0) * synonym.factor);
-  }
   if (synonym.topic_name == "retention.ms") {
     const std::int64_t retention = parse_integer(value).value_or(1);
     if (retention < 0) return std::string("-1");
@@ -138,45 +161,36 @@ Result<std::vector<std::string>> split_directories(const char* name, const std::
                     text("{} must list at least one directory, got \"{}\"", name, list));
 }
 
-/// Removes the first line from `rest` and returns it without surrounding blanks.
-std::string_view take_line(std::string_view& rest) {
-  const std::string_view line = rest.substr(0, rest.find_first_of("\r\n"));
-  rest.remove_prefix(line.size());
-  if (!rest.empty()) rest.remove_prefix(rest.starts_with("\r\n") ? 2 : 1);
-  return trim_blanks(line);
-}
-
-}  // namespace
-
-Result<BrokerSettings> parse_properties(std::string_view contents) {
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-  if (contents.starts_with(kByteOrderMark)) contents.remove_prefix(kByteOrderMark.size());
+/// Converts the forms in which Kafka prints its configuration to those that it reads.
+BrokerSettings from_printed_form(const BrokerSettings& printed) {
   BrokerSettings settings;
-  for (std::size_t number = 1; !contents.empty(); ++number) {
-    std::string line(take_line(contents));
-    if (line.empty() || line.starts_with('#') || line.starts_with('!')) continue;
-    // An odd number of final backslashes continues the line.
-    for (; (line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1; ++number) {
-      line.pop_back();
-      line += take_line(contents);
-    }
-    const std::string name = line.substr(0, line.find_first_of("=: \t"));
-    if (name.empty() ||
-        !std::ranges::all_of(name, [](char letter) { return letter > ' ' && letter <= '~'; })) {
-      return make_error(ErrorCode::kInvalidArgument,
-                        text("line {}: expected NAME=VALUE with an ASCII name, in UTF-8", number));
-    }
-    std::string_view rest = trim_blanks(std::string_view(line).substr(name.size()));
-    if (rest.starts_with('=') || rest.starts_with(':')) rest = trim_blanks(rest.substr(1));
-    std::string value;
-    for (std::size_t i = 0; i < rest.size(); ++i) {
-      if (rest[i] == '\\' && i + 1 < rest.size()) ++i;
-      value += rest[i];
-    }
-    settings[name] = std::move(value);
+  for (const auto& [name, given] : printed) {
+    std::string_view value = trim_blanks(given);
+    if (value == "null" || (name == "broker.id" && value == "-1")) continue;
+    const bool is_list = name == kLogDirs || name == kLogDir || name == "log.cleanup.policy";
+    if (is_list && value.starts_with('[') && value.ends_with(']'))
+      value = value.substr(1, value.size() - 2);
+    settings.emplace(name, value);
   }
   return settings;
 }
+
+Status apply_topic_defaults(TopicConfig& defaults, const BrokerSettings& settings) {
+  std::string_view last_applied;
+  for (const BrokerSynonym& synonym : kBrokerSynonyms) {
+    const auto given = settings.find(std::string(synonym.broker_name));
+    if (given == settings.end()) continue;
+    if (synonym.factor != 1)
+      ONCELOG_TRY(check_value({synonym.broker_name, ConfigType::kInt}, given->second));
+    if (synonym.topic_name == last_applied) continue;
+    last_applied = synonym.topic_name;
+    ONCELOG_TRY_ASSIGN(defaults[std::string(synonym.topic_name)],
+                       topic_default_of(synonym, given->second));
+  }
+  return check_topic_config({}, {}, defaults);
+}
+
+}  // namespace
 
 bool is_broker_setting(std::string_view name) {
   BrokerOptions options;
@@ -185,11 +199,12 @@ bool is_broker_setting(std::string_view name) {
          std::ranges::count(bind_settings(options), name, &BoundSetting::name) > 0;
 }
 
-Status apply_settings(BrokerOptions& options, const BrokerSettings& settings) {
-  for (const auto& [name, value] : settings) {
+Status apply_settings(BrokerOptions& options, const BrokerSettings& given) {
+  for (const auto& [name, value] : given) {
     if (!is_broker_setting(name))
       return make_error(ErrorCode::kInvalidArgument, text("unsupported broker setting {}", name));
   }
+  const BrokerSettings settings = from_printed_form(given);
   if (settings.contains(kMetadataLogDir)) options.metadata_dir = settings.at(kMetadataLogDir);
   if (const char* const name = settings.contains(kLogDirs) ? kLogDirs : kLogDir;
       settings.contains(name)) {
@@ -198,19 +213,13 @@ Status apply_settings(BrokerOptions& options, const BrokerSettings& settings) {
   for (const BoundSetting& setting : bind_settings(options)) {
     if (settings.contains(setting.name)) ONCELOG_TRY(setting.assign(settings.at(setting.name)));
   }
-  for (auto synonym = kBrokerSynonyms.rbegin(); synonym != kBrokerSynonyms.rend(); ++synonym) {
-    const auto given = settings.find(std::string(synonym->broker_name));
-    if (given == settings.end()) continue;
-    ONCELOG_TRY_ASSIGN(options.topic_defaults[std::string(synonym->topic_name)],
-                       topic_default_of(*synonym, given->second));
-  }
   if (options.group.session_timeout_min_ms > options.group.session_timeout_max_ms) {
     return make_error(
         ErrorCode::kInvalidArgument,
         text("group.min.session.timeout.ms ({}) exceeds group.max.session.timeout.ms ({})",
              options.group.session_timeout_min_ms, options.group.session_timeout_max_ms));
   }
-  return check_topic_config({}, {}, options.topic_defaults);
+  return apply_topic_defaults(options.topic_defaults, settings);
 }
 
 std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options) {

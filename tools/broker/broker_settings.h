@@ -1,4 +1,4 @@
-// Broker settings under Kafka's names: reading them, applying them and describing their effect.
+// Broker settings under Kafka's names: applying them and describing their effect.
 #pragma once
 
 #include <string>
@@ -12,15 +12,12 @@
 
 namespace oncelog::tools::broker {
 
-/// Parses a Java properties file such as server.properties. A later line overrides an earlier one.
-/// Errors: kInvalidArgument, with the line number.
-Result<BrokerSettings> parse_properties(std::string_view contents);
-
 bool is_broker_setting(std::string_view name);
 
-/// Sets the members of `options` that `settings` name. Errors:
+/// Sets the members of `options` that `given` names. Takes values as Kafka reads them, and as it
+/// prints them: "null" if unset, and lists in brackets. Errors:
 /// - kInvalidArgument: a name is unknown or a value is invalid.
-Status apply_settings(BrokerOptions& options, const BrokerSettings& settings);
+Status apply_settings(BrokerOptions& options, const BrokerSettings& given);
 
 std::vector<DescribeConfigsResponse::Config> describe_broker_config(const BrokerOptions& options);
 /// Every setting of a topic with these overrides, with its source and synonyms.

@@ -5,6 +5,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <cstdlib>
 #include <set>
 #include <utility>
 
@@ -86,6 +87,20 @@ std::optional<Number> parse_decimal(std::string_view value) {
   return number;
 }
 
+/// As Java prints a double: "0.5", "2.0", "1.0E7".
+std::string double_text(double number) {
+  std::array<char, 32> buffer{};
+  const bool is_plain = number == 0 || (std::abs(number) >= 1e-3 && std::abs(number) < 1e7);
+  const auto format = is_plain ? std::chars_format::fixed : std::chars_format::scientific;
+  char* const end = std::to_chars(buffer.data(), buffer.data() + buffer.size(), number, format).ptr;
+  const std::string_view printed(buffer.data(), end);
+  if (!std::isfinite(number)) return std::string(printed);
+  std::string digits(printed.substr(0, printed.find('e')));
+  const std::string_view exponent = printed.substr(std::min(printed.size(), digits.size() + 1));
+  if (digits.find('.') == std::string::npos) digits += ".0";
+  return is_plain ? digits : text("{}E{}", digits, parse_decimal<int>(exponent).value_or(0));
+}
+
 bool is_replica_pair(std::string_view pair) {
   return pair.empty() ||
          (std::ranges::count(pair, ':') == 1 && !pair.starts_with(':') && !pair.ends_with(':') &&
@@ -157,6 +172,17 @@ std::optional<std::int64_t> parse_integer(std::string_view value) {
   return parse_decimal<std::int64_t>(value);
 }
 
+std::optional<double> parse_double(std::string_view value) {
+  const std::string digits(trim_blanks(value));
+  char* end = nullptr;
+  const double number = std::strtod(digits.c_str(), &end);
+  const std::string_view suffix =
+      std::string_view(digits).substr(static_cast<std::size_t>(end - digits.c_str()));
+  if (suffix.size() == digits.size() || suffix.size() > 1) return std::nullopt;
+  if (suffix.find_first_not_of("dDfF") != std::string_view::npos) return std::nullopt;
+  return number;
+}
+
 std::optional<std::string> canonical_value(ConfigType type, std::string_view value) {
   std::string word(trim_blanks(value));
   switch (type) {
@@ -176,8 +202,7 @@ std::optional<std::string> canonical_value(ConfigType type, std::string_view val
       if (const auto number = parse_integer(value)) return std::to_string(*number);
       break;
     case ConfigType::kDouble:
-      if (const auto number = parse_decimal<double>(value))
-        return std::trunc(*number) == *number ? text("{:.1f}", *number) : text("{}", *number);
+      if (const auto number = parse_double(value)) return double_text(*number);
       break;
   }
   return std::nullopt;

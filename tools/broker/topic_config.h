@@ -43,6 +43,8 @@ std::vector<std::string> split_list(std::string_view list);
 /// Omits repeated elements.
 std::string join_list(const std::vector<std::string>& elements);
 std::optional<std::int64_t> parse_integer(std::string_view value);
+/// Accepts all that Java's Double.parseDouble does, such as "1e3", ".5d" and "Infinity".
+std::optional<double> parse_double(std::string_view value);
 /// The value as Kafka prints it after parsing; nothing if it is not of that type.
 std::optional<std::string> canonical_value(ConfigType type, std::string_view value);
 /// Checks type and range, and returns the canonical value. Errors: kInvalidArgument.

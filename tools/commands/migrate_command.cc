@@ -31,6 +31,22 @@ struct MigrateArguments {
   bool json = false;
 };
 
+Result<Properties> read_client_config(const std::string& path) {
+  ONCELOG_TRY_ASSIGN(const std::string contents, read_text_file(path));
+  Result<PropertiesFile> file = parse_properties(contents);
+  if (!file.ok()) return std::move(file).error().at(path);
+  for (const std::string& warning : file->warnings)
+    print_error(text("warning: {}: {}", path, warning));
+  for (const auto& [name, value] : file->values) {
+    // librdkafka would print a lone word as an unknown name, and it may be part of a password.
+    if (!value.empty() || name.find('.') != std::string::npos || name == "debug") continue;
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("line {}: expected NAME=VALUE", file->lines.at(name)))
+        .at(path);
+  }
+  return std::move(file->values);
+}
+
 Result<migrate::TargetOptions> target_options_of(const MigrateArguments& arguments) {
   migrate::TargetOptions out = arguments.target;
   if (out.id.empty() || out.offset_map.empty())
@@ -38,14 +54,11 @@ Result<migrate::TargetOptions> target_options_of(const MigrateArguments& argumen
   out.replication_factor = static_cast<int>(arguments.replication_factor.value_or(-1));
   out.connection.timeout_ms = static_cast<int>(arguments.timeout_ms);
   if (!arguments.config_file.empty()) {
-    ONCELOG_TRY_ASSIGN(const std::string lines, read_text_file(arguments.config_file));
-    const auto parsed = migrate::parse_properties(lines);
-    if (!parsed.ok()) return Error(parsed.error()).at(arguments.config_file);
-    out.connection.properties = *parsed;
+    ONCELOG_TRY_ASSIGN(out.connection.properties, read_client_config(arguments.config_file));
     out.connection.properties.erase("bootstrap.servers");  // providers include it; --to decides
   }
   for (const std::string& setting : arguments.properties) {
-    const auto parsed = migrate::parse_property(setting);
+    const auto parsed = parse_property(setting);
     if (!parsed.ok()) return make_error(ErrorCode::kInvalidArgument, "-X: expected NAME=VALUE");
     out.connection.properties[parsed->first] = parsed->second;
   }

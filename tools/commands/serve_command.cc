@@ -22,6 +22,7 @@
 #include "tools/broker/status/status_page.h"
 #include "tools/broker/topic_config.h"
 #include "tools/commands/commands.h"
+#include "tools/common/properties.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/partition.h"
@@ -128,21 +129,52 @@ Result<Listener> listener_of(const ServeArguments& arguments) {
 }
 
 /// Unsupported names are skipped with a warning, so that Kafka's own file can be used.
-Result<broker::BrokerSettings> read_settings_file(const std::string& path) {
+Result<PropertiesFile> read_settings_file(const std::string& path) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
   ONCELOG_TRY_ASSIGN(const FileStat stat, io->files().stat(path));
   if (stat.type != FileType::kRegular)
     return make_error(ErrorCode::kInvalidArgument, "--config must be a regular file").at(path);
   ONCELOG_TRY_ASSIGN(const std::string contents, read_text(io->files(), path));
-  Result<broker::BrokerSettings> settings = broker::parse_properties(contents);
-  if (!settings.ok()) return std::move(settings).error().at(path);
-  std::erase_if(*settings, [&path](const auto& setting) {
+  Result<PropertiesFile> file = parse_properties(contents);
+  if (!file.ok()) return std::move(file).error().at(path);
+  for (const std::string& warning : file->warnings)
+    log_event(Level::kWarn, "config_syntax", path, warning);
+  std::erase_if(file->values, [&path](const auto& setting) {
     if (broker::is_broker_setting(setting.first)) return false;
     log_event(Level::kWarn, "setting_ignored", "broker",
               text("{} in {} is not supported", setting.first, path));
     return true;
   });
-  return settings;
+  return file;
+}
+
+/// Applies --config and --override. An error that one entry of the file causes names its line.
+Status apply_given_settings(broker::BrokerOptions& options, const ServeArguments& arguments) {
+  PropertiesFile file;
+  if (!arguments.config_file.empty()) {
+    ONCELOG_TRY_ASSIGN(file, read_settings_file(arguments.config_file));
+  }
+  Properties settings = file.values;
+  for (const std::string& setting : arguments.overrides) {
+    const auto parsed = parse_property(setting);
+    if (!parsed.ok()) {
+      return make_error(ErrorCode::kInvalidArgument,
+                        text("--override must be NAME=VALUE, got \"{}\"", setting));
+    }
+    settings[parsed->first] = parsed->second;
+    file.values.erase(parsed->first);
+  }
+  Status applied = broker::apply_settings(options, settings);
+  if (applied.ok()) return applied;
+  for (const auto& [name, value] : file.values) {
+    broker::BrokerOptions scratch;
+    const Status alone = broker::apply_settings(scratch, {{name, value}});
+    if (alone.ok() || alone.error().message != applied.error().message) continue;
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("line {}: {}", file.lines.at(name), alone.error().message))
+        .at(arguments.config_file);
+  }
+  return applied;
 }
 
 /// Lets us open as many files as the system allows, and says how many that are: half for logs, a
@@ -158,20 +190,8 @@ Result<std::int32_t> raise_file_limit() {
 }
 
 Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments) {
-  broker::BrokerSettings settings;
-  if (!arguments.config_file.empty()) {
-    ONCELOG_TRY_ASSIGN(settings, read_settings_file(arguments.config_file));
-  }
-  for (const std::string& setting : arguments.overrides) {
-    const std::size_t equals = setting.find('=');
-    if (equals == std::string::npos) {
-      return make_error(ErrorCode::kInvalidArgument,
-                        text("--override must be NAME=VALUE, got \"{}\"", setting));
-    }
-    settings[setting.substr(0, equals)] = setting.substr(equals + 1);
-  }
   broker::BrokerOptions options;
-  ONCELOG_TRY(broker::apply_settings(options, settings));
+  ONCELOG_TRY(apply_given_settings(options, arguments));
   if (!arguments.data_dirs.empty()) {
     if (!options.data_dirs.empty() && options.data_dirs != arguments.data_dirs) {
       log_event(Level::kWarn, "setting_ignored", "broker",

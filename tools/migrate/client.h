@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/migrate/properties.h"
+#include "tools/common/properties.h"
 #include "tools/migrate/rdkafka.h"
 
 namespace oncelog::tools::migrate {

@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "tools/common/properties.h"
 #include "tools/migrate/group_offsets.h"
-#include "tools/migrate/properties.h"
 
 namespace oncelog::tools::migrate {
 

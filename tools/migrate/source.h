@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "tools/common/properties.h"
 #include "tools/migrate/group_offsets.h"
-#include "tools/migrate/properties.h"
 #include "tools/migrate/source_directories.h"
 #include "tools/migrate/source_log.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/migrate/properties.h"
+#include "tools/common/properties.h"
 #include "tools/migrate/source_log.h"
 
 namespace oncelog::tools::migrate {

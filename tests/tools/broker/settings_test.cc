@@ -1,8 +1,11 @@
 // Broker and topic settings under Kafka's names.
+#include <array>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
+#include "tests/support/assert_ok.h"
 #include "tests/tools/broker/requests.h"
 #include "tools/broker/broker_settings.h"
 #include "tools/broker/topic_config.h"
@@ -10,13 +13,59 @@
 namespace oncelog::tools::broker {
 namespace {
 
-TEST(BrokerSettings, AreReadFromJavaProperties) {
-  const auto parsed = parse_properties(
-      "\xef\xbb\xbf# note\\\r\n a = 1 \r\n!x\rb:2\nc 3\n\nd=x,\\\n  y\ne=C\\:\\\\\nf\nb=4");
-  EXPECT_EQ(
-      *parsed,
-      (BrokerSettings{{"a", "1"}, {"b", "4"}, {"c", "3"}, {"d", "x,y"}, {"e", "C:\\"}, {"f", ""}}));
-  EXPECT_TRUE(parse_properties("a=1\r\n=2").error().message.starts_with("line 2"));
+std::string described_value(const BrokerOptions& options, const std::string& name) {
+  for (const auto& config : describe_broker_config(options)) {
+    if (config.name == name) return config.value.value_or("null");
+  }
+  return "missing";
+}
+
+TEST(BrokerSettings, AcceptTheDefaultsThatKafkaPrints) {
+  BrokerOptions options;
+  ASSERT_OK(
+      apply_settings(options, {{"broker.id", "-1"},
+                               {"log.cleaner.io.max.bytes.per.second", "1.7976931348623157E308"},
+                               {"log.cleanup.policy", "[compact, delete]"},
+                               {"log.dir", "[/tmp/kafka-logs]"},
+                               {"log.dirs", "null"},
+                               {"log.retention.hours", "168"},
+                               {"log.retention.ms", "null"},
+                               {"metadata.log.dir", "null"}}));
+  EXPECT_EQ(options.node_id, 0);
+  EXPECT_EQ(options.log.cleaner_bytes_per_second_max, kUnlimited);
+  EXPECT_EQ(options.data_dirs, std::vector<std::string>{"/tmp/kafka-logs"});
+  EXPECT_EQ(options.metadata_dir, "");
+  EXPECT_EQ(options.topic_defaults,
+            (TopicConfig{{"cleanup.policy", "compact, delete"}, {"retention.ms", "604800000"}}));
+}
+
+TEST(BrokerSettings, AcceptKafkasRangesAndDescribeTheEffectiveValue) {
+  const std::string rate = "log.cleaner.io.max.bytes.per.second";
+  const std::vector<std::array<std::string, 3>> cases{
+      {rate, "1.7976931348623157E308", "1.7976931348623157E308"},
+      {rate, "Infinity", "1.7976931348623157E308"},
+      {rate, "5.24288e7", "5.24288E7"},
+      {rate, "+2048.5d", "2048.0"},
+      {rate, "1", "1024.0"},
+      {"log.cleaner.min.cleanable.ratio", ".25f", "0.25"},
+      {"log.cleaner.min.cleanable.ratio", "1e-4", "1.0E-4"},
+      {"fetch.max.bytes", "2147483647", "1073741824"},
+      {"group.min.session.timeout.ms", "0", "1"},
+      {"log.cleaner.backoff.ms", "9223372036854775807", "9223372036854775807"},
+      {"log.retention.check.interval.ms", "9223372036854775807", "9223372036854775807"},
+      {"offset.metadata.max.bytes", "1000000", "32767"},
+      {"offsets.retention.check.interval.ms", "9223372036854775807", "1099511627776"}};
+  for (const auto& [name, given, effective] : cases) {
+    BrokerOptions options;
+    EXPECT_OK(apply_settings(options, {{name, given}}));
+    EXPECT_EQ(described_value(options, name), effective) << name << '=' << given;
+  }
+}
+
+TEST(BrokerSettings, IgnoreTheRangeOfASynonymThatIsOverridden) {
+  BrokerOptions options;
+  ASSERT_OK(apply_settings(options, {{"log.retention.hours", "0"}, {"log.retention.ms", "5"}}));
+  EXPECT_EQ(options.topic_defaults.at("retention.ms"), "5");
 }
 
 TEST(BrokerSettings, AreRefusedByName) {
@@ -25,6 +74,8 @@ TEST(BrokerSettings, AreRefusedByName) {
                                                   {"log.retention.ms", "0"},
                                                   {"log.cleanup.policy", "keep"},
                                                   {"num.partitions", "0"},
+                                                  {"log.cleaner.io.max.bytes.per.second", "NaN"},
+                                                  {"log.cleaner.min.cleanable.ratio", "0,5"},
                                                   {"log.dirs", " , "},
                                                   {"shards.per.directory", "65"},
                                                   {"journal.bytes.max", "100"},

@@ -1,4 +1,4 @@
-// The target's limits at their boundaries, and property files.
+// The target's limits at their boundaries.
 #include <tuple>
 
 #include <gtest/gtest.h>
@@ -38,12 +38,6 @@ TEST(MigrationLimits, SuspendOnlySettingsThatCouldRemoveRecordsSoon) {
             "-1");
   EXPECT_TRUE(overrides_during_copy({{"cleanup.policy", "compact"}}, kSample, 1000)
                   .contains("min.compaction.lag.ms"));
-}
-
-TEST(ClientProperties, AcceptWindowsFilesAndDoNotEchoSecrets) {
-  EXPECT_EQ(parse_properties("\xEF\xBB\xBF# note\r\n\r\n a = b=c# \r\nd=").value(),
-            (Properties{{"a", "b=c#"}, {"d", ""}}));
-  EXPECT_EQ(parse_properties("a=b\r\nsecret").error().message, "line 2: expected NAME=VALUE");
 }
 
 }  // namespace
