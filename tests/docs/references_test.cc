@@ -171,6 +171,8 @@ TEST(References, InPublicHeadersExist) {
     for (const fs::path& header : files_in(fs::path(folder) / "oncelog", ".h"))
       expect_no_dead_references(header);
   }
+  for (const fs::path& header : files_in("txn/include/oncelog/c", ".h"))
+    expect_no_dead_references(header);
 }
 
 TEST(References, ToOutsideDocumentsAreDetected) {

@@ -4,16 +4,42 @@ add_library(oncelog_c SHARED
   arguments.cc
   batch.cc
   config.cc
+  consumer.cc
   coordinator.cc
+  coordinator_admin.cc
+  copy.cc
   error.cc
   fetch.cc
+  groups.cc
+  identity.cc
   log.cc
+  maintenance.cc
+  offsets.cc
   producer.cc
   records.cc
+  repair.cc
+  state.cc
   store.cc
+  store_logs.cc
   verify.cc)
 add_library(oncelog::c ALIAS oncelog_c)
-target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES ../include/oncelog/c.h)
+target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
+  ../include/oncelog/c.h
+  ../include/oncelog/c/batch.h
+  ../include/oncelog/c/config.h
+  ../include/oncelog/c/consumer.h
+  ../include/oncelog/c/coordinator.h
+  ../include/oncelog/c/error.h
+  ../include/oncelog/c/fetch.h
+  ../include/oncelog/c/log.h
+  ../include/oncelog/c/maintenance.h
+  ../include/oncelog/c/offline.h
+  ../include/oncelog/c/offsets.h
+  ../include/oncelog/c/producer.h
+  ../include/oncelog/c/replication.h
+  ../include/oncelog/c/state.h
+  ../include/oncelog/c/store.h
+  ../include/oncelog/c/types.h)
 target_include_directories(oncelog_c PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_definitions(oncelog_c PRIVATE ONCELOG_VERSION="${PROJECT_VERSION}")
 target_compile_options(oncelog_c PRIVATE -fno-semantic-interposition)
@@ -24,5 +50,5 @@ set(symbols ${CMAKE_CURRENT_SOURCE_DIR}/symbols.map)
 target_link_options(oncelog_c PRIVATE LINKER:--version-script=${symbols} LINKER:-z,nodelete)
 # The ABI has its own version, because it is stable while the project is at 0.x.
 set_target_properties(oncelog_c PROPERTIES
-  VERSION 1.0.0 SOVERSION 1 EXPORT_NAME c LINK_DEPENDS ${symbols}
+  VERSION 1.1.0 SOVERSION 1 EXPORT_NAME c LINK_DEPENDS ${symbols}
   CXX_EXTENSIONS OFF VERIFY_INTERFACE_HEADER_SETS ON)

@@ -1,6 +1,8 @@
 // Argument checks and their messages.
 #include "txn/c/arguments.h"
 
+#include <utility>
+
 namespace oncelog::c {
 
 Error invalid(std::string_view name, std::string_view problem) {
@@ -27,10 +29,39 @@ Result<std::span<const std::byte>> import_bytes(std::string_view name, const voi
   return std::span(static_cast<const std::byte*>(data), size);
 }
 
-Result<TopicPartition> import_name(const char* topic, std::int32_t partition) {
+Result<std::string> import_string(std::string_view name, oncelog_bytes bytes) {
+  ONCELOG_TRY(import_bytes(name, bytes.data, bytes.size));
+  if (bytes.data == nullptr) return std::string();
+  return std::string(static_cast<const char*>(bytes.data), bytes.size);
+}
+
+Result<TopicPartition> import_name(const char* topic, std::int64_t partition) {
   ONCELOG_REQUIRE(topic);
-  ONCELOG_TRY(check_range("partition", partition, 0));
-  return TopicPartition{topic, partition};
+  ONCELOG_TRY(check_range("partition", partition, 0, INT32_MAX));
+  return TopicPartition{topic, static_cast<std::int32_t>(partition)};
+}
+
+Result<std::vector<TopicPartition>> import_names(const oncelog_partition* names,
+                                                 std::size_t count) {
+  ONCELOG_TRY(check_array("names", names, count));
+  std::vector<TopicPartition> imported;
+  for (const oncelog_partition& name : std::span(names, count)) {
+    ONCELOG_TRY_ASSIGN(TopicPartition checked, import_name(name.topic, name.partition));
+    imported.push_back(std::move(checked));
+  }
+  return imported;
+}
+
+Status check_array(std::string_view name, const void* items, std::size_t count) {
+  if (items == nullptr && count > 0)
+    return invalid(name, "is null, but its count is " + std::to_string(count));
+  if (count > INT32_MAX) return invalid(name, "has too many elements: " + std::to_string(count));
+  return {};
+}
+
+Status check_index(std::size_t index, std::size_t count) {
+  if (index < count) return {};
+  return invalid("index", std::to_string(index) + " is not below " + std::to_string(count));
 }
 
 Status check_struct_size(std::string_view name, std::size_t size, std::size_t first_size) {
@@ -53,6 +84,15 @@ Status check_unknown_fields(std::string_view name, const void* data, std::size_t
 Status export_value(const Result<std::int64_t>& result, std::int64_t* output) {
   if (result.ok() && output != nullptr) *output = *result;
   return result.status();
+}
+
+Status export_count(const Result<std::size_t>& result, std::int64_t* output) {
+  if (result.ok() && output != nullptr) *output = static_cast<std::int64_t>(*result);
+  return result.status();
+}
+
+oncelog_partition export_name(const TopicPartition& name) {
+  return {name.topic.c_str(), name.partition};
 }
 
 }  // namespace oncelog::c

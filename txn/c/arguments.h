@@ -10,7 +10,9 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <vector>
 
+#include "oncelog/c.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -47,7 +49,13 @@ Status check_range(std::string_view name, std::int64_t value, std::int64_t min,
 Status check_flags(std::uint32_t flags, std::uint32_t known);
 Result<std::span<const std::byte>> import_bytes(std::string_view name, const void* data,
                                                 std::size_t size);
-Result<TopicPartition> import_name(const char* topic, std::int32_t partition);
+/// Null is empty.
+Result<std::string> import_string(std::string_view name, oncelog_bytes bytes);
+Result<TopicPartition> import_name(const char* topic, std::int64_t partition);
+Result<std::vector<TopicPartition>> import_names(const oncelog_partition* names, std::size_t count);
+/// Checks the pointer and the length of an array.
+Status check_array(std::string_view name, const void* items, std::size_t count);
+Status check_index(std::size_t index, std::size_t count);
 
 /// For enums whose C constants have the same values, from 0 to `last`.
 template <class Enum>
@@ -85,6 +93,24 @@ Result<Struct> import_struct(std::string_view name, const Struct* given) {
   return copy;
 }
 
+/// Copies an array, whose elements have the size that the caller's header gives them.
+template <class Struct>
+Result<std::vector<Struct>> import_array(std::string_view name, const Struct* items,
+                                         std::size_t count) {
+  ONCELOG_TRY(check_array(name, items, count));
+  std::vector<Struct> copies;
+  const void* next = items;
+  for (std::size_t i = 0; i < count; ++i) {
+    const auto* const item = static_cast<const Struct*>(next);
+    if (item->struct_size != items->struct_size)
+      return invalid(name, "has another struct_size in element " + std::to_string(i));
+    ONCELOG_TRY_ASSIGN(const Struct copy, import_struct(name, item));
+    copies.push_back(copy);
+    next = static_cast<const std::byte*>(next) + item->struct_size;
+  }
+  return copies;
+}
+
 /// Fills an optional output and zeroes unknown fields. REQUIRES: it passed `check_struct`.
 template <class Struct>
 void export_struct(const Struct& value, Struct* output) {
@@ -101,5 +127,8 @@ void export_struct(const Struct& value, Struct* output) {
 
 /// Fills an optional output on success.
 Status export_value(const Result<std::int64_t>& result, std::int64_t* output);
+Status export_count(const Result<std::size_t>& result, std::int64_t* output);
+/// The result borrows the topic.
+oncelog_partition export_name(const TopicPartition& name);
 
 }  // namespace oncelog::c

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/message_set.h"
+
 #include "txn/c/arguments.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
@@ -49,6 +51,10 @@ Result<RecordBatchView> import_batch(const void* data, std::size_t size) {
 
 }  // namespace
 
+oncelog_buffer* export_text(std::string_view text) {
+  return new oncelog_buffer{Buffer::copy_of(std::as_bytes(std::span(text)))};
+}
+
 extern "C" {
 
 oncelog_error* oncelog_buffer_copy(const void* data, size_t size, oncelog_buffer** buffer) {
@@ -70,6 +76,17 @@ oncelog_error* oncelog_buffer_adopt(void* data, size_t size, void (*release)(voi
     // The handle is allocated before the Buffer exists, so a failure does not release the memory.
     *buffer = new oncelog_buffer{
         Buffer({static_cast<std::byte*>(data), size}, [release, context] { release(context); })};
+    return {};
+  });
+}
+
+oncelog_error* oncelog_buffer_from_message_set(const void* data, size_t size,
+                                               oncelog_buffer** buffer) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(buffer);
+    ONCELOG_TRY_ASSIGN(const auto messages, import_bytes("data", data, size));
+    ONCELOG_TRY_ASSIGN(Buffer batch, convert_message_set(messages));
+    *buffer = new oncelog_buffer{std::move(batch)};
     return {};
   });
 }

@@ -23,14 +23,15 @@ class Completion {
  public:
   using Callback = void (*)(void*, const oncelog_error*, Value...);
 
-  Completion(Callback callback, void* context) : callback_(callback), context_(context) {}
+  /// `if_dropped` is the message of that error.
+  Completion(Callback callback, void* context,
+             const char* if_dropped = "the store was freed; the outcome is unknown")
+      : callback_(callback), context_(context), if_dropped_(if_dropped) {}
   Completion(const Completion&) = delete;
   Completion& operator=(const Completion&) = delete;
   ~Completion() {
     if (callback_ == nullptr) return;
-    report(guarded([] {
-      return make_error(ErrorCode::kNotOpen, "the store was freed; the outcome is unknown");
-    }));
+    report(guarded([this] { return make_error(ErrorCode::kNotOpen, if_dropped_); }));
   }
 
   void succeed(Value... value) noexcept { run(nullptr, value...); }
@@ -56,6 +57,7 @@ class Completion {
 
   Callback callback_;
   void* context_;
+  const char* if_dropped_;
 };
 
 /// Calls `start` with a C++ callback that completes `done`. For a callback that takes a struct,

@@ -93,20 +93,30 @@ class Settings {
 };
 
 /// Splits at commas and trims white space, as Kafka does.
-Result<std::vector<std::string>> split_log_dirs(std::string_view list) {
+Result<std::vector<std::string>> split_list(const char* name, std::string_view list) {
   constexpr std::string_view kSpace = " \t\r\n";
-  if (list.empty()) return invalid("log.dirs", "is not set");
-  std::vector<std::string> paths;
-  for (std::size_t begin = 0; begin <= list.size();) {
+  std::vector<std::string> items;
+  for (std::size_t begin = 0; !list.empty() && begin <= list.size();) {
     const std::size_t end = std::min(list.find(',', begin), list.size());
     const std::string_view item = list.substr(begin, end - begin);
     const std::size_t first = item.find_first_not_of(kSpace);
     if (first == std::string_view::npos)
-      return invalid("log.dirs", std::string("has an empty path: ").append(list));
-    paths.emplace_back(item.substr(first, item.find_last_not_of(kSpace) + 1 - first));
+      return invalid(name, std::string("has an empty item: ").append(list));
+    items.emplace_back(item.substr(first, item.find_last_not_of(kSpace) + 1 - first));
     begin = end + 1;
   }
-  return paths;
+  return items;
+}
+
+Result<std::vector<TopicPartition>> parse_partitions(const char* name, std::string_view list) {
+  ONCELOG_TRY_ASSIGN(const auto items, split_list(name, list));
+  std::vector<TopicPartition> partitions;
+  for (const std::string& item : items) {
+    std::optional<TopicPartition> partition = parse_partition_name(item);
+    if (!partition) return invalid(name, "has \"" + item + "\", not <topic>-<partition>");
+    partitions.push_back(std::move(*partition));
+  }
+  return partitions;
 }
 
 }  // namespace
@@ -138,7 +148,8 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("journal.logs.min", options.journal_logs_min, 1);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
   ONCELOG_TRY(settings.finish("a store"));
-  ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
+  if (directories.empty()) return invalid("log.dirs", "is not set");
+  ONCELOG_TRY_ASSIGN(options.data_dirs, split_list("log.dirs", directories));
   return options;
 }
 
@@ -170,21 +181,29 @@ Result<LogOptions> log_options(const oncelog_config* config, LogOptions options)
 
 Result<CoordinatorOptions> coordinator_options(const oncelog_config* config) {
   CoordinatorOptions options;
+  std::string absent;
   Settings settings(config);
   settings.number("transaction.state.log.num.partitions", options.partitions, 1);
   settings.number("offsets.topic.num.partitions", options.offsets_partitions, 1);
   settings.number("transaction.max.timeout.ms", options.timeout_max_ms, 1);
   settings.number("transactional.id.expiration.ms", options.id_expiration_ms, 1);
   settings.flag("resume.after.timeout", options.resume_after_timeout);
+  settings.text("absent.partitions", absent);
   ONCELOG_TRY(settings.finish("a coordinator"));
+  ONCELOG_TRY_ASSIGN(options.absent_partitions, parse_partitions("absent.partitions", absent));
   return options;
 }
 
 Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config) {
+  constexpr std::int64_t kMsPerMinute = 60'000;
   OffsetStoreOptions options;
+  std::int64_t retention_minutes = options.retention_ms / kMsPerMinute;
   Settings settings(config);
   settings.number("offsets.topic.num.partitions", options.partitions, 1);
+  settings.number("offset.metadata.max.bytes", options.metadata_bytes_max, 0, INT16_MAX);
+  settings.number("offsets.retention.minutes", retention_minutes, 1, INT32_MAX);
   ONCELOG_TRY(settings.finish("an offset store"));
+  options.retention_ms = retention_minutes * kMsPerMinute;
   return options;
 }
 
@@ -206,6 +225,33 @@ Result<ProducerOptions> producer_options(const oncelog_config* config) {
   settings.flag("defer.sync", options.defer_sync);
   ONCELOG_TRY(settings.finish("a producer"));
   return options;
+}
+
+Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
+  ConsumerOptions options;
+  Settings settings(config);
+  settings.text("group.id", options.group);
+  settings.choice("isolation.level", options.isolation,
+                  {{"read_committed", Isolation::kReadCommitted},
+                   {"read_uncommitted", Isolation::kReadUncommitted},
+                   {"log_end", Isolation::kLogEnd}});
+  settings.choice("auto.offset.reset", options.reset,
+                  {{"earliest", OffsetReset::kEarliest}, {"latest", OffsetReset::kLatest}});
+  settings.number("max.partition.fetch.bytes", options.bytes_max, 0, INT32_MAX);
+  ONCELOG_TRY(settings.finish("a consumer"));
+  return options;
+}
+
+Result<RepairRequest> repair_request(const oncelog_config* config) {
+  RepairRequest request;
+  std::string topic_id;
+  Settings settings(config);
+  settings.flag("dry.run", request.dry_run);
+  settings.flag("truncate", request.options.truncate);
+  settings.text("topic.id", topic_id);
+  ONCELOG_TRY(settings.finish("a repair"));
+  if (!topic_id.empty()) request.options.topic_id = topic_id;
+  return request;
 }
 
 Result<VerifyOptions> verify_options(const oncelog_config* config) {

@@ -2,7 +2,9 @@
 #pragma once
 
 #include "oncelog/c.h"
+#include "oncelog/consumer.h"
 #include "oncelog/producer.h"
+#include "oncelog/repair.h"
 #include "oncelog/store.h"
 #include "oncelog/verify.h"
 
@@ -14,6 +16,13 @@ Result<LogOptions> log_options(const oncelog_config* config, LogOptions options)
 Result<CoordinatorOptions> coordinator_options(const oncelog_config* config);
 Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config);
 Result<ProducerOptions> producer_options(const oncelog_config* config);
+Result<ConsumerOptions> consumer_options(const oncelog_config* config);
 Result<VerifyOptions> verify_options(const oncelog_config* config);
+
+struct RepairRequest {
+  RepairOptions options;
+  bool dry_run = false;
+};
+Result<RepairRequest> repair_request(const oncelog_config* config);
 
 }  // namespace oncelog::c

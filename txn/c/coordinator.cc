@@ -9,28 +9,10 @@
 #include "txn/c/config.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
-#include "txn/c/records.h"
+#include "txn/c/identity.h"
 
 namespace oncelog::c {
 namespace {
-
-constexpr int kDefaultTransactionVersion = 2;
-
-Result<TransactionalProducer> import_identity(const oncelog_identity* identity,
-                                              const char* transactional_id = "") {
-  ONCELOG_REQUIRE(transactional_id);
-  ONCELOG_REQUIRE(identity);
-  ONCELOG_TRY_ASSIGN(const auto given, import_struct("identity", identity));
-  ONCELOG_TRY_ASSIGN(const auto producer, import_producer(given.producer_id, given.producer_epoch));
-  const int version = given.transaction_version;
-  ONCELOG_TRY(check_range("transaction_version", version, 0, 2));
-  return TransactionalProducer{transactional_id, producer,
-                               version != 0 ? version : kDefaultTransactionVersion};
-}
-
-oncelog_identity export_identity(const ProducerIdentity& producer, int version) {
-  return {sizeof(oncelog_identity), producer.id, producer.epoch, version};
-}
 
 struct InitRequest {
   InitProducer init;
@@ -130,6 +112,90 @@ oncelog_error* oncelog_coordinator_add_partition_async(oncelog_coordinator* coor
   });
 }
 
+oncelog_error* oncelog_coordinator_add_partitions(oncelog_coordinator* coordinator,
+                                                  const char* transactional_id,
+                                                  const oncelog_identity* identity,
+                                                  const oncelog_partition* names, size_t count) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
+    ONCELOG_TRY_ASSIGN(const auto partitions, import_names(names, count));
+    return coordinator->coordinator->add_partitions(producer, partitions);
+  });
+}
+
+// NOLINTNEXTLINE(readability-function-size): the blocking form, plus callback and context.
+oncelog_error* oncelog_coordinator_add_partitions_async(oncelog_coordinator* coordinator,
+                                                        const char* transactional_id,
+                                                        const oncelog_identity* identity,
+                                                        const oncelog_partition* names,
+                                                        size_t count, oncelog_status_callback done,
+                                                        void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
+    ONCELOG_TRY_ASSIGN(const auto partitions, import_names(names, count));
+    return start_async(*coordinator, done, context, [&](auto callback) {
+      coordinator->coordinator->add_partitions(producer, partitions, std::move(callback));
+    });
+  });
+}
+
+oncelog_error* oncelog_coordinator_add_offsets(oncelog_coordinator* coordinator,
+                                               const char* transactional_id,
+                                               const oncelog_identity* identity,
+                                               const char* group) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
+    ONCELOG_REQUIRE(group);
+    return coordinator->coordinator->add_offsets(producer, group).status();
+  });
+}
+
+oncelog_error* oncelog_coordinator_add_offsets_async(oncelog_coordinator* coordinator,
+                                                     const char* transactional_id,
+                                                     const oncelog_identity* identity,
+                                                     const char* group,
+                                                     oncelog_status_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
+    ONCELOG_REQUIRE(group);
+    return start_async(*coordinator, done, context, [&](auto callback) {
+      coordinator->coordinator->add_offsets(producer, group, std::move(callback));
+    });
+  });
+}
+
+oncelog_error* oncelog_coordinator_verify(oncelog_coordinator* coordinator,
+                                          const char* transactional_id,
+                                          const oncelog_identity* identity,
+                                          const oncelog_partition* names, size_t count) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
+    ONCELOG_TRY_ASSIGN(const auto partitions, import_names(names, count));
+    return coordinator->coordinator->verify(producer, partitions);
+  });
+}
+
+// NOLINTNEXTLINE(readability-function-size): the blocking form, plus callback and context.
+oncelog_error* oncelog_coordinator_verify_async(oncelog_coordinator* coordinator,
+                                                const char* transactional_id,
+                                                const oncelog_identity* identity,
+                                                const oncelog_partition* names, size_t count,
+                                                oncelog_status_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
+    ONCELOG_TRY_ASSIGN(const auto partitions, import_names(names, count));
+    return start_async(*coordinator, done, context, [&](auto callback) {
+      coordinator->coordinator->verify(producer, partitions, std::move(callback));
+    });
+  });
+}
+
 oncelog_error* oncelog_coordinator_begin_write(oncelog_coordinator* coordinator,
                                                const char* transactional_id,
                                                const oncelog_identity* identity, oncelog_log* log,
@@ -197,6 +263,25 @@ oncelog_error* oncelog_coordinator_end_async(oncelog_coordinator* coordinator,
   });
 }
 
+oncelog_error* oncelog_coordinator_end_and_wait(oncelog_coordinator* coordinator,
+                                                const char* transactional_id,
+                                                const oncelog_identity* identity, int32_t outcome,
+                                                oncelog_identity* next, int32_t* complete) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_REQUIRE(next);
+    ONCELOG_REQUIRE(complete);
+    ONCELOG_TRY(check_struct("next", next));
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity, transactional_id));
+    ONCELOG_TRY_ASSIGN(EndTransaction how, import_outcome(outcome));
+    how.until_complete = true;
+    ONCELOG_TRY_ASSIGN(const TransactionEnd end, coordinator->coordinator->end(producer, how));
+    export_struct(export_identity(end.next, producer.transaction_version), next);
+    *complete = end.complete ? 1 : 0;
+    return {};
+  });
+}
+
 oncelog_error* oncelog_coordinator_close(oncelog_coordinator* coordinator) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(coordinator);
@@ -248,6 +333,27 @@ oncelog_error* oncelog_buffer_marker(const oncelog_identity* identity, int32_t o
     *buffer =
         new oncelog_buffer{make_end_txn_marker(producer.identity, marker, SystemClock().wall_ms()),
                            producer.transaction_version};
+    return {};
+  });
+}
+
+oncelog_error* oncelog_marker_parse(const oncelog_record* record, int32_t* outcome,
+                                    int32_t* coordinator_epoch) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(record);
+    ONCELOG_REQUIRE(outcome);
+    ONCELOG_REQUIRE(coordinator_epoch);
+    ONCELOG_TRY_ASSIGN(const auto given, import_struct("record", record));
+    RecordView view;
+    view.offset = given.offset;
+    ONCELOG_TRY_ASSIGN(view.key, import_bytes("key", given.key.data, given.key.size));
+    ONCELOG_TRY_ASSIGN(view.value, import_bytes("value", given.value.data, given.value.size));
+    ONCELOG_TRY_ASSIGN(const auto marker, decode_end_txn_marker(view));
+    *outcome = 0;
+    *coordinator_epoch = kNoCoordinatorEpoch;
+    if (!marker) return {};
+    *outcome = marker->type == ControlType::kCommit ? ONCELOG_COMMIT : ONCELOG_ABORT;
+    *coordinator_epoch = marker->coordinator_epoch;
     return {};
   });
 }

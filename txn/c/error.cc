@@ -112,7 +112,8 @@ std::int32_t c_code_of(ErrorCode code) {
 oncelog_error* export_error(const Error& error) noexcept {
   try {
     return new oncelog_error{c_code_of(error.code), kafka_error_of(error.code), error.sys_errno,
-                             error.offset, to_string(error)};
+                             error.offset,          to_string(error),           error.path,
+                             error.position};
   } catch (...) {
     return export_exception();
   }
@@ -150,6 +151,14 @@ int32_t oncelog_error_errno(const oncelog_error* error) {
 
 int64_t oncelog_error_offset(const oncelog_error* error) {
   return error != nullptr ? error->offset : -1;
+}
+
+const char* oncelog_error_path(const oncelog_error* error) {
+  return error != nullptr ? error->path.c_str() : "";
+}
+
+int64_t oncelog_error_position(const oncelog_error* error) {
+  return error != nullptr ? error->position : -1;
 }
 
 void oncelog_error_free(oncelog_error* error) {

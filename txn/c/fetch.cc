@@ -1,6 +1,5 @@
 // C functions that read a log.
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -36,10 +35,12 @@ Result<Isolation> import_isolation(std::int32_t isolation) {
 Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) {
   ONCELOG_REQUIRE(request);
   ONCELOG_TRY_ASSIGN(const auto given, import_struct("request", request));
-  ONCELOG_TRY(check_flags(given.flags, ONCELOG_FETCH_STRICT_SIZE | ONCELOG_FETCH_SKIP_CRC));
+  ONCELOG_TRY(check_flags(
+      given.flags, ONCELOG_FETCH_STRICT_SIZE | ONCELOG_FETCH_SKIP_CRC | ONCELOG_FETCH_VERDICTS));
   ONCELOG_TRY(check_range("bytes_max", given.bytes_max, 0));
   FetchRequest result{.offset = given.offset,
                       .at_least_one = (given.flags & ONCELOG_FETCH_STRICT_SIZE) == 0,
+                      .verdicts = (given.flags & ONCELOG_FETCH_VERDICTS) != 0,
                       .verify_crc = (given.flags & ONCELOG_FETCH_SKIP_CRC) == 0};
   ONCELOG_TRY_ASSIGN(result.isolation, import_isolation(given.isolation));
   if (given.bytes_max != 0) result.bytes_max = given.bytes_max;
@@ -56,11 +57,6 @@ oncelog_fetch_result export_fetch(const FetchPage& page) {
           .high_watermark = page.high_watermark,
           .log_end = page.log_end,
           .bytes_needed = page.bytes_needed};
-}
-
-Status check_index(std::size_t index, std::size_t count) {
-  if (index < count) return {};
-  return invalid("index", std::to_string(index) + " is not below " + std::to_string(count));
 }
 
 }  // namespace
@@ -122,6 +118,18 @@ oncelog_error* oncelog_page_batch(const oncelog_page* page, size_t index, oncelo
     const auto batches = page->content.page.batches();
     ONCELOG_TRY(check_index(index, batches.size()));
     export_struct(export_batch(batches[index]), batch);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_page_verdict(const oncelog_page* page, size_t index, int32_t* verdict) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(page);
+    ONCELOG_REQUIRE(verdict);
+    ONCELOG_TRY(check_index(index, page->content.page.batches().size()));
+    const auto verdicts = page->content.page.verdicts();
+    if (verdicts.empty()) return invalid("page", "was fetched without ONCELOG_FETCH_VERDICTS");
+    *verdict = static_cast<std::int32_t>(verdicts[index]);
     return {};
   });
 }

@@ -4,9 +4,15 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "oncelog/buffer.h"
 #include "oncelog/c.h"
+#include "oncelog/consumer.h"
+#include "oncelog/offset_store.h"
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
@@ -42,6 +48,11 @@ void free_handle(Handle* handle) {
 
 /// Checks that `log` is a log of `owner`.
 Status check_log_of(const SharedStore& owner, const oncelog_log* log);
+/// The offset store behind an optional handle, which must belong to `owner`.
+Result<std::shared_ptr<OffsetStore>> offset_store_of(const SharedStore& owner,
+                                                     const oncelog_offsets* offsets);
+/// A new buffer with a copy of `text`.
+oncelog_buffer* export_text(std::string_view text);
 
 }  // namespace oncelog::c
 
@@ -62,4 +73,17 @@ struct oncelog_log {
 struct oncelog_coordinator {
   std::shared_ptr<oncelog::c::SharedStore> owner;
   std::shared_ptr<oncelog::TransactionCoordinator> coordinator;
+};
+
+struct oncelog_offsets {
+  std::shared_ptr<oncelog::c::SharedStore> owner;
+  std::shared_ptr<oncelog::OffsetStore> offsets;
+};
+
+struct oncelog_consumer {
+  std::shared_ptr<oncelog::c::SharedStore> owner;
+  std::unique_ptr<oncelog::Consumer> consumer;
+  std::string group;
+  std::span<const oncelog::ConsumedRecord> records = {};  ///< of the last poll
+  std::vector<oncelog_header> headers = {};
 };

@@ -102,6 +102,33 @@ oncelog_error* oncelog_log_watermarks(oncelog_log* log, oncelog_watermarks* wate
   });
 }
 
+oncelog_error* oncelog_log_name(oncelog_log* log, oncelog_partition* name) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(name);
+    *name = export_name(log->log->name());
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_directory(oncelog_log* log, oncelog_buffer** path) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(path);
+    ONCELOG_REQUIRE(log);
+    *path = export_text(log->log->directory());
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_topic_id(oncelog_log* log, oncelog_buffer** topic_id) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(topic_id);
+    ONCELOG_REQUIRE(log);
+    *topic_id = export_text(log->log->topic_id());
+    return {};
+  });
+}
+
 oncelog_error* oncelog_log_configure(oncelog_log* log, const oncelog_config* config) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);

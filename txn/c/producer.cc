@@ -1,17 +1,17 @@
-// C functions for the application's side of transactions: producers and group offsets.
+// C functions for producers.
+#include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "txn/c/arguments.h"
+#include "txn/c/completion.h"
 #include "txn/c/config.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
+#include "txn/c/identity.h"
+#include "txn/c/offsets.h"
 #include "txn/c/records.h"
-
-struct oncelog_offsets {
-  std::shared_ptr<oncelog::c::SharedStore> owner;
-  std::shared_ptr<oncelog::OffsetStore> offsets;
-};
 
 struct oncelog_producer {
   std::shared_ptr<oncelog::c::SharedStore> owner;
@@ -19,53 +19,24 @@ struct oncelog_producer {
 };
 
 namespace oncelog::c {
+namespace {
+
+Status send_record(oncelog_producer* producer, oncelog_log* log, const oncelog_record* record,
+                   const std::function<void(Result<Offset>)>& done) {
+  const auto check = [&]() -> Result<RecordInput> {
+    ONCELOG_REQUIRE(producer);
+    ONCELOG_TRY(check_log_of(*producer->owner, log));
+    return import_record(record, kBatchHeaderBytes);
+  };
+  const Result<RecordInput> input = check();
+  if (input.ok()) return producer->producer->send(log->log->name(), *input, done);
+  if (done) done(input.error());
+  return input.error();
+}
+
+}  // namespace
+
 extern "C" {
-
-oncelog_error* oncelog_offsets_open(oncelog_store* store, const oncelog_config* config,
-                                    oncelog_offsets** offsets) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE_OUTPUT(offsets);
-    ONCELOG_REQUIRE(store);
-    ONCELOG_TRY_ASSIGN(const OffsetStoreOptions options, offset_store_options(config));
-    ONCELOG_TRY_ASSIGN(auto opened, OffsetStore::open(store->owner->store, options));
-    *offsets = new oncelog_offsets{store->owner, std::move(opened)};
-    return {};
-  });
-}
-
-oncelog_error* oncelog_offsets_commit(oncelog_offsets* offsets, const char* group,
-                                      const char* topic, int32_t partition, int64_t offset) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(offsets);
-    ONCELOG_REQUIRE(group);
-    GroupOffset position;
-    position.offset = offset;
-    ONCELOG_TRY_ASSIGN(position.partition, import_name(topic, partition));
-    return offsets->offsets->commit(group, {position});
-  });
-}
-
-oncelog_error* oncelog_offsets_get(oncelog_offsets* offsets, const char* group, const char* topic,
-                                   int32_t partition, int64_t* offset) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(offsets);
-    ONCELOG_REQUIRE(group);
-    ONCELOG_REQUIRE(offset);
-    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
-    ONCELOG_TRY_ASSIGN(const auto positions, offsets->offsets->offsets(group));
-    for (const GroupOffset& position : positions) {
-      if (position.partition != name) continue;
-      if (!position.pending) return export_value(position.offset, offset);
-      return make_error(ErrorCode::kUnstableOffsetCommit,
-                        "an open transaction has an offset for " + to_string(name));
-    }
-    return export_value(kNoOffset, offset);
-  });
-}
-
-void oncelog_offsets_free(oncelog_offsets* offsets) {
-  free_handle(offsets);
-}
 
 oncelog_error* oncelog_producer_open(oncelog_coordinator* coordinator, oncelog_offsets* offsets,
                                      const oncelog_config* config, oncelog_producer** producer) {
@@ -73,11 +44,7 @@ oncelog_error* oncelog_producer_open(oncelog_coordinator* coordinator, oncelog_o
     ONCELOG_REQUIRE_OUTPUT(producer);
     ONCELOG_REQUIRE(coordinator);
     Backend backend{coordinator->owner->store, coordinator->coordinator};
-    if (offsets != nullptr) {
-      if (offsets->owner != coordinator->owner)
-        return invalid("offsets", "belongs to another store");
-      backend.offsets = offsets->offsets;
-    }
+    ONCELOG_TRY_ASSIGN(backend.offsets, offset_store_of(*coordinator->owner, offsets));
     ONCELOG_TRY_ASSIGN(ProducerOptions options, producer_options(config));
     ONCELOG_TRY_ASSIGN(auto opened, Producer::open(std::move(backend), std::move(options)));
     *producer = new oncelog_producer{coordinator->owner, std::move(opened)};
@@ -94,11 +61,37 @@ oncelog_error* oncelog_producer_begin(oncelog_producer* producer) {
 
 oncelog_error* oncelog_producer_send(oncelog_producer* producer, oncelog_log* log,
                                      const oncelog_record* record) {
+  return guarded([&] { return send_record(producer, log, record, nullptr); });
+}
+
+oncelog_error* oncelog_producer_send_with_callback(oncelog_producer* producer, oncelog_log* log,
+                                                   const oncelog_record* record,
+                                                   oncelog_value_callback done, void* context) {
+  std::shared_ptr<Completion<std::int64_t>> completion;
+  oncelog_error* const error = guarded([&]() -> Status {
+    ONCELOG_REQUIRE(done);
+    completion = std::make_shared<Completion<std::int64_t>>(
+        done, context, "the record was discarded before it was sent");
+    return send_record(producer, log, record, [completion](const Result<Offset>& offset) {
+      if (offset.ok()) return completion->succeed(*offset);
+      completion->fail(offset.error());
+    });
+  });
+  if (done != nullptr && completion == nullptr) done(context, error, kNoOffset);  // no memory
+  return error;
+}
+
+oncelog_error* oncelog_producer_send_and_wait(oncelog_producer* producer, oncelog_log* log,
+                                              const oncelog_record* record, int64_t* offset) {
   return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(producer);
-    ONCELOG_TRY(check_log_of(*producer->owner, log));
-    ONCELOG_TRY_ASSIGN(const RecordInput input, import_record(record, kBatchHeaderBytes));
-    return producer->producer->send(log->log->name(), input);
+    ONCELOG_REQUIRE(offset);
+    // Shared, because the record can remain buffered after an error.
+    const auto stored = std::make_shared<std::optional<Offset>>();
+    ONCELOG_TRY(send_record(producer, log, record, [stored](const Result<Offset>& result) {
+      if (result.ok()) *stored = *result;
+    }));
+    if (!stored->has_value()) ONCELOG_TRY(producer->producer->flush());
+    return export_value(stored->value_or(kNoOffset), offset);
   });
 }
 
@@ -112,6 +105,31 @@ oncelog_error* oncelog_producer_send_offset(oncelog_producer* producer, const ch
     position.offset = offset;
     ONCELOG_TRY_ASSIGN(position.partition, import_name(topic, partition));
     return producer->producer->send_offsets(group, {position});
+  });
+}
+
+oncelog_error* oncelog_producer_send_offsets(oncelog_producer* producer, const char* group,
+                                             const oncelog_group_offset* offsets, size_t count) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(producer);
+    ONCELOG_REQUIRE(group);
+    ONCELOG_TRY_ASSIGN(const auto positions, import_group_offsets(offsets, count));
+    // The offset store would reject these too, but that fails the transaction.
+    if (positions.empty()) return invalid("offsets", "is empty");
+    for (const GroupOffset& position : positions)
+      ONCELOG_TRY(check_range("offset", position.offset, 0));
+    return producer->producer->send_offsets(group, positions);
+  });
+}
+
+oncelog_error* oncelog_producer_send_positions(oncelog_producer* producer,
+                                               oncelog_consumer* consumer) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(producer);
+    ONCELOG_REQUIRE(consumer);
+    if (consumer->owner != producer->owner) return invalid("consumer", "belongs to another store");
+    if (consumer->group.empty()) return invalid("consumer", "has no group.id");
+    return producer->producer->send_offsets(consumer->group, consumer->consumer->positions());
   });
 }
 
@@ -133,6 +151,17 @@ oncelog_error* oncelog_producer_abort(oncelog_producer* producer) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(producer);
     return producer->producer->abort();
+  });
+}
+
+oncelog_error* oncelog_producer_identity(oncelog_producer* producer, oncelog_identity* identity) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(producer);
+    ONCELOG_REQUIRE(identity);
+    ONCELOG_TRY(check_struct("identity", identity));
+    export_struct(export_identity(producer->producer->identity(), kDefaultTransactionVersion),
+                  identity);
+    return {};
   });
 }
 

@@ -1,8 +1,7 @@
-// C functions for stores.
+// C functions that open, drive, describe and close a store.
 #include <atomic>
 #include <memory>
 #include <new>
-#include <span>
 #include <string>
 #include <utility>
 
@@ -103,48 +102,56 @@ oncelog_error* oncelog_store_open(const oncelog_config* config, oncelog_listener
   });
 }
 
-oncelog_error* oncelog_store_open_log(oncelog_store* store, const char* topic, int32_t partition,
-                                      const oncelog_config* config, oncelog_log** log) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE_OUTPUT(log);
-    ONCELOG_REQUIRE(store);
-    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
-    ONCELOG_TRY_ASSIGN(const LogOptions options, log_options(config, {}));
-    ONCELOG_TRY_ASSIGN(auto opened, store->owner->store->open_log(name, options));
-    *log = new oncelog_log{store->owner, std::move(opened)};
-    return {};
-  });
-}
-
-oncelog_error* oncelog_store_find_log(oncelog_store* store, const char* topic, int32_t partition,
-                                      oncelog_log** log) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE_OUTPUT(log);
-    ONCELOG_REQUIRE(store);
-    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
-    ONCELOG_TRY_ASSIGN(auto found, store->owner->store->find_log(name));
-    *log = new oncelog_log{store->owner, std::move(found)};
-    return {};
-  });
-}
-
-oncelog_error* oncelog_store_list_logs(oncelog_store* store, oncelog_log_visitor visit,
-                                       void* context) {
+oncelog_error* oncelog_store_list_data_dirs(oncelog_store* store, oncelog_data_dir_visitor visit,
+                                            void* context) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(store);
     ONCELOG_REQUIRE(visit);
-    for (const LogSummary& log : store->owner->store->logs())
-      visit(context, log.name.topic.c_str(), log.name.partition);
+    for (const DataDirSummary& summary : store->owner->store->data_dirs()) {
+      const oncelog_data_dir data_dir{.struct_size = sizeof(oncelog_data_dir),
+                                      .path = summary.path.c_str(),
+                                      .state = static_cast<std::int64_t>(summary.state),
+                                      .free_bytes = summary.free_bytes,
+                                      .reserve_bytes = summary.reserve_bytes};
+      visit(context, &data_dir);
+    }
     return {};
   });
 }
 
-oncelog_error* oncelog_store_delete_log(oncelog_store* store, const char* topic,
-                                        int32_t partition) {
+oncelog_error* oncelog_store_retire_data_dir(oncelog_store* store, const char* path) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(store);
-    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
-    return store->owner->store->delete_log(name);
+    ONCELOG_REQUIRE(path);
+    return store->owner->store->retire_data_dir(path);
+  });
+}
+
+oncelog_error* oncelog_store_checkpoint(oncelog_store* store) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    return store->owner->store->checkpoint();
+  });
+}
+
+oncelog_error* oncelog_store_list_notes(oncelog_store* store, oncelog_text_visitor visit,
+                                        void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    ONCELOG_REQUIRE(visit);
+    const oncelog_store held = *store;  // the visitor may free the handle
+    for (const std::string& note : held.owner->store->notes())
+      visit(context, note.c_str());
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_io_description(oncelog_store* store, oncelog_buffer** text) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(text);
+    ONCELOG_REQUIRE(store);
+    *text = export_text(store->owner->store->io_description());
+    return {};
   });
 }
 
@@ -178,7 +185,7 @@ oncelog_error* oncelog_store_metrics(oncelog_store* store, oncelog_buffer** text
     ONCELOG_REQUIRE_OUTPUT(text);
     ONCELOG_REQUIRE(store);
     ONCELOG_TRY_ASSIGN(const std::string metrics, store->owner->store->metrics_text());
-    *text = new oncelog_buffer{Buffer::copy_of(std::as_bytes(std::span(metrics)))};
+    *text = export_text(metrics);
     return {};
   });
 }

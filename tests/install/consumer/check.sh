@@ -16,7 +16,7 @@ if cmake -S "$here" -B "$scratch/without" -G Ninja -DCMAKE_PREFIX_PATH="$scratch
 fi
 grep -q "component sim is not installed" "$scratch/without.log"
 cmake --install "$build" --component sim --prefix "$scratch/library" >>"$scratch/install.log"
-diff <(cd "$here/../../.." && find storage recovery txn -path '*/include/oncelog/*' -printf '%f\n' | sort) \
+diff <(cd "$here/../../.." && find storage recovery txn -path '*/include/oncelog/*.h' -printf '%f\n' | sort) \
   <(find "$scratch/library/include/oncelog" -type f -printf '%f\n' | sort)
 
 # A package that still pointed at where it was built or installed would pass by accident.

@@ -13,5 +13,5 @@ target_link_libraries(oncelog_c_tests PRIVATE oncelog_c oncelog_c_test_flags)
 
 add_test(NAME CAbi.ExportsExactlyTheFunctionsOfTheHeader
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/exports.sh $<TARGET_FILE:oncelog_c>
-    ${PROJECT_SOURCE_DIR}/txn/include/oncelog/c.h)
+    ${PROJECT_SOURCE_DIR}/txn/include/oncelog/c)
 set_tests_properties(CAbi.ExportsExactlyTheFunctionsOfTheHeader PROPERTIES LABELS "unit;c")

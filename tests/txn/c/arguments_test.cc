@@ -9,6 +9,7 @@
 
 #include "tests/docs/pages.h"
 #include "tests/txn/c/fixture.h"
+#include "tests/txn/c/headers.h"
 
 namespace oncelog::test::c {
 namespace {
@@ -59,6 +60,7 @@ void break_argument(oncelog_error* (*function)(Parameter...), const Make& make) 
 
 TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   open_producer();
+  open_consumer();
   std::set<std::string> covered;
   std::string memory(100, 'x');
   std::int32_t int32 = 0;
@@ -70,7 +72,21 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   auto request = sized<oncelog_fetch_request>();
   auto identity = sized<oncelog_identity>();
   auto verified = sized<oncelog_verify_result>();
+  auto summary = sized<oncelog_state_summary>();
+  auto producer_state = sized<oncelog_producer_state>();
+  auto range = sized<oncelog_transaction_range>();
+  auto segment = sized<oncelog_segment>();
+  auto recovery = sized<oncelog_recovery_result>();
+  auto scrubbed = sized<oncelog_scrub_result>();
+  auto new_log = sized<oncelog_new_log>();
+  auto position = sized<oncelog_group_offset>();
+  auto commit = sized<oncelog_offset_commit>({.group = "t"});
+  auto group = sized<oncelog_group>({.id = "t"});
+  oncelog_partition name{"t", 0};
+  std::size_t count = 0;
   struct {
+    oncelog_state* state;
+    oncelog_consumer* consumer;
     oncelog_config* config;
     oncelog_buffer* buffer;
     oncelog_builder* builder;
@@ -88,6 +104,10 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_EXPECT_OK(oncelog_buffer_bytes(buffer, &bytes));
   ONCELOG_EXPECT_OK(oncelog_builder_new(nullptr, &builder));
   ONCELOG_EXPECT_OK(oncelog_reader_new(bytes.data, bytes.size, &reader));
+  oncelog_state* state = nullptr;
+  ONCELOG_EXPECT_OK(oncelog_log_state(log_, &state, &summary));
+  const auto on_status = Completions::on_status;
+  const auto ignore = [](auto...) {};  // converts to any visitor
   const auto release = +[](void*) { ADD_FAILURE() << "released after an error"; };
   const auto visit = +[](void*, const char*, std::int32_t) {};
 
@@ -163,14 +183,92 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(producer_commit, producer_);
   ONCELOG_BREAK_EACH(producer_abort, producer_);
   ONCELOG_BREAK_EACH(verify, "t", nullptr, nullptr, nullptr, &verified);
+  ONCELOG_BREAK_EACH(buffer_from_message_set, memory.data(), memory.size(), &out.buffer);
+  ONCELOG_BREAK_EACH(store_open_logs, store_, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(store_create_logs, store_, &new_log, 1U, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(store_describe_logs, store_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(store_delete_logs, store_, &name, 1U, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(store_move_log, store_, "t", 0, "t");
+  ONCELOG_BREAK_EACH(store_list_data_dirs, store_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(store_retire_data_dir, store_, "t");
+  ONCELOG_BREAK_EACH(store_checkpoint, store_);
+  ONCELOG_BREAK_EACH(store_list_notes, store_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(store_io_description, store_, &out.buffer);
+  ONCELOG_BREAK_EACH(log_name, log_, &name);
+  ONCELOG_BREAK_EACH(log_directory, log_, &out.buffer);
+  ONCELOG_BREAK_EACH(log_topic_id, log_, &out.buffer);
+  ONCELOG_BREAK_EACH(page_verdict, page_, 0U, &int32);
+  ONCELOG_BREAK_EACH(log_roll, log_, nullptr);
+  ONCELOG_BREAK_EACH(log_apply_retention, log_, nullptr);
+  ONCELOG_BREAK_EACH(log_expire_producers, log_, nullptr);
+  ONCELOG_BREAK_EACH(log_backup, log_, "t", nullptr);
+  ONCELOG_BREAK_EACH(log_compact, log_, 0U, nullptr, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(log_scrub, log_, nullptr, nullptr, nullptr, &scrubbed);
+  ONCELOG_BREAK_EACH(log_state, log_, &out.state, &summary);
+  ONCELOG_BREAK_EACH(state_producer, state, 0U, &producer_state);
+  ONCELOG_BREAK_EACH(state_open_transaction, state, 0U, &range);
+  ONCELOG_BREAK_EACH(state_aborted_transaction, state, 0U, &range);
+  ONCELOG_BREAK_EACH(state_leader_epoch, state, 0U, &int32, &int64);
+  ONCELOG_BREAK_EACH(state_segment, state, 0U, &segment);
+  ONCELOG_BREAK_EACH(log_recovery_report, log_, nullptr, nullptr, &recovery);
+  ONCELOG_BREAK_EACH(coordinator_add_partitions, coordinator_, "t", &identity, &name, 1U);
+  ONCELOG_BREAK_EACH(coordinator_add_partitions_async, coordinator_, "t", &identity, &name, 1U,
+                     on_status, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_add_offsets, coordinator_, "t", &identity, "t");
+  ONCELOG_BREAK_EACH(coordinator_add_offsets_async, coordinator_, "t", &identity, "t", on_status,
+                     nullptr);
+  ONCELOG_BREAK_EACH(coordinator_verify, coordinator_, "t", &identity, &name, 1U);
+  ONCELOG_BREAK_EACH(coordinator_verify_async, coordinator_, "t", &identity, &name, 1U, on_status,
+                     nullptr);
+  ONCELOG_BREAK_EACH(coordinator_end_and_wait, coordinator_, "t", &identity, ONCELOG_COMMIT,
+                     &identity, &int32);
+  ONCELOG_BREAK_EACH(coordinator_force_abort, coordinator_, "t");
+  ONCELOG_BREAK_EACH(coordinator_force_abort_async, coordinator_, "t", on_status, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_describe, coordinator_, nullptr, ignore, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_describe_async, coordinator_, nullptr, ignore, on_status, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_abort_timed_out, coordinator_, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_expire_idle, coordinator_, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_forget_absent, coordinator_, "t");
+  ONCELOG_BREAK_EACH(marker_parse, &record, &int32, &int32);
+  ONCELOG_BREAK_EACH(offsets_commit_many, offsets_, &commit);
+  ONCELOG_BREAK_EACH(offsets_commit_many_async, offsets_, &commit, on_status, nullptr);
+  ONCELOG_BREAK_EACH(offsets_start_verification, offsets_, "t", &identity, &int64);
+  ONCELOG_BREAK_EACH(offsets_list, offsets_, "t", 0U, ignore, nullptr);
+  ONCELOG_BREAK_EACH(offsets_list_groups, offsets_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(offsets_partition_of, offsets_, "t", &int32);
+  ONCELOG_BREAK_EACH(offsets_remove, offsets_, "t", &name, 1U);
+  ONCELOG_BREAK_EACH(offsets_remove_topic, offsets_, "t", nullptr);
+  ONCELOG_BREAK_EACH(offsets_expire, offsets_, nullptr, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(offsets_store_group, offsets_, &group);
+  ONCELOG_BREAK_EACH(offsets_store_group_async, offsets_, &group, on_status, nullptr);
+  ONCELOG_BREAK_EACH(offsets_forget_group, offsets_, "t");
+  ONCELOG_BREAK_EACH(offsets_forget_group_async, offsets_, "t", on_status, nullptr);
+  ONCELOG_BREAK_EACH(offsets_list_stored_groups, offsets_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(producer_send_with_callback, producer_, log_, &record, ignore, nullptr);
+  ONCELOG_BREAK_EACH(producer_send_and_wait, producer_, log_, &record, &int64);
+  ONCELOG_BREAK_EACH(producer_send_offsets, producer_, "t", &position, 1U);
+  ONCELOG_BREAK_EACH(producer_send_positions, producer_, consumer_);
+  ONCELOG_BREAK_EACH(producer_identity, producer_, &identity);
+  ONCELOG_BREAK_EACH(consumer_open, store_, nullptr, &name, 1U, nullptr, &out.consumer);
+  ONCELOG_BREAK_EACH(consumer_poll, consumer_, 0, &count);
+  ONCELOG_BREAK_EACH(consumer_record, consumer_, 0U, &record, nullptr);
+  ONCELOG_BREAK_EACH(consumer_position, consumer_, "t", 0, &int64);
+  ONCELOG_BREAK_EACH(consumer_seek, consumer_, "t", 0, 0);
+  ONCELOG_BREAK_EACH(consumer_commit, consumer_);
+  ONCELOG_BREAK_EACH(list_partitions, "t", ignore, nullptr);
+  ONCELOG_BREAK_EACH(repair, "t", nullptr, nullptr, nullptr, &int64);
+  ONCELOG_BREAK_EACH(copy_partition, "t", "t", 0U, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(copy_data_dir, "t", "t", 0U, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(list_losses, "t", ignore, nullptr);
+  ONCELOG_BREAK_EACH(accept_losses, "t", nullptr, nullptr);
 
-  const auto declared =
-      docs::all_between(docs::text_of("txn/include/oncelog/c.h"), "\noncelog_error* oncelog_", "(");
+  const auto declared = docs::all_between(c_headers(), "\noncelog_error* oncelog_", "(");
   EXPECT_EQ(covered, std::set(declared.begin(), declared.end()));
   EXPECT_EQ(read(ONCELOG_READ_LOG_END), Values{});
   oncelog_buffer_free(buffer);
   oncelog_builder_free(builder);
   oncelog_reader_free(reader);
+  oncelog_state_free(state);
 }
 
 TEST(CErrors, NullIsSuccessAndCanBeFreed) {
@@ -179,6 +277,8 @@ TEST(CErrors, NullIsSuccessAndCanBeFreed) {
   EXPECT_EQ(oncelog_error_errno(nullptr), 0);
   EXPECT_EQ(oncelog_error_offset(nullptr), -1);
   EXPECT_STREQ(oncelog_error_message(nullptr), "");
+  EXPECT_STREQ(oncelog_error_path(nullptr), "");
+  EXPECT_EQ(oncelog_error_position(nullptr), -1);
   oncelog_error_free(nullptr);
   oncelog_config_free(nullptr);
   oncelog_buffer_free(nullptr);
@@ -190,6 +290,8 @@ TEST(CErrors, NullIsSuccessAndCanBeFreed) {
   oncelog_coordinator_free(nullptr);
   oncelog_offsets_free(nullptr);
   oncelog_producer_free(nullptr);
+  oncelog_consumer_free(nullptr);
+  oncelog_state_free(nullptr);
 }
 
 TEST_F(CApi, ErrorsCarryKafkasCodeAndClearHandleOutputs) {
@@ -242,6 +344,12 @@ TEST_F(CApi, SettingsAreRejectedByName) {
   expect_invalid(oncelog_coordinator_open(store_, typo, &coordinator), "typo");
   expect_invalid(oncelog_producer_open(coordinator_, nullptr, typo, &producer), "typo");
   expect_invalid(oncelog_verify("t-0", typo, nullptr, nullptr, &verified), "typo");
+  std::int64_t errors = 0;
+  expect_invalid(oncelog_repair("t-0", typo, nullptr, nullptr, &errors), "typo");
+  expect_invalid(oncelog_consumer_open(store_, nullptr, nullptr, 0, typo, &consumer_), "typo");
+  expect_invalid(
+      oncelog_coordinator_open(store_, config({{"absent.partitions", "t-0, t"}}), &coordinator),
+      "has \"t\"");
 }
 
 TEST(CSettings, AreAllDocumented) {
@@ -295,7 +403,7 @@ TEST_F(CApi, LogFunctionsRejectValuesOutOfRange) {
     EXPECT_EQ(append(batch_of({"a"}), options), ONCELOG_ERR_INVALID_ARGUMENT);
   }
   for (const auto& request :
-       std::vector<oncelog_fetch_request>{{.bytes_max = -1}, {.isolation = 257}, {.flags = 4}}) {
+       std::vector<oncelog_fetch_request>{{.bytes_max = -1}, {.isolation = 257}, {.flags = 8}}) {
     EXPECT_EQ(fetch(request), ONCELOG_ERR_INVALID_ARGUMENT);
   }
   oncelog_log* log = nullptr;
@@ -359,6 +467,8 @@ TEST_F(CApi, HandlesOfAnotherStoreAreRejected) {
 
   expect_invalid(oncelog_producer_send(producer_, log, &record), "another store");
   expect_invalid(oncelog_producer_open(coordinator_, offsets, nullptr, &producer), "another store");
+  expect_invalid(oncelog_consumer_open(store_, offsets, nullptr, 0, nullptr, &consumer_),
+                 "another store");
   oncelog_log_free(log);
   oncelog_offsets_free(offsets);
 }

@@ -113,6 +113,7 @@ class CApi : public ::testing::Test {
     oncelog_coordinator_free(std::exchange(coordinator_, nullptr));
     oncelog_offsets_free(std::exchange(offsets_, nullptr));
     oncelog_producer_free(std::exchange(producer_, nullptr));
+    oncelog_consumer_free(std::exchange(consumer_, nullptr));
   }
 
   /// Opens the log t-0 after an unclean shutdown.
@@ -130,6 +131,14 @@ class CApi : public ::testing::Test {
         store_, config({{"transaction.state.log.num.partitions", "1"}}), &coordinator_));
     ONCELOG_EXPECT_OK(oncelog_producer_open(coordinator_, offsets_,
                                             config({{"transactional.id", "p"}}), &producer_));
+  }
+
+  /// Replaces the consumer with one of t-0.
+  void open_consumer(const Settings& settings = {}) {
+    const oncelog_partition name{"t", 0};
+    oncelog_consumer_free(consumer_);
+    ONCELOG_EXPECT_OK(
+        oncelog_consumer_open(store_, offsets_, &name, 1, config(settings), &consumer_));
   }
 
   int append(oncelog_buffer* buffer, oncelog_append_options options = {}) {
@@ -168,6 +177,7 @@ class CApi : public ::testing::Test {
   oncelog_offsets* offsets_ = nullptr;
   oncelog_coordinator* coordinator_ = nullptr;
   oncelog_producer* producer_ = nullptr;
+  oncelog_consumer* consumer_ = nullptr;
   oncelog_append_result appended_ = sized<oncelog_append_result>();
   oncelog_fetch_result fetched_ = sized<oncelog_fetch_result>();
 
