@@ -1,8 +1,7 @@
-// Completes waiting appends, flushes and long polls as the log advances.
+// Completes waiting appends and flushes as the log advances.
 #include "txn/append/ack_queue.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -23,15 +22,6 @@ bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
 void AckQueue::restart(Offset acked_end) {
   ONCELOG_ASSERT(appends_.empty() && duplicates_.empty() && flushes_.empty());
   acked_end_ = acked_end;
-}
-
-void AckQueue::add_poll(Offset offset, Isolation isolation, Done ready) {
-  polls_.push_back({offset, isolation, std::move(ready)});
-  if (polls_.size() <= kPollsMax) return;
-  const Done oldest = std::move(polls_.front().ready);
-  polls_.pop_front();
-  oldest(make_error(ErrorCode::kBusy,
-                    "the log has more than " + std::to_string(kPollsMax) + " long polls; retry"));
 }
 
 void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start) {
@@ -68,15 +58,6 @@ void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offse
     flushes_.erase(flushes_.begin() + static_cast<std::ptrdiff_t>(i));
     done({});
   }
-  for (std::size_t i = 0; i < polls_.size();) {
-    if (polls_[i].offset >= limit_of(polls_[i].isolation, offsets)) {
-      ++i;
-      continue;
-    }
-    const Done ready = std::move(polls_[i].ready);
-    polls_.erase(polls_.begin() + static_cast<std::ptrdiff_t>(i));
-    ready({});
-  }
 }
 
 void AckQueue::fail(const Error& error) {
@@ -89,12 +70,6 @@ void AckQueue::fail(const Error& error) {
     duplicate->complete(error);
   for (const Flush& flush : flushes)
     flush.done(error);
-}
-
-void AckQueue::fail_polls(const Error& error) {
-  const std::deque<Poll> polls = std::exchange(polls_, {});
-  for (const Poll& poll : polls)
-    poll.ready(error);
 }
 
 }  // namespace oncelog

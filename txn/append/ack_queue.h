@@ -1,5 +1,5 @@
 // The calls that wait on a log: appends for their durability, retries for their original append,
-// flushes for a sync, and long polls for readable offsets.
+// and flushes for a sync.
 //
 // INVARIANTS  I6: an acknowledged batch has the requested durability. Appends succeed in offset
 //   order.
@@ -8,7 +8,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <utility>
@@ -42,17 +41,11 @@ class AckQueue {
   void add_flush(Offset end, Done done, FlushKind kind = FlushKind::kSegments) {
     flushes_.push_back({end, kind, std::move(done)});
   }
-  /// A poll stays queued even if its caller timed out. Beyond `kPollsMax`, the oldest fails with
-  /// kBusy.
-  void add_poll(Offset offset, Isolation isolation, Done ready);
-  static constexpr std::size_t kPollsMax = 10'000;
 
   /// Completes every call that `watermarks` and `offsets` satisfy.
   void advance(const Watermarks& watermarks, const OffsetSnapshot& offsets);
   /// Fails all appends, retries and flushes.
   void fail(const Error& error);
-  /// Fails all long polls.
-  void fail_polls(const Error& error);
 
   /// Continues at the end of a reloaded log. REQUIRES: no append, retry or flush is waiting.
   void restart(Offset acked_end);
@@ -65,18 +58,12 @@ class AckQueue {
     FlushKind kind;
     Done done;
   };
-  struct Poll {
-    Offset offset;
-    Isolation isolation;
-    Done ready;
-  };
   void acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start);
 
   Offset acked_end_;
   RingQueue<AppendOp*> appends_;
   std::multimap<Offset, AppendOp*> duplicates_;
   std::vector<Flush> flushes_;
-  std::deque<Poll> polls_;
 };
 
 }  // namespace oncelog

@@ -468,7 +468,7 @@ void Appender::on_writer_failed(const Error& error) {
     if (std::exchange(reload_requested_, true)) return;
     tasks_.when_idle([this] { lifecycle_.request_reload(); });
   } else {
-    tail_.acks().fail_polls(reason);
+    tail_.polls().fail(reason);
     lifecycle_.run_deferred();
     tasks_.check_idle();  // the failure may have made the log idle
   }

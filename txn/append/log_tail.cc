@@ -35,7 +35,10 @@ void keep_cached_batches(const ProducerState& before, ProducerState& loaded) {
 }  // namespace
 
 LogTail::LogTail(const LogContext& log)
-    : metadata_(log.metadata), lifecycle_(log.lifecycle), segments_(log.segments) {}
+    : metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      segments_(log.segments),
+      polls_(log.env, log.tasks) {}
 
 void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producers) {
   ONCELOG_ASSERT(writer != nullptr && !segments_.all().empty());
@@ -79,6 +82,7 @@ void LogTail::publish() {
   const OffsetSnapshot offsets = current_offsets();
   segments_.publish(offsets);
   acks_.advance(ends(), offsets);
+  polls_.advance(offsets);
 }
 
 /// The generation advances before and after the change, so readers of the old list detect it.
@@ -126,12 +130,12 @@ void LogTail::flush(Done done, FlushKind kind) {
   writer_->pump();
 }
 
-void LogTail::when(Offset offset, Isolation isolation, Done ready) {
+void LogTail::when(LongPoll poll) {
   if (const Status open = lifecycle_.check_open(); !open.ok()) {
-    ready(open);
+    poll.done(open.error());
     return;
   }
-  acks_.add_poll(offset, isolation, std::move(ready));
+  polls_.add(std::move(poll));
   publish();
 }
 

@@ -15,6 +15,7 @@
 #include "storage/segment/watermarks.h"
 #include "storage/writer/segment_writer.h"
 #include "txn/append/ack_queue.h"
+#include "txn/append/long_polls.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
 #include "txn/state/log_lifecycle.h"
@@ -35,6 +36,7 @@ class LogTail {
   ProducerState& producers() { return producers_; }
   const ProducerState& producers() const { return producers_; }
   AckQueue& acks() { return acks_; }
+  LongPolls& polls() { return polls_; }
   const Watermarks& ends() const { return writer_->watermarks(); }
   /// Returns whether the writer is idle, and makes sure that it will be unless more is appended.
   bool drain();
@@ -53,7 +55,7 @@ class LogTail {
   /// Starts a sync of the segments that covers everything accepted so far.
   void start_sync();
   void flush(Done done, FlushKind kind);
-  void when(Offset offset, Isolation isolation, Done ready);
+  void when(LongPoll poll);
   /// Adds the producer state at the accepted end.
   void fill_producers(Sidecar& sidecar) const;
 
@@ -65,6 +67,7 @@ class LogTail {
   std::unique_ptr<SegmentWriter> writer_;
   ProducerState producers_;
   AckQueue acks_{0};
+  LongPolls polls_;
 };
 
 }  // namespace oncelog

@@ -39,6 +39,8 @@ std::int32_t c_kind_of(StoreEvent::Kind kind) {
       return ONCELOG_EVENT_JOURNAL_FAILED;
     case StoreEvent::Kind::kCompacted:
       return ONCELOG_EVENT_COMPACTED;
+    case StoreEvent::Kind::kWarning:
+      return ONCELOG_EVENT_COMPACTED + 1;
   }
   return -1;
 }

@@ -19,7 +19,12 @@ class ConsumerCore {
   ConsumerCore(Backend backend, ConsumerOptions options)
       : backend_(std::move(backend)), options_(std::move(options)) {}
 
+  ConsumerCore(const ConsumerCore&) = delete;
+  ConsumerCore& operator=(const ConsumerCore&) = delete;
+  ~ConsumerCore();
+
   Status add(const std::vector<TopicPartition>& partitions);
+  void wake_up();
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms);
   std::vector<GroupOffset> positions() const;
   Status seek(const TopicPartition& name, Offset offset);
@@ -31,6 +36,7 @@ class ConsumerCore {
     TopicPartition name;
     std::unique_ptr<Log> log;
     Offset position = 0;
+    WaitId last_wait = 0;
     FetchBuffer buffer;
     std::vector<Records> storage;
   };
@@ -41,6 +47,7 @@ class ConsumerCore {
     std::vector<Offset> awaited;  // by partition: the offset of the pending `Log::when`, or -1
     Status failure;               // from a log that can get no more records
     bool signalled = false;
+    bool is_interrupted = false;  // by `wake_up`
   };
 
   Status begin_at_committed();
@@ -48,6 +55,7 @@ class ConsumerCore {
   Offset start_of(const Partition& partition, OffsetReset where) const;
   Status fetch_all();
   Status fetch(Partition& partition, std::int64_t bytes_max);
+  bool take_interruption();
   Status wait(std::int64_t deadline_ns);
 
   const Backend backend_;
@@ -57,6 +65,22 @@ class ConsumerCore {
   Status failure_;  // held for the next poll, because other partitions had records
   std::shared_ptr<Wakeup> wakeup_ = std::make_shared<Wakeup>();
 };
+
+ConsumerCore::~ConsumerCore() {
+  for (const std::unique_ptr<Partition>& partition : partitions_)
+    partition->log->cancel_wait(partition->last_wait);
+}
+
+void ConsumerCore::wake_up() {
+  const std::lock_guard lock(wakeup_->mutex);
+  wakeup_->is_interrupted = true;
+  wakeup_->changed.notify_all();
+}
+
+bool ConsumerCore::take_interruption() {
+  const std::lock_guard lock(wakeup_->mutex);
+  return std::exchange(wakeup_->is_interrupted, false);
+}
 
 Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
   const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
@@ -169,7 +193,8 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
     const std::int64_t now_ns = store->clock().monotonic_ns();
     const bool ends = timeout_ms < (kForever - now_ns) / kNsPerMs;
     const std::int64_t deadline_ns = ends ? now_ns + timeout_ms * kNsPerMs : kForever;
-    while (records_.empty() && store->clock().monotonic_ns() < deadline_ns) {
+    while (records_.empty() && store->clock().monotonic_ns() < deadline_ns &&
+           !take_interruption()) {
       const Status waited = wait(deadline_ns);
       ONCELOG_TRY(fetch_all());
       if (records_.empty()) ONCELOG_TRY(waited);
@@ -183,28 +208,31 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
 Status ConsumerCore::wait(std::int64_t deadline_ns) {
   constexpr std::int64_t kWaitMaxNs = 3'600'000'000'000;  // a longer wait could overflow
   for (std::size_t i = 0; i < partitions_.size(); ++i) {
-    const Partition& partition = *partitions_[i];
+    Partition& partition = *partitions_[i];
     {
       const std::lock_guard lock(wakeup_->mutex);
       Offset& awaited = wakeup_->awaited[i];
       if (awaited != kNoOffset && awaited <= partition.position) continue;  // already registered
       awaited = partition.position;
     }
-    partition.log->when(partition.position, options_.isolation,
-                        [wakeup = wakeup_, i](const Status& status) {
-                          const std::lock_guard lock(wakeup->mutex);
-                          // kBusy: the log has too many long polls. The next wait registers again.
-                          if (!status.ok() && status.error().code != ErrorCode::kBusy)
-                            wakeup->failure = status;
-                          wakeup->awaited[i] = kNoOffset;
-                          wakeup->signalled = true;
-                          wakeup->changed.notify_all();
-                        });
+    partition.last_wait =
+        partition.log->when(partition.position, options_.isolation, -1,
+                            [wakeup = wakeup_, i](const Result<WaitOutcome>& outcome) {
+                              const Status status = outcome.status();
+                              const std::lock_guard lock(wakeup->mutex);
+                              // kBusy: the log has too many long polls. The next wait registers
+                              // again.
+                              if (!status.ok() && status.error().code != ErrorCode::kBusy)
+                                wakeup->failure = status;
+                              wakeup->awaited[i] = kNoOffset;
+                              wakeup->signalled = true;
+                              wakeup->changed.notify_all();
+                            });
   }
   const std::int64_t left_ns = deadline_ns - StoreCore::of(*backend_.store)->clock().monotonic_ns();
   std::unique_lock lock(wakeup_->mutex);
   wakeup_->changed.wait_for(lock, std::chrono::nanoseconds(std::min(left_ns, kWaitMaxNs)),
-                            [&] { return wakeup_->signalled; });
+                            [&] { return wakeup_->signalled || wakeup_->is_interrupted; });
   wakeup_->signalled = false;
   return std::exchange(wakeup_->failure, {});
 }
@@ -255,6 +283,9 @@ Consumer::~Consumer() = default;
 
 Result<std::span<const ConsumedRecord>> Consumer::poll(std::int64_t timeout_ms) {
   return core_->poll(timeout_ms);
+}
+void Consumer::wake_up() {
+  core_->wake_up();
 }
 std::vector<GroupOffset> Consumer::positions() const {
   return core_->positions();

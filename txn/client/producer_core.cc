@@ -93,12 +93,20 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
   request.timeout_ms = options_.transaction_timeout_ms;
   if (is_transactional()) request.transactional_id = options_.transactional_id;
   ProducerIdentity identity;
-  ONCELOG_TRY(with_retries([&]() -> Status {
+  const auto attempt = [&]() -> Status {
     const auto start = [&](const auto& done) {
       coordinator().init_producer(request, done, sync_mode());
     };
     ONCELOG_TRY_ASSIGN(identity, wait_for<ProducerIdentity>(store().shard(), start));
     return {};
+  };
+  ONCELOG_TRY(with_retries([&]() -> Status {
+    Status status = attempt();
+    if (status.ok() || status.error().code != ErrorCode::kConcurrentTransactions) return status;
+    const auto list = [&] { return coordinator().closed_partitions(options_.transactional_id); };
+    ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> closed,
+                       run_and_wait<std::vector<TopicPartition>>(store().shard(), list));
+    return closed.empty() ? status : store().with_borrowed_logs(closed, attempt);
   }));
   return identity;
 }

@@ -116,7 +116,8 @@ void CoordinatorCore::wait(TxnMetadata& txn, Change::Waiter waiter) {
   }
   if (txn.change->blocked) complete(txn);  // the log may be available again
   Change& change = *txn.change;
-  if (change.blocked || change.waiters.size() >= kWaitersMax) {
+  if (change.blocked) return waiter(blocked_error(txn));
+  if (change.waiters.size() >= kWaitersMax) {
     waiter(make_error(ErrorCode::kConcurrentTransactions,
                       "the last transaction of \"" + txn.transactional_id + "\" is not complete"));
     return;

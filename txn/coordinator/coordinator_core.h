@@ -75,6 +75,8 @@ class CoordinatorCore final : public StoreWatcher,
   void force_abort(const std::string& transactional_id, const Done& done);
   Result<TransactionInfo> describe(const std::string& transactional_id);
   Result<std::vector<TransactionInfo>> list() const;
+  /// The partitions whose markers the id's decided transaction still needs, and that are not open.
+  std::vector<TopicPartition> closed_partitions(const std::string& transactional_id);
   void abort_timed_out(const Callback<std::size_t>& done);
   void expire_idle(const Callback<std::size_t>& done);
   /// Whether the partition is known to be deleted, rather than in a missing data directory.
@@ -164,6 +166,7 @@ class CoordinatorCore final : public StoreWatcher,
   void complete(TxnMetadata& txn);
   void send_marker(TxnMetadata& txn, const TopicPartition& partition);
   void on_markers_done(TxnMetadata& txn);
+  Error blocked_error(const TxnMetadata& txn) const;
   void block(TxnMetadata& txn);
   void try_blocked(const std::function<bool(const Change&)>& which);
   // coordinator_passes.cc

@@ -256,18 +256,36 @@ void CoordinatorCore::on_markers_done(TxnMetadata& txn) {
   store_record(txn, completed(txn.record, now_ms()), written, AppendSync::kDeferred);
 }
 
+std::vector<TopicPartition> CoordinatorCore::closed_partitions(
+    const std::string& transactional_id) {
+  const Result<TxnMetadata*> found = find(transactional_id, ErrorCode::kTransactionalIdNotFound);
+  if (!found.ok() || !(*found)->change) return {};
+  std::vector<TopicPartition> closed = (*found)->change->unmarked;
+  std::erase_if(closed, [this](const TopicPartition& name) {
+    return store_.find(name).open != nullptr || is_deleted(name);
+  });
+  return closed;
+}
+
+Error CoordinatorCore::blocked_error(const TxnMetadata& txn) const {
+  const std::vector<TopicPartition>& unmarked = txn.change->unmarked;
+  std::string cause = "the transaction log is unavailable";
+  if (!unmarked.empty()) {
+    cause = to_string(unmarked.front());
+    cause += store_.find(unmarked.front()).open ? " is unavailable or rejects its marker"
+                                                : " is not open";
+  }
+  return make_error(ErrorCode::kConcurrentTransactions, "cannot complete the transaction of \"" +
+                                                            txn.transactional_id + "\": " + cause);
+}
+
 /// The transaction stays decided. Requests that wait for its completion get a retriable error.
 void CoordinatorCore::block(TxnMetadata& txn) {
   Change& change = *txn.change;
   ONCELOG_ASSERT(!change.blocked && change.markers_in_flight == 0);
   change.blocked = true;
   blocked_.push_back(&txn);
-  const std::string cause = change.unmarked.empty() ? "the transaction log is unavailable"
-                                                    : to_string(change.unmarked.front()) +
-                                                          " is unavailable or rejects its marker";
-  const Error why =
-      make_error(ErrorCode::kConcurrentTransactions,
-                 "cannot complete the transaction of \"" + txn.transactional_id + "\": " + cause);
+  const Error why = blocked_error(txn);
   for (const Change::Waiter& waiter : std::exchange(change.waiters, {}))
     waiter(why);
 }

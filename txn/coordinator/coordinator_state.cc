@@ -109,11 +109,13 @@ std::uint64_t random_for_producer_ids(Io& io, std::string seed) {
 
 }  // namespace
 
-Result<LoadedState> load_coordinator_state(StoreCore& store, std::int32_t partitions) {
+Result<LoadedState> load_coordinator_state(StoreCore& store, const CoordinatorOptions& options) {
+  const std::int32_t partitions = options.partitions;
   LoadedState loaded;
   loaded.logs = std::vector<StateLog>(static_cast<std::size_t>(partitions));
   const Status opened = open_internal_logs(
-      store, kTransactionLogTopic, partitions, [&](const std::shared_ptr<LogCore>& log) -> Status {
+      store, kTransactionLogTopic, partitions, options.log_config,
+      [&](const std::shared_ptr<LogCore>& log) -> Status {
         const std::int32_t partition = log->name().partition;
         StateLog& state = loaded.logs[static_cast<std::size_t>(partition)];
         state.log = log;

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "oncelog/result.h"
+#include "oncelog/transaction_coordinator.h"
 #include "oncelog/types.h"
 
 #include "txn/log/log_core.h"
@@ -67,6 +68,6 @@ struct LoadedState {
 /// Opens the partitions of the transaction log, creates missing ones, and reads them all. Blocks.
 /// Returns kDamaged for a record that cannot be decoded, because a partial state could admit fenced
 /// producers, and kInvalidArgument if the stored logs do not match `partitions`.
-Result<LoadedState> load_coordinator_state(StoreCore& store, std::int32_t partitions);
+Result<LoadedState> load_coordinator_state(StoreCore& store, const CoordinatorOptions& options);
 
 }  // namespace oncelog

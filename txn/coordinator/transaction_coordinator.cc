@@ -38,7 +38,7 @@ Result<std::shared_ptr<TransactionCoordinator>> TransactionCoordinator::open(
                                 [&](Done done) { previous->wait_for_end(std::move(done)); }));
   }
   ONCELOG_TRY(store_core->watch(core));
-  Result<LoadedState> state = load_coordinator_state(*store_core, resolved.partitions);
+  Result<LoadedState> state = load_coordinator_state(*store_core, resolved);
   if (!state.ok()) {
     store_core->unwatch(*core);
     return std::move(state).error();

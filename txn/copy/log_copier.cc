@@ -12,6 +12,7 @@
 #include "storage/segment/file_names.h"
 #include "txn/checkpoint/derived_file_writer.h"
 #include "txn/segment/segment_files.h"
+#include "txn/state/settings_file.h"
 
 namespace oncelog {
 namespace {
@@ -146,7 +147,8 @@ Status LogCopier::copy_other_files(const SourceFiles& source) {
       std::exchange(other_files_version_, source.other_files_version) == source.other_files_version;
   const std::set<std::string> wanted(source.other_files.begin(), source.other_files.end());
   for (auto name = other_files_.begin(); name != other_files_.end();) {
-    if (are_current && wanted.contains(*name)) {
+    // The settings can be replaced at any time.
+    if (are_current && wanted.contains(*name) && *name != kSettingsFile) {
       ++name;
       continue;
     }

@@ -20,6 +20,19 @@ bool is_blank_listing(const std::vector<DirEntry>& entries) {
   });
 }
 
+Status check_store_exists(FileSystem& files, const std::vector<std::string>& data_dirs) {
+  Status unreadable;
+  for (const std::string& path : data_dirs) {
+    const Result<std::vector<DirEntry>> entries = files.list(path);
+    if (entries.ok() && !is_blank_listing(*entries)) return {};
+    if (!entries.ok() && entries.error().code != ErrorCode::kNotFound)
+      unreadable = entries.status();
+  }
+  ONCELOG_TRY(unreadable);
+  return make_error(ErrorCode::kNotFound, "there is no store in this directory")
+      .at(data_dirs.at(0));
+}
+
 void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
   ++data_dirs_;
   for (const DirEntry& entry : entries) {

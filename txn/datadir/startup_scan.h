@@ -20,6 +20,8 @@ namespace oncelog {
 
 /// Whether a listing shows no sign of use as a data directory, like an empty mount point.
 bool is_blank_listing(const std::vector<DirEntry>& entries);
+/// kNotFound if all of the directories are missing or blank.
+Status check_store_exists(FileSystem& files, const std::vector<std::string>& data_dirs);
 
 class StartupScan {
  public:

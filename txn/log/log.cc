@@ -157,6 +157,13 @@ Result<ScrubReport> scrub_in_background(LogCore& core, const ScrubOptions& optio
   return *std::move(report);
 }
 
+std::int64_t poll_deadline_ns(const LogCore& core, std::int64_t timeout_ms) {
+  constexpr std::int64_t kMillisecondNs = 1'000'000;
+  const std::int64_t now_ns = core.shard().io().clock().monotonic_ns();
+  const bool ends = timeout_ms >= 0 && timeout_ms < (kNoDeadline - now_ns) / kMillisecondNs;
+  return ends ? now_ns + timeout_ms * kMillisecondNs : kNoDeadline;
+}
+
 }  // namespace
 
 Log::Log(std::shared_ptr<LogCore> core, std::shared_ptr<StoreCore> store)
@@ -198,10 +205,33 @@ Result<TimestampOffset> Log::offset_for_timestamp(TimestampMs timestamp,
 }
 
 void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> ready) {
-  Shard& shard = core_->shard();
-  const Done reply = make_reply<Status>(shard, std::move(ready));
+  const auto done = [reply = make_reply<Status>(core_->shard(), std::move(ready))](
+                        const Result<WaitOutcome>& outcome) { reply(outcome.status()); };
   core_->route().post(
-      [core = core_, offset, isolation, reply] { core->when(offset, isolation, reply); });
+      [core = core_, poll = LongPoll{offset, isolation, done}] { core->when(poll); });
+}
+
+WaitId Log::when(Offset offset, Isolation isolation, std::int64_t timeout_ms,
+                 std::function<void(Result<WaitOutcome>)> done) {
+  const LongPoll poll{offset, isolation, make_reply(core_->shard(), std::move(done)),
+                      core_->next_wait_id(), poll_deadline_ns(*core_, timeout_ms)};
+  core_->route().post([core = core_, poll] { core->when(poll); });
+  return poll.id;
+}
+
+Result<WaitOutcome> Log::wait(Offset offset, Isolation isolation, std::int64_t timeout_ms) {
+  const std::int64_t deadline_ns = poll_deadline_ns(*core_, timeout_ms);
+  return wait_for<WaitOutcome>(core_->route(), [&](std::function<void(Result<WaitOutcome>)> done) {
+    core_->when({offset, isolation, std::move(done), core_->next_wait_id(), deadline_ns});
+  });
+}
+
+void Log::cancel_wait(WaitId id) {
+  if (id != 0) core_->route().post([core = core_, id] { core->cancel_waits(id, id); });
+}
+
+void Log::cancel_waits() {
+  core_->route().post([core = core_] { core->cancel_waits(1, UINT64_MAX); });
 }
 
 LogOffsets Log::offsets() const {

@@ -31,6 +31,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
               }),
       derived_files_(context()),
       sidecar_(context(), derived_files_),
+      settings_(context()),
       tail_(context()),
       roller_(context(), derived_files_, sidecar_, tail_),
       appender_(context(), derived_files_, sidecar_, tail_, roller_),
@@ -112,7 +113,7 @@ std::int64_t LogCore::tick() {
   if (lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended)) return kNextTick;
   if (!lifecycle_.is_open() || lifecycle_.read_only()) return kNoDeadline;
   const std::int64_t checkpoint_ns = checkpoint_scheduler_.tick(appender_.last_append_ns());
-  return std::min(checkpoint_ns, reaper_.tick());
+  return std::min({checkpoint_ns, retention_.tick(), reaper_.tick()});
 }
 
 Result<LogState> LogCore::state() const {
@@ -210,12 +211,24 @@ void LogCore::set_options(const LogOptions& options, Done done) {
     done(status);
     return;
   }
+  settings_.save(options, [this, options, done = std::move(done)](const Status& saved) {
+    if (!saved.ok()) return done(saved);
+    env_.check_settings(name(), options);
+    reconfigure(options, done);
+  });
+}
+
+void LogCore::reconfigure(const LogOptions& options, Done done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open);
+    return;
+  }
   const bool weaker = metadata_.options().durability == Durability::kDurable &&
                       (options.durability == Durability::kWritten ||
                        options.unsynced_bytes_max > metadata_.options().unsynced_bytes_max);
   if (weaker && !lifecycle_.read_only() && !lifecycle_.is_open()) {
     // A sidecar written now would describe data that is being truncated.
-    lifecycle_.defer([this, options, done = std::move(done)] { set_options(options, done); });
+    lifecycle_.defer([this, options, done = std::move(done)] { reconfigure(options, done); });
     return;
   }
   if (!weaker || lifecycle_.read_only()) {
@@ -364,7 +377,7 @@ void LogCore::write_final_files() {
 }
 
 void LogCore::finish_close(const Status& status) {
-  tail_.acks().fail_polls(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
+  tail_.polls().fail(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
   lifecycle_.transition(LogPhase::kClosed);
   tail_.publish();
   for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {

@@ -31,6 +31,7 @@
 #include "txn/append/segment_roller.h"
 #include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/final_files.h"
+#include "txn/checkpoint/settings_writer.h"
 #include "txn/checkpoint/sidecar_builder.h"
 #include "txn/log/close_group.h"
 #include "txn/log/log_destination.h"
@@ -75,6 +76,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Counts the reloads, in which appends that were not durable can be lost.
   std::uint64_t loads() const { return loads_; }
   std::uint64_t recoveries() const { return reloader_.recoveries(); }
+  WaitId next_wait_id() { return ++last_wait_id_; }
+  /// Makes the store compact this log whenever it has grown, whatever its compaction interval.
+  void keep_small() { is_kept_small_ = true; }
+  bool is_kept_small() const { return is_kept_small_; }
   DamageMonitor& damage() { return damage_; }
   Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const {
     return appender_.validate(std::move(bytes), append);
@@ -113,9 +118,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   SegmentWriter* stage_appends();
   void follow_journal() { tail_.writer().follow_journal(); }
   void roll(std::function<void(Result<Offset>)> done) { roller_.roll(std::move(done)); }
-  void when(Offset offset, Isolation isolation, Done ready) {
-    tail_.when(offset, isolation, std::move(ready));
-  }
+  void when(LongPoll poll) { tail_.when(std::move(poll)); }
+  void cancel_waits(WaitId first, WaitId last) { tail_.polls().cancel(first, last); }
   Result<Offset> set_high_watermark(Offset offset) {
     timer_.wake();
     return tail_.set_high_watermark(offset);
@@ -152,6 +156,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     compactor_.compact(run, done);
   }
   double compaction_wanted() const { return compactor_.compaction_wanted(); }
+  bool has_outgrown_live_state() const { return compactor_.has_outgrown_live_state(); }
   std::vector<SealedSegment> sealed_segments() const;
   /// Rewrites a sealed segment's indexes. kBusy if the segment was removed or the log is being
   /// changed.
@@ -179,6 +184,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   FinalFiles final_files() { return checkpoint_scheduler_.final_files(retention_.left_deleted()); }
   /// Returns the next deadline.
   std::int64_t tick();
+  void reconfigure(const LogOptions& options, Done done);
   void apply_options(const LogOptions& options);
   void write_final_files();
   void finish_close(const Status& status);
@@ -195,6 +201,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogReader reader_;
   DerivedFileWriter derived_files_;
   SidecarBuilder sidecar_;
+  SettingsWriter settings_;
   LogTail tail_;
   SegmentRoller roller_;
   Appender appender_;
@@ -205,6 +212,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Compactor compactor_;
   LogReloader reloader_;
   std::atomic<std::uint64_t> loads_{0};
+  std::atomic<WaitId> last_wait_id_{0};
+  std::atomic<bool> is_kept_small_{false};
   bool loaded_clean_ = false;
   bool closed_clean_ = false;
 };

@@ -443,7 +443,7 @@ void LogReloader::end_reload(const Status& status, const Done& done) {
     retry_at_ns_ = env_.clock->monotonic_ns() + kReloadRetryNs;
   } else {
     lifecycle_.latch_failure();
-    tail_.acks().fail_polls(lifecycle_.failure());
+    tail_.polls().fail(lifecycle_.failure());
     env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(lifecycle_.failure()));
   }
   done(status);

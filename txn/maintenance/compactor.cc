@@ -77,6 +77,18 @@ double Compactor::compaction_wanted() const {
   return range.overdue ? 1 + range.dirty_ratio() : range.dirty_ratio();
 }
 
+bool Compactor::has_outgrown_live_state() const {
+  constexpr std::int64_t kGrowthBytesMin = 1 << 20;
+  constexpr std::int64_t kRewritesPerByteMax = 8;
+  if (!lifecycle_.is_open() || lifecycle_.read_only() || !metadata_.options().cleanup_compact)
+    return false;
+  const std::int64_t active_bytes = segments_.active()->size();
+  if (segments_.all().size() == 1) return active_bytes >= kGrowthBytesMin;
+  const Cleanable range = cleanable();
+  return active_bytes + range.dirty_bytes >=
+         std::max(kGrowthBytesMin, range.clean_bytes / kRewritesPerByteMax);
+}
+
 Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) const {
   ONCELOG_TRY(lifecycle_.check_writable());
   if (!metadata_.options().cleanup_compact) {

@@ -81,6 +81,8 @@ class Compactor {
   Cleanable cleanable() const;
   /// The priority of a pass, for comparison with other logs; 0 if none is due.
   double compaction_wanted() const;
+  /// Whether enough was appended since the last pass to be worth a roll and another pass.
+  bool has_outgrown_live_state() const;
   /// The paths of the files that an unfinished pass was writing.
   std::vector<std::string> unfinished_files() const;
   /// Ends a pass in progress.

@@ -18,6 +18,10 @@ namespace {
 
 /// Limits the renames of one background task, because other tasks wait for its thread.
 constexpr std::size_t kSegmentsPerTask = 64;
+/// A program that deletes records continuously causes at most one roll or deletion in this time.
+constexpr std::int64_t kFreeDelayNs = 1'000'000'000;
+/// The active segment is rolled once it holds about this many bytes of deleted records.
+constexpr double kDeletedActiveBytesMax = 1 << 20;
 
 std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& deleted, Offset end,
                               Offset log_start, const LogOptions& options) {
@@ -146,6 +150,41 @@ void Retention::apply_retention(SegmentsDone done) {
       drop_segments(open ? deletable_segments() : 0, done);
     });
   });
+}
+
+bool Retention::has_deleted_segments() const {
+  return segments_.all().size() > 1 && segments_.all()[1]->base_offset() <= segments_.log_start();
+}
+
+/// Estimates the deleted bytes from the share of deleted offsets.
+bool Retention::should_roll_deleted() const {
+  const LogSegment& active = *segments_.active();
+  const Offset deleted = segments_.log_start() - active.base_offset();
+  if (deleted <= 0) return false;
+  const Offset all = std::max(deleted, active.next_offset() - active.base_offset());
+  const double share = static_cast<double>(deleted) / static_cast<double>(all);
+  return share * static_cast<double>(active.size()) >= kDeletedActiveBytesMax;
+}
+
+std::int64_t Retention::tick() {
+  if (is_freeing_ || !(has_deleted_segments() || should_roll_deleted()))
+    return free_at_ns_ = kNoDeadline;
+  const std::int64_t now_ns = env_.clock->monotonic_ns();
+  free_at_ns_ = std::min(free_at_ns_, now_ns + kFreeDelayNs);
+  if (now_ns < free_at_ns_) return free_at_ns_;
+  // What fails, or cannot be deleted yet, is found again by a later tick.
+  const auto on_end = [this, self = tasks_.keep_alive()](const auto&) {
+    is_freeing_ = false;
+    tasks_.check_idle();
+  };
+  is_freeing_ = true;
+  if (has_deleted_segments()) {
+    derived_files_.retry_seal();
+    drop_segments_below(segments_.log_start(), 0, on_end);
+  } else {
+    roller_.roll(on_end);
+  }
+  return free_at_ns_ = kNoDeadline;
 }
 
 void Retention::drop_segments(std::size_t count, SegmentsDone done) {

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 
 #include "oncelog/result.h"
@@ -39,11 +40,15 @@ class Retention {
   void apply_retention(SegmentsDone done);
   /// Returns the new log start offset.
   void delete_records(Offset offset, std::function<void(Result<Offset>)> done);
+  /// Frees the space of the records below the log start. Returns the next deadline.
+  std::int64_t tick();
   /// Whether a failed deletion may have left segments below the log start on disk.
   bool left_deleted() const { return left_deleted_; }
 
  private:
   bool is_expired(const LogSegment& segment, TimestampMs now_ms) const;
+  bool has_deleted_segments() const;
+  bool should_roll_deleted() const;
   Offset deletable_end() const;
   std::size_t deletable_segments() const;
   void drop_segments(std::size_t count, SegmentsDone done);
@@ -63,6 +68,8 @@ class Retention {
   FileReaper& reaper_;
 
   bool left_deleted_ = false;
+  std::int64_t free_at_ns_ = kNoDeadline;
+  bool is_freeing_ = false;
 };
 
 }  // namespace oncelog

@@ -10,6 +10,7 @@
 #include "recovery/plan/sidecar_match.h"
 #include "txn/offline/offline_reader.h"
 #include "txn/offline/offline_state.h"
+#include "txn/state/settings_file.h"
 
 namespace oncelog {
 namespace {
@@ -59,6 +60,11 @@ Result<OfflineLog> load_offline(const PartitionView& view, const PartitionDirect
 }
 
 }  // namespace
+
+Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
+                                                      const std::string& directory) {
+  return load_settings(files, directory);
+}
 
 PartitionInspector::PartitionInspector(FileSystem& files, std::shared_ptr<const OfflineLog> loaded)
     : files_(&files), loaded_(std::move(loaded)) {}

@@ -10,8 +10,10 @@
 
 #include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/partition_directory.h"
+#include "txn/datadir/catalog_file.h"
 #include "txn/records/name_partition.h"
 #include "txn/records/txn_log_records.h"
+#include "txn/state/settings_file.h"
 
 namespace oncelog {
 namespace {
@@ -77,10 +79,22 @@ void add_coordinator_partition(FileSystem& files, const std::string& path, std::
   }
 }
 
-/// A few consecutive partitions may be one broker's share of a larger topic.
-bool holds_whole_topic(const TransactionLogContents& log) {
+/// Whether the directory is all of a store that oncelog wrote. Several directories have catalogs.
+bool is_whole_store(FileSystem& files, const std::string& data_dir) {
+  const auto lacks = [&](std::string_view name) {
+    const Result<FileStat> found = files.stat(data_dir + '/' + std::string(name));
+    return !found.ok() && found.error().code == ErrorCode::kNotFound;
+  };
+  const std::string first = data_dir + '/' + std::string(kTransactionLogTopic) + "-0/";
+  return files.stat(first + std::string(kSettingsFile)).ok() && lacks(kCatalogFile) &&
+         lacks("__cluster_metadata-0");
+}
+
+/// A few consecutive partitions may be one broker's or one disk's share of a larger topic.
+bool holds_whole_topic(const TransactionLogContents& log, bool is_all_of_store) {
   const auto count = static_cast<std::int32_t>(log.partitions.size());
-  return log.errors.empty() && count >= kDefaultInternalPartitions &&
+  return log.errors.empty() &&
+         (count >= kDefaultInternalPartitions || (count == 1 && is_all_of_store)) &&
          log.partitions.back() == count - 1 &&
          std::ranges::adjacent_find(log.partitions) == log.partitions.end() &&
          std::ranges::all_of(log.entries, [&](const TransactionLogEntry& entry) {
@@ -145,7 +159,8 @@ Result<TransactionLogContents> read_transaction_log(FileSystem& files,
   }
   std::ranges::sort(out.partitions);
   std::ranges::sort(out.entries, {}, &TransactionLogEntry::transactional_id);
-  out.complete = holds_whole_topic(out);
+  out.complete =
+      holds_whole_topic(out, data_dirs.size() == 1 && is_whole_store(files, data_dirs[0]));
   return out;
 }
 

@@ -109,7 +109,8 @@ class OffsetStoreCore {
 Status OffsetStoreCore::open() {
   logs_.resize(static_cast<std::size_t>(options_.partitions));
   return open_internal_logs(
-      *store_, kOffsetsLogTopic, options_.partitions, [this](const std::shared_ptr<LogCore>& core) {
+      *store_, kOffsetsLogTopic, options_.partitions, options_.log_config,
+      [this](const std::shared_ptr<LogCore>& core) {
         const std::int32_t partition = core->name().partition;
         std::unique_ptr<OffsetLog>& log = logs_[static_cast<std::size_t>(partition)];
         log = std::make_unique<OffsetLog>(core, store_);

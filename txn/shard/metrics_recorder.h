@@ -14,7 +14,7 @@
 namespace oncelog {
 
 /// The number of StoreEvent::Kind values, which index the event counters.
-inline constexpr std::size_t kStoreEventKinds = 12;
+inline constexpr std::size_t kStoreEventKinds = 13;
 
 class LatencyRecorder {
  public:

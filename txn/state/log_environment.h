@@ -38,6 +38,8 @@ struct LogEnvironment : LogPlacement {
   FileSystem* files = nullptr;
   Clock* clock = nullptr;
   std::function<void(StoreEvent::Kind, const TopicPartition&, std::string)> notify;
+  /// Called with the options of a log that was opened or reconfigured.
+  std::function<void(const TopicPartition&, const LogOptions&)> check_settings;
 };
 
 }  // namespace oncelog

@@ -54,6 +54,13 @@ constexpr std::array kNumbers{
 };
 
 constexpr std::string_view kDirtyRatio = "min.cleanable.dirty.ratio";
+constexpr std::string_view kCompressionLevel = "compression.level";
+constexpr std::string_view kProducersMax = "producers.max";
+constexpr std::array<std::pair<std::string_view, Codec>, 5> kCodecs{{{"uncompressed", Codec::kNone},
+                                                                     {"gzip", Codec::kGzip},
+                                                                     {"snappy", Codec::kSnappy},
+                                                                     {"lz4", Codec::kLz4},
+                                                                     {"zstd", Codec::kZstd}}};
 
 /// Kafka settings that are accepted but have no effect on a log.
 constexpr std::array<std::string_view, 11> kIgnored{"compression.gzip.level",
@@ -74,13 +81,23 @@ Result<bool> parse_bool(std::string_view name, const std::string& value) {
   return bad_option(name, value, "true or false");
 }
 
-Status set_number(LogOptions& options, const NumberOption& option, const std::string& value) {
-  std::int64_t number = 0;
+template <class Integer>
+Status parse_option_integer(std::string_view name, const std::string& value, Integer& number) {
   const char* end = value.data() + value.size();
   const auto parsed = std::from_chars(value.data(), end, number);
-  if (parsed.ec != std::errc{} || parsed.ptr != end) {
-    return bad_option(option.name, '"' + value + '"', "an integer");
-  }
+  if (parsed.ec == std::errc{} && parsed.ptr == end) return {};
+  return bad_option(name, '"' + value + '"', "an integer");
+}
+
+/// The shortest text that parses back to `ratio`. std::to_string would depend on the locale.
+std::string ratio_text(double ratio) {
+  std::array<char, 32> text{};
+  return {text.data(), std::to_chars(text.data(), text.data() + text.size(), ratio).ptr};
+}
+
+Status set_number(LogOptions& options, const NumberOption& option, const std::string& value) {
+  std::int64_t number = 0;
+  ONCELOG_TRY(parse_option_integer(option.name, value, number));
   if (number < option.min || number > option.max) {
     return bad_option(option.name, value,
                       std::to_string(option.min) + ".." + std::to_string(option.max));
@@ -120,12 +137,6 @@ Status set_cleanup(LogOptions& options, const std::string& value) {
 }
 
 Status set_compression(LogOptions& options, const std::string& value) {
-  static constexpr std::array<std::pair<std::string_view, Codec>, 5> kCodecs{
-      {{"uncompressed", Codec::kNone},
-       {"gzip", Codec::kGzip},
-       {"snappy", Codec::kSnappy},
-       {"lz4", Codec::kLz4},
-       {"zstd", Codec::kZstd}}};
   if (value == "producer") {
     options.compression.reset();
     return {};
@@ -153,6 +164,9 @@ Status set_option(LogOptions& options, const std::string& name, const std::strin
     if (name == option.name) return set_number(options, option, value);
   }
   if (name == kDirtyRatio) return set_dirty_ratio(options, value);
+  if (name == kCompressionLevel)
+    return parse_option_integer(name, value, options.compression_level);
+  if (name == kProducersMax) return parse_option_integer(name, value, options.producers_max);
   if (name == "cleanup.policy") return set_cleanup(options, value);
   if (name == "compression.type") return set_compression(options, value);
   if (name == "message.timestamp.type") return set_timestamp_type(options, value);
@@ -197,11 +211,7 @@ Status validate(const LogOptions& options) {
     }
   }
   const double ratio = options.min_cleanable_dirty_ratio;
-  if (!(ratio >= 0 && ratio <= 1)) {
-    std::array<char, 32> text{};  // std::to_string would depend on the locale
-    char* const end = std::to_chars(text.data(), text.data() + text.size(), ratio).ptr;
-    return bad_option(kDirtyRatio, std::string(text.data(), end), "0..1");
-  }
+  if (!(ratio >= 0 && ratio <= 1)) return bad_option(kDirtyRatio, ratio_text(ratio), "0..1");
   if (options.min_compaction_lag_ms > options.max_compaction_lag_ms) {
     return bad_option("min.compaction.lag.ms", std::to_string(options.min_compaction_lag_ms),
                       "at most max.compaction.lag.ms");
@@ -219,6 +229,25 @@ Status apply_config(LogOptions& options, const std::map<std::string, std::string
   ONCELOG_TRY(validate(changed));
   options = changed;
   return {};
+}
+
+std::map<std::string, std::string> stored_config(const LogOptions& options) {
+  std::map<std::string, std::string> config;
+  for (const NumberOption& option : kNumbers)
+    config.emplace(option.name, std::to_string(options.*option.member));
+  config.emplace(kDirtyRatio, ratio_text(options.min_cleanable_dirty_ratio));
+  config.emplace(kCompressionLevel, std::to_string(options.compression_level));
+  config.emplace(kProducersMax, std::to_string(options.producers_max));
+  std::string& policy = config["cleanup.policy"];
+  if (options.cleanup_compact) policy = "compact";
+  if (options.cleanup_delete) policy += policy.empty() ? "delete" : ",delete";
+  std::string& compression = config["compression.type"] = "producer";
+  for (const auto& [name, codec] : kCodecs) {
+    if (options.compression == codec) compression = name;
+  }
+  config["message.timestamp.type"] =
+      options.timestamp_type == TimestampType::kCreateTime ? "CreateTime" : "LogAppendTime";
+  return config;
 }
 
 }  // namespace oncelog

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
 
 namespace oncelog {
 namespace {
@@ -12,6 +14,7 @@ namespace {
 constexpr std::int64_t kNsPerMs = 1'000'000;
 constexpr std::size_t kLogsPerTick = 16;
 constexpr std::size_t kCompactionChecksPerTick = 256;  // a check does no I/O
+constexpr std::int64_t kShrinkRetryNs = 5'000'000'000;
 
 }  // namespace
 
@@ -27,6 +30,7 @@ void Housekeeping::tick(const LogRegistry& logs) {
   advance(retention_, logs,
           [](LogCore& log) { log.apply_retention([](const Result<std::size_t>&) {}); });
   advance(expiry_, logs, [](LogCore& log) { static_cast<void>(log.expire_producers()); });
+  if (!run_) shrink_internal_log(logs);
   if (!run_) {
     advance(compaction_, logs, [this](LogCore& log) {
       const double priority = log.compaction_wanted();
@@ -59,6 +63,26 @@ void Housekeeping::advance(Round& round, const LogRegistry& logs,
   }
 }
 
+/// Rolls one internal log that has outgrown its live state, and starts a pass over it.
+void Housekeeping::shrink_internal_log(const LogRegistry& logs) {
+  if (clock_.monotonic_ns() < next_shrink_ns_) return;
+  for (const std::string_view topic : {kOffsetsLogTopic, kTransactionLogTopic}) {
+    for (const std::shared_ptr<LogCore>& log : logs.cores_of(topic)) {
+      if (!log->is_kept_small() || !log->route().is_here() || !log->has_outgrown_live_state())
+        continue;
+      log_ = log;
+      run_ = std::make_shared<CompactionRun>(CompactionOptions{});
+      stepping_ = true;
+      log->roll([this](const Result<Offset>& rolled) {
+        const Result<CompactionStep> outcome =
+            rolled.ok() ? Result<CompactionStep>(CompactionStep{}) : rolled.error();
+        shard_.dispatch([this, outcome] { end_step(outcome); });
+      });
+      return;
+    }
+  }
+}
+
 void Housekeeping::compact_next() {
   run_.reset();
   log_.reset();
@@ -88,6 +112,9 @@ void Housekeeping::end_step(const Result<CompactionStep>& outcome) {
   // A pass may not have covered the whole log, and other logs may have become due meanwhile.
   if (outcome.ok() && outcome->result.cleaned_to > outcome->result.cleaned_from)
     compaction_.is_urgent = true;
+  const bool is_stuck = !outcome.ok() || (outcome->done && outcome->result.cleaned_to <=
+                                                               outcome->result.cleaned_from);
+  if (is_stuck && log_->is_kept_small()) next_shrink_ns_ = clock_.monotonic_ns() + kShrinkRetryNs;
   if (!outcome.ok() || outcome->done) compact_next();
   if (!run_ || wait_ns > 0) return;
   // Posts twice, so that operations waiting for the log to be idle run first and are not starved.

@@ -2,6 +2,7 @@
 //
 // A round over all logs is spread over many ticks, a few logs at a time. One round queues all
 // logs that are due for compaction. They are compacted one at a time, the dirtiest first.
+// The internal topics need no round: each tick checks whether one of their logs has grown.
 // THREADS  the shard's driver.
 #pragma once
 
@@ -41,6 +42,7 @@ class Housekeeping {
 
   void advance(Round& round, const LogRegistry& logs,
                const std::function<void(LogCore&)>& task) const;
+  void shrink_internal_log(const LogRegistry& logs);
   void compact_next();
   void step();
   void end_step(const Result<CompactionStep>& outcome);
@@ -56,6 +58,7 @@ class Housekeeping {
   std::shared_ptr<CompactionRun> run_;
   bool stepping_ = false;
   std::int64_t next_step_ns_ = 0;
+  std::int64_t next_shrink_ns_ = 0;  // later after a pass that failed
 };
 
 }  // namespace oncelog

@@ -12,8 +12,26 @@ namespace {
 
 constexpr std::int64_t kSegmentBytes = 100 << 20;
 
-Status set_internal_options(LogCore& log) {
-  LogOptions options = internal_log_options();
+/// Compacted and uncompressed, as in Kafka. A record is acknowledged only when it is durable.
+Result<LogOptions> internal_log_options(std::string_view topic,
+                                        const std::map<std::string, std::string>& config) {
+  LogOptions options;
+  options.segment_bytes = kSegmentBytes;
+  options.cleanup_delete = false;
+  options.cleanup_compact = true;
+  options.compression = Codec::kNone;
+  // The store's own readers start over after a pass, so they cannot miss a tombstone or a marker.
+  options.delete_retention_ms = 0;
+  options.file_delete_delay_ms = 0;
+  if (Status applied = apply_config(options, config); !applied.ok())
+    return std::move(applied).error().at(std::string(topic));
+  if (!options.cleanup_delete && options.compression == Codec::kNone) return options;
+  return make_error(ErrorCode::kInvalidArgument,
+                    "log_config cannot change cleanup.policy or compression.type")
+      .at(std::string(topic));
+}
+
+Status set_internal_options(LogCore& log, LogOptions options) {
   options.segment_index_bytes = log.options().segment_index_bytes;
   const Status set =
       wait_for_status(log.route(), [&](Done done) { log.set_options(options, std::move(done)); });
@@ -21,15 +39,16 @@ Status set_internal_options(LogCore& log) {
   return {};
 }
 
-Status open_all(StoreCore& store, const std::vector<TopicPartition>& names) {
+Status open_all(StoreCore& store, const std::vector<TopicPartition>& names,
+                const LogOptions& options) {
   std::vector<TopicPartition> to_open;
   for (const TopicPartition& name : names) {
-    if (const StoreCore::Presence found = store.find(name); found.open != nullptr) {
-      ONCELOG_TRY(set_internal_options(*found.open));
+    if (const StoreCore::Presence found = store.find_unborrowed(name); found.open != nullptr) {
+      ONCELOG_TRY(set_internal_options(*found.open, options));
     }
-    if (store.find(name).open == nullptr) to_open.push_back(name);
+    if (store.find_unborrowed(name).open == nullptr) to_open.push_back(name);
   }
-  const auto options_of = [](const TopicPartition&) { return internal_log_options(); };
+  const auto options_of = [&options](const TopicPartition&) { return options; };
   for (OpenOutcome& outcome : store.open_logs(to_open, options_of)) {
     if (!outcome.log.ok()) return std::move(outcome.log).error();
   }
@@ -62,24 +81,19 @@ std::int32_t stored_partition_count(const std::vector<LogSummary>& logs, std::st
 std::int32_t resolve_partition_count(const Store& store, std::string_view topic,
                                      std::int32_t requested) {
   if (requested != kPartitionsFromDirectory) return requested;
-  const std::int32_t stored =
-      stored_partition_count(store.logs(), topic, kDefaultInternalPartitions);
-  if (!StoreCore::of(store)->has_unavailable_directory()) return stored;
+  const std::vector<LogSummary> logs = store.logs();
+  const std::int32_t stored = stored_partition_count(logs, topic, kDefaultInternalPartitions);
+  const bool is_new = std::ranges::none_of(
+      logs, [topic](const LogSummary& log) { return log.name.topic == topic; });
+  if (!StoreCore::of(store)->has_unavailable_directory()) return is_new ? 1 : stored;
   // The highest partitions may be stored there. No log can be created meanwhile.
   return std::max(stored, kDefaultInternalPartitions);
 }
 
-LogOptions internal_log_options() {
-  LogOptions options;
-  options.segment_bytes = kSegmentBytes;
-  options.cleanup_delete = false;
-  options.cleanup_compact = true;
-  options.compression = Codec::kNone;
-  return options;
-}
-
 Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t partitions,
+                          const std::map<std::string, std::string>& config,
                           const std::function<Status(const std::shared_ptr<LogCore>&)>& load) {
+  ONCELOG_TRY_ASSIGN(const LogOptions options, internal_log_options(topic, config));
   std::vector<TopicPartition> present;
   std::vector<TopicPartition> missing;
   for (const LogSummary& log : store.logs()) {
@@ -99,8 +113,9 @@ Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t
     highest.push_back(std::move(missing.back()));
     missing.pop_back();
   }
+  std::vector<std::shared_ptr<LogCore>> loaded;
   for (const std::vector<TopicPartition>& names : {present, highest, missing}) {
-    ONCELOG_TRY(open_all(store, names));
+    ONCELOG_TRY(open_all(store, names, options));
     for (const TopicPartition& name : names) {
       const std::shared_ptr<LogCore> log = store.find(name).open;
       if (log == nullptr) return make_error(ErrorCode::kNotOpen, "the store was closed");
@@ -110,8 +125,11 @@ Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t
             wait_for_status(log->route(), [&log](const Done& done) { log->make_durable(done); }));
       }
       ONCELOG_TRY(load(log));
+      loaded.push_back(log);
     }
   }
+  for (const std::shared_ptr<LogCore>& log : loaded)
+    log->keep_small();
   return {};
 }
 

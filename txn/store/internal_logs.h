@@ -3,7 +3,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -32,16 +34,13 @@ std::int32_t stored_partition_count(const std::vector<LogSummary>& logs, std::st
 std::int32_t resolve_partition_count(const Store& store, std::string_view topic,
                                      std::int32_t requested);
 
-/// Kafka's settings for these topics: compacted and uncompressed. A record is acknowledged only
-/// when it is durable.
-LogOptions internal_log_options();
-
 /// Opens or creates the partitions 0 to `partitions` - 1 of a topic and calls `load` with each.
 /// Existing partitions are loaded first, so none is created if `load` finds that they were written
 /// for a different partition count. Logs that are already open, as after `Store::open_logs`, get
 /// the required options, and a failed one is reopened. kInvalidArgument if the topic has more
-/// partitions.
+/// partitions, or if `config`, which changes those options, is invalid.
 Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t partitions,
+                          const std::map<std::string, std::string>& config,
                           const std::function<Status(const std::shared_ptr<LogCore>&)>& load);
 
 }  // namespace oncelog

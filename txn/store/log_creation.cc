@@ -10,6 +10,7 @@
 #include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/partition_directory.h"
+#include "txn/state/settings_file.h"
 
 namespace oncelog {
 namespace {
@@ -39,6 +40,10 @@ Status stage_new_directory(Io& io, const DataDir& data_dir, bool shares_syncs,
   directory.path = path;
   for (const std::string& empty : {std::string(kLeaderEpochFile), file_name(FileKind::kLog, 0)})
     ONCELOG_TRY(files.open(path + '/' + empty, OpenMode::kCreateExclusive).status());
+  if (!directory.settings.empty()) {
+    ONCELOG_TRY(write_file(files, path + '/' + std::string(kSettingsFile), directory.settings,
+                           !shares_syncs));
+  }
   // Kafka loads a `-delete` directory before removing it, so even here the file must not be torn.
   const std::string name(kPartitionMetadataFile);
   const std::string text = encode_partition_metadata(directory.topic_id);

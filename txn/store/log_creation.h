@@ -22,8 +22,9 @@ namespace oncelog {
 struct NewDirectory {
   TopicPartition name;
   Uuid topic_id;
-  std::string path = {};   ///< its latest path; empty if it was never created
-  bool is_placed = false;  ///< it has its final name, durably only if `status` is ok
+  std::vector<std::byte> settings;  ///< the contents of its settings file; empty: none
+  std::string path = {};            ///< its latest path; empty if it was never created
+  bool is_placed = false;           ///< it has its final name, durably only if `status` is ok
   Status status = {};
 };
 

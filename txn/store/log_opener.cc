@@ -14,7 +14,9 @@
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
+#include "txn/checkpoint/settings_writer.h"
 #include "txn/datadir/legacy_move_markers.h"
+#include "txn/state/settings_file.h"
 #include "txn/store/log_creation.h"
 #include "txn/store/log_deletion.h"
 #include "txn/store/loss_report.h"
@@ -61,38 +63,47 @@ struct LogOpener::Opening {
   LogOptions options;
   RegisteredLog log;
   std::optional<Uuid> topic_id;
+  bool uses_stored_settings = false;
+  bool has_new_settings = false;  // they differ from the stored ones, and replace them
   DataDir* create_in = nullptr;
   bool defers_syncs = false;
-  bool was_clean = false;              // the clean-shutdown marker covers it
-  bool is_unsynced = false;            // the result of recovery is not durable yet
-  bool has_temporary_sidecar = false;  // it still has to be renamed
+  bool was_clean = false;                              // the clean-shutdown marker covers it
+  bool is_unsynced = false;                            // the result of recovery is not durable yet
+  std::vector<std::string_view> temporary_files = {};  // they still have to be renamed
+  bool has_renamed_files = false;
   std::int64_t lost_offsets = 0;
   Status status = {};
 };
 
 LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories,
-                     LogRegistry& registry, const EventSink& events, std::uint32_t threads)
+                     LogRegistry& registry, const EventSink& events, const StoreOptions& options)
     : io_(io),
       environment_(std::move(environment)),
       directories_(directories),
       registry_(registry),
       events_(events),
-      threads_(threads) {}
+      options_(options) {}
 
-LogOpener::Opened LogOpener::open(const TopicPartition& name, const LogOptions& options) const {
-  ONCELOG_TRY_ASSIGN(Opening opening, begin({name, options}, Mode::kOpenOrCreate));
+LogOpener::Opened LogOpener::open(const Request& wanted, Mode mode) const {
+  ONCELOG_ASSERT(mode != Mode::kCreate);
+  ONCELOG_TRY_ASSIGN(Opening opening, begin(wanted, mode));
   opening.status = finish_earlier_operations(opening);
-  if (opening.status.ok() && !opening.log.exists()) opening.status = create(opening);
+  if (opening.status.ok() && !opening.log.exists()) {
+    opening.status =
+        mode == Mode::kOpen
+            ? make_error(ErrorCode::kNotFound, "no such log").at(to_string(wanted.name))
+            : create(opening);
+  }
   if (opening.status.ok()) record_new_logs(*opening.log.location.data_dir, {&opening, 1});
   if (opening.status.ok()) opening.status = check_and_load(opening);
   return finish(opening);
 }
 
-std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<NewLog>& wanted,
+std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& wanted,
                                                    Mode mode) const {
   std::vector<Status> claims;
   std::vector<Opening> openings;
-  for (const NewLog& log : wanted) {
+  for (const Request& log : wanted) {
     Result<Opening> opening = begin(log, mode);
     claims.push_back(opening.status());
     if (opening.ok()) openings.push_back(std::move(opening).value());
@@ -108,17 +119,20 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<NewLog>& wa
   // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
   const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
   const SyncBatches batches = shares_syncs ? begin_sync_batches(openings) : SyncBatches();
-  parallel_for(io_, threads_, openings.size(), [&](std::size_t i) {
+  parallel_for(io_, options_.recovery_threads, openings.size(), [&](std::size_t i) {
     openings[i].defers_syncs = batches.contains(openings[i].log.location.data_dir);
     if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
   });
   sync_file_systems(openings, &Opening::is_unsynced, batches);
   for (Opening& opening : openings) {
-    if (!opening.has_temporary_sidecar || !opening.status.ok()) continue;
-    opening.status =
-        place_file(*environment_.files, opening.log.location.directory, std::string(kSidecarFile));
+    for (const std::string_view file : opening.temporary_files) {
+      if (!opening.status.ok()) break;
+      opening.status =
+          place_file(*environment_.files, opening.log.location.directory, std::string(file));
+      opening.has_renamed_files = true;
+    }
   }
-  sync_file_systems(openings, &Opening::has_temporary_sidecar, batches);
+  sync_file_systems(openings, &Opening::has_renamed_files, batches);
   std::vector<Opened> results;
   results.reserve(claims.size());
   std::size_t next = 0;
@@ -127,8 +141,9 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<NewLog>& wa
   return results;
 }
 
-Result<LogOpener::Opening> LogOpener::begin(const NewLog& wanted, Mode mode) const {
-  ONCELOG_TRY(validate(wanted.options));
+Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) const {
+  const LogOptions options = wanted.options.value_or(LogOptions());
+  ONCELOG_TRY(validate(options));
   ONCELOG_TRY(check_log_name(wanted.name));
   std::optional<Uuid> topic_id;
   if (!wanted.topic_id.empty()) {
@@ -143,7 +158,7 @@ Result<LogOpener::Opening> LogOpener::begin(const NewLog& wanted, Mode mode) con
   }
   ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_open(wanted.name, mode == Mode::kCreate));
   log.is_damaged = false;
-  return Opening{wanted.name, wanted.options, std::move(log), topic_id};
+  return Opening{wanted.name, options, std::move(log), topic_id, !wanted.options};
 }
 
 /// Completes or cleans up a failed deletion, creation or move of this name.
@@ -205,13 +220,15 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
   return {};
 }
 
-void LogOpener::create_all_in(DataDir& data_dir, std::vector<Opening>& openings) const {
+void LogOpener::create_all_in(DataDir& data_dir, std::span<Opening> openings) const {
   Clock& clock = *environment_.clock;
   std::vector<NewDirectory> created;
   for (const Opening& opening : openings) {
     if (opening.create_in != &data_dir) continue;
     const Uuid generated = make_uuid(data_dir.path(), clock.wall_ms(), clock.monotonic_ns());
-    created.push_back({opening.name, opening.topic_id.value_or(generated)});
+    created.push_back(
+        {opening.name, opening.topic_id.value_or(generated),
+         options_.maintenance ? std::vector<std::byte>() : encode_settings(opening.options)});
   }
   if (created.empty()) return;
   create_partition_directories(io_, *environment_.shared_sync, data_dir, created);
@@ -233,8 +250,10 @@ Status LogOpener::check_and_load(Opening& opening) const {
   ONCELOG_TRY(resolve_legacy_move_source(
       *environment_.files, opening.log.location.directory,
       [this](const std::string& path) { return directories_.find_online(path).ok(); }));
+  ONCELOG_TRY(read_settings(opening));
   // Recovery is restartable at every step, so it can be repeated with space from the reserve.
-  return data_dir.reserve().run(Reserve::Use::kLog, [&] { return load(opening); });
+  ONCELOG_TRY(data_dir.reserve().run(Reserve::Use::kLog, [&] { return load(opening); }));
+  return opening.log.is_damaged ? Status{} : save_settings(opening);
 }
 
 Status LogOpener::create(Opening& opening) const {
@@ -242,15 +261,18 @@ Status LogOpener::create(Opening& opening) const {
   if (directories_.data_dirs().size() > 1) log_counts = registry_.count_by_directory();
   ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
                      directories_.choose_for_new_log(std::move(log_counts)));
-  // Checkpoints may remain of an earlier log of this name that was not deleted completely.
-  ONCELOG_TRY(data_dir->forget(opening.name));
-  const LogLocation location{data_dir, data_dir->path() + '/' + to_string(opening.name)};
-  const Status made = environment_.files->make_directory(location.directory);
-  if (!made.ok() && made.error().code != ErrorCode::kAlreadyExists) return made.error();
-  bool is_adopted = false;
-  if (!made.ok()) {
-    ONCELOG_TRY_ASSIGN(is_adopted, has_partition_files(*environment_.files, location.directory));
+  const LogLocation location{data_dir, partition_path(*data_dir, opening.name)};
+  if (const Result<FileStat> found = environment_.files->stat(location.directory); !found.ok()) {
+    if (found.error().code != ErrorCode::kNotFound) return found.error();
+    opening.create_in = data_dir;
+    create_all_in(*data_dir, {&opening, 1});
+    return opening.status;
   }
+  // The directory has appeared since the store was opened. Checkpoints may remain of an earlier log
+  // of this name that was not deleted completely.
+  ONCELOG_TRY(data_dir->forget(opening.name));
+  ONCELOG_TRY_ASSIGN(const bool is_adopted,
+                     has_partition_files(*environment_.files, location.directory));
   if (is_adopted) {
     opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
     // It may be the backup of a log that was deleted here, whose entries are still in the journal.
@@ -260,9 +282,53 @@ Status LogOpener::create(Opening& opening) const {
   }
   Status initialised = is_adopted ? environment_.files->sync_directory(data_dir->path())
                                   : initialise_partition_directory(io_, location);
-  if (initialised.ok() || made.ok()) opening.log.location = location;
-  opening.log.is_deleting = !initialised.ok() && made.ok();
+  if (initialised.ok()) opening.log.location = location;
   return initialised;
+}
+
+/// Takes the stored settings, or finds out whether the given ones differ from them.
+Status LogOpener::read_settings(Opening& opening) const {
+  if (!opening.uses_stored_settings && options_.maintenance) return {};
+  const Result<std::optional<LogOptions>> read =
+      load_settings(*environment_.files, opening.log.location.directory);
+  const bool is_replaced =
+      !read.ok() && read.error().code == ErrorCode::kDamaged && !opening.uses_stored_settings;
+  if (!is_replaced) ONCELOG_TRY(read.status());
+  const std::optional<LogOptions> stored = read.ok() ? *read : std::nullopt;
+  if (opening.uses_stored_settings) {
+    opening.options = stored.value_or(LogOptions());
+    return {};
+  }
+  opening.has_new_settings = !stored || stored_config(*stored) != stored_config(opening.options);
+  if (stored && !stored->cleanup_delete && opening.options.cleanup_delete) {
+    events_.emit(StoreEvent::Kind::kWarning, opening.name,
+                 "the given options replace the stored cleanup.policy=compact, so retention can "
+                 "delete this log's records; open it without options to keep the stored settings");
+  }
+  // An earlier attempt may have renamed the file without making that durable.
+  opening.has_new_settings = opening.has_new_settings || opening.log.has_unsynced_settings;
+  return {};
+}
+
+/// A full disk does not fail the open, because a shorter retention is how space is freed.
+Status LogOpener::save_settings(Opening& opening) const {
+  if (!opening.has_new_settings) return {};
+  FileSystem& files = *environment_.files;
+  const std::string& directory = opening.log.location.directory;
+  const std::string file(kSettingsFile);
+  const std::vector<std::byte> bytes = encode_settings(opening.options);
+  opening.log.has_unsynced_settings = true;
+  Status saved = opening.log.location.data_dir->reserve().run(Reserve::Use::kLog, [&] {
+    return opening.defers_syncs ? prepare_file(files, directory, file, bytes)
+                                : replace_file(files, directory, file, bytes);
+  });
+  if (saved.ok() && opening.defers_syncs) {
+    opening.temporary_files.push_back(kSettingsFile);
+    opening.is_unsynced = true;
+  }
+  if (saved.ok() || saved.error().code != ErrorCode::kDiskFull) return saved;
+  events_.emit(StoreEvent::Kind::kWarning, opening.name, describe_unstored_settings(saved.error()));
+  return {};
 }
 
 Result<LoadedLog> LogOpener::recover(Opening& opening) const {
@@ -310,6 +376,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
 }
 
 Status LogOpener::load(Opening& opening) const {
+  opening.temporary_files.clear();  // of an earlier attempt
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, recover(opening));
   opening.is_unsynced = opening.is_unsynced || loaded.unsynced;
   if (loaded.report.verdict == Verdict::kDamage) {
@@ -343,7 +410,7 @@ Status LogOpener::load(Opening& opening) const {
 
   const std::vector<std::byte> sidecar = encode_sidecar(core.make_sidecar());
   const std::string file(kSidecarFile);
-  opening.has_temporary_sidecar = opening.is_unsynced;
+  if (opening.is_unsynced) opening.temporary_files = {kSidecarFile};
   return opening.is_unsynced ? prepare_file(*environment_.files, directory, file, sidecar)
                              : replace_file(*environment_.files, directory, file, sidecar);
 }
@@ -379,6 +446,8 @@ void LogOpener::sync_file_systems(std::vector<Opening>& openings, bool Opening::
 
 LogOpener::Opened LogOpener::finish(Opening& opening) const {
   if (opening.status.ok()) {
+    opening.log.has_unsynced_settings = false;
+    environment_.check_settings(opening.name, opening.options);
     // Formatting the reports of thousands of logs takes measurable time.
     events_.emit(StoreEvent::Kind::kRecovered, opening.name,
                  events_.has_listener() ? to_string(opening.log.core->report()) : std::string());

@@ -6,6 +6,7 @@
 //
 // INVARIANTS
 //   I11  A log is returned only when it, and a sidecar that covers it, are durable.
+//   A new log appears together with its settings.
 //   A new sidecar gets its final name only after the data that it covers is durable.
 // THREADS  any thread outside a callback; all functions block. It has no mutable state.
 #pragma once
@@ -14,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -33,26 +35,33 @@ class LogOpener {
   using Opened = Result<std::shared_ptr<LogCore>>;
   using OptionsOf = std::function<LogOptions(const TopicPartition&)>;
   enum class Mode : std::uint8_t { kOpen, kOpenOrCreate, kCreate };
+  struct Request {
+    TopicPartition name;
+    std::optional<LogOptions> options = {};  ///< empty: the stored settings
+    std::string topic_id = {};
+  };
 
   /// Borrows the references. Each log gets a copy of `environment` with its own placement.
   LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories, LogRegistry& registry,
-            const EventSink& events, std::uint32_t threads);
+            const EventSink& events, const StoreOptions& options);
 
-  /// Creates the log if it is missing. Errors: see Store::open_log.
-  Opened open(const TopicPartition& name, const LogOptions& options) const;
+  /// Errors: see Store::open_log. REQUIRES: `mode` is not kCreate.
+  Opened open(const Request& wanted, Mode mode) const;
   /// Returns one result per log, in order.
-  std::vector<Opened> open_all(const std::vector<NewLog>& wanted, Mode mode) const;
+  std::vector<Opened> open_all(const std::vector<Request>& wanted, Mode mode) const;
 
  private:
   struct Opening;
-  Result<Opening> begin(const NewLog& wanted, Mode mode) const;
+  Result<Opening> begin(const Request& wanted, Mode mode) const;
   Status finish_earlier_operations(Opening& opening) const;
   void record_new_logs(DataDir& data_dir, std::span<Opening> openings) const;
   Status choose_directory(Opening& opening, Mode mode,
                           std::map<const DataDir*, std::size_t>& log_counts) const;
-  void create_all_in(DataDir& data_dir, std::vector<Opening>& openings) const;
+  void create_all_in(DataDir& data_dir, std::span<Opening> openings) const;
   Status check_and_load(Opening& opening) const;
   Status create(Opening& opening) const;
+  Status read_settings(Opening& opening) const;
+  Status save_settings(Opening& opening) const;
   Result<LoadedLog> recover(Opening& opening) const;
   Status load(Opening& opening) const;
   /// Has no entry for a data directory whose files must be synced individually.
@@ -67,7 +76,7 @@ class LogOpener {
   DataDirSet& directories_;
   LogRegistry& registry_;
   const EventSink& events_;
-  const std::uint32_t threads_;
+  const StoreOptions& options_;
 };
 
 }  // namespace oncelog

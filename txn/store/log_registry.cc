@@ -135,6 +135,22 @@ std::vector<std::shared_ptr<LogCore>> LogRegistry::cores() const {
   return opened;
 }
 
+std::vector<std::shared_ptr<LogCore>> LogRegistry::cores_of(std::string_view topic) const {
+  std::vector<std::shared_ptr<LogCore>> opened;
+  const MutexLock lock(mutex_);
+  for (auto entry = entries_.lower_bound({std::string(topic), 0});
+       entry != entries_.end() && entry->first.topic == topic; ++entry) {
+    if (entry->second.log.core) opened.push_back(entry->second.log.core);
+  }
+  return opened;
+}
+
+RegisteredLog LogRegistry::describe(const TopicPartition& name) const {
+  const MutexLock lock(mutex_);
+  const auto found = entries_.find(name);
+  return found == entries_.end() ? RegisteredLog{} : found->second.log;
+}
+
 std::vector<std::shared_ptr<LogCore>> LogRegistry::cores_here() const {
   std::vector<std::shared_ptr<LogCore>> owned = cores();
   std::erase_if(owned, [](const std::shared_ptr<LogCore>& log) { return !log->route().is_here(); });

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/store.h"
@@ -31,6 +32,7 @@ struct RegisteredLog {
   /// Its deletion has begun and is not durable yet, so a crash may bring the log back. The name
   /// cannot be used before `resume_deletion` succeeds.
   bool is_deleting = false;
+  bool has_unsynced_settings = false;  ///< an attempt to open it may have left them so
 
   /// It is in a data directory that could be read, and can be opened.
   bool is_stored() const { return location.data_dir != nullptr && !is_deleting; }
@@ -70,6 +72,10 @@ class LogRegistry {
   std::vector<std::shared_ptr<LogCore>> cores() const;
   /// Those of `cores` that the shard of the calling driver owns.
   std::vector<std::shared_ptr<LogCore>> cores_here() const;
+  /// Those of `cores` that belong to `topic`.
+  std::vector<std::shared_ptr<LogCore>> cores_of(std::string_view topic) const;
+  /// Where the log is stored. The directory is empty if it does not exist.
+  RegisteredLog describe(const TopicPartition& name) const;
   std::vector<LogSummary> summaries() const;
   std::map<const DataDir*, std::size_t> count_by_directory() const;
   std::vector<TopicPartition> unfinished_deletions() const;

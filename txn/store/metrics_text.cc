@@ -8,6 +8,9 @@
 #include <string_view>
 #include <utility>
 
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
+
 namespace oncelog {
 namespace {
 
@@ -15,10 +18,13 @@ constexpr std::array<std::string_view, kStoreEventKinds> kEventNames{
     "recovered",        "rolled",           "cut",
     "damaged",          "disk_full",        "failed",
     "space_returned",   "directory_failed", "moved",
-    "segments_deleted", "journal_failed",   "compacted"};
+    "segments_deleted", "journal_failed",   "compacted",
+    "warning"};
 /// Histogram bounds: powers of two of nanoseconds, from about 1 us to 17 s.
 constexpr int kFirstBound = 10;
 constexpr int kLastBound = 34;
+/// The partition of a sum over a topic.
+constexpr std::int32_t kAllPartitions = -1;
 
 /// name="value", with newlines, quotes and backslashes escaped.
 std::string label(std::string_view name, std::string_view value) {
@@ -124,15 +130,16 @@ struct LogGauge {
   std::string_view name;
   std::string_view help;
   std::int64_t (*value)(const LogGauges& log);
+  bool is_offset = false;  // has no meaning for a sum
 };
 
 constexpr std::array<LogGauge, 14> kLogGauges{{
     {"log_start_offset", "First offset that is served.",
-     [](const LogGauges& log) { return log.log_start; }},
+     [](const LogGauges& log) { return log.log_start; }, true},
     {"log_end_offset", "Offset that the next record gets.",
-     [](const LogGauges& log) { return log.log_end; }},
+     [](const LogGauges& log) { return log.log_end; }, true},
     {"log_high_watermark", "Offset up to which consumers can fetch.",
-     [](const LogGauges& log) { return log.high_watermark; }},
+     [](const LogGauges& log) { return log.high_watermark; }, true},
     {"log_last_stable_offset_lag", "High watermark minus last stable offset.",
      [](const LogGauges& log) { return log.high_watermark - log.last_stable; }},
     {"log_undurable_offsets", "Offsets written and not yet synced.",
@@ -159,13 +166,16 @@ void add_logs(Page& page, const MetricsPage& metrics) {
   std::vector<std::string> labels;
   labels.reserve(metrics.logs.size());
   for (const LogGauges& log : metrics.logs) {
+    const bool is_sum = log.name.partition == kAllPartitions;
     labels.push_back(label("topic", log.name.topic) + ',' +
-                     label("partition", std::to_string(log.name.partition)));
+                     label("partition", is_sum ? "all" : std::to_string(log.name.partition)));
   }
   for (const LogGauge& gauge : kLogGauges) {
     page.metric(gauge.name, "gauge", gauge.help);
-    for (std::size_t i = 0; i < labels.size(); ++i)
+    for (std::size_t i = 0; i < labels.size(); ++i) {
+      if (gauge.is_offset && metrics.logs[i].name.partition == kAllPartitions) continue;
       page.sample(labels[i], gauge.value(metrics.logs[i]));
+    }
   }
   page.metric("log_corrupt_reads_total", "counter", "Reads that found corruption.");
   for (std::size_t i = 0; i < labels.size(); ++i)
@@ -216,7 +226,35 @@ void add_directories(Page& page, const MetricsPage& metrics) {
               metrics.damaged_logs + std::ranges::count_if(metrics.logs, is_writable_with_damage));
 }
 
+/// Offsets are added too, so that the gauges that are their differences become sums.
+void add_gauges(LogGauges& sum, const LogGauges& log) {
+  for (const auto member :
+       {&LogGauges::last_stable, &LogGauges::high_watermark, &LogGauges::durable_end,
+        &LogGauges::log_end, &LogGauges::segments, &LogGauges::bytes, &LogGauges::producers,
+        &LogGauges::open_txns, &LogGauges::compaction_debt_bytes, &LogGauges::corrupt_reads,
+        &LogGauges::lost_offsets})
+    sum.*member += log.*member;
+  sum.producers_evicted += log.producers_evicted;
+  sum.is_damaged = sum.is_damaged || log.is_damaged;
+  sum.is_failed = sum.is_failed || log.is_failed;
+  if (log.oldest_txn_ms != kNoTimestamp &&
+      (sum.oldest_txn_ms == kNoTimestamp || log.oldest_txn_ms < sum.oldest_txn_ms))
+    sum.oldest_txn_ms = log.oldest_txn_ms;
+}
+
 }  // namespace
+
+void sum_internal_logs(std::vector<LogGauges>& logs) {
+  for (LogGauges& log : std::exchange(logs, {})) {
+    if (log.name.topic != kOffsetsLogTopic && log.name.topic != kTransactionLogTopic) {
+      logs.push_back(std::move(log));
+      continue;
+    }
+    if (logs.empty() || logs.back().name.topic != log.name.topic)
+      logs.push_back({.name = {log.name.topic, kAllPartitions}});
+    add_gauges(logs.back(), log);
+  }
+}
 
 std::string encode_metrics(const MetricsPage& page) {
   Page out;

@@ -27,4 +27,7 @@ struct MetricsPage {
 
 std::string encode_metrics(const MetricsPage& page);
 
+/// Replaces the logs of each internal topic with their sum. REQUIRES: `logs` is sorted by name.
+void sum_internal_logs(std::vector<LogGauges>& logs);
+
 }  // namespace oncelog

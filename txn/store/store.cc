@@ -23,9 +23,17 @@ Result<std::shared_ptr<Store>> Store::open(const StoreOptions& options) {
   return std::make_shared<Store>(std::move(core));
 }
 
-Result<std::shared_ptr<Log>> Store::open_log(const TopicPartition& name,
-                                             const LogOptions& options) {
-  return core_->open_log(name, options);
+Result<std::shared_ptr<Log>> Store::open_log(const TopicPartition& name, IfMissing if_missing) {
+  return core_->open_log({name}, if_missing);
+}
+
+Result<std::shared_ptr<Log>> Store::open_log(const TopicPartition& name, const LogOptions& options,
+                                             IfMissing if_missing) {
+  return core_->open_log({name, options}, if_missing);
+}
+
+Result<LogOptions> Store::stored_options(const TopicPartition& name) {
+  return core_->stored_options(name);
 }
 
 std::vector<OpenOutcome> Store::open_logs(
@@ -34,7 +42,11 @@ std::vector<OpenOutcome> Store::open_logs(
 }
 
 std::vector<OpenOutcome> Store::create_logs(const std::vector<NewLog>& new_logs) {
-  return core_->open_batch(new_logs, LogOpener::Mode::kCreate);
+  std::vector<LogOpener::Request> wanted;
+  wanted.reserve(new_logs.size());
+  for (const NewLog& log : new_logs)
+    wanted.push_back({log.name, log.options, log.topic_id});
+  return core_->open_batch(wanted, LogOpener::Mode::kCreate);
 }
 
 Result<std::shared_ptr<Log>> Store::find_log(const TopicPartition& name) {
@@ -86,8 +98,8 @@ StoreMetrics Store::metrics() const {
   return core_->metrics();
 }
 
-Result<std::string> Store::metrics_text() const {
-  return core_->metrics_text();
+Result<std::string> Store::metrics_text(const MetricsTextOptions& options) const {
+  return core_->metrics_text(options);
 }
 
 std::string Store::io_description() const {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <mutex>
 #include <set>
 #include <thread>
 #include <type_traits>
@@ -13,8 +14,10 @@
 #include "storage/io/shortage.h"
 #include "txn/datadir/obsolete_copies.h"
 #include "txn/datadir/partition_directory.h"
+#include "txn/datadir/startup_scan.h"
 #include "txn/log/visit_logs.h"
 #include "txn/shard/shard_calls.h"
+#include "txn/state/settings_file.h"
 #include "txn/store/directory_retirement.h"
 #include "txn/store/log_deletion.h"
 #include "txn/store/log_move.h"
@@ -93,11 +96,12 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
       io_(std::move(io)),
       control_(shards->control()),
       events_(options_, control_),
+      warnings_(options_, events_),
       directories_(options_, *io_, events_),
       cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max)),
       shared_sync_(io_->files()),
       registry_(control_),
-      opener_(*io_, log_environment(), directories_, registry_, events_, options_.recovery_threads),
+      opener_(*io_, log_environment(), directories_, registry_, events_, options_),
       shards_(std::move(shards)) {
   io_->on_descriptor_shortage([weak = std::weak_ptr<SegmentCache>(cache_)] {
     const std::shared_ptr<SegmentCache> cache = weak.lock();
@@ -110,6 +114,7 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) 
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> inner, options.io ? options.io : make_system_io());
   ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreIo> io,
                      StoreIo::create(std::move(inner), options.data_dirs));
+  if (options.must_exist) ONCELOG_TRY(check_store_exists(io->files(), options.data_dirs));
   const std::size_t data_shards = options.data_dirs.size() * options.shards_per_directory;
   ONCELOG_TRY_ASSIGN(std::unique_ptr<ShardGroup> shards,
                      ShardGroup::create(io, data_shards, options.driver));
@@ -139,6 +144,7 @@ LogEnvironment StoreCore::log_environment() {
   environment.files = &io_->files();
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
+  environment.check_settings = std::bind_front(&SettingsWarnings::check, &warnings_);
   return environment;
 }
 
@@ -155,18 +161,81 @@ Result<std::shared_ptr<Log>> StoreCore::make_handle(const LogOpener::Opened& ope
   return std::make_shared<Log>(*opened, shared_from_this());
 }
 
-Result<std::shared_ptr<Log>> StoreCore::open_log(const TopicPartition& name,
-                                                 const LogOptions& options) {
+Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wanted,
+                                                 IfMissing if_missing) {
   ONCELOG_TRY(check_not_in_callback());
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
-  return make_handle(opener_.open(name, options));
+  const std::shared_lock lock(borrow_mutex_);
+  const bool creates = if_missing == IfMissing::kCreate;
+  return make_handle(
+      opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen));
+}
+
+Result<std::optional<LogOptions>> StoreCore::find_settings(const TopicPartition& name) {
+  for (RegisteredLog log = registry_.describe(name); log.exists();) {
+    if (log.is_offline()) return offline_log_error(log.location.directory);
+    Result<std::optional<LogOptions>> stored = load_settings(io_->files(), log.location.directory);
+    const RegisteredLog before = std::exchange(log, registry_.describe(name));
+    if (log.location.directory == before.location.directory) return stored;  // else it has moved
+  }
+  return std::optional<LogOptions>();
+}
+
+Result<LogOptions> StoreCore::stored_options(const TopicPartition& name) {
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> stored, find_settings(name));
+  return stored.value_or(LogOptions());
+}
+
+LogOpener::Opened StoreCore::borrow(const TopicPartition& name) {
+  if (!registry_.find(name).exists)
+    return make_error(ErrorCode::kNotFound, "it is not in the store");
+  ONCELOG_TRY_ASSIGN(std::optional<LogOptions> options, find_settings(name));
+  if (!options) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
+  options->visibility = Visibility::kEmbedder;  // it may be a replica: keep its high watermark
+  return opener_.open({name, options}, LogOpener::Mode::kOpen);
+}
+
+Status StoreCore::with_borrowed_logs(const std::vector<TopicPartition>& names,
+                                     const std::function<Status()>& work) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  const std::unique_lock lock(borrow_mutex_);
+  std::vector<std::shared_ptr<LogCore>> borrowed;
+  Status status;
+  for (auto name = names.begin(); name != names.end() && status.ok(); ++name) {
+    if (registry_.find(*name).open != nullptr) continue;
+    if (const LogOpener::Opened log = borrow(*name); log.ok()) {
+      borrowed.push_back(*log);
+    } else {
+      status = make_error(ErrorCode::kNotOpen,
+                          "the previous transaction needs a marker in " + to_string(*name) +
+                              ", which is not open: " + to_string(log.error()));
+    }
+  }
+  if (status.ok()) status = work();
+  // The markers are durable. After a failed close, the log is recovered when it is next opened.
+  for (const std::shared_ptr<LogCore>& log : borrowed) {
+    static_cast<void>(wait_for_status(log->route(), [&log](Done done) {
+      log->close(std::move(done), std::make_shared<CloseGroup>());
+    }));
+  }
+  return status;
+}
+
+StoreCore::Presence StoreCore::find_unborrowed(const TopicPartition& name) const {
+  if (Shard::in_callback()) return registry_.find(name);
+  const std::shared_lock lock(borrow_mutex_);
+  return registry_.find(name);
 }
 
 std::vector<OpenOutcome> StoreCore::open_logs(const LogOpener::OptionsOf& options_of) {
   std::vector<TopicPartition> names;
   for (const LogSummary& summary : logs()) {
-    if (!summary.open) names.push_back(summary.name);
+    if (!summary.open || !find_unborrowed(summary.name).open) names.push_back(summary.name);
   }
   return open_logs(names, options_of, LogOpener::Mode::kOpen);
 }
@@ -174,18 +243,20 @@ std::vector<OpenOutcome> StoreCore::open_logs(const LogOpener::OptionsOf& option
 std::vector<OpenOutcome> StoreCore::open_logs(const std::vector<TopicPartition>& names,
                                               const LogOpener::OptionsOf& options_of,
                                               LogOpener::Mode mode) {
-  std::vector<NewLog> wanted;
+  std::vector<LogOpener::Request> wanted;
   wanted.reserve(names.size());
   for (const TopicPartition& name : names)
-    wanted.push_back({name, options_of ? options_of(name) : LogOptions{}});
+    wanted.push_back({name, options_of ? std::optional(options_of(name)) : std::nullopt});
   return open_batch(wanted, mode);
 }
 
-std::vector<OpenOutcome> StoreCore::open_batch(const std::vector<NewLog>& wanted,
+std::vector<OpenOutcome> StoreCore::open_batch(const std::vector<LogOpener::Request>& wanted,
                                                LogOpener::Mode mode) {
   const CallGate::Call call(calls_);
   Status allowed = check_not_in_callback();
   if (allowed.ok()) allowed = call.status();
+  std::shared_lock lock(borrow_mutex_, std::defer_lock);
+  if (allowed.ok()) lock.lock();
   const std::vector<LogOpener::Opened> opened =
       allowed.ok() ? opener_.open_all(wanted, mode)
                    : std::vector<LogOpener::Opened>(wanted.size(), allowed.error());
@@ -274,7 +345,7 @@ Status StoreCore::checkpoint() {
   return directories_.write_checkpoints();
 }
 
-Result<std::string> StoreCore::metrics_text() {
+Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
   constexpr std::ptrdiff_t kLogsAtOnce = 64;  // appends wait while the shard reads the gauges
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
@@ -291,6 +362,7 @@ Result<std::string> StoreCore::metrics_text() {
     next = end;
   }
   page.now_ms = io_->clock().wall_ms();
+  if (options.sum_internal_topics) sum_internal_logs(page.logs);
   return encode_metrics(page);
 }
 

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <shared_mutex>
 #include <string>
 #include <vector>
 
@@ -26,6 +28,7 @@
 #include "txn/store/event_sink.h"
 #include "txn/store/log_opener.h"
 #include "txn/store/log_registry.h"
+#include "txn/store/settings_warnings.h"
 #include "txn/store/store_watcher.h"
 
 namespace oncelog {
@@ -44,7 +47,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   ~StoreCore() = default;
 
   // The functions of Store.
-  Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options);
+  Result<std::shared_ptr<Log>> open_log(const LogOpener::Request& wanted, IfMissing if_missing);
+  Result<LogOptions> stored_options(const TopicPartition& name);
   std::vector<OpenOutcome> open_logs(const LogOpener::OptionsOf& options_of);
   std::vector<LogSummary> logs() const { return registry_.summaries(); }
   /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
@@ -59,7 +63,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   int native_handle() { return shard().native_handle(); }
   Status checkpoint();
   StoreMetrics metrics() { return shards_->metrics(); }
-  Result<std::string> metrics_text();
+  Result<std::string> metrics_text(const MetricsTextOptions& options);
   const std::vector<std::string>& notes() const { return directories_.notes(); }
   std::string io_description() const { return io_->description(); }
   Status close();
@@ -71,9 +75,16 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   std::vector<OpenOutcome> open_logs(const std::vector<TopicPartition>& names,
                                      const LogOpener::OptionsOf& options_of,
                                      LogOpener::Mode mode = LogOpener::Mode::kOpenOrCreate);
-  std::vector<OpenOutcome> open_batch(const std::vector<NewLog>& wanted, LogOpener::Mode mode);
+  std::vector<OpenOutcome> open_batch(const std::vector<LogOpener::Request>& wanted,
+                                      LogOpener::Mode mode);
   using Presence = LogRegistry::Presence;
   Presence find(const TopicPartition& name) const { return registry_.find(name); }
+  /// Opens the logs with their stored settings, runs `work` and closes them again. Other calls that
+  /// open logs wait meanwhile. kNotOpen, naming the log, if one cannot be opened that way.
+  Status with_borrowed_logs(const std::vector<TopicPartition>& names,
+                            const std::function<Status()>& work);
+  /// As `find`, but never a log that `with_borrowed_logs` is about to close. Blocks.
+  Presence find_unborrowed(const TopicPartition& name) const;
   Status watch(const std::shared_ptr<StoreWatcher>& observer) { return registry_.watch(observer); }
   void unwatch(const StoreWatcher& observer) { registry_.unwatch(observer); }
   std::shared_ptr<StoreWatcher> watcher() const { return registry_.watcher(); }
@@ -84,6 +95,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
  private:
   LogEnvironment log_environment();
   Result<std::shared_ptr<Log>> make_handle(const LogOpener::Opened& opened);
+  Result<std::optional<LogOptions>> find_settings(const TopicPartition& name);
+  LogOpener::Opened borrow(const TopicPartition& name);
   Status move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to);
 
   Status close_logs();
@@ -93,13 +106,15 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   const std::shared_ptr<StoreIo> io_;
   Shard& control_;
   const EventSink events_;
+  SettingsWarnings warnings_;
   DataDirSet directories_;
   const std::shared_ptr<SegmentCache> cache_;  // io_ outlives it and holds a weak reference
   SharedSync shared_sync_;
   LogRegistry registry_;
   const LogOpener opener_;
-  CallGate calls_;     // the calls that use the directories
-  Mutex close_mutex_;  // held for a whole shutdown, so that a second one waits
+  CallGate calls_;                          // the calls that use the directories
+  mutable std::shared_mutex borrow_mutex_;  // held exclusively while logs are borrowed
+  Mutex close_mutex_;                       // held for a whole shutdown, so that a second one waits
   // Destroyed first, because its tasks use the other members.
   const std::unique_ptr<ShardGroup> shards_;
 };

@@ -39,6 +39,8 @@ EventNames names_of(StoreEvent::Kind kind) {
       return {"error", "journal_failed"};
     case StoreEvent::Kind::kCompacted:
       return {"info", "compacted"};
+    case StoreEvent::Kind::kWarning:
+      return {"warn", "warning"};
   }
   return {"info", "unknown"};
 }

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/log_support.h"
-#include "txn/append/ack_queue.h"
+#include "txn/append/long_polls.h"
 #include "txn/store/store_core.h"
 
 namespace oncelog::testing {
@@ -18,7 +18,7 @@ TEST(LogLimits, TheOldestOfTooManyLongPollsIsSentAway) {
   SimStore store;
   const std::shared_ptr<Log> log = store.open_log();
   std::vector<std::size_t> sent_away;
-  for (std::size_t i = 0; i <= AckQueue::kPollsMax; ++i) {
+  for (std::size_t i = 0; i <= LongPolls::kPollsMax; ++i) {
     log->when(0, Isolation::kReadUncommitted, [&sent_away, i](const Status& status) {
       if (!status.ok() && status.error().code == ErrorCode::kBusy) sent_away.push_back(i);
     });

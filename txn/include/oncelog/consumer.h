@@ -38,7 +38,7 @@ struct ConsumedRecord {
   RecordView record;
 };
 
-/// THREADS  one at a time.
+/// THREADS  one at a time, except for `wake_up`.
 class Consumer {
  public:
   /// Assigns `partitions` to a new consumer. A partition listed more than once is assigned once.
@@ -63,6 +63,8 @@ class Consumer {
   /// - Those of Log::fetch, Log::when and `read_records`. If other partitions have records, the
   ///   error is deferred to the next call.
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms = 0);
+  /// Ends the wait of the current `poll`, or else of the next one that would wait. Any thread.
+  void wake_up();
 
   /// The next offset of each partition, for Producer::send_offsets or OffsetStore::commit.
   std::vector<GroupOffset> positions() const;

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "oncelog/file_system.h"
+#include "oncelog/log_options.h"
 #include "oncelog/log_state.h"
 #include "oncelog/lso_explanation.h"
 #include "oncelog/partition_directory.h"
@@ -52,6 +53,11 @@ struct RecordReadOptions {
   std::optional<Offset> from = {};  ///< default: the log start offset
   Isolation isolation = Isolation::kReadUncommitted;
 };
+
+/// The default options, changed by the settings stored in a partition directory. Returns nothing if
+/// it has none, as when Kafka or release 0.1 wrote it. Errors: kDamaged, kIo.
+Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
+                                                      const std::string& directory);
 
 /// A partition as recovery would load it, computed in memory. It takes no lock and modifies
 /// nothing, so a broker may be running. It has every record that was acknowledged before `open`,

@@ -46,6 +46,11 @@ struct LogOffsets {
   Offset log_end = 0;  ///< end of written data, readable with Isolation::kLogEnd
 };
 
+/// How a long poll ended.
+enum class WaitOutcome : std::uint8_t { kReady, kTimedOut, kCancelled };
+/// Identifies a long poll of one log. Never 0.
+using WaitId = std::uint64_t;
+
 /// A partition log. Functions list their errors in addition to these common ones:
 /// - kNotOpen: the log is closed or deleted.
 /// - kIo: I/O failed. After EMFILE, ENFILE or ENOMEM, retry. After a failed write or sync, the log
@@ -106,6 +111,16 @@ class Log {
   /// Errors:
   /// - kBusy: this was the oldest of more than 10,000 waiting polls; call again.
   void when(Offset offset, Isolation isolation, std::function<void(Status)> ready);
+  /// As above, but it also ends after `timeout_ms` (negative: never) or when it is cancelled.
+  /// `done` is called exactly once.
+  WaitId when(Offset offset, Isolation isolation, std::int64_t timeout_ms,
+              std::function<void(Result<WaitOutcome>)> done);
+  /// The blocking form.
+  Result<WaitOutcome> wait(Offset offset, Isolation isolation, std::int64_t timeout_ms);
+  /// Ends a long poll with kCancelled, unless it ends otherwise first. Does not block.
+  void cancel_wait(WaitId id);
+  /// Cancels every waiting `wait`, and every `when` that returned an id. Does not block.
+  void cancel_waits();
 
   LogOffsets offsets() const;
   /// Raises the high watermark, clamped to the log's range, and returns its new value. After the
@@ -124,7 +139,9 @@ class Log {
   /// if the log has no epochs or `epoch` is newer than all of them.
   Result<LeaderEpochEnd> end_offset_for_epoch(LeaderEpoch epoch) const;
 
-  /// Durably advances the log start offset and returns it. -1 means the high watermark.
+  /// Durably advances the log start offset and returns it. -1 means the high watermark. With
+  /// `StoreOptions::background`, segments below it are deleted about a second later, and their
+  /// files after file.delete.delay.ms.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is above the high watermark or below -1.
@@ -199,8 +216,8 @@ class Log {
   std::string topic_id() const;
   const RecoveryReport& recovery_report() const;
   LogOptions options() const;
-  /// Reconfigures the log. Lowering durability first records that durably. Raising it starts a sync
-  /// without waiting for it.
+  /// Stores the settings durably and reconfigures the log. Lowering durability first records that
+  /// durably. Raising it starts a sync without waiting for it.
   ///
   /// Errors:
   /// - kInvalidArgument: an option is out of range, or segment.index.bytes differs.

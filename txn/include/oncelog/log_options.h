@@ -1,4 +1,5 @@
 // Per-log options, modelled on Kafka's topic configuration; see docs/configuration.md#log-options.
+// Most are stored with the log; see `stored_config`.
 #pragma once
 
 #include <cstddef>
@@ -82,5 +83,10 @@ Status validate(const LogOptions& options);
 /// Errors:
 /// - kInvalidArgument: a name is unknown or a value is invalid.
 Status apply_config(LogOptions& options, const std::map<std::string, std::string>& config);
+
+/// The settings that are stored with a log, by the names of `apply_config`. These options belong to
+/// one opening and are not stored: durability, visibility, on_damage, on_holed_tail and
+/// txn_verification.
+std::map<std::string, std::string> stored_config(const LogOptions& options);
 
 }  // namespace oncelog

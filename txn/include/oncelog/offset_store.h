@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,6 +30,9 @@ struct OffsetStoreOptions {
   std::int32_t partitions = kPartitionsFromDirectory;
   std::int64_t metadata_bytes_max = 4096;        ///< offset.metadata.max.bytes, 0..32,767
   std::int64_t retention_ms = 7 * 86'400'000LL;  ///< offsets.retention.minutes, here in ms; >= 1
+  /// Settings for the topic's logs by their Kafka names, such as max.message.bytes. They change
+  /// those in docs/transactions.md#internal-topics.
+  std::map<std::string, std::string> log_config = {};
 };
 
 /// A group's position in one partition.

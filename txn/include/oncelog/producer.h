@@ -59,8 +59,10 @@ struct ProducerOptions {
 /// - Those of Log::append and TransactionCoordinator.
 class Producer {
  public:
-  /// With a transactional id, returns once the previous producer's transaction has ended.
+  /// With a transactional id, returns once the previous producer's transaction has ended. Logs
+  /// of that transaction that are not open are opened with their stored settings, and closed again.
   /// Errors:
+  /// - kNotOpen: such a log has no stored settings or cannot be opened. The message names it.
   /// - kInvalidArgument: `backend.store` or `backend.coordinator` is null, or `retry_ms` is below
   ///   1.
   /// - Those of TransactionCoordinator::init_producer.

@@ -1,7 +1,7 @@
 // The entry point of the library: a set of data directories and the partition logs in them.
 //
 //   auto store = oncelog::Store::open({.data_dirs = {"data"}});
-//   auto log = (*store)->open_log({.topic = "orders", .partition = 0}, oncelog::LogOptions{});
+//   auto log = (*store)->open_log({.topic = "orders", .partition = 0});
 #pragma once
 
 #include <cstddef>
@@ -56,6 +56,7 @@ struct StoreEvent {
     /// syncs its own segment instead.
     kJournalFailed,
     kCompacted,  ///< compaction removed records; the message gives their number and offset range
+    kWarning,    ///< a setting has no effect in this store, or could not be stored
   };
   Kind kind = Kind::kRecovered;
   TopicPartition log;  ///< the topic is empty for a data directory, which the message names
@@ -72,7 +73,8 @@ struct StoreOptions {
   std::vector<std::string> data_dirs = {};
   std::shared_ptr<Io> io = nullptr;  ///< null: make_system_io()
   Driver driver = Driver::kOwnThread;
-  /// Enables periodic work: checkpoints, flush.ms, syncs of idle logs and disk health checks.
+  /// Enables periodic work: checkpoints, flush.ms, syncs of idle logs, disk health checks, freeing
+  /// the space of deleted records and compaction of the internal topics.
   bool background = true;
   /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
   /// `compact` run on every open log; 0 disables one. Kafka's defaults are 300000, 600000 and
@@ -114,7 +116,12 @@ struct StoreOptions {
   /// With kSharedJournal, each shard's memory for batches that are not yet in their segments,
   /// >= 16 KiB; `journal_bytes_max` limits it too. Appends wait while it is used up.
   std::int64_t journal_memory_bytes = 32 << 20;
+  /// Fail with kNotFound, and create nothing, unless one of `data_dirs` already holds a store.
+  bool must_exist = false;
 };
+
+/// What opening a log does if the log does not exist.
+enum class IfMissing : std::uint8_t { kCreate, kFail };
 
 struct LogSummary {
   TopicPartition name;
@@ -133,6 +140,12 @@ struct DataDirSummary {
   State state = State::kUsable;
   std::int64_t free_bytes = -1;    ///< of its file system; -1: unknown
   std::int64_t reserve_bytes = 0;  ///< current size of `oncelog.reserve`
+};
+
+struct MetricsTextOptions {
+  /// Report each internal topic as one log with the label partition="all". Sizes and counts are
+  /// sums, ages are maxima, and offsets are left out.
+  bool sum_internal_topics = false;
 };
 
 /// A log for `Store::create_logs`.
@@ -171,6 +184,7 @@ class Store : public std::enable_shared_from_this<Store> {
   /// Errors:
   /// - kInvalidArgument: an option is out of range, the directories have different cluster or node
   ///   ids, or one has been retired.
+  /// - kNotFound: `must_exist` is set and there is no store.
   /// - kLocked: another store or process has locked a directory.
   /// - kAlreadyExists: two data directories contain the same partition.
   /// - kDamaged: a meta.properties or catalog is invalid, or a corrupt journal leaves no usable
@@ -182,17 +196,33 @@ class Store : public std::enable_shared_from_this<Store> {
   Store& operator=(const Store&) = delete;
   ~Store();
 
-  /// Opens and recovers a log, or creates it in the usable data directory with the fewest logs. A
-  /// failure does not affect other logs.
+  /// Opens and recovers a log with its stored settings, or creates it with the default settings in
+  /// the usable data directory with the fewest logs. A failure does not affect other logs.
+  /// `open_log(name, {})` also selects this form.
   ///
   /// Errors:
   /// - kInvalidArgument: the name or an option is invalid, or the caller is a callback.
+  /// - kNotFound: the log does not exist, and `if_missing` is kFail.
   /// - kAlreadyExists: the log is open, or is being opened or deleted.
-  /// - kDamaged: recovery found corruption; see `LogOptions::on_damage`.
+  /// - kDamaged: recovery found corruption (see `LogOptions::on_damage`), or the stored settings
+  ///   are corrupt.
   /// - kIo, kDiskFull: I/O failed, or the log or its data directory is offline.
   /// - kNotOpen: the store is closed.
-  Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options);
-  /// Concurrently opens all logs that exist and are not open. A null `options_of` selects defaults.
+  Result<std::shared_ptr<Log>> open_log(const TopicPartition& name,
+                                        IfMissing if_missing = IfMissing::kCreate);
+  /// As above with exactly these options, which replace the stored settings.
+  Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options,
+                                        IfMissing if_missing = IfMissing::kCreate);
+  /// The options that `open_log(name)` would use: the defaults, changed by the log's stored
+  /// settings if it has any. To change one setting, change it in the result and open with that.
+  ///
+  /// Errors:
+  /// - kDamaged: the stored settings are corrupt.
+  /// - kIo: I/O failed, or the log is offline.
+  /// - kNotOpen: the store is closed.
+  Result<LogOptions> stored_options(const TopicPartition& name);
+  /// Concurrently opens all logs that exist and are not open. A null `options_of` selects the
+  /// stored settings of each.
   ///
   /// Errors, for each log:
   /// - those of `open_log`.
@@ -282,7 +312,7 @@ class Store : public std::enable_shared_from_this<Store> {
   /// Errors:
   /// - kInvalidArgument: the caller is a callback.
   /// - kNotOpen: the store is closed.
-  Result<std::string> metrics_text() const;
+  Result<std::string> metrics_text(const MetricsTextOptions& options = {}) const;
   /// Warnings from `open`, such as ignored directories and invalid checkpoint files.
   const std::vector<std::string>& notes() const;
   /// The I/O backend in use; see `Io::description`.

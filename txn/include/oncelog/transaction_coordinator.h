@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +40,9 @@ struct CoordinatorOptions {
   /// until its log is opened. Other absent partitions count as deleted and get no marker, unless a
   /// data directory could not be read.
   std::vector<TopicPartition> absent_partitions = {};
+  /// Settings for the topic's logs by their Kafka names, such as max.message.bytes. They change
+  /// those in docs/transactions.md#internal-topics.
+  std::map<std::string, std::string> log_config = {};
 };
 
 struct InitProducer {
@@ -103,8 +107,8 @@ struct TransactionInfo {
 class TransactionCoordinator {
  public:
   /// Opens or creates the state logs, loads them, and writes the markers of decided transactions.
-  /// Open the store's other logs first: markers for a closed log wait until it opens. Deleted logs
-  /// are skipped.
+  /// Open the store's other logs first: markers for a closed log wait until it opens, or until
+  /// `Producer::open` needs them. Deleted logs are skipped.
   /// Errors:
   /// - kInvalidArgument: `store` is null, an option is out of range, or `partitions` contradicts
   ///   the stored topic.

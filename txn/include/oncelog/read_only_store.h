@@ -1,0 +1,88 @@
+// Reads a store without locking or changing it, also while another process writes to it.
+//
+//   auto store = oncelog::ReadOnlyStore::open({.data_dirs = {"data"}});
+//   auto log = (*store)->open_log({.topic = "orders", .partition = 0});
+//   auto next = (*log)->read({.isolation = oncelog::Isolation::kReadCommitted}, print);
+//   (*log)->refresh();
+//   next = (*log)->read({.from = *next, .isolation = oncelog::Isolation::kReadCommitted}, print);
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/inspect.h"
+#include "oncelog/io.h"
+#include "oncelog/log_options.h"
+#include "oncelog/log_state.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+namespace oncelog {
+
+class ReadOnlyDirectories;
+
+struct ReadOnlyOptions {
+  std::vector<std::string> data_dirs = {};  ///< all of the writer's `StoreOptions::data_dirs`
+  std::shared_ptr<Io> io = nullptr;         ///< null: make_system_io()
+  /// Stop at the high watermark that the writer last checkpointed, as a reader of a replica must.
+  /// Otherwise all written batches are visible, which can include some that are not yet synced.
+  bool checkpointed_high_watermark = false;
+};
+
+/// A view of a log that has every record acknowledged before it was opened or refreshed. A call
+/// refreshes the view by itself if the writer has deleted, replaced or moved the files it needs.
+///
+/// THREADS  one at a time. Calls block. LIFETIME  may outlive its store.
+class ReadOnlyLog {
+ public:
+  ReadOnlyLog(std::shared_ptr<const ReadOnlyDirectories> directories, TopicPartition name,
+              PartitionInspector view);
+
+  const TopicPartition& name() const { return name_; }
+  const PartitionOffsets& offsets() const { return view_.offsets(); }
+  /// Advances the view. It rereads the log from the writer's last checkpoint, so poll sparingly.
+  /// Errors, after which the view is unchanged: those of `ReadOnlyStore::open_log`.
+  Status refresh();
+
+  /// As `PartitionInspector::read`. No record is visited twice.
+  Result<Offset> read(const RecordReadOptions& options,
+                      const PartitionInspector::RecordVisitor& visit);
+  /// The first record whose timestamp is at least `timestamp`, if any. Errors: those of `read`.
+  Result<std::optional<Offset>> offset_for_time(TimestampMs timestamp);
+  /// Producers, transactions, leader epochs and segments at the end of the view.
+  Result<LogState> state();
+  /// The stored settings, or the defaults. Errors: those of `read_stored_options`.
+  Result<LogOptions> options();
+
+ private:
+  template <class T, class Call>
+  Result<T> refreshing(const Call& call);
+
+  std::shared_ptr<const ReadOnlyDirectories> directories_;
+  TopicPartition name_;
+  PartitionInspector view_;
+};
+
+/// THREADS  any. Calls block.
+class ReadOnlyStore {
+ public:
+  /// Errors:
+  /// - kInvalidArgument: `data_dirs` is empty.
+  /// - kNotFound: a directory does not exist, or none holds a store.
+  static Result<std::shared_ptr<ReadOnlyStore>> open(const ReadOnlyOptions& options);
+  explicit ReadOnlyStore(std::shared_ptr<const ReadOnlyDirectories> directories);
+
+  /// The logs that exist now, sorted.
+  Result<std::vector<TopicPartition>> logs() const;
+  /// Errors:
+  /// - kNotFound: the log does not exist.
+  /// - Those of `PartitionInspector::open`.
+  Result<std::unique_ptr<ReadOnlyLog>> open_log(const TopicPartition& name) const;
+
+ private:
+  std::shared_ptr<const ReadOnlyDirectories> directories_;
+};
+
+}  // namespace oncelog

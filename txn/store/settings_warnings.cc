@@ -1,0 +1,30 @@
+// The conditions and texts of the warnings.
+#include "txn/store/settings_warnings.h"
+
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
+
+namespace oncelog {
+
+void SettingsWarnings::check(const TopicPartition& name, const LogOptions& log) {
+  const bool is_internal = name.topic == kOffsetsLogTopic || name.topic == kTransactionLogTopic;
+  if (options_.maintenance || is_internal) return;
+  const bool sets_time = log.retention_ms >= 0 && log.retention_ms != LogOptions().retention_ms;
+  const bool sets_retention = log.cleanup_delete && (sets_time || log.retention_bytes >= 0);
+  const bool runs_retention = options_.background && options_.retention_interval_ms > 0;
+  if (sets_retention && !runs_retention && !warned_of_retention_.exchange(true)) {
+    events_.emit(StoreEvent::Kind::kWarning, name,
+                 "retention.ms or retention.bytes is set, but this store deletes old segments only "
+                 "when apply_retention is called; set retention_interval_ms "
+                 "(log.retention.check.interval.ms) to run it in the background");
+  }
+  const bool runs_compaction = options_.background && options_.compaction_interval_ms > 0;
+  if (log.cleanup_compact && !runs_compaction && !warned_of_compaction_.exchange(true)) {
+    events_.emit(StoreEvent::Kind::kWarning, name,
+                 "cleanup.policy includes compact, but this store compacts only when compact is "
+                 "called; set compaction_interval_ms (log.cleaner.backoff.ms) to run it in the "
+                 "background");
+  }
+}
+
+}  // namespace oncelog
