@@ -10,6 +10,7 @@ if(ONCELOG_BUILD_TOOLS)
     commands/retire_dir_command_test.cc
     commands/repair_command_test.cc
     commands/seed_range_test.cc
+    commands/torture_command_test.cc
     commands/torture_html_test.cc
     common/json_test.cc
     common/properties_test.cc

@@ -1,10 +1,10 @@
 # `oncelog serve`: the broker. A library of its own, with what it needs of the tools, so that it can be
 # fuzzed without them. One line per source.
 find_package(fmt REQUIRED)
-find_package(nlohmann_json REQUIRED)
+
+add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common common)
 
 add_library(oncelog_broker STATIC
-  ../common/json.cc
   ../common/terminal.cc
   ../metadata/cluster_metadata.cc
   ../metadata/expected_partitions.cc
@@ -52,10 +52,4 @@ add_library(oncelog_broker STATIC
   topics.cc
   transactions.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(oncelog_broker
-  PUBLIC oncelog oncelog_build_flags fmt::fmt
-  PRIVATE nlohmann_json::nlohmann_json)
-
-# GCC takes inlined code of this header for a use of null.
-set_source_files_properties(../common/json.cc PROPERTIES
-  COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-null-dereference>")
+target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt)

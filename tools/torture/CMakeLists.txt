@@ -5,8 +5,10 @@ add_library(oncelog_torture STATIC
   check/broker_files.cc
   check/check.cc
   check/event.cc
+  check/event_names.cc
   check/history.cc
   check/history_log.cc
+  check/history_writer.cc
   check/log_check.cc
   check/log_state_check.cc
   check/replay.cc
@@ -39,6 +41,7 @@ add_library(oncelog_torture STATIC
   power/ack_record.cc
   power/collector.cc
   power/power.cc
+  power/shared_disk.cc
   report/html_report.cc
   sim/ack_check.cc
   sim/describe.cc
@@ -61,7 +64,8 @@ add_library(oncelog_torture STATIC
   txn/txn_server.cc)
 target_include_directories(oncelog_torture PUBLIC ${PROJECT_SOURCE_DIR})
 add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common/html html)
-target_link_libraries(oncelog_torture PUBLIC oncelog oncelog_sim oncelog_html PRIVATE oncelog_build_flags)
+target_link_libraries(oncelog_torture
+  PUBLIC oncelog oncelog_sim oncelog_html oncelog_json PRIVATE oncelog_build_flags)
 add_subdirectory(store)
 add_subdirectory(disk)
 add_subdirectory(full)

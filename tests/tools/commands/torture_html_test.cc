@@ -37,5 +37,18 @@ TEST(TortureHtml, TheKillPageShowsTheTraceThatTheBrokenWorldLeft) {
   EXPECT_EQ(page.failures[0].trace, "life 1\nkilled in load\n");
 }
 
+TEST(TortureHtml, ListsCheckedGuaranteesBeforeTheOthers) {
+  torture::SeedsResult result;
+  result.tally.checks.count(torture::Invariant::kFencedWrote, 12);
+
+  const torture::HtmlReport page = sim_html(result, {});
+
+  const auto& rows = page.tables.at(0).rows;
+  ASSERT_EQ(rows.size(), torture::kInvariants);
+  EXPECT_EQ(rows[0],
+            (std::vector<std::string>{"A fenced producer cannot write.", "fenced_wrote", "12"}));
+  EXPECT_EQ(rows[1].back(), "not checked");
+}
+
 }  // namespace
 }  // namespace oncelog::tools

@@ -2,14 +2,17 @@
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_torture_tests unit
     api_coverage_test.cc
+    check_counts_test.cc
     check_test.cc
     compacted_history_test.cc
     event_test.cc
     history_test.cc
+    history_export_test.cc
     html_report_test.cc
     kafka/broker_test.cc
     kafka/image_test.cc
     seed_coverage_test.cc
+    shared_disk_test.cc
     sim_run_test.cc
     store_model_test.cc
     txn_run_test.cc

@@ -102,7 +102,9 @@ TEST(AckCheck, FindsAnAnswerBeforeItsSync) {
   TortureWorld world(1);
   ASSERT_TRUE(world.plain(0).ok());
   const Event answer = world.events.back();
-  EXPECT_FALSE(check_synced(world.disk(), {"data"}, world.history().log(0), answer).has_value());
+  CheckCounts checks;
+  EXPECT_FALSE(
+      check_synced(world.disk(), {"data"}, world.history().log(0), answer, checks).has_value());
 
   const auto log = world.disk().paths();
   const auto path = std::find_if(log.begin(), log.end(),
@@ -115,10 +117,11 @@ TEST(AckCheck, FindsAnAnswerBeforeItsSync) {
   byte[0] ^= std::byte{1};
   ASSERT_TRUE((*file)->write_at(30, byte).ok());
 
-  const auto found = check_synced(other.disk(), {"data"}, world.history().log(0), answer);
+  const auto found = check_synced(other.disk(), {"data"}, world.history().log(0), answer, checks);
 
   ASSERT_TRUE(found.has_value());
   EXPECT_EQ(found->invariant, Invariant::kAckBeforeSync);
+  EXPECT_EQ(checks.of(Invariant::kAckBeforeSync), 2U);
 }
 
 TEST(SwarmDraw, GivesValidConfigurationsThatDiffer) {

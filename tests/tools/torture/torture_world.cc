@@ -283,7 +283,8 @@ std::vector<Violation> TortureWorld::check_broker(const History& history, Crash 
   options.configs.front().segment_index_bytes = options_.segment_index_bytes;
   options.configs.front().now_ms = clock_->wall_ms();
   SimIo reader(disk_);
-  return BrokerCheck().run(reader.files(), {kRoot}, history, options);
+  CheckCounts checks;
+  return BrokerCheck().run(reader.files(), {kRoot}, history, options, checks);
 }
 
 std::string names_of(const std::vector<Violation>& violations) {

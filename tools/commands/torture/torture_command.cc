@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "tools/commands/commands.h"
+#include "tools/commands/torture/guarantee_report.h"
+#include "tools/commands/torture/history_option.h"
 #include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_html.h"
 #include "tools/commands/torture/torture_parts.h"
@@ -32,7 +34,13 @@ struct TortureArguments {
   std::int64_t threads = 2;
   std::string html;
   std::string workload;
+  std::string history;
   bool json = false;
+};
+
+struct TortureSeedArguments {
+  std::int64_t seed = 1;
+  std::string history;
 };
 
 Result<torture::Workloads> parse_workload(const std::string& name) {
@@ -62,11 +70,17 @@ void report_aborted_seed(int /*signal*/) {
   std::_Exit(kExitDamaged);
 }
 
+Status export_seed_history(const std::string& path, const torture::RunOptions& run) {
+  return export_history(path, [&run](std::ostream& out) { write_seed_history(run, out); });
+}
+
 int run_sim(const TortureArguments& options) {
   const Result<SeedRange> range = choose_seeds(options.seeds);
   if (!range.ok()) return fail(range.error());
   const Result<torture::Workloads> workloads = parse_workload(options.workload);
   if (!workloads.ok()) return fail(workloads.error());
+  if (const Status cleared = clear_history(options.history); !cleared.ok())
+    return fail(cleared.error());
   torture::SeedsOptions seeds;
   seeds.workloads = *workloads;
   seeds.on_stuck = report_stuck_seed;
@@ -96,39 +110,49 @@ int run_sim(const TortureArguments& options) {
   } else {
     print_summary(result);
   }
-  return result.tally.violations == 0 ? kExitFine : kExitDamaged;
+  if (result.tally.violations == 0) return kExitFine;
+  const Status exported = export_seed_history(
+      options.history, {.seed = result.tally.failures.front().seed, .workloads = *workloads});
+  return exported.ok() ? kExitDamaged : fail(exported.error());
 }
 
-int run_replay(std::int64_t seed) {
+int run_replay(const TortureSeedArguments& options) {
   torture::RunOptions run;
-  run.seed = static_cast<std::uint64_t>(seed);
-  run.trace = [](const std::string& line) { print_line("{}", line); };
+  run.seed = static_cast<std::uint64_t>(options.seed);
+  const Status exported = export_seed_history(options.history, run);
+  if (!exported.ok()) return fail(exported.error());
+  run.trace = [](const std::string& lines) { print_lines(lines); };
   const torture::RunResult result = run_seed(run);
   for (const torture::Failure& failure : result.tally.failures)
     print_failure("replay", failure);
-  print_line("seed {}: {} crash states, {} violations, trace hash {:016x}", seed,
+  print_guarantees(result.tally.checks);
+  print_line("seed {}: {} crash states, {} violations, trace hash {:016x}", run.seed,
              result.tally.states, result.tally.violations, result.trace_hash);
   return result.tally.violations == 0 ? kExitFine : kExitDamaged;
 }
 
-int run_shrink(std::int64_t seed) {
+int run_shrink(const TortureSeedArguments& options) {
+  if (const Status cleared = clear_history(options.history); !cleared.ok())
+    return fail(cleared.error());
   torture::RunOptions run;
-  run.seed = static_cast<std::uint64_t>(seed);
+  run.seed = static_cast<std::uint64_t>(options.seed);
   ProgressLine line;
   const std::optional<torture::Shrunk> shrunk =
       shrink(run, [&](std::size_t left) { line.show(text("{} operations left", left)); });
   line.show("");
   if (!shrunk) {
-    print_line("seed {} has no violation", seed);
+    print_guarantees(run_seed(run).tally.checks);
+    print_line("seed {} has no violation", run.seed);
     return kExitFine;
   }
   print_line("{} of {} operations reproduce the violation ({} runs):", shrunk->operations,
              shrunk->operations_before, shrunk->runs);
   run = shrunk->run;
-  run.trace = [](const std::string& traced) { print_line("{}", traced); };
-  run_seed(run);
+  run.trace = [](const std::string& lines) { print_lines(lines); };
+  print_guarantees(run_seed(run).tally.checks);
   print_failure("shrink", shrunk->failure);
-  return kExitDamaged;
+  const Status exported = export_seed_history(options.history, shrunk->run);
+  return exported.ok() ? kExitDamaged : fail(exported.error());
 }
 
 }  // namespace
@@ -153,24 +177,27 @@ void add_torture(Cli& cli) {
       .text("--seeds", options->seeds, kSeedsHelp)
       .number("--threads", options->threads, "number of seeds to run concurrently", 1, 64)
       .text("--workload", options->workload, "run only this workload of each seed: log or store")
+      .text("--history", options->history, kFailingHistoryHelp)
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")
       .action([options] { return run_sim(*options); });
 
-  const auto seed = std::make_shared<std::int64_t>(1);
+  const auto seed = std::make_shared<TortureSeedArguments>();
   command
       .add("replay",
            "Replay one seed of `torture sim`.\n"
            "Prints its operations, I/O, requests, responses and violations.",
            "oncelog torture replay 17")
-      .required_number("SEED", *seed, "a seed of `torture sim`", 0)
+      .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
+      .text("--history", seed->history, kHistoryHelp)
       .action([seed] { return run_replay(*seed); });
   command
       .add("shrink",
            "Minimize a failing seed of `torture sim`.\n"
            "Removes operations while the same violation occurs, and prints the remaining ones.",
            "oncelog torture shrink 17")
-      .required_number("SEED", *seed, "a seed of `torture sim`", 0)
+      .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
+      .text("--history", seed->history, "write the minimized history to this file as JSON lines")
       .action([seed] { return run_shrink(*seed); });
   add_torture_txn(command);
   add_torture_self_test(command);

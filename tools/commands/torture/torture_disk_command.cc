@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/commands/torture/history_option.h"
 #include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_disk_report.h"
 #include "tools/commands/torture/torture_parts.h"
@@ -35,6 +36,7 @@ struct TortureDiskArguments {
   std::string state;
   std::string copy;
   std::string html;
+  std::string history;
 };
 
 std::optional<DiskReport> plan_of(const std::string& names) {
@@ -81,6 +83,7 @@ Result<disk::RunResult> run_plan(const TortureDiskArguments& options, const Seed
   run.replay = options.replay;
   run.state = options.state;
   run.copy = options.copy;
+  run.history = options.history;
   plan.curves.resize(plan.file_systems.size());
   run.progress = [&](const disk::RunResult& now, double seconds) {
     const Counts total = now.total();
@@ -118,6 +121,8 @@ int run_disk(const TortureDiskArguments& options) {
   const Result<SeedRange> range = seeded ? choose_seeds(options.seeds, options.seed)
                                          : choose_seeds({}, options.seed.value_or(1));
   if (!range.ok()) return fail(range.error());
+  if (const Status cleared = clear_history(options.history); !cleared.ok())
+    return fail(cleared.error());
   report->seed = static_cast<std::int64_t>(range->first);
   report->lie = options.lie;
   for (const DiskReport::Skipped& skipped : report->skipped)
@@ -164,6 +169,7 @@ void add_torture_disk(Command& torture) {
       .text("--copy", options->copy, "with --state: copy its files here before recovery")
       .flag("--table", options->table,
             "print a Markdown table of what survives a power loss on each file system")
+      .text("--history", options->history, kFailingHistoryHelp)
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")
       .action([options] { return run_disk(*options); });

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "tools/commands/torture/guarantee_report.h"
 #include "tools/commands/torture/torture_report.h"
 #include "tools/common/text.h"
 #include "tools/torture/disk/table_cases.h"
@@ -83,6 +84,7 @@ void print_disk_failures(const DiskReport& report) {
 
 void print_disk_summary(const DiskReport& report) {
   const disk::RunResult& result = report.result;
+  print_guarantees(result.total().checks);
   for (const FileSystemKind kind : report.file_systems) {
     const Counts& counts = result.of(kind);
     print_line(
@@ -136,7 +138,8 @@ Json disk_summary_json(const DiskReport& report) {
                        {"states_violated", total.violated},
                        {"violations", total.violations},
                        {"states_per_minute", per_minute(total.states, result.seconds)},
-                       {"file_systems", by_file_system}});
+                       {"file_systems", by_file_system},
+                       {"guarantees", guarantees_json(total.checks)}});
 }
 
 void print_disk_table(const DiskReport& report) {
@@ -211,7 +214,7 @@ torture::HtmlReport disk_html(const DiskReport& report) {
     if (n < report.curves.size())
       page.states.push_back({std::string(to_string(kind)), report.curves[n]});
   }
-  if (result.cells.empty()) page.tables.push_back(std::move(counts));
+  if (result.cells.empty()) page.tables = {guarantees_table(total.checks), std::move(counts)};
   for (const DiskReport::Skipped& skipped : report.skipped)
     page.facts.push_back({std::string(to_string(skipped.kind)), "skipped: " + skipped.why});
   for (std::size_t mode = 0; mode < disk::kCutModes; ++mode) {

@@ -2,8 +2,11 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 
+#include "tools/commands/torture/guarantee_report.h"
+#include "tools/commands/torture/history_option.h"
 #include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
@@ -19,6 +22,7 @@ struct TortureFullArguments {
   std::optional<std::int64_t> rounds;
   std::optional<std::int64_t> seed;
   std::string seeds;
+  std::string history;
   bool json = false;
 };
 
@@ -34,7 +38,8 @@ Json json_of(const full::Tally& tally) {
                        {"refused", tally.refused},
                        {"transactions_ended", tally.transactions_ended},
                        {"segments_deleted", tally.segments_deleted},
-                       {"violation", tally.violation}});
+                       {"violation", tally.violation},
+                       {"guarantees", guarantees_json(tally.checks)}});
 }
 
 void print(const full::Tally& tally) {
@@ -58,12 +63,16 @@ int run(const TortureFullArguments& arguments) {
   }
   const Result<SeedRange> range = choose_seeds(arguments.seeds, arguments.seed);
   if (!range.ok()) return fail(range.error());
+  if (const Status cleared = clear_history(arguments.history); !cleared.ok())
+    return fail(cleared.error());
   ProgressLine line;
   full::Options options;
   options.rounds = arguments.rounds
                        ? std::min(*arguments.rounds, range->count_or(*arguments.rounds))
                        : range->count_or(options.rounds);
   options.seed = range->first;
+  std::ostringstream history;
+  options.history = &history;
   options.progress = [&](const full::Tally& tally) {
     line.show(text("{:.0f} s: {} rounds, {} records acknowledged", tally.seconds, tally.rounds,
                    tally.acknowledged));
@@ -73,12 +82,15 @@ int run(const TortureFullArguments& arguments) {
   if (!tally.ok()) return fail(tally.error());
   if (arguments.json) {
     print_line("{}", to_text(json_of(*tally)));
-  } else if (tally->violation.empty()) {
-    print(*tally);
+  } else {
+    print_guarantees(tally->checks);
+    if (tally->violation.empty()) print(*tally);
   }
   if (tally->violation.empty()) return kExitFine;
   print_error("round " + std::to_string(tally->rounds + 1) + ": " + tally->violation);
-  return kExitDamaged;
+  const Status exported =
+      export_history(arguments.history, [&history](std::ostream& out) { out << history.str(); });
+  return exported.ok() ? kExitDamaged : fail(exported.error());
 }
 
 }  // namespace
@@ -98,6 +110,7 @@ void add_torture_full(Command& torture) {
               1'000'000)
       .text("--seeds", arguments->seeds, kSeedsHelp)
       .number("--seed", arguments->seed, "seed of the pauses and kills", 0)
+      .text("--history", arguments->history, kFailingHistoryHelp)
       .flag("--json", arguments->json, "print the summary as a JSON object")
       .action([arguments] { return run(*arguments); });
 }

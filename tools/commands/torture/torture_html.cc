@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "tools/commands/torture/guarantee_report.h"
 #include "tools/commands/torture/torture_report.h"
 #include "tools/common/text.h"
 #include "tools/torture/sim/run.h"
@@ -114,6 +115,7 @@ HtmlReport sim_html(const torture::SeedsResult& result,
                                                  static_cast<double>(tally.states);
     report.faults.push_back({std::string(to_string(static_cast<torture::FaultKind>(kind))), share});
   }
+  report.tables.push_back(guarantees_table(tally.checks));
   report.failures = failures_of(tally);
   return report;
 }
@@ -144,6 +146,7 @@ HtmlReport kill_html(const torture::KillResult& result,
   report.faults = {{"killed in recovery", percent(tally.in_recovery, tally.kills)},
                    {"killed in load", percent(tally.in_load, tally.kills)},
                    {"killed in close", percent(tally.in_close, tally.kills)}};
+  report.tables.push_back(guarantees_table(tally.checks));
   for (const torture::Failure& failure : result.failures) {
     HtmlReport::Trouble trouble;
     trouble.title = title_of(failure, "life");

@@ -1,6 +1,7 @@
 // `oncelog torture kill`: the real process on the real file system, ended by SIGKILL.
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,8 @@
 
 #include "oncelog/io.h"
 
+#include "tools/commands/torture/guarantee_report.h"
+#include "tools/commands/torture/history_option.h"
 #include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_html.h"
 #include "tools/commands/torture/torture_parts.h"
@@ -31,6 +34,7 @@ struct TortureKillArguments {
   std::int64_t workers = 4;  // they wait for the disk most of the time
   std::string directory;
   std::string html;
+  std::string history;
   bool json = false;
 };
 
@@ -51,6 +55,7 @@ Json kill_json(const KillResult& result) {
                                 {"in_close", tally.in_close}})},
        {"clean_closes", tally.clean_closes},
        {"worlds", tally.worlds},
+       {"guarantees", guarantees_json(tally.checks)},
        {"coordinator", Json::object({{"worlds", tally.txn_worlds},
                                      {"kills", tally.txn_kills},
                                      {"shared_journal_kills", tally.txn_journal_kills},
@@ -67,6 +72,7 @@ Json kill_json(const KillResult& result) {
 
 void print_kills(const KillResult& result) {
   const KillTally& tally = result.tally;
+  print_guarantees(tally.checks);
   print_line("kills:                 {} in {:.1f} s: {} in recovery, {} in load, {} in close",
              tally.kills, result.seconds, tally.in_recovery, tally.in_load, tally.in_close);
   print_line("crash states:          {} ({} per minute), in {} directories", tally.states,
@@ -87,9 +93,21 @@ void print_kills(const KillResult& result) {
   print_line("violations:            {}", tally.violations);
 }
 
+/// Copies the history of the first failure that left one.
+void copy_first_history(const KillResult& result, const std::string& directory, std::ostream& out) {
+  for (const torture::Failure& failure : result.failures) {
+    const std::ifstream kept(torture::kill_history_path(directory, failure.seed));
+    if (!kept) continue;
+    out << kept.rdbuf();
+    return;
+  }
+}
+
 int run_in(const std::string& directory, const TortureKillArguments& options) {
   const Result<SeedRange> range = choose_seeds(options.seeds, options.seed);
   if (!range.ok()) return fail(range.error());
+  if (const Status cleared = clear_history(options.history); !cleared.ok())
+    return fail(cleared.error());
   torture::KillOptions kills;
   kills.seconds = range->seconds(options.seconds);
   kills.first = range->first;
@@ -119,7 +137,11 @@ int run_in(const std::string& directory, const TortureKillArguments& options) {
   } else {
     print_kills(*result);
   }
-  return result->tally.violations == 0 ? kExitFine : kExitDamaged;
+  if (result->tally.violations == 0) return kExitFine;
+  const Status exported = export_history(
+      options.history, [&](std::ostream& out) { copy_first_history(*result, directory, out); });
+  if (!exported.ok()) print_error(exported.error());  // the exit code keeps the directory
+  return kExitDamaged;
 }
 
 int run(const TortureKillArguments& options) {
@@ -164,6 +186,7 @@ void add_torture_kill(Command& torture) {
       .number("--seed", options->seed, "first seed; the timing of kills is not reproducible", 0)
       .number("--workers", options->workers, "number of concurrent workers", 1, 64)
       .text("--dir", options->directory, "an empty directory (default: a temporary one)")
+      .text("--history", options->history, kFailingHistoryHelp)
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")
       .action([options] { return run(*options); });

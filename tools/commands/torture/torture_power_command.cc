@@ -2,17 +2,23 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
+#include <system_error>
 
+#include "tools/commands/torture/guarantee_report.h"
+#include "tools/commands/torture/history_option.h"
 #include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
+#include "tools/torture/check/history_writer.h"
 #include "tools/torture/power/collector.h"
 #include "tools/torture/power/power.h"
+#include "tools/torture/power/shared_disk.h"
 
 namespace oncelog::tools {
 namespace {
@@ -27,6 +33,8 @@ struct TorturePowerArguments {
   std::optional<std::int64_t> seconds;
   std::optional<std::int64_t> seed;
   std::string seeds;
+  std::string history;
+  bool allow_same_disk = false;
   bool json = false;
 };
 
@@ -38,7 +46,28 @@ void stop_writing(const Error& error) {
   std::_Exit(kExitTrouble);
 }
 
+/// A disk that loses synced records would also lose their acknowledgements, and so pass the test.
+Status check_ack_location(const TorturePowerArguments& options) {
+  if (torture::AckLink::is_address(options.ack)) return {};
+  const std::optional<std::string> shared = torture::shared_storage(options.ack, options.write);
+  if (shared && !options.allow_same_disk) {
+    return make_error(ErrorCode::kPolicyViolation,
+                      text("--ack {} and --write {} are on {}, so lost writes could go unnoticed; "
+                           "use a file on another disk or HOST:PORT, or --allow-same-disk to "
+                           "rehearse with kill -9",
+                           options.ack, options.write, *shared));
+  }
+  if (shared) {
+    print_error(text("--ack and --write are on {}, so this run cannot test a power loss", *shared));
+  } else if (torture::is_in_memory(options.ack)) {
+    print_error(
+        text("--ack {} is in memory and will be lost if this machine loses power", options.ack));
+  }
+  return {};
+}
+
 int run_write(const TorturePowerArguments& options) {
+  if (const Status safe = check_ack_location(options); !safe.ok()) return fail(safe.error());
   const Result<SeedRange> range = choose_seeds(options.seeds, options.seed);
   if (!range.ok()) return fail(range.error());
   const std::uint64_t seed = range->first;
@@ -102,10 +131,12 @@ Json verdict_json(const PowerVerdict& verdict, const torture::AckRecord& record)
                        {"acked_checked", verdict.acknowledged_checked},
                        {"lost", lost},
                        {"violations", verdict.violations.size()},
-                       {"logs", logs}});
+                       {"logs", logs},
+                       {"guarantees", guarantees_json(verdict.checks)}});
 }
 
 void print_verdict(const PowerVerdict& verdict, const torture::AckRecord& record) {
+  print_guarantees(verdict.checks);
   print_line("recorded:     {} events of seed {}", record.events.size(), record.seed);
   if (record.ignored_bytes > 0) {
     print_line("ignored:      the last {} bytes of the --ack file (an incomplete event)",
@@ -133,6 +164,8 @@ int run_verify(const TorturePowerArguments& options) {
     print_error(Error(record.error()).at(options.ack));
     return kExitTrouble;
   }
+  if (const Status cleared = clear_history(options.history); !cleared.ok())
+    return fail(cleared.error());
   const Result<PowerVerdict> verdict = verify_after_power(options.verify, *record);
   if (!verdict.ok()) {
     print_error(verdict.error());
@@ -145,6 +178,14 @@ int run_verify(const TorturePowerArguments& options) {
   } else {
     print_verdict(*verdict, *record);
   }
+  const Status exported = export_history(options.history, [&](std::ostream& out) {
+    torture::HistoryWriter history(out, "power", record->seed);
+    for (const torture::Event& event : record->events)
+      history.event(event);
+    for (const torture::Violation& violation : verdict->violations)
+      history.violation(violation, "power loss");
+  });
+  if (!exported.ok()) return fail(exported.error());
   return verdict->violations.empty() ? kExitFine : kExitDamaged;
 }
 
@@ -157,6 +198,14 @@ int run(const TorturePowerArguments& options) {
   }
   if (options.ack.empty()) {
     print_error("--ack is required: the file or HOST:PORT that records acknowledgements");
+    return kExitTrouble;
+  }
+  if (!options.history.empty() && options.verify.empty()) {
+    print_error("--history requires --verify");
+    return kExitTrouble;
+  }
+  if (std::error_code missing; std::filesystem::equivalent(options.history, options.ack, missing)) {
+    print_error("--history would overwrite the --ack file");
     return kExitTrouble;
   }
   if (options.collect) return run_collect(options);
@@ -187,6 +236,9 @@ void add_torture_power(Command& torture) {
       .text("--seeds", options->seeds,
             "as in other modes; a run uses the first seed (default: random)")
       .number("--seed", options->seed, "seed of the workload", 0)
+      .text("--history", options->history, kHistoryHelp)
+      .flag("--allow-same-disk", options->allow_same_disk,
+            "accept an --ack file on the disk under test, to rehearse with kill -9")
       .flag("--json", options->json, "print the verdict as a JSON object")
       .action([options] { return run(*options); });
 }

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <string>
 
+#include "tools/commands/torture/guarantee_report.h"
 #include "tools/common/text.h"
 #include "tools/version.h"
 
@@ -79,11 +80,13 @@ Json summary_json(std::string_view mode, const SeedsResult& result) {
                        {"failing_seeds", failing},
                        {"states_per_minute", per_minute(tally.states, result.seconds)},
                        {"trace_hash", hexadecimal(result.trace_hash)},
-                       {"coverage", coverage_json(tally)}});
+                       {"coverage", coverage_json(tally)},
+                       {"guarantees", guarantees_json(tally.checks)}});
 }
 
 void print_summary(const SeedsResult& result) {
   const Tally& tally = result.tally;
+  print_guarantees(tally.checks);
   print_line("seeds {}..{} in {:.1f} s", result.first, result.last, result.seconds);
   print_line("crash states:          {} ({} per minute), {} recoveries", tally.states,
              per_minute(tally.states, result.seconds), tally.recoveries);

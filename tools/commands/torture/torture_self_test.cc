@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "tools/commands/torture/guarantee_report.h"
+#include "tools/commands/torture/history_option.h"
 #include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/common/cli.h"
@@ -28,6 +30,7 @@ struct TortureSelfTestArguments {
   std::string range;
   std::int64_t jobs = 2;
   std::string fault;
+  std::string history;
   bool json = false;
 };
 
@@ -45,6 +48,7 @@ int run_beside(const TortureSelfTestArguments& options) {
     words.insert(words.end(), {"--first-seed", std::to_string(*options.first_seed)});
   if (!options.range.empty()) words.insert(words.end(), {"--seeds", options.range});
   if (!options.fault.empty()) words.insert(words.end(), {"--fault", options.fault});
+  if (!options.history.empty()) words.insert(words.end(), {"--history", options.history});
   if (options.json) words.emplace_back("--json");
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
@@ -74,6 +78,13 @@ void print_row(const FoundFault& fault) {
              fault.what, fault.by);
 }
 
+torture::CheckCounts checks_of(const std::vector<FoundFault>& faults) {
+  torture::CheckCounts checks;
+  for (const FoundFault& fault : faults)
+    checks.add(fault.checks);
+  return checks;
+}
+
 Json summary(const std::vector<FoundFault>& faults) {
   Json rows = Json::array();
   std::int64_t found = 0;
@@ -98,13 +109,17 @@ Json summary(const std::vector<FoundFault>& faults) {
                        {"found", found},
                        {"control_clean", control_clean},
                        {"passed", passed},
-                       {"faults", rows}});
+                       {"faults", rows},
+                       {"guarantees", guarantees_json(checks_of(faults))}});
 }
 
 int run_here(const TortureSelfTestArguments& options) {
   const Result<SeedRange> range = choose_seeds(options.range, options.first_seed);
   if (!range.ok()) return fail(range.error());
+  if (const Status cleared = clear_history(options.history); !cleared.ok())
+    return fail(cleared.error());
   torture::SelfTestOptions test;
+  test.history = options.history;
   test.seeds_max = static_cast<std::uint64_t>(range->count_or(options.seeds));
   test.first_seed = range->first;
   test.jobs = static_cast<std::size_t>(options.jobs);
@@ -120,7 +135,13 @@ int run_here(const TortureSelfTestArguments& options) {
   bool passed = true;
   for (const FoundFault& fault : *faults)
     passed = passed && is_right(fault);
-  if (options.json) print_line("{}", to_text(summary(*faults)));
+  if (options.json) {
+    print_line("{}", to_text(summary(*faults)));
+  } else {
+    print_line("");
+    print_guarantees(checks_of(*faults));
+    print_line("self-test {}", passed ? "passed" : "failed");
+  }
   return passed ? kExitFine : kExitDamaged;
 }
 
@@ -139,6 +160,8 @@ void add_torture_self_test(Command& torture) {
       .number("--first-seed", options->first_seed, "first seed", 0)
       .number("--jobs", options->jobs, "number of faults to test concurrently", 1, 64)
       .text("--fault", options->fault, "test only this fault and the control")
+      .text("--history", options->history,
+            "write the history that detects --fault to this file as JSON lines")
       .flag("--json", options->json, "print the table as a JSON object")
       .action([options] {
         return torture::engine_switch() == nullptr ? run_beside(*options) : run_here(*options);

@@ -4,6 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "tools/commands/torture/guarantee_report.h"
+#include "tools/commands/torture/history_option.h"
 #include "tools/commands/torture/seed_range.h"
 #include "tools/commands/torture/torture_parts.h"
 #include "tools/commands/torture/torture_report.h"
@@ -18,6 +20,7 @@ struct TortureTxnArguments {
   std::optional<std::int64_t> first;
   std::string seeds;
   std::optional<std::int64_t> only;
+  std::string history;
   bool json = false;
 };
 
@@ -45,18 +48,22 @@ int run(const TortureTxnArguments& arguments) {
   const Result<SeedRange> range =
       choose_seeds(arguments.seeds, arguments.only ? arguments.only : arguments.first);
   if (!range.ok()) return fail(range.error());
+  if (const Status cleared = clear_history(arguments.history); !cleared.ok())
+    return fail(cleared.error());
   using Clock = std::chrono::steady_clock;
   const auto begin = Clock::now();
   const auto end = begin + std::chrono::duration<double>(range->seconds(arguments.seconds));
   torture::TxnRunResult all;
   torture::TxnRunOptions options;
-  if (arguments.only) options.trace = [](const std::string& line) { print_line("{}", line); };
+  if (arguments.only) options.trace = [](const std::string& line) { print_lines(line); };
   const std::int64_t count = arguments.only ? 1 : range->count_or(INT64_MAX);
   std::uint64_t seed = range->first;
   std::int64_t runs = 0;
+  std::uint64_t first_failing = seed;
   for (; runs == 0 || (runs < count && Clock::now() < end); ++runs, ++seed) {
     options.seed = seed;
     const torture::TxnRunResult result = torture::run_txn_seed(options);
+    if (all.violations.empty()) first_failing = seed;
     all.add(result);
     for (const std::string& what : result.violations)
       print_error(text("torture txn: seed {}: {}", seed, what));
@@ -70,8 +77,10 @@ int run(const TortureTxnArguments& arguments) {
                                            {"crashes", all.crashes},
                                            {"refused", all.refused},
                                            {"shared_journal", shared_journal_json(all)},
-                                           {"violations", all.violations.size()}})));
+                                           {"violations", all.violations.size()},
+                                           {"guarantees", guarantees_json(all.checks)}})));
   } else {
+    print_guarantees(all.checks);
     print_line(
         "{} seeds: {} transactions, {} committed; {} crashes; {} late or fenced calls; {} "
         "violations",
@@ -80,7 +89,11 @@ int run(const TortureTxnArguments& arguments) {
     print_journal_use("coordinator", all.by_coordinator);
     print_journal_use("Producer", all.by_producer);
   }
-  return all.violations.empty() ? kExitFine : kExitDamaged;
+  if (all.violations.empty()) return kExitFine;
+  const Status exported = export_history(arguments.history, [&](std::ostream& out) {
+    torture::write_txn_history(first_failing, out);
+  });
+  return exported.ok() ? kExitDamaged : fail(exported.error());
 }
 
 }  // namespace
@@ -98,6 +111,7 @@ void add_torture_txn(Command& torture) {
       .number("--first", arguments->first, "first seed", 0)
       .text("--seeds", arguments->seeds, kSeedsHelp)
       .number("--seed", arguments->only, "this seed only, with a line for each step", 0)
+      .text("--history", arguments->history, kFailingHistoryHelp)
       .flag("--json", arguments->json, "print the summary as a JSON object")
       .action([arguments] { return run(*arguments); });
 }

@@ -47,11 +47,12 @@ class Comparison {
         replay_(replay),
         out_(out) {}
 
-  void run() {
+  void run(CheckCounts& checks) {
     if (view_.torn_base_offset) {
       if (crash_ == Crash::kNone) broke(Invariant::kBrokerLoses, "finds offsets that decrease");
       return;
     }
+    if (in_order() || view_.loaded) checks.count(Invariant::kBrokerLoses);
     if (view_.torn_sealed_segment != kNoOffset && in_order()) {
       broke(Invariant::kBrokerLoses,
             "drops the segments after torn segment " + std::to_string(view_.torn_sealed_segment));
@@ -71,7 +72,9 @@ class Comparison {
                                            std::to_string(view_.log_start) + ", log start was " +
                                            std::to_string(log_.log_start));
     }
-    if (compare_batches()) compare_shown();
+    if (!compare_batches()) return;
+    checks.count(Invariant::kBrokerShowsAborted);
+    compare_shown();
   }
 
  private:
@@ -181,7 +184,8 @@ const BrokerView& BrokerCheck::view_of(const PartitionFiles& partition, const Ro
 
 std::vector<Violation> BrokerCheck::run(FileSystem& files,
                                         const std::vector<std::string>& data_dirs,
-                                        const History& history, const BrokerOptions& options) {
+                                        const History& history, const BrokerOptions& options,
+                                        CheckCounts& checks) {
   std::vector<Violation> out;
   std::vector<RootFiles> roots;
   for (const std::string& data_dir : data_dirs) {
@@ -212,14 +216,15 @@ std::vector<Violation> BrokerCheck::run(FileSystem& files,
     const kafka::LoaderConfig& config = options.configs.at(std::min(n, options.configs.size() - 1));
     Comparison(number, view_of(partition_, roots.at(place), config, name), history, options.crash,
                replay_, out)
-        .run();
+        .run(checks);
   }
   return out;
 }
 
 std::vector<Violation> check_broker(FileSystem& files, const std::vector<std::string>& data_dirs,
-                                    const History& history, const BrokerOptions& options) {
-  return BrokerCheck().run(files, data_dirs, history, options);
+                                    const History& history, const BrokerOptions& options,
+                                    CheckCounts& checks) {
+  return BrokerCheck().run(files, data_dirs, history, options, checks);
 }
 
 }  // namespace oncelog::torture

@@ -50,7 +50,8 @@ struct BrokerView {
 class BrokerCheck {
  public:
   std::vector<Violation> run(FileSystem& files, const std::vector<std::string>& data_dirs,
-                             const History& history, const BrokerOptions& options);
+                             const History& history, const BrokerOptions& options,
+                             CheckCounts& checks);
 
   /// Forgets the directories seen before.
   void forget() { seen_.clear(); }
@@ -70,6 +71,7 @@ class BrokerCheck {
 
 /// The same for a single check.
 std::vector<Violation> check_broker(FileSystem& files, const std::vector<std::string>& data_dirs,
-                                    const History& history, const BrokerOptions& options);
+                                    const History& history, const BrokerOptions& options,
+                                    CheckCounts& checks);
 
 }  // namespace oncelog::torture

@@ -13,13 +13,15 @@ CheckResult RecoveryCheck::run(const std::vector<std::shared_ptr<Log>>& logs,
   out.logs.resize(history.logs());
   for (std::size_t n = 0; n < history.logs(); ++n) {
     const auto number = static_cast<LogNumber>(n);
+    const bool is_corrupted = (options.damaged >> n & 1U) != 0;
+    if (!options.running)
+      out.checks.count(is_corrupted ? Invariant::kDamageSilent : Invariant::kDoesNotOpen);
     if (n < logs.size() && logs[n]) {
       LogCheck(number, *logs[n], history, options, {buffer_, replay_, shorter_}, out).run();
       continue;
     }
     const Error error = n < errors.size() ? errors[n] : Error{};
-    const bool loud = (options.damaged >> n & 1U) != 0 && error.code == ErrorCode::kDamaged;
-    if (loud) continue;
+    if (is_corrupted && error.code == ErrorCode::kDamaged) continue;
     out.violations.push_back(
         {Invariant::kDoesNotOpen, number, "the log does not open: " + to_string(error)});
   }

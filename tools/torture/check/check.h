@@ -29,6 +29,7 @@ struct CheckOptions {
 
 struct CheckResult {
   std::vector<Violation> violations;
+  CheckCounts checks;
   std::vector<RecoveredLog> logs;          ///< by log number
   std::uint64_t acknowledged_checked = 0;  ///< records that had to be there, and are
   bool open_txn = false;                   ///< coverage: some log had an open transaction

@@ -93,6 +93,11 @@ void History::broke(Invariant invariant, LogNumber log, std::string what) {
   broken_.push_back({invariant, log, std::move(what)});
 }
 
+void History::count_illegal(const SentBatch& batch) {
+  checks_.count(batch.breach == Breach::kFenced ? Invariant::kFencedWrote
+                                                : Invariant::kSequenceTwice);
+}
+
 void History::record(const Event& event) {
   Log& log = own(event.log);
   switch (event.kind) {
@@ -187,6 +192,7 @@ void History::acknowledged(Log& log, const Event& event) {
   const std::size_t at = place_of(log.batches, event.batch);
   if (at == log.batches.size()) return;  // truncated before its answer came
   SentBatch& batch = log.batches[at];
+  checks_.count(event.duplicate ? Invariant::kRetryMoved : Invariant::kHole);
   const bool is_original = event.offset == batch.original && batch.original != kNoOffset;
   if (event.duplicate && (is_original || is_retry_of(log, batch.sent, event.offset))) {
     remove(log, at);
@@ -206,6 +212,8 @@ void History::acknowledged(Log& log, const Event& event) {
 }
 
 void History::acknowledged_retry(Log& log, const Event& event, const Retry& retry) {
+  checks_.count(Invariant::kSequenceTwice);
+  checks_.count(Invariant::kRetryMoved);
   if (!event.duplicate) {
     broke(Invariant::kSequenceTwice, event.log,
           "a retry of offset " + number(retry.original) + " is stored again at offset " +
@@ -227,6 +235,7 @@ void History::acknowledged_retry(Log& log, const Event& event, const Retry& retr
 
 void History::acknowledged_illegal(Log& log, const Event& event, std::size_t at) {
   SentBatch batch = log.illegal[at];
+  count_illegal(batch);
   log.illegal.erase(log.illegal.begin() + static_cast<std::ptrdiff_t>(at));
   if (event.duplicate && is_retry_of(log, batch.sent, event.offset)) return;
   const std::string what = "producer " + number(batch.sent.producer_id) + ", epoch " +
@@ -253,6 +262,7 @@ void History::refused(Log& log, const Event& event) {
                                    [&](const Retry& r) { return r.batch == event.batch; }),
                     log.retries.end());
   if (const std::size_t at = place_of(log.illegal, event.batch); at < log.illegal.size()) {
+    count_illegal(log.illegal[at]);
     log.refused.push_back(log.illegal[at].sent.content);
     log.illegal.erase(log.illegal.begin() + static_cast<std::ptrdiff_t>(at));
     return;
@@ -277,6 +287,7 @@ void History::remove(Log& log, std::size_t at) {
 }
 
 void History::failed(Log& log, const Event& event) {
+  if (!log.failed) checks_.count(Invariant::kAckAfterError);
   log.failed = true;
   log.retries.erase(std::remove_if(log.retries.begin(), log.retries.end(),
                                    [&](const Retry& r) { return r.batch == event.batch; }),
@@ -351,6 +362,7 @@ void History::shown(Log& log, const Event& event) {
           std::string(what) + " went back from " + number(from) + " to " + number(to) +
               " in a running log");
   };
+  checks_.count(Invariant::kWatermarkBack);
   if (now.log_start < log.shown.log_start) back("log start", log.shown.log_start, now.log_start);
   if (now.high_watermark < log.shown.high_watermark) {
     back("high watermark", log.shown.high_watermark, now.high_watermark);
@@ -375,6 +387,7 @@ void History::shown(Log& log, const Event& event) {
     log.replay_to(log.batches.size(), {{kNoProducerId, now.log_start}}, rest);
     stable_max = std::max(stable_max, std::min(rest.last_stable(), now.high_watermark));
   }
+  if (settled) checks_.count(Invariant::kLsoWrong);
   if (settled && (now.last_stable < stable || now.last_stable > stable_max)) {
     broke(Invariant::kLsoWrong, event.log,
           "last stable offset is " + number(now.last_stable) + ", not " + number(stable) +

@@ -138,6 +138,8 @@ class History final : public EventSink {
   void settle(const std::vector<RecoveredLog>& recovered, Crash crash);
   /// Promises that answers themselves broke, without any crash.
   const std::vector<Violation>& broken() const { return broken_; }
+  /// The checks that `record` has made of responses.
+  const CheckCounts& checks() const { return checks_; }
 
  private:
   Log& own(LogNumber number);
@@ -155,10 +157,12 @@ class History final : public EventSink {
   void restarted(Log& log, const Event& event);
   void shown(Log& log, const Event& event);
   void all_durable(Log& log);
+  void count_illegal(const SentBatch& batch);
   void broke(Invariant invariant, LogNumber log, std::string what);
 
   std::vector<std::shared_ptr<Log>> logs_;
   std::vector<Violation> broken_;
+  CheckCounts checks_;
 };
 
 }  // namespace oncelog::torture

@@ -29,6 +29,11 @@ void LogCheck::broke(Invariant invariant, std::string what) {
   out_.violations.push_back({invariant, number_, std::move(what)});
 }
 
+/// Reported corruption excuses most violations, so a corrupted log proves nothing about them.
+void LogCheck::count_check(Invariant invariant) {
+  if (!is_damaged()) out_.checks.count(invariant);
+}
+
 bool LogCheck::damage_is_loud() const {
   return is_damaged() && !log_.recovery_report().damage.empty();
 }
@@ -79,6 +84,8 @@ bool LogCheck::check_batches() {
     return false;
   }
   pass_gone(offsets_.log_end);
+  if (!epochs_.empty()) count_check(Invariant::kValueChanged);
+  if (!history_.gone.empty() || !history_.refused.empty()) count_check(Invariant::kCameBack);
   return true;
 }
 
@@ -217,6 +224,9 @@ void LogCheck::explain_extra(std::uint64_t content, Offset offset) {
 
 void LogCheck::check_count() {
   const std::vector<SentBatch>& batches = history_.batches;
+  if (promise_.acknowledged > first_) count_check(Invariant::kAcknowledgedLost);
+  if (promise_.shown > std::max(first_, promise_.acknowledged)) count_check(Invariant::kReadLost);
+  count_check(Invariant::kHole);
   if (count_ < promise_.acknowledged) {
     broke(is_damaged() ? Invariant::kDamageSilent : Invariant::kAcknowledgedLost,
           "acknowledged offset " + std::to_string(batches[count_].first_offset) +
@@ -237,6 +247,7 @@ void LogCheck::check_count() {
 }
 
 void LogCheck::check_watermarks() {
+  count_check(Invariant::kWatermarkBack);
   const Shown& shown = history_.shown;
   const auto back = [&](const char* what, Offset from, Offset to) {
     if (to >= from) return;
@@ -279,6 +290,7 @@ void LogCheck::check_watermarks() {
 
 /// REQUIRES: check_state ran, which replays.
 void LogCheck::check_visible() {
+  if (count_ > first_) count_check(Invariant::kAbortedVisible);
   std::size_t at = 0;
   for (std::size_t i = first_; i < count_; ++i) {
     const SentBatch& batch = history_.batches[i];
@@ -314,6 +326,7 @@ void LogCheck::check_lookups() {
     draw = draw * 6364136223846793005U + 1442695040888963407U;
     const std::size_t place = first_ + (draw >> 33U) % batches;
     if (may_be_gone(place)) continue;
+    count_check(Invariant::kIndexWrong);
     const SentBatch& wanted = history_.batches[place];
     request.offset = std::max(wanted.last_offset(), offsets_.log_start);
     const Result<FetchPage> page = log_.fetch(request, buffer_);
@@ -343,6 +356,7 @@ void LogCheck::check_timestamps() {
       ++expected;
     // Which of its records has the largest timestamp is not known, nor whether it is still there.
     if (batches[expected].first_offset < offsets_.log_start) continue;
+    count_check(Invariant::kIndexWrong);
     const Result<TimestampOffset> found = log_.offset_for_timestamp(wanted, Isolation::kLogEnd);
     if (found.ok() && found->offset >= batches[expected].first_offset &&
         found->offset <= batches[expected].last_offset() && found->timestamp >= wanted) {

@@ -70,6 +70,7 @@ class LogCheck {
   bool is_damaged() const { return (options_.damaged >> number_ & 1U) != 0; }
   bool damage_is_loud() const;
   void broke(Invariant invariant, std::string what);
+  void count_check(Invariant invariant);
 
   LogNumber number_;
   const Log& log_;

@@ -56,6 +56,7 @@ void LogCheck::check_state() {
   if (!state->open_txns.empty()) out_.open_txn = true;
   out_.segments_most = std::max(out_.segments_most, state->segments.size());
   const std::size_t violations = out_.violations.size();
+  count_check(Invariant::kSnapshotDiffers);
   check_producers(*state);
   if (out_.violations.size() != violations) return;
   check_open(*state);
@@ -294,6 +295,7 @@ void LogCheck::check_epochs(const LogState& state) {
 }
 
 void LogCheck::check_last_stable() {
+  count_check(Invariant::kLsoWrong);
   const Offset high = offsets_.high_watermark;
   const Offset floor = std::min(offsets_.log_start, high);
   const Offset most = std::max(std::min(replay_.last_stable(), high), floor);

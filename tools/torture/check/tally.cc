@@ -26,6 +26,7 @@ void Tally::add(const Tally& other) {
   recoveries += other.recoveries;
   acknowledged_checked += other.acknowledged_checked;
   violations += other.violations;
+  checks.add(other.checks);
   open_txn += other.open_txn;
   three_segments += other.three_segments;
   crashed_in_recovery += other.crashed_in_recovery;

@@ -38,6 +38,7 @@ struct Tally {
   std::array<std::uint64_t, kFaultKinds> faults{};
   std::array<std::uint64_t, kOperationsMax + 1> operations{};  ///< states by operations before
   std::vector<Failure> failures;
+  CheckCounts checks;
   std::uint64_t store_states = 0;  ///< of `states`, those of the store workload
   /// The store workload's successful calls of public functions. The keys are string literals.
   std::map<std::string_view, std::uint64_t> calls;

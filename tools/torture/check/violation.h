@@ -1,6 +1,7 @@
-// The promises that the torture tool checks, and how a broken one is reported.
+// The guarantees that the torture tool checks, the counts of those checks, and their violations.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -10,37 +11,59 @@
 
 namespace oncelog::torture {
 
-/// The guarantees; docs/recovery.md#crash-cases explains why they hold.
+/// The guarantees, named after their violation. violation.cc describes each, and
+/// docs/recovery.md#crash-cases explains why they hold.
 enum class Invariant : std::uint8_t {
-  kAcknowledgedLost,    ///< nothing acknowledged is lost, per durability level
-  kHole,                ///< recovered = acknowledged + a prefix of the unknown
-  kValueChanged,        ///< one offset, one value, in the whole history
-  kCameBack,            ///< nothing that was cut comes back
-  kReadLost,            ///< what a reader was shown survives
-  kNotIdempotent,       ///< recover(recover(x)) = recover(x), byte for byte
-  kSnapshotDiffers,     ///< any snapshot leads to the state of a full replay
-  kDamageSilent,        ///< damage below the durable floor is loud
-  kWatermarkBack,       ///< log start, high watermark and LSO never go back
-  kBrokerLoses,         ///< a broker's load serves all that was acknowledged
-  kBrokerShowsAborted,  ///< and shows no aborted record to read-committed
-  kSequenceTwice,       ///< no (producer, epoch, sequence) twice, and no gap
-  kRetryMoved,          ///< a retry gets its original offset
-  kAbortedVisible,      ///< read-committed shows what is committed, and nothing aborted or open
-  kLsoWrong,            ///< LSO <= first offset of the oldest open transaction; moves on its end
-  kFencedWrote,         ///< a fenced epoch never writes again
-  kAckAfterError,       ///< after an I/O error nothing is acknowledged until reopen
-  kAckBeforeSync,       ///< no acknowledgement before the covering fsync
-  kIndexWrong,          ///< indexes agree with the log
-  kDoesNotOpen,         ///< what a crash left opens
-  kLeak,                ///< no descriptor and no temporary file stays
-  kTransactionSplit,    ///< a transaction has one outcome in all logs, the one that was decided
-  kUnexpectedError,     ///< without a fault, a valid call succeeds
-  kBackupChanged,       ///< a completed backup never changes
-  kWrongDirectory,      ///< a log stays in its data directory, and a mount point stays empty
+  kAcknowledgedLost,
+  kHole,
+  kValueChanged,
+  kCameBack,
+  kReadLost,
+  kNotIdempotent,
+  kSnapshotDiffers,
+  kDamageSilent,
+  kWatermarkBack,
+  kBrokerLoses,
+  kBrokerShowsAborted,
+  kSequenceTwice,
+  kRetryMoved,
+  kAbortedVisible,
+  kLsoWrong,
+  kFencedWrote,
+  kAckAfterError,
+  kAckBeforeSync,
+  kIndexWrong,
+  kDoesNotOpen,
+  kLeak,
+  kTransactionSplit,
+  kUnexpectedError,
+  kBackupChanged,
+  kWrongDirectory,
+  kFullDiskWrong,
+  kStaysFull,
 };
-inline constexpr std::size_t kInvariants = 25;
+inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kStaysFull) + 1;
 /// "acknowledged_lost", ...: the name in reports.
 std::string_view to_string(Invariant invariant) noexcept;
+/// The guarantee as a sentence.
+std::string_view guarantee_of(Invariant invariant) noexcept;
+
+/// How often each guarantee was checked. A check compares one log, response or transaction with the
+/// model, and is counted where that happens. Trivially copyable, so processes can exchange it.
+class CheckCounts {
+ public:
+  void count(Invariant invariant, std::uint64_t checks = 1) {
+    counts_[static_cast<std::size_t>(invariant)] += checks;
+  }
+  void add(const CheckCounts& other);
+  std::uint64_t of(Invariant invariant) const {
+    return counts_[static_cast<std::size_t>(invariant)];
+  }
+  friend bool operator==(const CheckCounts&, const CheckCounts&) = default;
+
+ private:
+  std::array<std::uint64_t, kInvariants> counts_{};
+};
 
 struct Violation {
   Invariant invariant = Invariant::kAcknowledgedLost;

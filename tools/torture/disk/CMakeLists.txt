@@ -6,6 +6,7 @@ add_library(oncelog_torture_disk STATIC
   cut.cc
   disks.cc
   examiner.cc
+  failure_history.cc
   file_system.cc
   folder.cc
   lane.cc

@@ -168,7 +168,7 @@ void Examiner::check_logs(State& state, const std::string& directory, const std:
   const bool broker = random.percent(kBrokerPercent);
   // Kafka refuses a directory with a guard. Without one, it must find all the data.
   const bool replay_first = kafka::has_journal_guard(io->files(), swarm.data_dirs);
-  if (broker && !replay_first) check_broker(state, *io, violations);
+  if (broker && !replay_first) check_broker(state, *io, report.counts.checks, violations);
   {
     Workload world(swarm, state.history, {});
     const Status opened = world.open(io);
@@ -177,14 +177,16 @@ void Examiner::check_logs(State& state, const std::string& directory, const std:
     } else {
       CheckResult result = check_.run(world.logs(), world.errors(), state.history, {});
       report.counts.acked_checked = result.acknowledged_checked;
+      report.counts.checks.add(result.checks);
       violations.insert(violations.end(), result.violations.begin(), result.violations.end());
       state.recovered = std::move(result.logs);
       note_served(state, violations);
     }
   }
-  if (broker && replay_first && violations.empty()) check_broker(state, *io, violations);
+  if (broker && replay_first && violations.empty())
+    check_broker(state, *io, report.counts.checks, violations);
   if (!state.served || !random.percent(kReopenPercent)) return;
-  check_reopened(state, swarm, violations);
+  check_reopened(state, swarm, report.counts.checks, violations);
   ++report.counts.recoveries;
 }
 
@@ -193,7 +195,9 @@ void Examiner::check_txns(State& state, const std::string& directory, const std:
   constexpr int kSteps = 12;
   state.txns_recovered = state.txns;
   const TxnRecovery recovery{io, directory, random.next(), state.recorded ? 0 : kSteps};
-  for (std::string& what : recover_transactions(recovery, state.txns_recovered))
+  TxnRunResult result = recover_transactions(recovery, state.txns_recovered);
+  report.counts.checks.add(result.checks);
+  for (std::string& what : result.violations)
     violations.push_back({Invariant::kTransactionSplit, 0, std::move(what)});
   report.counts.acked_checked = state.txns_recovered.values();
   report.counts.txn_states = 1;
@@ -209,7 +213,8 @@ void Examiner::note_served(State& state, const std::vector<Violation>& violation
 }
 
 /// The directories as they are, with no store open on them.
-void Examiner::check_broker(State& state, Io& io, std::vector<Violation>& violations) {
+void Examiner::check_broker(State& state, Io& io, CheckCounts& checks,
+                            std::vector<Violation>& violations) {
   const Swarm swarm = draw_disk_swarm(seed_, rig_.state_directory());
   BrokerOptions options;
   options.configs.clear();
@@ -221,12 +226,13 @@ void Examiner::check_broker(State& state, Io& io, std::vector<Violation>& violat
     config.now_ms = wall_ms();
     options.configs.push_back(config);
   }
-  for (Violation& violation : broker_.run(io.files(), swarm.data_dirs, state.history, options))
+  for (Violation& violation :
+       broker_.run(io.files(), swarm.data_dirs, state.history, options, checks))
     violations.push_back(std::move(violation));
 }
 
 /// What was recovered is recovered again: nothing may change.
-void Examiner::check_reopened(const State& state, const Swarm& swarm,
+void Examiner::check_reopened(const State& state, const Swarm& swarm, CheckCounts& checks,
                               std::vector<Violation>& violations) {
   History served = state.history;
   served.settle(state.recovered, Crash::kPower);
@@ -241,6 +247,7 @@ void Examiner::check_reopened(const State& state, const Swarm& swarm,
   CheckOptions options;
   options.crash = Crash::kProcess;
   const CheckResult result = check_.run(world.logs(), world.errors(), served, options);
+  checks.add(result.checks);
   for (const Violation& violation : result.violations)
     violations.push_back({violation.invariant, violation.log, "opened again: " + violation.what});
 }

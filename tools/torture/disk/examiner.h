@@ -62,8 +62,9 @@ class Examiner {
   void check_txns(State& state, const std::string& directory, const std::shared_ptr<Io>& io,
                   sim::Random& random, Report& report, std::vector<Violation>& violations);
   void note_served(State& state, const std::vector<Violation>& violations);
-  void check_broker(State& state, Io& io, std::vector<Violation>& violations);
-  void check_reopened(const State& state, const Swarm& swarm, std::vector<Violation>& violations);
+  void check_broker(State& state, Io& io, CheckCounts& checks, std::vector<Violation>& violations);
+  void check_reopened(const State& state, const Swarm& swarm, CheckCounts& checks,
+                      std::vector<Violation>& violations);
   Status cut_again(State& state, const Cut& cut, sim::Random& random);
 
   Rig& rig_;

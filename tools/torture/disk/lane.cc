@@ -7,10 +7,12 @@
 #include <chrono>
 #include <csignal>
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <utility>
 
 #include "tools/torture/disk/examiner.h"
+#include "tools/torture/disk/failure_history.h"
 #include "tools/torture/disk/stop.h"
 #include "tools/torture/disk/world.h"
 #include "tools/torture/disk/writer.h"
@@ -91,17 +93,19 @@ class Lane {
     report.counts.rounds = 1;
     report.counts.writes = recording.writes();
     report.counts.flushes = recording.flushes();
+    report.counts.checks = recording.history_at(recording.size()).checks();
     send_report(channel_.get(), report);
     for (const std::string& complaint : recording.complaints())
       fail("complaint", complaint);
     for (const Violation& violation : recording.history_at(recording.size()).broken())
       fail(std::string(to_string(violation.invariant)), violation.what);
+    export_history(recording);
     return recording;
   }
 
   Status sweep(Clock::time_point end) {
     ONCELOG_TRY_ASSIGN(Recording recorded, recording());
-    Examiner examiner(*rig_, kind_, seed_, recorded, [this](Report report) { pass_on(report); });
+    Examiner examiner(*rig_, kind_, seed_, recorded, sink_for(recorded));
     sim::Random random(seed_ * 31 + 7);
     // Writing may have taken all the time there was: nothing examined would be nothing broken.
     std::size_t examined = 0;
@@ -150,7 +154,7 @@ class Lane {
     const auto cuts = parse_cuts(options_.state);
     if (!cuts) return make_error(ErrorCode::kInvalidArgument, "no such state: " + options_.state);
     ONCELOG_TRY_ASSIGN(Recording recorded, recording());
-    Examiner examiner(*rig_, kind_, seed_, recorded, [this](Report report) { pass_on(report); });
+    Examiner examiner(*rig_, kind_, seed_, recorded, sink_for(recorded));
     return examiner.examine(*cuts, options_.copy);
   }
 
@@ -171,7 +175,22 @@ class Lane {
     pass_on(report);
   }
 
+  Examiner::ReportSink sink_for(const Recording& recorded) {
+    return [this, &recorded](Report report) {
+      pass_on(report);
+      export_history(recorded);
+    };
+  }
+
+  void export_history(const Recording& recorded) {
+    const std::optional<Failure> failure = std::exchange(unexported_, std::nullopt);
+    if (!failure || options_.history.empty()) return;
+    const Status exported = export_first_history(options_.history, recorded, *failure);
+    if (!exported.ok()) trouble(exported.error());
+  }
+
   void pass_on(Report& report) {
+    if (!unexported_) unexported_ = report.failure;
     if (report.failure && options_.lie) {
       // Losses are what a lying disk is for: a few examples do.
       if (++examples_ > 3) report.failure.reset();
@@ -192,6 +211,7 @@ class Lane {
   FileSystemKind kind_ = FileSystemKind::kExt4;
   std::uint64_t seed_ = 0;
   std::string saved_;
+  std::optional<Failure> unexported_;
   int saves_ = 0;
   int examples_ = 0;
 };

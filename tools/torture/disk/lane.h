@@ -20,11 +20,12 @@ struct LaneOptions {
   double seconds = 60;
   double round_seconds = 6;
   bool lie = false;
-  bool table = false;  ///< only the table: every `seed_step`-th file system, from `first` on
-  std::string keep;    ///< where recorded disks of failures go
-  std::string replay;  ///< a recorded disk: only its states
-  std::string copy;    ///< with `state`: its files go there before they are recovered
-  std::string state;   ///< of it only this one, as `Failure::state` says it; empty: drawn ones
+  bool table = false;   ///< only the table: every `seed_step`-th file system, from `first` on
+  std::string keep;     ///< where recorded disks of failures go
+  std::string replay;   ///< a recorded disk: only its states
+  std::string copy;     ///< with `state`: its files go there before they are recovered
+  std::string state;    ///< of it only this one, as `Failure::state` says it; empty: drawn ones
+  std::string history;  ///< an empty file for the history of the first failure of any lane
 };
 
 /// Reports to `channel` until its time is over or it is asked to stop by SIGTERM or SIGINT; returns

@@ -36,6 +36,15 @@ void Recording::add(std::size_t at, const LogOutline::Entry& entry) {
   }
 }
 
+void Recording::write_events(std::size_t at, HistoryWriter& history) const {
+  for (const auto& [position, event] : logs_.events()) {
+    if (position < at) history.event(event);
+  }
+  for (const auto& [position, event] : txns_.events()) {
+    if (position < at) write_txn_event(history, event);
+  }
+}
+
 CutMode draw_mode(sim::Random& random) {
   constexpr std::array<CutMode, 8> kModes{CutMode::kDrop,   CutMode::kPrefix, CutMode::kTorn,
                                           CutMode::kTorn,   CutMode::kSubset, CutMode::kSubset,

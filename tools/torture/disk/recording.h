@@ -21,6 +21,7 @@ class Timeline {
  public:
   explicit Timeline(HistoryOf empty) : empty_(std::move(empty)), history_(empty_) {}
   void add(std::size_t at, EventOf event) { events_.emplace_back(at, std::move(event)); }
+  const std::vector<std::pair<std::size_t, EventOf>>& events() const { return events_; }
   /// What the events before `at` amount to. Cheap when `at` rises from call to call. Valid until
   /// the next call.
   const HistoryOf& at(std::size_t at) {
@@ -52,6 +53,8 @@ class Recording {
   /// What the marks before `at` amount to, as Timeline::at. One of the two is empty.
   const History& history_at(std::size_t at) { return logs_.at(at); }
   const TxnHistory& txns_at(std::size_t at) { return txns_.at(at); }
+  /// Writes the events that were recorded before `at`.
+  void write_events(std::size_t at, HistoryWriter& history) const;
   /// A place to cut: around a flush, or anywhere; `lie` allows no other mode.
   Cut draw_cut(sim::Random& random, bool lie) const;
 

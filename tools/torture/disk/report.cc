@@ -41,6 +41,7 @@ void Counts::add(const Counts& other) {
   violations += other.violations;
   writes += other.writes;
   flushes += other.flushes;
+  checks.add(other.checks);
   for (std::size_t mode = 0; mode < kCutModes; ++mode)
     by_mode[mode] += other.by_mode[mode];
 }

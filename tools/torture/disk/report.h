@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/torture/check/violation.h"
 #include "tools/torture/disk/cut.h"
 #include "tools/torture/disk/file_system.h"
 #include "tools/torture/disk/table.h"
@@ -30,6 +31,7 @@ struct Counts {
   std::uint64_t writes = 0;  ///< recorded
   std::uint64_t flushes = 0;
   std::array<std::uint64_t, kCutModes> by_mode{};
+  CheckCounts checks;
 
   void add(const Counts& other);
 };

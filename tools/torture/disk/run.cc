@@ -89,6 +89,7 @@ class Run {
     options.replay = options_.replay;
     options.state = options_.state;
     options.copy = options_.copy;
+    options.history = options_.history;
     ++lane.lives;
     lane.heard = Clock::now();
     lane.state.clear();

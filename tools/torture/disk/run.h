@@ -42,6 +42,7 @@ struct RunOptions {
   std::string replay;  ///< see LaneOptions
   std::string state;
   std::string copy;
+  std::string history;
   std::function<void(const RunResult&, double)> progress;  ///< now and then; may be empty
 };
 

@@ -38,7 +38,7 @@ std::vector<std::string> write_transactions(const std::string& directory, std::u
   return run_txns(run, world, history).violations;
 }
 
-std::vector<std::string> recover_transactions(const TxnRecovery& recovery, TxnHistory& history) {
+TxnRunResult recover_transactions(const TxnRecovery& recovery, TxnHistory& history) {
   // What nobody decided ends because its time is over, or when somebody takes the id.
   const std::int64_t ahead_ms = sim::Random(recovery.seed).percent(50) ? kDayMs : 0;
   // The commit strategy need not be the writer's.
@@ -47,7 +47,7 @@ std::vector<std::string> recover_transactions(const TxnRecovery& recovery, TxnHi
   TxnRunOptions run;
   run.seed = recovery.seed;
   run.steps = recovery.steps;
-  return run_txns(run, world, history).violations;
+  return run_txns(run, world, history);
 }
 
 }  // namespace oncelog::torture::disk

@@ -9,6 +9,7 @@
 #include "oncelog/io.h"
 
 #include "tools/torture/txn/txn_history.h"
+#include "tools/torture/txn/txn_run.h"
 
 namespace oncelog::torture::disk {
 
@@ -25,8 +26,7 @@ struct TxnRecovery {
   std::uint64_t seed = 0;
   int steps = 0;  ///< what is done then with the ids, besides taking all of them over
 };
-/// Opens what a power cut left, holds it against `history`, and goes on. Returns broken promises;
-/// `history` is settled then.
-std::vector<std::string> recover_transactions(const TxnRecovery& recovery, TxnHistory& history);
+/// Opens what a power cut left, holds it against `history`, and goes on. `history` is settled then.
+TxnRunResult recover_transactions(const TxnRecovery& recovery, TxnHistory& history);
 
 }  // namespace oncelog::torture::disk

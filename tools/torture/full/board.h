@@ -10,6 +10,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "tools/torture/check/violation.h"
+
 namespace oncelog::torture::full {
 
 inline constexpr std::size_t kLogs = 3;
@@ -31,6 +33,8 @@ struct Board {
   std::array<std::atomic<std::int64_t>, kLogs> refused{};
   std::atomic<std::int64_t> transactions_ended{0};
   std::atomic<std::int64_t> segments_deleted{0};
+  /// Not atomic: only the writer's main thread counts, and the parent reads it after a kill.
+  CheckCounts checks;
   /// What the writer found broken; empty: nothing.
   std::array<char, 1000> complaint{};
 

@@ -96,6 +96,7 @@ class Writer {
   }
   Status check_nothing_lost() const {
     const std::int64_t promised = board_.acknowledged.at(number_);
+    if (promised > 0) board_.checks.count(Invariant::kAcknowledgedLost);
     if (next_ >= promised) return {};
     return broken(name_of(*log_) + " ends with record " + std::to_string(next_ - 1) + ", and " +
                   std::to_string(promised - 1) + " was acknowledged");
@@ -149,8 +150,10 @@ class Life {
   Life(Board& board, StoreOptions settings) : board_(board), settings_(std::move(settings)) {}
 
   Status run() {
+    board_.checks.count(Invariant::kDoesNotOpen);
     ONCELOG_TRY(open());
     for (const auto& writer : writers_) {
+      board_.checks.count(Invariant::kHole);
       ONCELOG_TRY(writer->check());
       ONCELOG_TRY(writer->check_nothing_lost());
     }
@@ -242,6 +245,7 @@ class Life {
   }
 
   Status prove_what_works() {
+    board_.checks.count(Invariant::kFullDiskWrong);
     for (std::size_t i = 0; i < kLogs; ++i) {
       const std::int64_t before = board_.refused.at(i);
       if (!comes_true([&] { return board_.refused.at(i) > before; }))
@@ -254,6 +258,7 @@ class Life {
                          coordinator_->end(producer_, {.commit = true, .until_complete = true}));
       if (!end.complete) return broken("a transaction did not get its marker on a full disk");
       const LogOffsets offsets = transactions_->offsets();
+      board_.checks.count(Invariant::kLsoWrong);
       if (offsets.last_stable != offsets.high_watermark)
         return broken("the last stable offset did not advance past a completed transaction");
       ++board_.transactions_ended;
@@ -283,6 +288,7 @@ class Life {
   }
 
   Status prove_that_appends_are_taken() {
+    board_.checks.count(Invariant::kStaysFull);
     for (std::size_t i = 0; i < kLogs; ++i) {
       const std::int64_t before = board_.acknowledged.at(i);
       if (!comes_true([&] { return board_.acknowledged.at(i) > before; }))

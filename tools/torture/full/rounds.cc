@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <deque>
 #include <new>
 #include <thread>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
 #include "storage/sim/random.h"
+#include "tools/torture/check/history_writer.h"
 #include "tools/torture/disk/file_system.h"
 #include "tools/torture/disk/loop_device.h"
 #include "tools/torture/disk/sandbox.h"
@@ -34,6 +36,7 @@ using disk::FileSystemKind;
 
 constexpr std::int64_t kDiskBytes = 64 << 20;
 constexpr auto kPatience = std::chrono::seconds(90);  // more than the writer has for a step
+constexpr std::size_t kHistoryStepsMax = 1000;
 
 /// A small ext4 in memory that only this process and its children see.
 class SmallDisk {
@@ -106,6 +109,7 @@ class Rounds {
   /// One time full, and one time with space. False when a promise was broken.
   Result<bool> run(std::uint64_t seed) {
     random_ = sim::Random(seed);
+    seed_ = seed;
     const CommitStrategy commit = commit_strategy_of(seed);
     if (writer_ && settings_.commit != commit) kill_under_load();
     if (!writer_) settings_ = draw_settings(commit, random_);
@@ -114,25 +118,27 @@ class Rounds {
     pause(random_.below(60));
     // The disk then fills while the tails are only in the journal, so replay needs the reserve.
     if (random_.percent(25)) kill_under_load();
-    ONCELOG_TRY(ballast_.fill());
+    ONCELOG_TRY(fill());
     ONCELOG_TRY(live());
     if (!reach(Step::kFull)) return false;
     if (random_.percent(50)) {
       // The next life opens on the full disk, and does the same there.
       writer_.reset();
+      remember("writer_killed");
       ++tally_.kills_on_full_disk;
-      ONCELOG_TRY(ballast_.fill());
+      ONCELOG_TRY(fill());
       ONCELOG_TRY(live());
       if (!reach(Step::kFull)) return false;
     }
     if (random_.percent(20)) {
-      ONCELOG_TRY(ballast_.fill());
+      ONCELOG_TRY(fill());
       if (!reach(Step::kClose)) return false;
       writer_.reset();
       ++tally_.closes_on_full_disk;
       ONCELOG_TRY(live());
     }
     ballast_.free();
+    remember("disk_freed");
     if (!reach(Step::kSpace)) return false;
     if (random_.percent(30)) kill_under_load();
     ++tally_.rounds;
@@ -152,13 +158,45 @@ class Rounds {
     return now;
   }
 
+  /// Kills the writer, so that its counts can be read.
+  CheckCounts finish() {
+    writer_.reset();
+    return board_->checks;
+  }
+
+  void write_history(std::ostream& out) const {
+    HistoryWriter history(out, "full", seed_);
+    for (const Json& step : steps_)
+      history.add("step", step);
+    history.add("violation", Json::object({{"what", violation_}}));
+  }
+
  private:
+  void remember(const char* step) {
+    Json acknowledged = Json::array();
+    Json rejected = Json::array();
+    for (std::size_t i = 0; i < kLogs; ++i) {
+      acknowledged.push(board_->acknowledged.at(i).load());
+      rejected.push(board_->refused.at(i).load());
+    }
+    if (steps_.size() == kHistoryStepsMax) steps_.pop_front();
+    steps_.push_back(Json::object(
+        {{"seed", seed_}, {"step", step}, {"acknowledged", acknowledged}, {"rejected", rejected}}));
+  }
+
+  Status fill() {
+    ONCELOG_TRY(ballast_.fill());
+    remember("disk_filled");
+    return {};
+  }
+
   static void pause(std::uint64_t ms) {
     std::this_thread::sleep_for(std::chrono::milliseconds(ms));
   }
 
   void kill_under_load() {
     writer_.reset();
+    remember("writer_killed");
     ++tally_.kills_under_load;
   }
 
@@ -172,10 +210,13 @@ class Rounds {
     ONCELOG_TRY_ASSIGN(Child child,
                        Child::start([&](int) { return full::live(board, settings_); }));
     writer_.emplace(std::move(child));
+    remember("writer_started");
     return {};
   }
 
   bool reach(Step step) {
+    constexpr std::array kNames{"load", "check_full_disk", "check_free_space", "close"};
+    remember(kNames.at(static_cast<std::size_t>(step)));
     board_->wanted = step;
     return comes_true([&] { return board_->reached == step; });
   }
@@ -204,6 +245,8 @@ class Rounds {
   StoreOptions settings_;        // of the writer
   std::optional<Child> writer_;  // killed when it goes
   Tally tally_;
+  std::uint64_t seed_ = 0;
+  std::deque<Json> steps_;
   std::string violation_;
 };
 
@@ -232,12 +275,19 @@ Result<Tally> run_rounds(const Options& options) {
   for (std::int64_t i = 0; i < options.rounds; ++i) {
     Tally completed = told(rounds);
     Result<bool> outcome = rounds.run(options.seed + static_cast<std::uint64_t>(i));
-    if (disk::stop_wanted()) return completed;  // the signal may have disturbed this round
+    if (disk::stop_wanted()) {  // the signal may have disturbed this round
+      completed.checks = rounds.finish();
+      return completed;
+    }
     ONCELOG_TRY_ASSIGN(const bool is_right, std::move(outcome));
     if (options.progress) options.progress(told(rounds));
-    if (!is_right) break;
+    if (is_right) continue;
+    if (options.history != nullptr) rounds.write_history(*options.history);
+    break;
   }
-  return told(rounds);
+  Tally tally = told(rounds);
+  tally.checks = rounds.finish();
+  return tally;
 }
 
 }  // namespace oncelog::torture::full

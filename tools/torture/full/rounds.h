@@ -5,9 +5,12 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <ostream>
 #include <string>
 
 #include "oncelog/result.h"
+
+#include "tools/torture/check/violation.h"
 
 namespace oncelog::torture::full {
 
@@ -22,6 +25,7 @@ struct Tally {
   std::int64_t transactions_ended = 0;  ///< while the disk was full
   std::int64_t segments_deleted = 0;    ///< the same
   double seconds = 0;
+  CheckCounts checks;     ///< only in the final tally
   std::string violation;  ///< what broke, and in which round; empty: nothing
 };
 
@@ -29,6 +33,8 @@ struct Options {
   std::int64_t rounds = 200;
   std::uint64_t seed = 1;
   std::function<void(const Tally&)> progress;
+  /// If set, gets the last steps before a violation as JSON lines.
+  std::ostream* history = nullptr;
 };
 
 /// Why it cannot be done here, or nothing: not root, no loop devices, no ext4.

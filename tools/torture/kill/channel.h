@@ -23,6 +23,7 @@ enum class FrameKind : std::uint32_t {
   kClosed,     ///< everything was closed cleanly
   kCall,       ///< of transactions: a TxnCall, from the parent
   kAnswer,     ///< and what came of it
+  kChecked,    ///< the CheckCounts of checks that have just been made
 };
 
 struct Frame {

@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <sstream>
 #include <type_traits>
 #include <utility>
 
@@ -125,12 +126,14 @@ class Worker {
       held = world.live_once();
       report();
     }
+    tally_.checks.add(world.response_checks());
     if (held) {
       std::error_code error;
       fs::remove_all(directory, error);
       return;
     }
     world.write_trace(directory + "/trace");
+    world.write_history(kill_history_path(options_.directory, seed));
     for (const Broken& broken : world.broken())
       fail(seed, life, broken.violation, broken.how + "; kept in " + directory);
   }
@@ -143,8 +146,13 @@ class Worker {
     run.seed = seed;
     run.steps = kTxnSteps;
     run.crash_percent = kTxnCrashPercent;
-    run.trace = [&lines](const std::string& line) { lines.push_back(line); };
-    TxnHistory history;
+    std::ostringstream json_lines;
+    HistoryWriter exported(json_lines, "kill", seed);
+    run.trace = [&](const std::string& line) {
+      lines.push_back(line);
+      exported.note(line);
+    };
+    TxnHistory history([&exported](const TxnEvent& event) { write_txn_event(exported, event); });
     TxnRunResult result;
     {
       TxnProcess process(seed, *folder + "/data", channel);
@@ -155,6 +163,7 @@ class Worker {
     if (commit_strategy_of(seed) == CommitStrategy::kSharedJournal)
       tally_.txn_journal_kills += result.crashes;
     tally_.transactions += result.transactions;
+    tally_.checks.add(result.checks);
     tally_.violations += result.violations.size();
     report();
     if (result.violations.empty()) {
@@ -165,8 +174,12 @@ class Worker {
     std::ofstream trace(*folder + "/trace");
     for (const std::string& line : lines)
       trace << line << '\n';
-    for (const std::string& what : result.violations)
-      fail(seed, result.crashes, {Invariant::kTransactionSplit, 0, what}, "kept in " + *folder);
+    for (const std::string& what : result.violations) {
+      const Violation violation{Invariant::kTransactionSplit, 0, what};
+      exported.violation(violation, "kept in " + *folder);
+      fail(seed, result.crashes, violation, "kept in " + *folder);
+    }
+    std::ofstream(kill_history_path(options_.directory, seed)) << json_lines.str();
   }
 
   void report() {
@@ -282,6 +295,10 @@ KillTally sum(const std::vector<std::unique_ptr<Employed>>& workers) {
 }
 
 }  // namespace
+
+std::string kill_history_path(const std::string& directory, std::uint64_t seed) {
+  return directory + "/seed-" + std::to_string(seed) + "/history.jsonl";
+}
 
 Result<KillResult> run_kills(const KillOptions& options) {
   const auto start = SteadyClock::now();

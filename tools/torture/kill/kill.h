@@ -30,6 +30,9 @@ struct KillResult {
   double seconds = 0;
 };
 
+/// The JSON lines that a failed seed leaves in its folder of `directory`.
+std::string kill_history_path(const std::string& directory, std::uint64_t seed);
+
 /// Forks. REQUIRES: the process has no other thread.
 Result<KillResult> run_kills(const KillOptions& options);
 

@@ -76,11 +76,14 @@ class Life : private EventSink {
   }
   void ring(char what) const { static_cast<void>(::write(bell_, &what, 1)); }
   bool report(const std::vector<Violation>& violations);
+  void report_checks(const CheckCounts& checks) {
+    say(FrameKind::kChecked, std::as_bytes(std::span(&checks, 1)));
+  }
   bool open();
   bool recover();
   Status replay_journals();
   std::vector<Violation> check_for_kafka();
-  void check_broker(FileSystem& files, std::vector<Violation>& out) const;
+  void check_broker(FileSystem& files, std::vector<Violation>& out);
   std::set<std::string> temp_files(FileSystem& files) const;
   void check_temp_files(FileSystem& files, std::vector<Violation>& out) const;
   bool serve();
@@ -108,6 +111,9 @@ int Life::run() {
   if (!open() || !recover() || !serve() || !close()) return 1;
   io_ = nullptr;
   const std::size_t left = open_descriptors();
+  CheckCounts checks;
+  checks.count(Invariant::kLeak);
+  report_checks(checks);
   if (left == descriptors) return 0;
   report({{Invariant::kLeak, 0,
            std::to_string(descriptors) + " descriptors before opening, " + std::to_string(left) +
@@ -157,7 +163,7 @@ std::vector<Violation> Life::check_for_kafka() {
   return violations;
 }
 
-void Life::check_broker(FileSystem& files, std::vector<Violation>& out) const {
+void Life::check_broker(FileSystem& files, std::vector<Violation>& out) {
   BrokerOptions options;
   options.crash = plan_.crash;
   options.configs.clear();
@@ -169,7 +175,9 @@ void Life::check_broker(FileSystem& files, std::vector<Violation>& out) const {
     config.now_ms = io_->clock().wall_ms();
     options.configs.push_back(config);
   }
-  out = torture::check_broker(files, swarm_.data_dirs, history_, options);
+  CheckCounts checks;
+  out = torture::check_broker(files, swarm_.data_dirs, history_, options, checks);
+  report_checks(checks);
 }
 
 std::set<std::string> Life::temp_files(FileSystem& files) const {
@@ -207,6 +215,8 @@ bool Life::recover() {
   CheckResult result =
       check_recovered(workload_.logs(), workload_.errors(), history_, {plan_.crash, 0});
   check_temp_files(io_->files(), result.violations);
+  result.checks.count(Invariant::kLeak);
+  report_checks(result.checks);
   if (!report(result.violations)) return false;
   say(FrameKind::kRecovered, encode_recovered({result.acknowledged_checked, result.segments_most,
                                                result.open_txn, std::move(result.logs)}));

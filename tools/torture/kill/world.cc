@@ -8,6 +8,8 @@
 #include <fstream>
 #include <utility>
 
+#include "tools/torture/check/history_writer.h"
+#include "tools/torture/check/packed.h"
 #include "tools/torture/kill/child.h"
 #include "tools/torture/sim/describe.h"
 
@@ -58,6 +60,7 @@ void KillTally::add(const KillTally& other) {
   txn_kills += other.txn_kills;
   txn_journal_kills += other.txn_journal_kills;
   transactions += other.transactions;
+  checks.add(other.checks);
 }
 
 KillWorld::KillWorld(std::uint64_t seed, const std::string& directory, Channel& channel,
@@ -214,6 +217,9 @@ KillWorld::Said KillWorld::fold(Crash crash) {
       case FrameKind::kClosed:
         said.closed = true;
         break;
+      case FrameKind::kChecked:
+        tally_.checks.add(PackReader(frame.payload).value<CheckCounts>());
+        break;
       case FrameKind::kCall:
       case FrameKind::kAnswer:
         break;
@@ -256,6 +262,19 @@ void KillWorld::broke(Violation violation) {
     broken_.push_back({std::move(violation), "life " + std::to_string(life_) + ", killed " +
                                                  std::to_string(tally_.kills) + " times"});
   }
+}
+
+void KillWorld::write_history(const std::string& path) const {
+  std::ofstream out(path);
+  HistoryWriter history(out, "kill", swarm_.seed);
+  auto line = lines_.begin();
+  for (std::size_t at = 0; at <= events_.size(); ++at) {
+    for (; line != lines_.end() && line->first == at; ++line)
+      history.note(line->second);
+    if (at < events_.size()) history.event(events_[at]);
+  }
+  for (const Broken& broken : broken_)
+    history.violation(broken.violation, broken.how);
 }
 
 void KillWorld::write_trace(const std::string& path) const {

@@ -39,6 +39,7 @@ struct KillTally {
   std::uint64_t txn_kills = 0;
   std::uint64_t txn_journal_kills = 0;  ///< of those kills: with the shared journal
   std::uint64_t transactions = 0;
+  CheckCounts checks;
 
   void add(const KillTally& other);
 };
@@ -60,6 +61,10 @@ class KillWorld {
   const std::vector<Broken>& broken() const { return broken_; }
   /// Everything that was said, in words; a line for each life too.
   void write_trace(const std::string& path) const;
+  /// The same as JSON lines.
+  void write_history(const std::string& path) const;
+  /// The checks of responses over all lives. `tally` has the checks of recovered logs.
+  const CheckCounts& response_checks() const { return history_.checks(); }
 
  private:
   enum class Moment : std::uint8_t { kRecovery, kLoad, kClose, kNever };

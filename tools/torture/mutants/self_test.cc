@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <fstream>
 #include <utility>
 
 #include <poll.h>
@@ -23,6 +24,7 @@ struct Progress {
   std::uint64_t states = 0;
   bool found = false;
   Invariant by = Invariant::kAcknowledgedLost;
+  CheckCounts checks;
 };
 static_assert(sizeof(Progress) <= 512);
 
@@ -42,12 +44,19 @@ static_assert(sizeof(Progress) <= 512);
     run.seed = progress.seed;
     const RunResult result = run_seed(run);
     progress.states += result.tally.states;
+    progress.checks.add(result.tally.checks);
     progress.found = result.tally.violations > 0;
     if (!result.tally.failures.empty()) {
       progress.by = result.tally.failures.front().violation.invariant;
     }
   }
   if (::write(report, &progress, sizeof(progress)) != sizeof(progress)) ::_exit(2);
+  const std::string_view exported = options.only.empty() ? kControlName : options.only.front();
+  if (progress.found && !options.history.empty() && fault.name == exported) {
+    std::ofstream out(options.history);
+    write_seed_history(run, out);
+    if (!out.flush()) ::_exit(2);
+  }
   ::_exit(0);
 }
 
@@ -97,6 +106,7 @@ Result<FoundFault> finish(const Search& search_process, const PlantedFault& faul
   out.what = fault.what;
   out.seed = last.seed;
   out.states = last.states;
+  out.checks = last.checks;
   out.found = last.found;
   if (last.found) out.by = to_string(last.by);
   if (WIFSIGNALED(status)) {

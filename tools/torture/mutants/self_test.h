@@ -9,6 +9,8 @@
 
 #include "oncelog/result.h"
 
+#include "tools/torture/check/violation.h"
+
 namespace oncelog::torture {
 
 /// The row that plants nothing.
@@ -19,6 +21,9 @@ struct SelfTestOptions {
   std::uint64_t seeds_max = 400;  ///< budget per fault
   std::size_t jobs = 2;           ///< processes at the same time
   std::vector<std::string> only;  ///< names; empty: all
+  /// If set, the file for the history of the seed that detects the first of `only`, or without
+  /// one, of a violation in the control.
+  std::string history;
 };
 
 /// How one fault was found, or that it was not.
@@ -29,6 +34,7 @@ struct FoundFault {
   std::uint64_t seed = 0;    ///< of the run that found it, or the last one
   std::uint64_t states = 0;  ///< crash states until then
   std::string by;            ///< the promise that was broken, or "assertion"
+  CheckCounts checks;
 };
 
 /// One row per fault, in the order of `planted_faults`; the last is the control: nothing is

@@ -73,14 +73,6 @@ Result<int> connect_to(const std::string& host, const std::string& port) {
   return descriptor;
 }
 
-/// "host:port", unless it looks like a path.
-bool is_address(const std::string& where) {
-  const std::size_t colon = where.find_last_of(':');
-  return colon != std::string::npos && colon + 1 < where.size() &&
-         where.find('/') == std::string::npos &&
-         where.find_first_not_of("0123456789", colon + 1) == std::string::npos;
-}
-
 /// Until these are safe, the log must not see what they ask.
 bool asks(Event::Kind kind) {
   return kind == Event::Kind::kOpened || kind == Event::Kind::kSubmitted ||
@@ -89,6 +81,13 @@ bool asks(Event::Kind kind) {
 }
 
 }  // namespace
+
+bool AckLink::is_address(const std::string& where) {
+  const std::size_t colon = where.find_last_of(':');
+  return colon != std::string::npos && colon + 1 < where.size() &&
+         where.find('/') == std::string::npos &&
+         where.find_first_not_of("0123456789", colon + 1) == std::string::npos;
+}
 
 Result<std::unique_ptr<AckLink>> AckLink::open(const std::string& where, std::uint64_t seed,
                                                std::function<void(const Error&)> failed) {

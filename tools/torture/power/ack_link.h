@@ -26,6 +26,8 @@ class AckLink : public EventSink {
   /// later: the writer cannot go on.
   static Result<std::unique_ptr<AckLink>> open(const std::string& where, std::uint64_t seed,
                                                std::function<void(const Error&)> failed);
+  /// Whether `open` takes `where` as "host:port" rather than as a path.
+  static bool is_address(const std::string& where);
   AckLink(const AckLink&) = delete;
   AckLink& operator=(const AckLink&) = delete;
   ~AckLink() override;

@@ -63,7 +63,8 @@ Error broken(const Violation& violation) {
                                         std::to_string(violation.log) + ": " + violation.what);
 }
 
-std::vector<Violation> check_broker_of(const Swarm& swarm, Io& io, const History& history) {
+std::vector<Violation> check_broker_of(const Swarm& swarm, Io& io, const History& history,
+                                       CheckCounts& checks) {
   BrokerOptions options;
   options.crash = Crash::kPower;
   options.configs.clear();
@@ -75,7 +76,7 @@ std::vector<Violation> check_broker_of(const Swarm& swarm, Io& io, const History
     config.now_ms = io.clock().wall_ms();
     options.configs.push_back(config);
   }
-  return check_broker(io.files(), swarm.data_dirs, history, options);
+  return check_broker(io.files(), swarm.data_dirs, history, options, checks);
 }
 
 }  // namespace
@@ -124,20 +125,22 @@ Result<PowerVerdict> verify_after_power(const std::string& directory, const AckR
   const History history = fold(swarm, record.events);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, make_system_io());
   PowerVerdict verdict;
-  verdict.violations = history.broken();
+  verdict.checks = history.checks();
   const auto add = [&](std::vector<Violation> more) {
     std::move(more.begin(), more.end(), std::back_inserter(verdict.violations));
   };
   // Kafka refuses a directory with a guard. Without one, it must find all the data.
   const bool replay_first = kafka::has_journal_guard(io->files(), swarm.data_dirs);
-  if (!replay_first) add(check_broker_of(swarm, *io, history));
+  if (!replay_first) add(check_broker_of(swarm, *io, history, verdict.checks));
   Result<World> world = open_world(swarm, swarm.logs, io);
   if (!world.ok()) {
+    add(history.broken());  // otherwise `check_recovered` includes them
     add({{Invariant::kDoesNotOpen, 0, "the store: " + to_string(world.error())}});
     return verdict;
   }
   CheckResult result = check_recovered(world->logs, world->errors, history, {Crash::kPower, 0});
   add(std::move(result.violations));
+  verdict.checks.add(result.checks);
   verdict.acknowledged_checked = result.acknowledged_checked;
   for (std::size_t n = 0; n < swarm.logs.size(); ++n) {
     const auto number = static_cast<LogNumber>(n);
@@ -149,7 +152,7 @@ Result<PowerVerdict> verify_after_power(const std::string& directory, const AckR
     verdict.logs.push_back(std::move(log));
   }
   *world = {};
-  if (replay_first) add(check_broker_of(swarm, *io, history));
+  if (replay_first) add(check_broker_of(swarm, *io, history, verdict.checks));
   return verdict;
 }
 

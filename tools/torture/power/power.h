@@ -37,6 +37,7 @@ struct PowerVerdict {
   std::vector<Violation> violations;
   std::vector<LogVerdict> logs;
   std::uint64_t acknowledged_checked = 0;
+  CheckCounts checks;
 };
 
 /// Recovers `directory` and holds it against the record. An error: there is no directory.

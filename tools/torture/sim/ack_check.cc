@@ -88,9 +88,11 @@ bool is_in_journal(const SimDisk& disk, const std::string& path, LogNumber log, 
 
 std::optional<Violation> check_synced(const SimDisk& disk,
                                       const std::vector<std::string>& data_dirs,
-                                      const History::Log& log, const Event& answer) {
+                                      const History::Log& log, const Event& answer,
+                                      CheckCounts& checks) {
   const bool may_be_gone = answer.offset < std::max(log.log_start_asked, log.compacted);
   if (answer.durability != Durability::kDurable || may_be_gone) return std::nullopt;
+  checks.count(Invariant::kAckBeforeSync);
   const std::string offset = std::to_string(answer.offset);
   for (const std::string& data_dir : data_dirs) {
     const std::string path =

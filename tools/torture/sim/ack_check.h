@@ -16,6 +16,7 @@ namespace oncelog::torture {
 /// answer that promises no sync, and one about what lies below the log start, is right.
 std::optional<Violation> check_synced(const SimDisk& disk,
                                       const std::vector<std::string>& data_dirs,
-                                      const History::Log& log, const Event& answer);
+                                      const History::Log& log, const Event& answer,
+                                      CheckCounts& checks);
 
 }  // namespace oncelog::torture

@@ -178,7 +178,7 @@ void Examiner::check_broker(const State& state, const History& history, sim::Ran
     options.configs.push_back(config);
   }
   const auto reader = process_on(state, random);
-  report(broker_.run(reader->files(), swarm_.data_dirs, history, options), state);
+  report(broker_.run(reader->files(), swarm_.data_dirs, history, options, tally_.checks), state);
 }
 
 void Examiner::cut(State& state, sim::Random& random) const {
@@ -370,6 +370,7 @@ void Examiner::crash_again(State& state, World world, const History& served, sim
   const std::uint64_t digest = state.disk->digest();
   const std::shared_ptr<SimDisk> before = state.disk->clone();
   const auto check_unchanged = [&](Invariant invariant, const char* what) {
+    tally_.checks.count(invariant);
     if (state.disk->digest() == digest) return;
     const std::string changed = difference(*before, *state.disk);
     if (!changed.empty()) report({{invariant, 0, what + changed}}, state);
@@ -413,6 +414,7 @@ void Examiner::count(const CheckResult& result, const Moment& moment, Crash cras
                      bool in_recovery) {
   ++tally_.states;
   tally_.acknowledged_checked += result.acknowledged_checked;
+  tally_.checks.add(result.checks);
   if (result.open_txn) ++tally_.open_txn;
   if (result.segments_most >= 3) ++tally_.three_segments;
   if (in_recovery || moment.crashed != Crash::kNone) ++tally_.crashed_in_recovery;

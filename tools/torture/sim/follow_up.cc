@@ -76,6 +76,7 @@ void Examiner::follow_up(State& state, World& world, History& history, sim::Rand
   };
   if (const std::optional<LastBatch> last = last_batch_of(log, *before)) {
     state.how += ", retry";
+    tally_.checks.count(Invariant::kRetryMoved);
     const Result<AppendResult> retried = submit(Buffer::copy_of(last->bytes));
     if (!retried.ok() || !retried->duplicate || retried->first_offset != last->header.base_offset) {
       report(
@@ -93,6 +94,7 @@ void Examiner::follow_up(State& state, World& world, History& history, sim::Rand
            .transactional = last->header.is_transactional()});
       old.add({.timestamp_ms = state.moment->wall_ms, .key = "k", .value = "fenced"});
       const Result<AppendResult> fenced = submit(std::move(old).finish());
+      tally_.checks.count(Invariant::kFencedWrote);
       if (fenced.ok()) {
         report({{Invariant::kFencedWrote, n,
                  "an older epoch wrote offset " + std::to_string(fenced->first_offset)}},

@@ -10,6 +10,7 @@
 #include "storage/base/unique_number.h"
 #include "storage/base/xxh3.h"
 #include "tools/torture/check/check.h"
+#include "tools/torture/check/history_writer.h"
 #include "tools/torture/load/fault_rules.h"
 #include "tools/torture/load/workload.h"
 #include "tools/torture/sim/ack_check.h"
@@ -153,12 +154,17 @@ void Run::record(const Event& event) {
   for (std::size_t i = broken; i < history_.broken().size(); ++i)
     examiner_.note({history_.broken()[i]}, "answers of the run");
   if (event.kind == Event::Kind::kAcknowledged) {
-    const auto early = check_synced(*disk_, swarm_.data_dirs, history_.log(event.log), event);
+    const auto early =
+        check_synced(*disk_, swarm_.data_dirs, history_.log(event.log), event, tally_.checks);
     if (early) examiner_.note({*early}, "answers of the run");
   }
   const EncodedEvent bytes = encode(event);
   hash_ = sim::Random(hash_ ^ xxh3_64(bytes)).next();
-  if (options_.trace) trace("  " + describe(event));
+  if (options_.on_event) {
+    options_.on_event(event);
+  } else if (options_.trace) {
+    trace("  " + describe(event));
+  }
 }
 
 /// A sidecar of before a cut, or a compaction, vouches for what that took. Put back, it makes the
@@ -204,6 +210,7 @@ RunResult Run::go() {
   workload_.abandon();
   RunResult result;
   result.tally = std::move(tally_);
+  result.tally.checks.add(history_.checks());
   result.trace_hash = hash_;
   return result;
 }
@@ -218,11 +225,14 @@ void Run::check_running() {
   const CheckResult result =
       check_recovered(workload_.logs(), workload_.errors(), history_, options);
   // A read of ours may have met a fault.
-  if (!disturbed()) examiner_.note(result.violations, "the running logs");
+  if (disturbed()) return;
+  tally_.checks.add(result.checks);
+  examiner_.note(result.violations, "the running logs");
 }
 
 /// After a clean close, with the store gone.
 void Run::check_nothing_is_left() {
+  tally_.checks.count(Invariant::kLeak);
   std::vector<Violation> left;
   if (const std::size_t open = disk_->open_files(); open != 0) {
     left.push_back({Invariant::kLeak, 0, std::to_string(open) + " files are open after a close"});
@@ -397,6 +407,7 @@ void Run::drop_store(sim::Random random) {
   if (random.percent(50)) return;  // leftover tasks run concurrently with the next store
   const std::uint64_t digest = disk_->digest();
   sim_->executor().run_pending();
+  tally_.checks.count(Invariant::kLeak);
   if (disk_->digest() == digest) return;
   examiner_.note({{Invariant::kLeak, 0, "a task changed files after its store was destroyed"}},
                  "the run itself");
@@ -512,6 +523,15 @@ RunResult run_seed(const RunOptions& options) {
   result.tally.add(store.tally);
   result.trace_hash = sim::Random(result.trace_hash ^ store.trace_hash).next();
   return result;
+}
+
+void write_seed_history(RunOptions options, std::ostream& out) {
+  HistoryWriter history(out, "sim", options.seed);
+  options.trace = [&history](const std::string& line) { history.note(line); };
+  options.on_event = [&history](const Event& event) { history.event(event); };
+  const RunResult result = run_seed(options);
+  for (const Failure& failure : result.tally.failures)
+    history.violation(failure.violation, failure.how);
 }
 
 }  // namespace oncelog::torture

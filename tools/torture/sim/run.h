@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <ostream>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,8 @@ struct RunOptions {
   Workloads workloads = Workloads::kBoth;
   /// For the store workload, instead of those that the seed draws.
   std::optional<std::vector<store_level::Step>> steps = {};
+  /// If set, gets the requests and responses of the log workload in place of `trace`.
+  std::function<void(const Event&)> on_event = nullptr;
 };
 
 struct RunResult {
@@ -45,5 +48,7 @@ struct RunResult {
 /// The operations of the seed of `swarm`.
 std::vector<Operation> draw_operations(const Swarm& swarm);
 RunResult run_seed(const RunOptions& options);
+/// Runs the seed and writes its history as JSON lines.
+void write_seed_history(RunOptions options, std::ostream& out);
 
 }  // namespace oncelog::torture

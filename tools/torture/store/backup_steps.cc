@@ -240,6 +240,7 @@ void work_offline(StoreWorld& world, sim::Random& random) {
 
 void check_backups_unchanged(StoreWorld& world) {
   for (const Backup& backup : world.known.backups) {
+    if (!backup.files.empty()) world.count_check(Invariant::kBackupChanged);
     for (const auto& [path, hash] : backup.files) {
       const auto bytes = world.machine.disk().read_file(path);
       // Nothing depends on the lock file, which a copy need not sync.

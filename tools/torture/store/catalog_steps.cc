@@ -1,4 +1,5 @@
 // Steps that create, reopen, move and delete logs.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,6 +44,25 @@ void create_in_bulk(StoreWorld& world, const std::vector<std::size_t>& logs, sim
   }
 }
 
+/// Counts the guarantees that `reconcile` is about to check for this log.
+void count_reconciliation(StoreWorld& world, std::size_t log, const ObservedLog& observed) {
+  for (const Invariant invariant :
+       {Invariant::kAcknowledgedLost, Invariant::kCameBack, Invariant::kWatermarkBack})
+    world.count_check(invariant);
+  const auto is_placed = [](const Incarnation& one) { return !one.directory.empty(); };
+  if (std::ranges::any_of(world.known.names[log].candidates, is_placed))
+    world.count_check(Invariant::kWrongDirectory);
+  if (observed.records.empty()) return;
+  world.count_check(Invariant::kHole);
+  world.count_check(Invariant::kValueChanged);
+  const auto is_transactional = [](const ObservedRecord& record) {
+    return record.verdict != BatchVerdict::kNonTransactional;
+  };
+  if (std::ranges::none_of(observed.records, is_transactional)) return;
+  world.count_check(Invariant::kAbortedVisible);
+  world.count_check(Invariant::kTransactionSplit);
+}
+
 }  // namespace
 
 void adopt_log(StoreWorld& world, std::size_t log, const std::shared_ptr<Log>& handle) {
@@ -51,6 +71,7 @@ void adopt_log(StoreWorld& world, std::size_t log, const std::shared_ptr<Log>& h
   if (world.machine.has_crashed() || (!observed.ok() && world.machine.fault_hits() > hits)) return;
   if (!observed.ok())
     return world.fail(Invariant::kAcknowledgedLost, log, to_string(observed.error()));
+  count_reconciliation(world, log, *observed);
   if (!world.accept(log, reconcile(world.known.names[log], *observed, world.known.outcomes)))
     return;
   world.trace("  " + handle->directory() + " has offsets " + std::to_string(observed->start) +

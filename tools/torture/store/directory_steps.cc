@@ -132,6 +132,7 @@ void end_outage(StoreWorld& world) {
   if (!is_unmounted(absence)) return;
   const auto process = world.machine.operator_process();
   if (const auto entries = process->files().list(path); entries.ok()) {
+    if (absence != Absence::kForeign) world.count_check(Invariant::kWrongDirectory);
     if (absence != Absence::kForeign && !entries->empty()) {
       world.fail(Invariant::kWrongDirectory, 0,
                  entries->back().name + " was written to the empty mount point " + path);

@@ -91,6 +91,7 @@ void check_group(StoreWorld& world) {
     for (const GroupOffset& offset : *offsets) {
       if (offset.partition == name_of_log(index)) observed = offset.offset;
     }
+    world.count_check(Invariant::kAcknowledgedLost);
     world.accept(index, reconcile(known.group_offsets[index], observed, known.outcomes));
   }
   const std::int64_t generation = groups->empty() ? -1 : groups->front().generation;

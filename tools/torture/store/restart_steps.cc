@@ -38,6 +38,7 @@ bool open_store(StoreWorld& world, sim::Random& random) {
     auto store = Store::open(options_of_store(world, random));
     world.attempted("Store::open", store.status());
     if (store.ok()) {
+      world.count_check(Invariant::kDoesNotOpen);
       world.session.backend.store = std::move(store).value();
       for (const std::string& note : world.session.backend.store->notes()) {
         if (note.find("oncelog-lost-journal-") != std::string::npos)  // no step loses a journal

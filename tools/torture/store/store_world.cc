@@ -31,6 +31,7 @@ bool StoreWorld::attempted(std::string_view call, const Status& status) {
 bool StoreWorld::succeeded(std::string_view call, const Status& status,
                            std::initializer_list<ErrorCode> expected) {
   const bool ok = attempted(call, status);
+  if (!is_disturbed()) count_check(Invariant::kUnexpectedError);
   if (!status.ok() && !is_disturbed() && std::ranges::count(expected, status.error().code) == 0)
     fail(Invariant::kUnexpectedError, 0, std::string(call) + ": " + to_string(status.error()));
   return ok;

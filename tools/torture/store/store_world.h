@@ -118,6 +118,7 @@ struct StoreWorld {
   void fail(Invariant invariant, std::size_t log, std::string what);
   /// Reports a finding of the model, and returns whether there was none.
   bool accept(std::size_t log, const std::optional<Violation>& finding);
+  void count_check(Invariant invariant) { report.tally.checks.count(invariant); }
   void trace(const std::string& line) const;
 
   bool has_outage() const { return known.directories.absence != Absence::kNone; }

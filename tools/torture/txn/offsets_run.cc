@@ -216,6 +216,7 @@ class OffsetsRun {
   Status check() {
     ONCELOG_TRY_ASSIGN(const std::string found, read());
     note("read " + found);
+    result_.checks.count(Invariant::kAcknowledgedLost);
     if (found != model_.expected()) {
       result_.violations.push_back("offsets: read " + found + "but expected " + model_.expected());
     }

@@ -29,7 +29,8 @@ class ProducerRun {
         random_(options.seed),
         commit_(commit_strategy_of(options.seed)),
         has_written_log_(commit_ == CommitStrategy::kPerLog || random_.percent(35)),
-        injects_faults_(random_.percent(50)) {}
+        injects_faults_(random_.percent(50)),
+        history_(options.on_event) {}
 
   TxnRunResult run() {
     Status status = replace_producer();
@@ -216,6 +217,8 @@ class ProducerRun {
       if (log->offsets().last_stable < log->offsets().high_watermark)
         violated("a transaction hangs in " + to_string(log->name()));
     }
+    result_.checks.count(Invariant::kLsoWrong, logs_.size());
+    history_.count_checks(shown, result_.checks);
     for (const std::string& broken : history_.check(shown))
       violated(broken);
     history_.settle(shown);
@@ -224,6 +227,7 @@ class ProducerRun {
       if (history_.outcome(txn) == TxnOutcome::kCommitted) expected = static_cast<Offset>(txn);
     }
     const Offset found = offsets.empty() ? kNoOffset : offsets.front().offset;
+    result_.checks.count(Invariant::kTransactionSplit);
     if (found != expected)
       violated("the group's offset is " + std::to_string(found) + ", not " +
                std::to_string(expected));

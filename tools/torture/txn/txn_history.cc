@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::array<std::string_view, 4> kOutcomes{"open", "unknown", "committed", "aborted"};
 
-std::string_view name_of(TxnOutcome outcome) {
+std::string_view outcome_name(TxnOutcome outcome) {
   return kOutcomes.at(static_cast<std::size_t>(outcome));
 }
 
@@ -19,7 +19,7 @@ std::string_view name_of(TxnOutcome outcome) {
 std::string to_string(const TxnEvent& event) {
   const std::string txn = "txn " + std::to_string(event.txn) + ' ';
   if (event.kind == TxnEvent::Kind::kBegun) return txn + "begun";
-  if (event.kind == TxnEvent::Kind::kOutcome) return txn + std::string(name_of(event.outcome));
+  if (event.kind == TxnEvent::Kind::kOutcome) return txn + std::string(outcome_name(event.outcome));
   return txn + "added " + std::to_string(event.log) + ' ' + event.value;
 }
 
@@ -41,6 +41,19 @@ std::optional<TxnEvent> txn_event_of(std::string_view text) {
     if (what == kOutcomes.at(i)) return event;
   }
   return std::nullopt;
+}
+
+void write_txn_event(HistoryWriter& history, const TxnEvent& event) {
+  Json fields = Json::object({{"transaction", event.txn}});
+  if (event.kind == TxnEvent::Kind::kAdded) {
+    fields.set("event", "added");
+    fields.set("log", event.log);
+    fields.set("value", event.value);
+  } else {
+    fields.set("event",
+               event.kind == TxnEvent::Kind::kBegun ? "begun" : outcome_name(event.outcome));
+  }
+  history.add("transaction", fields);
 }
 
 std::size_t TxnHistory::begin() {
@@ -84,6 +97,21 @@ std::size_t TxnHistory::values() const {
   for (const Txn& txn : txns_)
     count += txn.outcome == TxnOutcome::kCommitted ? txn.values : 0;
   return count;
+}
+
+void TxnHistory::count_checks(const TxnValues& shown, CheckCounts& checks) const {
+  for (const std::vector<std::string>& values : shown) {
+    if (values.empty()) continue;
+    checks.count(Invariant::kValueChanged);
+    checks.count(Invariant::kSequenceTwice);
+  }
+  for (const Txn& txn : txns_) {
+    if (txn.values == 0) continue;
+    const bool may_be_visible =
+        txn.outcome == TxnOutcome::kCommitted || txn.outcome == TxnOutcome::kUnknown;
+    checks.count(may_be_visible ? Invariant::kTransactionSplit : Invariant::kAbortedVisible);
+    if (txn.outcome == TxnOutcome::kCommitted) checks.count(Invariant::kAcknowledgedLost);
+  }
 }
 
 std::vector<std::string> TxnHistory::see(const TxnValues& shown) {

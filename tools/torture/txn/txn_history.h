@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/torture/check/history_writer.h"
 #include "tools/torture/txn/txn_call.h"
 
 namespace oncelog::torture {
@@ -40,6 +41,7 @@ struct TxnEvent {
 /// "txn 3 added 1 v57"
 std::string to_string(const TxnEvent& event);
 std::optional<TxnEvent> txn_event_of(std::string_view text);
+void write_txn_event(HistoryWriter& history, const TxnEvent& event);
 
 class TxnHistory {
  public:
@@ -66,6 +68,8 @@ class TxnHistory {
   std::vector<std::string> check(const TxnValues& shown) const {
     return compare(shown, true).wrong;
   }
+  /// Adds the checks that `check` makes of `shown`.
+  void count_checks(const TxnValues& shown, CheckCounts& checks) const;
   /// Readers saw this, perhaps before every log had its marker. What they saw a part of must be
   /// committed from now on, and was nothing else before.
   std::vector<std::string> see(const TxnValues& shown);

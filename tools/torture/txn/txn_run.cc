@@ -77,6 +77,7 @@ class TxnRun {
   }
   /// An error is right only when the machine has died.
   bool must_work(const Status& status, const std::string& what) {
+    if (!world_.dead()) result_.checks.count(Invariant::kUnexpectedError);
     if (status.ok()) return true;
     note(what + ": " + to_string(status.error()));
     if (!world_.dead()) violated(what + " was refused: " + to_string(status.error()));
@@ -89,8 +90,14 @@ class TxnRun {
     return std::move(answer).value();
   }
 
+  bool open_world() {
+    const bool opened = must_work(world_.open(), "opening");
+    if (!world_.dead()) result_.checks.count(Invariant::kDoesNotOpen);
+    return opened;
+  }
+
   void open() {
-    if (!must_work(world_.open(), "opening")) return live_again();
+    if (!open_world()) return live_again();
     check();
     notice_time_outs();
     live_again();
@@ -101,7 +108,7 @@ class TxnRun {
       world_.bury();
       ++result_.crashes;
       note("crash");
-      if (!must_work(world_.open(), "opening")) continue;
+      if (!open_world()) continue;
       check();
       notice_time_outs();
     }
@@ -112,6 +119,7 @@ class TxnRun {
     if (!ask({.kind = CallKind::kComplete}, "completing")) return;
     const std::optional<TxnValues> shown = read();
     if (!shown) return;
+    history_.count_checks(*shown, result_.checks);
     for (const std::string& broken : history_.check(*shown))
       violated(broken);
     static_cast<void>(history_.see(*shown));  // says nothing new
@@ -166,7 +174,7 @@ class TxnRun {
   void restart() {
     note("closed, and opened again");
     if (!ask({.kind = CallKind::kClose}, "closing")) return;
-    if (!must_work(world_.open(), "opening")) return;
+    if (!open_world()) return;
     check();
     notice_time_outs();
   }
@@ -219,6 +227,7 @@ class TxnRun {
     if (random_.percent(10)) {
       const std::optional<TxnAnswer> again = ask(append, "append again");
       if (!again) return;
+      result_.checks.count(Invariant::kSequenceTwice);
       if (!again->duplicate) violated("a batch that was sent again was appended again");
     }
     history_.add(*producer.txn, append.log, append.value);
@@ -317,7 +326,9 @@ class TxnRun {
 
   void refuse(const Status& status, const std::string& what) {
     ++result_.refused;
-    if (status.ok() && !world_.dead()) violated("a fenced producer's " + what + " was accepted");
+    if (world_.dead()) return;
+    result_.checks.count(Invariant::kFencedWrote);
+    if (status.ok()) violated("a fenced producer's " + what + " was accepted");
   }
 
   /// Everybody begins anew: then nothing may be undecided.
@@ -334,6 +345,7 @@ class TxnRun {
       const std::optional<TxnValues> shown = read();
       if (answer && shown) {
         history_.settle(*shown);
+        result_.checks.count(Invariant::kLsoWrong);
         if (!answer->settled) violated("a transaction stayed open");
         return;
       }
@@ -366,6 +378,7 @@ void TxnRunResult::add(const TxnRunResult& other) {
   commits += other.commits;
   crashes += other.crashes;
   refused += other.refused;
+  checks.add(other.checks);
   journal_seeds += other.journal_seeds;
   by_coordinator.add(other.by_coordinator);
   by_producer.add(other.by_producer);
@@ -379,7 +392,7 @@ TxnRunResult run_txns(const TxnRunOptions& options, TxnWorld& world, TxnHistory&
 TxnRunResult run_txn_seed(const TxnRunOptions& options) {
   const CommitStrategy commit = commit_strategy_of(options.seed);
   SimTxnWorld world(options.seed * 7919 + 1, commit);
-  TxnHistory history;
+  TxnHistory history(options.on_event);
   TxnRunResult result = run_txns(options, world, history);
   result.journal_seeds = commit == CommitStrategy::kSharedJournal ? 1 : 0;
   result.by_coordinator = world.journal_use();
@@ -389,6 +402,17 @@ TxnRunResult run_txn_seed(const TxnRunOptions& options) {
   result.add(producer);
   result.trace_hash = world.trace_hash() ^ offsets.trace_hash ^ producer.trace_hash;
   return result;
+}
+
+void write_txn_history(std::uint64_t seed, std::ostream& out) {
+  HistoryWriter history(out, "txn", seed);
+  TxnRunOptions options;
+  options.seed = seed;
+  options.trace = [&history](const std::string& line) { history.note(line); };
+  options.on_event = [&history](const TxnEvent& event) { write_txn_event(history, event); };
+  const TxnRunResult result = run_txn_seed(options);
+  for (const std::string& what : result.violations)
+    history.add("violation", Json::object({{"what", what}}));
 }
 
 }  // namespace oncelog::torture

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <ostream>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct TxnRunOptions {
   int steps = 300;
   std::uint64_t crash_percent = 4;                          ///< of the steps
   std::function<void(const std::string&)> trace = nullptr;  ///< a line for each step
+  TxnHistory::Tell on_event = nullptr;  ///< in `run_txn_seed`, gets the events of each history
 };
 
 struct TxnRunResult {
@@ -27,6 +29,7 @@ struct TxnRunResult {
   std::uint64_t refused = 0;            ///< calls of fenced producers and late requests
   std::vector<std::string> violations;  ///< the run ends with the first step that has some
   std::uint64_t trace_hash = 0;         ///< run_txn_seed: equal for equal runs
+  CheckCounts checks;
   // Only in the simulator:
   std::uint64_t journal_seeds = 0;  ///< seeds whose usual commit strategy is the shared journal
   JournalUse by_coordinator;
@@ -43,5 +46,7 @@ TxnRunResult run_txns(const TxnRunOptions& options, TxnWorld& world, TxnHistory&
 /// The same on a simulated machine of its own, followed by `run_offsets_seed` and
 /// `run_producer_seed`.
 TxnRunResult run_txn_seed(const TxnRunOptions& options);
+/// Calls `run_txn_seed` and writes its history as JSON lines.
+void write_txn_history(std::uint64_t seed, std::ostream& out);
 
 }  // namespace oncelog::torture

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/storage/io/sandbox.h"
+#include "tests/support/temp_directory.h"
 #include "tests/support/waiting.h"
 #include "tests/tools/run_program.h"
 #include "tests/tools/torture/own_temporary_files.h"
@@ -50,6 +51,7 @@ class DiskRun : public ::testing::Test {
     }
     if (names_.empty()) GTEST_SKIP() << "no file system can be made here";
   }
+  test::TempDirectory histories_;  // created first, so it is not among the run's temporary files
   OwnTemporaryFiles temporary_files_;
   std::string names_;
 };
@@ -61,6 +63,7 @@ TEST_F(DiskRun, FindsNothingBrokenOnAnyFileSystem) {
   const Json summary = summary_of(run);
   EXPECT_GT(summary["crash_states"].as_integer(), 0);
   EXPECT_GT(summary["acked_checked"].as_integer(), 0);
+  EXPECT_GT(summary["guarantees"].items().at(0)["checks"].as_integer(), 0);
   EXPECT_EQ(summary["violations"].as_integer(-1), 0);
   EXPECT_EQ(summary["unmountable"].as_integer(-1), 0);
   EXPECT_TRUE(temporary_files_.all_gone());
@@ -68,10 +71,13 @@ TEST_F(DiskRun, FindsNothingBrokenOnAnyFileSystem) {
 
 TEST_F(DiskRun, FindsOutADiskThatLiesAboutFlushes) {
   const std::string one = names_.substr(0, names_.find(','));
-  const ProgramRun run = run_disk_until("--lie --fs " + one, "states_violated");
+  const std::string history = histories_.string() + "/history";
+  const ProgramRun run =
+      run_disk_until("--lie --history " + history + " --fs " + one, "states_violated");
 
   EXPECT_EQ(run.exit_code, 1) << run.out << run.errors;
   EXPECT_GT(summary_of(run)["states_violated"].as_integer(), 0);
+  EXPECT_NE(tools::read_and_remove(history).find(R"("type":"violation")"), std::string::npos);
   EXPECT_TRUE(temporary_files_.all_gone());
 }
 

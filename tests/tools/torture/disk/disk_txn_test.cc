@@ -22,7 +22,7 @@ class DiskTransactions : public ::testing::Test {
   }
   std::vector<std::string> recover() {
     const auto io = small_io(IoBackend::kPosix);
-    return io.ok() ? recover_transactions({*io, folder_.string(), 8, 5}, told_)
+    return io.ok() ? recover_transactions({*io, folder_.string(), 8, 5}, told_).violations
                    : std::vector<std::string>{to_string(io.error())};
   }
   test::TempDirectory folder_;

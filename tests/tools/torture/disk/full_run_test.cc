@@ -27,6 +27,7 @@ TEST(FullRun, BreaksNoPromiseOnAFullDisk) {
   EXPECT_EQ(run.exit_code, 0) << run.out << run.errors;
   EXPECT_NE(run.out.find("\"rounds\":6"), std::string::npos) << run.out;
   EXPECT_NE(run.out.find("\"shared_journal_rounds\":4"), std::string::npos) << run.out;
+  EXPECT_NE(run.out.find(R"(is freed.","checks":6})"), std::string::npos) << run.out;
   EXPECT_TRUE(temporary_files.all_gone());
 }
 

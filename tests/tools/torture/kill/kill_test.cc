@@ -101,7 +101,8 @@ TEST(Kill, FindsAWriterThatAcknowledgesWhatNeverWas) {
   EXPECT_GT(result->tally.violations, 0U);
   ASSERT_FALSE(result->failures.empty());
   EXPECT_NE(result->failures.front().how.find("kept in " + folder.string()), std::string::npos);
-  EXPECT_FALSE(fs::is_empty(folder.string()));
+  EXPECT_FALSE(fs::is_empty(kill_history_path(folder.string(), result->failures.front().seed)));
+  EXPECT_GT(result->tally.checks.of(Invariant::kHole), 0U);
 }
 
 TEST(Kill, FindsAProcessThatAborts) {

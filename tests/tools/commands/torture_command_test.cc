@@ -1,0 +1,85 @@
+// The output and the guards of the torture commands.
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/support/assert_ok.h"
+#include "tests/support/temp_directory.h"
+#include "tests/tools/run_program.h"
+#include "tools/common/json.h"
+
+namespace oncelog::tools {
+namespace {
+
+TEST(TortureCommand, ReportsTheChecksOfEachGuarantee) {
+  for (const std::string mode : {"sim", "txn"}) {
+    const Result<Json> summary =
+        parse_json(run_program("torture " + mode + " --seeds 2 --json").out);
+
+    ASSERT_OK(summary);
+    const Json::Array& guarantees = (*summary)["guarantees"].items();
+    ASSERT_FALSE(guarantees.empty()) << mode;
+    EXPECT_EQ(guarantees.front()["name"].as_string(), "acknowledged_lost");
+    EXPECT_GT(guarantees.front()["checks"].as_integer(), 0) << mode;
+    EXPECT_EQ(guarantees.back()["name"].as_string(), "stays_full");
+    EXPECT_EQ(guarantees.back()["checks"].as_integer(-1), 0) << mode;
+  }
+}
+
+TEST(TortureCommand, ReplayPrintsLineBreaksAndGuarantees) {
+  const ProgramRun run = run_program("torture replay 2");
+
+  EXPECT_EQ(run.exit_code, 0) << run.errors;
+  EXPECT_EQ(run.out.find("\\n"), std::string::npos);
+  EXPECT_NE(run.out.find("\n  t-0: segments of "), std::string::npos);
+  EXPECT_NE(run.out.find("  acknowledged_lost     No acknowledged"), std::string::npos);
+}
+
+TEST(TortureCommand, APassingRunLeavesNoEarlierHistory) {
+  const test::TempDirectory folder;
+  const std::string path = folder.string() + "/history";
+  std::ofstream(path) << "earlier\n";
+
+  EXPECT_EQ(run_program("torture sim --workload log --seeds 2 --history " + path).exit_code, 0);
+
+  EXPECT_TRUE(std::filesystem::is_empty(path));
+}
+
+TEST(TortureCommand, RefusesAHistoryThatItCannotWriteBeforeItRuns) {
+  const test::TempDirectory folder;
+
+  const ProgramRun run =
+      run_program("torture sim --seeds 2 --history " + folder.string() + "/missing/history");
+
+  EXPECT_EQ(run.exit_code, 2);
+  EXPECT_EQ(run.out, "");
+  EXPECT_NE(run.errors.find("cannot create the history file"), std::string::npos) << run.errors;
+}
+
+TEST(TortureCommand, PowerRefusesAcknowledgementsOnTheDiskUnderTest) {
+  const test::TempDirectory folder;
+
+  const ProgramRun run = run_program("torture power --seconds 1 --write " + folder.string() +
+                                     "/data --ack " + folder.string() + "/acks");
+
+  EXPECT_EQ(run.exit_code, 2);
+  EXPECT_NE(run.errors.find("on the same file system"), std::string::npos) << run.errors;
+  EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
+}
+
+TEST(TortureCommand, PowerKeepsTheAcknowledgementsFromBeingOverwritten) {
+  const test::TempDirectory folder;
+  const std::string acks = folder.string() + "/acks";
+  std::ofstream(acks) << "evidence";
+
+  const ProgramRun run = run_program("torture power --verify " + folder.string() + " --ack " +
+                                     acks + " --history " + acks);
+
+  EXPECT_NE(run.errors.find("would overwrite"), std::string::npos) << run.errors;
+  EXPECT_EQ(read_and_remove(acks), "evidence");
+}
+
+}  // namespace
+}  // namespace oncelog::tools

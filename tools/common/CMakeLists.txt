@@ -1,0 +1,11 @@
+# JSON values, for the broker, the torture tool and the commands.
+find_package(nlohmann_json REQUIRED)
+
+add_library(oncelog_json STATIC
+  json.cc)
+target_include_directories(oncelog_json PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(oncelog_json
+  PUBLIC oncelog PRIVATE oncelog_build_flags nlohmann_json::nlohmann_json)
+# GCC takes inlined code of nlohmann's header for a use of null.
+set_source_files_properties(json.cc PROPERTIES
+  COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-null-dereference>")
