@@ -78,7 +78,7 @@ Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error
       } else if constexpr (sizeof...(Value) == 0) {
         completion->succeed();
       } else if constexpr (std::is_null_pointer_v<Convert>) {
-        completion->succeed(*result);
+        completion->succeed(static_cast<Value>(*result)...);
       } else {
         const auto value = convert(*result);
         completion->succeed(&value);

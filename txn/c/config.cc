@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <initializer_list>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <string>
@@ -13,10 +14,6 @@
 
 #include "txn/c/arguments.h"
 #include "txn/c/error.h"
-
-struct oncelog_config {
-  std::map<std::string, std::string> values;
-};
 
 namespace oncelog::c {
 namespace {
@@ -67,6 +64,15 @@ class Settings {
     choice(name, field, {{"true", true}, {"false", false}});
   }
 
+  /// Takes all settings whose names start with `prefix`, and removes it from the names.
+  void prefixed(std::string_view prefix, std::map<std::string, std::string>& field) {
+    for (auto each = unused_.begin(); each != unused_.end();) {
+      const bool matches = each->first.starts_with(prefix);
+      if (matches) field.emplace(each->first.substr(prefix.size()), each->second);
+      each = matches ? unused_.erase(each) : std::next(each);
+    }
+  }
+
   Status status() const { return status_; }
   const std::map<std::string, std::string>& unused() const { return unused_; }
 
@@ -108,6 +114,11 @@ Result<std::vector<std::string>> split_list(const char* name, std::string_view l
   return items;
 }
 
+Result<std::vector<std::string>> split_log_dirs(std::string_view list) {
+  if (list.empty()) return invalid("log.dirs", "is not set");
+  return split_list("log.dirs", list);
+}
+
 Result<std::vector<TopicPartition>> parse_partitions(const char* name, std::string_view list) {
   ONCELOG_TRY_ASSIGN(const auto items, split_list(name, list));
   std::vector<TopicPartition> partitions;
@@ -147,9 +158,20 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("journal.memory.bytes", options.journal_memory_bytes, 0);
   settings.number("journal.logs.min", options.journal_logs_min, 1);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
+  settings.flag("must.exist", options.must_exist);
   ONCELOG_TRY(settings.finish("a store"));
-  if (directories.empty()) return invalid("log.dirs", "is not set");
-  ONCELOG_TRY_ASSIGN(options.data_dirs, split_list("log.dirs", directories));
+  ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
+  return options;
+}
+
+Result<ReadOnlyOptions> read_only_options(const oncelog_config* config) {
+  ReadOnlyOptions options;
+  std::string directories;
+  Settings settings(config);
+  settings.text("log.dirs", directories);
+  settings.flag("checkpointed.high.watermark", options.checkpointed_high_watermark);
+  ONCELOG_TRY(settings.finish("a read-only store"));
+  ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
   return options;
 }
 
@@ -166,8 +188,6 @@ Result<LogOptions> log_options(const oncelog_config* config, LogOptions options)
       {{"fail", OnDamage::kFail}, {"read-only", OnDamage::kReadOnly}, {"cut", OnDamage::kCut}});
   settings.choice("on.holed.tail", options.on_holed_tail,
                   {{"cut", OnHoledTail::kCut}, {"fail", OnHoledTail::kFail}});
-  settings.number("compression.level", options.compression_level, INT32_MIN);
-  settings.number("producers.max", options.producers_max, 1);
   ONCELOG_TRY(settings.status());
   // `apply_config` would ignore these, although they do take effect in the right place.
   for (const char* const name :
@@ -177,6 +197,24 @@ Result<LogOptions> log_options(const oncelog_config* config, LogOptions options)
   }
   ONCELOG_TRY(apply_config(options, settings.unused()));
   return options;
+}
+
+Status visit_settings(const Result<LogOptions>& options, oncelog_setting_visitor visit,
+                      void* context) {
+  if (!options.ok()) return options.error();
+  for (const auto& [name, value] : stored_config(*options))
+    visit(context, name.c_str(), value.c_str());
+  return {};
+}
+
+Result<OpenRequest> open_request(const oncelog_config* config) {
+  OpenRequest request;
+  Settings settings(config);
+  settings.flag("must.exist", request.must_exist);
+  settings.flag("use.stored.settings", request.uses_stored);
+  ONCELOG_TRY(settings.status());
+  request.changes.values = settings.unused();
+  return request;
 }
 
 Result<CoordinatorOptions> coordinator_options(const oncelog_config* config) {
@@ -189,6 +227,7 @@ Result<CoordinatorOptions> coordinator_options(const oncelog_config* config) {
   settings.number("transactional.id.expiration.ms", options.id_expiration_ms, 1);
   settings.flag("resume.after.timeout", options.resume_after_timeout);
   settings.text("absent.partitions", absent);
+  settings.prefixed("topic.", options.log_config);
   ONCELOG_TRY(settings.finish("a coordinator"));
   ONCELOG_TRY_ASSIGN(options.absent_partitions, parse_partitions("absent.partitions", absent));
   return options;
@@ -202,6 +241,7 @@ Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config) {
   settings.number("offsets.topic.num.partitions", options.partitions, 1);
   settings.number("offset.metadata.max.bytes", options.metadata_bytes_max, 0, INT16_MAX);
   settings.number("offsets.retention.minutes", retention_minutes, 1, INT32_MAX);
+  settings.prefixed("topic.", options.log_config);
   ONCELOG_TRY(settings.finish("an offset store"));
   options.retention_ms = retention_minutes * kMsPerMinute;
   return options;

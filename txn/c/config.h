@@ -1,18 +1,43 @@
 // Converts a C configuration to the option structs. A null configuration is empty.
 #pragma once
 
+#include <map>
+#include <string>
+
 #include "oncelog/c.h"
 #include "oncelog/consumer.h"
 #include "oncelog/producer.h"
+#include "oncelog/read_only_store.h"
 #include "oncelog/repair.h"
 #include "oncelog/store.h"
 #include "oncelog/verify.h"
 
+struct oncelog_config {
+  std::map<std::string, std::string> values;
+};
+
 namespace oncelog::c {
 
 Result<StoreOptions> store_options(const oncelog_config* config);
+Result<ReadOnlyOptions> read_only_options(const oncelog_config* config);
+
 /// Applies the configuration to `options`.
 Result<LogOptions> log_options(const oncelog_config* config, LogOptions options);
+/// Reports the settings of `options` that are stored with a log.
+Status visit_settings(const Result<LogOptions>& options, oncelog_setting_visitor visit,
+                      void* context);
+
+/// The configuration for opening a log, which has two more settings than the log itself.
+struct OpenRequest {
+  /// Whether the log is opened with just its stored settings.
+  bool is_plain() const { return uses_stored && changes.values.empty(); }
+
+  bool must_exist = false;
+  bool uses_stored = true;
+  oncelog_config changes;
+};
+Result<OpenRequest> open_request(const oncelog_config* config);
+
 Result<CoordinatorOptions> coordinator_options(const oncelog_config* config);
 Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config);
 Result<ProducerOptions> producer_options(const oncelog_config* config);

@@ -42,6 +42,14 @@ oncelog_error* oncelog_consumer_poll(oncelog_consumer* consumer, int64_t timeout
   });
 }
 
+oncelog_error* oncelog_consumer_wake_up(oncelog_consumer* consumer) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(consumer);
+    consumer->consumer->wake_up();
+    return {};
+  });
+}
+
 oncelog_error* oncelog_consumer_record(oncelog_consumer* consumer, size_t index,
                                        oncelog_record* record, oncelog_partition* name) {
   return guarded([&]() -> Status {

@@ -14,6 +14,7 @@ struct TransactionVisitor {
   Status operator()(const Result<TransactionInfo>& info) const {
     if (!info.ok()) return info.error();
     std::vector<oncelog_partition> partitions;
+    partitions.reserve(info->partitions.size());
     for (const TopicPartition& name : info->partitions)
       partitions.push_back(export_name(name));
     const oncelog_transaction transaction{.struct_size = sizeof(oncelog_transaction),

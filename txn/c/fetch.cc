@@ -163,6 +163,54 @@ oncelog_error* oncelog_log_wait_async(oncelog_log* log, int64_t offset, int32_t 
   });
 }
 
+oncelog_error* oncelog_log_timed_wait(oncelog_log* log, int64_t offset, int32_t isolation,
+                                      int64_t timeout_ms, int32_t* outcome) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(outcome);
+    ONCELOG_TRY(check_range("offset", offset, 0));
+    ONCELOG_TRY(check_range("timeout_ms", timeout_ms, -1));
+    ONCELOG_TRY_ASSIGN(const Isolation level, import_isolation(isolation));
+    ONCELOG_TRY_ASSIGN(const WaitOutcome ended, log->log->wait(offset, level, timeout_ms));
+    *outcome = static_cast<std::int32_t>(ended);
+    return {};
+  });
+}
+
+// NOLINTNEXTLINE(readability-function-size): the blocking form, plus callback and context.
+oncelog_error* oncelog_log_timed_wait_async(oncelog_log* log, int64_t offset, int32_t isolation,
+                                            int64_t timeout_ms, oncelog_value_callback done,
+                                            void* context, uint64_t* id) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY(check_range("offset", offset, 0));
+    ONCELOG_TRY(check_range("timeout_ms", timeout_ms, -1));
+    ONCELOG_TRY_ASSIGN(const Isolation level, import_isolation(isolation));
+    return start_async(*log, done, context, [&](auto callback) {
+      const WaitId started = log->log->when(offset, level, timeout_ms, std::move(callback));
+      if (id != nullptr) *id = started;
+    });
+  });
+}
+
+oncelog_error* oncelog_log_cancel_wait(oncelog_log* log, uint64_t id) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    const oncelog_log held = *log;  // the poll's callback may free the handle
+    held.log->cancel_wait(id);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_cancel_waits(oncelog_log* log) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    const oncelog_log held = *log;  // a poll's callback may free the handle
+    held.log->cancel_waits();
+    return {};
+  });
+}
+
 oncelog_error* oncelog_log_offset_for_timestamp(oncelog_log* log, int64_t timestamp_ms,
                                                 int32_t isolation, int64_t* offset,
                                                 int64_t* found_ms) {

@@ -21,18 +21,22 @@
 
 namespace oncelog::c {
 
+/// The process that opened a store.
+struct OwningProcess {
+  /// Whether this process is a forked child of that one.
+  bool is_inherited() const { return generation != fork_generation(); }
+
+  const std::uint64_t generation = fork_generation();
+};
+
 /// The store behind a family of handles. Each handle holds it as its first member, so it is
 /// destroyed last, whatever the order in which the handles are freed.
-struct SharedStore {
+struct SharedStore : OwningProcess {
   SharedStore() = default;
   SharedStore(const SharedStore&) = delete;
   SharedStore& operator=(const SharedStore&) = delete;
   ~SharedStore();
 
-  /// Whether this process is a forked child of the one that opened the store.
-  bool is_inherited() const { return generation != fork_generation(); }
-
-  const std::uint64_t generation = fork_generation();
   std::shared_ptr<Store> store;
   bool caller_driven = false;
   std::atomic<bool> polling = false;
@@ -51,6 +55,9 @@ Status check_log_of(const SharedStore& owner, const oncelog_log* log);
 /// The offset store behind an optional handle, which must belong to `owner`.
 Result<std::shared_ptr<OffsetStore>> offset_store_of(const SharedStore& owner,
                                                      const oncelog_offsets* offsets);
+/// Fills the outputs of `oncelog_log_state`. REQUIRES: they passed their checks.
+Status export_state(Result<LogState> snapshot, oncelog_state** state,
+                    oncelog_state_summary* summary);
 /// A new buffer with a copy of `text`.
 oncelog_buffer* export_text(std::string_view text);
 

@@ -129,6 +129,15 @@ oncelog_error* oncelog_log_topic_id(oncelog_log* log, oncelog_buffer** topic_id)
   });
 }
 
+oncelog_error* oncelog_log_list_settings(oncelog_log* log, oncelog_setting_visitor visit,
+                                         void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(visit);
+    return visit_settings(log->log->options(), visit, context);
+  });
+}
+
 oncelog_error* oncelog_log_configure(oncelog_log* log, const oncelog_config* config) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);

@@ -76,6 +76,14 @@ oncelog_recovery_result export_recovery(const RecoveryReport& report) {
 
 }  // namespace
 
+Status export_state(Result<LogState> snapshot, oncelog_state** state,
+                    oncelog_state_summary* summary) {
+  if (!snapshot.ok()) return snapshot.error();
+  *state = new oncelog_state{std::move(snapshot).value()};
+  export_struct(export_summary((*state)->state), summary);
+  return {};
+}
+
 extern "C" {
 
 oncelog_error* oncelog_log_state(oncelog_log* log, oncelog_state** state,
@@ -85,10 +93,7 @@ oncelog_error* oncelog_log_state(oncelog_log* log, oncelog_state** state,
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(summary);
     ONCELOG_TRY(check_struct("summary", summary));
-    ONCELOG_TRY_ASSIGN(LogState snapshot, log->log->state());
-    *state = new oncelog_state{std::move(snapshot)};
-    export_struct(export_summary((*state)->state), summary);
-    return {};
+    return export_state(log->log->state(), state, summary);
   });
 }
 

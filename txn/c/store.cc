@@ -40,7 +40,7 @@ std::int32_t c_kind_of(StoreEvent::Kind kind) {
     case StoreEvent::Kind::kCompacted:
       return ONCELOG_EVENT_COMPACTED;
     case StoreEvent::Kind::kWarning:
-      return ONCELOG_EVENT_COMPACTED + 1;
+      return ONCELOG_EVENT_WARNING;
   }
   return -1;
 }
@@ -183,10 +183,17 @@ oncelog_error* oncelog_store_poll(oncelog_store* store, int64_t timeout_ns) {
 }
 
 oncelog_error* oncelog_store_metrics(oncelog_store* store, oncelog_buffer** text) {
+  return oncelog_store_metrics_with_flags(store, 0, text);
+}
+
+oncelog_error* oncelog_store_metrics_with_flags(oncelog_store* store, uint32_t flags,
+                                                oncelog_buffer** text) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE_OUTPUT(text);
     ONCELOG_REQUIRE(store);
-    ONCELOG_TRY_ASSIGN(const std::string metrics, store->owner->store->metrics_text());
+    ONCELOG_TRY(check_flags(flags, ONCELOG_METRICS_SUM_INTERNAL_TOPICS));
+    const MetricsTextOptions options{.sum_internal_topics = flags != 0};
+    ONCELOG_TRY_ASSIGN(const std::string metrics, store->owner->store->metrics_text(options));
     *text = export_text(metrics);
     return {};
   });

@@ -1,4 +1,6 @@
 // C functions that open, list, move and delete the logs of a store.
+#include <map>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -38,6 +40,39 @@ class Outcomes {
   Status first_failure_;
 };
 
+Result<LogOptions> options_to_open(Store& store, const TopicPartition& name,
+                                   const OpenRequest& request) {
+  if (!request.uses_stored) return log_options(&request.changes, {});
+  ONCELOG_TRY_ASSIGN(const LogOptions stored, store.stored_options(name));
+  return log_options(&request.changes, stored);
+}
+
+Result<std::shared_ptr<Log>> open_one(Store& store, const TopicPartition& name,
+                                      const OpenRequest& request) {
+  const IfMissing if_missing = request.must_exist ? IfMissing::kFail : IfMissing::kCreate;
+  if (request.is_plain()) return store.open_log(name, if_missing);
+  ONCELOG_TRY_ASSIGN(const LogOptions options, options_to_open(store, name, request));
+  return store.open_log(name, options, if_missing);
+}
+
+std::vector<OpenOutcome> open_all(Store& store, const OpenRequest& request) {
+  if (request.is_plain()) return store.open_logs(nullptr);
+  // `open_logs` has no way to skip a log. One whose settings are unusable gets options that the
+  // store rejects, so it stays closed and keeps those settings.
+  std::map<TopicPartition, Error> failures;
+  std::vector<OpenOutcome> outcomes = store.open_logs([&](const TopicPartition& name) {
+    const Result<LogOptions> options = options_to_open(store, name, request);
+    if (options.ok()) return *options;
+    failures.emplace(name, options.error());
+    return LogOptions{.segment_bytes = 0};
+  });
+  for (OpenOutcome& outcome : outcomes) {
+    const auto failure = failures.find(outcome.name);
+    if (failure != failures.end()) outcome.log = failure->second;
+  }
+  return outcomes;
+}
+
 Result<NewLog> import_new_log(const oncelog_new_log& given) {
   NewLog log;
   ONCELOG_TRY_ASSIGN(log.name, import_name(given.name.topic, given.name.partition));
@@ -56,8 +91,8 @@ oncelog_error* oncelog_store_open_log(oncelog_store* store, const char* topic, i
     ONCELOG_REQUIRE_OUTPUT(log);
     ONCELOG_REQUIRE(store);
     ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
-    ONCELOG_TRY_ASSIGN(const LogOptions options, log_options(config, {}));
-    ONCELOG_TRY_ASSIGN(auto opened, store->owner->store->open_log(name, options));
+    ONCELOG_TRY_ASSIGN(const OpenRequest request, open_request(config));
+    ONCELOG_TRY_ASSIGN(auto opened, open_one(*store->owner->store, name, request));
     *log = new oncelog_log{store->owner, std::move(opened)};
     return {};
   });
@@ -95,11 +130,24 @@ oncelog_error* oncelog_store_delete_log(oncelog_store* store, const char* topic,
   });
 }
 
-oncelog_error* oncelog_store_open_logs(oncelog_store* store, oncelog_outcome_visitor visit,
-                                       void* context) {
+oncelog_error* oncelog_store_list_log_settings(oncelog_store* store, const char* topic,
+                                               int32_t partition, oncelog_setting_visitor visit,
+                                               void* context) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(store);
-    return Outcomes(visit, context).add_all(store->owner->store->open_logs(nullptr));
+    ONCELOG_REQUIRE(visit);
+    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
+    return visit_settings(store->owner->store->stored_options(name), visit, context);
+  });
+}
+
+oncelog_error* oncelog_store_open_logs(oncelog_store* store, const oncelog_config* config,
+                                       oncelog_outcome_visitor visit, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    ONCELOG_TRY_ASSIGN(const OpenRequest request, open_request(config));
+    ONCELOG_TRY(log_options(&request.changes, {}));  // an invalid setting is no log's failure
+    return Outcomes(visit, context).add_all(open_all(*store->owner->store, request));
   });
 }
 

@@ -3,8 +3,11 @@ oncelog_add_tests(oncelog_c_tests unit
   abi_test.cc
   arguments_test.cc
   callbacks_test.cc
+  clients_test.cc
   fork_test.cc
   log_test.cc
+  opening_test.cc
+  parity_test.cc
   transactions_test.cc)
 # The tests initialise structs as C programs do.
 add_library(oncelog_c_test_flags INTERFACE)

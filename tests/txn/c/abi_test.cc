@@ -100,6 +100,145 @@ TEST(CAbi, StructsKeepTheirLayout) {
   }
 }
 
+TEST(CAbi, StructsOfTheSecondVersionNodeKeepTheirLayout) {
+  {
+    using S = oncelog_transaction;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, transactional_id),
+                       offsetof(S, producer_id), offsetof(S, producer_epoch), offsetof(S, state),
+                       offsetof(S, timeout_ms), offsetof(S, start_ms), offsetof(S, last_update_ms),
+                       offsetof(S, partitions), offsetof(S, partition_count), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 28, 32, 40, 48, 56, 64, 72}));
+  }
+  {
+    using S = oncelog_compaction_result;
+    EXPECT_EQ(
+        (Numbers{offsetof(S, struct_size), offsetof(S, cleaned_from), offsetof(S, cleaned_to),
+                 offsetof(S, cleanable_to), offsetof(S, segments_read),
+                 offsetof(S, segments_written), offsetof(S, bytes_read), offsetof(S, bytes_written),
+                 offsetof(S, records_read), offsetof(S, records_written),
+                 offsetof(S, records_without_key), offsetof(S, skipped), sizeof(S)}),
+        (Numbers{0, 8, 16, 24, 32, 40, 48, 56, 64, 72, 80, 88, 96}));
+  }
+  {
+    using S = oncelog_scrub_options;
+    EXPECT_EQ(
+        (Numbers{offsetof(S, struct_size), offsetof(S, from), offsetof(S, on_read), sizeof(S)}),
+        (Numbers{0, 8, 16, 24}));
+  }
+  {
+    using S = oncelog_scrub_result;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, errors), offsetof(S, repaired),
+                       offsetof(S, segments), offsetof(S, batches), offsetof(S, bytes),
+                       offsetof(S, next_offset), offsetof(S, finished), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 56, 64}));
+  }
+  {
+    using S = oncelog_partition_repair;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, path), offsetof(S, actions),
+                       offsetof(S, action_count), offsetof(S, errors), offsetof(S, error_count),
+                       offsetof(S, applied), offsetof(S, needs_truncation),
+                       offsetof(S, truncated_to), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 52, 56, 64}));
+  }
+  {
+    using S = oncelog_partition_copy;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, path), offsetof(S, log_start),
+                       offsetof(S, log_end), offsetof(S, segments), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40}));
+  }
+  {
+    using S = oncelog_group_offset;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, name), offsetof(S, offset),
+                       offsetof(S, flags), offsetof(S, leader_epoch), offsetof(S, metadata),
+                       offsetof(S, commit_ms), offsetof(S, expire_ms), sizeof(S)}),
+              (Numbers{0, 8, 24, 32, 36, 40, 56, 64, 72}));
+  }
+  {
+    using S = oncelog_offset_commit;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, group), offsetof(S, offsets),
+                       offsetof(S, offset_count), offsetof(S, identity), offsetof(S, guard),
+                       offsetof(S, flags), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 56}));
+  }
+  {
+    using S = oncelog_group_member;
+    EXPECT_EQ((Numbers{offsetof(S, id), offsetof(S, instance_id), offsetof(S, client_id),
+                       offsetof(S, client_host), offsetof(S, rebalance_timeout_ms),
+                       offsetof(S, session_timeout_ms), offsetof(S, subscription),
+                       offsetof(S, assignment), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 36, 40, 56, 72}));
+  }
+  {
+    using S = oncelog_group;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, id), offsetof(S, protocol_type),
+                       offsetof(S, protocol), offsetof(S, leader), offsetof(S, generation),
+                       offsetof(S, state_ms), offsetof(S, members), offsetof(S, member_count),
+                       sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 56, 64, 72}));
+  }
+  {
+    using S = oncelog_state_summary;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, producer_count),
+                       offsetof(S, open_transaction_count), offsetof(S, aborted_transaction_count),
+                       offsetof(S, leader_epoch_count), offsetof(S, segment_count),
+                       offsetof(S, log_start), offsetof(S, last_stable),
+                       offsetof(S, high_watermark), offsetof(S, durable_end), offsetof(S, log_end),
+                       offsetof(S, first_unstable_offset), offsetof(S, recovery_point), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 56, 64, 72, 80, 88, 96, 104}));
+  }
+  {
+    using S = oncelog_producer_state;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, producer_id),
+                       offsetof(S, producer_epoch), offsetof(S, coordinator_epoch),
+                       offsetof(S, last_timestamp_ms), offsetof(S, transaction_first_offset),
+                       offsetof(S, last_sequence), offsetof(S, last_offset), sizeof(S)}),
+              (Numbers{0, 8, 16, 20, 24, 32, 40, 48, 56}));
+  }
+  {
+    using S = oncelog_transaction_range;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, producer_id),
+                       offsetof(S, first_offset), offsetof(S, last_offset), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32}));
+  }
+  {
+    using S = oncelog_segment;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, base_offset), offsetof(S, bytes),
+                       offsetof(S, max_timestamp_ms), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32}));
+  }
+  {
+    using S = oncelog_recovery_result;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, clean), offsetof(S, tail),
+                       offsetof(S, truncated_bytes), offsetof(S, kept_bytes),
+                       offsetof(S, corrupt_ranges), offsetof(S, gaps), offsetof(S, bytes_scanned),
+                       offsetof(S, durable_floor), sizeof(S)}),
+              (Numbers{0, 8, 12, 16, 24, 32, 40, 48, 56, 64}));
+  }
+  {
+    using S = oncelog_new_log;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, name), offsetof(S, config),
+                       offsetof(S, topic_id), sizeof(S)}),
+              (Numbers{0, 8, 24, 32, 40}));
+  }
+  {
+    using S = oncelog_log_summary;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, name), offsetof(S, directory),
+                       offsetof(S, open), offsetof(S, failed), sizeof(S)}),
+              (Numbers{0, 8, 24, 32, 36, 40}));
+  }
+  {
+    using S = oncelog_data_dir;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, path), offsetof(S, state),
+                       offsetof(S, free_bytes), offsetof(S, reserve_bytes), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40}));
+  }
+  {
+    using S = oncelog_partition;
+    EXPECT_EQ((Numbers{offsetof(S, topic), offsetof(S, partition), sizeof(S)}),
+              (Numbers{0, 8, 16}));
+  }
+}
+
 void expect_consecutive(int first, const std::vector<int>& constants) {
   for (const int constant : constants) {
     EXPECT_EQ(constant, first++);
@@ -166,6 +305,25 @@ TEST(CAbi, ConstantsKeepTheirValues) {
   expect_consecutive(1, {ONCELOG_FETCH_STRICT_SIZE, ONCELOG_FETCH_SKIP_CRC});
   expect_consecutive(1, {ONCELOG_ABORT, ONCELOG_COMMIT});
   expect_consecutive(0, {ONCELOG_SEVERITY_NOTE, ONCELOG_SEVERITY_ERROR});
+  expect_consecutive(-2, {ONCELOG_SEEK_EARLIEST, ONCELOG_SEEK_LATEST});
+  expect_consecutive(0, {ONCELOG_TRANSACTION_EMPTY, ONCELOG_TRANSACTION_ONGOING,
+                         ONCELOG_TRANSACTION_PREPARE_COMMIT, ONCELOG_TRANSACTION_PREPARE_ABORT,
+                         ONCELOG_TRANSACTION_COMPLETE_COMMIT, ONCELOG_TRANSACTION_COMPLETE_ABORT,
+                         ONCELOG_TRANSACTION_DEAD, ONCELOG_TRANSACTION_PREPARE_EPOCH_FENCE});
+  EXPECT_EQ(ONCELOG_FETCH_VERDICTS, 4);
+  expect_consecutive(0, {ONCELOG_VERDICT_NON_TRANSACTIONAL, ONCELOG_VERDICT_COMMITTED,
+                         ONCELOG_VERDICT_ABORTED, ONCELOG_VERDICT_OPEN, ONCELOG_VERDICT_CONTROL});
+  expect_consecutive(0, {ONCELOG_WAIT_READY, ONCELOG_WAIT_TIMED_OUT, ONCELOG_WAIT_CANCELLED});
+  EXPECT_EQ(ONCELOG_COMPACT_ONLY_IF_DUE, 1);
+  EXPECT_EQ(ONCELOG_COPY_HARD_LINKS, 1);
+  expect_consecutive(1, {ONCELOG_OFFSET_HAS_LEADER_EPOCH, ONCELOG_OFFSET_PENDING});
+  EXPECT_EQ(ONCELOG_COMMIT_ALLOW_NEGATIVE, 1);
+  EXPECT_EQ(ONCELOG_LIST_STABLE, 1);
+  expect_consecutive(
+      0, {ONCELOG_TAIL_NONE, ONCELOG_TAIL_TORN, ONCELOG_TAIL_HOLED, ONCELOG_TAIL_DAMAGED});
+  EXPECT_EQ(ONCELOG_EVENT_WARNING, 12);
+  expect_consecutive(0, {ONCELOG_DATA_DIR_USABLE, ONCELOG_DATA_DIR_FULL, ONCELOG_DATA_DIR_FAILED});
+  EXPECT_EQ(ONCELOG_METRICS_SUM_INTERNAL_TOPICS, 1);
 }
 
 TEST_F(CApi, AnInputFromANewerHeaderWorksUnlessItSetsANewField) {

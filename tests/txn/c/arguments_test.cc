@@ -85,6 +85,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   oncelog_partition name{"t", 0};
   std::size_t count = 0;
   struct {
+    oncelog_read_only_store* read_only_store;
+    oncelog_read_only_log* read_only_log;
     oncelog_state* state;
     oncelog_consumer* consumer;
     oncelog_config* config;
@@ -106,6 +108,12 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_EXPECT_OK(oncelog_reader_new(bytes.data, bytes.size, &reader));
   oncelog_state* state = nullptr;
   ONCELOG_EXPECT_OK(oncelog_log_state(log_, &state, &summary));
+  oncelog_read_only_store* viewer = nullptr;
+  oncelog_read_only_log* view = nullptr;
+  ONCELOG_EXPECT_OK(
+      oncelog_read_only_store_open(config({{"log.dirs", temp_.path("data")}}), &viewer));
+  ONCELOG_EXPECT_OK(oncelog_read_only_store_open_log(viewer, "t", 0, &view));
+  const auto stop = +[](void*, const oncelog_record*) { return 0; };
   const auto on_status = Completions::on_status;
   const auto ignore = [](auto...) {};  // converts to any visitor
   const auto release = +[](void*) { ADD_FAILURE() << "released after an error"; };
@@ -184,7 +192,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(producer_abort, producer_);
   ONCELOG_BREAK_EACH(verify, "t", nullptr, nullptr, nullptr, &verified);
   ONCELOG_BREAK_EACH(buffer_from_message_set, memory.data(), memory.size(), &out.buffer);
-  ONCELOG_BREAK_EACH(store_open_logs, store_, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(store_open_logs, store_, nullptr, nullptr, nullptr);
   ONCELOG_BREAK_EACH(store_create_logs, store_, &new_log, 1U, nullptr, nullptr);
   ONCELOG_BREAK_EACH(store_describe_logs, store_, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_delete_logs, store_, &name, 1U, nullptr, nullptr);
@@ -255,6 +263,24 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(consumer_position, consumer_, "t", 0, &int64);
   ONCELOG_BREAK_EACH(consumer_seek, consumer_, "t", 0, 0);
   ONCELOG_BREAK_EACH(consumer_commit, consumer_);
+  ONCELOG_BREAK_EACH(consumer_wake_up, consumer_);
+  ONCELOG_BREAK_EACH(store_list_log_settings, store_, "t", 0, ignore, nullptr);
+  ONCELOG_BREAK_EACH(store_metrics_with_flags, store_, 0U, &out.buffer);
+  ONCELOG_BREAK_EACH(log_list_settings, log_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(log_timed_wait, log_, 0, 0, 0, &int32);
+  ONCELOG_BREAK_EACH(log_timed_wait_async, log_, 0, 0, 0, Completions::on_value, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(log_cancel_wait, log_, 1U);
+  ONCELOG_BREAK_EACH(log_cancel_waits, log_);
+  ONCELOG_BREAK_EACH(read_only_store_open, config(), &out.read_only_store);
+  ONCELOG_BREAK_EACH(read_only_store_list_logs, viewer, visit, nullptr);
+  ONCELOG_BREAK_EACH(read_only_store_open_log, viewer, "t", 0, &out.read_only_log);
+  ONCELOG_BREAK_EACH(read_only_log_name, view, &name);
+  ONCELOG_BREAK_EACH(read_only_log_watermarks, view, &watermarks);
+  ONCELOG_BREAK_EACH(read_only_log_refresh, view);
+  ONCELOG_BREAK_EACH(read_only_log_read, view, 0, 0, stop, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(read_only_log_offset_for_timestamp, view, 0, &int64);
+  ONCELOG_BREAK_EACH(read_only_log_state, view, &out.state, &summary);
+  ONCELOG_BREAK_EACH(read_only_log_list_settings, view, ignore, nullptr);
   ONCELOG_BREAK_EACH(list_partitions, "t", ignore, nullptr);
   ONCELOG_BREAK_EACH(repair, "t", nullptr, nullptr, nullptr, &int64);
   ONCELOG_BREAK_EACH(copy_partition, "t", "t", 0U, nullptr, nullptr);
@@ -269,6 +295,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   oncelog_builder_free(builder);
   oncelog_reader_free(reader);
   oncelog_state_free(state);
+  oncelog_read_only_store_free(viewer);
+  oncelog_read_only_log_free(view);
 }
 
 TEST(CErrors, NullIsSuccessAndCanBeFreed) {
@@ -292,6 +320,8 @@ TEST(CErrors, NullIsSuccessAndCanBeFreed) {
   oncelog_producer_free(nullptr);
   oncelog_consumer_free(nullptr);
   oncelog_state_free(nullptr);
+  oncelog_read_only_store_free(nullptr);
+  oncelog_read_only_log_free(nullptr);
 }
 
 TEST_F(CApi, ErrorsCarryKafkasCodeAndClearHandleOutputs) {

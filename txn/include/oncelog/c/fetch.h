@@ -81,6 +81,28 @@ void oncelog_page_free(oncelog_page* page);
 /// Long poll: calls `done` once `offset` is readable. See oncelog::Log::when.
 oncelog_error* oncelog_log_wait_async(oncelog_log* log, int64_t offset, int32_t isolation,
                                       oncelog_status_callback done, void* context);
+
+/// How a long poll ended; see oncelog::WaitOutcome.
+enum {
+  ONCELOG_WAIT_READY = 0,
+  ONCELOG_WAIT_TIMED_OUT = 1,
+  ONCELOG_WAIT_CANCELLED = 2,
+};
+
+/// A long poll that also ends after `timeout_ms`, unless that is -1, or when it is cancelled.
+/// Blocks. See oncelog::Log::wait.
+oncelog_error* oncelog_log_timed_wait(oncelog_log* log, int64_t offset, int32_t isolation,
+                                      int64_t timeout_ms, int32_t* outcome);
+/// The asynchronous form, which passes the outcome to `done`. The optional `id` identifies the
+/// poll. It can be written after `done` has run, so it must not be in memory that `done` frees.
+oncelog_error* oncelog_log_timed_wait_async(oncelog_log* log, int64_t offset, int32_t isolation,
+                                            int64_t timeout_ms, oncelog_value_callback done,
+                                            void* context, uint64_t* id);
+/// Cancels a long poll, unless it ends otherwise first. See oncelog::Log::cancel_wait.
+oncelog_error* oncelog_log_cancel_wait(oncelog_log* log, uint64_t id);
+/// Cancels all timed waits of the log, blocking or not. See oncelog::Log::cancel_waits.
+oncelog_error* oncelog_log_cancel_waits(oncelog_log* log);
+
 /// Finds the first record at or after `timestamp_ms`; `*offset` is -1 if there is none. As in
 /// ListOffsets, -1 selects the latest offset, -2 the earliest, and -3 the largest timestamp.
 /// `found_ms` is optional. See oncelog::Log::offset_for_timestamp.

@@ -80,7 +80,10 @@ oncelog_error* oncelog_log_directory(oncelog_log* log, oncelog_buffer** path);
 /// Returns 22 characters without a final NUL, or none if the log has no id. See
 /// oncelog::Log::topic_id.
 oncelog_error* oncelog_log_topic_id(oncelog_log* log, oncelog_buffer** topic_id);
-/// Changes the given settings and keeps the others. Blocks. See oncelog::Log::set_options.
+/// Visits the current values of the settings that are stored. See oncelog::Log::options.
+oncelog_error* oncelog_log_list_settings(oncelog_log* log, oncelog_setting_visitor visit,
+                                         void* context);
+/// Durably changes the given settings and keeps the others. Blocks. See oncelog::Log::set_options.
 oncelog_error* oncelog_log_configure(oncelog_log* log, const oncelog_config* config);
 /// Advances the log start to `offset`, or to the high watermark if it is -1. `log_start` is
 /// optional. Blocks. See oncelog::Log::delete_records.

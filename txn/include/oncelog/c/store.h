@@ -29,6 +29,7 @@ enum {
   ONCELOG_EVENT_SEGMENTS_DELETED = 9,
   ONCELOG_EVENT_JOURNAL_FAILED = 10,
   ONCELOG_EVENT_COMPACTED = 11,
+  ONCELOG_EVENT_WARNING = 12,
 };
 
 /// Receives an event, with a logfmt line that describes it. `topic` is empty for a data directory.
@@ -80,6 +81,11 @@ typedef struct oncelog_data_dir {
 /// Receives a data directory.
 typedef void (*oncelog_data_dir_visitor)(void* context, const oncelog_data_dir* data_dir);
 
+/// Flags of the metrics text.
+enum {
+  ONCELOG_METRICS_SUM_INTERNAL_TOPICS = 1,  ///< report each as one log with partition="all"
+};
+
 /// Locks the directories in the setting log.dirs, and opens no log. The optional `listener` is a
 /// callback, and can run until the store's last handle is freed. Blocks. See oncelog::Store::open.
 oncelog_error* oncelog_store_open(const oncelog_config* config, oncelog_listener listener,
@@ -88,12 +94,12 @@ oncelog_error* oncelog_store_open(const oncelog_config* config, oncelog_listener
 /// by the optional `config`, and stores the result. Blocks. See oncelog::Store::open_log.
 oncelog_error* oncelog_store_open_log(oncelog_store* store, const char* topic, int32_t partition,
                                       const oncelog_config* config, oncelog_log** log);
-/// Concurrently opens all logs that exist and are not open, with their stored settings. Get their
-/// handles from `oncelog_store_find_log`. A failure does not affect the other logs: the optional
-/// `visit` receives every outcome, and the first error is returned. Blocks. See
-/// oncelog::Store::open_logs.
-oncelog_error* oncelog_store_open_logs(oncelog_store* store, oncelog_outcome_visitor visit,
-                                       void* context);
+/// Concurrently opens all logs that exist and are not open, with their stored settings changed by
+/// the optional `config`. Get their handles from `oncelog_store_find_log`. A failure does not
+/// affect the other logs: the optional `visit` receives every outcome, and the first error is
+/// returned. Blocks. See oncelog::Store::open_logs.
+oncelog_error* oncelog_store_open_logs(oncelog_store* store, const oncelog_config* config,
+                                       oncelog_outcome_visitor visit, void* context);
 /// Creates and opens logs, which share their flushes. Reports as `oncelog_store_open_logs` does.
 /// Blocks. See oncelog::Store::create_logs.
 oncelog_error* oncelog_store_create_logs(oncelog_store* store, const oncelog_new_log* logs,
@@ -102,6 +108,11 @@ oncelog_error* oncelog_store_create_logs(oncelog_store* store, const oncelog_new
 /// Returns another handle to an open log. See oncelog::Store::find_log.
 oncelog_error* oncelog_store_find_log(oncelog_store* store, const char* topic, int32_t partition,
                                       oncelog_log** log);
+/// Visits the settings that a log would be opened with: its stored ones, or the defaults. Blocks.
+/// See oncelog::Store::stored_options.
+oncelog_error* oncelog_store_list_log_settings(oncelog_store* store, const char* topic,
+                                               int32_t partition, oncelog_setting_visitor visit,
+                                               void* context);
 /// Visits all logs, open or not, in the order of their names.
 oncelog_error* oncelog_store_list_logs(oncelog_store* store, oncelog_log_visitor visit,
                                        void* context);
@@ -141,6 +152,9 @@ oncelog_error* oncelog_store_fd(oncelog_store* store, int* fd);
 oncelog_error* oncelog_store_poll(oncelog_store* store, int64_t timeout_ns);
 /// Returns Prometheus text without a final NUL. Blocks. See oncelog::Store::metrics_text.
 oncelog_error* oncelog_store_metrics(oncelog_store* store, oncelog_buffer** text);
+/// The same with flags.
+oncelog_error* oncelog_store_metrics_with_flags(oncelog_store* store, uint32_t flags,
+                                                oncelog_buffer** text);
 /// Shuts down cleanly: completes pending calls, closes the logs and unlocks the directories. All
 /// handles remain valid and must still be freed. Blocks. See oncelog::Store::close.
 oncelog_error* oncelog_store_close(oncelog_store* store);
