@@ -64,7 +64,7 @@ step_example_lint() {
   cd "$root/docs/examples/go" || return
   diff /dev/null <(gofmt -l . 2>&1)
   # go vet needs only the header, not an installed library.
-  PKG_CONFIG=true CGO_CFLAGS="-I$root/txn/include" go vet .
+  PKG_CONFIG=true CGO_CFLAGS="-I$root/txn/include" go vet ./...
 }
 
 step_checkstyle() {
@@ -92,6 +92,7 @@ step_bench() {
 
 step_dist() {
   install_packages mandoc
+  command -v go >/dev/null || install_packages golang-go ca-certificates
   ./package
   tests/install/packages.sh build/release/packages
 }

@@ -1,5 +1,5 @@
 # Install rules: the C++ and C libraries with their CMake package and pkg-config files (component
-# dev), and the simulated disk (component sim).
+# dev), the shared C library alone (component runtime), and the simulated disk (component sim).
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/oncelog)
@@ -10,6 +10,10 @@ install(TARGETS oncelog oncelog_c EXPORT oncelog-targets
   ARCHIVE COMPONENT dev
   FILE_SET HEADERS COMPONENT dev)
 install(EXPORT oncelog-targets NAMESPACE oncelog:: DESTINATION ${package_dir} COMPONENT dev)
+
+install(TARGETS oncelog_c LIBRARY COMPONENT runtime EXCLUDE_FROM_ALL NAMELINK_SKIP)
+install(FILES LICENSE RENAME copyright DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-c1
+  COMPONENT runtime EXCLUDE_FROM_ALL)
 
 if(TARGET oncelog_sim)
   set_target_properties(oncelog_sim PROPERTIES EXPORT_NAME sim)

@@ -1,4 +1,4 @@
-# The target `packages`: two Debian packages and a tarball in <build>/packages. Unlike CPack's own
+# The target `packages`: three Debian packages and a tarball in <build>/packages. Unlike CPack's own
 # target `package`, it builds the tarball's programs and does not build the tests.
 add_subdirectory(tools/standalone)
 oncelog_install_program(_standalone COMPONENT standalone EXCLUDE_FROM_ALL)
@@ -23,9 +23,10 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
   OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_LIST_DIR}/per-generator.cmake)
-set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/compress-man-pages.cmake)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/compress-man-pages.cmake
+  ${CMAKE_CURRENT_LIST_DIR}/split-runtime.cmake)
 
-set(CPACK_COMPONENTS_ALL tools dev sim)
+set(CPACK_COMPONENTS_ALL tools runtime dev sim)
 set(CPACK_COMPONENT_DEV_GROUP library)
 set(CPACK_COMPONENT_SIM_GROUP library)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
@@ -43,12 +44,19 @@ set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS "librdkafka1 (>= 2.0)")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_SUGGESTS "bash-completion, librocksdb-dev, libsqlite3-0")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/prerm)
 
+# Debian names a runtime package after its soname. Before 0.1.2 the library was in liboncelog-dev.
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME liboncelog-c1)
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_SECTION libs)
+set(CPACK_DEBIAN_RUNTIME_DESCRIPTION "The shared library of the C API, for programs that are linked with it.")
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_BREAKS "liboncelog-dev (<< 0.1.2)")
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_REPLACES "liboncelog-dev (<< 0.1.2)")
+
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME liboncelog-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
-  "The static C++ library, the simulator, the shared C library, their headers\nand examples.")
-string(JOIN ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "liburing-dev (>= 2.3)"
-  libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libisal-dev libsnappy-dev)
+  "The static C++ library, the simulator, the C and C++ headers, and examples.")
+string(JOIN ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "liboncelog-c1 (= ${PROJECT_VERSION})"
+  "liburing-dev (>= 2.3)" libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libisal-dev libsnappy-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_RECOMMENDS pkg-config)
 include(CPack)
 

@@ -12,6 +12,8 @@ endfunction()
 
 oncelog_add_install_test(AnOutsiderBuildsAgainstThePackage consumer/check.sh)
 oncelog_add_install_test(TheExamplesBuildAndRun with_prefix.sh dev ./examples.sh c epoll)
+oncelog_add_install_test(TheOutboxExampleStaysExactUnderKills with_prefix.sh dev ./examples.sh outbox)
+oncelog_add_install_test(ProgramsUseEveryNewCall with_prefix.sh dev ./calls/check.sh)
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_install_test(TheCommandsFindTheirHelpers with_prefix.sh tools ./program.sh)
   oncelog_add_install_test(ManPagesAndCompletionMatchTheHelp with_prefix.sh tools ./manual.sh)

@@ -1,18 +1,15 @@
 #!/usr/bin/env bash
 # Builds and runs installed examples against the installed library: examples.sh PREFIX EXAMPLE...
-# The examples are c, epoll, rust and go.
+# The examples are c, outbox, epoll, rust, go and go_callbacks.
 set -euo pipefail
+here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 prefix=$1
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cp -r "$prefix/share/doc/liboncelog-dev/examples/." "$scratch"
 cd "$scratch"
-# A package must work without search paths.
-if [[ $prefix != /usr ]]; then
-  libdir=$(dirname "$(find "$prefix" -name liboncelog_c.so)")
-  export CMAKE_PREFIX_PATH=$prefix PKG_CONFIG_PATH=$libdir/pkgconfig
-  export LIBRARY_PATH=$libdir LD_LIBRARY_PATH=$libdir
-fi
+# shellcheck source=tests/install/use_prefix.sh
+source "$here/use_prefix.sh"
 warnings=(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
 
 # Offset 2 is the record of the killed transaction; 1 and 3 are markers.
@@ -29,6 +26,12 @@ example_c() {
   expect_recovery build/recovery
 }
 
+example_outbox() {
+  read -ra flags < <(pkg-config --cflags --libs oncelog-c)
+  cc -std=c99 "${warnings[@]}" -Wstrict-prototypes c/outbox.c "${flags[@]}" -pthread -o outbox
+  "$here/outbox.sh" outbox
+}
+
 example_epoll() {
   read -ra flags < <(pkg-config --cflags --libs oncelog)
   c++ -std=c++20 "${warnings[@]}" epoll.cc "${flags[@]}" -o epoll
@@ -42,6 +45,12 @@ example_rust() {
 
 example_go() {
   (cd go && expect_recovery go run .)
+}
+
+# -race also enables Go's checks of pointer conversions.
+example_go_callbacks() {
+  (cd go && go run -race ./callbacks "$scratch/callbacks") |
+    diff - <(seq -f 'offset %.0f' 0 99; echo 'logs recovered: 1')
 }
 
 for example in "${@:2}"; do

@@ -18,8 +18,17 @@ sha256sum --check --quiet ./*.sha256
 dpkg-deb --field oncelog_*.deb Recommends | grep librdkafka1
 dpkg-deb --field oncelog_*.deb Depends |
   expect_none "an optional library is required" -E 'rdkafka|rocksdb|sqlite|-dev'
+dpkg-deb --field liboncelog-c1_*.deb Depends |
+  expect_none "the runtime package needs a development package" -e -dev
+dpkg-deb --field liboncelog-dev_*.deb Depends | grep -o 'liboncelog-c1 (= '
+dpkg-deb --contents liboncelog-c1_*.deb | grep -o 'liboncelog_c\.so\.1 -> '
+dpkg-deb --info liboncelog-c1_*.deb shlibs | grep '^liboncelog_c 1 liboncelog-c1 '
 for package in ./*.deb; do dpkg-deb --fsys-tarfile "$package" | tar -t; done | sort | uniq -d |
-  expect_none "a file is in both packages" -v '/$'
+  expect_none "a file is in two packages" -v '/$'
+
+# The two library packages work together.
+for package in liboncelog-*.deb; do dpkg-deb --extract "$package" "$scratch/libraries"; done
+"$here/examples.sh" "$scratch/libraries/usr" go_callbacks
 
 tar -xzf oncelog-*.tar.gz -C "$scratch" --strip-components=1
 readelf --dynamic "$scratch"/bin/* "$scratch"/libexec/oncelog/* | grep -E 'NEEDED|PATH' |

@@ -1,0 +1,242 @@
+// A transactional outbox that stays exact however often it is killed.
+//
+// The main thread stores each order and its event in one transaction. A relay thread tails the
+// committed events, appends them to the file `delivered`, and deletes them from the outbox. Every
+// 100 orders are followed by a backup. All files are in the working directory.
+//
+//   cc outbox.c $(pkg-config --cflags --libs oncelog-c) -pthread -o outbox
+//   ./outbox run 1000            # continues until 1000 orders are placed and delivered
+//   ./outbox list backup-100     # prints the orders in a data directory
+#define _POSIX_C_SOURCE 200809L  // NOLINT(bugprone-reserved-identifier): selects POSIX in C99
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <oncelog/c.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+  LINE_BYTES = 48,  // of each line in `delivered`
+  ORDERS_PER_BACKUP = 100,
+  EVENTS_PER_TRIM = 50,
+};
+
+struct relay {
+  oncelog_log* outbox;
+  oncelog_consumer* consumer;
+  long long total;  // the relay ends when it has delivered this many events
+};
+
+static void check(oncelog_error* error) {
+  if (error == NULL) return;
+  fprintf(stderr, "%s\n", oncelog_error_message(error));
+  _exit(1);  // needs no clean-up: the next run recovers
+}
+
+static void check_file(int succeeded) {
+  if (succeeded) return;
+  perror("delivered");
+  _exit(1);
+}
+
+// `pairs` has names and values, and ends with NULL.
+static oncelog_config* new_config(const char* const* pairs) {
+  oncelog_config* config = NULL;
+  check(oncelog_config_new(&config));
+  for (; *pairs != NULL; pairs += 2)
+    check(oncelog_config_set(config, pairs[0], pairs[1]));
+  return config;
+}
+
+static oncelog_store* open_store(const char* const* settings) {
+  oncelog_config* config = new_config(settings);
+  oncelog_store* store = NULL;
+  check(oncelog_store_open(config, NULL, NULL, &store));
+  oncelog_config_free(config);
+  return store;
+}
+
+static oncelog_log* open_log(oncelog_store* store, const char* topic, const char* const* settings) {
+  oncelog_config* config = new_config(settings);
+  oncelog_log* log = NULL;
+  check(oncelog_store_open_log(store, topic, 0, config, &log));
+  oncelog_config_free(config);
+  return log;
+}
+
+// A consumer reads only committed records unless isolation.level is set.
+static oncelog_consumer* open_consumer(oncelog_store* store, const char* topic) {
+  const oncelog_partition name = {topic, 0};
+  oncelog_consumer* consumer = NULL;
+  check(oncelog_consumer_open(store, NULL, &name, 1, NULL, &consumer));
+  return consumer;
+}
+
+// Returns the number of committed orders, and prints them to `out` unless it is NULL.
+static long long read_orders(oncelog_store* store, FILE* out) {
+  oncelog_consumer* consumer = open_consumer(store, "orders");
+  oncelog_record record = {.struct_size = sizeof record};
+  long long orders = 0;
+  size_t count = 0;
+  do {
+    check(oncelog_consumer_poll(consumer, 0, &count));
+    for (size_t i = 0; i < count && out != NULL; ++i) {
+      check(oncelog_consumer_record(consumer, i, &record, NULL));
+      fprintf(out, "%.*s\n", (int)record.value.size, (const char*)record.value.data);
+    }
+    orders += (long long)count;
+  } while (count > 0);
+  oncelog_consumer_free(consumer);
+  return orders;
+}
+
+// Each line holds an event and its offset, so one write stores both the output and the position.
+// Returns the number of complete lines, and moves the consumer past the last one.
+static long long resume_delivery(int file, oncelog_consumer* consumer) {
+  const off_t size = lseek(file, 0, SEEK_END);
+  check_file(size >= 0);
+  const off_t lines = size / LINE_BYTES;
+  check_file(ftruncate(file, lines * LINE_BYTES) == 0);
+  if (lines == 0) return 0;
+  char last[LINE_BYTES + 1] = {0};
+  check_file(pread(file, last, LINE_BYTES, (lines - 1) * LINE_BYTES) == LINE_BYTES);
+  check(oncelog_consumer_seek(consumer, "outbox", 0, strtoll(last, NULL, 10) + 1));
+  return lines;
+}
+
+static void deliver(int file, const oncelog_record* event) {
+  char line[LINE_BYTES + 1];
+  const int size = snprintf(line, sizeof line, "%19lld %-27.*s\n", (long long)event->offset,
+                            (int)event->value.size, (const char*)event->value.data);
+  check_file(size == LINE_BYTES && write(file, line, LINE_BYTES) == LINE_BYTES);
+}
+
+// Events are deleted only once their delivery is durable.
+static void trim_outbox(int file, const struct relay* relay) {
+  int64_t position = 0;
+  check_file(fdatasync(file) == 0);
+  check(oncelog_consumer_position(relay->consumer, "outbox", 0, &position));
+  check(oncelog_log_delete_records(relay->outbox, position, NULL));
+  check(oncelog_log_apply_retention(relay->outbox, NULL));
+}
+
+static void* run_relay(void* argument) {
+  const struct relay* relay = argument;
+  const int file = open("delivered", O_RDWR | O_CREAT | O_APPEND, 0644);
+  const int directory = open(".", O_RDONLY);
+  check_file(file >= 0 && directory >= 0 && fsync(directory) == 0 && close(directory) == 0);
+  long long delivered = resume_delivery(file, relay->consumer);
+  long long trimmed = delivered;
+  while (delivered < relay->total) {
+    size_t count = 0;
+    check(oncelog_consumer_poll(relay->consumer, -1, &count));
+    for (size_t i = 0; i < count; ++i, ++delivered) {
+      oncelog_record event = {.struct_size = sizeof event};
+      check(oncelog_consumer_record(relay->consumer, i, &event, NULL));
+      deliver(file, &event);
+    }
+    if (delivered - trimmed < EVENTS_PER_TRIM) continue;
+    trim_outbox(file, relay);
+    trimmed = delivered;
+  }
+  trim_outbox(file, relay);
+  check_file(close(file) == 0);
+  return NULL;
+}
+
+static void send_text(oncelog_producer* producer, oncelog_log* log, const char* label,
+                      long long number) {
+  char text[32];
+  snprintf(text, sizeof text, "%s %lld", label, number);
+  const oncelog_record record = {.struct_size = sizeof record, .value = {text, strlen(text)}};
+  check(oncelog_producer_send(producer, log, &record));
+}
+
+static void place_order(oncelog_producer* producer, oncelog_log* orders, oncelog_log* outbox,
+                        long long number) {
+  // Every seventh order is rolled back once. Its records are stored, but no consumer sees them.
+  if (number % 7 == 0) {
+    check(oncelog_producer_begin(producer));
+    send_text(producer, orders, "declined", number);
+    send_text(producer, outbox, "declined", number);
+    check(oncelog_producer_abort(producer));
+  }
+  check(oncelog_producer_begin(producer));
+  send_text(producer, orders, "order", number);
+  send_text(producer, outbox, "ship", number);
+  check(oncelog_producer_commit(producer));
+  printf("placed %lld\n", number);
+  fflush(stdout);
+}
+
+// The copy appears atomically, so a kill leaves it complete or absent.
+static void back_up(oncelog_log* orders, long long number) {
+  char directory[32];
+  snprintf(directory, sizeof directory, "backup-%lld", number);
+  check(oncelog_log_backup(orders, directory, NULL));
+}
+
+static void run(long long total) {
+  oncelog_store* store = open_store((const char*[]){"log.dirs", "data", NULL});
+  oncelog_log* orders = open_log(store, "orders", (const char*[]){"retention.ms", "-1", NULL});
+  // Only the relay may delete events. Small segments free their space soon afterwards.
+  oncelog_log* outbox = open_log(store, "outbox",
+                                 (const char*[]){"retention.ms", "-1", "segment.bytes", "4096",
+                                                 "file.delete.delay.ms", "0", NULL});
+  oncelog_coordinator* coordinator = NULL;
+  oncelog_producer* producer = NULL;
+  oncelog_config* config = new_config((const char*[]){"transactional.id", "shop", NULL});
+  check(oncelog_coordinator_open(store, NULL, &coordinator));
+  // This ends the transaction of a killed run, so the orders that are counted next are final.
+  check(oncelog_producer_open(coordinator, NULL, config, &producer));
+  oncelog_config_free(config);
+  const long long placed = read_orders(store, NULL);
+
+  struct relay relay = {outbox, open_consumer(store, "outbox"), placed > total ? placed : total};
+  pthread_t thread;
+  if (pthread_create(&thread, NULL, run_relay, &relay) != 0) abort();
+  for (long long number = placed + 1; number <= total; ++number) {
+    place_order(producer, orders, outbox, number);
+    if (number % ORDERS_PER_BACKUP == 0) back_up(orders, number);
+  }
+  pthread_join(thread, NULL);
+
+  check(oncelog_coordinator_close(coordinator));
+  check(oncelog_store_close(store));
+  oncelog_consumer_free(relay.consumer);
+  oncelog_producer_free(producer);
+  oncelog_coordinator_free(coordinator);
+  oncelog_log_free(outbox);
+  oncelog_log_free(orders);
+  oncelog_store_free(store);
+}
+
+static void list(const char* directory) {
+  oncelog_store* store =
+      open_store((const char*[]){"log.dirs", directory, "must.exist", "true", NULL});
+  oncelog_log* orders = open_log(store, "orders", (const char*[]){"must.exist", "true", NULL});
+  read_orders(store, stdout);
+  check(oncelog_store_close(store));
+  oncelog_log_free(orders);
+  oncelog_store_free(store);
+}
+
+int main(int argc, char** argv) {
+  if (argc == 3 && strcmp(argv[1], "list") == 0) {
+    list(argv[2]);
+    return 0;
+  }
+  if (argc == 3 && strcmp(argv[1], "run") == 0) {
+    char* end = NULL;
+    const long long total = strtoll(argv[2], &end, 10);
+    if (total > 0 && *end == '\0') {
+      run(total);
+      return 0;
+    }
+  }
+  fputs("usage: outbox run COUNT | outbox list DATA_DIR\n", stderr);
+  return 2;
+}
