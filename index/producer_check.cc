@@ -1,7 +1,7 @@
 // Checks an append against producer state: duplicates, epochs, sequences, transactions and markers.
 //
 // The rules are in docs/kafka-compatibility.md#producers. A data batch is checked for being a
-// duplicate, then for its verification guard, epoch, sequence and transaction. A marker is checked
+// duplicate, then for its epoch, verification guard, sequence and transaction. A marker is checked
 // for its producer epoch, then its coordinator epoch. The checks modify only working copies.
 
 #include "index/producer_state.h"
@@ -95,6 +95,9 @@ Status AppendCheck::check_verified(const BatchHeader& header) const {
                           "its transaction of epoch " + std::to_string(stored_->epoch) +
                               " is still open in this partition");
   }
+  // The marker that fences a producer also ends its guard. Clients recover from an old epoch, but
+  // not from kInvalidTxnState, so leave the batch to `check_epoch`, which rejects it.
+  if (stored_ != nullptr && header.producer_epoch < stored_->epoch) return {};
   const auto verification = state_.verifications_.find(header.producer_id);
   if (context_.guard != kNoGuard && verification != state_.verifications_.end() &&
       verification->second.guard == context_.guard) {

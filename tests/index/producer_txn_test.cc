@@ -293,6 +293,19 @@ TEST(Verification, RefusesAWriteWhoseGuardAMarkerTook) {
   EXPECT_EQ(append_with(state, data_batch({.offset = 1, .transactional = true}), fresh), "ok");
 }
 
+TEST(Verification, ReportsTheOldEpochOfAWriteThatAFenceOvertook) {
+  ProducerState state = verifying();
+  const VerificationGuard guard = *state.start_verification(7, 0, 0, 2, 0);
+  EXPECT_EQ(try_append(state, marker_batch({.epoch = 1, .offset = 0, .type = ControlType::kAbort}),
+                       kCoordinatorContext),
+            "ok");
+
+  const ProducerInput late = data_batch({.offset = 1, .transactional = true});
+  EXPECT_EQ(append_with(state, late, guard), kOldEpoch);
+  EXPECT_EQ(append_with(state, late, kNoGuard), kOldEpoch);
+  EXPECT_EQ(try_append(state, late, kCoordinatorContext), kOldEpoch);
+}
+
 TEST(Verification, LeavesPlainBatchesMarkersAndReplicasAlone) {
   ProducerState state = verifying();
   EXPECT_EQ(try_append(state, data_batch({.offset = 0})), "ok");

@@ -103,7 +103,7 @@ TEST(Coordinator, FencesTheFormerHolderOfAnId) {
 
   EXPECT_EQ(machine.values("a"), Values{}) << "its transaction was aborted";
   EXPECT_TRUE(machine.is_settled("a"));
-  EXPECT_EQ(code_of(old.append("a", "late", 0)), ErrorCode::kInvalidTxnState);
+  EXPECT_EQ(code_of(old.append("a", "late", 0)), ErrorCode::kInvalidProducerEpoch);
   EXPECT_EQ(code_of(old.send("a", "late")), ErrorCode::kInvalidProducerEpoch);
   EXPECT_EQ(code_of(old.send("b", "late")), ErrorCode::kProducerFenced);
   EXPECT_EQ(code_of(old.end(true)), ErrorCode::kProducerFenced);

@@ -182,7 +182,7 @@ TEST(CoordinatorTraps, ATimedOutProducerThatStillLivesIsFenced) {
     machine.advance_ms(1001);
     ASSERT_EQ(machine.coordinator().abort_timed_out().value(), 1U);
 
-    EXPECT_EQ(code_of(producer.append("a", "late", 0)), ErrorCode::kInvalidTxnState);
+    EXPECT_EQ(code_of(producer.append("a", "late", 0)), ErrorCode::kInvalidProducerEpoch);
     EXPECT_FALSE(producer.send("a", "late").ok());
     EXPECT_EQ(code_of(producer.end(true)), ErrorCode::kProducerFenced);
     EXPECT_EQ(code_of(producer.end(false)), ErrorCode::kProducerFenced);
