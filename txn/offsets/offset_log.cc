@@ -9,9 +9,9 @@ namespace oncelog {
 namespace {
 
 constexpr std::int64_t kOffsetsPageBytes = 1 << 20;
-/// A batch of tombstones is closed at this size. Even with one more key, it is within the log's
-/// limit.
-constexpr std::size_t kTombstoneBatchBytes = 64 << 10;
+/// A batch of tombstones is kept within this size, and within the log's limit.
+constexpr std::int64_t kTombstoneBatchBytes = 64 << 10;
+constexpr std::size_t kTombstoneOverheadBytes = 16;  // of a record, without its key
 
 /// Whether `now` is `before` plus newly rolled segments.
 bool extends_segments(const std::shared_ptr<const SegmentList>& before,
@@ -115,11 +115,15 @@ Status OffsetLog::append_tombstones(const Keys& keys, TimestampMs now_ms) {
   AppendOptions options;
   options.origin = AppendOrigin::kCoordinator;
   options.durability = Durability::kDurable;
+  const auto bytes_max =
+      static_cast<std::size_t>(std::min(kTombstoneBatchBytes, log_.options().message_bytes_max));
   for (auto key = keys.begin(); key != keys.end();) {
     RecordBatchBuilder batch;
-    for (; key != keys.end() && batch.size_bytes() < kTombstoneBatchBytes; ++key) {
+    for (const auto first = key; key != keys.end(); ++key) {
       const std::string bytes =
           encode_offset_log_key({.group = key->first, .partition = key->second});
+      if (key != first && batch.size_bytes() + bytes.size() + kTombstoneOverheadBytes > bytes_max)
+        break;
       batch.add({.timestamp_ms = now_ms, .key = bytes});
     }
     ONCELOG_TRY(log_.append(std::move(batch).finish(), options));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -351,10 +352,9 @@ Status OffsetStore::remove(const std::string& group,
     OffsetLog::Keys keys;
     const OffsetTable::Entries* const entries = table.find(group);
     if (entries == nullptr) return keys;
+    const std::set<TopicPartition> named(partitions.begin(), partitions.end());
     for (const auto& [partition, entry] : *entries) {
-      const bool named =
-          std::find(partitions.begin(), partitions.end(), partition) != partitions.end();
-      if (partitions.empty() || named) keys.emplace_back(group, partition);
+      if (named.empty() || named.contains(partition)) keys.emplace_back(group, partition);
     }
     return keys;
   };
@@ -366,7 +366,8 @@ Status OffsetStore::remove(const std::string& group,
 Result<std::size_t> OffsetStore::remove_topic(const std::string& topic) {
   const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
     OffsetLog::Keys keys;
-    for (const auto& [group, entries] : table.groups()) {
+    for (const std::string& group : table.groups_of(topic)) {
+      const OffsetTable::Entries& entries = table.groups().at(group);
       for (auto it = entries.lower_bound({topic, 0});
            it != entries.end() && it->first.topic == topic; ++it)
         keys.emplace_back(group, it->first);

@@ -36,7 +36,15 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
   if (record.value) {
     ONCELOG_TRY_ASSIGN(value, decode_offset_log_value(*record.value));
   }
+  if (!value && !header.is_transactional()) {
+    erase(key->group, key->partition);
+    return {};
+  }
   Entry& entry = groups_[key->group][key->partition];
+  if (entry.first == kNoOffset) {
+    entry.first = record.offset;
+    groups_by_topic_[key->partition.topic].insert(key->group);
+  }
   if (header.is_transactional()) {
     ++entry.pending;
     open_[header.producer_id].push_back(
@@ -44,7 +52,6 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
     return {};
   }
   set(entry, record.offset, std::move(value));
-  erase_if_empty(key->group, key->partition);
   return {};
 }
 
@@ -67,12 +74,13 @@ Status OffsetTable::apply_control(const BatchHeader& header, const RecordView& r
 }
 
 void OffsetTable::resolve(const Pending& pending, bool committed) {
-  Entry& entry = groups_[pending.group][pending.partition];
-  ONCELOG_ASSERT(entry.pending > 0);
-  --entry.pending;
-  // A later record for the key that has already taken effect wins, even if it is a tombstone.
-  if (committed && pending.record > entry.record) set(entry, pending.record, pending.value);
-  erase_if_empty(pending.group, pending.partition);
+  Entry* const entry = find_entry(pending.group, pending.partition);
+  if (entry == nullptr || pending.record < entry->first) return;  // cancelled by a tombstone
+  ONCELOG_ASSERT(entry->pending > 0);
+  --entry->pending;
+  // A later record for the key that has already taken effect wins.
+  if (committed && pending.record > entry->record) set(*entry, pending.record, pending.value);
+  if (!entry->committed && entry->pending == 0) erase(pending.group, pending.partition);
 }
 
 void OffsetTable::set(Entry& entry, Offset record, std::optional<OffsetLogValue> value) {
@@ -80,15 +88,31 @@ void OffsetTable::set(Entry& entry, Offset record, std::optional<OffsetLogValue>
   entry.committed = std::move(value);
 }
 
-void OffsetTable::erase_if_empty(const std::string& group, const TopicPartition& partition) {
+OffsetTable::Entry* OffsetTable::find_entry(const std::string& group,
+                                            const TopicPartition& partition) {
   const auto entries = groups_.find(group);
-  ONCELOG_ASSERT(entries != groups_.end());
+  if (entries == groups_.end()) return nullptr;
   const auto entry = entries->second.find(partition);
-  ONCELOG_ASSERT(entry != entries->second.end());
-  // An entry with pending commits is kept, to remember that a tombstone is newer than they are.
-  if (entry->second.committed || entry->second.pending > 0) return;
-  entries->second.erase(entry);
-  if (entries->second.empty()) groups_.erase(entries);
+  return entry == entries->second.end() ? nullptr : &entry->second;
+}
+
+void OffsetTable::erase(const std::string& group, const TopicPartition& partition) {
+  const auto found = groups_.find(group);
+  if (found == groups_.end() || found->second.erase(partition) == 0) return;
+  const Entries& entries = found->second;
+  const auto sibling = entries.lower_bound({partition.topic, INT32_MIN});
+  if (sibling == entries.end() || sibling->first.topic != partition.topic) {
+    std::set<std::string>& readers = groups_by_topic_.at(partition.topic);
+    readers.erase(group);
+    if (readers.empty()) groups_by_topic_.erase(partition.topic);
+  }
+  if (entries.empty()) groups_.erase(found);
+}
+
+std::vector<std::string> OffsetTable::groups_of(const std::string& topic) const {
+  const auto found = groups_by_topic_.find(topic);
+  if (found == groups_by_topic_.end()) return {};
+  return {found->second.begin(), found->second.end()};
 }
 
 const OffsetTable::Entries* OffsetTable::find(const std::string& group) const {

@@ -3,6 +3,7 @@
 // INVARIANTS
 //   A key's value is that of its last record that is non-transactional or committed. Compaction
 //   keeps that record, so it does not change the table.
+//   As in Kafka, a tombstone also cancels the earlier records of open transactions for its key.
 // THREADS  one at a time.
 #pragma once
 
@@ -11,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +31,7 @@ class OffsetTable {
     std::optional<OffsetLogValue> committed;  ///< none if deleted or only pending
     Offset record = kNoOffset;  ///< log offset of the record that set or cleared `committed`
     std::size_t pending = 0;    ///< records of open transactions
+    Offset first = kNoOffset;   ///< log offset of the record that created the entry
   };
   using Entries = std::map<TopicPartition, Entry>;
 
@@ -39,6 +42,8 @@ class OffsetTable {
   /// Returns null if the group has no committed or pending offsets.
   const Entries* find(const std::string& group) const;
   const std::map<std::string, Entries>& groups() const { return groups_; }
+  /// The groups that have committed or pending offsets for the topic, sorted.
+  std::vector<std::string> groups_of(const std::string& topic) const;
   /// The last metadata record of each group, undecoded (txn/records/group_records.h).
   const std::map<std::string, std::string>& group_records() const { return group_records_; }
 
@@ -54,9 +59,11 @@ class OffsetTable {
   void apply_group(const std::string& group, const OptionalBytes& value);
   void resolve(const Pending& pending, bool committed);
   static void set(Entry& entry, Offset record, std::optional<OffsetLogValue> value);
-  void erase_if_empty(const std::string& group, const TopicPartition& partition);
+  Entry* find_entry(const std::string& group, const TopicPartition& partition);
+  void erase(const std::string& group, const TopicPartition& partition);
 
   std::map<std::string, Entries> groups_;
+  std::map<std::string, std::set<std::string>> groups_by_topic_;
   std::map<std::string, std::string> group_records_;
   std::map<ProducerId, std::vector<Pending>> open_;  // open transactions; records in log order
 };

@@ -65,6 +65,32 @@ TEST(OffsetStore, LearnsFromTheMarkerHowATransactionEnded) {
   }
 }
 
+TEST(OffsetStore, IsStableOnceAPendingOffsetIsDeleted) {
+  ClientMachine clients;
+  TxnProducer producer(clients.machine(), "tx");
+  producer.init();
+  ASSERT_TRUE(commit_in(clients, producer, 9).ok());
+
+  ASSERT_EQ(clients.offsets().remove_topic("orders").value(), 1U);
+
+  EXPECT_TRUE(clients.offsets().stable_offsets("g").value().empty());
+  clients.kill_and_reopen();
+  EXPECT_TRUE(clients.offsets().stable_offsets("g").value().empty());
+  ASSERT_TRUE(producer.end(true).ok());
+  EXPECT_EQ(committed_offset(clients.offsets(), "g", kOrders0), kNoOffset);
+}
+
+TEST(OffsetStore, RemovesATopicFromAGroupThatLostOneOfItsPartitions) {
+  ClientMachine clients;
+  OffsetStore& offsets = clients.offsets();
+  ASSERT_TRUE(offsets.commit("g", {{kA, 1}, {kOrders0, 2}, {kOrders1, 3}}).ok());
+  ASSERT_TRUE(offsets.remove("g", {kOrders1, kOrders1}).ok());
+
+  EXPECT_EQ(offsets.remove_topic("orders").value(), 1U);
+  EXPECT_EQ(offsets.remove_topic("orders").value(), 0U);
+  EXPECT_EQ(committed_offset(offsets, "g", kA), 1);
+}
+
 TEST(OffsetStore, KeepsWhatIsPendingOverACrash) {
   ClientMachine clients;
   TxnProducer producer(clients.machine(), "tx");

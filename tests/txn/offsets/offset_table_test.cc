@@ -28,6 +28,7 @@ class OffsetBatches {
     const auto* const places = table_.find("g");
     return places == nullptr ? nullptr : &places->at(kOrders);
   }
+  std::vector<std::string> readers() const { return table_.groups_of(kOrders.topic); }
   Offset committed() const {
     return place() != nullptr && place()->committed ? place()->committed->offset : kNoOffset;
   }
@@ -99,6 +100,35 @@ TEST(OffsetTable, LetsARemovalThatWasMadeLaterWin) {
   records.end(4000, ControlType::kCommit);
 
   EXPECT_EQ(records.place(), nullptr);
+}
+
+TEST(OffsetTable, CancelsOnlyThePendingCommitsBeforeATombstone) {
+  OffsetBatches records;
+  records.commit(8, 4000);
+  records.commit(9, 4001);
+  records.remove();
+  EXPECT_EQ(records.place(), nullptr);
+
+  records.commit(2, 4001);
+  records.end(4000, ControlType::kCommit);
+  EXPECT_EQ(records.committed(), kNoOffset);
+  EXPECT_EQ(records.place()->pending, 1U);
+  records.end(4001, ControlType::kCommit);
+  EXPECT_EQ(records.committed(), 2);
+  EXPECT_EQ(records.place()->pending, 0U);
+}
+
+TEST(OffsetTable, IndexesGroupsByTopicWhileTheyHaveOffsets) {
+  OffsetBatches records;
+  records.commit(9, 4000);
+  EXPECT_EQ(records.readers(), std::vector<std::string>{"g"});
+  records.end(4000, ControlType::kAbort);
+  EXPECT_TRUE(records.readers().empty());
+  records.commit(9);
+  EXPECT_EQ(records.readers(), std::vector<std::string>{"g"});
+  records.remove();
+  records.remove();
+  EXPECT_TRUE(records.readers().empty());
 }
 
 TEST(OffsetTable, TellsTransactionsApart) {

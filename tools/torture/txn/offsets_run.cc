@@ -33,9 +33,14 @@ std::string describe_offset(const GroupOffset& offset) {
 /// Every write that was not aborted, in log order. The last decided write of a partition wins.
 class OffsetsModel {
  public:
-  /// Offset -1 deletes. With a producer, the write is pending until `end`.
+  /// With a producer, the write is pending until `end`.
   void write(const GroupOffset& offset, std::optional<std::size_t> producer = {}) {
     writes_.push_back({offset, producer});
+  }
+
+  /// Also deletes the pending writes.
+  void remove(const TopicPartition& partition) {
+    std::erase_if(writes_, [&](const Write& one) { return one.offset.partition == partition; });
   }
 
   void end(std::size_t producer, bool commit) {
@@ -185,7 +190,7 @@ class OffsetsRun {
 
   Status remove(const TopicPartition& partition) {
     note("delete " + to_string(partition));
-    model_.write({.partition = partition});
+    model_.remove(partition);
     Status removed = backend_.offsets->remove(kTortureGroup, {partition});
     if (!removed.ok() && removed.error().code == ErrorCode::kNotFound) return {};
     return removed;
