@@ -26,8 +26,9 @@
 namespace oncelog {
 namespace {
 
-constexpr mode_t kFileMode = 0644;
-constexpr mode_t kDirectoryMode = 0755;
+// The umask, or a default ACL, decides the permissions, as for Kafka.
+constexpr mode_t kFileMode = 0666;
+constexpr mode_t kDirectoryMode = 0777;
 
 int open_flags(OpenMode mode) {
   switch (mode) {

@@ -97,6 +97,19 @@ Status write_through_queue(Io& io, const std::shared_ptr<File>& file, std::size_
   return std::move(done.front().status);
 }
 
+TEST_F(SystemIoTest, CreatesFilesAndDirectoriesByTheUmask) {
+  const auto io = make_on_this_machine(IoBackend::kPosix).value();
+  for (const mode_t mask : {0002U, 0022U, 0077U}) {
+    const std::string directory = path("mask") + std::to_string(mask);
+    const mode_t before = ::umask(mask);
+    EXPECT_TRUE(io->files().make_directory(directory).ok());
+    EXPECT_TRUE(io->files().open(directory + "/file", OpenMode::kCreate).ok());
+    ::umask(before);
+    EXPECT_EQ(static_cast<mode_t>(fs::status(directory).permissions()) & 0777U, 0777U & ~mask);
+    EXPECT_EQ(static_cast<mode_t>(fs::status(directory + "/file").permissions()), 0666U & ~mask);
+  }
+}
+
 int check_fallback(long call, int errno_value, const char* cause, const std::string& name) {
   refuse_call(call, errno_value);
   const auto automatic = make_on_this_machine(IoBackend::kAutomatic);
