@@ -51,6 +51,10 @@ install_package oncelog systemd
 as_user /opt/tests/program.sh /usr --minimal
 as_user /opt/tests/manual.sh /usr
 as_root systemd-analyze verify --man=no oncelog.service
+# The start limit must be reachable, or a usage error restarts the broker for ever.
+awk -F= '{ v[$1] = $2 }
+  END { exit !(v["StartLimitBurst"] > 0 && v["StartLimitBurst"] * v["RestartSec"] < v["StartLimitIntervalSec"]) }' \
+  "$root/usr/lib/systemd/system/oncelog.service"
 diff <(as_root systemctl is-enabled oncelog) <(echo disabled)
 as_root systemctl preset oncelog
 diff <(as_root systemctl is-enabled oncelog) <(echo disabled)
