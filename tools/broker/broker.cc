@@ -12,6 +12,7 @@
 #include "tools/broker/event_log.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/stray_partitions.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -62,9 +63,24 @@ StoreOptions store_options(const BrokerOptions& options, std::function<void()> d
     if (event.kind == StoreEvent::Kind::kDirectoryFailed) failed();
     const bool routine =
         event.kind == StoreEvent::Kind::kRecovered || event.kind == StoreEvent::Kind::kRolled;
-    if (!routine) log_line(to_string(event));
+    // The broker moves only the internal topics, into the first directory, when it creates them.
+    const bool is_placement = event.kind == StoreEvent::Kind::kMoved &&
+                              is_internal(event.log.topic) &&
+                              event.message.starts_with("moved to ");
+    if (!routine && !is_placement) log_line(to_string(event));
   };
   return store;
+}
+
+void log_store_startup(const Store& store, const std::vector<std::string>& had_journal,
+                       const DataDirectories& directories) {
+  for (const std::string& data_dir : had_journal) {
+    if (std::ranges::count(directories.offline, data_dir) > 0) continue;
+    log_event(Level::kInfo, "journal_replayed", "broker",
+              text("replayed the journal that an unclean shutdown left in {}", data_dir));
+  }
+  for (const std::string& note : store.notes())
+    log_event(Level::kWarn, "startup_note", "broker", note);
 }
 
 TopicOptions topic_options(const BrokerOptions& options) {
@@ -119,9 +135,11 @@ Status Broker::start() {
       if (const auto self = weak.lock()) (*self)->check_directories();
     });
   };
+  const std::vector<std::string> crashed = find_journals(options_.io->files(), options_.data_dirs);
   ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_, directory_failed)));
   const DataDirectories directories = data_directories_of(*store_);
   offline_directories_ = directories.offline;
+  log_store_startup(*store_, crashed, directories);
   for (const std::string& data_dir : directories.online) {
     if (cluster_id_.empty())
       cluster_id_ = read_meta_property(options_.io->files(), data_dir, "cluster.id");

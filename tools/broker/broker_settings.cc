@@ -65,7 +65,6 @@ struct BoundSetting {
 
 /// The settings that are not defaults of topic settings.
 std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
-  const ValueRange partitions{1, options.partitions_max};
   LogOptions& log = options.log;
   return {
       {"auto.create.topics.enable", &options.auto_create},
@@ -83,19 +82,19 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
       {"log.cleaner.io.max.bytes.per.second", &log.cleaner_bytes_per_second_max, {}, {1024}, true},
       {"log.retention.check.interval.ms", &options.retention_interval_ms, {1}},
       {"node.id", &options.node_id},
-      {"num.partitions", &options.partitions, partitions},
+      {"num.partitions", &options.partitions, {1, options.partitions_max}},
       {"offset.metadata.max.bytes", &options.offset_metadata_bytes_max, {}, {0, INT16_MAX}},
       {"offsets.retention.check.interval.ms",
        &options.offset_expiry_interval_ms,
        {1},
        {1, kTimerMsMax}},
       {"offsets.retention.minutes", &options.offset_retention_minutes, {1}},
-      {"offsets.topic.num.partitions", &options.offsets_partitions, partitions},
+      {"offsets.topic.num.partitions", &options.offsets_partitions, {1, 1000}},
       {"producer.id.expiration.check.interval.ms", &options.producer_expiry_interval_ms, {1}},
       {"producer.id.expiration.ms", &log.producer_expiration_ms, {1}},
       {"shards.per.directory", &options.shards, {1, 64}},
       {"transaction.max.timeout.ms", &options.coordinator.timeout_max_ms, {1}},
-      {"transaction.state.log.num.partitions", &options.transaction_partitions, partitions},
+      {"transaction.state.log.num.partitions", &options.transaction_partitions, {1, 1000}},
       {"transactional.id.expiration.ms", &options.coordinator.id_expiration_ms, {1, INT32_MAX}},
   };
 }

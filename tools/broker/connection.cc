@@ -128,7 +128,8 @@ void Connection::send(Encoded answer) {
 
 void Connection::flush() {
   if (!socket_.is_open() || output_.is_empty()) return;
-  if (!output_.send_to(socket_.get()).ok()) return close("");
+  if (const Status sent = output_.send_to(socket_.get()); !sent.ok())
+    return close(sent.error().path.empty() ? "" : to_string(sent.error()));
   active_ms_ = loop_.now_ms();
   if (output_.is_empty()) run();
 }

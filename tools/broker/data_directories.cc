@@ -21,6 +21,19 @@ std::string data_dir_of(const std::string& partition_dir) {
   return partition_dir.substr(0, partition_dir.rfind('/'));
 }
 
+std::vector<std::string> find_journals(FileSystem& files,
+                                       const std::vector<std::string>& data_dirs) {
+  const auto is_journal = [](const DirEntry& entry) {
+    return entry.type == FileType::kRegular && entry.name.starts_with("oncelog.journal");
+  };
+  std::vector<std::string> found;
+  for (const std::string& data_dir : data_dirs) {
+    const Result<std::vector<DirEntry>> entries = files.list(data_dir);
+    if (entries.ok() && std::ranges::any_of(*entries, is_journal)) found.push_back(data_dir);
+  }
+  return found;
+}
+
 std::string find_metadata_dir(FileSystem& files, const std::vector<std::string>& data_dirs) {
   const std::string name = text("{}-0", kMetadataTopic);
   for (const std::string& data_dir : data_dirs) {

@@ -22,5 +22,8 @@ std::string data_dir_of(const std::string& partition_dir);
 
 /// The first directory that has Kafka's metadata log; empty if none has.
 std::string find_metadata_dir(FileSystem& files, const std::vector<std::string>& data_dirs);
+/// The directories that have a journal. Before the store opens, that means an unclean shutdown.
+std::vector<std::string> find_journals(FileSystem& files,
+                                       const std::vector<std::string>& data_dirs);
 
 }  // namespace oncelog::tools::broker

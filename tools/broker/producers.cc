@@ -41,8 +41,18 @@ DescribeProducersResponse::Partition describe_log(const Log& log, std::int32_t p
   return out;
 }
 
-bool contains(const auto& list, const auto& value) {
-  return std::find(list.begin(), list.end(), value) != list.end();
+void describe_transaction(const Result<TransactionInfo>& found,
+                          DescribeTransactionsResponse::Transaction& out) {
+  if (!found.ok()) {
+    const bool is_invalid_id = found.error().code == ErrorCode::kInvalidArgument;
+    out.error = is_invalid_id ? KafkaError::kTransactionalIdNotFound : error_of(found.error());
+    return;
+  }
+  out.state = to_string(found->state);
+  out.timeout_ms = found->timeout_ms;
+  out.start_ms = found->start_ms;
+  out.producer = found->identity;
+  out.topics = by_topic(found->partitions);
 }
 
 bool is_state(std::string_view name) {
@@ -108,32 +118,24 @@ void describe_transactions(Broker& broker, const RequestContext&,
                            DescribeTransactionsRequest request,
                            Reply<DescribeTransactionsResponse> reply) {
   drop_repeated(request.transactional_ids);
-  const auto done = [ids = std::move(request.transactional_ids),
-                     reply](const Result<std::vector<TransactionInfo>>& all) {
-    DescribeTransactionsResponse response;
-    response.transactions.reserve(ids.size());
-    for (const std::string& id : ids) {
-      DescribeTransactionsResponse::Transaction& out = response.transactions.emplace_back();
-      out.transactional_id = id;
-      out.error = error_of(all.status());
-      if (!all.ok()) continue;
-      const auto found = std::lower_bound(
-          all->begin(), all->end(), id, [](const TransactionInfo& info, const std::string& wanted) {
-            return info.transactional_id < wanted;
-          });
-      if (found == all->end() || found->transactional_id != id) {
-        out.error = KafkaError::kTransactionalIdNotFound;
-        continue;
-      }
-      out.state = to_string(found->state);
-      out.timeout_ms = found->timeout_ms;
-      out.start_ms = found->start_ms;
-      out.producer = found->identity;
-      out.topics = by_topic(found->partitions);
-    }
-    reply(std::move(response));
+  const auto response = std::make_shared<DescribeTransactionsResponse>();
+  response->transactions.resize(request.transactional_ids.size());
+  const auto left = std::make_shared<std::size_t>(1);
+  const auto finish_one = [response, left, reply] {
+    if (--*left == 0) reply(std::move(*response));
   };
-  broker.coordinator().list(on_loop<Result<std::vector<TransactionInfo>>>(broker.loop(), done));
+  for (std::size_t i = 0; i < response->transactions.size(); ++i) {
+    DescribeTransactionsResponse::Transaction& out = response->transactions[i];
+    out.transactional_id = std::move(request.transactional_ids[i]);
+    const auto described = [&out, finish_one](const Result<TransactionInfo>& found) {
+      describe_transaction(found, out);
+      finish_one();
+    };
+    ++*left;
+    broker.coordinator().describe(out.transactional_id,
+                                  on_loop<Result<TransactionInfo>>(broker.loop(), described));
+  }
+  finish_one();
 }
 
 void list_transactions(Broker& broker, const RequestContext&, ListTransactionsRequest request,
@@ -147,11 +149,13 @@ void list_transactions(Broker& broker, const RequestContext&, ListTransactionsRe
                  [](const std::string& state) { return !is_state(state); });
     if (!all.ok()) return reply(std::move(response));
     const std::int64_t now_ms = broker.loop().now_ms();
+    const std::set<std::string> states(request.states.begin(), request.states.end());
+    const std::set<ProducerId> ids(request.producer_ids.begin(), request.producer_ids.end());
     for (const TransactionInfo& one : *all) {
       const std::string state(to_string(one.state));
       const bool wanted =
-          (request.states.empty() || contains(request.states, state)) &&
-          (request.producer_ids.empty() || contains(request.producer_ids, one.identity.id)) &&
+          (states.empty() || states.contains(state)) &&
+          (ids.empty() || ids.contains(one.identity.id)) &&
           (request.older_than_ms < 0 || now_ms - one.start_ms > request.older_than_ms);
       if (wanted) response.transactions.push_back({one.transactional_id, one.identity.id, state});
     }

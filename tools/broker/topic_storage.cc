@@ -180,14 +180,21 @@ Status TopicStorage::commit(TopicFile next) {
   return saved;
 }
 
-std::vector<TopicPartition> TopicStorage::logs_between(const std::string& name, std::int32_t begin,
-                                                       std::int32_t end) const {
-  std::vector<TopicPartition> names;
-  for (const LogSummary& log : store_->logs()) {
-    if (log.name.topic == name && log.name.partition >= begin && log.name.partition < end)
-      names.push_back(log.name);
+/// Lists the whole store only if one of these logs exists and is not open.
+std::vector<LogSummary> TopicStorage::logs_between(const std::string& name, std::int32_t begin,
+                                                   std::int32_t end) const {
+  std::vector<LogSummary> logs;
+  for (std::int32_t i = begin; i < end; ++i) {
+    const Result<std::shared_ptr<Log>> log = store_->find_log({name, i});
+    if (log.ok()) logs.push_back({{name, i}, (*log)->directory(), true});
+    if (log.ok() || log.error().code == ErrorCode::kNotFound) continue;
+    logs = store_->logs();
+    std::erase_if(logs, [&](const LogSummary& one) {
+      return one.name.topic != name || one.name.partition < begin || one.name.partition >= end;
+    });
+    break;
   }
-  return names;
+  return logs;
 }
 
 Result<std::vector<OpenOutcome>> TopicStorage::add_partitions(const std::string& name,
@@ -201,7 +208,7 @@ Result<std::vector<OpenOutcome>> TopicStorage::add_partitions(const std::string&
     return make_error(
         ErrorCode::kPolicyViolation,
         text("the directory {} exists and is not part of the topic; move it away and restart",
-             to_string(foreign.front())));
+             to_string(foreign.front().name)));
   }
   TopicFile next = file_;
   next.creating[name] = entry.partitions;
@@ -326,8 +333,7 @@ Status TopicStorage::undo_creation(const std::string& name) {
 std::set<TopicId> TopicStorage::ids_of(const std::string& name) const {
   const TopicEntry& entry = file_.topics.at(name);
   std::set<TopicId> ids{entry.id};
-  for (const LogSummary& log : store_->logs()) {
-    if (log.name.topic != name || log.name.partition >= entry.partitions) continue;
+  for (const LogSummary& log : logs_between(name, 0, entry.partitions)) {
     const Result<TopicId> id = read_partition_topic_id(options_.io->files(), log.directory);
     if (id.ok()) ids.insert(*id);
   }

@@ -64,8 +64,8 @@ class TopicStorage {
   LogOptions options_of(const std::string& name, const TopicConfig& config) const;
   Result<std::vector<OpenOutcome>> create_logs(const std::string& name, const TopicEntry& entry,
                                                std::int32_t begin);
-  std::vector<TopicPartition> logs_between(const std::string& name, std::int32_t begin,
-                                           std::int32_t end) const;
+  std::vector<LogSummary> logs_between(const std::string& name, std::int32_t begin,
+                                       std::int32_t end) const;
   Status delete_logs(const std::string& name, std::int32_t begin, std::int32_t end,
                      std::string_view reason);
   Status undo_creation(const std::string& name);

@@ -18,6 +18,11 @@ Error refused(std::string why) {
   return make_error(ErrorCode::kInvalidArgument, std::move(why));
 }
 
+std::string collision_key(std::string name) {
+  std::ranges::replace(name, '.', '_');
+  return name;
+}
+
 }  // namespace
 
 bool is_internal(std::string_view topic) {
@@ -68,6 +73,7 @@ void Topics::publish(const std::string& name) {
   topic.config = entry.config;
   topic.id = entry.id;
   names_[entry.id] = name;
+  by_collision_key_[collision_key(name)].insert(name);
   for (auto i = static_cast<std::int32_t>(topic.partitions.size()); i < entry.partitions; ++i) {
     auto partition = std::make_shared<Partition>();
     partition->name = {name, i};
@@ -77,11 +83,23 @@ void Topics::publish(const std::string& name) {
   }
 }
 
+void Topics::unpublish(const std::string& name) {
+  const Topic& topic = topics_.at(name);
+  online_logs_ -=
+      std::ranges::count_if(topic.partitions, [](const auto& one) { return one->log != nullptr; });
+  const std::string key = collision_key(name);
+  by_collision_key_.at(key).erase(name);
+  if (by_collision_key_.at(key).empty()) by_collision_key_.erase(key);
+  names_.erase(topic.id);
+  topics_.erase(name);
+}
+
 void Topics::serve(const std::vector<OpenOutcome>& logs) {
   for (const auto& [name, log] : logs) {
     Partition& partition =
         *topics_.at(name.topic).partitions.at(static_cast<std::size_t>(name.partition));
     if (log.ok()) {
+      if (!partition.log) ++online_logs_;
       partition.log = *log;
       partition.arrivals = std::make_shared<Arrivals>(loop_, *log);
       partition.trouble.reset();
@@ -96,8 +114,9 @@ void Topics::take_offline(const std::string& data_dir) {
   const Error why = make_error(ErrorCode::kIo, text("the data directory {} is offline", data_dir));
   for (auto& [name, topic] : topics_) {
     for (std::shared_ptr<Partition>& partition : topic.partitions) {
-      if (partition->log && data_dir_of(partition->log->directory()) == data_dir)
-        partition = std::make_shared<Partition>(Partition{partition->name, nullptr, nullptr, why});
+      if (!partition->log || data_dir_of(partition->log->directory()) != data_dir) continue;
+      partition = std::make_shared<Partition>(Partition{partition->name, nullptr, nullptr, why});
+      --online_logs_;
     }
   }
 }
@@ -127,10 +146,7 @@ Status Topics::check_changeable(const std::string& name) const {
 
 // Each log holds a descriptor, so a broker with too many of them could not start again.
 Status Topics::check_room(std::int32_t partitions) const {
-  std::int64_t logs = partitions;
-  for (const auto& [name, topic] : topics_)
-    logs += std::ranges::count_if(topic.partitions,
-                                  [](const auto& one) { return one->log != nullptr; });
+  const std::int64_t logs = online_logs_ + partitions;
   if (logs <= options_.logs_max) return {};
   return make_error(
       ErrorCode::kPolicyViolation,
@@ -140,9 +156,10 @@ Status Topics::check_room(std::int32_t partitions) const {
 
 Status Topics::check_conflicts(const std::string& name) const {
   if (name == kMetadataTopic) return refused(text("the name {} is reserved", name));
-  const auto unify = [](char letter) { return letter == '.' ? '_' : letter; };
-  for (const auto& [other, topic] : topics_) {
-    if (other != name && std::ranges::equal(name, other, {}, unify, unify))
+  const auto similar = by_collision_key_.find(collision_key(name));
+  if (similar == by_collision_key_.end()) return {};
+  for (const std::string& other : similar->second) {
+    if (other != name)
       return refused(text("topic {} collides with existing topic {}", name, other));
   }
   return {};
@@ -250,11 +267,10 @@ void Topics::remove(const std::string& name, Done done) {
     ONCELOG_TRY(check_changeable(name));
     ask(
         loop_, [storage = storage_, name] { return storage->mark_deleted(name); },
-        [this, name, id](const Status& marked) {
+        [this, name](const Status& marked) {
           if (!storage_->entries().at(name).deleting) return finish_change(marked);
           const std::weak_ptr<const void> commits = topics_.at(name).commit_pin;
-          names_.erase(id);
-          topics_.erase(name);
+          unpublish(name);
           clean_up(name, commits, marked);
         });
     return {};

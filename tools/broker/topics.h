@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -114,6 +115,7 @@ class Topics {
   void clean_up(const std::string& name, const std::weak_ptr<const void>& commits,
                 const Status& outcome);
   void publish(const std::string& name);
+  void unpublish(const std::string& name);
   void serve(const std::vector<OpenOutcome>& logs);
 
   Loop& loop_;
@@ -121,6 +123,9 @@ class Topics {
   const std::shared_ptr<TopicStorage> storage_;  // used only by the running change
   std::map<std::string, Topic> topics_;
   std::map<TopicId, std::string> names_;
+  /// By name with '_' for '.'. Topics found at startup may collide.
+  std::map<std::string, std::set<std::string>> by_collision_key_;
+  std::int64_t online_logs_ = 0;
   std::deque<Change> changes_;  // the first one is running
 };
 

@@ -21,6 +21,7 @@ if(ONCELOG_BUILD_TOOLS)
     ../metadata/cluster_metadata_test.cc
     ../metadata/topic_copies_test.cc
     group_offsets_test.cc
+    scale_test.cc
     settings_test.cc
     sim_broker.cc
     stray_partitions_test.cc

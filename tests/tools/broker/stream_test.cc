@@ -1,4 +1,5 @@
 // Requests out of a socket's bytes, and answers into one.
+#include <fcntl.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -122,6 +123,33 @@ TEST(Output, SendsBytesAndFilesInTheirOrderToASlowReader) {
   }
 
   EXPECT_EQ(got, "a" + std::string(kFileBytes, 'f') + "bc");
+}
+
+TEST(Output, CopiesFilesIfSendfileFails) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+  const Descriptor writer(ends[0]);
+  const Descriptor reader(ends[1]);
+  ASSERT_EQ(::fcntl(writer.get(), F_SETFL, O_NONBLOCK | O_APPEND), 0);  // sendfile gives EINVAL
+  std::string records;
+  while (records.size() < 1'000'000)
+    records += std::to_string(records.size());
+  const std::shared_ptr<File> file = file_of(0);
+  ASSERT_TRUE(file->write_at(0, std::as_bytes(std::span(records))).ok());
+  Output output;
+  output.add({from_hex("61 62"), {{1, {file, 7, 900'000}}, {2, {file, 0, 3}}}});
+
+  std::string got;
+  std::array<char, 100'000> chunk{};
+  while (!output.is_empty()) {
+    ASSERT_TRUE(output.send_to(writer.get()).ok());
+    for (ssize_t n = 0; (n = ::recv(reader.get(), chunk.data(), chunk.size(), 0)) > 0;)
+      got.append(chunk.data(), static_cast<std::size_t>(n));
+  }
+  EXPECT_TRUE(got == "a" + records.substr(7, 900'000) + "b012");
+
+  output.add({{}, {{0, {file, std::ssize(records) - 1, 2}}}});
+  EXPECT_EQ(output.send_to(writer.get()).error().path, file->path());
 }
 
 }  // namespace

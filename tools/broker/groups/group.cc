@@ -8,6 +8,9 @@
 #include <span>
 #include <utility>
 
+#include "tools/broker/event_log.h"
+#include "tools/common/text.h"
+
 namespace oncelog::tools::broker {
 namespace {
 
@@ -77,6 +80,8 @@ Group::~Group() {
 
 KafkaError Group::check_identity(const std::string& id,
                                  const std::optional<std::string>& instance) const {
+  const auto member = members_.find(id);
+  if (member != members_.end() && member->second.instance == instance) return KafkaError::kNone;
   if (instance) {
     const auto holder = std::find_if(members_.begin(), members_.end(), [&](const auto& one) {
       return one.second.instance == instance;
@@ -84,7 +89,7 @@ KafkaError Group::check_identity(const std::string& id,
     if (holder == members_.end()) return KafkaError::kUnknownMemberId;
     if (holder->first != id) return KafkaError::kFencedInstanceId;
   }
-  return members_.count(id) > 0 ? KafkaError::kNone : KafkaError::kUnknownMemberId;
+  return member != members_.end() ? KafkaError::kNone : KafkaError::kUnknownMemberId;
 }
 
 KafkaError Group::check_member(const std::string& id, const std::optional<std::string>& instance,
@@ -146,6 +151,11 @@ void Group::assigned(std::int32_t generation, const Status& stored) {
     return;
   }
   const bool too_large = stored.error().code == ErrorCode::kMessageTooLarge;
+  if (too_large) {
+    log_event(
+        Level::kWarn, "group_too_large", "groups",
+        text("cannot store group {}: {}; raise message.max.bytes", name_, stored.error().message));
+  }
   answer_syncs(too_large ? KafkaError::kUnknownServerError : KafkaError::kCoordinatorNotAvailable);
   rebalance();
 }

@@ -14,6 +14,16 @@ namespace {
 
 constexpr std::string_view kDead = "Dead";
 
+/// A group that never had members exists while it has offsets. Blocks.
+void describe_from_offsets(OffsetStore& offsets, DescribeGroupsResponse::Group& group) {
+  const Result<std::vector<GroupOffset>> found = offsets.offsets(group.name);
+  if (!found.ok() && offsets.log_of(group.name).ok()) {
+    group.error = error_of(found.error());
+  } else {
+    group.state = found.ok() && !found->empty() ? to_string(GroupState::kEmpty) : kDead;
+  }
+}
+
 }  // namespace
 
 Groups::Groups(Loop& loop, std::shared_ptr<OffsetStore> offsets, const GroupsOptions& options)
@@ -109,26 +119,22 @@ KafkaError Groups::check_transactional_commit(const std::string& group,
 
 void Groups::describe(const std::vector<std::string>& names,
                       const Reply<DescribeGroupsResponse>& reply) {
-  ask(
-      loop_, [offsets = offsets_] { return offsets->groups(); },
-      [this, names, reply](const Result<std::vector<std::string>>& with_offsets) {
-        DescribeGroupsResponse response;
-        response.groups.reserve(names.size());
-        for (const std::string& name : names) {
-          DescribeGroupsResponse::Group group;
-          if (const Group* const found = find(name); found != nullptr) {
-            group = found->description();
-          } else if (!with_offsets.ok()) {
-            group.error = error_of(with_offsets.error());
-          } else {
-            const bool known = std::binary_search(with_offsets->begin(), with_offsets->end(), name);
-            group.state = known ? to_string(GroupState::kEmpty) : kDead;
-          }
-          group.name = name;
-          response.groups.push_back(std::move(group));
-        }
-        reply(response);
-      });
+  const auto response = std::make_shared<DescribeGroupsResponse>();
+  response->groups.reserve(names.size());
+  std::vector<std::size_t> unknown;
+  for (const std::string& name : names) {
+    const Group* const group = find(name);
+    if (group == nullptr) unknown.push_back(response->groups.size());
+    response->groups.push_back(group == nullptr ? DescribeGroupsResponse::Group()
+                                                : group->description());
+    response->groups.back().name = name;
+  }
+  loop_.block(
+      [offsets = offsets_, response, unknown = std::move(unknown)] {
+        for (const std::size_t index : unknown)
+          describe_from_offsets(*offsets, response->groups[index]);
+      },
+      [response, reply] { reply(std::move(*response)); });
 }
 
 void Groups::list(const std::vector<std::string>& states, const Reply<ListGroupsResponse>& reply) {

@@ -4,13 +4,53 @@
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+#include <atomic>
 #include <cerrno>
+#include <span>
+#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "tools/broker/event_log.h"
 #include "tools/broker/net/descriptor.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
+namespace {
+
+/// Returns the number of bytes that the socket took, which is 0 if it is full.
+Result<std::size_t> send_bytes(int socket, std::span<const std::byte> bytes, int flags) {
+  while (true) {
+    const ssize_t sent = ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL | flags);
+    if (sent >= 0) return static_cast<std::size_t>(sent);
+    if (errno == EAGAIN) return std::size_t{0};
+    if (errno != EINTR) return system_error("cannot send");
+  }
+}
+
+Error unexpected_end(const File& file) {
+  return make_error(ErrorCode::kIo, "unexpected end of file").at(file.path());
+}
+
+/// Sends the start of a range through a buffer. Bytes that the socket does not take are read again.
+Result<std::size_t> send_copy(int socket, File& file, std::int64_t position, std::size_t bytes) {
+  constexpr std::size_t kPieceBytes = 64 << 10;
+  std::vector<std::byte> piece(std::min(bytes, kPieceBytes));
+  ONCELOG_TRY_ASSIGN(const std::size_t count, file.read_at(position, piece));
+  if (count == 0) return unexpected_end(file);
+  return send_bytes(socket, std::span(piece).first(count), 0);
+}
+
+void warn_once_of_copying(const File& file, int error) {
+  static std::atomic<bool> has_warned = false;
+  if (has_warned.exchange(true)) return;
+  log_event(Level::kWarn, "sendfile_failed", "broker",
+            text("{}: {}; where sendfile fails, fetched records are copied through memory",
+                 file.path(), std::generic_category().message(error)));
+}
+
+}  // namespace
 
 void Output::add(Encoded message) {
   constexpr std::size_t kJoinedBytesMax = 64 << 10;
@@ -41,30 +81,41 @@ Result<std::size_t> Output::send_some(int socket) {
   Encoded& message = messages_.front();
   const bool has_file = file_ < message.files.size();
   const std::size_t until = has_file ? message.files[file_].at : message.bytes.size();
-  ssize_t sent = 0;
   if (sent_ < until) {
     // What follows goes into the same packets.
     const int more = has_file || messages_.size() > 1 ? MSG_MORE : 0;
-    sent = ::send(socket, &message.bytes[sent_], until - sent_, MSG_NOSIGNAL | more);
-    if (sent > 0) sent_ += static_cast<std::size_t>(sent);
-  } else {
-    FileRange& range = message.files[file_].range;
-    off_t position = range.position + file_sent_;
-    sent = ::sendfile(socket, range.file->native_handle(), &position,
-                      static_cast<std::size_t>(range.bytes - file_sent_));
-    if (sent == 0)
-      return make_error(ErrorCode::kIo, "unexpected end of file").at(range.file->path());
-    if (sent > 0) file_sent_ += sent;
-    if (file_sent_ == range.bytes) {
-      range.file = nullptr;
-      ++file_;
-      file_sent_ = 0;
-    }
+    const auto bytes = std::span(message.bytes).subspan(sent_, until - sent_);
+    ONCELOG_TRY_ASSIGN(const std::size_t sent, send_bytes(socket, bytes, more));
+    sent_ += sent;
+    return sent;
   }
-  if (sent >= 0) return static_cast<std::size_t>(sent);
-  if (errno == EINTR) return send_some(socket);
-  if (errno == EAGAIN) return std::size_t{0};
-  return system_error("cannot send");
+  FileRange& range = message.files[file_].range;
+  ONCELOG_TRY_ASSIGN(const std::size_t sent, send_range(socket, range));
+  file_sent_ += static_cast<std::int64_t>(sent);
+  if (file_sent_ == range.bytes) {
+    range.file = nullptr;
+    ++file_;
+    file_sent_ = 0;
+    copies_range_ = false;
+  }
+  return sent;
+}
+
+Result<std::size_t> Output::send_range(int socket, const FileRange& range) {
+  const auto bytes = static_cast<std::size_t>(range.bytes - file_sent_);
+  while (!copies_range_) {
+    off_t position = range.position + file_sent_;
+    const ssize_t sent = ::sendfile(socket, range.file->native_handle(), &position, bytes);
+    if (sent > 0) return static_cast<std::size_t>(sent);
+    if (sent == 0) return unexpected_end(*range.file);
+    const int error = errno;
+    if (error == EAGAIN) return std::size_t{0};
+    // Copying also shows whether any other error comes from the file or from the socket.
+    copies_range_ = error != EINTR;
+    if (error == EINVAL || error == ENOSYS || error == EOPNOTSUPP || error == EPERM)
+      warn_once_of_copying(*range.file, error);
+  }
+  return send_copy(socket, *range.file, range.position + file_sent_, bytes);
 }
 
 }  // namespace oncelog::tools::broker

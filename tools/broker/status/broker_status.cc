@@ -50,17 +50,16 @@ std::shared_ptr<Known> look_around(Broker& broker) {
   return known;
 }
 
-std::optional<LsoHolder> find_holder(const Log& log, const std::vector<TransactionInfo>& known) {
+using TransactionsByProducer = std::map<ProducerId, const TransactionInfo*>;
+
+std::optional<LsoHolder> find_holder(const Log& log, const TransactionsByProducer& known) {
   const Result<LogState> state = log.state();
   if (!state.ok() || state->open_txns.empty()) return std::nullopt;
   const OpenTxnInfo& open = state->open_txns.front();
   LsoHolder holder{.producer_id = open.producer_id, .first_offset = open.first_offset};
-  const auto txn = std::find_if(known.begin(), known.end(), [&](const TransactionInfo& one) {
-    return one.identity.id == open.producer_id;
-  });
-  if (txn != known.end()) {
-    holder.transactional_id = txn->transactional_id;
-    holder.since_ms = txn->start_ms;
+  if (const auto txn = known.find(open.producer_id); txn != known.end()) {
+    holder.transactional_id = txn->second->transactional_id;
+    holder.since_ms = txn->second->start_ms;
     return holder;
   }
   for (const ProducerInfo& producer : state->producers) {
@@ -70,12 +69,15 @@ std::optional<LsoHolder> find_holder(const Log& log, const std::vector<Transacti
 }
 
 void look_at_logs(Known& known) {
+  TransactionsByProducer transactions;
+  for (const TransactionInfo& transaction : known.status.transactions)
+    transactions.emplace(transaction.identity.id, &transaction);
   for (PartitionStatus& partition : known.status.partitions) {
     const auto log = known.logs.find(partition.name);
     if (log == known.logs.end()) continue;
     partition.offsets = log->second->offsets();
     if (partition.offsets.last_stable < partition.offsets.high_watermark)
-      partition.holder = find_holder(*log->second, known.status.transactions);
+      partition.holder = find_holder(*log->second, transactions);
   }
 }
 
@@ -83,14 +85,13 @@ void look_at_offsets(Known& known) {
   std::vector<GroupStatus>& groups = known.status.groups;
   const Result<std::vector<std::string>> names = known.offsets->groups();
   if (!names.ok()) return;
+  const std::ptrdiff_t sorted = std::ssize(groups);
   for (const std::string& name : *names) {
-    const auto by_name = [](const GroupStatus& one, const std::string& key) {
-      return one.name < key;
-    };
-    auto group = std::lower_bound(groups.begin(), groups.end(), name, by_name);
-    if (group == groups.end() || group->name != name) {
-      // It has no members here, and never had: it only keeps its offsets with us.
-      group = groups.insert(group, {.name = name, .state = "Empty", .places = {}});
+    const auto sorted_end = groups.begin() + sorted;
+    auto group = std::ranges::lower_bound(groups.begin(), sorted_end, name, {}, &GroupStatus::name);
+    if (group == sorted_end || group->name != name) {
+      // The group has offsets, but never had members.
+      group = groups.insert(groups.end(), {.name = name, .state = "Empty", .places = {}});
     }
     const Result<std::vector<GroupOffset>> offsets = known.offsets->offsets(name);
     if (!offsets.ok()) continue;
@@ -102,6 +103,7 @@ void look_at_offsets(Known& known) {
       group->places.push_back({one.partition, one.offset, end, one.pending});
     }
   }
+  std::ranges::inplace_merge(groups, groups.begin() + sorted, {}, &GroupStatus::name);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/log.h"
@@ -70,5 +71,8 @@ void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> don
 Json to_json(const BrokerStatus& status);
 /// Offline partitions, groups and transactions in Prometheus' text format; the store has the rest.
 std::string metrics_text(const BrokerStatus& status);
+/// Writes the bytes of label values that are not UTF-8 as the text \xff. Prometheus rejects a whole
+/// page for one such byte, and a path or a stored topic name can have any.
+std::string with_valid_labels(std::string_view page);
 
 }  // namespace oncelog::tools::broker

@@ -31,12 +31,15 @@ std::string status_html() {
 
 /// The store's own page takes a look at every log, so it is made apart from the loop.
 void answer_metrics(Broker& broker, const BrokerStatus& status, const HttpServer::Reply& reply) {
-  ask(
-      broker.loop(), [store = broker.store().shared_from_this()] { return store->metrics_text(); },
-      [groups = metrics_text(status), reply](const Result<std::string>& store) {
-        if (!store.ok()) return reply({503, "text/plain", to_string(store.error()) + '\n'});
-        reply({200, "text/plain; version=0.0.4; charset=utf-8", *store + groups});
-      });
+  const auto make_page = [store = broker.store().shared_from_this(),
+                          groups = metrics_text(status)]() -> Result<std::string> {
+    ONCELOG_TRY_ASSIGN(const std::string logs, store->metrics_text());
+    return with_valid_labels(logs + groups);
+  };
+  ask(broker.loop(), make_page, [reply](const Result<std::string>& page) {
+    if (!page.ok()) return reply({503, "text/plain", to_string(page.error()) + '\n'});
+    reply({200, "text/plain; version=0.0.4; charset=utf-8", *page});
+  });
 }
 
 }  // namespace

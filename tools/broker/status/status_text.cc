@@ -113,6 +113,18 @@ Json to_json(const BrokerStatus& status) {
                                                {"wake-up", histogram_json(store.wake_up)}})}});
 }
 
+std::string with_valid_labels(std::string_view page) {
+  std::string out;
+  out.reserve(page.size());
+  while (!page.empty()) {
+    const std::size_t length = utf8_sequence_length(page);
+    if (length == 0) out += text(R"(\\x{:02x})", static_cast<unsigned char>(page.front()));
+    out += page.substr(0, length);
+    page.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return out;
+}
+
 std::string metrics_text(const BrokerStatus& status) {
   const auto offline = std::ranges::count_if(
       status.partitions, [](const PartitionStatus& one) { return !one.trouble.empty(); });

@@ -1,5 +1,6 @@
 // The options of `serve` and `demo` for the commit strategy, shards and data directories.
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -45,6 +46,33 @@ TEST(ServeOptions, NeedADirectoryOrLogDirs) {
       run_shell(serve + " --override log.dirs=" + directory.string() + ',' + directory.string());
   EXPECT_EQ(twice.exit_code, 2);
   EXPECT_TRUE(has_text(twice.text, "listed twice")) << twice.text;
+}
+
+TEST(ServeOptions, NameTheLineOfAnInvalidSetting) {
+  const test::TempDirectory directory;
+  const std::string file = directory.path("server.properties");
+  std::ofstream(file) << "# comment\nnum.partitions: 2\nlog.retention.hours = 1 day\n";
+  const Output run = run_shell(std::string(ONCELOG_PROGRAM) + " serve --config " + file);
+  EXPECT_EQ(run.exit_code, 2);
+  EXPECT_TRUE(has_text(run.text, file)) << run.text;
+  EXPECT_TRUE(has_text(run.text, "line 3: invalid value \"1 day\" for log.retention.hours"));
+}
+
+TEST(ServeStartup, LogsAReplayAndIgnoredDirectoriesButNoPlacement) {
+  const test::TempDirectory second;
+  RunningBroker broker(second.string() + " --override journal.bytes.max=1048576");
+  broker.kill();
+  EXPECT_FALSE(has_text(broker.log(), "event=moved")) << broker.log();
+  EXPECT_FALSE(has_text(broker.log(), "event=journal_replayed"));
+  EXPECT_FALSE(has_text(broker.log(), "event=startup_note"));
+  std::filesystem::create_directory(second.path("notes"));
+
+  broker.start();
+  EXPECT_TRUE(has_text(broker.log(), "event=journal_replayed")) << broker.log();
+  EXPECT_TRUE(has_text(broker.log(), "/notes: not a partition directory")) << broker.log();
+  EXPECT_EQ(broker.stop(), 0);
+  broker.start();
+  EXPECT_FALSE(has_text(broker.log(), "event=journal_replayed"));
 }
 
 TEST(DemoOptions, SelectPerLogSyncs) {

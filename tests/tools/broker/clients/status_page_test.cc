@@ -71,6 +71,15 @@ TEST_F(StatusPage, HasMetricsForPrometheus) {
   EXPECT_NE(metrics.find("oncelog_appends_total"), std::string::npos);
 }
 
+TEST(StatusMetrics, EscapeLabelBytesThatAreNotUtf8) {
+  const test::TempDirectory parent;
+  RunningBroker broker("'" + parent.string() + "/caf\xE9 \"\xC3\xA9\"' --status-port 0");
+  const std::string metrics = get(broker, "/metrics");
+
+  EXPECT_NE(metrics.find("/caf\\\\xe9 \\\"\xC3\xA9\\\"\"}"), std::string::npos) << metrics;
+  EXPECT_EQ(metrics.find('\xE9'), std::string::npos);
+}
+
 TEST_F(StatusPage, SaysWhatHoldsReadersBack) {
   if (!has_program("chromium")) GTEST_SKIP() << "no browser: install Debian's package chromium";
   const Output page = run_shell(
