@@ -190,6 +190,7 @@ void Broker::check_directories() {
 Status Broker::open_coordinators() {
   OffsetStoreOptions offsets;
   offsets.partitions = partitions_of(kOffsetsTopic);
+  offsets.log_config = log_config_of(kOffsetsTopic);
   offsets.metadata_bytes_max = options_.offset_metadata_bytes_max;
   offsets.retention_ms = std::int64_t{options_.offset_retention_minutes} * 60'000;
   ONCELOG_TRY_ASSIGN(offsets_, OffsetStore::open(store_, offsets));
@@ -199,6 +200,7 @@ Status Broker::open_coordinators() {
   ONCELOG_TRY_ASSIGN(groups_, Groups::open(loop_, offsets_, groups));
   CoordinatorOptions coordinator = options_.coordinator;
   coordinator.partitions = partitions_of(kTransactionsTopic);
+  coordinator.log_config = log_config_of(kTransactionsTopic);
   coordinator.offsets_partitions = offsets.partitions;
   coordinator.resume_after_timeout = true;
   for (const auto& [name, topic] : topics_->all()) {
@@ -212,6 +214,14 @@ Status Broker::open_coordinators() {
 
 std::int32_t Broker::partitions_of(std::string_view topic) const {
   return static_cast<std::int32_t>(topics_->all().at(std::string(topic)).partitions.size());
+}
+
+/// The settings with which an internal topic was opened, so that its coordinator keeps them.
+TopicConfig Broker::log_config_of(std::string_view topic) const {
+  for (const auto& partition : topics_->all().at(std::string(topic)).partitions) {
+    if (partition->log) return stored_config(partition->log->options());
+  }
+  return {};
 }
 
 Status Broker::close() {

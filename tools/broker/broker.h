@@ -108,6 +108,7 @@ class Broker {
   bool are_internal_topics_online() const;
   void check_directories();
   std::int32_t partitions_of(std::string_view topic) const;
+  TopicConfig log_config_of(std::string_view topic) const;
 
   Loop& loop_;
   const BrokerOptions options_;

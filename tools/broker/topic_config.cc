@@ -267,4 +267,19 @@ Result<LogOptions> log_options_of(LogOptions base, TopicConfig config,
   return base;
 }
 
+LogOptions for_internal_topic(LogOptions options) {
+  const LogOptions defaults;
+  options.message_bytes_max = std::max(options.message_bytes_max, defaults.message_bytes_max);
+  options.segment_bytes = std::max(options.segment_bytes, options.message_bytes_max);
+  options.cleanup_compact = true;
+  options.cleanup_delete = false;
+  options.compression = Codec::kNone;
+  options.durability = Durability::kDurable;
+  options.timestamp_type = defaults.timestamp_type;
+  options.timestamp_before_max_ms = defaults.timestamp_before_max_ms;
+  options.timestamp_after_max_ms = defaults.timestamp_after_max_ms;
+  options.queue_bytes_max = defaults.queue_bytes_max;
+  return options;
+}
+
 }  // namespace oncelog::tools::broker

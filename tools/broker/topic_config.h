@@ -59,4 +59,8 @@ Status check_topic_config(const TopicConfig& config, const TopicConfig& previous
 /// Errors: kInvalidArgument if a value is invalid.
 Result<LogOptions> log_options_of(LogOptions base, TopicConfig config, const TopicConfig& defaults);
 
+/// Removes from a topic's options those that could make a coordinator's write fail or change its
+/// records, such as a lower max.message.bytes than the default.
+LogOptions for_internal_topic(LogOptions options);
+
 }  // namespace oncelog::tools::broker

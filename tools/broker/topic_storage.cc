@@ -123,6 +123,8 @@ void TopicStorage::attach(std::shared_ptr<OffsetStore> offsets) {
 
 LogOptions TopicStorage::options_of(const std::string& name, const TopicConfig& config) const {
   const Result<LogOptions> configured = log_options_of(options_.log, config, options_.defaults);
+  if (options_.internal.contains(name))
+    return for_internal_topic(configured.ok() ? *configured : options_.log);
   if (configured.ok()) return *configured;
   log_event(
       Level::kWarn, "retention_disabled", name,

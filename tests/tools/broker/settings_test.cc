@@ -128,6 +128,47 @@ TEST(BrokerSettings, TakeEffect) {
   EXPECT_TRUE(sim.run_until([&] { return log.offsets().log_start == 1; }));
 }
 
+TEST(BrokerSettings, ApplyToTheInternalTopicsUnlessTheyCouldBreakThem) {
+  SimBroker sim([](BrokerOptions& options) {
+    ASSERT_OK(apply_settings(options, {{"message.max.bytes", "100"},
+                                       {"compression.type", "gzip"},
+                                       {"log.cleanup.policy", "delete"},
+                                       {"log.cleaner.dedupe.buffer.size", "2097152"},
+                                       {"log.cleaner.io.max.bytes.per.second", "1e6"}}));
+  });
+  for (const std::string topic : {"__consumer_offsets", "__transaction_state"}) {
+    const LogOptions options = sim.broker().topics().find(topic, 0)->log->options();
+    EXPECT_EQ(options.cleaner_memory_bytes_max, 2'097'152);
+    EXPECT_EQ(options.cleaner_bytes_per_second_max, 1'000'000);
+    EXPECT_EQ(options.delete_retention_ms, 86'400'000);
+    EXPECT_EQ(options.message_bytes_max, 1'048'588);
+    EXPECT_EQ(options.compression, Codec::kNone);
+    EXPECT_TRUE(options.cleanup_compact && !options.cleanup_delete);
+  }
+}
+
+TEST(BrokerSettings, RaiseTheSizeLimitOfAnOffsetCommit) {
+  constexpr std::int16_t kOffsetCommitApi = 8;
+  OffsetCommitRequest request{"g", {}, -1, {{"t", {}}}};
+  request.topics[0].partitions.assign(300, {0, 5, -1, std::string(4000, 'm')});
+  SimBroker sim;
+  const auto commit = [&] {
+    SimClient client(sim);
+    create_topic(client, "t");
+    const auto response = client.call<OffsetCommitResponse>(kOffsetCommitApi, 7, request);
+    return response.topics.at(0).partitions.at(0).error;
+  };
+  EXPECT_EQ(commit(), KafkaError::kInvalidCommitOffsetSize);
+
+  ASSERT_OK(apply_settings(sim.options(), {{"message.max.bytes", "2000000"}}));
+  sim.restart();
+  EXPECT_EQ(commit(), KafkaError::kNone);
+
+  sim.options().topic_defaults.clear();
+  sim.restart();
+  EXPECT_EQ(sim.broker().offsets()->offsets("g").value().at(0).offset, 5);
+}
+
 TEST(TopicSettings, AreParsedAsByKafka) {
   const TopicConfig config{{"cleanup.policy", " compact , delete"},
                            {"retention.ms", " +5"},

@@ -91,6 +91,19 @@ TEST(OffsetStore, RemovesATopicFromAGroupThatLostOneOfItsPartitions) {
   EXPECT_EQ(committed_offset(offsets, "g", kA), 1);
 }
 
+TEST(OffsetStore, SplitsTombstonesByTheBatchLimitOfItsLog) {
+  ClientMachine clients;
+  for (std::int32_t partition = 0; partition < 20; ++partition)
+    ASSERT_TRUE(clients.offsets().commit("g", {{{"orders", partition}, 1}}).ok());
+  const auto log = clients.log_of("g");
+  LogOptions options = log->options();
+  options.message_bytes_max = 200;
+  ASSERT_TRUE(log->set_options(options).ok());
+
+  EXPECT_EQ(clients.offsets().remove_topic("orders").value(), 20U);
+  EXPECT_TRUE(clients.offsets().offsets("g").value().empty());
+}
+
 TEST(OffsetStore, KeepsWhatIsPendingOverACrash) {
   ClientMachine clients;
   TxnProducer producer(clients.machine(), "tx");

@@ -69,6 +69,11 @@ void answer(const Reply<Response>& reply, CommitAnswers answers, KafkaError erro
   reply(std::move(response));
 }
 
+KafkaError commit_error(const Status& status) {
+  const KafkaError error = error_of(status);
+  return error == KafkaError::kMessageTooLarge ? KafkaError::kInvalidCommitOffsetSize : error;
+}
+
 /// As the group's coordinator says it to producers, who know fewer words than the transaction's.
 KafkaError transactional_error(const Status& status, std::int16_t version) {
   if (status.ok()) return KafkaError::kNone;
@@ -76,7 +81,7 @@ KafkaError transactional_error(const Status& status, std::int16_t version) {
   // From clients of a later protocol only.
   if (status.error().code == ErrorCode::kTransactionAbortable && version < 4)
     return KafkaError::kInvalidTxnState;
-  return error_of(status);
+  return commit_error(status);
 }
 
 OffsetFetchResponse::Partition fetched(const GroupOffset& found, bool stable) {
@@ -189,7 +194,7 @@ void offset_commit(Broker& broker, const RequestContext& context, OffsetCommitRe
   if (error != KafkaError::kNone) return answer(reply, std::move(sorted.answers), error);
   store_offsets(broker, request.group, std::move(sorted), {},
                 [reply](const CommitAnswers& answers, const Status& stored) {
-                  answer(reply, answers, error_of(stored));
+                  answer(reply, answers, commit_error(stored));
                 });
 }
 
