@@ -27,7 +27,7 @@ Result<std::string> render_page(const ReaderIo& io, const std::string& directory
   ONCELOG_TRY_ASSIGN(const LsoExplanation lso, loaded.explain_lso());
   ONCELOG_TRY_ASSIGN(const Picture picture, make_picture(*io.files, loaded));
   print_notes(loaded.directory());
-  CoordinatorView coordinator(*io.files, loaded.directory().data_dir);
+  CoordinatorView coordinator(*io.files, {loaded.directory().data_dir});
   return view_page(picture, {loaded, verified, lso, io.io->clock().wall_ms(),
                              coordinator.diagnose(loaded.directory(), lso)});
 }

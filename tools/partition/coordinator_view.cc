@@ -9,7 +9,7 @@
 namespace oncelog::tools {
 
 void CoordinatorView::load() {
-  auto read = read_transaction_log(files_, {data_dir_});
+  auto read = read_transaction_log(files_, data_dirs_);
   log_.emplace();
   if (read.ok()) {
     *log_ = std::move(*read);
@@ -22,11 +22,13 @@ void CoordinatorView::load() {
   }
   if (log_->partitions.empty() || !log_->errors.empty()) return;
   // The metadata log has the true partition count, which the directories only suggest.
-  const auto cluster = read_cluster_metadata(files_, data_dir_);
-  if (!cluster.ok() || !*cluster) return;
-  const auto topic = (*cluster)->topics.find("__transaction_state");
-  if (topic != (*cluster)->topics.end())
-    log_->complete = topic->second.partitions.size() == log_->partitions.size();
+  for (const std::string& data_dir : data_dirs_) {
+    const auto cluster = read_cluster_metadata(files_, data_dir);
+    if (!cluster.ok() || !*cluster) continue;
+    const auto topic = (*cluster)->topics.find("__transaction_state");
+    if (topic != (*cluster)->topics.end())
+      log_->complete = topic->second.partitions.size() == log_->partitions.size();
+  }
 }
 
 std::vector<TxnDiagnosis> CoordinatorView::look_up(const TopicPartition& name,

@@ -19,8 +19,9 @@ struct TxnDiagnosis {
 /// Reads __transaction_state when it is first needed, and prints read errors to stderr.
 class CoordinatorView {
  public:
-  CoordinatorView(FileSystem& files, std::string data_dir)
-      : files_(files), data_dir_(std::move(data_dir)) {}
+  /// `data_dirs` are those of one broker.
+  CoordinatorView(FileSystem& files, std::vector<std::string> data_dirs)
+      : files_(files), data_dirs_(std::move(data_dirs)) {}
 
   /// One element for each of `lso.open`.
   std::vector<TxnDiagnosis> diagnose(const PartitionDirectory& partition,
@@ -33,7 +34,7 @@ class CoordinatorView {
   std::vector<TxnDiagnosis> look_up(const TopicPartition& name, const LsoExplanation& lso) const;
 
   FileSystem& files_;
-  std::string data_dir_;
+  std::vector<std::string> data_dirs_;
   std::optional<TransactionLogContents> log_;
   int exit_code_ = 0;
 };

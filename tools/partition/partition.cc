@@ -2,6 +2,8 @@
 #include "tools/partition/partition.h"
 
 #include <filesystem>
+#include <mutex>
+#include <set>
 #include <system_error>
 
 #include "tools/common/cli.h"
@@ -53,8 +55,12 @@ std::vector<std::string> notes_of(const PartitionDirectory& directory) {
 }
 
 void print_notes(const PartitionDirectory& directory) {
-  for (const std::string& note : notes_of(directory))
-    print_error(note);
+  static std::mutex mutex;
+  static std::set<std::string> printed;
+  const std::lock_guard lock(mutex);
+  for (const std::string& note : notes_of(directory)) {
+    if (printed.insert(note).second) print_error(note);
+  }
 }
 
 std::string absolute_path(const std::string& path) {

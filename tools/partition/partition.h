@@ -26,7 +26,8 @@ Json checkpoints_json(const PartitionCheckpoints& checkpoints);
 
 /// The directory's notes, plus a warning if a crash left a journal.
 std::vector<std::string> notes_of(const PartitionDirectory& directory);
-/// Prints `notes_of` to stderr.
+/// Prints `notes_of` to stderr. The partitions of a data directory share notes, so each note is
+/// printed only once in a process.
 void print_notes(const PartitionDirectory& directory);
 
 /// Where the offsets came from, and whether the directory is in use.

@@ -52,6 +52,16 @@ class LeftJournal : public ::testing::Test {
   TemporaryDirectory root_ = TemporaryDirectory::make("oncelog-journal").value();
 };
 
+TEST_F(LeftJournal, IsNamedOnceForAllPartitions) {
+  for (const std::string command : {"explain-lso ", "state "}) {
+    const std::string errors = run_program(command + at("data")).errors;
+
+    const std::size_t first = errors.find("was left by a crash");
+    EXPECT_NE(first, std::string::npos) << errors;
+    EXPECT_EQ(errors.rfind("was left by a crash"), first) << errors;
+  }
+}
+
 TEST_F(LeftJournal, ReadersReportBatchesThatDoNotContinueTheLog) {
   const std::string log = at("data/t-0");
   for (const std::string& command :
