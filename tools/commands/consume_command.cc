@@ -15,6 +15,7 @@
 #include "tools/common/times.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/reader_io.h"
+#include "tools/partition/record_json.h"
 
 namespace oncelog::tools {
 namespace {
@@ -49,21 +50,10 @@ std::string as_text(const OptionalBytes& bytes) {
   return out;
 }
 
-Json text_or_null(const OptionalBytes& bytes) {
-  return bytes ? Json(as_text(bytes)) : Json();
-}
-
 void print_record(const RecordView& record, const ConsumeArguments& options) {
   std::string line;
   if (options.json) {
-    Json::Array headers;
-    for (const RecordHeaderView& header : record.headers)
-      headers.push_back(Json::array({header.key, text_or_null(header.value)}));
-    line = to_text(Json::object({{"offset", record.offset},
-                                 {"timestamp", record.timestamp},
-                                 {"key", text_or_null(record.key)},
-                                 {"value", text_or_null(record.value)},
-                                 {"headers", std::move(headers)}}));
+    line = to_text(record_to_json(record));
   } else {
     if (options.offsets) line += std::to_string(record.offset) + '\t';
     if (options.keys) line += (record.key ? as_text(record.key) : "null") + '\t';
@@ -201,7 +191,8 @@ void add_consume(Cli& cli) {
           "Reads the files without a lock, so a broker may be running. Stops at the\n"
           "checkpointed high watermark, which can lag by a few seconds. Without a\n"
           "checkpoint it reads to the log end, which may include unacknowledged records.\n"
-          "--follow polls five times a second.",
+          "--follow polls five times a second. --json adds base64 for bytes that are not\n"
+          "UTF-8, and `produce --input-format json` reads it back.",
           "oncelog consume data/orders-0 --read-committed --from 1200 --max 10")
       .path("DIR", options->directory, "partition directory")
       .text("--from", options->from, "first offset, or earliest (default) or latest")

@@ -8,6 +8,7 @@
 #include <random>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "oncelog/control_record.h"
 #include "oncelog/record_batch.h"
@@ -21,16 +22,23 @@
 #include "tools/common/text.h"
 #include "tools/metadata/topic_catalog.h"
 #include "tools/partition/log_edit.h"
+#include "tools/partition/log_settings.h"
+#include "tools/partition/record_parser.h"
 
 namespace oncelog::tools {
 namespace {
 
 /// What a record may take beside its key and value, with room to spare.
 constexpr std::size_t kRecordOverheadBytes = 64;
+constexpr std::size_t kHeaderOverheadBytes = 10;
+/// A byte takes up to six characters as text in JSON, and its share of the base64 form.
+constexpr std::size_t kJsonBytesPerByteMax = 8;
 
 struct ProduceArguments : WriteFlags {
   std::string directory;
+  std::string input_format;
   std::string key_separator;
+  std::vector<std::string> settings;
   std::string codec;
   std::string durability;
   std::int64_t batch_records = 100;
@@ -40,6 +48,11 @@ struct ProduceArguments : WriteFlags {
   bool requires_keys = false;  ///< from the topic's configuration
   std::optional<std::int64_t> producer_id;
   std::int64_t producer_epoch = 0;
+
+  InputFormat format() const {
+    if (input_format == "json") return InputFormat::kJson;
+    return input_format == "raw" ? InputFormat::kRaw : InputFormat::kText;
+  }
 };
 
 /// Who writes: none, or a producer that goes on where the log knows it.
@@ -93,12 +106,24 @@ bool check_produced_topic(const std::string& directory) {
          topic.config.at("cleanup.policy").find("compact") != std::string::npos;
 }
 
-Error missing_key_error(const std::string& directory, std::int64_t line) {
-  return make_error(ErrorCode::kPolicyViolation,
-                    text("line {} has no key, but the topic is compacted; give each line a key "
-                         "with --key-separator, or use --force",
-                         line))
-      .at(directory);
+Error missing_key_error(const ProduceArguments& options, std::int64_t line) {
+  return make_error(
+             ErrorCode::kPolicyViolation,
+             text("line {} has no key, but the topic is compacted; give each line a key{}{}", line,
+                  options.format() == InputFormat::kJson ? "" : " with --key-separator",
+                  options.force ? "" : ", or use --force"))
+      .at(options.directory);
+}
+
+/// At least the encoded size.
+std::size_t size_bound(const ParsedRecord& record) {
+  const auto size_of = [](const std::optional<std::string>& bytes) {
+    return bytes ? bytes->size() : 0;
+  };
+  std::size_t bytes = kRecordOverheadBytes + size_of(record.key) + size_of(record.value);
+  for (const ParsedRecord::Header& header : record.headers)
+    bytes += kHeaderOverheadBytes + header.first.size() + size_of(header.second);
+  return bytes;
 }
 
 struct Produced {
@@ -117,18 +142,23 @@ class LineAppender {
                Clock& clock)
       : log_(log), options_(options), writer_(writer), clock_(clock), produced_{writer.identity} {}
 
-  Status run(LineReader& lines) {
+  /// Stores the records before an invalid line, so that a retry can start at that line.
+  Status run(RecordParser& parser) {
     const auto bytes_max = static_cast<std::size_t>(log_.options().message_bytes_max);
+    const bool requires_keys = options_.requires_keys || log_.options().cleanup_compact;
     while (true) {
-      ONCELOG_TRY_ASSIGN(const auto line, lines.next());
-      if (!line) return flush();
-      if (options_.requires_keys && line->find(options_.key_separator) == std::string_view::npos) {
+      const Result<std::optional<ParsedRecord>> parsed = parser.next();
+      if (!parsed.ok() || !parsed->has_value()) {
         ONCELOG_TRY(flush());
-        return missing_key_error(log_.directory(), produced_.records + 1);
+        return parsed.status();
       }
-      const std::size_t bytes = line->size() + kRecordOverheadBytes;
-      if (builder_ && builder_->size_bytes() + bytes > bytes_max) ONCELOG_TRY(flush());
-      add(*line);
+      const ParsedRecord& record = **parsed;
+      if (requires_keys && !record.key) {
+        ONCELOG_TRY(flush());
+        return missing_key_error(options_, parser.line());
+      }
+      if (builder_ && builder_->size_bytes() + size_bound(record) > bytes_max) ONCELOG_TRY(flush());
+      add(record, parser.line());
       if (builder_->record_count() >= options_.batch_records) ONCELOG_TRY(flush());
     }
   }
@@ -148,7 +178,7 @@ class LineAppender {
   const Produced& produced() const { return produced_; }
 
  private:
-  void add(std::string_view text) {
+  void add(const ParsedRecord& parsed, std::int64_t line) {
     if (!builder_) {
       RecordBatchOptions batch;
       batch.producer = writer_.identity;
@@ -156,14 +186,12 @@ class LineAppender {
       batch.transactional = options_.transaction;
       batch.codec = codec_of(options_.codec);
       builder_.emplace(batch);
+      first_line_ = line;
     }
-    RecordInput record;
-    record.timestamp_ms = clock_.wall_ms();
-    const std::size_t at =
-        options_.key_separator.empty() ? std::string_view::npos : text.find(options_.key_separator);
-    if (at != std::string_view::npos) record.key = text.substr(0, at);
-    record.value =
-        at == std::string_view::npos ? text : text.substr(at + options_.key_separator.size());
+    last_line_ = line;
+    RecordInput record{parsed.timestamp_ms.value_or(clock_.wall_ms()), parsed.key, parsed.value};
+    for (const ParsedRecord::Header& header : parsed.headers)
+      record.headers.push_back({header.first, header.second});
     builder_->add(record);
   }
 
@@ -176,6 +204,9 @@ class LineAppender {
     if (!appended.ok()) {
       Error error = appended.error();
       if (error.path.empty()) error.path = log_.directory();
+      error.message += first_line_ == last_line_
+                           ? text(" (input line {})", last_line_)
+                           : text(" (input lines {} to {})", first_line_, last_line_);
       return error;
     }
     if (writer_.next_sequence != kNoSequence)
@@ -192,14 +223,22 @@ class LineAppender {
   ProducerPosition writer_;
   Clock& clock_;
   std::optional<RecordBatchBuilder> builder_;
+  std::int64_t first_line_ = 0;  // of the records in `builder_`
+  std::int64_t last_line_ = 0;
   Produced produced_;
 };
 
 Status append_lines(const EditedLog& edited, const ProduceArguments& options,
                     LineAppender& appender) {
-  LineReader lines(STDIN_FILENO,
-                   static_cast<std::size_t>(edited.log.options().decompressed_bytes_max));
-  Status status = appender.run(lines);
+  const auto bytes_max = static_cast<std::size_t>(
+      std::min<std::int64_t>(edited.log.options().decompressed_bytes_max, INT32_MAX));
+  LineReader lines(STDIN_FILENO, options.format() == InputFormat::kJson
+                                     ? bytes_max * kJsonBytesPerByteMax
+                                     : bytes_max);
+  RecordParser parser(lines, options.format(), unescape_separator(options.key_separator));
+  Status status = appender.run(parser);
+  for (const std::string& warning : parser.warnings())
+    print_error(warning);
   if (options.transaction && appender.produced().records > 0) {
     // Ctrl-C also ends the process that writes to the pipe, so the end of input proves nothing.
     const bool abort = options.abort || !status.ok() || pending_interrupt() != 0;
@@ -244,22 +283,44 @@ bool is_lost_partition(const std::string& directory) {
   return std::ranges::count(find_absent_partitions((*io)->files(), place->root), place->name) > 0;
 }
 
+Result<LogOptions> options_for_run(const ProduceArguments& options, const SettingChanges& changes) {
+  ONCELOG_TRY_ASSIGN(const auto io, system_io());
+  ONCELOG_TRY_ASSIGN(LogOptions log, changed_settings(io->files(), options.directory, changes));
+  if (options.durability == "written") log.durability = Durability::kWritten;
+  if (options.force && log.cleanup_compact) {  // the log would reject records without a key
+    log.cleanup_compact = false;
+    log.cleanup_delete = true;
+  }
+  if (options.format() == InputFormat::kJson && log.timestamp_type == TimestampType::kLogAppendTime)
+    print_error("message.timestamp.type=LogAppendTime replaces the timestamps of the input");
+  return log;
+}
+
 int run(ProduceArguments options) {
   if (options.abort && !options.transaction) {
     print_error("--abort requires --transaction");
     return kExitTrouble;
   }
+  const bool reads_json = options.format() == InputFormat::kJson;
+  if (reads_json && !options.key_separator.empty()) {
+    print_error("--key-separator does not apply to --input-format json");
+    return kExitTrouble;
+  }
+  const auto config = parse_setting_changes(options.settings);
+  if (!config.ok()) return fail(config.error());
   options.announce();
   options.requires_keys = check_produced_topic(options.directory) && !options.force;
-  if (options.requires_keys && options.key_separator.empty())
-    return fail(missing_key_error(options.directory, 1));
+  if (options.requires_keys && !reads_json && options.key_separator.empty())
+    return fail(missing_key_error(options, 1));
   defer_interrupts();
   LogEdit edit{.directory = options.directory,
                .dry_run = options.dry_run,
                .previews_first = false,
                .creates_log = true,
                .refuses_internal_topics = !options.force};
-  if (options.durability == "written") edit.options.durability = Durability::kWritten;
+  const Result<LogOptions> log_options = options_for_run(options, *config);
+  if (!log_options.ok()) return fail(log_options.error());
+  edit.options = *log_options;
   std::optional<Produced> produced;
   int interrupt = 0;
   const bool was_lost = is_lost_partition(options.directory);
@@ -270,6 +331,7 @@ int run(ProduceArguments options) {
                "reset its consumers",
                edited.log.directory()));
     }
+    ONCELOG_TRY(store_setting_changes(edited.io.files(), edited.log, *config));
     ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(edited.log, options));
     LineAppender appender(edited.log, options, writer, edited.io.clock());
     Status appended = append_lines(edited, options, appender);
@@ -299,8 +361,13 @@ void add_produce(Cli& cli) {
               "so far and also aborts the transaction.",
               "seq 1000 | oncelog produce data/orders-0 --transaction");
   command.path("DIR", options->directory, "partition directory")
+      .choice("--input-format", options->input_format, {"text", "json", "raw"},
+              "text drops a byte order mark and the CR of CRLF, raw keeps them, and json reads "
+              "`consume --json`")
       .text("--key-separator", options->key_separator,
-            "split each line into key and value at this text")
+            "split each line into key and value at this text; \\t is a tab and \\xHH a byte")
+      .texts("--config", options->settings,
+             "a topic setting as NAME=VALUE, stored with the log; repeatable")
       .choice("--codec", options->codec, {"none", "gzip", "snappy", "lz4", "zstd"},
               "compression codec")
       .number("--batch-records", options->batch_records, "records per batch", 1, 1'000'000)

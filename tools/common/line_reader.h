@@ -20,6 +20,8 @@ class LineReader {
   /// the input cannot be read, which is not its end; kMessageTooLarge for a line beyond the bound.
   /// After a deferred interrupt, the input ends with the last complete line already read.
   Result<std::optional<std::string_view>> next();
+  /// Whether the input has ended, so that the last line returned had no line end.
+  bool at_end() const { return at_end_; }
 
  private:
   Status refill();

@@ -3,8 +3,10 @@ oncelog_add_tests(oncelog_writes_tests unit
   every_command_test.cc
   interrupt_test.cc
   overlay_test.cc
+  produce_input_test.cc
   refused_start_test.cc
-  safeguards_test.cc)
+  safeguards_test.cc
+  several_directories_test.cc)
 target_link_libraries(oncelog_writes_tests PRIVATE oncelog_tools oncelog_test_support)
 target_compile_definitions(oncelog_writes_tests
   PRIVATE ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")

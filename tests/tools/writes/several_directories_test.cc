@@ -1,0 +1,47 @@
+// explain-lso on a broker whose __transaction_state is spread over two data directories.
+#include <filesystem>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/tools/writes/broker_directory.h"
+
+namespace oncelog::tools {
+namespace {
+
+class TwoDataDirectories : public BrokerDirectory {
+ protected:
+  void SetUp() override {
+    BrokerDirectory::SetUp();
+    run("move data/__transaction_state-1 'disk 2'");
+  }
+};
+
+TEST_F(TwoDataDirectories, ExplainLsoFindsTheCoordinatorInAnyOfThem) {
+  EXPECT_TRUE(mentions(run("explain-lso data"), "open transactions: 1 unknown"));
+
+  for (const char* const paths :
+       {"data 'disk 2'", "'disk 2' data ./data/", "data --log-dirs 'data,disk 2'"})
+    EXPECT_TRUE(mentions(run(text("explain-lso {}", paths)), "open transactions: 1 running"));
+}
+
+TEST_F(TwoDataDirectories, ExplainLsoSuggestsACommandThatNamesTheOthers) {
+  std::filesystem::create_directory("disk 3");
+  const std::string report = run("explain-lso data/hanging-0 --log-dirs 'disk 3,data'");
+  const std::string here = std::filesystem::current_path();
+  const std::string command = text("abort-txn {0}/data/hanging-0 1 --log-dirs '{0}/disk 3'", here);
+
+  EXPECT_TRUE(mentions(report, "oncelog " + command + '\n'));
+  run(command);
+}
+
+TEST_F(TwoDataDirectories, ExplainLsoEndsItsJsonWithTheResultOfAllPaths) {
+  const ProgramRun result = run_program("explain-lso missing data/hanging-0 --json");
+
+  EXPECT_EQ(result.exit_code, 2);
+  EXPECT_TRUE(mentions(result.out, R"("status":"unknown")"));
+  EXPECT_TRUE(result.out.ends_with("{\"ok\":false,\"partitions\":1}\n")) << result.out;
+}
+
+}  // namespace
+}  // namespace oncelog::tools
