@@ -74,7 +74,7 @@ func onAppend(context unsafe.Pointer, err *C.oncelog_error, result *C.oncelog_ap
 }
 
 //export onEvent
-func onEvent(context unsafe.Pointer, kind C.int32_t, _ *C.char, _ C.int32_t, _ *C.char) {
+func onEvent(context unsafe.Pointer, kind C.int32_t, topic *C.char, partition C.int32_t, line *C.char) {
 	if kind == C.ONCELOG_EVENT_RECOVERED {
 		contextValue(context).(*atomic.Int64).Add(1)
 	}
