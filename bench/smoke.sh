@@ -31,6 +31,8 @@ smoke oncelog bench append --commit per-log "${briefly[@]}"
 smoke oncelog bench fetch --log-mib 1 "${briefly[@]}"
 smoke oncelog bench txn "${briefly[@]}"
 smoke oncelog bench coordinator --ids 10 "${briefly[@]}"
+smoke oncelog bench e2e --library --serve --save e2e.json "${briefly[@]}"
+smoke oncelog bench report e2e.json --html e2e.html
 smoke oncelog bench recover --saved-mib 1 --tail-kib 64 --rounds 1 --cold
 smoke oncelog bench disk --ms 20 .
 smoke oncelog bench compare --ms 20 --rounds 1

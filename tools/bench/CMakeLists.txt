@@ -2,10 +2,12 @@
 # objects are part of oncelog_tools. One line per source.
 #
 # This folder has the sub-commands. They use, lowest first:
-#   measure/    load schedules, latency histograms, reports and shared options
+#   measure/    load schedules, latency histograms and shared options
 #   workloads/  the appends, fetches and recoveries that are timed
 #   peers/      the programs that oncelog is compared with
 #   host/       the disk's properties, a slow disk and competing processes
+#   report/     text, JSON and HTML reports, and rate sweeps
+#   e2e/        producers and consumers of the library and of brokers, for `oncelog bench e2e`
 #   targets/    the performance targets of `oncelog bench targets`
 add_library(oncelog_bench_commands OBJECT
   append_command.cc
@@ -14,18 +16,31 @@ add_library(oncelog_bench_commands OBJECT
   compare_many_logs.cc
   coordinator_command.cc
   disk_command.cc
+  e2e/endpoint_choice.cc
+  e2e/kafka_endpoint.cc
+  e2e/library_endpoint.cc
+  e2e/pipeline.cc
+  e2e/record_stream.cc
+  e2e/serve_process.cc
+  e2e_command.cc
   fetch_command.cc
   host/disk_facts.cc
   host/slow_disk.cc
   host/spinners.cc
   measure/histogram.cc
   measure/load.cc
-  measure/load_arguments.cc
-  measure/report.cc
+  measure/timeline.cc
   peers/baseline.cc
   peers/group_peers.cc
   peers/kafka_peer.cc
   recover_command.cc
+  report/environment.cc
+  report/load_arguments.cc
+  report/report.cc
+  report/report_page.cc
+  report/saved_report.cc
+  report/series.cc
+  report_command.cc
   slow_disk_command.cc
   targets/target.cc
   targets/targets_append.cc
@@ -57,7 +72,9 @@ configure_file(peers/kafka_peer_source.h.in
   generated/tools/bench/peers/kafka_peer_source.h @ONLY)
 
 target_include_directories(oncelog_bench_commands
-  PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated)
+  PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated
+    ${PROJECT_BINARY_DIR}/tools/generated)
+target_include_directories(oncelog_bench_commands SYSTEM PRIVATE ${ONCELOG_RDKAFKA_INCLUDE_DIR})
 target_link_libraries(oncelog_bench_commands
   PRIVATE oncelog oncelog_broker oncelog_sim oncelog_torture_disk oncelog_build_flags
     fmt::fmt CLI11::CLI11)

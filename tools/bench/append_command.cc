@@ -9,8 +9,8 @@
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
-#include "tools/bench/measure/load_arguments.h"
-#include "tools/bench/measure/report.h"
+#include "tools/bench/report/load_arguments.h"
+#include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
@@ -80,34 +80,31 @@ Result<AppendRun> measure_appends(const AppendArguments& arguments,
 }
 
 bench::Report report_of(const AppendArguments& arguments, const Concurrency& concurrency,
-                        AppendRun run) {
+                        const AppendRun& run) {
   const AppendWork& work = arguments.work;
   bench::Report report;
   report.title = "oncelog bench append";
-  report.options = {
-      {"load", arguments.load.times.rate > 0
-                   ? text("open loop, {} appends per second", arguments.load.times.rate)
-                   : std::string("closed loop")},
-      {"callers", concurrency.callers > 0
-                      ? text("{}, blocking", concurrency.callers)
-                      : text("up to {} appends in flight", concurrency.in_flight)},
-      {"batches", text("{} x {} bytes{}{}", work.records, work.record_bytes,
-                       work.codec == Codec::kNone ? "" : ", " + arguments.codec,
-                       work.transactional ? ", in transactions" : "")},
-      {"logs", text("{}, {}", work.partitions, arguments.durability)},
-      {"commit", arguments.commit},
-      {"shards", text("{}", work.shards)},
-      {"time", times_text(arguments.load.times)},
-      {"I/O", run.io}};
-  report.measured.push_back({"appends", std::move(run.result)});
+  report.options = {{"callers", concurrency.callers > 0
+                                    ? text("{}, blocking", concurrency.callers)
+                                    : text("up to {} appends in flight", concurrency.in_flight)},
+                    {"batches", text("{} x {} bytes{}{}", work.records, work.record_bytes,
+                                     work.codec == Codec::kNone ? "" : ", " + arguments.codec,
+                                     work.transactional ? ", in transactions" : "")},
+                    {"logs", text("{}, {}", work.partitions, arguments.durability)},
+                    {"commit", arguments.commit},
+                    {"shards", text("{}", work.shards)},
+                    {"time", times_text(arguments.load.times)},
+                    {"I/O", run.io}};
+  report.environment = bench::Environment::of_directory(arguments.load.directory);
+  report.series = {bench::summarize("appends", run.result)};
   report.steps = bench::steps_of(run.metrics);
   return report;
 }
 
 Json json_of(const AppendArguments& arguments, const Concurrency& concurrency,
-             const bench::Report& report) {
+             const AppendRun& run) {
   const AppendWork& work = arguments.work;
-  const LoadResult& result = report.measured.front().result;
+  const LoadResult& result = run.result;
   const double per_second = result.per_second();
   return Json::object(
       {{"command", "append"},
@@ -128,7 +125,7 @@ Json json_of(const AppendArguments& arguments, const Concurrency& concurrency,
        {"mb_per_second", per_second * static_cast<double>(work.batch_bytes()) / 1e6},
        {"unbegun", result.unbegun},
        {"latency_us", latency_json(result.latency)},
-       {"steps", steps_json(report.steps)}});
+       {"steps", steps_json(bench::steps_of(run.metrics))}});
 }
 
 int run_append(AppendArguments& arguments) {
@@ -136,12 +133,12 @@ int run_append(AppendArguments& arguments) {
   arguments.work.codec = codec_of(arguments.codec);
   arguments.work.durability =
       arguments.durability == "durable" ? Durability::kDurable : Durability::kWritten;
-  const Result<Concurrency> concurrency = concurrency_of(arguments);
-  if (!concurrency.ok()) return fail(concurrency.error());
-  Result<AppendRun> run = measure_appends(arguments, *concurrency);
-  if (!run.ok()) return fail(run.error());
-  const bench::Report report = report_of(arguments, *concurrency, std::move(run).value());
-  return give_report(report, json_of(arguments, *concurrency, report), arguments.load);
+  return sweep_and_report(arguments.load, "appends", [&]() -> Result<bench::LoadOutput> {
+    ONCELOG_TRY_ASSIGN(const Concurrency concurrency, concurrency_of(arguments));
+    ONCELOG_TRY_ASSIGN(const AppendRun run, measure_appends(arguments, concurrency));
+    return bench::LoadOutput{report_of(arguments, concurrency, run),
+                             json_of(arguments, concurrency, run), run.result.latency};
+  });
 }
 
 }  // namespace
@@ -173,6 +170,7 @@ void add_bench_append(Command& bench) {
       .flag("--transactional", work.transactional,
             "use transactional producers, which commit every 100 batches");
   bench::add_commit_option(command, arguments->commit);
+  add_sweep_option(command, arguments->load);
   add_load_options(command, arguments->load,
                    "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run_append(*arguments); });

@@ -7,8 +7,8 @@
 
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/load.h"
-#include "tools/bench/measure/load_arguments.h"
-#include "tools/bench/measure/report.h"
+#include "tools/bench/report/load_arguments.h"
+#include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_work.h"
 #include "tools/broker/client.h"
 #include "tools/broker/handlers.h"
@@ -171,19 +171,20 @@ int run_broker(const BrokerArguments& arguments) {
        text("{} x {} bytes to {} partitions", work.records, work.record_bytes, work.partitions)},
       {"time", times_text(arguments.load.times)}};
   if (run->bytes > 0) report.options.emplace_back("read", text("{:.0f} MB/s", read_mb_per_second));
-  report.measured.push_back({arguments.load_kind, std::move(run->result)});
-  const Json summary =
-      Json::object({{"command", "broker"},
-                    {"load", arguments.load_kind},
-                    {"callers", arguments.callers},
-                    {"idle", arguments.idle},
-                    {"partitions", work.partitions},
-                    {"record_bytes", work.record_bytes},
-                    {"records", work.records},
-                    {"requests_per_second", per_second},
-                    {"read_mb_per_second", read_mb_per_second},
-                    {"latency_us", latency_json(report.measured.front().result.latency)}});
-  return give_report(report, summary, arguments.load);
+  report.environment = bench::Environment::of_machine();
+  report.environment.add_unknown_storage("");
+  report.series = {bench::summarize(arguments.load_kind, run->result)};
+  const Json summary = Json::object({{"command", "broker"},
+                                     {"load", arguments.load_kind},
+                                     {"callers", arguments.callers},
+                                     {"idle", arguments.idle},
+                                     {"partitions", work.partitions},
+                                     {"record_bytes", work.record_bytes},
+                                     {"records", work.records},
+                                     {"requests_per_second", per_second},
+                                     {"read_mb_per_second", read_mb_per_second},
+                                     {"latency_us", latency_json(run->result.latency)}});
+  return give_report({report, summary, run->result.latency}, arguments.load);
 }
 
 }  // namespace

@@ -15,5 +15,7 @@ void add_bench_slow_disk(Command& bench);
 void add_bench_compare(Command& bench);
 void add_bench_targets(Command& bench);
 void add_bench_broker(Command& bench);
+void add_bench_e2e(Command& bench);
+void add_bench_report(Command& bench);
 
 }  // namespace oncelog::tools

@@ -14,6 +14,7 @@
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/peers/kafka_peer.h"
 #include "tools/bench/peers/peer_engines.h"
+#include "tools/bench/report/report.h"
 #include "tools/bench/targets/target.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/bench/workloads/compare_reads.h"
@@ -250,9 +251,12 @@ void print_engines(const EngineComparison& result, const CompareArguments& argum
                durable ? "of raw log" : "of oncelog", "50 %, µs", "99 %, µs");
   }
   for (const auto& [name, figures] : result.engines) {
-    print_line(
-        "{:<10} {:>12.0f} {:>12.2f}{}", name, figures.per_second, result.ratio(figures),
-        arguments.reads() ? "" : text(" {:>10.1f} {:>10.1f}", figures.p50_us, figures.p99_us));
+    const double samples = figures.per_second * static_cast<double>(arguments.run_ms) / 1000;
+    print_line("{:<10} {:>12.0f} {:>12.2f}{}", name, figures.per_second, result.ratio(figures),
+               arguments.reads() ? ""
+                                 : text(" {:>10} {:>10}",
+                                        bench::micros_cell(figures.p50_us, bench::kP50, samples),
+                                        bench::micros_cell(figures.p99_us, bench::kP99, samples)));
   }
   print_line("oncelog's commit strategy: {}", arguments.commit);
   if (!result.kafka_version.empty()) print_line("Kafka version: {}", result.kafka_version);
@@ -328,9 +332,11 @@ int run_compare(CompareArguments& arguments) {
   arguments.rounds = arguments.given_rounds.value_or(arguments.rounds);
   const Result<EngineComparison> result = compare_engines(arguments);
   if (!result.ok()) return fail(result.error());
+  const auto environment = bench::Environment::of_directory(arguments.directory);
   if (arguments.json) {
-    print_line("{}", to_text(engines_json(*result, arguments)));
+    print_line("{}", to_text(environment.added_to(engines_json(*result, arguments))));
   } else {
+    environment.print();
     print_engines(*result, arguments);
   }
   return kExitFine;

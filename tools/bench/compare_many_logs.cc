@@ -9,6 +9,7 @@
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/peers/group_peers.h"
 #include "tools/bench/peers/peer_engines.h"
+#include "tools/bench/report/report.h"
 #include "tools/bench/targets/target.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
@@ -176,9 +177,10 @@ void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork&
       return value > 0 ? text("{:.2f}", value) : std::string("-");
     };
     const AppendFigures& figures = row.summary.figures;
-    print_line("{:<18} {:>10.0f} {:>9} {:>11} {:>9.0f} {:>9.0f} {:>8.2f}{}", row.name,
-               figures.per_second, ratio(kLimitId), ratio(kRocksDb.mode), figures.p50_us,
-               figures.p99_us, figures.cpu_us,
+    const double samples = figures.per_second * static_cast<double>(work.run_ms) / 1000;
+    print_line("{:<18} {:>10.0f} {:>9} {:>11} {:>9} {:>9} {:>8.2f}{}", row.name, figures.per_second,
+               ratio(kLimitId), ratio(kRocksDb.mode), micros_cell(figures.p50_us, kP50, samples),
+               micros_cell(figures.p99_us, kP99, samples), figures.cpu_us,
                row.id == kJournalStrategy ? text(" {:>6.1f}", row.summary.journal_laps) : "");
   }
   for (const std::string& warning : journal_warnings(rows, work))
@@ -217,7 +219,9 @@ Status compare_many_logs(const ManyLogsComparison& comparison) {
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory scratch,
                      TemporaryDirectory::make_in(comparison.directory, "oncelog-bench"));
   ManyLogsWork work = comparison.work;
+  const auto environment = Environment::of_directory(comparison.directory);
   if (!comparison.json) {
+    environment.print();
     print_line("durable appends of {} x {} bytes to random logs, {} in flight; journal of {} MiB",
                work.records, work.record_bytes, work.in_flight, work.journal_mib);
     print_line("medians of {} runs of {} ms; CPU time is per append", comparison.rounds,
@@ -234,16 +238,17 @@ Status compare_many_logs(const ManyLogsComparison& comparison) {
     results.push_back(contenders_json(rows, work));
   }
   if (!comparison.json) return {};
-  print_line("{}", to_text(Json::object({{"command", "compare"},
-                                         {"workload", "many-logs"},
-                                         {"in_flight", work.in_flight},
-                                         {"record_bytes", work.record_bytes},
-                                         {"records", work.records},
-                                         {"journal_mib", work.journal_mib},
-                                         {"run_ms", work.run_ms},
-                                         {"rounds", comparison.rounds},
-                                         {"results", std::move(results)},
-                                         {"missing", Json::array_of(choice.missing)}})));
+  const Json summary = Json::object({{"command", "compare"},
+                                     {"workload", "many-logs"},
+                                     {"in_flight", work.in_flight},
+                                     {"record_bytes", work.record_bytes},
+                                     {"records", work.records},
+                                     {"journal_mib", work.journal_mib},
+                                     {"run_ms", work.run_ms},
+                                     {"rounds", comparison.rounds},
+                                     {"results", std::move(results)},
+                                     {"missing", Json::array_of(choice.missing)}});
+  print_line("{}", to_text(environment.added_to(summary)));
   return {};
 }
 

@@ -16,9 +16,9 @@
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
-#include "tools/bench/measure/load_arguments.h"
 #include "tools/bench/measure/pending_calls.h"
-#include "tools/bench/measure/report.h"
+#include "tools/bench/report/load_arguments.h"
+#include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_work.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
@@ -156,6 +156,7 @@ Result<StateCost> measure_state(const bench::ScratchStore& scratch,
 
 struct Measured {
   bench::Report report;
+  bench::LoadResult result;
   StateCost state;
   double syncs_per_commit = 0;
 };
@@ -215,7 +216,9 @@ Result<Measured> measure(const CoordinatorArguments& arguments) {
         "ids", text("{} opened in {:.0f} ms, {:.0f} bytes each", arguments.ids,
                     measured.state.load_ms, measured.state.bytes_per_id));
   }
-  measured.report.measured.push_back({"commits", std::move(result)});
+  measured.report.environment = bench::Environment::of_directory(arguments.load.directory);
+  measured.report.series = {bench::summarize("commits", result)};
+  measured.result = std::move(result);
   measured.report.steps = bench::steps_of(during);
   ONCELOG_TRY(coordinator->close());
   ONCELOG_TRY(scratch.close());
@@ -223,7 +226,7 @@ Result<Measured> measure(const CoordinatorArguments& arguments) {
 }
 
 Json json_of(const CoordinatorArguments& arguments, const Measured& measured) {
-  const bench::LoadResult& result = measured.report.measured.front().result;
+  const bench::LoadResult& result = measured.result;
   return Json::object({{"command", "coordinator"},
                        {"producers", arguments.producers},
                        {"partitions", arguments.work.partitions},
@@ -243,7 +246,8 @@ int run(CoordinatorArguments& arguments) {
   arguments.work.commit = bench::strategy_named(arguments.commit);
   const Result<Measured> measured = measure(arguments);
   if (!measured.ok()) return fail(measured.error());
-  return give_report(measured->report, json_of(arguments, *measured), arguments.load);
+  return give_report({measured->report, json_of(arguments, *measured), measured->result.latency},
+                     arguments.load);
 }
 
 }  // namespace

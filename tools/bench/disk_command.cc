@@ -9,6 +9,7 @@
 #include "tools/bench/commands.h"
 #include "tools/bench/host/disk_facts.h"
 #include "tools/bench/peers/baseline.h"
+#include "tools/bench/report/environment.h"
 #include "tools/common/cli.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
@@ -55,10 +56,7 @@ std::vector<std::string> settings(const Json& answer) {
                written, growing)};
 }
 
-void print_disk(const bench::DiskFacts& facts, const Json& answer) {
-  const auto known = [](const std::string& fact) { return fact.empty() ? "unknown" : fact; };
-  print_line("{} on {}, write cache: {}\n", known(facts.file_system), known(facts.device),
-             known(facts.write_cache));
+void print_disk(const Json& answer) {
   print_line("{:<22} {:>10} {:>10} {:>10} {:>10}", "durable write of 4 KiB", "write, µs",
              "flush, µs", "50 %, µs", "99 %, µs");
   for (const Json& row : answer["ways"].items()) {
@@ -80,20 +78,23 @@ int run_disk(const DiskArguments& arguments) {
   const bench::DiskFacts facts = bench::facts_of(scratch->path());
   const std::vector<std::string> flushes = flush_sentences(facts, *answer);
   const std::vector<std::string> chosen = settings(*answer);
+  const auto environment = bench::Environment::of_directory(arguments.directory);
   if (arguments.json) {
-    print_line("{}", to_text(Json::object({{"command", "disk"},
-                                           {"file_system", facts.file_system},
-                                           {"options", facts.options},
-                                           {"device", facts.device},
-                                           {"write_cache", facts.write_cache},
-                                           {"rotational", facts.rotational == "1"},
-                                           {"ways", (*answer)["ways"]},
-                                           {"flush", (*answer)["flush"]},
-                                           {"flushes", Json::array_of(flushes)},
-                                           {"settings", Json::array_of(chosen)}})));
+    const Json summary = Json::object({{"command", "disk"},
+                                       {"file_system", facts.file_system},
+                                       {"options", facts.options},
+                                       {"device", facts.device},
+                                       {"write_cache", facts.write_cache},
+                                       {"rotational", facts.rotational == "1"},
+                                       {"ways", (*answer)["ways"]},
+                                       {"flush", (*answer)["flush"]},
+                                       {"flushes", Json::array_of(flushes)},
+                                       {"settings", Json::array_of(chosen)}});
+    print_line("{}", to_text(environment.added_to(summary)));
     return kExitFine;
   }
-  print_disk(facts, *answer);
+  environment.print();
+  print_disk(*answer);
   print_line("\nflushes:");
   for (const std::string& sentence : flushes)
     print_line("  {}", sentence);

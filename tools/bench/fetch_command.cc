@@ -13,8 +13,8 @@
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
-#include "tools/bench/measure/load_arguments.h"
-#include "tools/bench/measure/report.h"
+#include "tools/bench/report/load_arguments.h"
+#include "tools/bench/report/report.h"
 #include "tools/bench/workloads/fetch_load.h"
 #include "tools/common/cli.h"
 #include "tools/common/io_files.h"
@@ -156,7 +156,7 @@ Result<FetchRun> measure_fetches(const FetchArguments& arguments) {
   return run;
 }
 
-bench::Report report_of(const FetchArguments& arguments, FetchRun run) {
+bench::Report report_of(const FetchArguments& arguments, const FetchRun& run) {
   const bench::FillShape& shape = arguments.shape;
   bench::Report report;
   report.title = "oncelog bench fetch";
@@ -172,7 +172,9 @@ bench::Report report_of(const FetchArguments& arguments, FetchRun run) {
       {"read", text("{:.1f} MB/s", run.mb_per_second())},
       {"time", times_text(arguments.load.times)}};
   if (arguments.log.empty()) report.options.emplace_back("commit", arguments.commit);
-  report.measured.push_back({"fetches", std::move(run.result)});
+  report.environment = bench::Environment::of_directory(
+      arguments.log.empty() ? arguments.load.directory : arguments.log);
+  report.series = {bench::summarize("fetches", run.result)};
   return report;
 }
 
@@ -196,11 +198,10 @@ int run_fetch(const FetchArguments& arguments) {
     return fail(make_error(ErrorCode::kInvalidArgument,
                            "--verify-crc and --no-verify-crc are mutually exclusive"));
   }
-  Result<FetchRun> run = measure_fetches(arguments);
+  const Result<FetchRun> run = measure_fetches(arguments);
   if (!run.ok()) return fail(run.error());
-  const Json json = json_of(arguments, *run);
-  const bench::Report report = report_of(arguments, std::move(run).value());
-  return give_report(report, json, arguments.load);
+  return give_report({report_of(arguments, *run), json_of(arguments, *run), run->result.latency},
+                     arguments.load);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/default_directory.h"
+#include "tools/bench/report/environment.h"
 #include "tools/bench/workloads/left_logs.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
@@ -86,7 +87,12 @@ Status measure(const RecoverArguments& arguments, const std::string& root) {
   const std::string strategy =
       arguments.existing.empty() ? arguments.commit : bench::kPerLogStrategy;
   const CommitStrategy commit = bench::strategy_named(strategy);
-  if (!arguments.json) print_line("commit: {}", strategy);
+  const auto environment = bench::Environment::of_directory(
+      arguments.existing.empty() ? arguments.directory : arguments.existing);
+  if (!arguments.json) {
+    environment.print();
+    print_line("commit: {}", strategy);
+  }
   Json::Array rounds;
   for (std::int64_t round = 0; round < arguments.rounds; ++round) {
     // Opening replays and removes the journal, so each round needs a new one.
@@ -99,7 +105,7 @@ Status measure(const RecoverArguments& arguments, const std::string& root) {
     rounds.push_back(json_of(opened));
   }
   const Json summary = Json::object({{"commit", strategy}, {"rounds", std::move(rounds)}});
-  if (arguments.json) print_line("{}", to_text(summary));
+  if (arguments.json) print_line("{}", to_text(environment.added_to(summary)));
   return {};
 }
 

@@ -7,6 +7,7 @@
 
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/default_directory.h"
+#include "tools/bench/report/environment.h"
 #include "tools/bench/targets/target.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
@@ -122,7 +123,9 @@ int run(const TargetsArguments& arguments) {
   const Result<TemporaryDirectory> scratch =
       TemporaryDirectory::make_in(arguments.directory, "oncelog-bench");
   if (!scratch.ok()) return fail(scratch.error());
+  const auto environment = bench::Environment::of_directory(arguments.directory);
   if (!arguments.json) {
+    environment.print();
     print_line("{:<30} {:>12} {:>12} {:<10} {:>8}    {:<13} {}", "", "oncelog", "baseline", "",
                "ratio", "target", "commit");
   }
@@ -147,10 +150,11 @@ int run(const TargetsArguments& arguments) {
     rows.push_back(row_of(target, *outcome, arguments));
   }
   if (arguments.json) {
-    print_line("{}", to_text(Json::object({{"holds", code == kExitFine},
-                                           {"smoke", arguments.smoke},
-                                           {"skipped", std::move(skipped)},
-                                           {"targets", std::move(rows)}})));
+    const Json summary = Json::object({{"holds", code == kExitFine},
+                                       {"smoke", arguments.smoke},
+                                       {"skipped", std::move(skipped)},
+                                       {"targets", std::move(rows)}});
+    print_line("{}", to_text(environment.added_to(summary)));
   }
   return code;
 }

@@ -8,9 +8,9 @@
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
-#include "tools/bench/measure/load_arguments.h"
 #include "tools/bench/measure/pending_calls.h"
-#include "tools/bench/measure/report.h"
+#include "tools/bench/report/load_arguments.h"
+#include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_work.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
@@ -73,35 +73,6 @@ class TxnCaller {
   std::vector<bench::ReadyBatch> ready_;
 };
 
-Result<bench::Report> measure_txns(const TxnArguments& arguments) {
-  ONCELOG_TRY_ASSIGN(bench::ScratchStore scratch,
-                     bench::ScratchStore::open(arguments.load.directory, arguments.work));
-  std::vector<bench::BlockingOperation> operations;
-  for (std::size_t i = 0; i < static_cast<std::size_t>(arguments.callers); ++i) {
-    const auto caller = std::make_shared<TxnCaller>(arguments, scratch, i);
-    operations.push_back({[caller] { caller->prepare(); }, [caller] { return caller->run(); }});
-  }
-  bench::Load load(bench::real_clock(), arguments.load.times);
-  bench::LoadResult result = run_blocking(load, operations);
-  ONCELOG_TRY(result.status);
-  bench::Report report;
-  report.title = "oncelog bench txn";
-  report.options = {
-      {"load", arguments.load.times.rate > 0
-                   ? text("open loop, {} transactions per second", arguments.load.times.rate)
-                   : std::string("closed loop")},
-      {"producers", text("{}", arguments.callers)},
-      {"transaction", text("{} batches of {} x {} bytes over {} logs, then their markers",
-                           arguments.batches, arguments.work.records, arguments.work.record_bytes,
-                           std::min(arguments.batches, arguments.work.partitions))},
-      {"commit", arguments.commit},
-      {"time", times_text(arguments.load.times)},
-      {"I/O", scratch.store().io_description()}};
-  report.measured.push_back({"commits", std::move(result)});
-  ONCELOG_TRY(scratch.close());
-  return report;
-}
-
 Json txn_json(const TxnArguments& arguments, const bench::LoadResult& result) {
   return Json::object({{"command", "txn"},
                        {"rate", arguments.load.times.rate},
@@ -117,11 +88,36 @@ Json txn_json(const TxnArguments& arguments, const bench::LoadResult& result) {
                        {"latency_us", latency_json(result.latency)}});
 }
 
+Result<bench::LoadOutput> measure_txns(const TxnArguments& arguments) {
+  ONCELOG_TRY_ASSIGN(bench::ScratchStore scratch,
+                     bench::ScratchStore::open(arguments.load.directory, arguments.work));
+  std::vector<bench::BlockingOperation> operations;
+  for (std::size_t i = 0; i < static_cast<std::size_t>(arguments.callers); ++i) {
+    const auto caller = std::make_shared<TxnCaller>(arguments, scratch, i);
+    operations.push_back({[caller] { caller->prepare(); }, [caller] { return caller->run(); }});
+  }
+  bench::Load load(bench::real_clock(), arguments.load.times);
+  const bench::LoadResult result = run_blocking(load, operations);
+  ONCELOG_TRY(result.status);
+  bench::Report report;
+  report.title = "oncelog bench txn";
+  report.options = {
+      {"producers", text("{}", arguments.callers)},
+      {"transaction", text("{} batches of {} x {} bytes over {} logs, then their markers",
+                           arguments.batches, arguments.work.records, arguments.work.record_bytes,
+                           std::min(arguments.batches, arguments.work.partitions))},
+      {"commit", arguments.commit},
+      {"time", times_text(arguments.load.times)},
+      {"I/O", scratch.store().io_description()}};
+  report.environment = bench::Environment::of_directory(arguments.load.directory);
+  report.series = {bench::summarize("commits", result)};
+  ONCELOG_TRY(scratch.close());
+  return bench::LoadOutput{std::move(report), txn_json(arguments, result), result.latency};
+}
+
 int run_txn(TxnArguments& arguments) {
   arguments.work.commit = bench::strategy_named(arguments.commit);
-  const Result<bench::Report> report = measure_txns(arguments);
-  if (!report.ok()) return fail(report.error());
-  return give_report(*report, txn_json(arguments, report->measured.front().result), arguments.load);
+  return sweep_and_report(arguments.load, "transactions", [&] { return measure_txns(arguments); });
 }
 
 }  // namespace
@@ -146,6 +142,7 @@ void add_bench_txn(Command& bench) {
               1 << 20)
       .number("--records", arguments->work.records, "records per batch", 1, 100'000);
   bench::add_commit_option(command, arguments->commit);
+  add_sweep_option(command, arguments->load);
   add_load_options(command, arguments->load,
                    "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run_txn(*arguments); });

@@ -17,6 +17,8 @@ void add_bench(Cli& cli) {
   add_bench_compare(bench);
   add_bench_targets(bench);
   add_bench_broker(bench);
+  add_bench_e2e(bench);
+  add_bench_report(bench);
 }
 
 }  // namespace oncelog::tools

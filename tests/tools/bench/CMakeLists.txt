@@ -3,8 +3,10 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_bench_tests unit
     command_test.cc
     disk_facts_test.cc
+    e2e_command_test.cc
     histogram_test.cc
     load_test.cc
+    record_stream_test.cc
     report_test.cc
     slow_disk_test.cc)
   target_link_libraries(oncelog_bench_tests PRIVATE oncelog_tools oncelog_test_support)

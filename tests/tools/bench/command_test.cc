@@ -113,7 +113,7 @@ TEST_F(BenchCommands, AppendWritesACurveAndAPage) {
   EXPECT_NE(head.find("Value     Percentile"), std::string::npos);
   std::ifstream file(at("x.html"));
   const std::string page((std::istreambuf_iterator<char>(file)), {});
-  for (const char* part : {"Latency by percentile", "over time", "90 %", "validate"})
+  for (const char* part : {"Latency by percentile", "Latency over time", "samples", "kernel"})
     EXPECT_NE(page.find(part), std::string::npos) << part;
 }
 

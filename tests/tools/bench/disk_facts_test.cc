@@ -64,5 +64,12 @@ TEST(DiskFacts, KnowTheFileSystemOfAFolder) {
   EXPECT_EQ(facts_of("/nowhere").file_system, "");
 }
 
+TEST(DiskFacts, NameStorageThatIsNotDurable) {
+  EXPECT_EQ(why_not_durable({.file_system = "ext4", .options = "rw,barrier=1"}), "");
+  EXPECT_NE(why_not_durable({.file_system = "tmpfs"}), "");
+  EXPECT_NE(why_not_durable({.file_system = "ext4", .options = "rw,nobarrier"}), "");
+  EXPECT_NE(why_not_durable({.file_system = "ext4", .device = "/dev/zram0"}), "");
+}
+
 }  // namespace
 }  // namespace oncelog::tools::bench

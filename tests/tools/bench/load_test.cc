@@ -78,6 +78,14 @@ TEST(OpenLoop, CountsWhatNeverBeganWithTheTimeThatItWaited) {
   EXPECT_NEAR(result.per_second(), 100, 2);
 }
 
+TEST(OpenLoop, ShowsRisingLatencyUnderOverload) {
+  const LoadResult result = run_one({.rate = 1000, .run_ms = 1000}, [](int) { return 2 * kMs; });
+
+  EXPECT_TRUE(result.overloaded());
+  EXPECT_LT(result.timeline.intervals().front().max(), 60 * kMs);
+  EXPECT_GT(result.timeline.intervals().back().max(), 490 * kMs);
+}
+
 TEST(OpenLoop, SpreadsARateThatDividesNoSecondEvenly) {
   ManualClock clock;
   Load load(clock, {.rate = 3, .run_ms = 2000});

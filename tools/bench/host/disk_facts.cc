@@ -54,9 +54,26 @@ DiskFacts facts_of(const std::string& directory) {
     const std::string queue = folder + "/queue/";
     facts.write_cache = first_line_of(queue + "write_cache");
     facts.rotational = first_line_of(queue + "rotational");
+    facts.model = first_line_of(folder + "/device/model");
+    facts.model.erase(facts.model.find_last_not_of(' ') + 1);
     if (!facts.write_cache.empty()) break;
   }
   return facts;
+}
+
+std::string why_not_durable(const DiskFacts& facts) {
+  for (const char* const type : {"tmpfs", "ramfs", "devtmpfs", "rootfs"}) {
+    if (facts.file_system == type) return text("it is on {}, which keeps data in memory", type);
+  }
+  if (facts.device.starts_with("/dev/ram") || facts.device.starts_with("/dev/zram"))
+    return text("it is on {}, which keeps data in memory", facts.device);
+  std::istringstream options(facts.options);
+  for (std::string option; std::getline(options, option, ',');) {
+    if (option == "nobarrier" || option == "barrier=0" || option == "volatile" ||
+        option == "fsync=volatile")
+      return text("it is mounted with {}, which skips flushes", option);
+  }
+  return {};
 }
 
 std::vector<std::string> judge_flushes(const DiskFacts& facts, const FlushFigures& figures) {

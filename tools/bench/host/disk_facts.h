@@ -13,9 +13,13 @@ struct DiskFacts {
   std::string device = {};       ///< "/dev/vda"
   std::string write_cache = {};  ///< "write back", "write through"
   std::string rotational = {};   ///< "0", "1"
+  std::string model = {};
 };
 /// Of the disk that holds `directory`.
 DiskFacts facts_of(const std::string& directory);
+/// The reason why synced data on this storage would not survive a power loss, or empty if none is
+/// known.
+std::string why_not_durable(const DiskFacts& facts);
 
 /// Medians in microseconds, measured through direct I/O into written blocks.
 struct FlushFigures {

@@ -77,8 +77,19 @@ double LoadResult::per_second() const {
   return run_ms == 0 ? 0 : static_cast<double>(ended) * 1000 / static_cast<double>(run_ms);
 }
 
+bool LoadResult::overloaded() const {
+  // Even an idle system can have an operation in flight at the end.
+  constexpr double kInFlightAllowance = 2;
+  const auto offered = static_cast<double>(rate);
+  const double seconds = static_cast<double>(run_ms) / 1000;
+  const double behind = std::max((offered - per_second()) * seconds, static_cast<double>(unbegun));
+  const double held_back = offered * static_cast<double>(grouping_ms) / 1000;
+  return rate > 0 && behind - held_back > std::max(0.05 * offered * seconds, kInFlightAllowance);
+}
+
 void LoadResult::merge(const LoadResult& other) {
   latency.merge(other.latency);
+  timeline.merge(other.timeline);
   for (std::size_t i = 0; i < slices.size(); ++i)
     slices[i] += other.slices[i];
   unbegun += other.unbegun;
@@ -122,12 +133,15 @@ void Load::record(LoadResult& into, std::int64_t due_ns) {
   const std::int64_t now = clock_.now_ns();
   if (due_ns >= begin_ns_ && due_ns < end_ns_) into.latency.record(now - due_ns);
   if (now < begin_ns_ || now >= end_ns_) return;
+  into.timeline.record(now - begin_ns_, now - due_ns);
   ++into.slices[static_cast<std::size_t>((now - begin_ns_) / (LoadResult::kSliceMs * kNsPerMs))];
 }
 
 LoadResult Load::empty_result() const {
   LoadResult result;
   result.run_ms = times_.run_ms;
+  result.rate = times_.rate;
+  result.timeline = Timeline(times_.run_ms, times_.rate);
   result.slices.resize(
       static_cast<std::size_t>((times_.run_ms + LoadResult::kSliceMs - 1) / LoadResult::kSliceMs));
   return result;

@@ -18,6 +18,7 @@
 #include "oncelog/result.h"
 
 #include "tools/bench/measure/histogram.h"
+#include "tools/bench/measure/timeline.h"
 
 namespace oncelog::tools::bench {
 
@@ -47,9 +48,14 @@ struct LoadResult {
   static constexpr std::int64_t kSliceMs = 100;
 
   Histogram latency;
+  /// Operations that ended within the measured time, by the time of their end.
+  Timeline timeline;
   /// Operations that ended in each tenth of a second of the measured time.
   std::vector<std::uint64_t> slices;
   std::int64_t run_ms = 0;
+  std::int64_t rate = 0;  ///< as in LoadTimes
+  /// How long operations are held back on purpose, to complete as a group.
+  std::int64_t grouping_ms = 0;
   /// Operations that were due and never began, because the load could not keep up. `latency` has
   /// them with the time that they had waited at the end: they would have taken longer.
   std::uint64_t unbegun = 0;
@@ -58,6 +64,8 @@ struct LoadResult {
 
   /// Operations per second that ended within the measured time.
   double per_second() const;
+  /// Whether an open loop fell behind its schedule by more than 5 % of the operations.
+  bool overloaded() const;
   void merge(const LoadResult& other);
 };
 
@@ -72,6 +80,8 @@ class Load {
   /// From when the next operation's time counts; nothing once the load has ended. Closed loop: now.
   /// Open loop: when it was due, if that has passed; else sleeps until then, and it is now again.
   std::optional<std::int64_t> next();
+  /// The scheduled time of the next operation. REQUIRES: an open loop.
+  std::int64_t next_due_ns() const { return due_ns(next_index_); }
   /// An operation that was due at `due_ns` has ended now.
   void record(LoadResult& into, std::int64_t due_ns);
   /// Once all callers have ended: counts the operations that were due and did not begin.

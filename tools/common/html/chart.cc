@@ -95,6 +95,37 @@ std::string names_of(std::vector<CurveName> names) {
   return out;
 }
 
+std::string polyline_points(const Axis& x, const Axis& y, const Curve& curve) {
+  std::string points;
+  for (const auto& [along, up] : curve.points)
+    points += number(x_of(x, along)) + ',' + number(y_of(y, up)) + ' ';
+  return points;
+}
+
+/// Once the colours repeat, a dash pattern keeps the curves apart.
+std::string styled_line(std::size_t style, const std::string& points) {
+  const std::string dashes = std::to_string(2 * (style / kColours));
+  return "<polyline fill=\"none\" stroke-width=\"1.5\" stroke-linejoin=\"round\" stroke=\"" +
+         colour(style) + "\" stroke-dasharray=\"" + dashes + "\" points=\"" + points + "\"/>";
+}
+
+std::string point_marks(const Axis& x, const Axis& y, const Curve& curve) {
+  constexpr std::size_t kDottedPointsMax = 16;
+  std::string out;
+  for (std::size_t i = 0; i < curve.points.size(); ++i) {
+    const double at_x = x_of(x, curve.points[i].first);
+    const double at_y = y_of(y, curve.points[i].second);
+    if (std::ranges::count(curve.crosses, i) > 0) {
+      out += "<path class=\"cross\" stroke-width=\"2.5\" stroke=\"" + colour(curve.style) +
+             "\" d=\"M" + number(at_x - 5) + ' ' + number(at_y - 5) + "l10 10m0 -10l-10 10\"/>";
+    } else if (curve.points.size() <= kDottedPointsMax) {
+      out += "<circle r=\"2.5\"" + attribute("cx", at_x) + attribute("cy", at_y) + " fill=\"" +
+             colour(curve.style) + "\"/>";
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 Axis even_axis(double most, std::string_view unit, bool round) {
@@ -113,15 +144,25 @@ std::string line_chart(std::string_view label, const Axis& x, const Axis& y,
   std::vector<CurveName> names;
   for (std::size_t i = 0; i < curves.size(); ++i) {
     if (curves[i].points.empty()) continue;
-    std::string points;
-    for (const auto& [along, up] : curves[i].points)
-      points += number(x_of(x, along)) + ',' + number(y_of(y, up)) + ' ';
     out += "<polyline fill=\"none\" stroke-width=\"2\" stroke=\"" + colour(i) + "\" points=\"" +
-           points + "\"/>";
+           polyline_points(x, y, curves[i]) + "\"/>";
     const auto& [last_along, last_up] = curves[i].points.back();
     names.push_back({curves[i].name, x_of(x, last_along), y_of(y, last_up)});
   }
   return out + names_of(std::move(names)) + "</svg>";
+}
+
+std::string legend_chart(std::string_view label, const Axis& x, const Axis& y,
+                         const std::vector<Curve>& curves) {
+  std::string legend = "<div class=\"legend\">";
+  std::string plot = open_svg(label, kHeight) + grid(x, y);
+  for (const Curve& curve : curves) {
+    if (curve.points.empty()) continue;
+    legend += "<span><svg viewBox=\"0 0 16 6\" aria-hidden=\"true\">" +
+              styled_line(curve.style, "0,3 16,3") + "</svg>" + escaped(curve.name) + "</span>";
+    plot += styled_line(curve.style, polyline_points(x, y, curve)) + point_marks(x, y, curve);
+  }
+  return legend + "</div>" + plot + "</svg>";
 }
 
 std::string bar_chart(std::string_view label, const std::vector<Bar>& bars) {

@@ -1,6 +1,7 @@
 // Charts as SVG inside a page: lines over two axes, and bars.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,10 +22,16 @@ Axis even_axis(double most, std::string_view unit, bool round);
 struct Curve {
   std::string name;
   std::vector<std::pair<double, double>> points;  ///< by x; a curve without points is left out
+  // Only for `legend_chart`:
+  std::size_t style = 0;                  ///< selects the colour and dash pattern
+  std::vector<std::size_t> crosses = {};  ///< indexes of the points to mark with a cross
 };
 /// `label` says what the chart shows to those who cannot see it. Curves are named at their end.
 std::string line_chart(std::string_view label, const Axis& x, const Axis& y,
                        const std::vector<Curve>& curves);
+/// The same with a legend, for long names. Curves with few points show each as a dot.
+std::string legend_chart(std::string_view label, const Axis& x, const Axis& y,
+                         const std::vector<Curve>& curves);
 
 struct Bar {
   std::string name;

@@ -26,6 +26,7 @@ table{border-collapse:collapse;display:block;overflow-x:auto}
 td,th{border-bottom:1px solid var(--line);padding:.25rem .8rem .25rem 0;text-align:left;
 font-variant-numeric:tabular-nums}th{color:var(--quiet);font-weight:500}
 svg{width:100%;height:auto;overflow:visible}svg text{fill:var(--quiet);font-size:12px}
+.legend{display:flex;flex-wrap:wrap;gap:0 1.2rem}.legend svg{width:2rem;margin-right:.4rem}
 pre{overflow-x:auto;border:1px solid var(--line);padding:.6rem;font-size:12px}
 )";
 

@@ -1,0 +1,70 @@
+// A benchmark's report, and the tables and warnings that its text and HTML forms share.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "oncelog/metrics.h"
+
+#include "tools/bench/measure/histogram.h"
+#include "tools/bench/measure/load.h"
+#include "tools/bench/report/environment.h"
+#include "tools/bench/report/series.h"
+#include "tools/common/json.h"
+
+namespace oncelog::tools::bench {
+
+/// "5 s after 1 s of warm-up"
+std::string times_text(const LoadTimes& times);
+/// Three digits and a unit, such as "43.1 µs" or "1.20 ms"; "-" for kOmitted.
+std::string duration_text(double microseconds);
+/// `kPercentiles[percentile]` as a bare number for a table, or "-" if `samples` are too few.
+std::string micros_cell(double microseconds, std::size_t percentile, double samples);
+
+/// One step of an operation.
+struct Step {
+  std::string name;
+  std::int64_t p50_ns = 0;
+  std::int64_t p99_ns = 0;
+  std::uint64_t samples = 0;
+
+  /// kOmitted if there are too few samples.
+  double p50_us() const;
+  double p99_us() const;
+};
+
+/// The steps of an append that have samples, in their order.
+std::vector<Step> steps_of(const StoreMetrics& metrics);
+
+struct Report {
+  std::string title;  ///< "oncelog bench append"
+  Facts options;
+  Environment environment;
+  std::vector<Series> series;
+  std::vector<Step> steps;  ///< may be empty
+};
+
+/// The first row is the header.
+using Table = std::vector<std::vector<std::string>>;
+/// Rates, sample counts and percentiles.
+Table results_table(const std::vector<Series>& all);
+/// The medians of the rounds' p50 and p99, and their ratios to the first series of the same rate.
+/// Empty if there is one round and nothing to compare.
+Table comparison_table(const std::vector<Series>& all);
+/// For each name with several rates, a sentence that gives its saturation point.
+std::vector<std::string> saturation_notes(const std::vector<Series>& all);
+/// Explains the dashes in the tables. Empty if there are none.
+std::string omission_note(const std::vector<Series>& all);
+/// Those of the environment, and one for each series that did not keep up with its schedule.
+std::vector<std::string> warnings_of(const Report& report);
+
+void print_report(const Report& report);
+
+/// {"min", "p50", "p90", "p99", "p99_9", "p99_99", "max", "mean"} in microseconds. Scripts rely on
+/// these keys, so all are present whatever the sample count.
+Json latency_json(const Histogram& latency);
+/// {"validate": {"p50_us": .., "p99_us": .., "samples": ..}, ..}
+Json steps_json(const std::vector<Step>& steps);
+
+}  // namespace oncelog::tools::bench

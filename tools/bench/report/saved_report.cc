@@ -1,0 +1,204 @@
+// Converts reports to and from JSON.
+#include "tools/bench/report/saved_report.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <set>
+#include <type_traits>
+#include <utility>
+
+#include "tools/common/text.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+constexpr std::int64_t kReportFormat = 1;
+/// Keeps sums and axis limits of loaded figures finite.
+constexpr double kFigureMax = 1e15;
+
+constexpr std::array kCountMembers{
+    std::pair("rate", &Series::rate), std::pair("samples", &Series::samples),
+    std::pair("unbegun", &Series::unbegun), std::pair("rounds", &Series::rounds),
+    std::pair("overloaded_rounds", &Series::overloaded_rounds)};
+constexpr std::array kCurveMembers{std::pair("round_p50_us", &Series::round_p50),
+                                   std::pair("round_p99_us", &Series::round_p99),
+                                   std::pair("by_percentile_us", &Series::by_percentile),
+                                   std::pair("p50_over_time_us", &Series::p50_over_time),
+                                   std::pair("p99_over_time_us", &Series::p99_over_time),
+                                   std::pair("max_over_time_us", &Series::max_over_time),
+                                   std::pair("rate_over_time", &Series::rate_over_time)};
+
+Json series_json(const Series& series) {
+  Json out = Json::object({{"name", series.name},
+                           {"per_second", series.per_second},
+                           {"saturated", series.saturated()}});
+  for (const auto& [key, member] : kCountMembers)
+    out.set(key, series.*member);
+  Json latency = Json::object();
+  for (std::size_t i = 0; i < kPercentiles.size(); ++i) {
+    if (series.percentiles[i] >= 0) latency.set(kPercentiles[i].key, series.percentiles[i]);
+  }
+  if (series.max >= 0) latency.set("max", series.max);
+  out.set("latency_us", std::move(latency));
+  for (const auto& [key, member] : kCurveMembers) {
+    Json points = Json::array();
+    for (const auto& [x, y] : series.*member)
+      points.push(Json::array({x, y}));
+    out.set(key, std::move(points));
+  }
+  return out;
+}
+
+Error invalid_member(std::string_view path, std::string_view expected) {
+  return make_error(ErrorCode::kInvalidArgument, text("{}: expected {}", path, expected));
+}
+
+Result<double> parse_figure(const Json& value, std::string_view path) {
+  const double number = value.visit([](const auto& held) -> double {
+    using Held = std::decay_t<decltype(held)>;
+    if constexpr (std::is_same_v<Held, double> || std::is_same_v<Held, std::int64_t>) {
+      return static_cast<double>(held);
+    }
+    return -1;
+  });
+  if (number >= 0 && number <= kFigureMax) return number;
+  return invalid_member(path, text("a number from 0 to {:g}", kFigureMax));
+}
+
+Result<double> parse_latency(const Json& latencies, const char* key, std::string_view path) {
+  if (latencies.find(key) == nullptr) return kOmitted;
+  return parse_figure(latencies[key], text("{}.latency_us.{}", path, key));
+}
+
+Result<Points> parse_points(const Json& value, std::string_view path) {
+  if (!value.is_array()) return invalid_member(path, "an array");
+  Points points;
+  for (const Json& point : value.items()) {
+    const std::string item = text("{}[{}]", path, points.size());
+    if (point.items().size() != 2) return invalid_member(item, "a pair of numbers");
+    ONCELOG_TRY_ASSIGN(const double x, parse_figure(point.items()[0], item));
+    ONCELOG_TRY_ASSIGN(const double y, parse_figure(point.items()[1], item));
+    points.emplace_back(x, y);
+  }
+  return points;
+}
+
+Result<Series> parse_series(const Json& value, const std::string& path) {
+  Series series;
+  series.name = value["name"].as_string();
+  if (series.name.empty()) return invalid_member(path + ".name", "a string");
+  ONCELOG_TRY_ASSIGN(series.per_second, parse_figure(value["per_second"], path + ".per_second"));
+  for (const auto& [key, member] : kCountMembers) {
+    ONCELOG_TRY_ASSIGN(const double count, parse_figure(value[key], text("{}.{}", path, key)));
+    series.*member = std::llround(count);
+  }
+  if (series.rounds < 1) return invalid_member(path + ".rounds", "at least 1");
+  const Json& latencies = value["latency_us"];
+  if (!latencies.is_object()) return invalid_member(path + ".latency_us", "an object");
+  for (std::size_t i = 0; i < kPercentiles.size(); ++i) {
+    ONCELOG_TRY_ASSIGN(series.percentiles[i], parse_latency(latencies, kPercentiles[i].key, path));
+  }
+  ONCELOG_TRY_ASSIGN(series.max, parse_latency(latencies, "max", path));
+  for (const auto& [key, member] : kCurveMembers) {
+    ONCELOG_TRY_ASSIGN(series.*member, parse_points(value[key], text("{}.{}", path, key)));
+  }
+  return series;
+}
+
+Result<Facts> parse_facts(const Json& saved, const char* key) {
+  if (!saved[key].is_object()) return invalid_member(key, "an object");
+  Facts facts;
+  for (const auto& [name, value] : saved[key].members()) {
+    if (!value.is_string()) return invalid_member(text("{}.{}", key, name), "a string");
+    facts.emplace_back(name, value.as_string());
+  }
+  return facts;
+}
+
+/// Lists the facts that all runs share, then the others under the label of their run.
+Facts combined_facts(const std::vector<LabelledReport>& runs, const std::vector<Facts>& of_runs) {
+  Facts shared;
+  Facts own;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    for (const Facts::value_type& fact : of_runs[i]) {
+      const auto has_it = [&](const Facts& facts) { return std::ranges::count(facts, fact) > 0; };
+      if (!std::ranges::all_of(of_runs, has_it)) {
+        own.emplace_back(text("{}: {}", runs[i].label, fact.first), fact.second);
+      } else if (i == 0) {
+        shared.push_back(fact);
+      }
+    }
+  }
+  shared.insert(shared.end(), own.begin(), own.end());
+  return shared;
+}
+
+}  // namespace
+
+Json with_report(Json summary, const Report& report) {
+  summary.set("report_format", kReportFormat);
+  summary.set("title", report.title);
+  summary.set("options", facts_json(report.options));
+  summary.set("environment", facts_json(report.environment.facts));
+  summary.set("environment_warnings", Json::array_of(report.environment.warnings));
+  summary.set("warnings", Json::array_of(warnings_of(report)));
+  Json all = Json::array();
+  for (const Series& series : report.series)
+    all.push(series_json(series));
+  summary.set("series", std::move(all));
+  return summary;
+}
+
+Result<Report> parse_report(std::string_view saved) {
+  ONCELOG_TRY_ASSIGN(const Json json, parse_json(saved));
+  if (json["report_format"].as_integer() != kReportFormat) {
+    return invalid_member("report_format",
+                          text("{}, as written by a benchmark's --save", kReportFormat));
+  }
+  Report report;
+  report.title = json["title"].as_string();
+  ONCELOG_TRY_ASSIGN(report.options, parse_facts(json, "options"));
+  ONCELOG_TRY_ASSIGN(report.environment.facts, parse_facts(json, "environment"));
+  const Json& warnings = json["environment_warnings"];
+  if (!warnings.is_array() || !std::ranges::all_of(warnings.items(), &Json::is_string))
+    return invalid_member("environment_warnings", "an array of strings");
+  for (const Json& warning : warnings.items())
+    report.environment.warnings.emplace_back(warning.as_string());
+  for (const Json& item : json["series"].items()) {
+    ONCELOG_TRY_ASSIGN(Series series, parse_series(item, text("series[{}]", report.series.size())));
+    report.series.push_back(std::move(series));
+  }
+  if (report.series.empty()) return invalid_member("series", "an array that is not empty");
+  return report;
+}
+
+Result<Report> overlay(const std::vector<LabelledReport>& runs) {
+  Report all;
+  all.title = "oncelog bench report";
+  std::vector<Facts> options;
+  std::vector<Facts> environments;
+  std::set<std::pair<std::string, std::int64_t>> seen;
+  for (const auto& [label, report] : runs) {
+    const bool has_one_name = group_by_name(report.series).size() == 1;
+    for (Series series : report.series) {
+      series.name = has_one_name ? label : text("{}: {}", label, series.name);
+      if (!seen.emplace(series.name, series.rate).second) {
+        return make_error(
+            ErrorCode::kInvalidArgument,
+            text("two runs are named {} and have the same rate; use --label", series.name));
+      }
+      all.series.push_back(std::move(series));
+    }
+    for (const std::string& warning : report.environment.warnings)
+      all.environment.warnings.push_back(text("{}: {}", label, warning));
+    Facts& own = options.emplace_back(report.options);
+    own.emplace(own.begin(), "command", report.title);
+    environments.push_back(report.environment.facts);
+  }
+  all.options = combined_facts(runs, options);
+  all.environment.facts = combined_facts(runs, environments);
+  return all;
+}
+
+}  // namespace oncelog::tools::bench
