@@ -1,5 +1,8 @@
 // `oncelog migrate`: moves a stopped data directory into a Kafka cluster.
+#include <unistd.h>
+
 #include <algorithm>
+#include <cstddef>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -51,6 +54,8 @@ Result<migrate::TargetOptions> target_options_of(const MigrateArguments& argumen
   migrate::TargetOptions out = arguments.target;
   if (out.id.empty() || out.offset_map.empty())
     return make_error(ErrorCode::kInvalidArgument, "--id and --offset-map must not be empty");
+  if (out.id.find_first_of(" \t\n\v\f\r") == 0)  // librdkafka would remove it
+    return make_error(ErrorCode::kInvalidArgument, "--id must not begin with white space");
   out.replication_factor = static_cast<int>(arguments.replication_factor.value_or(-1));
   out.connection.timeout_ms = static_cast<int>(arguments.timeout_ms);
   if (!arguments.config_file.empty()) {
@@ -72,9 +77,9 @@ Status check_migration_output(FileSystem& files, const MigrateArguments& argumen
   if (by_files != arguments.target.connection.brokers.empty())
     return make_error(ErrorCode::kInvalidArgument, "give either --to or --to-files");
   if (by_files && (arguments.replication_factor || !arguments.properties.empty() ||
-                   !arguments.config_file.empty()))
+                   !arguments.config_file.empty() || arguments.target.no_transactions))
     return make_error(ErrorCode::kInvalidArgument,
-                      "--replication-factor, -X and --client-config need --to");
+                      "--replication-factor, -X, --client-config and --no-transactions need --to");
   const std::string output =
       absolute_path(by_files ? arguments.to_files : arguments.target.offset_map);
   std::error_code error;
@@ -89,10 +94,13 @@ Status check_migration_output(FileSystem& files, const MigrateArguments& argumen
                                                         by_files ? "--to-files" : "--offset-map"))
         .at(output);
   }
-  if (const auto stat = files.stat(output);
-      stat.ok() && (by_files || stat->type != FileType::kDirectory))
+  const auto stat = files.stat(output);
+  if (stat.ok() && (by_files || stat->type != FileType::kDirectory))
     return make_error(ErrorCode::kAlreadyExists, "the path already exists").at(output);
-  return files.stat(fs::path(output).parent_path().string()).status();
+  const std::string directory = stat.ok() ? output : fs::path(output).parent_path().string();
+  ONCELOG_TRY(files.stat(directory));
+  if (::access(directory.c_str(), W_OK | X_OK) == 0) return {};
+  return make_error(ErrorCode::kIo, "the directory is not writable").at(directory);
 }
 
 Json migration_json(const migrate::Source& source, const migrate::MigrationResult& result) {
@@ -119,7 +127,7 @@ Json migration_json(const migrate::Source& source, const migrate::MigrationResul
 }
 
 void print_migration(const MigrateArguments& arguments, const migrate::Source& source,
-                     const migrate::MigrationResult& result) {
+                     const migrate::MigrationResult& result, bool is_complete) {
   std::int64_t earlier = -result.copied_records;
   for (const migrate::SourceTopic& topic : source.topics) {
     std::string config;
@@ -136,7 +144,9 @@ void print_migration(const MigrateArguments& arguments, const migrate::Source& s
   if (arguments.target.dry_run) {
     print_line("dry run: would copy {}; nothing was changed", records);
   } else if (arguments.to_files.empty()) {
-    print_line("copied {}; the migration is complete and verified", records);
+    print_line("copied {}; {}", records,
+               is_complete ? "the migration is complete and verified"
+                           : "the copy is verified, but may be incomplete: see the notes");
     if (result.compared) print_line("offset map: {}", arguments.target.offset_map);
   } else {
     print_line("prepared {} in {}", records, arguments.to_files);
@@ -146,7 +156,14 @@ void print_migration(const MigrateArguments& arguments, const migrate::Source& s
   }
 }
 
-Result<Json> run_migration(const MigrateArguments& arguments, migrate::Findings& findings) {
+/// Prints the notes after the first `printed`, and counts them.
+void print_new_notes(const migrate::Findings& findings, std::size_t& printed) {
+  for (; printed < findings.notes.size(); ++printed)
+    print_error(text("note: {}", findings.notes[printed]));
+}
+
+Result<Json> run_migration(const MigrateArguments& arguments, migrate::Findings& findings,
+                           std::size_t& printed_notes) {
   ONCELOG_TRY_ASSIGN(const auto io, system_io());
   ONCELOG_TRY_ASSIGN(const auto target, target_options_of(arguments));
   ONCELOG_TRY(check_migration_output(io->files(), arguments));
@@ -154,8 +171,7 @@ Result<Json> run_migration(const MigrateArguments& arguments, migrate::Findings&
   ONCELOG_TRY_ASSIGN(const auto directories, migrate::SourceDirectories::open(
                                                  io->files(), arguments.directories, findings));
   const auto source = migrate::read_source(directories, arguments.source, findings);
-  for (const std::string& note : findings.notes)
-    print_error(text("note: {}", note));
+  print_new_notes(findings, printed_notes);
   ONCELOG_TRY(source.status());
   migrate::MigrationResult result;
   if (arguments.to_files.empty()) {
@@ -172,15 +188,19 @@ Result<Json> run_migration(const MigrateArguments& arguments, migrate::Findings&
     findings.notes.emplace_back(
         "an interrupted run may have left aborted records in the target; consumers must use "
         "isolation.level=read_committed to skip them");
-    print_error(text("note: {}", findings.notes.back()));
   }
-  if (!arguments.json) print_migration(arguments, *source, result);
-  return migration_json(*source, result);
+  print_new_notes(findings, printed_notes);
+  if (!arguments.json) print_migration(arguments, *source, result, findings.complete);
+  Json report = migration_json(*source, result);
+  report.set("complete", findings.complete);
+  return report;
 }
 
 int run(const MigrateArguments& arguments) {
   migrate::Findings findings;
-  const Result<Json> report = run_migration(arguments, findings);
+  std::size_t printed_notes = 0;
+  const Result<Json> report = run_migration(arguments, findings, printed_notes);
+  print_new_notes(findings, printed_notes);
   for (const std::string& refusal : findings.refusals)
     print_error(refusal);
   if (arguments.json) {
@@ -211,6 +231,8 @@ void add_migrate(Cli& cli) {
       .text("--to-files", arguments->to_files,
             "instead, prepare partition files with identical offsets in this new directory")
       .texts("--topic", source.topics, "a topic name or glob pattern; repeatable (default: all)")
+      .texts("--skip-group", source.skipped_groups,
+             "leave out the offsets of a group id or glob pattern; repeatable")
       .texts("--topic-config", source.topic_config, "[TOPIC:]NAME=VALUE for new topics; repeatable")
       .number("--replication-factor", arguments->replication_factor,
               "of new topics (default: the cluster's)", 1, 10'000)
@@ -218,13 +240,16 @@ void add_migrate(Cli& cli) {
       .text("--client-config", arguments->config_file, "a file of librdkafka properties")
       .text("--offset-map", target.offset_map, "directory for the mapping from old to new offsets")
       .text("--id", target.id, "transactional id, and the group that stores the progress")
-      .number("--transaction-bytes", target.transaction_bytes, "commit after this many bytes", 1)
+      .number("--transaction-bytes", target.transaction_bytes,
+              "commit after this many bytes, even within a partition", 1)
+      .flag("--no-transactions", target.no_transactions,
+            "write no transaction markers, so that a search by time in the target is exact")
       .seconds("--timeout", arguments->timeout_ms, "how long to wait for each request", 1000,
                300'000)
       .flag("--skip-undecided", source.skip_undecided,
             "leave out the records of undecided transactions")
       .flag("--partial", source.partial,
-            "accept missing partitions, offset gaps and out-of-sync replicas")
+            "accept missing partitions, offset gaps, recorded losses and out-of-sync replicas")
       .flag("--allow-zero-timestamps", target.allow_zero_timestamps, "copy a timestamp of 0 as 1")
       .flag("--dry-run", target.dry_run, "run the checks and print the plan")
       .flag("--json", arguments->json, "print a JSON object")

@@ -105,6 +105,8 @@ class MetadataImage {
     ClusterPartition& partition = found->second;
     assign_nodes(partition.replicas, fields["replicas"]);
     assign_nodes(partition.isr, fields["isr"]);
+    assign_nodes(partition.eligible_leaders, fields["eligibleLeaderReplicas"]);
+    assign_nodes(partition.last_known_leaders, fields["lastKnownElr"]);
     assign_directories(partition.directories, fields["directories"]);
     const std::int64_t leader = fields["leader"].as_integer(kSameLeader);
     if (leader == kSameLeader) return {};

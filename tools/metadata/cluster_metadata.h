@@ -26,6 +26,10 @@ struct ClusterPartition {
   std::int32_t leader = -1;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   std::vector<TopicId> directories = {};  ///< the log directory id of each replica, if recorded
+  /// Replicas outside the ISR that have every record below the high watermark. From Kafka 4.1, the
+  /// last in-sync replica moves here when it stops.
+  std::vector<std::int32_t> eligible_leaders = {};
+  std::vector<std::int32_t> last_known_leaders = {};  ///< the last leader, while the ISR is empty
 };
 
 struct ClusterTopic {

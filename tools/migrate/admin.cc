@@ -7,50 +7,10 @@
 #include <utility>
 
 #include "tools/common/text.h"
+#include "tools/migrate/admin_request.h"
 
 namespace oncelog::tools::migrate {
 namespace {
-
-/// The options and the response queue of one request.
-class AdminRequest {
- public:
-  AdminRequest(const Client& client, std::string action)
-      : client_(client),
-        action_(std::move(action)),
-        options_(rd().rd_kafka_AdminOptions_new(client.get(), RD_KAFKA_ADMIN_OP_ANY),
-                 rd().rd_kafka_AdminOptions_destroy),
-        queue_(rd().rd_kafka_queue_new(client.get()), rd().rd_kafka_queue_destroy) {
-    rd().rd_kafka_AdminOptions_set_request_timeout(options(), client.timeout_ms(), nullptr, 0);
-    rd().rd_kafka_AdminOptions_set_operation_timeout(options(), client.timeout_ms(), nullptr, 0);
-  }
-  rd_kafka_AdminOptions_t* options() const { return options_.get(); }
-  rd_kafka_queue_t* queue() const { return queue_.get(); }
-  Status check(rd_kafka_resp_err_t code, const char* detail) const {
-    return client_.check(action_, code, detail);
-  }
-
-  /// Waits for the response and returns its only item, which lives as long as this request.
-  template <class Item>
-  Result<const Item*> await(const Item** (*items_of)(const rd_kafka_event_t*, std::size_t*)) {
-    while (!response_)  // the request timeout also produces a response
-      response_.reset(rd().rd_kafka_queue_poll(queue(), client_.timeout_ms()));
-    ONCELOG_TRY(check(rd().rd_kafka_event_error(response_.get()),
-                      rd().rd_kafka_event_error_string(response_.get())));
-    std::size_t count = 0;
-    const Item** const items = items_of(response_.get(), &count);
-    if (count != 1)
-      return make_error(ErrorCode::kIo,
-                        text("cannot {}: the response has {} results", action_, count));
-    return items[0];
-  }
-
- private:
-  const Client& client_;
-  std::string action_;
-  Owned<rd_kafka_AdminOptions_t> options_;
-  Owned<rd_kafka_queue_t> queue_;
-  Owned<rd_kafka_event_t> response_{nullptr, rd().rd_kafka_event_destroy};
-};
 
 Result<DescribedConfig> describe_resource(const Client& client, rd_kafka_ResourceType_t type,
                                           const std::string& name, std::int32_t broker) {
@@ -78,8 +38,10 @@ Result<DescribedConfig> describe_resource(const Client& client, rd_kafka_Resourc
 }
 
 Status replace_overrides(const Client& client, const std::string& topic,
-                         const Properties& overrides) {
+                         const Properties& overrides, bool validate_only) {
   AdminRequest request(client, text("change the configuration of {}", topic));
+  rd().rd_kafka_AdminOptions_set_validate_only(request.options(), validate_only ? 1 : 0, nullptr,
+                                               0);
   rd_kafka_ConfigResource_t* resource =
       rd().rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic.c_str());
   for (const auto& [name, value] : overrides)
@@ -139,6 +101,11 @@ Result<DescribedConfig> describe_broker(const Client& client, std::int32_t broke
   return describe_resource(client, RD_KAFKA_RESOURCE_BROKER, std::to_string(broker), broker);
 }
 
+Status validate_overrides(const Client& client, const std::string& topic,
+                          const Properties& overrides) {
+  return replace_overrides(client, topic, overrides, true);
+}
+
 Status alter_topic(const Client& client, const std::string& topic, const Properties& changes) {
   if (changes.empty()) return {};
   // librdkafka 2.0 has no IncrementalAlterConfigs, and AlterConfigs replaces all overrides.
@@ -147,7 +114,7 @@ Status alter_topic(const Client& client, const std::string& topic, const Propert
     config.overrides[name] = value;
     if (value.empty()) config.overrides.erase(name);
   }
-  ONCELOG_TRY(replace_overrides(client, topic, config.overrides));
+  ONCELOG_TRY(replace_overrides(client, topic, config.overrides, false));
   return retry_while_busy(client.timeout_ms(),
                           [&] { return check_propagated(client, topic, changes); });
 }

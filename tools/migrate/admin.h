@@ -25,6 +25,10 @@ Status create_topic(const Client& client, const NewTopic& topic, bool validate_o
 Result<DescribedConfig> describe_topic(const Client& client, const std::string& topic,
                                        std::int32_t broker = -1);
 Result<DescribedConfig> describe_broker(const Client& client, std::int32_t broker);
+/// Checks that the topic's overrides could be replaced. The broker checks permissions first, and
+/// then fails with kBusy if the topic does not exist.
+Status validate_overrides(const Client& client, const std::string& topic,
+                          const Properties& overrides);
 /// Sets overrides, or removes those with an empty value. Waits until all brokers report them.
 Status alter_topic(const Client& client, const std::string& topic, const Properties& changes);
 

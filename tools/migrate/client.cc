@@ -42,7 +42,25 @@ constexpr std::array kTransientErrors{RD_KAFKA_RESP_ERR__TIMED_OUT,
                                       RD_KAFKA_RESP_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER,
                                       RD_KAFKA_RESP_ERR_UNKNOWN_PRODUCER_ID,
                                       RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE,
+                                      RD_KAFKA_RESP_ERR_KAFKA_STORAGE_ERROR,
+                                      RD_KAFKA_RESP_ERR_THROTTLING_QUOTA_EXCEEDED,
                                       RD_KAFKA_RESP_ERR_UNSTABLE_OFFSET_COMMIT};
+
+/// Causes of an abortable error that a new transaction would meet again.
+constexpr std::array kRecurringErrors{RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE,
+                                      RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE,
+                                      RD_KAFKA_RESP_ERR_INVALID_RECORD,
+                                      RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP,
+                                      RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION,
+                                      RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED,
+                                      RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED,
+                                      RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED,
+                                      RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+                                      RD_KAFKA_RESP_ERR_OFFSET_METADATA_TOO_LARGE,
+                                      RD_KAFKA_RESP_ERR_INVALID_COMMIT_OFFSET_SIZE,
+                                      RD_KAFKA_RESP_ERR_POLICY_VIOLATION,
+                                      RD_KAFKA_RESP_ERR_UNSUPPORTED_COMPRESSION_TYPE,
+                                      RD_KAFKA_RESP_ERR_UNSUPPORTED_FOR_MESSAGE_FORMAT};
 
 void destroy_client(rd_kafka_t* handle) {
   rd().rd_kafka_destroy_flags(handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
@@ -50,21 +68,30 @@ void destroy_client(rd_kafka_t* handle) {
 
 }  // namespace
 
-/// librdkafka reports the cause of a failed connection, such as a wrong password, only in its log.
-struct Client::LastLog {
-  static void receive(const rd_kafka_t* handle, int level, const char* /*facility*/,
-                      const char* line) {
+struct Client::Reports {
+  /// librdkafka reports the cause of a failed connection, such as a wrong password, only here.
+  static void on_log(const rd_kafka_t* handle, int level, const char* /*facility*/,
+                     const char* line) {
     constexpr int kErrorLevel = 3;
     constexpr int kDebugLevel = 7;
     if (level == kDebugLevel) print_error(line);  // enabled by the `debug` property
     if (level > kErrorLevel || handle == nullptr) return;
     if (std::string_view(line).ends_with("brokers are down")) return;
-    auto* const self = static_cast<LastLog*>(rd().rd_kafka_opaque(handle));
+    auto* const self = static_cast<Reports*>(rd().rd_kafka_opaque(handle));
     const std::lock_guard lock(self->mutex);
     self->error = line;
   }
+  /// Runs in a poll, on the client's own thread.
+  static void on_throttle(rd_kafka_t* /*handle*/, const char* /*broker*/, std::int32_t /*id*/,
+                          int throttle_ms, void* opaque) {
+    auto& until = static_cast<Reports*>(opaque)->throttled_until;
+    until =
+        std::max(until, std::chrono::steady_clock::now() + std::chrono::milliseconds(throttle_ms));
+  }
+
   std::mutex mutex;
-  std::string error;
+  std::string error;  // guarded by `mutex`
+  std::chrono::steady_clock::time_point throttled_until;
 };
 
 Status check_client_properties(const Properties& properties) {
@@ -102,15 +129,24 @@ Result<Client> Client::open(rd_kafka_type_t type, const Connection& connection, 
   }
   Client client;
   client.timeout_ms_ = connection.timeout_ms;
-  client.log_ = std::make_shared<LastLog>();
-  rd().rd_kafka_conf_set_opaque(config.get(), client.log_.get());
-  rd().rd_kafka_conf_set_log_cb(config.get(), LastLog::receive);
-  if (on_delivery != nullptr) rd().rd_kafka_conf_set_dr_msg_cb(config.get(), on_delivery);
+  client.reports_ = std::make_shared<Reports>();
+  rd().rd_kafka_conf_set_opaque(config.get(), client.reports_.get());
+  rd().rd_kafka_conf_set_log_cb(config.get(), Reports::on_log);
+  if (on_delivery != nullptr) {
+    rd().rd_kafka_conf_set_dr_msg_cb(config.get(), on_delivery);
+    rd().rd_kafka_conf_set_throttle_cb(config.get(), Reports::on_throttle);
+  }
   client.handle_ = {rd().rd_kafka_new(type, config.get(), reason.data(), reason.size()),
                     destroy_client};
   if (!client.handle_) return invalid();
   static_cast<void>(config.release());  // the client owns it now
   return client;
+}
+
+int Client::throttle_ms() const {
+  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
+      reports_->throttled_until - std::chrono::steady_clock::now());
+  return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, INT32_MAX / 2));
 }
 
 Result<ClusterLayout> Client::layout(rd_kafka_topic_t* topic) const {
@@ -144,12 +180,23 @@ Result<Owned<rd_kafka_topic_t>> Client::topic(const std::string& name,
 }
 
 Status Client::check(std::string_view action, rd_kafka_resp_err_t code, const char* detail) const {
+  return classify(action, code, detail, false);
+}
+
+Status Client::check_abortable(std::string_view action, rd_kafka_resp_err_t code,
+                               const char* detail) const {
+  return classify(action, code, detail, true);
+}
+
+Status Client::classify(std::string_view action, rd_kafka_resp_err_t code, const char* detail,
+                        bool is_abortable) const {
   if (code == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
   std::array<char, 512> fatal_reason{};
   const auto fatal = rd().rd_kafka_fatal_error(get(), fatal_reason.data(), fatal_reason.size());
   if (fatal != RD_KAFKA_RESP_ERR_NO_ERROR) {
     code = fatal;
     detail = fatal_reason.data();
+    is_abortable = false;
   }
   if (code == RD_KAFKA_RESP_ERR__FENCED || code == RD_KAFKA_RESP_ERR_PRODUCER_FENCED ||
       code == RD_KAFKA_RESP_ERR_INVALID_PRODUCER_EPOCH) {
@@ -160,19 +207,35 @@ Status Client::check(std::string_view action, rd_kafka_resp_err_t code, const ch
   std::string message =
       text("cannot {}: {}", action,
            detail != nullptr && *detail != '\0' ? detail : rd().rd_kafka_err2str(code));
-  if (std::ranges::count(kTransientErrors, code) == 0)
-    return make_error(ErrorCode::kIo, std::move(message));
-  const std::lock_guard lock(log_->mutex);
-  if (!log_->error.empty()) message += text(" (last client error: {})", log_->error);
+  const bool may_pass = is_abortable ? std::ranges::count(kRecurringErrors, code) == 0
+                                     : std::ranges::count(kTransientErrors, code) > 0;
+  if (!may_pass) return make_error(ErrorCode::kIo, std::move(message));
+  const std::lock_guard lock(reports_->mutex);
+  if (!reports_->error.empty()) message += text(" (last client error: {})", reports_->error);
   return make_error(ErrorCode::kBusy, std::move(message));
 }
 
 Status Client::check(std::string_view action, rd_kafka_error_t* error) const {
   if (error == nullptr) return {};
   const Owned<rd_kafka_error_t> owned(error, rd().rd_kafka_error_destroy);
-  const bool retriable = rd().rd_kafka_error_is_retriable(error) != 0;
-  return check(action, retriable ? RD_KAFKA_RESP_ERR__TIMED_OUT : rd().rd_kafka_error_code(error),
-               rd().rd_kafka_error_string(error));
+  return classify(action, rd().rd_kafka_error_code(error), rd().rd_kafka_error_string(error),
+                  rd().rd_kafka_error_txn_requires_abort(error) != 0 ||
+                      rd().rd_kafka_error_is_retriable(error) != 0);
+}
+
+Status Client::resume_until_done(std::string_view action, const TransactionCall& call) const {
+  using std::chrono::milliseconds;
+  const auto deadline = std::chrono::steady_clock::now() + 2 * milliseconds(timeout_ms_) +
+                        milliseconds(throttle_ms());
+  while (true) {
+    rd_kafka_error_t* const error = call(get(), timeout_ms_ + throttle_ms());
+    if (error == nullptr || rd().rd_kafka_error_txn_requires_abort(error) != 0 ||
+        rd().rd_kafka_error_is_retriable(error) == 0 ||
+        std::chrono::steady_clock::now() >= deadline)
+      return check(action, error);
+    rd().rd_kafka_error_destroy(error);
+    std::this_thread::sleep_for(milliseconds(100));
+  }
 }
 
 Status check_connection(const Connection& connection) {

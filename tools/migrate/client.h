@@ -40,6 +40,8 @@ class Client {
 
   rd_kafka_t* get() const { return handle_.get(); }
   int timeout_ms() const { return timeout_ms_; }
+  /// How much longer a broker will ignore this client because of a quota, as of the last poll.
+  int throttle_ms() const;
   /// All topics, or only `topic`. Also refreshes the client's own metadata.
   Result<ClusterLayout> layout(rd_kafka_topic_t* topic = nullptr) const;
   /// Takes ownership of `config`. Destroy the result before the client.
@@ -49,14 +51,25 @@ class Client {
   /// Converts a result of librdkafka to "cannot <action>: <reason>".
   Status check(std::string_view action, rd_kafka_resp_err_t code,
                const char* detail = nullptr) const;
+  /// The same for an error that only aborts the transaction. It is kBusy unless the producer is
+  /// fenced or failed, or a new transaction would be rejected for the same reason.
+  Status check_abortable(std::string_view action, rd_kafka_resp_err_t code,
+                         const char* detail = nullptr) const;
   /// Takes ownership of `error`, which is null on success.
   Status check(std::string_view action, rd_kafka_error_t* error) const;
 
- private:
-  struct LastLog;
-  Client() = default;
+  using TransactionCall = std::function<rd_kafka_error_t*(rd_kafka_t*, int timeout_ms)>;
+  /// Repeats a call of the transactional API while its error is retriable, for about two timeouts.
+  /// A timed-out call continues in the background, and only the same call can resume it.
+  Status resume_until_done(std::string_view action, const TransactionCall& call) const;
 
-  std::shared_ptr<LastLog> log_;  // outlives the handle, whose threads write to it
+ private:
+  struct Reports;
+  Client() = default;
+  Status classify(std::string_view action, rd_kafka_resp_err_t code, const char* detail,
+                  bool is_abortable) const;
+
+  std::shared_ptr<Reports> reports_;  // outlives the handle, whose threads write to it
   Owned<rd_kafka_t> handle_{nullptr, nullptr};
   int timeout_ms_ = 0;
 };

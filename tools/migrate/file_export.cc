@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <random>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -123,11 +124,6 @@ Status save_groups(FileSystem& files, const Groups& groups, const std::string& d
   std::string names;
   std::string rows;
   for (const auto& [group, offsets] : groups) {
-    if (group.find_first_of("\r\n") != std::string::npos)
-      return make_error(
-          ErrorCode::kUnsupported,
-          text("Kafka's tools cannot set offsets of group \"{}\", whose id has a line break",
-               group));
     names += text("--group={}\n", group);
     std::string quoted;
     for (const char character : group)
@@ -219,6 +215,15 @@ Status check_export_config(const Source& source, TimestampMs now, Findings& find
             text("{}: {}; override it with --topic-config", to_string(log.name), limit));
       }
     }
+  }
+  for (const auto& group : source.groups) {
+    const std::string& id = group.first;
+    if (!id.empty() && id.find_first_of(std::string_view("\r\n\0", 3)) == std::string::npos)
+      continue;
+    findings.refusals.push_back(text(
+        "Kafka's tools cannot set the offsets of group \"{}\", whose id is empty or has a line "
+        "break or a NUL byte; leave it out with --skip-group",
+        id));
   }
   return findings.verdict();
 }

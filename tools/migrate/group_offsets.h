@@ -11,6 +11,7 @@ namespace oncelog::tools::migrate {
 struct GroupOffset {
   Offset offset = 0;
   std::string metadata;
+  friend bool operator==(const GroupOffset&, const GroupOffset&) = default;
 };
 using GroupOffsets = std::map<TopicPartition, GroupOffset>;
 using Groups = std::map<std::string, GroupOffsets>;

@@ -14,6 +14,8 @@ GroupOffset encode_progress(const PartitionProgress& progress) {
                                                      {"fingerprint", progress.fingerprint},
                                                      {"records", progress.records},
                                                      {"sourceEnd", progress.source_end},
+                                                     {"groups", progress.groups_fingerprint},
+                                                     {"transactional", progress.transactional},
                                                      {"restore", restore}}))};
 }
 
@@ -28,6 +30,8 @@ std::optional<PartitionProgress> decode_progress(const GroupOffset& committed) {
   out.fingerprint = fields["fingerprint"].as_integer();
   out.records = fields["records"].as_integer();
   out.source_end = fields["sourceEnd"].as_integer();
+  out.groups_fingerprint = fields["groups"].as_integer();
+  out.transactional = fields["transactional"].as_bool(true);
   out.target_end = committed.offset;
   for (const auto& [name, value] : fields["restore"].members())
     out.restore[name] = value.as_string();

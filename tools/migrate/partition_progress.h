@@ -26,6 +26,10 @@ struct PartitionProgress {
   std::int64_t records = 0;      ///< copied so far
   Offset source_end = 0;         ///< after the last copied record
   Offset target_end = 0;
+  /// Of the source's group offsets for this partition, once they are set; 0 before that.
+  std::int64_t groups_fingerprint = 0;
+  /// False with --no-transactions. The target may then be ahead of the stored progress.
+  bool transactional = true;
   Properties restore;  ///< the topic's overrides before the copy; an empty value: none
 };
 

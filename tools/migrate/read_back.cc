@@ -48,15 +48,21 @@ const char* differing_field(const RecordView& record, const rd_kafka_message_t& 
 
 }  // namespace
 
-Status read_back(const TargetReader& reader, const SourceLog& log, Offset target_end,
-                 OffsetMap& map, Progress& progress) {
+Result<bool> read_back(const TargetReader& reader, const SourceLog& log,
+                       const PartitionProgress& copied, OffsetMap& map, Progress& progress) {
   const auto mismatch = [&](const std::string& difference) {
     return make_error(
         ErrorCode::kDamaged,
         text("the comparison of {} failed: {}; delete the target topic and migrate it again",
              to_string(log.name), difference));
   };
+  ONCELOG_TRY_ASSIGN(const TargetReader::Range range, reader.range_of(log.name));
+  // No producer was fenced, so a late request of an interrupted run can follow the copy.
+  if (!copied.transactional && range.end > copied.target_end)
+    return mismatch(text("target offset {} is not in the source", copied.target_end));
   CommittedRecords source(log);
+  Offset next = range.begin;
+  bool has_markers = false;
   const auto compare = [&](const rd_kafka_message_t& message) -> Status {
     ONCELOG_TRY_ASSIGN(const RecordView* const record, source.next());
     if (record == nullptr)
@@ -64,15 +70,33 @@ Status read_back(const TargetReader& reader, const SourceLog& log, Offset target
     if (const char* const field = differing_field(*record, message))
       return mismatch(text("source offset {} and target offset {} differ in their {}",
                            record->offset, message.offset, field));
+    has_markers = has_markers || message.offset != next;
+    next = message.offset + 1;
     progress.advance(record_bytes(*record));
     return map.add(record->offset, message.offset);
   };
-  ONCELOG_TRY_ASSIGN(const TargetReader::Range range, reader.range_of(log.name));
-  ONCELOG_TRY(reader.read(log.name, {range.begin, target_end}, compare));
+  ONCELOG_TRY(reader.read(log.name, {range.begin, copied.target_end}, compare));
   ONCELOG_TRY_ASSIGN(const RecordView* const missing, source.next());
   if (missing != nullptr)
     return mismatch(text("source offset {} is not in the target", missing->offset));
-  return map.finish(log.log_end, std::max(range.begin, target_end));
+  ONCELOG_TRY(map.finish(log.log_end, std::max(range.begin, copied.target_end)));
+  return has_markers;
+}
+
+Status catch_up(const TargetReader& reader, const SourceLog& log, Offset target_end,
+                PartitionProgress& copied) {
+  CommittedRecords source(log, copied.source_end);
+  const auto accept = [&](const rd_kafka_message_t& message) -> Status {
+    ONCELOG_TRY_ASSIGN(const RecordView* const record, source.next());
+    if (record == nullptr || differing_field(*record, message) != nullptr)
+      return make_error(ErrorCode::kAlreadyExists,
+                        text("the target has other data at offset {}", message.offset));
+    ++copied.records;
+    copied.source_end = record->offset + 1;
+    copied.target_end = message.offset + 1;
+    return {};
+  };
+  return reader.read(log.name, {copied.target_end, target_end}, accept);
 }
 
 }  // namespace oncelog::tools::migrate

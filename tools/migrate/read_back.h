@@ -6,13 +6,20 @@
 
 #include "tools/common/text.h"
 #include "tools/migrate/offset_map.h"
+#include "tools/migrate/partition_progress.h"
 #include "tools/migrate/source_log.h"
 #include "tools/migrate/target_reader.h"
 
 namespace oncelog::tools::migrate {
 
-/// Reads the target up to `target_end` and finishes `map`. Errors: kDamaged for any difference.
-Status read_back(const TargetReader& reader, const SourceLog& log, Offset target_end,
-                 OffsetMap& map, Progress& progress);
+/// Reads the target up to the end of the copy and finishes `map`. Returns whether a transaction
+/// marker precedes any record. Errors: kDamaged for any difference.
+Result<bool> read_back(const TargetReader& reader, const SourceLog& log,
+                       const PartitionProgress& copied, OffsetMap& map, Progress& progress);
+
+/// Advances `copied` over the records that a run without transactions wrote after it last stored
+/// its progress. Errors: kAlreadyExists if the target has any other record before `target_end`.
+Status catch_up(const TargetReader& reader, const SourceLog& log, Offset target_end,
+                PartitionProgress& copied);
 
 }  // namespace oncelog::tools::migrate

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -41,7 +41,10 @@ const DecodedField& member_of(const DecodedField& parent, std::string_view name)
   return found != nullptr ? *found : missing;
 }
 
-Status apply_offset_record(const RecordView& record, const std::set<TopicPartition>& wanted,
+/// By partition, the id that Kafka gave its topic, or an empty string.
+using WantedPartitions = std::map<TopicPartition, std::string>;
+
+Status apply_offset_record(const RecordView& record, const WantedPartitions& wanted,
                            Groups& groups) {
   const std::optional<DecodedRecord> decoded = decode_internal_record(kGroupsTopic, record);
   if (!decoded) return {};
@@ -57,7 +60,9 @@ Status apply_offset_record(const RecordView& record, const std::set<TopicPartiti
   const std::string& group = member_of(key, "group").data;
   GroupOffsets& offsets = groups[group];
   offsets[name] = {member_of(value, "offset").integer, member_of(value, "metadata").data};
-  if (!record.value || offsets[name].offset < 0) offsets.erase(name);
+  const std::string& id = member_of(value, "topicId").data;
+  const bool is_of_deleted_topic = !id.empty() && !wanted.at(name).empty() && id != wanted.at(name);
+  if (!record.value || offsets[name].offset < 0 || is_of_deleted_topic) offsets.erase(name);
   if (offsets.empty()) groups.erase(group);
   return {};
 }
@@ -71,8 +76,12 @@ class SourceReader {
   Result<Source> read() {
     for (const std::string& pattern : options_.topics)
       ONCELOG_TRY(require_match(pattern));
+    for (const auto& [path, reason] : directories_.topics().excluded)
+      findings_.notes.push_back(text("{} is skipped: {}", path, reason));
+    for (const std::string& loss : directories_.losses())
+      report_loss(loss);
     Source out;
-    for (const auto& [name, entry] : directories_.topics()) {
+    for (const auto& [name, entry] : directories_.topics().entries) {
       if (!is_selected(name)) continue;
       SourceTopic topic{name, entry.partitions, !entry.adopted, {}, {}, {}};
       ONCELOG_TRY_ASSIGN(topic.config, config_of(name, entry));
@@ -88,13 +97,14 @@ class SourceReader {
     if (out.topics.empty())
       findings_.refusals.emplace_back("the source has no partitions to migrate");
     ONCELOG_TRY_ASSIGN(out.groups, read_groups(out.topics));
+    skip_groups(out.groups);
     ONCELOG_TRY(findings_.verdict());
     return out;
   }
 
  private:
   Status require_match(const std::string& pattern) const {
-    for (const auto& topic : directories_.topics()) {
+    for (const auto& topic : directories_.topics().entries) {
       if (!is_cluster_state(topic.first) && matches_glob(pattern, topic.first)) return {};
     }
     return make_error(ErrorCode::kInvalidArgument,
@@ -107,11 +117,13 @@ class SourceReader {
            (options_.topics.empty() || std::ranges::any_of(options_.topics, matches));
   }
 
-  void incomplete(const std::string& cause) {
-    if (options_.partial) return findings_.notes.push_back(cause);
-    findings_.refusals.push_back(text(
-        "{}; add the directories with the missing data, or accept this with --partial", cause));
+  void incomplete(const std::string& cause,
+                  std::string_view remedy = "add the directories with the missing data") {
+    if (options_.partial) return findings_.note_omission(cause);
+    findings_.refusals.push_back(text("{}; {}, or accept this with --partial", cause, remedy));
   }
+
+  void report_loss(const std::string& loss) { incomplete(loss, "restore the records"); }
 
   Result<Properties> config_of(const std::string& topic, const TopicEntry& entry) {
     Properties config;
@@ -149,21 +161,34 @@ class SourceReader {
   Result<std::vector<SourceLog>> read_logs(const std::string& topic, const TopicEntry& entry) {
     std::vector<SourceLog> logs;
     std::string missing;
+    const SourceTopics& topics = directories_.topics();
+    if (topics.doubts.contains(topic)) incomplete(topics.doubts.at(topic), "select other topics");
     for (TopicPartition name{topic, 0}; name.partition < entry.partitions; ++name.partition) {
       ONCELOG_TRY_ASSIGN(const auto replica, directories_.best_replica(name));
       if (!replica) {
         missing += text("{}{}", missing.empty() ? "" : ", ", name.partition);
         continue;
       }
-      if (!replica->in_sync)
-        incomplete(text("{} was not an in-sync replica and may lack records", replica->log.path));
+      check_replica(*replica);
       ONCELOG_TRY_ASSIGN(logs.emplace_back(), survey(replica->log));
     }
-    if (missing.empty()) return logs;
-    // oncelog creates the partitions of __consumer_offsets on first use.
-    if (topic == kGroupsTopic && !entry.kafka_config) return logs;
-    incomplete(text("the source lacks these partitions of {}: {}", topic, missing));
+    if (!missing.empty())
+      incomplete(text("the source lacks these partitions of {}: {}", topic, missing));
     return logs;
+  }
+
+  void check_replica(const Replica& replica) {
+    const std::string& path = replica.log.path;
+    if (!replica.in_sync) {
+      incomplete(text("{} was not an in-sync replica and may lack records", path));
+    } else if (!replica.has_log_end) {
+      findings_.note_omission(
+          text("{} was an eligible leader replica, but not the last leader; it may lack records "
+               "that were written with acks=0 or acks=1",
+               path));
+    }
+    for (const std::string& loss : replica.losses)
+      report_loss(loss);
   }
 
   Result<SourceLog> survey(const LogFiles& files) {
@@ -200,19 +225,21 @@ class SourceReader {
     const std::string cause =
         text("{} has no batch at offset {}: either it was once compacted, or a segment is missing",
              to_string(log.name), *log.first_gap);
-    if (entry.adopted) return findings_.notes.push_back(cause);
+    if (entry.adopted) return findings_.note_omission(cause);
     incomplete(cause);
   }
 
   /// The last committed record wins, as in Kafka, even if an earlier one's transaction ends later.
   Result<Groups> read_groups(const std::vector<SourceTopic>& topics) {
     Groups groups;
-    const auto entry = directories_.topics().find(kGroupsTopic);
-    if (entry == directories_.topics().end()) return groups;
-    std::set<TopicPartition> wanted;
+    const TopicEntries& entries = directories_.topics().entries;
+    const auto entry = entries.find(kGroupsTopic);
+    if (entry == entries.end()) return groups;
+    WantedPartitions wanted;
     for (const SourceTopic& topic : topics) {
+      const TopicEntry& known = entries.at(topic.name);
       for (const SourceLog& log : topic.logs)
-        wanted.insert(log.name);
+        wanted[log.name] = known.kafka_config ? format_topic_id(known.id) : "";
     }
     ONCELOG_TRY_ASSIGN(const auto logs, read_logs(kGroupsTopic, entry->second));
     for (const SourceLog& log : logs) {
@@ -224,9 +251,18 @@ class SourceReader {
           return std::move(applied).error().at(log.path).with_offset(record->offset);
       }
     }
-    if (groups.erase("") > 0)
-      findings_.notes.emplace_back("the offsets of the group with an empty id are not copied");
     return groups;
+  }
+
+  void skip_groups(Groups& groups) {
+    std::erase_if(groups, [&](const auto& group) {
+      std::string id = group.first;
+      std::ranges::replace(id, '\0', '?');  // would end the C string
+      const auto matches = [&](const std::string& pattern) { return matches_glob(pattern, id); };
+      if (std::ranges::none_of(options_.skipped_groups, matches)) return false;
+      findings_.note_omission(text("the offsets of group \"{}\" are left out", group.first));
+      return true;
+    });
   }
 
   const SourceDirectories& directories_;

@@ -13,8 +13,9 @@
 namespace oncelog::tools::migrate {
 
 struct SourceOptions {
-  std::vector<std::string> topics;        ///< glob patterns; empty selects all
-  std::vector<std::string> topic_config;  ///< [TOPIC:]NAME=VALUE; an empty value removes NAME
+  std::vector<std::string> topics;          ///< glob patterns; empty selects all
+  std::vector<std::string> topic_config;    ///< [TOPIC:]NAME=VALUE; an empty value removes NAME
+  std::vector<std::string> skipped_groups;  ///< glob patterns
   bool skip_undecided = false;
   bool partial = false;
 };

@@ -1,4 +1,4 @@
-// Finds topics and chooses among replicas.
+// Locks the directories and chooses among replicas.
 #include "tools/migrate/source_directories.h"
 
 #include <fcntl.h>
@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "oncelog/inspect.h"
+#include "oncelog/recorded_loss.h"
 
 #include "tools/common/text.h"
-#include "tools/metadata/topic_catalog.h"
 #include "tools/partition/replayed_view.h"
 
 namespace oncelog::tools::migrate {
@@ -38,6 +38,28 @@ Status require_intact(const PartitionInspector& log, Offset acknowledged_end) {
   return {};
 }
 
+Status add_losses(FileSystem& files, const std::string& directory, std::vector<std::string>& out) {
+  ONCELOG_TRY_ASSIGN(const auto losses, list_recorded_losses(files, directory));
+  for (const RecordedLoss& loss : losses)
+    out.push_back(text("{}: {}", directory, to_string(loss)));
+  return {};
+}
+
+void set_sync_state(Replica& replica, const ClusterPartition& partition, const std::string& node) {
+  const auto is_in = [&](const std::vector<std::int32_t>& nodes) {
+    return std::ranges::any_of(nodes, [&](std::int32_t id) { return std::to_string(id) == node; });
+  };
+  if (!partition.isr.empty()) {
+    replica.in_sync = replica.has_log_end = is_in(partition.isr);
+    return;
+  }
+  const bool is_eligible = is_in(partition.eligible_leaders);
+  const bool was_leader = is_in(partition.last_known_leaders);
+  // A leader that restarted after an unclean shutdown may have lost records, and is not eligible.
+  replica.in_sync = partition.eligible_leaders.empty() ? was_leader : is_eligible;
+  replica.has_log_end = was_leader || (is_eligible && partition.eligible_leaders.size() == 1);
+}
+
 }  // namespace
 
 Result<SourceDirectories> SourceDirectories::open(FileSystem& files,
@@ -45,17 +67,17 @@ Result<SourceDirectories> SourceDirectories::open(FileSystem& files,
                                                   Findings& findings) {
   SourceDirectories out;
   out.files_ = &files;
-  std::vector<std::string> crashed;
+  std::vector<PartitionListing> listings;
   for (const std::string& path : paths) {
-    ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(files, path));
-    ONCELOG_TRY(out.add(listing, findings));
-    if (listing.has_journal) crashed.push_back(listing.data_dir);
+    ONCELOG_TRY_ASSIGN(listings.emplace_back(), list_partitions(files, path));
+    ONCELOG_TRY(out.add(listings.back(), findings));
   }
-  for (const std::string& data_dir : crashed) {
-    ONCELOG_TRY_ASSIGN(JournalView view, open_replayed_view(files, data_dir, out.files_));
+  for (const PartitionListing& listing : listings) {
+    if (!listing.has_journal) continue;
+    ONCELOG_TRY_ASSIGN(JournalView view, open_replayed_view(files, listing.data_dir, out.files_));
     out.files_ = out.views_.emplace_back(std::move(view)).files.get();
   }
-  ONCELOG_TRY(out.read_topics(findings));
+  ONCELOG_TRY_ASSIGN(out.topics_, read_source_topics(*out.files_, listings, findings));
   return out;
 }
 
@@ -81,7 +103,7 @@ Status SourceDirectories::add(const PartitionListing& listing, Findings& finding
         std::ranges::count(listing.journal_guards, path) == 0)
       findings.notes.push_back(text("{} is skipped: {}", path, reason));
   }
-  return {};
+  return add_losses(*files_, listing.data_dir, losses_);
 }
 
 Status SourceDirectories::lock(const std::string& data_dir) {
@@ -95,34 +117,6 @@ Status SourceDirectories::lock(const std::string& data_dir) {
     return make_error(ErrorCode::kLocked, "the source is in use; stop its broker first")
         .at(data_dir);
   locks_.push_back(*file);
-  return {};
-}
-
-Status SourceDirectories::read_topics(Findings& findings) {
-  std::string metadata_dir;
-  for (const std::string& data_dir : data_dirs_) {
-    ONCELOG_TRY_ASSIGN(auto cluster, read_cluster_metadata(*files_, data_dir));
-    if (!cluster || (cluster_ && cluster_->log_end >= cluster->log_end)) continue;
-    cluster_ = std::move(cluster);
-    metadata_dir = data_dir;
-  }
-  for (const std::string& data_dir : data_dirs_) {
-    ONCELOG_TRY_ASSIGN(const TopicCatalog catalog,
-                       read_topic_catalog(*files_, data_dir, metadata_dir));
-    for (const CatalogNote& note : catalog.notes) {
-      // With several directories, a deleted topic's partitions could mix with its successor's.
-      const bool is_ambiguous = note.event == "topic_id_mismatch" && data_dirs_.size() > 1;
-      (is_ambiguous ? findings.refusals : findings.notes)
-          .push_back(text("{}/{}: {}", data_dir, note.about, note.message));
-    }
-    for (const auto& [name, entry] : catalog.topics) {
-      TopicEntry& known = topics_.try_emplace(name, entry).first->second;
-      const std::int32_t partitions = std::max(known.partitions, entry.partitions);
-      if (known.adopted && !entry.adopted) known = entry;
-      known.partitions = partitions;
-    }
-  }
-  std::erase_if(topics_, [](const auto& topic) { return topic.second.deleting; });
   return {};
 }
 
@@ -143,28 +137,27 @@ Result<Replica> SourceDirectories::load(const std::string& data_dir,
   for (const LeaderEpochInfo& epoch : log.leader_epochs()) {
     if (epoch.start_offset < out.log.log_end) out.last_epoch = epoch.epoch;
   }
-  if (!cluster_ || !cluster_->topics.contains(name.topic)) return out;
-  const auto& partitions = cluster_->topics.at(name.topic).partitions;
-  if (const auto found = partitions.find(name.partition); found != partitions.end()) {
-    const std::string node = read_meta_property(*files_, data_dir, "node.id");
-    const std::vector<std::int32_t>& isr = found->second.isr;
-    out.in_sync = isr.empty() || std::ranges::any_of(isr, [&](std::int32_t id) {
-                    return std::to_string(id) == node;
-                  });
-  }
+  ONCELOG_TRY_ASSIGN(out.topic_id, read_partition_topic_id(*files_, path));
+  ONCELOG_TRY(add_losses(*files_, path, out.losses));
+  if (!topics_.cluster || !topics_.cluster->topics.contains(name.topic)) return out;
+  const auto& partitions = topics_.cluster->topics.at(name.topic).partitions;
+  if (const auto found = partitions.find(name.partition); found != partitions.end())
+    set_sync_state(out, found->second, node_of(*files_, data_dir));
   return out;
 }
 
 Result<std::optional<Replica>> SourceDirectories::best_replica(const TopicPartition& name) const {
   std::optional<Replica> best;
   std::set<std::string> nodes;
+  std::set<TopicId> ids;
   bool any_in_sync = false;
+  bool any_has_log_end = false;
   for (const std::string& data_dir : data_dirs_) {
-    const auto stat = files_->stat(text("{}/{}", data_dir, to_string(name)));
+    const std::string path = text("{}/{}", data_dir, to_string(name));
+    const auto stat = files_->stat(path);
     if (!stat.ok() && stat.error().code == ErrorCode::kNotFound) continue;
-    const std::string node = read_meta_property(*files_, data_dir, "node.id") +
-                             read_meta_property(*files_, data_dir, "broker.id");
-    if (!nodes.insert(node).second) {
+    if (topics_.excluded.contains(path)) continue;
+    if (!nodes.insert(node_of(*files_, data_dir)).second) {
       return make_error(
                  ErrorCode::kInvalidArgument,
                  text("{} is in two directories with the same node id, so they are not replicas",
@@ -172,12 +165,22 @@ Result<std::optional<Replica>> SourceDirectories::best_replica(const TopicPartit
           .at(data_dir);
     }
     ONCELOG_TRY_ASSIGN(Replica replica, load(data_dir, name));
+    if (replica.topic_id != kNoTopicId && ids.insert(replica.topic_id).second && ids.size() > 1) {
+      return make_error(ErrorCode::kInvalidArgument,
+                        text("the directories of {} have different topic ids, so one belongs to a "
+                             "deleted topic; add the directory with the metadata log",
+                             to_string(name)))
+          .at(path);
+    }
     any_in_sync = any_in_sync || replica.in_sync;
+    any_has_log_end = any_has_log_end || replica.has_log_end;
     if (!best || std::tie(replica.last_epoch, replica.log.log_end) >
                      std::tie(best->last_epoch, best->log.log_end))
       best = std::move(replica);
   }
-  if (best) best->in_sync = any_in_sync;
+  if (!best) return best;
+  best->in_sync = any_in_sync;
+  best->has_log_end = any_has_log_end;
   return best;
 }
 

@@ -42,6 +42,7 @@ Result<RecordStatistics> statistics_of(const SegmentBatch& batch, Offset log_sta
     out.largest_bytes = std::max(out.largest_bytes, bytes + std::int64_t{kBatchHeaderBytes});
     out.key_and_headers_bytes_max =
         std::max(out.key_and_headers_bytes_max, bytes - field_bytes(record->value));
+    out.headers_max = std::max<std::int64_t>(out.headers_max, std::ssize(record->headers));
     if (!record->key) ++out.keyless;
     if (record->timestamp == 0) ++out.zero_timestamps;
     if (record->timestamp != kNoTimestamp) out.oldest = std::min(out.oldest, record->timestamp);
@@ -50,8 +51,6 @@ Result<RecordStatistics> statistics_of(const SegmentBatch& batch, Offset log_sta
   if (out.records == 0) return out;
   out.stored_bytes = batch.header.size_bytes();
   out.codec = static_cast<Codec>(batch.header.codec_bits());
-  out.largest_stored_bytes =
-      out.codec == Codec::kNone ? out.largest_bytes : std::min(out.largest_bytes, out.stored_bytes);
   return out;
 }
 
@@ -139,7 +138,7 @@ void RecordStatistics::add(const RecordStatistics& other) {
   bytes += other.bytes;
   stored_bytes += other.stored_bytes;
   largest_bytes = std::max(largest_bytes, other.largest_bytes);
-  largest_stored_bytes = std::max(largest_stored_bytes, other.largest_stored_bytes);
+  headers_max = std::max(headers_max, other.headers_max);
   key_and_headers_bytes_max = std::max(key_and_headers_bytes_max, other.key_and_headers_bytes_max);
   keyless += other.keyless;
   zero_timestamps += other.zero_timestamps;

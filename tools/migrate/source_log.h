@@ -23,8 +23,8 @@ struct RecordStatistics {
   std::int64_t bytes = 0;          ///< sum of `record_bytes`
   std::int64_t stored_bytes = 0;   ///< of their batches
   std::int64_t largest_bytes = 0;  ///< the largest record as a batch of its own, uncompressed
-  std::int64_t largest_stored_bytes = 0;  ///< the same, but at most the size of its source batch
   std::int64_t key_and_headers_bytes_max = 0;
+  std::int64_t headers_max = 0;  ///< of one record
   std::int64_t keyless = 0;
   std::int64_t zero_timestamps = 0;
   TimestampMs oldest = INT64_MAX;

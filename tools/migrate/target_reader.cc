@@ -12,6 +12,11 @@ namespace {
 // Applies to values and to overhead separately. One queue fills while another is being visited.
 constexpr std::int64_t kPrefetchBytes = 16 << 20;
 
+bool has_queue_backoff_property() {
+  constexpr int kVersion22 = 0x02020000;
+  return rd().rd_kafka_version() >= kVersion22;
+}
+
 struct RangeRead {
   const Client& client;
   const TargetReader::Visitor& visit;
@@ -38,11 +43,11 @@ struct RangeRead {
 }  // namespace
 
 Result<TargetReader> TargetReader::open(const Connection& connection,
-                                        std::int64_t record_overhead_bytes) {
+                                        std::int64_t record_overhead_bytes, bool read_committed) {
   // librdkafka decompresses a whole response at once. A broker always returns the first batch, so
   // a tiny fetch size limits a response to about one batch, however well the records compress.
-  const Properties defaults{
-      {"isolation.level", "read_committed"},
+  Properties defaults{
+      {"isolation.level", read_committed ? "read_committed" : "read_uncommitted"},
       {"enable.partition.eof", "true"},
       {"enable.auto.offset.store", "false"},
       {"auto.commit.enable", "false"},
@@ -54,6 +59,8 @@ Result<TargetReader> TargetReader::open(const Connection& connection,
       {"fetch.error.backoff.ms", "50"},
       {"queued.max.messages.kbytes", std::to_string(kPrefetchBytes >> 10)},
       {"queued.min.messages", std::to_string(kPrefetchBytes / record_overhead_bytes + 1)}};
+  // By default, a full queue pauses the partition for a second.
+  if (has_queue_backoff_property()) defaults["fetch.queue.backoff.ms"] = "5";
   Connection reading = connection;
   reading.properties.erase("message.max.bytes");  // meant for the producer
   ONCELOG_TRY_ASSIGN(Client client, Client::open(RD_KAFKA_CONSUMER, reading, defaults));
@@ -94,9 +101,8 @@ Status TargetReader::read(const TopicPartition& name, Range range, const Visitor
           text("timed out at offset {}; the leader is unavailable or a transaction is open",
                state.remaining.begin);
       state.status = client_.check(state.action, RD_KAFKA_RESP_ERR__TIMED_OUT, reason.c_str());
-    } else {
-      // Once its queue was full, librdkafka 2.0 pauses for a second unless another request wakes
-      // it.
+    } else if (!has_queue_backoff_property()) {
+      // Another request ends the pause that follows a full queue.
       state.status = range_of(name).status();
     }
   }

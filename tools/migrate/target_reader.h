@@ -14,14 +14,15 @@ namespace oncelog::tools::migrate {
 class TargetReader {
  public:
   /// `record_overhead_bytes` is the memory that a record can need in addition to its value.
-  static Result<TargetReader> open(const Connection& connection,
-                                   std::int64_t record_overhead_bytes);
+  /// Without `read_committed`, aborted and undecided records are visible too.
+  static Result<TargetReader> open(const Connection& connection, std::int64_t record_overhead_bytes,
+                                   bool read_committed);
 
   struct Range {
     Offset begin = 0;
     Offset end = 0;
   };
-  /// From the log start offset to the last stable offset.
+  /// From the log start offset to the last stable offset, or else the high watermark.
   Result<Range> range_of(const TopicPartition& name) const;
 
   using Visitor = std::function<Status(const rd_kafka_message_t&)>;

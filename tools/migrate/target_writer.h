@@ -1,6 +1,10 @@
-// The transactional producer of a migration.
+// Writes the records of a migration, and stores its progress.
 //
-// INVARIANTS  Every transaction includes the progress of each partition that it wrote to.
+// A commit marker has the current time, and Kafka's search by time does not skip markers. The
+// writer therefore commits between partitions, and within one only if it must.
+//
+// INVARIANTS  Every transaction includes the progress of each partition that it wrote to. Without
+// transactions, the stored progress covers only delivered records.
 // THREADS  one thread. After an error, discard the writer and all progress that was given to it.
 #pragma once
 
@@ -9,12 +13,16 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "oncelog/record_batch.h"
 
-#include "tools/migrate/client.h"
+#include "tools/migrate/compression_choice.h"
 #include "tools/migrate/partition_progress.h"
+#include "tools/migrate/send_window.h"
+#include "tools/migrate/target_groups.h"
+#include "tools/migrate/target_producer.h"
 
 namespace oncelog::tools::migrate {
 
@@ -24,30 +32,35 @@ inline TimestampMs sendable_timestamp(TimestampMs timestamp) {
 }
 
 struct WriterOptions {
-  std::string id;  ///< the transactional id and the group that stores the progress
-  std::int64_t batch_bytes = 0;
-  std::int64_t transaction_bytes = 0;
+  ProducerOptions producer;
+  std::string group;  ///< stores the progress
+  std::optional<std::int64_t> transaction_bytes;
+  std::int64_t offsets_batch_bytes = 0;  ///< the limit of __consumer_offsets
+  std::int64_t window_bytes_max = SendWindow::kBytesMax;
 };
 
 class TargetWriter {
  public:
-  /// Fences earlier runs and waits until their last transaction has ended.
+  /// Fences earlier runs as `open_producer` does. `groups` must outlive the writer.
   static Result<std::unique_ptr<TargetWriter>> open(const Connection& connection,
-                                                    const WriterOptions& options);
-  TargetWriter(Client client, WriterOptions options);
+                                                    const WriterOptions& options,
+                                                    TargetGroups& groups);
+  TargetWriter(TargetProducer producer, WriterOptions options, TargetGroups& groups);
   TargetWriter(const TargetWriter&) = delete;
   TargetWriter& operator=(const TargetWriter&) = delete;
   /// Tries to abort an open transaction.
   ~TargetWriter();
 
   /// Adds `progress` to the transaction, and directs `send` to this partition. `progress` is
-  /// updated as records are sent and must outlive the writer.
-  Status select(const TopicPartition& name, PartitionProgress& progress);
-  /// Commits when the transaction is large or old enough. A topic keeps its first record's `codec`.
-  Status send(const RecordView& record, const std::string& codec);
+  /// updated as records are sent and must outlive the writer. If the partition `has_markers`
+  /// already, more of them do no harm and it is committed often.
+  Status select(const TopicPartition& name, PartitionProgress& progress, bool has_markers = false);
+  /// Commits when that is due. A topic keeps its first record's `compression`.
+  Status send(const RecordView& record, Compression compression);
   Status commit();
 
  private:
+  using SteadyClock = std::chrono::steady_clock;
   struct Deliveries {
     std::deque<std::int64_t> costs;  // of records in flight
     std::int64_t memory_bytes = 0;
@@ -60,22 +73,32 @@ class TargetWriter {
     PartitionProgress* progress = nullptr;
     rd_kafka_topic_t* topic = nullptr;
     Deliveries* deliveries = nullptr;
+    bool commits_often = false;
   };
 
   static void on_delivery(rd_kafka_t* handle, const rd_kafka_message_t* message, void* opaque);
-  Result<rd_kafka_topic_t*> topic_handle(const std::string& name, const std::string& codec);
+  Result<rd_kafka_topic_t*> topic_handle(const std::string& name, Compression compression);
   Status begin();
   Status produce(const RecordView& record);
   Status check_deliveries() const;
+  /// Waits until at most `bytes` are in flight, as long as deliveries continue.
+  Status await_deliveries(std::int64_t bytes);
+  bool is_transactional() const { return transaction_timeout_.count() > 0; }
+  bool is_large_or_old() const;
+  Status commit_transaction(const GroupOffsets& progress);
 
   WriterOptions options_;
+  TargetGroups& groups_;
+  std::chrono::milliseconds transaction_timeout_;
+  SendWindow window_;
   Deliveries deliveries_;
   std::deque<Lane> lanes_;  // the transaction's partitions; the last one is selected
   Client client_;
   std::map<std::string, Owned<rd_kafka_topic_t>> topics_;
-  bool in_transaction_ = false;
+  bool in_transaction_ = false;  // without transactions: there is progress to store
+  bool is_committing_ = false;   // the outcome is open, so the transaction cannot be aborted
   std::int64_t transaction_bytes_ = 0;
-  std::chrono::steady_clock::time_point commit_due_;
+  SteadyClock::time_point began_;
 };
 
 }  // namespace oncelog::tools::migrate

@@ -2,6 +2,7 @@
 #include "tools/migrate/topic_rules.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "tools/common/text.h"
 #include "tools/common/times.h"
@@ -37,9 +38,12 @@ Properties topic_defaults_of(const Properties& broker) {
   if (broker.contains("message.max.bytes"))
     out["max.message.bytes"] = broker.at("message.max.bytes");
   if (broker.contains("compression.type")) out["compression.type"] = broker.at("compression.type");
-  const std::int64_t minutes = integer_of(broker, "log.retention.minutes",
-                                          60 * integer_of(broker, "log.retention.hours", 168));
-  out["retention.ms"] = std::to_string(integer_of(broker, "log.retention.ms", minutes * kMinuteMs));
+  for (const auto& [name, unit_ms] : {std::pair{"log.retention.hours", kHourMs},
+                                      {"log.retention.minutes", kMinuteMs},
+                                      {"log.retention.ms", 1}}) {
+    if (!value_of(broker, name).empty())
+      out["retention.ms"] = std::to_string(integer_of(broker, name, -1) * unit_ms);
+  }
   return out;
 }
 
@@ -48,24 +52,23 @@ std::int64_t batch_limit_of(const Properties& config) {
                   integer_of(config, "segment.bytes", INT32_MAX));
 }
 
+std::int64_t safe_batch_bytes_of(const Properties& config) {
+  return std::max<std::int64_t>(batch_limit_of(config) * 15 / 16 - 128, 1);
+}
+
 std::vector<std::string> violated_limits(const Properties& config, const RecordStatistics& records,
                                          TimestampMs now) {
   std::vector<std::string> out;
   const auto report = [&](const char* name, const std::string& effect) {
     out.push_back(text("{}={} would {}", name, value_of(config, name), effect));
   };
-  const bool expands = value_of(config, "compression.type") == "uncompressed";
-  const std::int64_t largest = expands ? records.largest_bytes : records.largest_stored_bytes;
-  for (const char* const name : {"max.message.bytes", "segment.bytes"}) {
-    if (largest > integer_of(config, name, INT64_MAX))
-      report(name, text("reject a record that needs {} bytes", largest));
-  }
   if (records.keyless > 0 && has_cleanup_policy(config, "compact"))
     report("cleanup.policy",
            text("reject {} without a key", count_text(records.keyless, "record")));
   if (expires_by(config, records, now))
     report("retention.ms",
            text("delete records, the oldest of which is from {}", utc_text(records.oldest)));
+  const bool expands = value_of(config, "compression.type") == "uncompressed";
   const std::int64_t bytes =
       expands ? records.bytes : std::min(records.bytes, records.stored_bytes);
   if (exceeds_retention_bytes(config, bytes))
@@ -93,7 +96,13 @@ Properties overrides_during_copy(const Properties& config, const RecordStatistic
     out["min.compaction.lag.ms"] = std::to_string(INT64_MAX);
     out["max.compaction.lag.ms"] = std::to_string(INT64_MAX);
   }
-  if (expires_by(config, records, now + 72 * kHourMs)) out["retention.ms"] = "-1";
+  const TimestampMs latest_end = now + 72 * kHourMs;
+  if (expires_by(config, records, latest_end)) out["retention.ms"] = "-1";
+  for (const char* const name :
+       {"message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"}) {
+    if (records.oldest < latest_end - integer_of(config, name, INT64_MAX))
+      out[name] = std::to_string(INT64_MAX);
+  }
   // Batches that interrupted runs leave behind count towards any size limit.
   if (exceeds_retention_bytes(config, INT64_MAX)) out["retention.bytes"] = "-1";
   return out;

@@ -105,6 +105,19 @@ TEST_F(MigrationSource, IgnoresDeletedAndUndecidedGroupOffsets) {
   EXPECT_EQ(read_text_file(at("out/group-offsets.csv")).value(), "\"kept\",t,0,1\n");
 }
 
+TEST_F(MigrationSource, LeavesOutAGroupThatCannotBeSetOnlyOnRequest) {
+  append(0, testing::make_batch({.count = 5}));
+  store_offset({.base_offset = 0}, "", 1);
+  store_offset({.base_offset = 1}, "two\nlines", 2);
+  store_offset({.base_offset = 2}, "kept", 3);
+
+  expect_failure("migrate @data --to-files @out --dry-run --skip-group ''", 2, "two\\nlines");
+  expect_failure("migrate @data --to-files @out --dry-run --skip-group 'two*'", 2, "group \"\"");
+  run("migrate @data --to-files @out --skip-group '' --skip-group 'two*'");
+
+  EXPECT_EQ(read_text_file(at("out/group-offsets.csv")).value(), "\"kept\",t,0,3\n");
+}
+
 TEST_F(MigrationSource, ReadsAJournalWithoutModifyingTheSource) {
   crash_with_journal();
   const auto before = contents("data");

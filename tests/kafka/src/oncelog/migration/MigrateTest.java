@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Collectors;
 import oncelog.support.Clients;
 import oncelog.support.Kafka;
@@ -19,6 +20,7 @@ import oncelog.support.Serve;
 import oncelog.support.Wait;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -32,6 +34,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Record fidelity, refusals and repeated runs of {@code migrate --to}. */
 class MigrateTest {
@@ -123,10 +127,10 @@ class MigrateTest {
       member.subscribe(List.of("gaps"));
       Wait.until("an assignment",
           () -> member.poll(Duration.ofMillis(50)).isEmpty() && !member.assignment().isEmpty());
-      expectRefusal(migrate(arguments), "group at3 has active members");
+      expectRefusal(migrate(arguments, "--dry-run"), "group \"at3\" has active members");
     }
 
-    assertEquals(0, migrate(arguments).ok().json().get("copiedRecords").asInt());
+    assertTrue(migrate(arguments).ok().err().contains("search by time"));
 
     for (var entry : expected.entrySet()) {
       assertEquals(Map.of(partition, new OffsetAndMetadata(entry.getValue(), "note")),
@@ -141,8 +145,40 @@ class MigrateTest {
   }
 
   @Test
+  void aLaterRunDoesNotClaimGroupsThatAnEarlierOneLeftOut() throws Exception {
+    append("skipped", 0, Sources.records("a"));
+    Serve source = new Serve(BOX, BOX.path("skipped")).start();
+    source.clients().commitOffset("late", new TopicPartition("skipped", 0), 1);
+    source.clients().close();
+    source.stop();
+
+    assertFalse(migrate("skipped", "--skip-group=l*", "--json").ok().json().get("complete")
+        .asBoolean());
+
+    expectRefusal(migrate("skipped"), "group offsets differ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"timed, --timeout=60, 101", "unmarked, --no-transactions, 100"})
+  void aSearchByTimeFindsTheSameRecord(String topic, String option, long end) throws Exception {
+    long first = System.currentTimeMillis() - 1_000_000;
+    for (int index = 0; index < 100; index++) {
+      append(topic, index, new SimpleRecord(first + 1000 * index, new byte[10_000]));
+    }
+
+    assertFalse(migrate(topic, option).ok().err().contains("by time"));
+
+    var partition = new TopicPartition(topic, 0);
+    var search = Map.of(partition, OffsetSpec.forTimestamp(first + 90_000));
+    assertEquals(90, cluster.admin().listOffsets(search).partitionResult(partition).get().offset());
+    Wait.until("the last marker", () -> cluster.highWatermark(partition) == end);
+  }
+
+  @Test
   void refusesLimitsBeforeCreatingAnything() throws Exception {
-    append("limits", 0, new SimpleRecord(0, new byte[2000]), new SimpleRecord(-1, new byte[1]));
+    byte[] incompressible = new byte[2000];
+    new Random(1).nextBytes(incompressible);
+    append("limits", 0, new SimpleRecord(0, incompressible), new SimpleRecord(-1, new byte[1]));
 
     expectRefusal(migrate("limits", "--topic-config=retention.ms=", "--replication-factor=2",
             "--topic-config=max.message.bytes=1000"),
@@ -214,6 +250,29 @@ class MigrateTest {
     assertEquals(List.of("a", "b"), cluster.values("spread"));
     assertEquals(List.of("both", "leader only"), cluster.values("mirrored"));
     assertEquals(Map.of(new TopicPartition("spread", 0), 1L), cluster.groupOffsets("survivor"));
+  }
+
+  @Test
+  @Tag("long")
+  void refusesAStaleReplicaOfAStoppedClusterWhoseIsrIsEmpty() throws Exception {
+    Kafka controller = new Kafka(BOX, BOX.path("elr1"), "broker.session.timeout.ms=20000");
+    Kafka stale = controller.addBroker(2, BOX.path("elr2"));
+    Kafka leader = controller.addBroker(3, BOX.path("elr3"));
+    Kafka.startAll(controller, stale, leader);
+    controller.clients().createTopic(new NewTopic("eligible", Map.of(0, List.of(3, 2))));
+    stale.stop();
+    controller.clients().produce("eligible", "leader only");
+    leader.stop();
+    var partition = controller.clients().admin().describeTopics(List.of("eligible"));
+    assertEquals(List.of(), partition.allTopicNames().get().get("eligible").partitions().get(0)
+        .isr());
+    controller.clients().close();
+    controller.stop();
+
+    expectRefusal(migrate("elr1", "elr2"), "eligible-0 was not an in-sync replica");
+
+    assertTrue(migrate("elr1", "elr3").ok().out().contains("complete and verified"));
+    assertEquals(List.of("leader only"), cluster.values("eligible"));
   }
 
   @Test
