@@ -9,7 +9,7 @@ int main() {
   auto store = oncelog::Store::open(
       {.data_dirs = {"data"}, .commit = oncelog::CommitStrategy::kSharedJournal});
   if (!store.ok()) return 2;
-  auto log = (*store)->open_log({.topic = "orders", .partition = 0}, oncelog::LogOptions{});
+  auto log = (*store)->open_log({.topic = "orders", .partition = 0});
   if (!log.ok()) return 1;
 
   oncelog::RecordBatchBuilder batch({.producer = {.id = 4000, .epoch = 3}, .base_sequence = 0});

@@ -10,7 +10,7 @@ int main() {
   auto store = oncelog::Store::open({.data_dirs = {"data"}});
   if (!store.ok()) return 2;
   for (const char* topic : {"orders", "invoices"}) {
-    if (!(*store)->open_log({.topic = topic}, oncelog::LogOptions{}).ok()) return 1;
+    if (!(*store)->open_log({.topic = topic}).ok()) return 1;
   }
   auto offsets = oncelog::OffsetStore::open(*store);
   auto coordinator = oncelog::TransactionCoordinator::open(*store);

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "oncelog/compaction.h"
+#include "oncelog/inspect.h"
 
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
@@ -71,6 +72,12 @@ Result<LogOptions> configured_compaction(const PartitionPlace& place,
   ONCELOG_TRY_ASSIGN(const TopicCatalog catalog,
                      read_topic_catalog(io->files(), place.root, metadata_dir));
   const auto topic = catalog.topics.find(place.name.topic);
+  if (topic == catalog.topics.end() || topic->second.adopted) {
+    ONCELOG_TRY_ASSIGN(
+        const std::optional<LogOptions> stored,
+        read_stored_options(io->files(), text("{}/{}", place.root, to_string(place.name))));
+    if (stored) return *stored;
+  }
   if (topic == catalog.topics.end()) return options;
   options.cleanup_compact = topic->second.adopted || topic->first == "__transaction_state" ||
                             topic->first == "__consumer_offsets";
@@ -156,8 +163,9 @@ void add_compact(Cli& cli) {
       cli.add("compact",
               "Compact a partition, keeping the latest record per key.\n"
               "Refuses to delete records without a key, or to compact a topic known to have\n"
-              "cleanup.policy=delete. Defaults come from the topic's configuration, or else are\n"
-              "Kafka's. Corrupt data, and everything from the last stable offset on, is kept.\n"
+              "cleanup.policy=delete. Defaults come from the topic's configuration or the log's\n"
+              "stored settings, or else are Kafka's. Corrupt data, and everything from the last\n"
+              "stable offset on, is kept.\n"
               "Locks the data directory, so the broker must be stopped.",
               "oncelog compact /var/lib/kafka/data/__consumer_offsets-7");
   command.path("DIR", arguments->directory, "partition directory")

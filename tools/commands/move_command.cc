@@ -120,8 +120,9 @@ Result<Moved> move(const MoveArguments& arguments, bool is_preview) {
   const bool is_final = is_preview == arguments.dry_run;
   ONCELOG_TRY_ASSIGN(const auto store, open_store({place.root, to}, io, is_final));
   const Status exists = require_not_deleted(*store, place, from);
-  const auto log =
-      exists.ok() ? open_for_maintenance(*store, io->files(), place, {}) : exists.error();
+  const auto log = exists.ok() ? open_for_maintenance(*store, io->files(), place,
+                                                      settings_of(*store, place.name))
+                               : exists.error();
   if (is_final && log.ok()) warn_of_truncation(**log);
   const Result<std::int64_t> bytes =
       log.ok() ? move_partition(*store, io->files(), **log, to, is_preview) : log.error();

@@ -29,8 +29,7 @@ struct RecoverArguments : WriteFlags {
   bool accept_loss = false;
 };
 
-LogOptions log_options(const RecoverArguments& options) {
-  LogOptions out;
+LogOptions log_options(const RecoverArguments& options, LogOptions out) {
   if (options.on_damage == "cut") out.on_damage = OnDamage::kCut;
   if (options.on_damage == "read_only") out.on_damage = OnDamage::kReadOnly;
   if (options.on_holed_tail == "fail") out.on_holed_tail = OnHoledTail::kFail;
@@ -66,7 +65,8 @@ Result<Json> recover_one(Store& store, FileSystem& files, const std::string& dir
                          const RecoverArguments& options) {
   ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
   ONCELOG_TRY_ASSIGN(const auto log,
-                     open_for_maintenance(store, files, place, log_options(options)));
+                     open_for_maintenance(store, files, place,
+                                          log_options(options, settings_of(store, place.name))));
   ONCELOG_TRY_ASSIGN(auto steps, steps_after_recovery(*log, files, place.root));
   ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
                      options.accept_loss ? accept_recorded_losses(files, log->directory())

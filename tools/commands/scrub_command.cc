@@ -135,7 +135,7 @@ class ScrubRun {
       return pace_(bytes);
     };
     return in_store_of(path, [&](Store& store, const TopicPartition& name) -> Result<ScrubReport> {
-      LogOptions options;
+      LogOptions options = settings_of(store, name);
       options.on_damage = OnDamage::kReadOnly;  // to look at all of it
       ONCELOG_TRY_ASSIGN(const auto log,
                          open_for_maintenance(store, files_, {listing_.data_dir, name}, options));

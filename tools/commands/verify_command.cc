@@ -4,10 +4,12 @@
 #include <cstdio>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "oncelog/inspect.h"
 #include "oncelog/partition_files.h"
 #include "oncelog/recorded_loss.h"
 #include "oncelog/verify.h"
@@ -146,6 +148,22 @@ class Verification {
     raise(fail(meta.error()));
   }
 
+  static Result<VerifyReport> verify_with_settings(FileSystem& files, const std::string& path,
+                                                   VerifyOptions how) {
+    const Result<std::optional<LogOptions>> stored = read_stored_options(files, path);
+    if (const std::optional<LogOptions> log = stored.ok() ? *stored : std::nullopt) {
+      how.index_interval_bytes = log->index_interval_bytes;
+      how.segment_index_bytes = log->segment_index_bytes;
+    }
+    ONCELOG_TRY_ASSIGN(VerifyReport report, verify_partition(files, path, how));
+    if (stored.ok()) return report;
+    const Error& error = stored.error();
+    if (error.code != ErrorCode::kDamaged) return error;
+    report.findings.push_back({error.path.substr(error.path.rfind('/') + 1), error.position,
+                               kNoOffset, Severity::kError, error.message});
+    return report;
+  }
+
   /// Workers verify; this thread prints their reports in the order of `targets_`.
   void verify_targets(FileSystem& files) {
     constexpr std::size_t kDescriptorsPerJob = 300;
@@ -163,7 +181,7 @@ class Verification {
       for (std::size_t i = next++; i < targets_.size(); i = next++) {
         const std::string& path = targets_[i].path;
         promises[i].set_value(targets_[i].is_file ? verify_file(files, path, how)
-                                                  : verify_partition(files, path, how));
+                                                  : verify_with_settings(files, path, how));
       }
     };
     std::vector<std::jthread> workers(std::clamp<std::size_t>(

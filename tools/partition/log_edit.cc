@@ -14,7 +14,8 @@ Status edit_once(const LogEdit& edit, const PartitionPlace& place, const std::sh
                  OverlayFileSystem* preview, const std::function<Status(const EditedLog&)>& work) {
   const bool is_final = edit.dry_run || preview == nullptr;
   ONCELOG_TRY_ASSIGN(const auto store, open_store({place.root}, io, is_final));
-  const auto log = open_for_maintenance(*store, io->files(), place, edit.options);
+  const auto log = open_for_maintenance(
+      *store, io->files(), place, edit.options ? *edit.options : settings_of(*store, place.name));
   if (is_final && log.ok()) {
     warn_of_truncation(**log);
     warn_of_losses(io->files(), **log);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "oncelog/log.h"
@@ -28,7 +29,7 @@ struct WriteFlags {
 
 struct LogEdit {
   std::string directory;
-  LogOptions options = {};
+  std::optional<LogOptions> options = {};  ///< empty: the stored settings
   bool dry_run = false;
   /// Preview before a real run too, so that an edit which is refused changes no byte.
   bool previews_first = true;

@@ -99,6 +99,14 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
   return store;
 }
 
+LogOptions settings_of(Store& store, const TopicPartition& name) {
+  const Result<LogOptions> stored = store.stored_options(name);
+  if (stored.ok()) return *stored;
+  if (stored.error().code == ErrorCode::kDamaged)
+    print_error(text("{}; using the default settings", to_string(stored.error())));
+  return {};  // after another error, opening the log fails too
+}
+
 Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& files,
                                                   const PartitionPlace& place, LogOptions options) {
   const std::string directory = text("{}/{}", place.root, to_string(place.name));

@@ -45,8 +45,10 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
                                           std::shared_ptr<Io> io, bool prints_notes = true);
 Result<std::shared_ptr<Store>> open_store(const std::string& root);
 
+/// The log's stored settings, or the defaults. Warns on stderr if they cannot be read.
+LogOptions settings_of(Store& store, const TopicPartition& name);
 /// Opens a log with its checkpointed high watermark, if any, and without retention or producer
-/// expiry, whose settings only the broker knows.
+/// expiry, which no command applies unasked.
 Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& files,
                                                   const PartitionPlace& place, LogOptions options);
 /// Warns on stderr if opening the log truncated an incomplete write.

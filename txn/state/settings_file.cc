@@ -23,7 +23,7 @@ std::string checksum_line(std::string_view body) {
 Error corrupt_settings(const std::string& cause) {
   return make_error(ErrorCode::kDamaged,
                     "the stored log settings are invalid (" + cause +
-                        "); open the log with explicit settings to replace them");
+                        "); remove the file, and open the log with explicit settings");
 }
 
 Result<LogOptions> decode_settings(std::string_view text, const std::string& path) {

@@ -28,3 +28,11 @@ oncelog_add_tests(oncelog_store_flush_tests unit
   io_path_test.cc
   store_calls_test.cc)
 target_link_libraries(oncelog_store_flush_tests PRIVATE oncelog_test_support oncelog_sim)
+
+# What an embedder gets without asking: stored settings, freed space, waits and read-only access.
+oncelog_add_tests(oncelog_embedding_tests unit
+  long_poll_test.cc
+  read_only_store_test.cc
+  small_store_test.cc
+  stored_settings_test.cc)
+target_link_libraries(oncelog_embedding_tests PRIVATE oncelog_test_support oncelog_sim)

@@ -16,6 +16,7 @@ constexpr std::array kFaults{
     PlantedFault{"rename-unsynced", "no directory fsync after a rename"},
     PlantedFault{"snapshot-unsynced", "snapshots are renamed before their data is synced"},
     PlantedFault{"cleaned-unsynced", "compacted segments replace others before they are synced"},
+    PlantedFault{"settings-unsynced", "a log's settings are not synced", false, Workloads::kStore},
     PlantedFault{"ack-before-fsync", "durable appends are acknowledged before they are synced",
                  true},
     PlantedFault{"length-only", "a batch is accepted without a CRC check", true},
@@ -83,6 +84,7 @@ WrapIo wrapper_of(std::string_view fault) {
   if (fault == "lying-fsync") return lying_about("*.log");
   if (fault == "cleaned-unsynced") return lying_about("*.cleaned");
   if (fault == "snapshot-unsynced") return lying_about("oncelog.tmp.*.snapshot.part");
+  if (fault == "settings-unsynced") return lying_about("*oncelog.settings*");
   if (fault == "create-unsynced") return forgetting(ForgottenSync::kSyncAfterCreate);
   if (fault == "rename-unsynced") return forgetting(ForgottenSync::kSyncAfterRename);
   return nullptr;

@@ -35,6 +35,7 @@ std::vector<std::string> files_under(const SimDisk& disk, const std::string& pre
 Incarnation copy_of(const StoreWorld& world, Incarnation log) {
   log.sync();
   log.directory.clear();
+  log.settings.clear();  // a restored log is opened with the options of its name
   // A record that was not stored yet can be missing, even if its transaction commits later.
   for (ModelRecord& record : log.records) {
     if (record.acknowledged || record.transaction == kNoTransaction) continue;

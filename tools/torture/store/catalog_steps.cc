@@ -16,14 +16,15 @@ std::string draw_topic_id(sim::Random& random) {
 }
 
 /// If the log must exist, a call that creates it has lost it.
-void allow_creation(NameModel& name, const std::string& topic_id) {
+void allow_creation(StoreWorld& world, std::size_t log, const std::string& topic_id) {
+  NameModel& name = world.known.names[log];
   if (!name.may_be_absent) return;
-  name.candidates.emplace_back();
+  name.candidates.emplace_back().store_settings(world.known.options[log], true);
   if (!topic_id.empty()) name.candidates.back().topic_id = topic_id;
 }
 
 void open_or_create(StoreWorld& world, std::size_t log) {
-  allow_creation(world.known.names[log], "");
+  allow_creation(world, log, "");
   const auto opened =
       world.session.backend.store->open_log(name_of_log(log), world.known.options[log]);
   if (world.succeeded("Store::open_log", opened.status())) adopt_log(world, log, *opened);
@@ -34,7 +35,7 @@ void create_in_bulk(StoreWorld& world, const std::vector<std::size_t>& logs, sim
   for (const std::size_t log : logs) {
     wanted.push_back({name_of_log(log), world.known.options[log],
                       random.percent(60) ? draw_topic_id(random) : ""});
-    allow_creation(world.known.names[log], wanted.back().topic_id);
+    allow_creation(world, log, wanted.back().topic_id);
   }
   const std::vector<OpenOutcome> outcomes = world.session.backend.store->create_logs(wanted);
   for (std::size_t i = 0; i < logs.size(); ++i) {
@@ -78,6 +79,7 @@ void adopt_log(StoreWorld& world, std::size_t log, const std::shared_ptr<Log>& h
               ".." + std::to_string(observed->end));
   world.report.tally.acknowledged_checked += observed->records.size();
   if (!world.is_disturbed()) world.incarnation(log).directory = observed->directory;
+  world.incarnation(log).store_settings(world.known.options[log], !world.is_disturbed());
   world.session.logs[log] = handle;
 }
 

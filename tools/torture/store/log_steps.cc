@@ -171,8 +171,10 @@ void set_log_options(StoreWorld& world, std::size_t log, sim::Random& random) {
   world.trace("  " + to_string(name_of_log(log)) +
               (options.durability == Durability::kDurable ? " durable" : " written") +
               ", unsynced_bytes_max " + std::to_string(options.unsynced_bytes_max));
-  if (world.succeeded("Log::set_options", world.session.logs[log]->set_options(options)))
-    world.known.options[log] = options;
+  world.incarnation(log).store_settings(options, false);
+  if (!world.succeeded("Log::set_options", world.session.logs[log]->set_options(options))) return;
+  world.known.options[log] = options;
+  world.incarnation(log).store_settings(options, !world.is_disturbed());  // not on a full disk
 }
 
 void maintain_log(StoreWorld& world, std::size_t log, sim::Random& random) {

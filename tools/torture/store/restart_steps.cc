@@ -80,6 +80,14 @@ std::vector<OpenOutcome> open_listed_logs(StoreWorld& world, sim::Random& random
     if (name.topic == "t") return world.known.options[static_cast<std::size_t>(name.partition)];
     return LogOptions{.cleanup_delete = false, .cleanup_compact = true};
   };
+  for (const LogSummary& log : store.logs()) {
+    if (log.name.topic != "t") continue;
+    const auto number = static_cast<std::size_t>(log.name.partition);
+    const Result<LogOptions> stored = store.stored_options(log.name);
+    world.attempted("Store::stored_options", stored.status());
+    if (!world.machine.has_crashed())
+      world.accept(number, check_settings(world.known.names[number], stored));
+  }
   std::vector<OpenOutcome> outcomes;
   const bool together = random.percent(40);
   if (together) outcomes = store.open_logs(options_of);

@@ -138,6 +138,11 @@ void Incarnation::allow_removal_below(Offset offset) {
     record.removable = record.removable || record.offset < offset;
 }
 
+void Incarnation::store_settings(const LogOptions& options, bool is_certain) {
+  if (is_certain) settings.clear();
+  if (is_certain || !settings.empty()) settings.push_back(options);
+}
+
 void Incarnation::allow_compaction(const Outcomes& outcomes) {
   std::set<std::uint32_t> later_keys;
   for (std::size_t i = records.size(); i-- > 0;) {
@@ -179,6 +184,25 @@ std::optional<Violation> reconcile(NameModel& name, const ObservedLog& observed,
                             observed.directory;
   if (name.may_be_absent) return finding(Invariant::kCameBack, "a deleted log has " + found);
   return finding(Invariant::kAcknowledgedLost, "the log was replaced by one with " + found);
+}
+
+std::optional<Violation> check_settings(const NameModel& name, const Result<LogOptions>& stored) {
+  const auto violation = [](std::string what) {
+    Violation found;
+    found.invariant = Invariant::kAcknowledgedLost;
+    found.what = std::move(what);
+    return found;
+  };
+  if (!stored.ok() && stored.error().code == ErrorCode::kDamaged)
+    return violation(to_string(stored.error()));
+  if (!stored.ok() || name.candidates.empty()) return std::nullopt;  // opening it shows the rest
+  const auto is_stored = [config = stored_config(*stored)](const LogOptions& options) {
+    return stored_config(options) == config;
+  };
+  for (const Incarnation& log : name.candidates) {
+    if (log.settings.empty() || std::ranges::any_of(log.settings, is_stored)) return std::nullopt;
+  }
+  return violation("the stored settings are not those that were last set");
 }
 
 std::optional<Violation> reconcile_absent(NameModel& name) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "oncelog/fetch.h"
+#include "oncelog/log_options.h"
 #include "oncelog/types.h"
 
 #include "tools/torture/check/violation.h"
@@ -47,7 +48,8 @@ struct Incarnation {
   std::string directory = {};                ///< the data directory; empty if not certain
   std::vector<ModelRecord> records = {};     ///< in the order of their appends
   Offset start_min = 0;
-  std::optional<Offset> end = {};  ///< set for a backup
+  std::optional<Offset> end = {};         ///< set for a backup
+  std::vector<LogOptions> settings = {};  ///< those that may be stored; empty: any valid ones
 
   void acknowledge(RecordId id, Offset offset, bool durable);
   /// Everything that was written is now durable.
@@ -55,6 +57,8 @@ struct Incarnation {
   void begin_truncation(Offset offset);
   void end_truncation(Offset offset);
   void allow_removal_below(Offset offset);
+  /// The settings may be stored now. If `is_certain`, no others are.
+  void store_settings(const LogOptions& options, bool is_certain);
   void allow_compaction(const Outcomes& outcomes);
 };
 
@@ -95,6 +99,8 @@ struct ObservedLog {
 std::optional<Violation> reconcile(NameModel& name, const ObservedLog& observed,
                                    Outcomes& outcomes);
 std::optional<Violation> reconcile_absent(NameModel& name);
+/// Checks the stored settings of a log that exists, before it is opened.
+std::optional<Violation> check_settings(const NameModel& name, const Result<LogOptions>& stored);
 /// REQUIRES: no transaction is open.
 std::optional<Violation> reconcile(Register& writes, std::int64_t observed, Outcomes& outcomes);
 

@@ -1,0 +1,247 @@
+// Settings are stored with a log, and an open without settings uses them.
+#include <algorithm>
+#include <cerrno>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/inspect.h"
+
+#include "tests/support/sim_machine.h"
+#include "tests/txn/log_support.h"
+
+namespace oncelog::testing {
+namespace {
+
+const TopicPartition kTable{"table", 0};
+const std::string kTableSettings = "/data/table-0/oncelog.settings";
+
+LogOptions table_options(std::int64_t segment_bytes = 4096) {
+  return {.segment_bytes = segment_bytes, .cleanup_delete = false, .cleanup_compact = true};
+}
+
+Buffer keyed_batch() {
+  RecordBatchBuilder batch;
+  batch.add({.timestamp_ms = kNow - 30 * 86'400'000LL, .key = "k", .value = "v"});
+  return std::move(batch).finish();
+}
+
+class StoredSettings : public ::testing::Test {
+ protected:
+  void SetUp() override { ASSERT_OK(machine_.start({"/data"})); }
+  void restart() {
+    machine_.lose_power();
+    ASSERT_OK(machine_.start({"/data"}));
+  }
+  std::shared_ptr<Log> create() {
+    return machine_.store().open_log(kTable, table_options()).value();
+  }
+  std::int64_t stored_segment_bytes() {
+    return machine_.store().stored_options(kTable).value().segment_bytes;
+  }
+  std::ptrdiff_t warnings_with(const std::string& part) {
+    machine_.run_until_idle();
+    return std::ranges::count_if(machine_.events(), [&](const StoreEvent& event) {
+      return event.kind == StoreEvent::Kind::kWarning &&
+             event.message.find(part) != std::string::npos;
+    });
+  }
+
+  SimMachine machine_;
+};
+
+TEST_F(StoredSettings, ACompactedLogThatIsOpenedWithoutThemKeepsItsRecords) {
+  must_append(*create(), keyed_batch());
+  using Open = std::function<std::shared_ptr<Log>(Store&)>;
+  for (const Open& open : std::initializer_list<Open>{
+           [](Store& store) { return store.open_log(kTable).value(); },
+           [](Store& store) { return store.open_log(kTable, {}).value(); },
+           [](Store& store) { return store.open_logs(nullptr).at(0).log.value(); }}) {
+    restart();
+    const std::shared_ptr<Log> log = open(machine_.store());
+    EXPECT_EQ(log->apply_retention().value(), 0U);
+    EXPECT_EQ(read_offsets(*log, Isolation::kReadUncommitted), Offsets{0});
+  }
+}
+
+TEST_F(StoredSettings, EveryStoredOptionComesBack) {
+  LogOptions options;
+  options.cleanup_compact = true;
+  options.compression = Codec::kZstd;
+  options.compression_level = -3;
+  options.timestamp_type = TimestampType::kLogAppendTime;
+  options.producers_max = 77;
+  options.min_cleanable_dirty_ratio = 0.1;
+  options.retention_bytes = 123'456'789'012;
+  ASSERT_OK(machine_.store().open_log(kTable, options));
+  restart();
+
+  const LogOptions found = machine_.store().open_log(kTable).value()->options();
+
+  EXPECT_TRUE(found.cleanup_compact && found.cleanup_delete);
+  EXPECT_EQ(found.compression, Codec::kZstd);
+  EXPECT_EQ(found.compression_level, -3);
+  EXPECT_EQ(found.timestamp_type, TimestampType::kLogAppendTime);
+  EXPECT_EQ(found.producers_max, 77U);
+  EXPECT_EQ(found.min_cleanable_dirty_ratio, 0.1);
+  EXPECT_EQ(found.retention_bytes, 123'456'789'012);
+}
+
+TEST_F(StoredSettings, OptionsThatWeakenSafetyAreNotStored) {
+  ASSERT_OK(machine_.store().open_log(
+      kTable, {.durability = Durability::kWritten, .on_damage = OnDamage::kCut}));
+  restart();
+
+  const LogOptions found = machine_.store().open_log(kTable).value()->options();
+
+  EXPECT_EQ(found.durability, Durability::kDurable);
+  EXPECT_EQ(found.on_damage, OnDamage::kFail);
+}
+
+TEST_F(StoredSettings, ExplicitOptionsReplaceThemAndWarnIfCompactionIsDropped) {
+  create();
+  restart();
+  EXPECT_FALSE(machine_.store().open_log(kTable, LogOptions{}).value()->options().cleanup_compact);
+  EXPECT_EQ(warnings_with("replace the stored cleanup.policy=compact"), 1);
+  restart();
+  EXPECT_FALSE(machine_.store().stored_options(kTable).value().cleanup_compact);
+}
+
+TEST_F(StoredSettings, ABulkOpenStoresThemDurably) {
+  for (std::int32_t partition = 0; partition < 20; ++partition)
+    ASSERT_OK(machine_.store().open_log({"table", partition}));
+  restart();
+  machine_.store().open_logs([](const TopicPartition&) { return table_options(999); });
+  restart();
+  for (std::int32_t partition = 0; partition < 20; ++partition)
+    EXPECT_EQ(machine_.store().stored_options({"table", partition}).value().segment_bytes, 999);
+}
+
+TEST_F(StoredSettings, NoCrashLeavesANewLogWithoutThem) {
+  int found = 0;
+  machine_.for_each_crash_state([&] { create(); },
+                                [&](SimMachine& crashed) {
+                                  ASSERT_OK(crashed.start({"/data"}));
+                                  if (crashed.store().logs().empty()) return;
+                                  ++found;
+                                  const auto log = crashed.store().open_log(kTable);
+                                  ASSERT_OK(log);
+                                  ASSERT_TRUE((*log)->options().cleanup_compact);
+                                });
+  EXPECT_GT(found, 0);
+}
+
+TEST_F(StoredSettings, AChangeIsAtomicAndDurable) {
+  const std::shared_ptr<Log> log = create();
+  machine_.for_each_crash_state(
+      [&] { ASSERT_OK(log->set_options(table_options(999))); },
+      [](SimMachine& crashed) {
+        ASSERT_OK(crashed.start({"/data"}));
+        const auto stored = crashed.store().stored_options(kTable);
+        ASSERT_OK(stored);
+        ASSERT_TRUE(stored->segment_bytes == 4096 || stored->segment_bytes == 999);
+      });
+  restart();
+  EXPECT_EQ(stored_segment_bytes(), 999);
+}
+
+TEST_F(StoredSettings, AChangeThatCannotBeStoredFailsUnlessTheDiskIsFull) {
+  const std::shared_ptr<Log> log = create();
+  ASSERT_OK(machine_.faults().add({.file = "*settings*"}));
+  EXPECT_ERROR(ErrorCode::kIo, log->set_options(table_options(999)));
+  EXPECT_EQ(log->options().segment_bytes, 4096);
+
+  ASSERT_OK(machine_.faults().add({.file = "*settings*", .times = -1, .sys_errno = ENOSPC}));
+  EXPECT_OK(log->set_options(table_options(999)));
+  EXPECT_EQ(log->options().segment_bytes, 999);
+  EXPECT_EQ(warnings_with("could not be stored"), 1);
+}
+
+TEST_F(StoredSettings, AnyChangedOrMissingByteIsRefusedUntilSettingsAreGiven) {
+  ASSERT_OK(create()->close());
+  const std::vector<std::byte> good = machine_.disk().read_file(kTableSettings).value();
+  for (std::size_t i = 0; i < good.size(); ++i) {
+    std::vector<std::byte> bad = good;
+    bad[i] ^= std::byte{1};
+    ASSERT_OK(machine_.disk().write_file(kTableSettings, bad));
+    EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().stored_options(kTable));
+    ASSERT_OK(machine_.disk().write_file(kTableSettings, std::span(good).first(i)));
+    EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().stored_options(kTable));
+  }
+  const auto refused = machine_.store().open_log(kTable);
+  ASSERT_FALSE(refused.ok());
+  EXPECT_EQ(refused.error().path, kTableSettings);
+
+  create();
+  EXPECT_EQ(stored_segment_bytes(), 4096);
+}
+
+TEST_F(StoredSettings, ALogWithoutThemGetsNoneUntilSomeAreGiven) {
+  ASSERT_OK(create()->close());
+  ASSERT_OK(machine_.disk().remove_file(kTableSettings));
+
+  ASSERT_OK(machine_.store().open_log(kTable).value()->close());
+  EXPECT_FALSE(read_stored_options(machine_.io().files(), "/data/table-0").value());
+  create();
+  EXPECT_TRUE(read_stored_options(machine_.io().files(), "/data/table-0").value());
+}
+
+TEST_F(StoredSettings, AnOfflineToolDoesNotReplaceThem) {
+  create();
+  machine_.options().maintenance = true;
+  restart();
+  ASSERT_OK(machine_.store().open_log(kTable, table_options(999)));
+  EXPECT_EQ(stored_segment_bytes(), 4096);
+}
+
+TEST_F(StoredSettings, TheyFollowABackupAndAMove) {
+  ASSERT_OK(machine_.start({"/data", "/other"}));
+  const std::shared_ptr<Log> log = create();
+  must_append(*log, keyed_batch());
+  ASSERT_OK(log->checkpoint_to("/backup"));
+  const bool is_in_first = log->directory().starts_with("/data");
+  ASSERT_OK(machine_.store().move_log(kTable, is_in_first ? "/other" : "/data"));
+  machine_.lose_power();
+
+  ASSERT_OK(machine_.start({"/data", "/other"}));
+  EXPECT_EQ(stored_segment_bytes(), 4096);
+  ASSERT_OK(machine_.start({"/backup"}));
+  EXPECT_EQ(stored_segment_bytes(), 4096);
+}
+
+TEST_F(StoredSettings, CleanupThatTheStoreNeverRunsIsWarnedOfOnce) {
+  const std::shared_ptr<Log> plain = machine_.store().open_log({"plain", 0}).value();
+  EXPECT_EQ(warnings_with(""), 0);
+  create();
+  ASSERT_OK(machine_.store().open_log({"table", 1}, table_options()));
+  ASSERT_OK(plain->set_options({.retention_ms = 1000}));
+  EXPECT_EQ(warnings_with("compaction_interval_ms"), 1);
+  EXPECT_EQ(warnings_with("retention_interval_ms"), 1);
+
+  machine_.options().background = true;
+  machine_.options().retention_interval_ms = machine_.options().compaction_interval_ms = 1000;
+  restart();
+  EXPECT_EQ(machine_.store().open_logs(nullptr).size(), 3U);
+  EXPECT_EQ(warnings_with(""), 0);
+}
+
+TEST(MustExist, CreatesNeitherAStoreNorALog) {
+  SimMachine machine;
+  machine.options().must_exist = true;
+  EXPECT_ERROR(ErrorCode::kNotFound, machine.start({"/typo"}));
+  EXPECT_TRUE(machine.paths_with("typo").empty());
+
+  machine.options().must_exist = false;
+  ASSERT_OK(machine.start({"/data"}));
+  ASSERT_OK(machine.store().open_log(kTable));
+  machine.options().must_exist = true;
+  ASSERT_OK(machine.start({"/data"}));
+  EXPECT_OK(machine.store().open_log(kTable, IfMissing::kFail));
+  EXPECT_ERROR(ErrorCode::kNotFound, machine.store().open_log({"typo", 0}, IfMissing::kFail));
+  EXPECT_ERROR(ErrorCode::kNotFound,
+               machine.store().open_log({"typo", 0}, table_options(), IfMissing::kFail));
+  EXPECT_TRUE(machine.paths_with("typo").empty());
+  EXPECT_EQ(machine.store().logs().size(), 1U);
+}
+
+}  // namespace
+}  // namespace oncelog::testing
