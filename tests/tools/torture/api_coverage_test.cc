@@ -61,7 +61,7 @@ Names read_only_functions() {
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
     Log::start_verification Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
-    ReadOnlyLog::state ReadOnlyLog::options
+    ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing
     TransactionCoordinator::verify TransactionCoordinator::describe TransactionCoordinator::list
     OffsetStore::start_verification OffsetStore::offsets OffsetStore::stable_offsets
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek

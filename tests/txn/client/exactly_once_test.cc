@@ -98,7 +98,7 @@ TEST(InternalPartitions, AnExplicitMismatchFailsBeforeOffsetsAreWritten) {
 TEST(InternalPartitions, AnInterruptedCreationDoesNotShrinkTheTopic) {
   SimStore sim;
   sim.io().crash_at(sim.io().operation_count() + 100);
-  ASSERT_FALSE(OffsetStore::open(borrowed_store(sim)).ok());
+  ASSERT_FALSE(OffsetStore::open(borrowed_store(sim), {.partitions = 50}).ok());
   sim.kill();
   sim.open();
   ASSERT_GT(sim.store().logs().size(), 0U);

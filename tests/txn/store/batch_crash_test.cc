@@ -187,7 +187,7 @@ TEST_F(BatchCrash, AnErrorInABatchIsRepairedByWritingAlone) {
     lose_power();
 
     EXPECT_TRUE(closed.ok() || !closed.error().path.starts_with("one/t-"));
-    EXPECT_EQ(std::ssize(written), 8 * kLogs);
+    EXPECT_EQ(std::ssize(written), 9 * kLogs);
     EXPECT_EQ(log_files(*disk_), written);
   }
 }

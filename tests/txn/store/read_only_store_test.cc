@@ -115,7 +115,10 @@ TEST_P(ReadOnlyStoreTest, TailsAWriterOnARealDiskWithoutGapsOrRepeats) {
                                   .reserve_bytes = 0})
                          .value();
   const auto written =
-      store->open_log(kRead, {.segment_bytes = 20'000, .file_delete_delay_ms = 0}).value();
+      store
+          ->open_log(kRead,
+                     {.segment_bytes = 20'000, .retention_ms = -1, .file_delete_delay_ms = 0})
+          .value();
   const auto log = ReadOnlyStore::open({{root.path("data")}}).value()->open_log(kRead).value();
   std::atomic<Offset> acknowledged = 0;
   std::atomic<Offset> next = 0;

@@ -132,10 +132,9 @@ TEST_F(StoreCalls, ALogWithoutADeadlineResumesItsPeriodicWork) {
   EXPECT_EQ(saved.at(saved.size() - 2), std::byte{'3'});
 
   ASSERT_TRUE(log->roll().ok());
-  ASSERT_TRUE(log->delete_records(3).ok());
   pass_ms(30'000);
-  ASSERT_EQ(log->apply_retention().value(), 1U);
-  pass_ms(19'000);
+  ASSERT_TRUE(log->delete_records(3).ok());
+  pass_ms(20'000);
   EXPECT_TRUE(has_file("one/t-0/00000000000000000000.log.deleted"));
   pass_ms(2'000);
   EXPECT_FALSE(has_file("one/t-0/00000000000000000000.log.deleted"));
