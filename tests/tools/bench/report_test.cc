@@ -122,6 +122,16 @@ TEST(BenchReport, MarksSaturationButNotAStallBelowASustainedRate) {
   EXPECT_TRUE(contains(to_html(report), "class=\"cross\""));
 }
 
+TEST(BenchReport, DoesNotCallARateSustainedIfOneRoundFellBehind) {
+  const std::vector rounds{steady_second(200, 200, 50), steady_second(200, 100, 50),
+                           steady_second(200, 200, 50)};
+
+  const std::vector<std::string> notes =
+      saturation_notes({summarize("a", steady_second(100, 100, 50)), summarize("a", rounds)});
+
+  EXPECT_PRED2(contains, notes.at(0), "overloaded in 1 of 3 rounds at 200 per second");
+}
+
 TEST(BenchReport, ShowsAStallAtItsTime) {
   LoadResult result = steady_second(1000, 1000, 50);
   result.timeline.record(750'000'000, 8'000'000);

@@ -33,7 +33,10 @@ std::string latency_cell(const Series& series, double microseconds) {
 std::string ratio_text(const Series& series, const Series& reference, Points Series::*rounds) {
   const double dividend = median_of(series.*rounds);
   const double divisor = median_of(reference.*rounds);
-  if (dividend < 0 || divisor <= 0 || series.saturated() || reference.saturated()) return "-";
+  const auto is_overloaded = [](const Series& one) {
+    return one.saturated() || one.is_lower_bound();
+  };
+  if (dividend < 0 || divisor <= 0 || is_overloaded(series) || is_overloaded(reference)) return "-";
   return text("{:.2f}", dividend / divisor);
 }
 
@@ -171,7 +174,12 @@ std::vector<std::string> saturation_notes(const std::vector<Series>& all) {
       --sustained;
     const std::string& name = group.front()->name;
     if (sustained == group.size()) {
-      notes.push_back(text("{}: not saturated at {} per second.", name, group.back()->rate));
+      const Series& last = *group.back();
+      notes.push_back(
+          last.overloaded_rounds == 0
+              ? text("{}: not saturated at {} per second.", name, last.rate)
+              : text("{}: overloaded in {} of {} rounds at {} per second, which may be its limit.",
+                     name, last.overloaded_rounds, last.rounds, last.rate));
     } else if (sustained == 0) {
       notes.push_back(text("{}: already saturated at {} per second.", name, group.front()->rate));
     } else {

@@ -22,7 +22,7 @@ using SeriesGroup = std::vector<const Series*>;
 constexpr std::string_view kPageStyle = R"(
 .warning{border:2px solid var(--bad);border-radius:4px;padding:.5rem .8rem;margin:.8rem 0}
 .warning strong{color:var(--bad)}.note{color:var(--quiet);margin:.4rem 0}
-h3{font-size:1rem;margin:1.4rem 0 .2rem}table{margin:.8rem 0}td{white-space:nowrap}
+h3{font-size:1rem;margin:1.4rem 0 .2rem}table{margin:.8rem 0;font-size:14px}td{white-space:nowrap}
 td+td,th+th{text-align:right}dd{overflow-wrap:anywhere}
 dl{grid-template-columns:fit-content(40%) 1fr}
 )";
