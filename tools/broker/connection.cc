@@ -4,6 +4,7 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include <atomic>
 #include <cerrno>
 #include <utility>
 
@@ -15,6 +16,13 @@ namespace {
 
 /// Then others have their turn.
 constexpr int kStepsMax = 32;
+
+void warn_once_of_copying(const Error& error) {
+  static std::atomic<bool> has_warned = false;
+  if (has_warned.exchange(true)) return;
+  log_event(Level::kWarn, "sendfile_failed", "broker",
+            text("{}; fetched records are copied through memory instead", to_string(error)));
+}
 
 }  // namespace
 
@@ -130,6 +138,7 @@ void Connection::flush() {
   if (!socket_.is_open() || output_.is_empty()) return;
   if (const Status sent = output_.send_to(socket_.get()); !sent.ok())
     return close(sent.error().path.empty() ? "" : to_string(sent.error()));
+  if (const auto& error = output_.sendfile_error()) warn_once_of_copying(*error);
   active_ms_ = loop_.now_ms();
   if (output_.is_empty()) run();
 }

@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <cerrno>
 #include <cstdio>
 #include <random>
 
@@ -147,6 +148,7 @@ TEST(Output, CopiesFilesIfSendfileFails) {
       got.append(chunk.data(), static_cast<std::size_t>(n));
   }
   EXPECT_TRUE(got == "a" + records.substr(7, 900'000) + "b012");
+  EXPECT_EQ(output.sendfile_error().value_or(Error()).sys_errno, EINVAL);
 
   output.add({{}, {{0, {file, std::ssize(records) - 1, 2}}}});
   EXPECT_EQ(output.send_to(writer.get()).error().path, file->path());

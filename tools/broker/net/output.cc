@@ -5,16 +5,12 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <span>
-#include <system_error>
 #include <utility>
 #include <vector>
 
-#include "tools/broker/event_log.h"
 #include "tools/broker/net/descriptor.h"
-#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -40,14 +36,6 @@ Result<std::size_t> send_copy(int socket, File& file, std::int64_t position, std
   ONCELOG_TRY_ASSIGN(const std::size_t count, file.read_at(position, piece));
   if (count == 0) return unexpected_end(file);
   return send_bytes(socket, std::span(piece).first(count), 0);
-}
-
-void warn_once_of_copying(const File& file, int error) {
-  static std::atomic<bool> has_warned = false;
-  if (has_warned.exchange(true)) return;
-  log_event(Level::kWarn, "sendfile_failed", "broker",
-            text("{}: {}; where sendfile fails, fetched records are copied through memory",
-                 file.path(), std::generic_category().message(error)));
 }
 
 }  // namespace
@@ -113,7 +101,7 @@ Result<std::size_t> Output::send_range(int socket, const FileRange& range) {
     // Copying also shows whether any other error comes from the file or from the socket.
     copies_range_ = error != EINTR;
     if (error == EINVAL || error == ENOSYS || error == EOPNOTSUPP || error == EPERM)
-      warn_once_of_copying(*range.file, error);
+      sendfile_error_ = system_error("sendfile failed").at(range.file->path());
   }
   return send_copy(socket, *range.file, range.position + file_sent_, bytes);
 }

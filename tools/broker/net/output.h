@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <optional>
 
 #include "oncelog/result.h"
 
@@ -21,6 +22,8 @@ class Output {
   /// Sends what the socket takes now. Fails if the other end is gone, or with a path if a file
   /// cannot be read.
   Status send_to(int socket);
+  /// Set if sendfile was unsupported for a file.
+  const std::optional<Error>& sendfile_error() const { return sendfile_error_; }
 
  private:
   /// What the socket took; 0: nothing now.
@@ -28,6 +31,7 @@ class Output {
   Result<std::size_t> send_range(int socket, const FileRange& range);
 
   std::deque<Encoded> messages_;
+  std::optional<Error> sendfile_error_;
   // How far the first one has gone.
   std::size_t sent_ = 0;        // of its bytes
   std::size_t file_ = 0;        // of its ranges
