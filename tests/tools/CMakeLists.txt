@@ -20,6 +20,7 @@ if(ONCELOG_BUILD_TOOLS)
     partition/partition_writer_test.cc
     reading/habits_test.cc
     reading/record_skim_test.cc
+    reading/stored_settings_test.cc
     reading/verdict_test.cc
     script/expect_test.cc
     script/fault_rules_test.cc

@@ -1,6 +1,7 @@
 // Simulated runs: the engine passes, the same seed is the same run, and what is broken is found.
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -224,6 +225,23 @@ TEST(SimShrink, SaysNothingOfARunThatPasses) {
   options.steps = std::vector<store_level::Step>{{store_level::StepKind::kAppend, 3}};
 
   EXPECT_FALSE(shrink(options, nullptr).has_value());
+}
+
+TEST(SeedPool, ReportsASeedThatIsDeadlocked) {
+  std::atomic<std::uint64_t> stuck = 0;
+  SeedsOptions options{.first = 7, .last = 7, .threads = 1, .stuck_seconds = 1};
+  options.wrap_io = [&](std::shared_ptr<Io> io) {
+    stuck.wait(0);
+    return io;
+  };
+  options.on_stuck = [&](std::uint64_t seed) {
+    stuck = seed;
+    stuck.notify_all();
+  };
+
+  run_seeds(options);
+
+  EXPECT_EQ(stuck, 7U);
 }
 
 }  // namespace

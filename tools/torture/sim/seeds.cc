@@ -4,11 +4,14 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <ctime>
 #include <map>
 #include <mutex>
 #include <thread>
 #include <utility>
 #include <vector>
+
+#include <pthread.h>
 
 #include "storage/sim/random.h"
 #include "tools/torture/sim/run.h"
@@ -18,13 +21,40 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 constexpr double kProgressSeconds = 0.25;
-constexpr double kStuckSeconds = 300;
 
 thread_local std::uint64_t running_seed = 0;
 
 double seconds_since(SteadyClock::time_point start) {
   return std::chrono::duration<double>(SteadyClock::now() - start).count();
 }
+
+/// Tells a seed that loops or is deadlocked from one whose process is paused or gets little CPU.
+class StuckDetector {
+ public:
+  /// Watches the calling thread.
+  StuckDetector() {
+    ::pthread_getcpuclockid(::pthread_self(), &clock_);
+    started_ = last_ = cpu_time();
+  }
+  /// Call about once per second.
+  bool is_stuck(std::int64_t seconds) {
+    const std::chrono::nanoseconds now = cpu_time();
+    idle_checks_ = std::exchange(last_, now) == now ? idle_checks_ + 1 : 0;
+    return idle_checks_ > seconds || now - started_ > std::chrono::seconds(seconds);
+  }
+
+ private:
+  std::chrono::nanoseconds cpu_time() const {
+    timespec time{};
+    ::clock_gettime(clock_, &time);
+    return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+  }
+
+  clockid_t clock_{};
+  std::chrono::nanoseconds started_{};
+  std::chrono::nanoseconds last_{};
+  std::int64_t idle_checks_ = 0;
+};
 
 class Pool {
  public:
@@ -55,7 +85,7 @@ class Pool {
     if (options_.seconds > 0 && seconds_since(start_) >= options_.seconds) return std::nullopt;
     if (options_.last && next_ > *options_.last) return std::nullopt;
     if (options_.states > 0 && so_far_.states >= options_.states) return std::nullopt;
-    started_.emplace(next_, SteadyClock::now());
+    started_.try_emplace(next_);
     return next_++;
   }
 
@@ -66,7 +96,7 @@ class Pool {
     while (!thread_finished_.wait_for(lock, std::chrono::seconds(1), all_finished)) {
       if (!options_.on_stuck || started_.empty()) continue;
       const auto oldest = started_.begin();
-      if (seconds_since(oldest->second) > kStuckSeconds) options_.on_stuck(oldest->first);
+      if (oldest->second.is_stuck(options_.stuck_seconds)) options_.on_stuck(oldest->first);
     }
   }
 
@@ -96,7 +126,7 @@ class Pool {
   std::mutex mutex_;
   std::condition_variable thread_finished_;
   std::uint32_t finished_threads_ = 0;
-  std::map<std::uint64_t, SteadyClock::time_point> started_;  // the seeds that are running
+  std::map<std::uint64_t, StuckDetector> started_;  // the seeds that are running
   std::uint64_t next_;
   double shown_at_ = 0;
   Tally so_far_;

@@ -23,8 +23,10 @@ struct SeedsOptions {
   /// Called by one of the threads a few times a second.
   std::function<void(const Tally& so_far, double seconds)> progress = nullptr;
   Workloads workloads = Workloads::kBoth;
-  /// Called on another thread with a seed that has run for five minutes. Should end the process.
+  /// Called on another thread with a seed that has used the CPU, or has not used it at all, for
+  /// `stuck_seconds`. Should end the process.
   std::function<void(std::uint64_t seed)> on_stuck = nullptr;
+  std::int64_t stuck_seconds = 300;
 };
 
 struct SeedsResult {

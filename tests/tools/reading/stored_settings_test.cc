@@ -1,0 +1,78 @@
+// The operator commands use the settings that an embedder stored with a log.
+#include <string>
+#include <vector>
+
+#include "oncelog/store.h"
+
+#include "tests/tools/reading/reading_fixture.h"
+#include "tools/metadata/topic_catalog.h"
+
+namespace oncelog::tools {
+namespace {
+
+class EmbeddersSettings : public ReadingTest {
+ protected:
+  /// One partition of topic t for each of `partitions`, with two records of one key.
+  void embed(const std::vector<LogOptions>& partitions) const {
+    const auto store = Store::open({.data_dirs = {at("d")}, .background = false}).value();
+    std::int32_t partition = 0;
+    for (const LogOptions& options : partitions) {
+      RecordBatchBuilder batch;
+      for (const char* value : {"old", "new"})
+        batch.add({.timestamp_ms = 1000, .key = "k", .value = value});
+      const auto log = store->open_log({"t", partition++}, options).value();
+      ASSERT_TRUE(log->append(std::move(batch).finish()).ok());
+    }
+    ASSERT_TRUE(store->close().ok());
+  }
+  TopicCatalog catalog() const {
+    return read_topic_catalog(make_system_io().value()->files(), at("d")).value();
+  }
+
+  const LogOptions compacted_{
+      .segment_bytes = 5000, .cleanup_delete = false, .cleanup_compact = true};
+};
+
+TEST_F(EmbeddersSettings, CompactFollowsTheStoredPolicy) {
+  embed({compacted_, LogOptions{}});
+
+  EXPECT_TRUE(has(output("compact", "d/t-0"), "kept 1 of 2"));
+  EXPECT_TRUE(has(output("compact", "d/t-1", 2), "cleanup.policy=compact"));
+}
+
+TEST_F(EmbeddersSettings, NoCommandReplacesThem) {
+  embed({compacted_});
+  for (const char* command : {"recover", "scrub", "repair", "compact --segment-bytes 999"})
+    output(command, "d/t-0");
+
+  EXPECT_EQ(catalog().topics.at("t").config,
+            (TopicConfig{{"cleanup.policy", "compact"}, {"segment.bytes", "5000"}}));
+}
+
+TEST_F(EmbeddersSettings, AnAdoptedTopicGetsNoRetentionThatWasNotChosen) {
+  embed({{.cleanup_compact = true}});
+
+  EXPECT_EQ(catalog().topics.at("t").config,
+            (TopicConfig{{"cleanup.policy", "compact,delete"}, {"retention.ms", "-1"}}));
+}
+
+TEST_F(EmbeddersSettings, PartitionsThatDisagreeGiveTheTopicNone) {
+  embed({compacted_, {.retention_ms = 1}});
+
+  const TopicCatalog found = catalog();
+
+  EXPECT_TRUE(found.topics.at("t").config.empty());
+  EXPECT_EQ(found.notes.at(0).event, "settings_ignored");
+}
+
+TEST_F(EmbeddersSettings, CorruptOnesAreReportedAndDoNotPreventRecovery) {
+  embed({compacted_});
+  flip("d/t-0/oncelog.settings", 40);
+
+  EXPECT_TRUE(has(output("verify", "d", 1), "oncelog.settings"));
+  EXPECT_TRUE(has(output("compact", "d/t-0", 2), "oncelog.settings"));
+  EXPECT_TRUE(has(output("recover", "d"), "using the default settings"));
+}
+
+}  // namespace
+}  // namespace oncelog::tools
