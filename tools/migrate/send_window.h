@@ -15,14 +15,15 @@ class SendWindow {
   static constexpr std::int64_t kBytesMin = 32 << 10;
   static constexpr std::int64_t kBytesMax = 16 << 20;
 
-  /// At a steady rate, a full window drains in an eighth of `timeout_ms`.
+  /// At a steady rate, a full window drains in about an eighth of `timeout_ms`.
   SendWindow(std::int64_t timeout_ms, std::int64_t bytes_max)
-      : memory_ms_(static_cast<double>(timeout_ms) / 2),
-        bytes_max_(std::clamp(bytes_max, kBytesMin, kBytesMax)) {}
+      : share_(timeout_ms >= 30'000 ? 0.5 : 0.25),
+        memory_ms_(static_cast<double>(timeout_ms) / 8 / share_),
+        bytes_max_(std::clamp(bytes_max, kBytesMin, kBytesMax)),
+        bytes_min_(std::clamp(timeout_ms * kBytesPerMsMin, kBytesMin, bytes_max_)) {}
 
   std::int64_t bytes() const {
-    // A quarter, because a quota admits a burst of about ten seconds before it throttles.
-    return std::clamp(static_cast<std::int64_t>(recent_bytes_ / 4), kBytesMin, bytes_max_);
+    return std::clamp(static_cast<std::int64_t>(recent_bytes_ * share_), bytes_min_, bytes_max_);
   }
 
   void add_delivered(std::int64_t bytes, std::int64_t now_ms) {
@@ -32,8 +33,13 @@ class SendWindow {
   }
 
  private:
+  static constexpr std::int64_t kBytesPerMsMin = 2;  // assumed before the first delivery
+
+  // Of the recently delivered bytes. Below 1, because a quota admits a burst of about ten seconds.
+  double share_;
   double memory_ms_;
   std::int64_t bytes_max_;
+  std::int64_t bytes_min_;
   double recent_bytes_ = 0;
   std::int64_t updated_ms_ = 0;
 };

@@ -18,6 +18,7 @@ constexpr std::chrono::milliseconds kTransactionAge{10'000};
 // The progress of one transaction must fit one batch of __consumer_offsets.
 constexpr std::int64_t kTransactionPartitionsMax = 500;
 constexpr std::int64_t kStoredProgressBytesMax = 1024;  // without the group id
+constexpr std::int64_t kPipelinedBytesMin = 4 << 20;
 constexpr int kAbortTimeoutMs = 5000;
 constexpr int kDeliveryPollMs = 100;
 
@@ -233,7 +234,7 @@ Status TargetWriter::send(const RecordView& record, Compression compression) {
   const std::int64_t window = window_.bytes();
   if (deliveries_.memory_bytes <= window) return {};
   // A small window may not fill a batch, which would then wait for linger.ms.
-  ONCELOG_TRY(await_deliveries(window < SendWindow::kBytesMax ? 0 : window));
+  ONCELOG_TRY(await_deliveries(window < kPipelinedBytesMin ? 0 : window));
   const bool is_due = lane.commits_often ? is_large_or_old()
                                          : SteadyClock::now() - began_ >= transaction_timeout_ / 2;
   return is_due ? commit() : Status{};

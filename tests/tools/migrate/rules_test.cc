@@ -76,6 +76,14 @@ TEST(SendWindow, DrainsWellWithinTheTimeoutUnderAQuotaThatAdmitsABurst) {
   }
 }
 
+TEST(SendWindow, ReachesItsFullSizeInAFewRoundTripsWithoutAQuota) {
+  SendWindow window(60'000, SendWindow::kBytesMax);
+  for (std::int64_t round_trip = 0; round_trip < 15; ++round_trip)
+    window.add_delivered(window.bytes(), round_trip);
+
+  EXPECT_EQ(window.bytes(), SendWindow::kBytesMax);
+}
+
 TEST(MigrationLimits, SuspendOnlySettingsThatCouldRemoveRecordsSoon) {
   EXPECT_TRUE(overrides_during_copy(topic_defaults_of({}), kSample, 1000).empty());
   EXPECT_EQ(overrides_during_copy({{"retention.ms", "5000"}}, kSample, 1000).at("retention.ms"),

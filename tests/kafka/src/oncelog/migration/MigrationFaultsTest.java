@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MigrationFaultsTest {
   /** Enough for several Produce requests. */
   private static final List<String> VALUES =
-      IntStream.range(0, 200).mapToObj(index -> index + "x".repeat(1000)).toList();
+      IntStream.range(0, 500).mapToObj(index -> index + "x".repeat(1000)).toList();
 
   @RegisterExtension final Sandbox box = new Sandbox();
   private Serve target;
