@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "storage/base/message_text.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
 
@@ -26,17 +27,21 @@ constexpr int kLastBound = 34;
 /// The partition of a sum over a topic.
 constexpr std::int32_t kAllPartitions = -1;
 
-/// name="value", with newlines, quotes and backslashes escaped.
+/// name="value", with newlines, quotes and backslashes escaped. Prometheus rejects a page that is
+/// not UTF-8, so such a byte of a path is written as \xff.
 std::string label(std::string_view name, std::string_view value) {
   std::string out(name);
   out += "=\"";
-  for (const char c : value) {
-    if (c == '\n') {
-      out += "\\n";
-      continue;
+  while (!value.empty()) {
+    const std::size_t length = utf8_sequence_length(value);
+    const char first = value.front();
+    if (length == 0 || first == '"' || first == '\\') out += '\\';
+    if (length == 0) {
+      out += printable(value.substr(0, 1));
+    } else {
+      out += first == '\n' ? std::string_view("\\n") : value.substr(0, length);
     }
-    if (c == '"' || c == '\\') out += '\\';
-    out += c;
+    value.remove_prefix(std::max<std::size_t>(length, 1));
   }
   return out + '"';
 }

@@ -135,6 +135,12 @@ TEST_P(SmallStore, MetricsCanSumOverInternalPartitions) {
   EXPECT_NE(machine_.store().metrics_text().value().find("partition=\"4\""), std::string::npos);
 }
 
+TEST_P(SmallStore, MetricsStayValidForAPathThatIsNotUtf8) {
+  ASSERT_OK(machine_.start({"/caf\xe9-\xc3\xa9\"\n"}));
+  EXPECT_NE(machine_.store().metrics_text().value().find(R"({directory="/caf\\xe9-é\"\n"})"),
+            std::string::npos);
+}
+
 TEST_P(SmallStore, InternalTopicsTakeSettingsButStayCompacted) {
   const auto open = [&](const std::string& name, const std::string& value) {
     return OffsetStore::open(machine_.shared_store(), {.log_config = {{name, value}}});
