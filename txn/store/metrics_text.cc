@@ -37,7 +37,7 @@ std::string label(std::string_view name, std::string_view value) {
     const char first = value.front();
     if (length == 0 || first == '"' || first == '\\') out += '\\';
     if (length == 0) {
-      out += printable(value.substr(0, 1));
+      out += escape_controls(value.substr(0, 1));
     } else {
       out += first == '\n' ? std::string_view("\\n") : value.substr(0, length);
     }
