@@ -9,6 +9,7 @@ add_library(oncelog_broker STATIC
   ../metadata/cluster_metadata.cc
   ../metadata/expected_partitions.cc
   ../metadata/metadata_record.cc
+  ../metadata/stored_topic_config.cc
   ../metadata/topic_catalog.cc
   ../metadata/topic_copies.cc
   ../metadata/topic_file.cc

@@ -53,14 +53,27 @@ struct Ended {
 Result<OpenTxnStatus> check_coordinator(const EditedLog& edited, const ProducerInfo& producer,
                                         const std::string& log_dirs) {
   std::vector<std::string> data_dirs{edited.place.root};
-  std::istringstream others(log_dirs);
-  for (std::string other; std::getline(others, other, ',');) {
+  std::vector<std::string> others;
+  std::istringstream listed(log_dirs);
+  for (std::string other; std::getline(listed, other, ',');)
+    others.push_back(other);
+  if (others.empty()) {  // the catalog of a store with several data directories names them
+    for (const DataDirSummary& directory : edited.store.data_dirs())
+      others.push_back(directory.path);
+  }
+  for (const std::string& other : others) {
     std::error_code ignored;
     if (!other.empty() && !std::filesystem::equivalent(other, edited.place.root, ignored))
       data_dirs.push_back(absolute_path(other));
   }
   const Progress progress("reading __transaction_state");
-  ONCELOG_TRY_ASSIGN(const auto state, read_transaction_log(edited.io.files(), data_dirs));
+  Result<TransactionLogContents> read = read_transaction_log(edited.io.files(), data_dirs);
+  if (!read.ok()) {
+    Error error = std::move(read).error();
+    error.message += "; name the other data directories with --log-dirs, or use --force";
+    return error;
+  }
+  const TransactionLogContents& state = *read;
   const auto status = state.status_of(edited.place.name, producer.producer_id, producer.epoch);
   const TransactionLogEntry* const entry = state.find(producer.producer_id);
   if (status == OpenTxnStatus::kHanging) return status;

@@ -72,7 +72,7 @@ Result<LogOptions> configured_compaction(const PartitionPlace& place,
   ONCELOG_TRY_ASSIGN(const TopicCatalog catalog,
                      read_topic_catalog(io->files(), place.root, metadata_dir));
   const auto topic = catalog.topics.find(place.name.topic);
-  if (topic == catalog.topics.end() || topic->second.adopted) {
+  if (topic == catalog.topics.end() || catalog.unlisted.contains(topic->first)) {
     ONCELOG_TRY_ASSIGN(
         const std::optional<LogOptions> stored,
         read_stored_options(io->files(), text("{}/{}", place.root, to_string(place.name))));

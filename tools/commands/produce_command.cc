@@ -90,7 +90,9 @@ Result<ProducerPosition> make_writer(const Log& log, const ProduceArguments& opt
 }
 
 /// Returns whether the topic is known to be compacted, and warns if it lacks this partition.
-bool check_produced_topic(const std::string& directory) {
+/// Refuses settings that a broker would replace with its own.
+Result<bool> check_produced_topic(const ProduceArguments& options) {
+  const std::string& directory = options.directory;
   const auto io = system_io();
   const auto place = partition_place(directory);
   if (!io.ok() || !place.ok()) return false;  // edit_log reports these errors
@@ -102,6 +104,14 @@ bool check_produced_topic(const std::string& directory) {
                      count_text(topic.partitions, "partition"), place->name.partition));
   }
   if (is_coordinator_topic(place->name.topic)) return false;  // edit_log gives the better reason
+  if (!options.settings.empty() && !options.force &&
+      !catalog->unlisted.contains(place->name.topic)) {
+    return make_error(ErrorCode::kPolicyViolation,
+                      text("a broker has its own configuration of topic {} and would ignore "
+                           "--config; change it with kafka-configs, or use --force",
+                           place->name.topic))
+        .at(directory);
+  }
   return topic.config.contains("cleanup.policy") &&
          topic.config.at("cleanup.policy").find("compact") != std::string::npos;
 }
@@ -309,7 +319,9 @@ int run(ProduceArguments options) {
   const auto config = parse_setting_changes(options.settings);
   if (!config.ok()) return fail(config.error());
   options.announce();
-  options.requires_keys = check_produced_topic(options.directory) && !options.force;
+  const Result<bool> is_compacted = check_produced_topic(options);
+  if (!is_compacted.ok()) return fail(is_compacted.error());
+  options.requires_keys = *is_compacted && !options.force;
   if (options.requires_keys && !reads_json && options.key_separator.empty())
     return fail(missing_key_error(options, 1));
   defer_interrupts();
@@ -376,7 +388,8 @@ void add_produce(Cli& cli) {
       .flag("--transaction", options->transaction, "write all input in one transaction")
       .flag("--abort", options->abort, "abort the transaction instead of committing it")
       .flag("--force", options->force,
-            "allow an internal topic, or keyless records in a compacted one")
+            "allow an internal topic, keyless records in a compacted one, or --config for a "
+            "broker's topic")
       .number("--producer-id", options->producer_id,
               "producer id (default: none, or a random one with --transaction)", 0)
       .number("--producer-epoch", options->producer_epoch, "producer epoch", 0, INT16_MAX);

@@ -9,38 +9,19 @@
 #include <string_view>
 #include <utility>
 
-#include "oncelog/inspect.h"
 #include "oncelog/partition_directory.h"
 #include "oncelog/partition_files.h"
 
 #include "tools/common/text.h"
 #include "tools/metadata/broker_synonyms.h"
 #include "tools/metadata/metadata_record.h"
+#include "tools/metadata/stored_topic_config.h"
 
 namespace oncelog::tools {
 namespace {
 
 /// From this number on, a suffix without a predecessor is more likely a date than a partition.
 constexpr std::int32_t kLonePartitionEnd = 1000;
-
-/// The topic-level settings in which `options` differs from the defaults. An embedder that left
-/// retention.ms alone may never have run retention, so that default is not carried over.
-TopicConfig topic_config_of(const LogOptions& options) {
-  const TopicConfig stored = stored_config(options);
-  const TopicConfig defaults = stored_config({});
-  TopicConfig config;
-  for (const char* const name :
-       {"cleanup.policy", "compression.type", "delete.retention.ms", "index.interval.bytes",
-        "max.compaction.lag.ms", "max.message.bytes", "message.timestamp.after.max.ms",
-        "message.timestamp.before.max.ms", "message.timestamp.type", "min.cleanable.dirty.ratio",
-        "min.compaction.lag.ms", "retention.bytes", "retention.ms", "segment.bytes",
-        "segment.index.bytes", "segment.ms"}) {
-    if (stored.at(name) != defaults.at(name)) config.emplace(name, stored.at(name));
-  }
-  if (config.contains("retention.bytes") || (options.cleanup_compact && options.cleanup_delete))
-    config.emplace("retention.ms", "-1");
-  return config;
-}
 
 /// Kafka's dynamic defaults for one node, under their topic-level names.
 TopicConfig dynamic_defaults(const ClusterMetadata& cluster, const std::string& node) {
@@ -326,27 +307,19 @@ class CatalogBuilder {
     if (entry.partitions == 0) catalog_.topics.erase(name);
   }
 
-  /// A topic that an embedder wrote takes the settings stored with its logs, if they all agree.
   void adopt_settings(const std::string& name, TopicEntry& entry) {
+    catalog_.unlisted.insert(name);
     if (name == "__consumer_offsets" || name == "__transaction_state") return;
-    std::set<TopicConfig> found;
+    std::vector<std::string> paths;
     for (const std::int32_t partition : present_[name]) {
       if (partition >= entry.partitions) continue;
       if (offline_.contains({name, partition})) return;
-      const auto stored = read_stored_options(files_, path_of(name, partition));
-      if (!stored.ok()) {
-        catalog_.notes.push_back({"settings_ignored", name, to_string(stored.error())});
-        return;
-      }
-      const std::optional<LogOptions>& options = *stored;
-      found.insert(options ? topic_config_of(*options) : TopicConfig());
+      paths.push_back(path_of(name, partition));
     }
-    if (found.size() == 1) {
-      entry.config = *found.begin();
-    } else {
-      catalog_.notes.push_back(
-          {"settings_ignored", name, "the settings stored with its partitions differ"});
-    }
+    StoredTopicConfig stored = read_stored_topic_config(files_, paths);
+    entry.config = std::move(stored.config);
+    if (!stored.warning.empty())
+      catalog_.notes.push_back({"settings_ignored", name, stored.warning});
   }
 
   FileSystem& files_;

@@ -4,6 +4,7 @@
 // THREADS  any thread. Calls block, take no lock and modify nothing.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ struct StrayPartition {
 struct TopicCatalog : TopicFile {
   std::vector<CatalogNote> notes;
   std::vector<StrayPartition> strays = {};  ///< not counted as partitions
+  /// The topics that only their directories show. They have the settings stored with their logs.
+  std::set<std::string> unlisted = {};
 };
 
 /// `metadata_dir` is Kafka's metadata.log.dir; empty means `data_dir`. `logs` are those of an open

@@ -135,9 +135,13 @@ class SourceReader {
       }
     }
     if (entry.adopted) {
+      const bool is_known =
+          config.contains("cleanup.policy") &&
+          (config.contains("retention.ms") || !has_cleanup_policy(config, "delete"));
       findings_.notes.push_back(text(
-          "{}: the source does not record its configuration; assuming {} and unlimited retention",
-          topic, count_text(entry.partitions, "partition")));
+          "{}: the source does not record its {}; assuming {}{}", topic,
+          is_known ? "partition count" : "configuration", count_text(entry.partitions, "partition"),
+          is_known || config.contains("retention.ms") ? "" : " and unlimited retention"));
       config.insert(
           {{"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}});
     }

@@ -20,7 +20,8 @@ Status edit_once(const LogEdit& edit, const PartitionPlace& place, const std::sh
     warn_of_truncation(**log);
     warn_of_losses(io->files(), **log);
   }
-  Status edited = log.ok() ? work({**log, *io, place, preview, (*log)->offsets()}) : log.status();
+  Status edited =
+      log.ok() ? work({**log, *io, place, preview, (*log)->offsets(), *store}) : log.status();
   Status closed = store->close();
   return edited.ok() ? std::move(closed) : std::move(edited);
 }

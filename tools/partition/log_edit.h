@@ -44,6 +44,7 @@ struct EditedLog {
   const PartitionPlace& place;
   OverlayFileSystem* preview = nullptr;  ///< null in the real run
   LogOffsets before;
+  const Store& store;
 
   /// Call after appending. Advances the high watermark, unless it was below the log end before:
   /// only the broker knows whether those records were replicated.

@@ -1,6 +1,7 @@
 // Log options: ranges, and Kafka's names for them.
 #include "oncelog/log_options.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <functional>
@@ -123,7 +124,9 @@ Status set_cleanup(LogOptions& options, const std::string& value) {
   std::string_view rest = value;
   while (true) {
     const std::size_t comma = rest.find(',');
-    const std::string_view word = rest.substr(0, comma);
+    std::string_view word = rest.substr(0, comma);
+    word.remove_prefix(std::min(word.find_first_not_of(' '), word.size()));
+    word = word.substr(0, word.find_last_not_of(' ') + 1);
     if (word == "delete") {
       options.cleanup_delete = true;
     } else if (word == "compact") {

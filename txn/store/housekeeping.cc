@@ -16,6 +16,16 @@ constexpr std::size_t kLogsPerTick = 16;
 constexpr std::size_t kCompactionChecksPerTick = 256;  // a check does no I/O
 constexpr std::int64_t kShrinkRetryNs = 5'000'000'000;
 
+std::shared_ptr<LogCore> find_outgrown_log(const LogRegistry& logs) {
+  for (const std::string_view topic : {kOffsetsLogTopic, kTransactionLogTopic}) {
+    for (const std::shared_ptr<LogCore>& log : logs.cores_of(topic)) {
+      if (log->is_kept_small() && log->route().is_here() && log->has_outgrown_live_state())
+        return log;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& shard)
@@ -66,21 +76,16 @@ void Housekeeping::advance(Round& round, const LogRegistry& logs,
 /// Rolls one internal log that has outgrown its live state, and starts a pass over it.
 void Housekeeping::shrink_internal_log(const LogRegistry& logs) {
   if (clock_.monotonic_ns() < next_shrink_ns_) return;
-  for (const std::string_view topic : {kOffsetsLogTopic, kTransactionLogTopic}) {
-    for (const std::shared_ptr<LogCore>& log : logs.cores_of(topic)) {
-      if (!log->is_kept_small() || !log->route().is_here() || !log->has_outgrown_live_state())
-        continue;
-      log_ = log;
-      run_ = std::make_shared<CompactionRun>(CompactionOptions{});
-      stepping_ = true;
-      log->roll([this](const Result<Offset>& rolled) {
-        const Result<CompactionStep> outcome =
-            rolled.ok() ? Result<CompactionStep>(CompactionStep{}) : rolled.error();
-        shard_.dispatch([this, outcome] { end_step(outcome); });
-      });
-      return;
-    }
-  }
+  const std::shared_ptr<LogCore> log = find_outgrown_log(logs);
+  if (log == nullptr) return;
+  log_ = log;
+  run_ = std::make_shared<CompactionRun>(CompactionOptions{});
+  stepping_ = true;
+  log->roll([this](const Result<Offset>& rolled) {
+    const Result<CompactionStep> outcome =
+        rolled.ok() ? Result<CompactionStep>(CompactionStep{}) : rolled.error();
+    shard_.dispatch([this, outcome] { end_step(outcome); });
+  });
 }
 
 void Housekeeping::compact_next() {

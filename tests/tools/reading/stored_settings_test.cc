@@ -52,8 +52,42 @@ TEST_F(EmbeddersSettings, NoCommandReplacesThem) {
 TEST_F(EmbeddersSettings, AnAdoptedTopicGetsNoRetentionThatWasNotChosen) {
   embed({{.cleanup_compact = true}});
 
+  EXPECT_EQ(catalog().topics.at("t").config, (TopicConfig{{"cleanup.policy", "compact,delete"},
+                                                          {"retention.bytes", "-1"},
+                                                          {"retention.ms", "-1"}}));
+}
+
+TEST_F(EmbeddersSettings, AChosenRetentionKeepsABrokersDefaultPolicyAway) {
+  embed({{.retention_ms = -1}});
+
   EXPECT_EQ(catalog().topics.at("t").config,
-            (TopicConfig{{"cleanup.policy", "compact,delete"}, {"retention.ms", "-1"}}));
+            (TopicConfig{
+                {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}}));
+}
+
+TEST_F(EmbeddersSettings, PartitionsKeepTheSettingsOnWhichTheyAgree) {
+  embed({compacted_, {.cleanup_delete = false, .cleanup_compact = true}});
+
+  const TopicCatalog found = catalog();
+
+  EXPECT_EQ(found.topics.at("t").config, (TopicConfig{{"cleanup.policy", "compact"}}));
+  EXPECT_TRUE(has(found.notes.at(0).message, "differ in segment.bytes"));
+}
+
+TEST_F(EmbeddersSettings, ABrokersConfigurationWinsOverThem) {
+  embed({compacted_});
+  TopicFile topics;
+  topics.topics["t"] = {.partitions = 1, .config = {{"cleanup.policy", "delete"}}, .adopted = true};
+  ASSERT_TRUE(save_topics(make_system_io().value()->files(), at("d"), topics).ok());
+
+  EXPECT_TRUE(has(output("compact", "d/t-0", 2), "cleanup.policy=compact"));
+  EXPECT_TRUE(has(output("produce --config retention.ms=-1", "d/t-0", 2), "kafka-configs"));
+}
+
+TEST_F(EmbeddersSettings, AListOfPoliciesMayHaveSpaces) {
+  output("produce --config 'cleanup.policy=compact, delete'", "d/t-0");
+
+  EXPECT_EQ(catalog().topics.at("t").config.at("cleanup.policy"), "compact,delete");
 }
 
 TEST_F(EmbeddersSettings, PartitionsThatDisagreeGiveTheTopicNone) {

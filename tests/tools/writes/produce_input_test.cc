@@ -165,7 +165,7 @@ TEST_F(ProduceInput, NeedsKeysOrForceOnceTheLogIsCompacted) {
 }
 
 TEST_F(ProduceInput, ASettingChangesKafkasConfigurationOfTheTopic) {
-  run("produce data/profiles-0 --key-separator = --config segment.ms=9000 <lines");
+  run("produce data/profiles-0 --key-separator = --config segment.ms=9000 --force <lines");
 
   EXPECT_FALSE(settings_in("data/profiles-0").cleanup_delete);
 }

@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/producer.h"
+
 #include "tests/tools/writes/broker_directory.h"
 
 namespace oncelog::tools {
@@ -41,6 +43,27 @@ TEST_F(TwoDataDirectories, ExplainLsoEndsItsJsonWithTheResultOfAllPaths) {
   EXPECT_EQ(result.exit_code, 2);
   EXPECT_TRUE(mentions(result.out, R"("status":"unknown")"));
   EXPECT_TRUE(result.out.ends_with("{\"ok\":false,\"partitions\":1}\n")) << result.out;
+}
+
+TEST_F(TwoDataDirectories, AbortTxnFindsTheCoordinatorThroughTheCatalog) {
+  {
+    const auto store = Store::open({.data_dirs = {"one", "two"}, .background = false}).value();
+    const auto coordinator = TransactionCoordinator::open(store).value();
+    ASSERT_TRUE(store->open_log({"t", 0}).value()->directory().ends_with("two/t-0"));
+    const auto producer = Producer::open({store, coordinator}, {.transactional_id = "p"}).value();
+    ASSERT_TRUE(producer->begin().ok());
+    ASSERT_TRUE(producer->send({"t", 0}, {.value = "v"}).ok() && producer->flush().ok());
+    ASSERT_TRUE(coordinator->close().ok() && store->close().ok());
+  }
+
+  const ProgramRun refused = run_program("abort-txn two/t-0 0");
+  std::filesystem::rename("one", "unmounted");
+  const ProgramRun unknown = run_program("abort-txn two/t-0 0");
+
+  EXPECT_EQ(refused.exit_code, 2);
+  EXPECT_TRUE(mentions(refused.errors, "could split it"));
+  EXPECT_EQ(unknown.exit_code, 2);
+  EXPECT_TRUE(mentions(unknown.errors, "--log-dirs"));
 }
 
 }  // namespace
