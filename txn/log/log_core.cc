@@ -307,13 +307,13 @@ void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
     done({});
     return;
   }
-  if (lifecycle_.is(LogPhase::kReloading) || reloader_.waits_for_resources()) {
+  // A suspended log gets one more reload, because its cause may have passed.
+  if (lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended)) {
     lifecycle_.defer([this, group, done = std::move(done)] { close(done, group); });
     return;
   }
   lifecycle_.begin_close(std::move(done));
-  if (lifecycle_.is(LogPhase::kFailed) || lifecycle_.is(LogPhase::kSuspended) ||
-      lifecycle_.read_only()) {
+  if (lifecycle_.is(LogPhase::kFailed) || lifecycle_.read_only()) {
     const Status why = lifecycle_.read_only() ? Status{} : Status(lifecycle_.failure());
     tasks_.when_idle([this, why] { finish_close(why); });
     return;

@@ -84,6 +84,20 @@ TEST_F(FullDiskTail, StaysInTheJournalIfCloseCannotWriteIt) {
   expect_to_resume_with_space();
 }
 
+TEST_F(FullDiskTail, IsWrittenByACloseRightAfterSpaceHasReturned) {
+  fill(true);
+  ASSERT_FALSE(machine_.log().flush().ok());
+  machine_.settle();
+  machine_.disk().set_capacity(-1);
+
+  EXPECT_TRUE(machine_.store().close().ok());
+
+  EXPECT_FALSE(machine_.disk().read_file("data/oncelog.journal").ok());
+  machine_.lose_power();
+  ASSERT_NO_FATAL_FAILURE(machine_.start());
+  EXPECT_EQ(numbers_in(machine_.log()), numbers_below(kRecords));
+}
+
 TEST_F(FullDiskTail, IsReplayedIntoTheReserveAfterAKill) {
   fill(false);
 
