@@ -100,15 +100,17 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
     ONCELOG_TRY_ASSIGN(identity, wait_for<ProducerIdentity>(store().shard(), start));
     return {};
   };
-  ONCELOG_TRY(with_retries([&]() -> Status {
-    Status status = attempt();
-    if (status.ok() || status.error().code != ErrorCode::kConcurrentTransactions) return status;
-    const auto list = [&] { return coordinator().closed_partitions(options_.transactional_id); };
-    ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> closed,
-                       run_and_wait<std::vector<TopicPartition>>(store().shard(), list));
-    return closed.empty() ? status : store().with_borrowed_logs(closed, attempt);
-  }));
+  ONCELOG_TRY(with_retries([&] { return retry_with_closed_logs(attempt(), attempt); }));
   return identity;
+}
+
+/// If `failed` is due to markers for logs that are not open, repeats `attempt` while they are.
+Status ProducerCore::retry_with_closed_logs(Status failed, const std::function<Status()>& attempt) {
+  if (failed.ok() || failed.error().code != ErrorCode::kConcurrentTransactions) return failed;
+  const auto list = [&] { return coordinator().closed_partitions(options_.transactional_id); };
+  ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> closed,
+                     run_and_wait<std::vector<TopicPartition>>(store().shard(), list));
+  return closed.empty() ? std::move(failed) : store().with_borrowed_logs(closed, attempt);
 }
 
 std::uint64_t ProducerCore::count_recoveries() const {
@@ -553,7 +555,13 @@ Status ProducerCore::try_end(bool commit, const std::shared_ptr<UnsyncedCommit>&
 
 Status ProducerCore::end(bool commit) {
   if (needs_end_) {
-    ONCELOG_TRY(with_retries([&] { return try_end(commit); }));
+    const auto attempt = [&] { return try_end(commit); };
+    ONCELOG_TRY(with_retries([&] {
+      Status status = attempt();
+      // A send to a closed log adds it to the transaction, which must remain abortable.
+      if (!commit && retry_with_closed_logs(status, attempt).ok()) status = {};
+      return status;
+    }));
   }
   partitions_.clear();
   unsynced_logs_.clear();

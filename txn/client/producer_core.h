@@ -113,6 +113,7 @@ class ProducerCore {
 
   /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
   Status with_retries(const std::function<Status()>& attempt);
+  Status retry_with_closed_logs(Status failed, const std::function<Status()>& attempt);
   bool may_retry(const Error& error) const;
   std::uint64_t count_recoveries() const;
   void pause() const;

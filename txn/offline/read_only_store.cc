@@ -50,8 +50,11 @@ class ReadOnlyDirectories {
       Result<PartitionInspector> opened = open();
       if (opened.ok() || !may_be_outdated(opened.error()) || attempt == kViewAttemptsMax)
         return opened;
+      if (opened.error().path != to_string(name)) pause(attempt);  // unless there is no such log
     }
   }
+  /// Gives the writer time to finish replacing files.
+  void pause(int attempt) const { io_->clock().sleep_ns(std::int64_t{500'000} << attempt); }
 
  private:
   Result<std::string> locate(const TopicPartition& name) const;
@@ -95,6 +98,7 @@ Result<T> ReadOnlyLog::refreshing(const Call& call) {
     Result<T> result = call();
     if (result.ok() || !may_be_outdated(result.error()) || attempt == kViewAttemptsMax)
       return result;
+    if (attempt > 1) directories_->pause(attempt);
     ONCELOG_TRY(refresh());
   }
 }
@@ -107,7 +111,12 @@ Result<Offset> ReadOnlyLog::read(const RecordReadOptions& options,
     rest.from = record.offset + 1;
     return visit(record);
   };
-  return refreshing<Offset>([&] { return view_.read(RecordReadOptions(rest), visit_once); });
+  for (;;) {  // only attempts that visit nothing count against the limit
+    const std::optional<Offset> before = rest.from;
+    Result<Offset> next =
+        refreshing<Offset>([&] { return view_.read(RecordReadOptions(rest), visit_once); });
+    if (next.ok() || !may_be_outdated(next.error()) || rest.from == before) return next;
+  }
 }
 
 Result<std::optional<Offset>> ReadOnlyLog::offset_for_time(TimestampMs timestamp) {

@@ -15,14 +15,15 @@ void SettingsWarnings::check(const TopicPartition& name, const LogOptions& log) 
   if (sets_retention && !runs_retention && !warned_of_retention_.exchange(true)) {
     events_.emit(StoreEvent::Kind::kWarning, name,
                  "retention.ms or retention.bytes is set, but this store deletes old segments only "
-                 "when apply_retention is called; set retention_interval_ms "
+                 "when apply_retention is called; set background and retention_interval_ms "
                  "(log.retention.check.interval.ms) to run it in the background");
   }
   const bool runs_compaction = options_.background && options_.compaction_interval_ms > 0;
   if (log.cleanup_compact && !runs_compaction && !warned_of_compaction_.exchange(true)) {
     events_.emit(StoreEvent::Kind::kWarning, name,
                  "cleanup.policy includes compact, but this store compacts only when compact is "
-                 "called; set compaction_interval_ms (log.cleaner.backoff.ms) to run it in the "
+                 "called; set background and compaction_interval_ms (log.cleaner.backoff.ms) to "
+                 "run it in the "
                  "background");
   }
 }

@@ -194,7 +194,10 @@ LogOpener::Opened StoreCore::borrow(const TopicPartition& name) {
     return make_error(ErrorCode::kNotFound, "it is not in the store");
   ONCELOG_TRY_ASSIGN(std::optional<LogOptions> options, find_settings(name));
   if (!options) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
-  options->visibility = Visibility::kEmbedder;  // it may be a replica: keep its high watermark
+  // It may be a replica, so a checkpointed high watermark stays as it is.
+  const DataDir* const data_dir = registry_.describe(name).location.data_dir;
+  if (data_dir != nullptr && data_dir->checkpointed_state_of(name).high_watermark)
+    options->visibility = Visibility::kEmbedder;
   return opener_.open({name, options}, LogOpener::Mode::kOpen);
 }
 

@@ -87,6 +87,23 @@ TEST_P(ReadOnlyStoreTest, FollowsRetentionAndAMove) {
   EXPECT_EQ(log->offsets().log_start, 1);
 }
 
+TEST_P(ReadOnlyStoreTest, OneReadOutlastsAnyNumberOfMoves) {
+  for (int i = 0; i < 20; ++i) {
+    must_append(*log_, make_batch({}));
+    ASSERT_OK(log_->roll());
+  }
+  const auto log = open().value()->open_log(kRead).value();
+  Offset expected = 0;
+
+  const Result<Offset> next = log->read({}, [&](const RecordView& record) {
+    EXPECT_EQ(record.offset, expected++);
+    return machine_.store().move_log(kRead, log_->directory().starts_with("/a") ? "/b" : "/a").ok();
+  });
+
+  ASSERT_OK(next);
+  EXPECT_EQ(expected, 20);
+}
+
 TEST_P(ReadOnlyStoreTest, AReplicaIsReadOnlyUpToItsCheckpointedHighWatermark) {
   ASSERT_OK(log_->set_high_watermark(0));
   must_append(*log_, make_batch({}));

@@ -1,6 +1,7 @@
 // A store that is left to its defaults stays small, and needs no help after a crash.
 #include <gtest/gtest.h>
 
+#include "oncelog/inspect.h"
 #include "oncelog/producer.h"
 #include "oncelog/transaction_coordinator.h"
 #include "oncelog/transaction_log.h"
@@ -164,6 +165,30 @@ TEST_P(SmallStore, AProducerEndsItsPredecessorsTransactionInLogsThatAreNotOpen) 
   EXPECT_EQ((*refunds)->offsets().last_stable, 2);
   EXPECT_EQ(read_offsets(**refunds, Isolation::kReadCommitted), Offsets{});
   EXPECT_TRUE(OffsetStore::open(backend_.store).value()->stable_offsets("group").value().empty());
+}
+
+TEST_P(SmallStore, EndingItDoesNotHideTheLogsRecordsFromOfflineReaders) {
+  crash_in_transaction();
+  ASSERT_OK(open_producer());
+  ASSERT_OK(machine_.store().close());
+
+  const auto refunds = PartitionInspector::open(machine_.io().files(), "/data/refunds-0");
+
+  EXPECT_EQ(refunds.value().offsets().high_watermark, 2);
+}
+
+TEST_P(SmallStore, AnAbortAfterASendToAClosedLogDoesNotWait) {
+  ASSERT_OK(machine_.store().open_log(kRefunds).value()->close());
+  open_backend();
+  const auto producer = open_producer().value();
+  ASSERT_OK(producer->begin());
+  ASSERT_FALSE(producer->send(kRefunds, {.value = "v"}).ok());
+  const std::int64_t before_ms = machine_.io().clock().wall_ms();
+
+  EXPECT_OK(producer->abort());
+
+  EXPECT_LT(machine_.io().clock().wall_ms() - before_ms, 100);
+  EXPECT_OK(producer->begin());
 }
 
 TEST_P(SmallStore, WithoutStoredSettingsTheProducerFailsAtOnceAndNamesTheLog) {

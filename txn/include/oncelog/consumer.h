@@ -57,8 +57,9 @@ class Consumer {
   ~Consumer();
 
   /// Returns the next records, in order within each partition, and advances the positions past
-  /// them. Waits up to `timeout_ms` for records, then returns an empty span. With Driver::kCaller,
-  /// another thread must call `Store::poll` during the wait.
+  /// them. Waits up to `timeout_ms` for records, then returns an empty span. It does not wait if
+  /// that is negative; pass kUnlimited for no limit. With Driver::kCaller, another thread must call
+  /// `Store::poll` during the wait.
   /// Errors:
   /// - Those of Log::fetch, Log::when and `read_records`. If other partitions have records, the
   ///   error is deferred to the next call.
