@@ -85,7 +85,11 @@ TEST(BlockingWait, EndsByTimeoutCancellationDataOrClose) {
   const std::shared_ptr<Log> log = store->open_log({"t", 0}).value();
   const auto wait_while = [&](Offset offset, const std::function<void()>& act) {
     std::atomic<bool> ended = false;
-    std::jthread other([&] { test::eventually([&] { return act(), ended.load(); }); });
+    const auto act_until_ended = [&] {
+      act();
+      return ended.load();
+    };
+    const std::jthread other([&] { test::eventually(act_until_ended); });
     Result<WaitOutcome> outcome = log->wait(offset, Isolation::kReadCommitted, -1);
     ended = true;
     return outcome;
