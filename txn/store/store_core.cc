@@ -175,6 +175,7 @@ Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wante
 Result<std::optional<LogOptions>> StoreCore::find_settings(const TopicPartition& name) {
   for (RegisteredLog log = registry_.describe(name); log.exists();) {
     if (log.is_offline()) return offline_log_error(log.location.directory);
+    ONCELOG_TRY(log.location.data_dir->failure());
     Result<std::optional<LogOptions>> stored = load_settings(io_->files(), log.location.directory);
     const RegisteredLog before = std::exchange(log, registry_.describe(name));
     if (log.location.directory == before.location.directory) return stored;  // else it has moved

@@ -185,6 +185,18 @@ TEST_F(StoredSettings, ALogWithoutThemGetsNoneUntilSomeAreGiven) {
   EXPECT_TRUE(read_stored_options(machine_.io().files(), "/data/table-0").value());
 }
 
+TEST_F(StoredSettings, AFailedDirectoryGivesAnErrorAndNotTheDefaults) {
+  ASSERT_OK(machine_.start({"/data", "/other"}));
+  create();
+  ASSERT_OK(machine_.store().close());
+  ASSERT_OK(machine_.disk().remove_file(kTableSettings));
+  ASSERT_OK(machine_.faults().add(
+      {.on = FaultPoint::kChange, .file = "/data/*", .times = -1, .sys_errno = EROFS}));
+  ASSERT_OK(machine_.start({"/data", "/other"}));
+
+  EXPECT_ERROR(ErrorCode::kIo, machine_.store().stored_options(kTable));
+}
+
 TEST_F(StoredSettings, AnOfflineToolDoesNotReplaceThem) {
   create();
   machine_.options().maintenance = true;

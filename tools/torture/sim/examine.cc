@@ -86,8 +86,10 @@ std::string difference(const SimDisk& before, const SimDisk& after) {
   std::sort(paths.begin(), paths.end());
   paths.erase(std::unique(paths.begin(), paths.end()), paths.end());
   for (const std::string& path : paths) {
-    // What a dead process left of a replacement is nobody's file.
-    if (path.find("/oncelog.tmp.") != std::string_view::npos) continue;
+    // An unfinished replacement or creation leaves temporary files, which nothing reads.
+    if (path.find("/oncelog.tmp.") != std::string::npos ||
+        path.find("-delete/") != std::string::npos)
+      continue;
     if (path.find(kJournalFile) != std::string::npos ||
         path.find(kJournalGuard) != std::string::npos)
       continue;  // every process begins one of its own
