@@ -129,6 +129,9 @@ Result<CatalogContents> CatalogRecovery::recover(std::vector<std::string>& notes
     if (may_be_blank(source)) continue;
     CatalogMember& member = contents.members[source.id];
     if (member.is_retired) {
+      // An operator discards the disk on this answer, so a power loss must not undo the retirement.
+      for (const Source& witness : sources_)
+        ONCELOG_TRY(io_.files().sync_directory(witness.data_dir->path()));
       return make_error(ErrorCode::kInvalidArgument,
                         "this data directory was retired; remove it from the store's data "
                         "directories, and restore its partitions with `oncelog checkpoint`")

@@ -208,6 +208,20 @@ TEST_F(MissingDirectory, ACommitWaitsForItsLogsUntilItIsRetired) {
   EXPECT_EQ((*successor)->describe("tx")->state, TransactionState::kCompleteCommit);
 }
 
+TEST_F(MissingDirectory, ARetirementThatWasReportedSurvivesAPowerLoss) {
+  machine_.kill();
+  machine_.rename("/b", "/elsewhere");
+  ASSERT_OK(machine_.start({"/a"}));
+  ASSERT_OK(machine_.faults().add({.on = FaultPoint::kFsyncDir}));
+  ASSERT_FALSE(store().retire_data_dir("/b").ok());
+  EXPECT_ERROR(ErrorCode::kInvalidArgument, machine_.start({"/a", "/elsewhere"}));
+
+  machine_.lose_power();
+
+  ASSERT_OK(machine_.start({"/a"}));
+  EXPECT_FALSE(lists_log(machine_, kFarLog));
+}
+
 TEST_F(MissingDirectory, APartitionMovedOrRemovedByHandIsAccepted) {
   ASSERT_OK(store().close());
   machine_.kill();
