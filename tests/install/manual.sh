@@ -18,7 +18,7 @@ check_command() {
   help=$("$prefix/bin/oncelog" "$@" --help)
   page=$(zcat --force "$prefix/share/man/man1/${name// /-}".1*)
   options=$(grep -oE '^  -[^ ]+' <<<"$help" | tr -d ' ' | tr , '\n')
-  commands=$(sed -nE '/^Subcommands:/,/^$/s/^  ([a-z-]+) .*/\1/p' <<<"$help")
+  commands=$(sed -nE '/^Subcommands:/,/^$/s/^  ([a-z0-9-]+) .*/\1/p' <<<"$help")
   completions "$@" - | diff - <(echo "$options")
   completions "$@" '' | diff - <(echo "$commands")
   for word in $options; do

@@ -67,7 +67,8 @@ TEST_F(BrokerDirectory, AbortTxnRefusesATransactionThatTheCoordinatorHoldsOpen) 
 
   run("move data/__transaction_state-1 disk2");
   refused("abort-txn data/hanging-0 1 --log-dirs data,disk2");
-  EXPECT_TRUE(mentions(run("abort-txn data/hanging-0 1"), "no coordinator state"));
+  refused("abort-txn data/hanging-0 1");
+  EXPECT_TRUE(mentions(run("abort-txn data/hanging-0 1 --log-dirs data"), "no coordinator state"));
 }
 
 TEST_F(BrokerDirectory, AbortTxnRefusesIfTheCoordinatorsLogIsCorrupt) {
