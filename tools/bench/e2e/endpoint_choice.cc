@@ -22,7 +22,7 @@ struct NamedAddress {
 
 Result<std::vector<NamedAddress>> parse_brokers(const EndpointArguments& arguments) {
   std::set<std::string> names;
-  if (arguments.library) names.insert(kLibraryName);
+  if (arguments.in_process) names.insert(kLibraryName);
   if (arguments.serve) names.insert(kServeName);
   std::vector<NamedAddress> brokers;
   for (const std::string& given : arguments.brokers) {
@@ -91,7 +91,8 @@ Result<std::unique_ptr<Endpoint>> open_own_broker(const EndpointArguments& argum
 }  // namespace
 
 void add_endpoint_options(Command& command, EndpointArguments& arguments) {
-  command.flag("--library", arguments.library, "measure the library (default if no other is given)")
+  command
+      .flag("--library", arguments.in_process, "measure the library (default if no other is given)")
       .flag("--serve", arguments.serve, "start `oncelog serve` on a loopback port and measure it")
       .texts("--broker", arguments.brokers, "[NAME=]HOST:PORT of a broker to measure; repeatable")
       .choice("--durability", arguments.durability, {"durable", "written"},
@@ -131,7 +132,7 @@ Result<Endpoints> open_endpoints(const EndpointArguments& arguments, const std::
     settings.connection.brokers = broker.address;
     ONCELOG_TRY(add(broker.name, open_kafka_endpoint(settings, nullptr), false));
   }
-  if (has_broker && !arguments.library) return endpoints;
+  if (has_broker && !arguments.in_process) return endpoints;
   const Durability durability =
       arguments.durability == "durable" ? Durability::kDurable : Durability::kWritten;
   ONCELOG_TRY(add(kLibraryName,

@@ -12,7 +12,7 @@
 namespace oncelog::tools::bench {
 
 struct EndpointArguments {
-  bool library = false;
+  bool in_process = false;
   bool serve = false;
   std::vector<std::string> brokers;  ///< [NAME=]HOST:PORT
   std::string commit;
