@@ -86,6 +86,19 @@ TEST_F(StoredSettings, EveryStoredOptionComesBack) {
   EXPECT_EQ(found.retention_bytes, 123'456'789'012);
 }
 
+TEST_F(StoredSettings, AFileInTheDocumentedFormatIsRead) {
+  ASSERT_OK(create()->close());
+  const std::string_view file =
+      "version=1\ncleanup.policy=compact\nretention.ms=5\ncrc32c=362824664\n";
+  ASSERT_OK(machine_.disk().write_file(kTableSettings, std::as_bytes(std::span(file))));
+
+  const LogOptions found = machine_.store().stored_options(kTable).value();
+
+  EXPECT_TRUE(found.cleanup_compact && !found.cleanup_delete);
+  EXPECT_EQ(found.retention_ms, 5);
+  EXPECT_EQ(found.segment_bytes, LogOptions().segment_bytes);
+}
+
 TEST_F(StoredSettings, OptionsThatWeakenSafetyAreNotStored) {
   ASSERT_OK(machine_.store().open_log(
       kTable, {.durability = Durability::kWritten, .on_damage = OnDamage::kCut}));
