@@ -54,3 +54,8 @@ add_library(oncelog_broker STATIC
   transactions.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt)
+
+add_subdirectory(cluster)
+add_subdirectory(control)
+add_subdirectory(coordination)
+add_subdirectory(replication)

@@ -1,0 +1,2 @@
+target_sources(oncelog_broker PRIVATE
+)
