@@ -47,6 +47,7 @@ add_library(oncelog_broker STATIC
   session.cc
   stray_partitions.cc
   topic_admin.cc
+  topic_changes.cc
   topic_config.cc
   topic_startup.cc
   topic_storage.cc

@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "tools/broker/ask.h"
+#include "tools/broker/cluster/member.h"
 #include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/stray_partitions.h"
+#include "tools/broker/topic_changes.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -144,12 +146,12 @@ Status Broker::start() {
     if (cluster_id_.empty())
       cluster_id_ = read_meta_property(options_.io->files(), data_dir, "cluster.id");
   }
-  topics_ = std::make_unique<Topics>(loop_, store_, topic_options(options_));
-  ONCELOG_TRY(topics_->load());
+  topic_changes_ = std::make_unique<TopicChanges>(loop_, topics_, store_, topic_options(options_));
+  ONCELOG_TRY(topic_changes_->load());
   // The store may remember a stray's name, which would prevent extending the topic. It finds no
   // directory to delete. A partition of the topic stays known, because it may be on another disk.
   for (const TopicPartition& name : strays) {
-    if (topics_->find(name.topic, name.partition) != nullptr) continue;
+    if (topics_.find(name.topic, name.partition) != nullptr) continue;
     Status forgotten = store_->delete_log(name);
     if (!forgotten.ok() && forgotten.error().code != ErrorCode::kNotFound) return forgotten;
   }
@@ -157,13 +159,13 @@ Status Broker::start() {
   log_event(Level::kError, "coordinators_offline", "broker",
             "an internal topic is in an offline data directory; consumer groups and transactions "
             "are unavailable until the broker starts with that directory");
-  topics_->attach(nullptr);
+  topic_changes_->attach(nullptr);
   return {};
 }
 
 bool Broker::are_internal_topics_online() const {
   const auto is_online = [this](std::string_view name) {
-    const Topic* const topic = topics_->find(std::string(name));
+    const Topic* const topic = topics_.find(std::string(name));
     return topic != nullptr && std::ranges::all_of(topic->partitions, [](const auto& partition) {
              return partition->log != nullptr;
            });
@@ -182,7 +184,7 @@ void Broker::check_directories() {
         for (const std::string& data_dir : offline) {
           if (std::ranges::count(broker.offline_directories_, data_dir) == 0)
             broker.offline_directories_.push_back(data_dir);
-          broker.topics_->take_offline(data_dir);
+          broker.topics_.take_offline(data_dir);
         }
       });
 }
@@ -194,7 +196,7 @@ Status Broker::open_coordinators() {
   offsets.metadata_bytes_max = options_.offset_metadata_bytes_max;
   offsets.retention_ms = std::int64_t{options_.offset_retention_minutes} * 60'000;
   ONCELOG_TRY_ASSIGN(offsets_, OffsetStore::open(store_, offsets));
-  topics_->attach(offsets_);
+  topic_changes_->attach(offsets_);
   const GroupsOptions groups{options_.group, offsets.retention_ms,
                              options_.offset_expiry_interval_ms};
   ONCELOG_TRY_ASSIGN(groups_, Groups::open(loop_, offsets_, groups));
@@ -203,7 +205,7 @@ Status Broker::open_coordinators() {
   coordinator.log_config = log_config_of(kTransactionsTopic);
   coordinator.offsets_partitions = offsets.partitions;
   coordinator.resume_after_timeout = true;
-  for (const auto& [name, topic] : topics_->all()) {
+  for (const auto& [name, topic] : topics_.all()) {
     for (const std::shared_ptr<Partition>& partition : topic.partitions) {
       if (!partition->log) coordinator.absent_partitions.push_back(partition->name);
     }
@@ -213,12 +215,12 @@ Status Broker::open_coordinators() {
 }
 
 std::int32_t Broker::partitions_of(std::string_view topic) const {
-  return static_cast<std::int32_t>(topics_->all().at(std::string(topic)).partitions.size());
+  return static_cast<std::int32_t>(topics_.all().at(std::string(topic)).partitions.size());
 }
 
 /// The settings with which an internal topic was opened, so that its coordinator keeps them.
 TopicConfig Broker::log_config_of(std::string_view topic) const {
-  for (const auto& partition : topics_->all().at(std::string(topic)).partitions) {
+  for (const auto& partition : topics_.all().at(std::string(topic)).partitions) {
     if (partition->log) return stored_config(partition->log->options());
   }
   return {};

@@ -16,16 +16,20 @@
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
+#include "tools/broker/cluster/cluster_options.h"
 #include "tools/broker/copied_records.h"
 #include "tools/broker/groups/group.h"
 #include "tools/broker/held_files.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/rejection_log.h"
+#include "tools/broker/topic_options.h"
 #include "tools/broker/topics.h"
 
 namespace oncelog::tools::broker {
 
+class ClusterMember;
 class Groups;
+class TopicChanges;
 
 /// Values by Kafka's broker-level names, such as "log.retention.hours".
 using BrokerSettings = std::map<std::string, std::string>;
@@ -68,12 +72,14 @@ struct BrokerOptions {
   /// Only find out whether the broker can start: leave out the partitions of ordinary topics, whose
   /// failure does not prevent that, and the disk space reserve.
   bool is_trial = false;
+  /// Set for a member of a cluster, which ignores `host` and `port`.
+  std::optional<ClusterOptions> cluster = {};
 };
 
 /// Everything that handlers work on. THREADS  the loop's, but for `open` and `close`, which block.
 class Broker {
  public:
-  /// `loop` outlives it.
+  /// `loop` outlives it. A member of a cluster joins it later, on the loop: see `ClusterMember`.
   static Result<std::unique_ptr<Broker>> open(Loop& loop, BrokerOptions options);
   Broker(Loop& loop, BrokerOptions options);
   Broker(const Broker&) = delete;
@@ -84,7 +90,11 @@ class Broker {
   /// With the defaults that depend on the directories filled in.
   const BrokerOptions& options() const { return options_; }
   const std::string& cluster_id() const { return cluster_id_; }
-  Topics& topics() { return *topics_; }
+  Topics& topics() { return topics_; }
+  /// Null on a single node.
+  ClusterMember* cluster() const { return cluster_.get(); }
+  /// REQUIRES: this is a single node.
+  TopicChanges& topic_changes() { return *topic_changes_; }
   Store& store() { return *store_; }
   const HeldFiles& held_files() const { return held_files_; }
   const CopiedRecords& copied_records() const { return copied_records_; }
@@ -119,11 +129,13 @@ class Broker {
   std::vector<std::string> offline_directories_;
   std::string cluster_id_;
   std::shared_ptr<Store> store_;
-  std::unique_ptr<Topics> topics_;
+  Topics topics_;
+  std::unique_ptr<TopicChanges> topic_changes_;
   std::shared_ptr<OffsetStore> offsets_;
   std::unique_ptr<Groups> groups_;
   std::shared_ptr<TransactionCoordinator> coordinator_;
   RejectionLog rejections_;
+  std::unique_ptr<ClusterMember> cluster_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -10,6 +10,7 @@
 #include "tools/broker/handlers.h"
 #include "tools/broker/refusal.h"
 #include "tools/broker/repeated.h"
+#include "tools/broker/topic_changes.h"
 #include "tools/broker/topic_config.h"
 #include "tools/common/text.h"
 
@@ -133,9 +134,9 @@ void alter_resources(Broker& broker, const ChangeConfigsRequest& request, bool r
     };
     ++pending->left;
     if (request.validate_only) {
-      respond(broker.topics().check_config(resource.name, change).status());
+      respond(broker.topic_changes().check_config(resource.name, change).status());
     } else {
-      broker.topics().configure(resource.name, change, respond);
+      broker.topic_changes().configure(resource.name, change, respond);
     }
   }
   finish_one();

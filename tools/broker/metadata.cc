@@ -6,6 +6,7 @@
 #include "tools/broker/broker.h"
 #include "tools/broker/handlers.h"
 #include "tools/broker/repeated.h"
+#include "tools/broker/topic_changes.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -31,7 +32,7 @@ MetadataResponse::Topic describe_topic(Broker& broker, const std::string& name) 
   out.internal = is_internal(name);
   const Topic* const topic = broker.topics().find(name);
   if (topic == nullptr) {
-    const Status allowed = broker.topics().check_new(name, {1, {}, false});
+    const Status allowed = broker.topic_changes().check_new(name, {1, {}, false});
     out.error = allowed.ok() ? KafkaError::kUnknownTopicOrPartition : KafkaError::kInvalidTopic;
     return out;
   }
@@ -75,11 +76,11 @@ void create_missing(Broker& broker, const std::shared_ptr<const MetadataRequest>
                     std::size_t from, const Reply<MetadataResponse>& reply) {
   const std::vector<std::string>& names = *request->topics;
   const TopicEntry entry{broker.options().partitions, {}, false};
-  while (from < names.size() && !broker.topics().check_new(names[from], entry).ok())
+  while (from < names.size() && !broker.topic_changes().check_new(names[from], entry).ok())
     ++from;
   if (from == names.size()) return reply(collect_metadata(broker, *request));
   // After a failure the topic is reported as unknown, and the client retries.
-  broker.topics().create(names[from], entry, [&broker, request, from, reply](const Status&) {
+  broker.topic_changes().create(names[from], entry, [&broker, request, from, reply](const Status&) {
     create_missing(broker, request, from + 1, reply);
   });
 }

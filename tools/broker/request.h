@@ -32,6 +32,8 @@ struct RequestContext {
   std::shared_ptr<void> memory;    ///< holds the bytes that a request's RecordSets borrow
   std::shared_ptr<Caller> caller;  ///< never null
   std::uint64_t number = 0;        ///< of the request, within its connection
+  /// In a cluster, the name of the listener that received the request. Empty on a single node.
+  std::string listener = {};
 };
 
 /// Takes the answer, once; on the network thread. The connection may be gone by then.

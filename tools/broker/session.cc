@@ -10,6 +10,16 @@
 
 namespace oncelog::tools::broker {
 
+Session::Session(Broker& broker, Transport& transport, std::string client_host,
+                 std::string listener)
+    : broker_(broker),
+      transport_(&transport),
+      client_host_(std::move(client_host)),
+      listener_(std::move(listener)) {
+  const std::optional<ClusterOptions>& cluster = broker.options().cluster;
+  if (cluster && listener_.empty()) listener_ = cluster->inter_broker_listener;
+}
+
 void Session::begin(const Frame& frame) {
   Wire in(frame.bytes(), {});
   RequestHeader header;
@@ -36,7 +46,7 @@ void Session::begin(const Frame& frame) {
   // Batches stay where they came in until the disk has them. Everything else was copied.
   const std::shared_ptr<void> memory = api->key == kProduceKey ? frame.memory : nullptr;
   const RequestContext context{
-      header.version, header.client_id.value_or(""), client_host_, memory, self, number};
+      header.version, header.client_id.value_or(""), client_host_, memory, self, number, listener_};
   const bool read = api->serve(broker_, context, in, begin_answer(*api, header),
                                [weak = std::weak_ptr(self), number](Encoded answer) {
                                  const std::shared_ptr<Session> session = weak.lock();

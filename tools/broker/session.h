@@ -41,8 +41,8 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   static constexpr std::size_t kRequestsMax = 64;
 
   /// `transport` outlives this, or `end` is called before it goes.
-  Session(Broker& broker, Transport& transport, std::string client_host)
-      : broker_(broker), transport_(&transport), client_host_(std::move(client_host)) {}
+  /// In a cluster, an empty `listener` stands for the inter-broker listener.
+  Session(Broker& broker, Transport& transport, std::string client_host, std::string listener = {});
 
   bool is_ready() const { return transport_ != nullptr && next_may_begin_ && !held_ && has_room(); }
   /// Every request is answered.
@@ -72,6 +72,7 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   Broker& broker_;
   Transport* transport_;  // null: gone
   const std::string client_host_;
+  std::string listener_;
   std::deque<Request> requests_;  // begun and not sent; the first is number `first_`
   std::uint64_t first_ = 0;
   bool next_may_begin_ = true;

@@ -14,6 +14,7 @@
 #include "tools/broker/handlers.h"
 #include "tools/broker/refusal.h"
 #include "tools/broker/repeated.h"
+#include "tools/broker/topic_changes.h"
 #include "tools/common/text.h"
 #include "tools/metadata/metadata_record.h"
 
@@ -88,7 +89,7 @@ Refusal check_counts(const CreateTopicsRequest::Topic& topic) {
 
 Refusal check_creation(Broker& broker, const CreateTopicsRequest::Topic& topic,
                        const TopicEntry& entry) {
-  const Topics& topics = broker.topics();
+  const TopicChanges& topics = broker.topic_changes();
   const BrokerOptions& options = broker.options();
   Status name = topics.check_new(topic.name, {1});
   if (name.ok()) name = topics.check_conflicts(topic.name);
@@ -129,20 +130,20 @@ void create_one(Broker& broker, const CreateTopicsRequest::Topic& topic, bool va
     next();
   };
   if (validate_only) return respond({});
-  broker.topics().create(topic.name, entry, respond);
+  broker.topic_changes().create(topic.name, entry, respond);
 }
 
 void extend_one(Broker& broker, const CreatePartitionsRequest::Topic& topic, bool validate_only,
                 CreatePartitionsResponse::Topic& result, const Continue& next) {
-  Topics& topics = broker.topics();
+  TopicChanges& topics = broker.topic_changes();
   const auto respond = [&result, next](const Status& status) {
     report(result, refusal_of(status, KafkaError::kInvalidPartitions));
     next();
   };
   if (const Status valid = topics.check_extension(topic.name, topic.partitions); !valid.ok())
     return respond(valid);
-  const std::size_t added =
-      static_cast<std::size_t>(topic.partitions) - topics.all().at(topic.name).partitions.size();
+  const std::size_t added = static_cast<std::size_t>(topic.partitions) -
+                            broker.topics().all().at(topic.name).partitions.size();
   if (topic.assignments &&
       *topic.assignments != std::vector(added, std::vector{broker.options().node_id})) {
     report(result, invalid_assignment(broker.options()));
@@ -234,7 +235,7 @@ void delete_topics(Broker& broker, const RequestContext& context, DeleteTopicsRe
     if (result.error == KafkaError::kNone && broker.topics().name_of(result.id) == nullptr)
       report(result, {KafkaError::kUnknownTopicOrPartition, "the topic was deleted concurrently"});
     if (result.error != KafkaError::kNone) return next();
-    broker.topics().remove(result.name, [&broker, &result, next](const Status& status) {
+    broker.topic_changes().remove(result.name, [&broker, &result, next](const Status& status) {
       if (broker.topics().find(result.name) == nullptr && broker.has_coordinators())
         broker.coordinator().forget_absent(result.name);
       report(result, refusal_of(status, KafkaError::kInvalidTopic));

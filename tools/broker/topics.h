@@ -1,38 +1,38 @@
-// The topics that the broker serves. A partition is a log of the store.
+// The catalog of topics and partitions in which handlers look up. `TopicChanges` fills it on a
+// single node, and `ClusterTopics` in a cluster.
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
-#include "oncelog/offset_store.h"
+#include "oncelog/log.h"
 #include "oncelog/result.h"
-#include "oncelog/store.h"
 #include "oncelog/types.h"
 
 #include "tools/broker/arrivals.h"
-#include "tools/broker/net/loop.h"
 #include "tools/broker/protocol/errors.h"
-#include "tools/broker/topic_storage.h"
 #include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 
-/// One partition that is served. Requests and workers keep it while it may go offline, so it is
+class Replica;
+
+/// One partition. Requests and workers keep it while it may go offline or be reassigned, so it is
 /// replaced then and not modified.
+///
+/// Without `log`, the partition is offline here if `trouble` is set (KAFKA_STORAGE_ERROR).
+/// Otherwise this broker has no replica of it, or none yet (NOT_LEADER_OR_FOLLOWER).
 struct Partition {
   TopicPartition name;
-  std::shared_ptr<Log> log;            ///< null: it did not open, and `trouble` says why
-  std::shared_ptr<Arrivals> arrivals;  ///< as `log`
-  std::optional<Error> trouble;
+  std::shared_ptr<Log> log = nullptr;
+  std::shared_ptr<Arrivals> arrivals = nullptr;  ///< set with `log`
+  std::optional<Error> trouble = {};
+  std::shared_ptr<Replica> replica = nullptr;  ///< in a cluster, set with `log`
 };
 
 struct Topic {
@@ -54,79 +54,34 @@ bool is_internal(std::string_view topic);
 /// Errors: kInvalidArgument if Kafka would not accept the topic name.
 Status check_name(std::string_view topic);
 
-/// THREADS  the loop's, except for `load` and `attach`, which block.
+/// In a cluster it has every partition of every topic. THREADS  the loop's.
 class Topics {
  public:
-  using Done = std::function<void(Status)>;
-  using ConfigChange = std::function<Result<TopicConfig>(TopicConfig)>;
-
-  Topics(Loop& loop, std::shared_ptr<Store> store, TopicOptions options);
-  Topics(const Topics&) = delete;
-  Topics& operator=(const Topics&) = delete;
-  ~Topics() = default;
-
-  /// Opens all partitions. One that is missing or fails to open is offline.
-  Status load();
-  /// Completes the startup, once the offset store is open.
-  void attach(std::shared_ptr<OffsetStore> offsets) { storage_->attach(std::move(offsets)); }
-
-  /// Takes the partitions of a failed data directory offline.
-  void take_offline(const std::string& data_dir);
-
   const std::map<std::string, Topic>& all() const { return topics_; }
   /// Null if there is none; valid until the loop's next task.
   const Topic* find(const std::string& name) const;
   const std::string* name_of(const TopicId& id) const;
   std::shared_ptr<Partition> find(const std::string& topic, std::int32_t partition) const;
+  /// The number of partitions that have a log.
+  std::int64_t log_count() const { return log_count_; }
+  /// Changes whenever a partition is replaced or removed, so that lookups can be cached.
+  std::uint64_t generation() const { return generation_; }
 
-  // Changes run one at a time, and are durable when `done` reports success. Each first makes the
-  // checks listed after it. kInvalidArgument means that a name, count or setting breaks Kafka's
-  // rules, or that the topic is internal.
-  void create(const std::string& name, const TopicEntry& entry, Done done);
-  /// Errors: kAlreadyExists.
-  Status check_new(const std::string& name, const TopicEntry& entry) const;
-  /// Refuses a reserved name, and one that differs from another only in '.' and '_'.
-  Status check_conflicts(const std::string& name) const;
-  /// Errors: kPolicyViolation if that many more logs would exceed `logs_max`.
-  Status check_room(std::int32_t partitions) const;
-
-  void extend(const std::string& name, std::int32_t partitions, Done done);
-  /// Errors: kNotFound, kPolicyViolation.
-  Status check_extension(const std::string& name, std::int32_t partitions) const;
-
-  void configure(const std::string& name, const ConfigChange& change, Done done);
-  /// Returns the new overrides. Errors: kNotFound.
-  Result<TopicConfig> check_config(const std::string& name, const ConfigChange& change) const;
-
-  /// Also deletes the topic's group offsets. Succeeds once the deletion is committed, even if some
-  /// files can only be removed later. Errors: kNotFound.
-  void remove(const std::string& name, Done done);
+  /// Adds a topic, or updates and extends it. New partitions have no log, and have `trouble`.
+  void publish(const std::string& name, const TopicEntry& entry,
+               const std::optional<Error>& trouble = {});
+  /// REQUIRES: the topic exists.
+  void unpublish(const std::string& name);
+  /// REQUIRES: the partition exists.
+  void replace(Partition partition);
+  /// Takes the partitions of a failed data directory offline, and returns their names.
+  std::vector<TopicPartition> take_offline(const std::string& data_dir);
 
  private:
-  struct Change {
-    std::function<Status()> start;  ///< after success, leads to a later `finish_change`
-    Done done;
-  };
-  void enqueue(std::function<Status()> start, Done done);
-  void start_change();
-  void finish_change(const Status& status);
-  Status check_changeable(const std::string& name) const;
-  void add_partitions(const std::string& name, const TopicEntry& entry);
-  void clean_up(const std::string& name, const std::weak_ptr<const void>& commits,
-                const Status& outcome);
-  void publish(const std::string& name);
-  void unpublish(const std::string& name);
-  void serve(const std::vector<OpenOutcome>& logs);
-
-  Loop& loop_;
-  const TopicOptions options_;
-  const std::shared_ptr<TopicStorage> storage_;  // used only by the running change
   std::map<std::string, Topic> topics_;
   std::map<TopicId, std::string> names_;
-  /// By name with '_' for '.'. Topics found at startup may collide.
-  std::map<std::string, std::set<std::string>> by_collision_key_;
-  std::int64_t online_logs_ = 0;
-  std::deque<Change> changes_;  // the first one is running
+  std::int64_t log_count_ = 0;
+  std::uint64_t generation_ = 0;
 };
 
 }  // namespace oncelog::tools::broker

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/requests.h"
+#include "tools/broker/topic_changes.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -85,7 +86,7 @@ TEST(BrokerDeletions, AreLogged) {
   DeleteRecordsRequest request;
   request.topics = {{"old", {{0, 2}}}};
   client.call<DeleteRecordsResponse>(kDeleteRecords, 1, request);
-  sim.broker().topics().remove("old", [](const Status&) {});
+  sim.broker().topic_changes().remove("old", [](const Status&) {});
   sim.run_for(10);
 
   const std::string lines = ::testing::internal::GetCapturedStderr();
