@@ -9,9 +9,9 @@
 
 #include "tools/broker/ask.h"
 #include "tools/broker/cluster/member.h"
+#include "tools/broker/coordination/local_coordination.h"
 #include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
-#include "tools/broker/groups/groups.h"
 #include "tools/broker/stray_partitions.h"
 #include "tools/broker/topic_changes.h"
 #include "tools/common/text.h"
@@ -155,22 +155,8 @@ Status Broker::start() {
     Status forgotten = store_->delete_log(name);
     if (!forgotten.ok() && forgotten.error().code != ErrorCode::kNotFound) return forgotten;
   }
-  if (offline_directories_.empty() || are_internal_topics_online()) return open_coordinators();
-  log_event(Level::kError, "coordinators_offline", "broker",
-            "an internal topic is in an offline data directory; consumer groups and transactions "
-            "are unavailable until the broker starts with that directory");
-  topic_changes_->attach(nullptr);
+  ONCELOG_TRY_ASSIGN(coordination_, open_local_coordination(*this, store_));
   return {};
-}
-
-bool Broker::are_internal_topics_online() const {
-  const auto is_online = [this](std::string_view name) {
-    const Topic* const topic = topics_.find(std::string(name));
-    return topic != nullptr && std::ranges::all_of(topic->partitions, [](const auto& partition) {
-             return partition->log != nullptr;
-           });
-  };
-  return is_online(kOffsetsTopic) && is_online(kTransactionsTopic);
 }
 
 /// Asks on a worker, because the store also reads the free space of the failed disk.
@@ -189,45 +175,8 @@ void Broker::check_directories() {
       });
 }
 
-Status Broker::open_coordinators() {
-  OffsetStoreOptions offsets;
-  offsets.partitions = partitions_of(kOffsetsTopic);
-  offsets.log_config = log_config_of(kOffsetsTopic);
-  offsets.metadata_bytes_max = options_.offset_metadata_bytes_max;
-  offsets.retention_ms = std::int64_t{options_.offset_retention_minutes} * 60'000;
-  ONCELOG_TRY_ASSIGN(offsets_, OffsetStore::open(store_, offsets));
-  topic_changes_->attach(offsets_);
-  const GroupsOptions groups{options_.group, offsets.retention_ms,
-                             options_.offset_expiry_interval_ms};
-  ONCELOG_TRY_ASSIGN(groups_, Groups::open(loop_, offsets_, groups));
-  CoordinatorOptions coordinator = options_.coordinator;
-  coordinator.partitions = partitions_of(kTransactionsTopic);
-  coordinator.log_config = log_config_of(kTransactionsTopic);
-  coordinator.offsets_partitions = offsets.partitions;
-  coordinator.resume_after_timeout = true;
-  for (const auto& [name, topic] : topics_.all()) {
-    for (const std::shared_ptr<Partition>& partition : topic.partitions) {
-      if (!partition->log) coordinator.absent_partitions.push_back(partition->name);
-    }
-  }
-  ONCELOG_TRY_ASSIGN(coordinator_, TransactionCoordinator::open(store_, coordinator));
-  return {};
-}
-
-std::int32_t Broker::partitions_of(std::string_view topic) const {
-  return static_cast<std::int32_t>(topics_.all().at(std::string(topic)).partitions.size());
-}
-
-/// The settings with which an internal topic was opened, so that its coordinator keeps them.
-TopicConfig Broker::log_config_of(std::string_view topic) const {
-  for (const auto& partition : topics_.all().at(std::string(topic)).partitions) {
-    if (partition->log) return stored_config(partition->log->options());
-  }
-  return {};
-}
-
 Status Broker::close() {
-  const Status decided = coordinator_ ? coordinator_->close() : Status();
+  const Status decided = coordination_ ? coordination_->close() : Status();
   const Status closed = store_->close();
   return decided.ok() ? closed : decided;
 }

@@ -17,6 +17,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "tools/broker/cluster/cluster_options.h"
+#include "tools/broker/coordination/coordination.h"
 #include "tools/broker/copied_records.h"
 #include "tools/broker/groups/group.h"
 #include "tools/broker/held_files.h"
@@ -28,7 +29,6 @@
 namespace oncelog::tools::broker {
 
 class ClusterMember;
-class Groups;
 class TopicChanges;
 
 /// Values by Kafka's broker-level names, such as "log.retention.hours".
@@ -100,13 +100,16 @@ class Broker {
   const CopiedRecords& copied_records() const { return copied_records_; }
   /// As far as the loop has been notified.
   const std::vector<std::string>& offline_directories() const { return offline_directories_; }
-  /// False if an internal topic was in an offline data directory at startup. The next three
-  /// functions must not be called then.
-  bool has_coordinators() const { return coordinator_ != nullptr; }
-  /// For who reads apart from the loop: it may outlive the broker a little.
-  const std::shared_ptr<OffsetStore>& offsets() { return offsets_; }
-  Groups& groups() { return *groups_; }
-  TransactionCoordinator& coordinator() { return *coordinator_; }
+  Coordination& coordination() { return *coordination_; }
+  /// Whether both coordinators exist. The next three functions need that, or a key for which
+  /// Coordination::check succeeds.
+  bool has_coordinators() const {
+    return coordination_->transactions() != nullptr && coordination_->groups() != nullptr;
+  }
+  /// Workers may keep it for a short time after the broker is destroyed.
+  std::shared_ptr<OffsetStore> offsets() { return coordination_->offsets(); }
+  Groups& groups() { return *coordination_->groups(); }
+  TransactionCoordinator& coordinator() { return *coordination_->transactions(); }
   RejectionLog& rejections() { return rejections_; }
 
   /// Ends what is under way and closes the logs cleanly.
@@ -114,11 +117,7 @@ class Broker {
 
  private:
   Status start();
-  Status open_coordinators();
-  bool are_internal_topics_online() const;
   void check_directories();
-  std::int32_t partitions_of(std::string_view topic) const;
-  TopicConfig log_config_of(std::string_view topic) const;
 
   Loop& loop_;
   const BrokerOptions options_;
@@ -131,9 +130,7 @@ class Broker {
   std::shared_ptr<Store> store_;
   Topics topics_;
   std::unique_ptr<TopicChanges> topic_changes_;
-  std::shared_ptr<OffsetStore> offsets_;
-  std::unique_ptr<Groups> groups_;
-  std::shared_ptr<TransactionCoordinator> coordinator_;
+  std::unique_ptr<Coordination> coordination_;
   RejectionLog rejections_;
   std::unique_ptr<ClusterMember> cluster_;
 };

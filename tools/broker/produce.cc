@@ -34,9 +34,6 @@ constexpr std::int16_t kProduceTransactionsV2From = 12;
 
 /// Per response. A small compressed batch can hold millions of invalid records.
 constexpr std::size_t kRecordErrorsMax = 10'000;
-/// `begin_write` stores the transaction's whole partition list for each partition that it adds.
-/// With more partitions than this in a request, one flush costs less.
-constexpr std::size_t kAddedSinglyMax = 64;
 
 /// Maps coordinator errors to ones that make a client of this version retry, abort or give up.
 KafkaError produce_error(const Error& error, std::int16_t version) {
@@ -87,8 +84,6 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   void admit(const std::string& topic, const Topic* known, std::span<std::byte> bytes,
              Outcome& outcome);
-  void add_all(TransactionalProducer producer);
-  bool shares_journal() const;
   void verify_all();
   void append_all();
   Result<Buffer> batch_of(std::span<std::byte> bytes) const;
@@ -147,55 +142,34 @@ void ProduceCall::admit(const std::string& topic, const Topic* known, std::span<
     return refuse(KafkaError::kUnsupportedCompressionType,
                   text("zstd needs Produce version 7, not {}", context_.version));
   }
-  if (request_.transactional_id && !broker_.has_coordinators())
-    return refuse(KafkaError::kNotEnoughReplicas, "the transaction coordinator is offline");
   slots_.push_back(std::move(slot));
 }
 
-/// Whether `begin_write` needs no flush, because the coordinator's records precede the batches in
-/// one journal.
-bool ProduceCall::shares_journal() const {
-  const BrokerOptions& options = broker_.options();
-  return options.commit == CommitStrategy::kSharedJournal && options.shards == 1 &&
-         options.data_dirs.size() == 1 && options.log.durability == Durability::kDurable;
-}
-
-/// Adds all partitions to the transaction with one flush of the coordinator's log, where
-/// `begin_write` would flush once for each. That runs after this, and reports errors per partition.
-void ProduceCall::add_all(TransactionalProducer producer) {
-  std::vector<TopicPartition> names;
-  for (const Slot& slot : slots_) {
-    if (!slot.header || !slot.header->is_transactional()) continue;
-    const ProducerIdentity identity{slot.header->producer_id, slot.header->producer_epoch};
-    if (names.empty()) producer.identity = identity;
-    if (identity == producer.identity) names.push_back(slot.partition->name);
-  }
-  if (names.size() > 1) broker_.coordinator().add_partitions(producer, names, [](const Status&) {});
-}
-
 void ProduceCall::verify_all() {
-  const auto stage =
-      std::make_shared<Stage>(broker_.loop(), [self = shared_from_this()] { self->append_all(); });
-  TransactionalProducer producer{
-      *request_.transactional_id, {}, context_.version >= kProduceTransactionsV2From ? 2 : 1};
-  if (producer.transaction_version == 2 && (!shares_journal() || slots_.size() > kAddedSinglyMax))
-    add_all(producer);
+  std::vector<TransactionalWrite> writes;
+  std::vector<Slot*> verified;
   for (Slot& slot : slots_) {
     if (!slot.header || !slot.header->is_transactional()) continue;
-    const auto verified = [stage, &slot](const Result<VerificationToken>& guard) {
-      if (guard.ok()) {
-        slot.guard = *guard;
-      } else {
-        slot.error = guard.error();
-      }
-      stage->complete_one();
-    };
-    producer.identity = {slot.header->producer_id, slot.header->producer_epoch};
-    ++stage->pending;
-    broker_.coordinator().begin_write(producer, slot.partition->name, slot.header->base_sequence,
-                                      verified);
+    writes.push_back({slot.partition->name,
+                      slot.partition->log,
+                      {slot.header->producer_id, slot.header->producer_epoch},
+                      slot.header->base_sequence});
+    verified.push_back(&slot);
   }
-  stage->complete_one();
+  auto done = [self = shared_from_this(),
+               slots = std::move(verified)](const Coordination::Guards& guards) {
+    for (std::size_t i = 0; i < slots.size(); ++i) {
+      if (guards[i].ok()) {
+        slots[i]->guard = *guards[i];
+      } else {
+        slots[i]->error = guards[i].error();
+      }
+    }
+    self->append_all();
+  };
+  broker_.coordination().begin_writes(request_.transactional_id.value_or(""),
+                                      context_.version >= kProduceTransactionsV2From ? 2 : 1,
+                                      std::move(writes), std::move(done));
 }
 
 void ProduceCall::append_all() {

@@ -4,7 +4,6 @@
 // (KIP-890), Produce and TxnOffsetCommit add the partition, and EndTxn returns a new epoch.
 #include <cstddef>
 #include <memory>
-#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,14 +60,6 @@ void verify_partitions(Broker& broker, const TransactionalProducer& producer,
   finish_one();
 }
 
-/// For an idempotent producer while the coordinator's disk is offline. The coordinator's ids are
-/// below 2^52, and JSON readers represent those below 2^53 exactly.
-ProducerIdentity random_producer() {
-  constexpr ProducerId kFirst = ProducerId{1} << 52;
-  std::random_device source;
-  return {std::uniform_int_distribution<ProducerId>(kFirst, 2 * kFirst - 1)(source), 0};
-}
-
 }  // namespace
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
@@ -83,16 +74,17 @@ void init_producer_id(Broker& broker, const RequestContext& context, InitProduce
   if (wanted.transactional_id && wanted.transactional_id->empty()) {
     return reply({KafkaError::kInvalidRequest, {}});
   }
-  const bool may_be_random = !wanted.transactional_id && !broker.offline_directories().empty();
-  const auto respond = [context, reply, may_be_random](const Result<ProducerIdentity>& producer) {
-    if (!producer.ok() && may_be_random) return reply({KafkaError::kNone, random_producer()});
+  const auto respond = [context, reply](const Result<ProducerIdentity>& producer) {
     InitProducerIdResponse response;
     response.error = error_for(producer.status(), context, kFencedFrom);
     if (producer.ok()) response.producer = *producer;
     reply(response);
   };
-  if (!broker.has_coordinators())
-    return respond(make_error(ErrorCode::kCoordinatorNotAvailable, "the coordinator is offline"));
+  if (!wanted.transactional_id)
+    return broker.coordination().init_idempotent_producer(wanted, respond);
+  const KafkaError error =
+      broker.coordination().check(KeyType::kTransaction, *wanted.transactional_id);
+  if (error != KafkaError::kNone) return reply({error, {}});
   broker.coordinator().init_producer(wanted,
                                      on_loop<Result<ProducerIdentity>>(broker.loop(), respond));
 }

@@ -1,0 +1,40 @@
+// The coordinators of a cluster member.
+#pragma once
+
+#include <memory>
+
+#include "oncelog/result.h"
+#include "oncelog/store.h"
+#include "oncelog/types.h"
+
+#include "tools/broker/coordination/coordination.h"
+#include "tools/metadata/cluster_metadata.h"
+
+namespace oncelog::tools::broker {
+
+class Broker;
+class ProducerIdBlocks;
+
+/// Coordinates the keys of the internal partitions whose leadership is reported to it. In data-only
+/// mode there are none, and it only verifies writes at other brokers.
+///
+/// THREADS  the loop's. Destroying it drops all its timers and callbacks.
+class ClusterCoordination : public Coordination {
+ public:
+  /// Call for every partition whose leadership starts, ends or gets a new epoch, also when its
+  /// replica is removed or goes offline. A leader's log must already have `epoch`.
+  virtual void leadership_changed(const TopicPartition& name, LeaderEpoch epoch,
+                                  bool is_leader) = 0;
+  /// Call after each change of the metadata, once `Broker::topics()` reflects it.
+  virtual void metadata_changed(const MetadataDelta& delta) = 0;
+  /// Stops coordinating, and fails all waiting calls. Call it when replication stops.
+  virtual void stop() = 0;
+};
+
+/// Opens no log and does not use the network. Blocks, so call it from `Broker::open`. `broker` and
+/// `producer_ids` outlive the result, which uses `Broker::cluster()` only on the loop.
+/// Errors: those of OffsetStore::open and TransactionCoordinator::open.
+Result<std::unique_ptr<ClusterCoordination>> open_cluster_coordination(
+    Broker& broker, const std::shared_ptr<Store>& store, ProducerIdBlocks& producer_ids);
+
+}  // namespace oncelog::tools::broker
