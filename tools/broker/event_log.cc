@@ -19,6 +19,11 @@ int& mute_depth() {
   return depth;
 }
 
+CapturedEventLog::Sink& thread_sink() {
+  thread_local CapturedEventLog::Sink sink;
+  return sink;
+}
+
 std::string time_now() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
@@ -49,8 +54,16 @@ MutedEventLog::~MutedEventLog() {
   --mute_depth();
 }
 
+CapturedEventLog::CapturedEventLog(Sink sink)
+    : previous_(std::exchange(thread_sink(), std::move(sink))) {}
+
+CapturedEventLog::~CapturedEventLog() {
+  thread_sink() = std::move(previous_);
+}
+
 void log_line(std::string line) {
   if (mute_depth() > 0) return;
+  if (thread_sink()) return thread_sink()(line);
   line += '\n';
   std::fputs(line.c_str(), stderr);
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,20 @@ class MutedEventLog {
   MutedEventLog(const MutedEventLog&) = delete;
   MutedEventLog& operator=(const MutedEventLog&) = delete;
   ~MutedEventLog();
+};
+
+/// While it exists, the lines of the thread that created it are passed to `sink` and not printed.
+class CapturedEventLog {
+ public:
+  using Sink = std::function<void(const std::string& line)>;
+
+  explicit CapturedEventLog(Sink sink);
+  CapturedEventLog(const CapturedEventLog&) = delete;
+  CapturedEventLog& operator=(const CapturedEventLog&) = delete;
+  ~CapturedEventLog();
+
+ private:
+  Sink previous_;
 };
 
 }  // namespace oncelog::tools::broker

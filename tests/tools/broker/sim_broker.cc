@@ -1,7 +1,6 @@
 // Turning the broker's events, the store's and the clock in one loop.
 #include "tests/tools/broker/sim_broker.h"
 
-#include <algorithm>
 #include <cstdlib>
 
 namespace oncelog::tools::broker {
@@ -10,18 +9,6 @@ namespace {
 constexpr std::int64_t kNsPerMs = 1'000'000;
 
 }  // namespace
-
-bool SimLoop::run_one() {
-  if (const Task task = timers_.take_due(clock_.monotonic_ns())) {
-    task();
-    return true;
-  }
-  if (tasks_.empty()) return false;
-  const Task task = std::move(tasks_.front());
-  tasks_.pop_front();
-  task();
-  return true;
-}
 
 SimBroker::SimBroker(const std::function<void(BrokerOptions&)>& adjust,
                      std::shared_ptr<SimDisk> disk, std::shared_ptr<FaultPlan> faults)
@@ -85,51 +72,22 @@ void SimBroker::run_for(std::int64_t ms) {
 }
 
 SimClient::SimClient(SimBroker& broker)
-    : sim_(broker), session_(std::make_shared<Session>(broker.broker(), *this, "10.0.0.1")) {}
+    : MemoryConnection(broker.broker(), "10.0.0.1"), sim_(broker) {}
 
-void SimClient::send_bytes(const std::vector<std::byte>& request) {
-  Frame frame{std::shared_ptr<std::byte[]>(new std::byte[request.size()]), request.size()};
-  std::copy(request.begin(), request.end(), frame.bytes().begin());
-  waiting_.push_back(std::move(frame));
-  ready();
-}
-
-void SimClient::ready() {
-  if (std::exchange(running_, true)) return;
-  while (!waiting_.empty() && !closed_ && session_->is_ready()) {
-    const Frame frame = std::move(waiting_.front());
-    waiting_.pop_front();
-    session_->begin(frame);
-  }
-  running_ = false;
-}
-
-void SimClient::send(Encoded answer) {
-  std::vector<std::byte> flat;
-  flat.reserve(answer.size());
-  std::size_t at = 0;
-  const auto add_bytes = [&](std::size_t until) {
-    flat.insert(flat.end(), answer.bytes.begin() + static_cast<std::ptrdiff_t>(at),
-                answer.bytes.begin() + static_cast<std::ptrdiff_t>(until));
-    at = until;
-  };
-  for (const Encoded::Insert& insert : answer.files) {
-    add_bytes(insert.at);
+void SimClient::on_response(const Encoded& response) {
+  for (const Encoded::Insert& insert : response.files)
     file_bytes_ += insert.range.bytes;
-    std::vector<std::byte> part(static_cast<std::size_t>(insert.range.bytes));
-    const auto read = insert.range.file->read_at(insert.range.position, part);
-    if (!read.ok() || *read != part.size()) faults_ += "a range of a file cannot be read; ";
-    flat.insert(flat.end(), part.begin(), part.end());
+  Result<std::vector<std::byte>> flat = flatten_frame(response);
+  if (flat.ok()) {
+    answers_.push_back(std::move(flat).value());
+  } else {
+    faults_ += "a range of a file cannot be read; ";
   }
-  add_bytes(answer.bytes.size());
-  answers_.push_back(std::move(flat));
-  ready();  // as a connection does once its output has drained
 }
 
-void SimClient::close(const std::string& why) {
+void SimClient::on_closed(const std::string& why) {
   closed_ = true;
   why_ = why;
-  session_->end();
 }
 
 }  // namespace oncelog::tools::broker

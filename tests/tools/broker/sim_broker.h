@@ -17,37 +17,10 @@
 #include "tools/broker/apis.h"
 #include "tools/broker/broker.h"
 #include "tools/broker/client.h"
-#include "tools/broker/net/loop.h"
-#include "tools/broker/net/timer_queue.h"
-#include "tools/broker/session.h"
+#include "tools/torture/cluster/machines/memory_connection.h"
+#include "tools/torture/cluster/machines/sim_loop.h"
 
 namespace oncelog::tools::broker {
-
-class SimLoop final : public Loop {
- public:
-  explicit SimLoop(SimClock& clock) : clock_(clock) {}
-
-  std::int64_t now_ms() override { return clock_.wall_ms(); }
-  void post(Task task) override { tasks_.push_back(std::move(task)); }
-  Timer after(std::int64_t ms, Task task) override {
-    return timers_.add(clock_.monotonic_ns() + ms * 1'000'000, std::move(task));
-  }
-  void cancel(Timer timer) override { timers_.cancel(timer); }
-  void block(Task work, Task done) override {
-    post([this, work = std::move(work), done = std::move(done)] {
-      work();
-      post(done);
-    });
-  }
-  /// Runs one task or timer that is due; false when there is none.
-  bool run_one();
-  bool has_timers() const { return timers_.next_due().has_value(); }
-
- private:
-  SimClock& clock_;
-  std::deque<Task> tasks_;
-  TimerQueue timers_;
-};
 
 class SimBroker {
  public:
@@ -88,12 +61,12 @@ class SimBroker {
 };
 
 /// Speaks to the broker by the same descriptions of messages, from the other side.
-class SimClient final : public Transport {
+class SimClient final : public MemoryConnection {
  public:
   explicit SimClient(SimBroker& broker);
   SimClient(const SimClient&) = delete;
   SimClient& operator=(const SimClient&) = delete;
-  ~SimClient() override { session_->end(); }
+  ~SimClient() override = default;
 
   /// Sends a request and waits for its answer; nothing when the connection was closed instead.
   template <class Response, class Request>
@@ -116,7 +89,7 @@ class SimClient final : public Transport {
     return correlation_;
   }
   /// A request without its length.
-  void send_bytes(const std::vector<std::byte>& request);
+  void send_bytes(const std::vector<std::byte>& request) { receive(request); }
 
   /// The first answer that has come and was not taken. Its records stay valid until the next.
   template <class Response>
@@ -138,25 +111,20 @@ class SimClient final : public Transport {
   std::int32_t last_correlation() const { return last_correlation_; }
   /// The bytes of all responses that were sent as file ranges.
   std::int64_t file_bytes() const { return file_bytes_; }
-  bool is_ready() const { return session_->is_ready(); }
   bool is_closed() const { return closed_; }
   const std::string& closed_why() const { return why_; }
   const std::string& faults() const { return faults_; }
 
-  void send(Encoded answer) override;
-  void ready() override;
-  void close(const std::string& why) override;
-
  private:
+  void on_response(const Encoded& response) override;
+  void on_closed(const std::string& why) override;
+
   SimBroker& sim_;
-  std::shared_ptr<Session> session_;
-  std::deque<Frame> waiting_;
   std::deque<std::vector<std::byte>> answers_;
   std::vector<std::byte> taken_;
   std::int32_t correlation_ = 0;
   std::int32_t last_correlation_ = 0;
   std::int64_t file_bytes_ = 0;
-  bool running_ = false;
   bool closed_ = false;
   std::string why_;
   std::string faults_;

@@ -35,6 +35,12 @@ constexpr auto kGuaranteeTexts = std::to_array<GuaranteeText>({
     {"unexpected_error", "Without a fault, a valid call succeeds."},
     {"backup_changed", "A completed backup never changes."},
     {"wrong_directory", "A log is stored only in its own data directory."},
+    {"replicas_differ", "Replicas hold the same batches below the high watermark."},
+    {"exposed_replaced", "A batch below a high watermark is never replaced or dropped."},
+    {"isr_incomplete", "ISR and ELR members have flushed all batches below the high watermark."},
+    {"cluster_stuck", "After the faults end, every ISR is full and clients make progress."},
+    {"transaction_hangs", "Every transaction ends, also if its producer or coordinator is gone."},
+    {"offset_regressed", "A group's committed offset does not return to an earlier value."},
     {"full_disk_wrong", "A full disk rejects appends but allows fetches, markers and deletion."},
     {"stays_full", "Appends resume when disk space is freed."},
 });

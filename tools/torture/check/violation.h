@@ -39,6 +39,12 @@ enum class Invariant : std::uint8_t {
   kUnexpectedError,
   kBackupChanged,
   kWrongDirectory,
+  kReplicasDiffer,
+  kExposedReplaced,
+  kIsrIncomplete,
+  kClusterStuck,
+  kTransactionHangs,
+  kOffsetRegressed,
   kFullDiskWrong,
   kStaysFull,
 };

@@ -1,0 +1,69 @@
+// A broker's event loop in simulated time.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <limits>
+#include <utility>
+
+#include "oncelog/sim.h"
+
+#include "tools/broker/net/loop.h"
+#include "tools/broker/net/timer_queue.h"
+
+namespace oncelog::tools::broker {
+
+/// Runs a task only when its owner calls `run_one`, and never advances the clock.
+class SimLoop final : public Loop {
+ public:
+  static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
+
+  /// `work_delay_ns` returns the time until a job of `block` runs. Without it, jobs run in order.
+  explicit SimLoop(SimClock& clock, std::function<std::int64_t()> work_delay_ns = nullptr)
+      : clock_(clock), work_delay_ns_(std::move(work_delay_ns)) {}
+
+  std::int64_t now_ms() override { return clock_.wall_ms(); }
+  void post(Task task) override { tasks_.push_back(std::move(task)); }
+  Timer after(std::int64_t ms, Task task) override {
+    return at_ns(clock_.monotonic_ns() + ms * 1'000'000, std::move(task));
+  }
+  void cancel(Timer timer) override { timers_.cancel(timer); }
+  void block(Task work, Task done) override {
+    Task job = [this, work = std::move(work), done = std::move(done)] {
+      work();
+      post(done);
+    };
+    if (!work_delay_ns_) return post(std::move(job));
+    at_ns(clock_.monotonic_ns() + work_delay_ns_(), std::move(job));
+  }
+
+  /// Tasks of the same time run in the order of the calls.
+  Timer at_ns(std::int64_t monotonic_ns, Task task) {
+    return timers_.add(monotonic_ns, std::move(task));
+  }
+  /// Runs one task or timer that is due; false when there is none.
+  bool run_one() {
+    Task task = timers_.take_due(clock_.monotonic_ns());
+    if (!task && tasks_.empty()) return false;
+    if (!task) {
+      task = std::move(tasks_.front());
+      tasks_.pop_front();
+    }
+    task();
+    return true;
+  }
+  /// The monotonic time from which `run_one` has a task, or kNever.
+  std::int64_t next_due_ns() const {
+    return tasks_.empty() ? timers_.next_due().value_or(kNever) : 0;
+  }
+  bool has_timers() const { return timers_.next_due().has_value(); }
+
+ private:
+  SimClock& clock_;
+  std::function<std::int64_t()> work_delay_ns_;
+  std::deque<Task> tasks_;
+  TimerQueue timers_;
+};
+
+}  // namespace oncelog::tools::broker
