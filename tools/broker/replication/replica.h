@@ -1,0 +1,119 @@
+// This broker's replica of one partition: its role, and the requests that wait for replication.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "oncelog/log.h"
+#include "oncelog/types.h"
+
+#include "tools/broker/net/loop.h"
+#include "tools/broker/protocol/wire.h"
+#include "tools/broker/replication/replica_status.h"
+#include "tools/broker/replication/rules/partition_state.h"
+
+namespace oncelog::tools::broker {
+
+class FollowerRole;
+class LeaderRole;
+struct ReplicationContext;
+
+/// Is notified when a follower's fetch could have a new result. It must not call the replica.
+class ReplicaWatcher {
+ public:
+  ReplicaWatcher() = default;
+  ReplicaWatcher(const ReplicaWatcher&) = delete;
+  ReplicaWatcher& operator=(const ReplicaWatcher&) = delete;
+  virtual ~ReplicaWatcher() = default;
+
+  virtual void on_replica_changed() = 0;
+};
+
+/// Each leader epoch gets a new `LeaderRole` or `FollowerRole`. The old role stops at once, and the
+/// new one starts when the old one's last operation on the log has ended. So a truncation never
+/// overlaps the appends of a later epoch.
+///
+/// THREADS  the loop's. It may be destroyed on any thread after `stop`.
+class Replica : public std::enable_shared_from_this<Replica> {
+ public:
+  using Done = std::function<void(KafkaError)>;
+  using Ticket = std::uint64_t;  ///< > 0
+
+  Replica(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log, TopicId topic_id);
+
+  const TopicPartition& name() const { return log_->name(); }
+  const TopicId& topic_id() const { return topic_id_; }
+  const std::shared_ptr<Log>& log() const { return log_; }
+
+  /// True once the metadata names this broker and the log has started the epoch.
+  bool is_leader() const { return leader_ != nullptr; }
+  /// The epoch in the metadata. Pass it to the log with every append.
+  LeaderEpoch leader_epoch() const { return state_.leader_epoch; }
+  /// Compares a request's epoch, unless that is -1: FENCED_LEADER_EPOCH or UNKNOWN_LEADER_EPOCH.
+  KafkaError check_epoch(LeaderEpoch client_epoch) const;
+  /// As `check_epoch`, and then NOT_LEADER_OR_FOLLOWER unless `is_leader`.
+  KafkaError check_leader(LeaderEpoch client_epoch) const;
+  /// False if this is the leader and its ISR is too small for `acks=all`.
+  bool has_min_isr() const;
+  ReplicaStatus status() const;
+
+  /// The `acks=all` rule for an append in leader epoch `epoch` whose last offset is `end` - 1.
+  /// Returns nothing while the high watermark is below `end`. Errors:
+  /// - NOT_LEADER_OR_FOLLOWER: this broker has not led without interruption since `epoch`.
+  /// - NOT_ENOUGH_REPLICAS_AFTER_APPEND: the append is committed, but the ISR is now too small.
+  std::optional<KafkaError> commit_outcome(Offset end, LeaderEpoch epoch) const;
+  /// Calls `done` once, and not inside this call: with that outcome or with REQUEST_TIMED_OUT.
+  void await_committed(Offset end, LeaderEpoch epoch, std::int64_t timeout_ms, Done done);
+  /// The form without a timer, for a request with many partitions.
+  /// REQUIRES: `commit_outcome` has just returned nothing.
+  Ticket await_committed(Offset end, Done done);
+  /// For DeleteRecords: calls `done` when all live replicas start at `start` or later, or with
+  /// NOT_LEADER_OR_FOLLOWER. REQUIRES: `is_leader`, and the low watermark is below `start`.
+  Ticket await_low_watermark(Offset start, Done done);
+  /// Drops the `done` of a wait, unless it has been called.
+  void cancel(Ticket ticket);
+
+  /// Null unless `is_leader`. Valid until the loop's next task.
+  LeaderRole* leader() const { return leader_.get(); }
+  void watch(std::weak_ptr<ReplicaWatcher> watcher);
+
+  // For ReplicaManager.
+  void apply(PartitionState state);
+  /// Fails the waiting requests. Every later request gets NOT_LEADER_OR_FOLLOWER.
+  void stop();
+  bool is_stopped() const { return is_stopped_; }
+
+ private:
+  struct Waiter {
+    Ticket ticket = 0;
+    Offset offset = 0;
+    Done done;
+  };
+  bool is_elected() const;
+  void end_role();
+  void start_role();
+  void on_epoch_assigned(LeaderEpoch epoch, const Status& status);
+  void on_leader_changed();
+  void notify_watchers();
+  static void complete(std::vector<Waiter>& waiters, Offset reached, KafkaError outcome);
+
+  const std::shared_ptr<ReplicationContext> context_;
+  const std::shared_ptr<Log> log_;
+  const TopicId topic_id_;
+  PartitionState state_;
+  LeaderEpoch elected_since_ = kNoLeaderEpoch;  // -1 unless the metadata names this broker
+  std::shared_ptr<LeaderRole> leader_;
+  std::shared_ptr<FollowerRole> follower_;
+  bool is_log_busy_ = false;  // with an epoch change, or the last operation of a follower
+  bool is_stopped_ = false;
+  int failures_ = 0;  // of epoch changes in a row
+  Ticket last_ticket_ = 0;
+  std::vector<Waiter> commit_waiters_;
+  std::vector<Waiter> deletion_waiters_;
+  std::vector<std::weak_ptr<ReplicaWatcher>> watchers_;
+};
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,90 @@
+// All replicas of this broker, with the fetchers and AlterPartition requests that they share.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "oncelog/io.h"
+#include "oncelog/log.h"
+#include "oncelog/types.h"
+
+#include "tools/broker/net/loop.h"
+#include "tools/broker/replication/replica.h"
+#include "tools/broker/replication/replication_options.h"
+#include "tools/metadata/cluster_metadata.h"
+
+namespace oncelog::tools::broker {
+
+class ControllerChannel;
+class FetchSessions;
+class Network;
+
+struct ReplicaManagerOptions {
+  std::int32_t node_id = 0;
+  std::int64_t broker_epoch = kUnknownBrokerEpoch;  ///< from this process's registration
+  std::string listener = {};                        ///< inter.broker.listener.name
+  ReplicationOptions replication = {};
+};
+
+/// Called with true when a log has started an epoch as the leader, and with false as soon as that
+/// epoch ends, also if the next one is this broker's again. It must not call the manager.
+using LeadershipListener =
+    std::function<void(const TopicPartition& partition, const std::shared_ptr<Log>& log,
+                       LeaderEpoch epoch, bool is_leader)>;
+
+/// Counts since the start.
+struct ReplicationCounters {
+  std::int64_t isr_expansions = 0;
+  std::int64_t isr_shrinks = 0;
+  std::int64_t failed_isr_updates = 0;
+  std::int64_t truncations = 0;
+  std::int64_t replicated_bytes = 0;  ///< appended as a follower
+};
+
+/// Create it once the metadata has this process's registration. Older metadata can name the broker
+/// as the leader of records that it has since lost with its disk.
+///
+/// THREADS  the loop's.
+class ReplicaManager {
+ public:
+  /// The loop outlives the logs, and the other references outlive the manager.
+  ReplicaManager(Loop& loop, Clock& clock, Network& network, ControllerChannel& controller,
+                 ReplicaManagerOptions options);
+  ReplicaManager(const ReplicaManager&) = delete;
+  ReplicaManager& operator=(const ReplicaManager&) = delete;
+  /// Like `stop`, but without calling the listener.
+  ~ReplicaManager();
+
+  void set_leadership_listener(LeadershipListener listener);
+  /// Call before the first `apply`, and whenever a broker's record changes, before the partition
+  /// changes of the same metadata.
+  void brokers_changed(const ClusterMetadata& image);
+  /// Call when a log has been opened, and when its partition, its options or `min_isr` have
+  /// changed. Returns the same replica for the same log. The log has Visibility::kEmbedder and
+  /// Durability::kDurable.
+  std::shared_ptr<Replica> apply(const std::shared_ptr<Log>& log, const TopicId& topic_id,
+                                 const ClusterPartition& partition, std::int32_t min_isr);
+  /// Call before a log is deleted or closed, and when it goes offline. Ignores an unknown name.
+  void remove(const TopicPartition& name);
+  /// Removes all replicas, and ends all requests to other nodes. Do not call `apply` afterwards.
+  void stop();
+
+  const std::map<TopicPartition, std::shared_ptr<Replica>>& replicas() const { return replicas_; }
+  const ReplicationCounters& counters() const;
+  const ReplicationOptions& options() const;
+  /// The fetch sessions of followers.
+  FetchSessions& sessions() { return *sessions_; }
+
+ private:
+  void tick();
+
+  const std::shared_ptr<ReplicationContext> context_;
+  const std::unique_ptr<FetchSessions> sessions_;
+  std::map<TopicPartition, std::shared_ptr<Replica>> replicas_;
+  Loop::Timer tick_ = 0;
+};
+
+}  // namespace oncelog::tools::broker

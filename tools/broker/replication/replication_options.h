@@ -1,0 +1,22 @@
+// The settings of partition replication, with Kafka's names and defaults.
+#pragma once
+
+#include <cstdint>
+
+namespace oncelog::tools::broker {
+
+struct ReplicationOptions {
+  std::int64_t lag_time_max_ms = 30'000;             ///< replica.lag.time.max.ms
+  std::int32_t fetch_wait_max_ms = 500;              ///< replica.fetch.wait.max.ms
+  std::int32_t fetch_bytes_min = 1;                  ///< replica.fetch.min.bytes
+  std::int32_t fetch_bytes_max = 1 << 20;            ///< replica.fetch.max.bytes, per partition
+  std::int32_t fetch_response_bytes_max = 10 << 20;  ///< replica.fetch.response.max.bytes
+  /// replica.fetch.backoff.ms: the longest pause before any retry. The first pause is 1/64 of it.
+  std::int32_t fetch_backoff_ms = 1'000;
+  std::int32_t socket_timeout_ms = 30'000;  ///< replica.socket.timeout.ms; also for AlterPartition
+  std::int32_t fetch_sessions_max = 1'000;  ///< max.incremental.fetch.session.cache.slots
+  /// A leader holds a new high watermark back this long, in case it can send records with it.
+  std::int32_t watermark_delay_ms = 10;
+};
+
+}  // namespace oncelog::tools::broker

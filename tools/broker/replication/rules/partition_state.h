@@ -1,0 +1,32 @@
+// What the controller has recorded about a partition and the brokers: the input of the rules.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "oncelog/types.h"
+
+namespace oncelog::tools::broker {
+
+inline constexpr std::int64_t kUnknownBrokerEpoch = -1;
+
+struct PartitionState {
+  std::int32_t leader = -1;
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;
+  std::int32_t partition_epoch = -1;
+  std::vector<std::int32_t> replicas = {};
+  std::vector<std::int32_t> isr = {};
+  bool is_recovering = false;  ///< the leader was elected uncleanly, and has not yet confirmed
+  std::int32_t min_isr = 1;    ///< min.insync.replicas, which may exceed the number of replicas
+};
+
+struct BrokerState {
+  std::int64_t epoch = kUnknownBrokerEpoch;
+  bool is_fenced = true;
+  bool is_stopping = false;  ///< in controlled shutdown
+};
+/// The registered brokers, by node id.
+using BrokerStates = std::map<std::int32_t, BrokerState>;
+
+}  // namespace oncelog::tools::broker
