@@ -1,4 +1,5 @@
-// Replays Kafka's metadata log into the cluster's topics, partitions and dynamic configuration.
+// The state that Kafka's metadata log describes: brokers, features, topics, partitions and dynamic
+// configuration.
 //
 // THREADS  any thread. Calls block, take no lock and modify nothing.
 #pragma once
@@ -6,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,12 +32,38 @@ struct ClusterPartition {
   /// last in-sync replica moves here when it stops.
   std::vector<std::int32_t> eligible_leaders = {};
   std::vector<std::int32_t> last_known_leaders = {};  ///< the last leader, while the ISR is empty
+  std::int32_t partition_epoch = 0;                   ///< incremented by every change
+  /// The leader was elected uncleanly, and must clear this with AlterPartition.
+  bool is_recovering = false;
+  std::vector<std::int32_t> adding_replicas = {};  ///< of a reassignment; also in `replicas`
+  std::vector<std::int32_t> removing_replicas = {};
+  friend bool operator==(const ClusterPartition&, const ClusterPartition&) = default;
 };
 
 struct ClusterTopic {
   TopicId id = {};
   std::map<std::int32_t, ClusterPartition> partitions = {};  ///< 0 to N-1
   TopicConfig config = {};                                   ///< the topic's own overrides
+};
+
+struct ClusterEndpoint {
+  std::string host;
+  std::int32_t port = 0;
+  std::int16_t security_protocol = 0;  ///< 0: PLAINTEXT
+  friend bool operator==(const ClusterEndpoint&, const ClusterEndpoint&) = default;
+};
+/// By listener name.
+using ClusterEndpoints = std::map<std::string, ClusterEndpoint>;
+
+struct ClusterBroker {
+  std::int64_t epoch = -1;
+  TopicId incarnation = {};  ///< identifies the process that registered
+  bool is_fenced = true;
+  bool in_controlled_shutdown = false;
+  ClusterEndpoints endpoints = {};
+  std::optional<std::string> rack = {};
+  std::vector<TopicId> directories = {};  ///< the ids of its online log directories
+  friend bool operator==(const ClusterBroker&, const ClusterBroker&) = default;
 };
 
 struct ClusterMetadata {
@@ -45,7 +73,44 @@ struct ClusterMetadata {
   std::map<std::string, TopicConfig> broker_configs;
   ProducerId next_producer_id = 0;         ///< the controller has allocated all lower ids
   Offset log_end = 0;                      ///< grows whenever Kafka runs
-  std::vector<DeletedTopic> deleted = {};  ///< since the newest snapshot
+  std::vector<DeletedTopic> deleted = {};  ///< since the newest snapshot; only when read from files
+  std::map<TopicId, std::string> topic_names = {};            ///< the keys of `topics`, by topic id
+  std::map<std::int32_t, ClusterBroker> brokers = {};         ///< the registered ones, by node id
+  std::map<std::int32_t, ClusterEndpoints> controllers = {};  ///< the registered ones, by node id
+  /// Finalized feature levels, such as "metadata.version". A feature at level 0 is absent.
+  std::map<std::string, std::int16_t> features = {};
+  std::set<TopicId> acls = {};  ///< the ids of the access control entries
+
+  std::int16_t feature_level(const std::string& name) const {
+    const auto found = features.find(name);
+    return found == features.end() ? std::int16_t{0} : found->second;
+  }
+  /// Null if there is no such partition.
+  const ClusterPartition* find_partition(const std::string& topic, std::int32_t partition) const {
+    const auto found = topics.find(topic);
+    if (found == topics.end()) return nullptr;
+    const auto entry = found->second.partitions.find(partition);
+    return entry == found->second.partitions.end() ? nullptr : &entry->second;
+  }
+  /// Null if the broker is not registered.
+  const ClusterBroker* find_broker(std::int32_t node) const {
+    const auto found = brokers.find(node);
+    return found == brokers.end() ? nullptr : &found->second;
+  }
+};
+
+/// The difference between two states of a ClusterMetadata. Handle `deleted_topics` first: a topic
+/// may have been created again under the same name.
+struct MetadataDelta {
+  /// May include a topic that was also created since the earlier state, so compare ids.
+  std::vector<DeletedTopic> deleted_topics = {};
+  /// The new and changed partitions, by topic name. All of them exist in the later state.
+  std::map<std::string, std::set<std::int32_t>> changed_partitions = {};
+  std::set<std::string> reconfigured_topics = {};  ///< all of them exist in the later state
+  bool brokers_changed = false;
+  bool broker_configs_changed = false;
+  bool features_changed = false;
+  bool acls_changed = false;
 };
 
 /// Reads the newest snapshot in `data_dir`/__cluster_metadata-0 and the records after it. Aborted

@@ -1,2 +1,2 @@
 target_sources(oncelog_broker PRIVATE
-)
+  ../protocol/messages/quorum.cc)

@@ -93,6 +93,7 @@ class Wire {
   void boolean(bool& value);
   void int8(std::int8_t& value) { integer(value); }
   void int16(std::int16_t& value) { integer(value); }
+  void uint16(std::uint16_t& value) { integer(value); }
   void int32(std::int32_t& value) { integer(value); }
   void int64(std::int64_t& value) { integer(value); }
   void error(KafkaError& value);
@@ -136,6 +137,8 @@ class Wire {
   bool ok() const { return fault_ == nullptr; }
   /// What was wrong first; null when nothing was.
   const char* fault() const { return fault_; }
+  /// Reading: the bytes that have not been read yet.
+  std::span<std::byte> rest() const { return rest_; }
   /// What was written. The writer is empty afterwards.
   Encoded take() && { return std::move(out_); }
 
@@ -210,6 +213,9 @@ inline void describe(Wire& wire, std::int64_t& value) {
 }
 inline void describe(Wire& wire, std::string& value) {
   wire.string(value);
+}
+inline void describe(Wire& wire, TopicId& value) {
+  wire.uuid(value);
 }
 
 }  // namespace oncelog::tools::broker
