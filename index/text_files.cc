@@ -107,4 +107,15 @@ std::string encode_clean_shutdown(std::int64_t broker_epoch) {
   return "{\"version\":0,\"brokerEpoch\":" + std::to_string(broker_epoch) + '}';
 }
 
+std::int64_t decode_clean_shutdown(std::string_view text) {
+  constexpr std::string_view kKey = "\"brokerEpoch\":";
+  std::string compact(text);
+  std::erase_if(compact, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
+  const std::size_t key = compact.find(kKey);
+  if (key == std::string::npos || !compact.starts_with('{') || !compact.ends_with('}')) return -1;
+  const std::string_view rest = std::string_view(compact).substr(key + kKey.size());
+  const auto epoch = parse_number<std::int64_t>(rest.substr(0, rest.find_first_of(",}")));
+  return std::max<std::int64_t>(epoch.value_or(-1), -1);
+}
+
 }  // namespace oncelog

@@ -54,7 +54,9 @@ struct MetaProperties {
 std::string encode_meta_properties(const MetaProperties& properties);
 Result<MetaProperties> decode_meta_properties(std::string_view text);
 
-/// {"version":0,"brokerEpoch":N}. Readers check only that the file exists.
+/// {"version":0,"brokerEpoch":N}. The shutdown was clean if the file exists, whatever it contains.
 std::string encode_clean_shutdown(std::int64_t broker_epoch);
+/// Returns the broker epoch, or -1 if the text has none.
+std::int64_t decode_clean_shutdown(std::string_view text);
 
 }  // namespace oncelog

@@ -25,6 +25,11 @@ class RingQueue {
     return slots_[(begin_ + size_ - 1) & (slots_.size() - 1)];
   }
 
+  /// Counts from the front. REQUIRES: `index` < size()
+  const T& operator[](std::size_t index) const {
+    ONCELOG_ASSERT(index < size_);
+    return slots_[(begin_ + index) & (slots_.size() - 1)];
+  }
   void push_back(T value) {
     if (size_ == slots_.size()) grow();
     slots_[(begin_ + size_) & (slots_.size() - 1)] = std::move(value);

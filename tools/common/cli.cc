@@ -155,6 +155,7 @@ int exit_code_of(const Error& error) {
     case ErrorCode::kNotCoordinator:
     case ErrorCode::kUnstableOffsetCommit:
     case ErrorCode::kOffsetMetadataTooLarge:
+    case ErrorCode::kNotLeader:
       return kExitTrouble;
   }
   return kExitTrouble;

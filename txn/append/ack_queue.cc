@@ -31,6 +31,13 @@ void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offse
   append.complete(append.result);
 }
 
+Offset AckQueue::due_end(const Watermarks& watermarks) const {
+  Offset end = acked_end_;
+  for (std::size_t i = 0; i < appends_.size() && satisfied(*appends_[i], watermarks); ++i)
+    end = std::max(end, appends_[i]->end);
+  return end;
+}
+
 void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offsets) {
   while (!appends_.empty() && satisfied(*appends_.front(), watermarks)) {
     AppendOp& append = *appends_.front();

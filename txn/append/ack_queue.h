@@ -51,6 +51,8 @@ class AckQueue {
   void restart(Offset acked_end);
   /// All lower offsets were acknowledged, or existed when the log was loaded.
   Offset acked_end() const { return acked_end_; }
+  /// The same, counting the appends that `advance` would now acknowledge.
+  Offset due_end(const Watermarks& watermarks) const;
 
  private:
   struct Flush {

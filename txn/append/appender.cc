@@ -179,6 +179,7 @@ Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
   const std::optional<EpochEntry> latest = metadata_.epochs().latest();
   const LeaderEpoch current = latest ? latest->epoch : kNoLeaderEpoch;
   const bool is_replica_append = op.options.origin == AppendOrigin::kReplica;
+  if (!is_replica_append && leadership_.has_resigned()) return resigned_error();
   if (!is_replica_append && op.options.leader_epoch && *op.options.leader_epoch != current) {
     const bool older = *op.options.leader_epoch < current;
     return make_error(older ? ErrorCode::kFencedLeaderEpoch : ErrorCode::kUnknownLeaderEpoch,
@@ -298,18 +299,57 @@ void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
                                                          " is older than the current epoch " +
                                                          std::to_string(latest->epoch));
   }
+  if (open.ok() && leadership_.has_resigned() && epoch <= leadership_.assigned_epoch()) {
+    open =
+        make_error(ErrorCode::kFencedLeaderEpoch, "cannot lead in epoch " + std::to_string(epoch) +
+                                                      " after resigning from epoch " +
+                                                      std::to_string(leadership_.assigned_epoch()));
+  }
   if (!open.ok()) {
     done(open);
     return;
   }
-  assigned_epoch_ = epoch;
+  leadership_.assign(epoch);
+  const Offset start = tail_.ends().accepted_end();
+  // If an earlier append fails, the reload moves the start of the epoch.
+  Done settle = [this, self = tasks_.keep_alive(), start,
+                 done = std::move(done)](const Status& saved) {
+    if (!saved.ok()) return done(saved);
+    tail_.when_settled(start, done);
+  };
   LeaderEpochCache epochs = metadata_.epochs();
-  if (!epochs.assign(epoch, tail_.ends().accepted_end())) {
-    derived_files_.ensure_epochs_saved(std::move(done));
+  if (!epochs.assign(epoch, start)) {
+    derived_files_.ensure_epochs_saved(std::move(settle));
     return;
   }
   metadata_.set_epochs(epochs);
-  derived_files_.save_epochs(epochs, std::move(done));
+  derived_files_.save_epochs(epochs, std::move(settle));
+}
+
+Error Appender::resigned_error() const {
+  return make_error(ErrorCode::kNotLeader,
+                    "the log has resigned its leadership, and no new leader epoch is assigned")
+      .at(metadata_.directory());
+}
+
+void Appender::resign_leadership(const Done& done) {
+  leadership_.resign();
+  tail_.polls().fail_leader_polls(resigned_error());
+  if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
+  // An earlier `assign_leader_epoch` may be waiting for the reload too.
+  if (!lifecycle_.is_open()) return lifecycle_.defer([this, done] { resign_leadership(done); });
+  tail_.when_settled(tail_.ends().accepted_end(), done);
+}
+
+void Appender::when_replicated(LongPoll poll, LeaderEpoch epoch) {
+  if (lifecycle_.check_open().ok() && !leadership_.has_led_since(epoch)) {
+    poll.done(make_error(ErrorCode::kNotLeader,
+                         "the log has not been the leader since epoch " + std::to_string(epoch))
+                  .at(metadata_.directory()));
+    return;
+  }
+  poll.needs_leadership = true;
+  tail_.when(std::move(poll));
 }
 
 void Appender::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update) {

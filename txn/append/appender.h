@@ -19,6 +19,7 @@
 #include "storage/base/ring_queue.h"
 #include "storage/writer/segment_writer.h"
 #include "txn/append/append_op.h"
+#include "txn/append/leadership.h"
 #include "txn/append/log_tail.h"
 #include "txn/append/segment_roller.h"
 #include "txn/checkpoint/derived_file_writer.h"
@@ -47,8 +48,10 @@ class Appender final : public SegmentWriter::Owner {
   /// Keeps a pointer to `op` until it completes.
   void append(AppendOp& op);
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
-  /// The argument of the last accepted `assign_leader_epoch`.
-  LeaderEpoch assigned_epoch() const { return assigned_epoch_; }
+  void resign_leadership(const Done& done);
+  /// Adds a long poll that fails unless the log remains the leader that it was in `epoch`.
+  void when_replicated(LongPoll poll, LeaderEpoch epoch);
+  const Leadership& leadership() const { return leadership_; }
   std::int64_t last_append_ns() const { return last_append_ns_; }
 
   bool has_waiting() const { return !waiting_.empty(); }
@@ -71,6 +74,7 @@ class Appender final : public SegmentWriter::Owner {
 
  private:
   SegmentWriter::Options writer_options() const;
+  Error resigned_error() const;
   bool refuse_on_full_disk(AppendOp& op) const;
   Result<std::int64_t> assign_offsets(AppendOp& op) const;
   void accept(AppendOp& op);
@@ -94,7 +98,7 @@ class Appender final : public SegmentWriter::Owner {
   RingQueue<AppendOp*> waiting_;     // blocked callers, in order
   std::int64_t deferred_bytes_ = 0;  // of appends that wait for a reload
   std::int64_t last_append_ns_ = 0;
-  LeaderEpoch assigned_epoch_ = kNoLeaderEpoch;
+  Leadership leadership_;
   bool reload_requested_ = false;  // for the current writer
 };
 

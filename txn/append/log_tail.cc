@@ -54,10 +54,19 @@ void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producer
   producers_.set_options(producer_options_of(metadata_.options()));
   producers_.txns().on_high_watermark(segments_.high_watermark());
   acks_.restart(ends().accepted_end());
+  acknowledged_end_ = ends().accepted_end();
+}
+
+/// A deferred append that was only staged when the journal failed is lost, which its caller
+/// detects.
+Offset LogTail::retained_end() const {
+  const Offset acked_end = std::min(acks_.due_end(ends()), ends().written_end());
+  return std::max({acked_end, acknowledged_end_, segments_.high_watermark(), ends().durable_end()});
 }
 
 OffsetSnapshot LogTail::current_offsets() const {
   OffsetSnapshot offsets = segments_.offsets(ends(), producers_.txns());
+  offsets.acknowledged_end = std::min(acknowledged_end_, offsets.written_end);
   offsets.open = offsets.open && !lifecycle_.is(LogPhase::kClosed);
   offsets.reloading = lifecycle_.is(LogPhase::kReloading);
   return offsets;
@@ -79,6 +88,10 @@ void LogTail::start_sync() {
 }
 
 void LogTail::publish() {
+  // A durable log also retains deferred appends, but a power loss would not.
+  const bool is_durable = metadata_.options().durability == Durability::kDurable;
+  acknowledged_end_ =
+      std::max(acknowledged_end_, is_durable ? ends().durable_end() : retained_end());
   const OffsetSnapshot offsets = current_offsets();
   segments_.publish(offsets);
   acks_.advance(ends(), offsets);
@@ -128,6 +141,15 @@ void LogTail::flush(Done done, FlushKind kind) {
   if (kind == FlushKind::kSegments) writer_->request_sync();
   publish();
   writer_->pump();
+}
+
+void LogTail::when_settled(Offset end, const Done& done) {
+  if (acknowledged_end_ >= std::min(end, ends().accepted_end())) return done({});
+  if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
+  // A failed flush has started a reload or taken the log offline.
+  flush(
+      [this, end, done](const Status& status) { status.ok() ? done({}) : when_settled(end, done); },
+      FlushKind::kDurable);
 }
 
 void LogTail::when(LongPoll poll) {

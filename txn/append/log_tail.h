@@ -41,6 +41,9 @@ class LogTail {
   /// Returns whether the writer is idle, and makes sure that it will be unless more is appended.
   bool drain();
 
+  /// The end that a reload after a failed write keeps: everything that is acknowledged, visible to
+  /// readers or durable.
+  Offset retained_end() const;
   OffsetSnapshot current_offsets() const;
   /// Publishes the current offsets to readers, and completes the calls that waited for them.
   void publish();
@@ -55,6 +58,9 @@ class LogTail {
   /// Starts a sync of the segments that covers everything accepted so far.
   void start_sync();
   void flush(Done done, FlushKind kind);
+  /// Calls `done` once the appends accepted below `end` are below the acknowledged end, or a reload
+  /// has discarded them.
+  void when_settled(Offset end, const Done& done);
   void when(LongPoll poll);
   /// Adds the producer state at the accepted end.
   void fill_producers(Sidecar& sidecar) const;
@@ -68,6 +74,7 @@ class LogTail {
   ProducerState producers_;
   AckQueue acks_{0};
   LongPolls polls_;
+  Offset acknowledged_end_ = 0;  // as published; never above `retained_end`
 };
 
 }  // namespace oncelog

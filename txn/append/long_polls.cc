@@ -50,6 +50,10 @@ void LongPolls::fail(const Error& error) {
   complete_if([](const LongPoll&) { return true; }, error);
 }
 
+void LongPolls::fail_leader_polls(const Error& error) {
+  complete_if([](const LongPoll& poll) { return poll.needs_leadership; }, error);
+}
+
 void LongPolls::set_alarm(std::int64_t at_ns) {
   if (at_ns >= alarm_ns_) return;
   alarm_ns_ = at_ns;

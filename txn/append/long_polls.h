@@ -24,6 +24,7 @@ struct LongPoll {
   std::function<void(Result<WaitOutcome>)> done = nullptr;
   WaitId id = 0;  ///< 0: it cannot be cancelled
   std::int64_t deadline_ns = kNoDeadline;
+  bool needs_leadership = false;
 };
 
 class LongPolls {
@@ -39,6 +40,8 @@ class LongPolls {
   /// Cancels the polls whose ids are in `first`..`last`. REQUIRES: `first` > 0.
   void cancel(WaitId first, WaitId last);
   void fail(const Error& error);
+  /// Fails the polls that need leadership.
+  void fail_leader_polls(const Error& error);
 
  private:
   template <class Predicate>

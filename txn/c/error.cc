@@ -103,6 +103,8 @@ std::int32_t c_code_of(ErrorCode code) {
       return ONCELOG_ERR_UNSTABLE_OFFSET_COMMIT;
     case ErrorCode::kOffsetMetadataTooLarge:
       return ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE;
+    case ErrorCode::kNotLeader:
+      return ONCELOG_ERR_NOT_LEADER;
   }
   return ONCELOG_ERR_INTERNAL;
 }

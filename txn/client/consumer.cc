@@ -124,6 +124,8 @@ Offset ConsumerCore::start_of(const Partition& partition, OffsetReset where) con
       return offsets.high_watermark;
     case Isolation::kReadCommitted:
       return offsets.last_stable;
+    case Isolation::kAcknowledged:
+      return offsets.acknowledged_end;
     case Isolation::kLogEnd:
       break;
   }

@@ -195,14 +195,30 @@ Status DataDir::begin(const std::string& cluster_id, std::int32_t node_id) {
 }
 
 Status DataDir::begin(const MetaProperties& identity) {
-  if (!meta_ && !is_borrowed_) {  // an offline tool does not format a directory with partitions
-    const std::string text = encode_meta_properties(identity);
-    ONCELOG_TRY(reserve_.run(Reserve::Use::kDirectory, [&] {
-      return replace_file(files_, options_.path, std::string(kMetaPropertiesFile), bytes_of(text));
-    }));
-    meta_ = identity;
-  }
+  // An offline tool does not format a directory with partitions.
+  if (!meta_ && !is_borrowed_) ONCELOG_TRY(write_meta(identity));
   return mark_unclean();
+}
+
+Status DataDir::write_meta(const MetaProperties& meta) {
+  const std::string text = encode_meta_properties(meta);
+  ONCELOG_TRY(reserve_.run(Reserve::Use::kDirectory, [&] {
+    return replace_file(files_, options_.path, std::string(kMetaPropertiesFile), bytes_of(text));
+  }));
+  meta_ = meta;
+  return {};
+}
+
+std::int64_t DataDir::previous_broker_epoch() const {
+  return found_marker_ && !has_lost_data_ ? decode_clean_shutdown(*found_marker_) : -1;
+}
+
+std::vector<TopicPartition> DataDir::checkpointed_logs() const {
+  std::vector<TopicPartition> names;
+  for (const auto& [name, end] : found_ends_) {
+    if (end > 0) names.push_back(name);
+  }
+  return names;
 }
 
 Status DataDir::mark_unclean() {
@@ -409,16 +425,16 @@ Status DataDir::write(Checkpoint& checkpoint) {
   return {};
 }
 
-Status DataDir::write_clean_marker() {
+Status DataDir::write_clean_marker(std::int64_t broker_epoch) {
   ONCELOG_TRY(failure());
   if (!was_clean()) {
     ONCELOG_TRY_ASSIGN(const bool has_future,
                        has_partition_in_state(files_, options_.path, DirectoryState::kFuture));
     if (has_future) return {};
   }
-  const bool keeps_epoch = found_marker_ && options_.broker_epoch < 0 && !has_lost_data_;
-  const std::string text =
-      keeps_epoch ? *found_marker_ : encode_clean_shutdown(options_.broker_epoch);
+  const std::int64_t epoch = broker_epoch >= 0 ? broker_epoch : options_.broker_epoch;
+  const bool keeps_epoch = found_marker_ && epoch < 0 && !has_lost_data_;
+  const std::string text = keeps_epoch ? *found_marker_ : encode_clean_shutdown(epoch);
   return reserve_.run(Reserve::Use::kDirectory, [&] {
     return replace_file(files_, options_.path, std::string(kCleanShutdownFile), bytes_of(text));
   });

@@ -47,6 +47,8 @@ class DataDir {
   Status begin(const std::string& cluster_id, std::int32_t node_id);
   /// The same, with the complete contents for a missing meta.properties.
   Status begin(const MetaProperties& identity);
+  /// Durably replaces meta.properties. Call it before other threads use the directory.
+  Status write_meta(const MetaProperties& meta);
   /// `begin` without creating meta.properties.
   Status mark_unclean();
   DataDir(FileSystem& files, Options options, std::shared_ptr<File> lock);
@@ -59,6 +61,12 @@ class DataDir {
   std::uint64_t device() const { return device_; }
   /// Whether the clean-shutdown marker existed at startup.
   bool was_clean() const { return found_marker_.has_value(); }
+  /// The broker epoch in that marker; -1 if there was none, or records have been lost since.
+  std::int64_t previous_broker_epoch() const;
+  /// The logs that had records according to the checkpoints at startup.
+  std::vector<TopicPartition> checkpointed_logs() const;
+  /// directory.id of meta.properties; empty if there is none.
+  std::string id() const { return meta_ ? meta_->directory_id.value_or("") : ""; }
   bool is_maintenance() const { return options_.maintenance; }
   /// The contents of meta.properties; empty if the file does not exist.
   const std::optional<MetaProperties>& meta() const { return meta_; }
@@ -115,8 +123,9 @@ class DataDir {
   /// written to the marker again. `lower_high_watermark` detects this for truncations.
   void note_data_loss() { has_lost_data_ = true; }
   /// Call after everything is closed and written. Writes nothing if the directory was unclean and
-  /// has a future replica, which only Kafka recovers.
-  Status write_clean_marker();
+  /// has a future replica, which only Kafka recovers. Unless it is negative, `broker_epoch`
+  /// replaces that of the options.
+  Status write_clean_marker(std::int64_t broker_epoch = -1);
   /// Kafka deletes its lock file at shutdown. In maintenance, this restores that state. Nothing may
   /// be modified afterwards.
   Status remove_borrowed_lock_file();

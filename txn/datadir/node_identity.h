@@ -23,4 +23,12 @@ Result<std::optional<MetaProperties>> find_node_identity(
     const std::vector<std::unique_ptr<DataDir>>& data_dirs, std::int32_t configured_node_id,
     std::vector<std::string>& notes);
 
+/// For `StoreOptions::verify_identity`. An empty `cluster_id` matches any. Errors:
+/// kInvalidArgument, and kDamaged for a malformed directory.id.
+Status verify_node_identity(const std::vector<std::unique_ptr<DataDir>>& data_dirs,
+                            const std::string& cluster_id, std::int32_t node_id);
+
+/// Whether `meta` has a directory.id that is not one of the hundred that Kafka reserves.
+bool has_usable_directory_id(const MetaProperties& meta);
+
 }  // namespace oncelog

@@ -164,6 +164,14 @@ std::int64_t poll_deadline_ns(const LogCore& core, std::int64_t timeout_ms) {
   return ends ? now_ns + timeout_ms * kMillisecondNs : kNoDeadline;
 }
 
+/// Runs `start(log, reply)` on the log's shard. `reply` queues the callback `done`.
+template <class Outcome, class Start>
+void post_call(const std::shared_ptr<LogCore>& log, std::function<void(Outcome)> done,
+               Start start) {
+  log->route().post(
+      [log, start, reply = make_reply(log->shard(), std::move(done))] { start(*log, reply); });
+}
+
 }  // namespace
 
 Log::Log(std::shared_ptr<LogCore> core, std::shared_ptr<StoreCore> store)
@@ -226,6 +234,15 @@ Result<WaitOutcome> Log::wait(Offset offset, Isolation isolation, std::int64_t t
   });
 }
 
+WaitId Log::when_replicated(Offset offset, LeaderEpoch epoch, std::int64_t timeout_ms,
+                            std::function<void(Result<WaitOutcome>)> done) {
+  const LongPoll poll{offset, Isolation::kReadUncommitted,
+                      make_reply(core_->shard(), std::move(done)), core_->next_wait_id(),
+                      poll_deadline_ns(*core_, timeout_ms)};
+  core_->route().post([core = core_, poll, epoch] { core->when_replicated(poll, epoch); });
+  return poll.id;
+}
+
 void Log::cancel_wait(WaitId id) {
   if (id != 0) core_->route().post([core = core_, id] { core->cancel_waits(id, id); });
 }
@@ -236,8 +253,8 @@ void Log::cancel_waits() {
 
 LogOffsets Log::offsets() const {
   const OffsetSnapshot offsets = core_->view().offsets();
-  return {offsets.log_start, offsets.last_stable, offsets.high_watermark, offsets.durable_end,
-          offsets.written_end};
+  return {offsets.log_start,   offsets.last_stable, offsets.high_watermark,
+          offsets.durable_end, offsets.written_end, offsets.acknowledged_end};
 }
 
 Result<Offset> Log::set_high_watermark(Offset offset) {
@@ -254,6 +271,25 @@ void Log::set_high_watermark(Offset offset, std::function<void(Result<Offset>)> 
 Status Log::assign_leader_epoch(LeaderEpoch epoch) {
   return wait_for_status(core_->route(),
                          [&](Done done) { core_->assign_leader_epoch(epoch, std::move(done)); });
+}
+
+void Log::assign_leader_epoch(LeaderEpoch epoch, std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [epoch](LogCore& log, const Done& reply) { log.assign_leader_epoch(epoch, reply); });
+}
+
+Status Log::resign_leadership() {
+  return wait_for_status(core_->route(), [&](const Done& done) { core_->resign_leadership(done); });
+}
+
+void Log::resign_leadership(std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [](LogCore& log, const Done& reply) { log.resign_leadership(reply); });
+}
+
+Offset Log::leader_epoch_start() const {
+  const std::optional<EpochEntry> latest = core_->epochs().latest();
+  return latest ? latest->start_offset : kNoOffset;
 }
 
 LeaderEpoch Log::leader_epoch() const {
@@ -274,14 +310,29 @@ Result<Offset> Log::delete_records(Offset offset) {
   });
 }
 
+void Log::delete_records(Offset offset, std::function<void(Result<Offset>)> done) {
+  post_call(core_, std::move(done),
+            [offset](LogCore& log, const auto& reply) { log.delete_records(offset, reply); });
+}
+
 Status Log::truncate(Offset offset) {
   return wait_for_status(core_->route(),
                          [&](Done done) { core_->truncate(offset, false, std::move(done)); });
 }
 
+void Log::truncate(Offset offset, std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [offset](LogCore& log, const Done& reply) { log.truncate(offset, false, reply); });
+}
+
 Status Log::truncate_fully(Offset offset) {
   return wait_for_status(core_->route(),
                          [&](Done done) { core_->truncate(offset, true, std::move(done)); });
+}
+
+void Log::truncate_fully(Offset offset, std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [offset](LogCore& log, const Done& reply) { log.truncate(offset, true, reply); });
 }
 
 Result<Offset> Log::roll() {
@@ -296,6 +347,10 @@ Offset Log::file_end() const {
 
 Status Log::flush() {
   return wait_for_status(core_->route(), [&](Done done) { core_->flush(std::move(done)); });
+}
+
+void Log::flush(std::function<void(Status)> done) {
+  post_call(core_, std::move(done), [](LogCore& log, const Done& reply) { log.flush(reply); });
 }
 
 Result<VerificationToken> Log::start_verification(ProducerId producer_id, ProducerEpoch epoch,
@@ -389,6 +444,11 @@ LogOptions Log::options() const {
 Status Log::set_options(const LogOptions& options) {
   return wait_for_status(core_->route(),
                          [&](Done done) { core_->set_options(options, std::move(done)); });
+}
+
+void Log::set_options(const LogOptions& options, std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [options](LogCore& log, const Done& reply) { log.set_options(options, reply); });
 }
 
 Status Log::close() {

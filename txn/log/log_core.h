@@ -127,6 +127,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void assign_leader_epoch(LeaderEpoch epoch, Done done) {
     appender_.assign_leader_epoch(epoch, std::move(done));
   }
+  void resign_leadership(const Done& done) { appender_.resign_leadership(done); }
+  void when_replicated(LongPoll poll, LeaderEpoch epoch) {
+    appender_.when_replicated(std::move(poll), epoch);
+  }
   void truncate(Offset offset, bool fully, Done done) {
     reloader_.truncate(offset, fully, std::move(done));
   }

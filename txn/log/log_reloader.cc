@@ -231,10 +231,7 @@ void LogReloader::recover() {
   if (tasks_.busy()) return tasks_.when_idle([this] { recover(); });
   // An interrupted truncation cannot be undone, because some files may already be truncated.
   if (const std::function<void()> truncation = unfinished_truncation_) return truncation();
-  // Keep everything that was acknowledged, visible to readers or durable. A deferred append that
-  // was only staged when the journal failed is lost, which its caller detects.
-  const Offset acked_end = std::min(tail_.acks().acked_end(), tail_.ends().written_end());
-  const Offset end = std::max({acked_end, segments_.high_watermark(), tail_.ends().durable_end()});
+  const Offset end = tail_.retained_end();
   is_recovering_ = true;
   segments_.limit_reads(end);
   hide_segments_from(end);
@@ -395,7 +392,7 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
 /// it still appends in that epoch. Returns whether the epoch had been dropped.
 bool LogReloader::restore_assigned_epoch(LoadedLog& loaded) const {
   const std::optional<EpochEntry> latest = metadata_.epochs().latest();
-  if (unfinished_truncation_ || !latest || latest->epoch != appender_.assigned_epoch())
+  if (unfinished_truncation_ || !latest || latest->epoch != appender_.leadership().assigned_epoch())
     return false;
   return loaded.epochs.assign(latest->epoch, loaded.log_end);
 }

@@ -27,8 +27,13 @@ std::int64_t batch_position_before(FileSystem& files, const std::string& directo
   return index.ok() ? (*index)->lookup(offset - 1).position : 0;
 }
 
+/// A log that is not open has no appends in flight, so its acknowledged end is its log end.
+bool reads_to_log_end(Isolation isolation) {
+  return isolation == Isolation::kLogEnd || isolation == Isolation::kAcknowledged;
+}
+
 Offset visible_end(const PartitionOffsets& offsets, Isolation isolation) {
-  if (isolation == Isolation::kLogEnd) return offsets.log_end;
+  if (reads_to_log_end(isolation)) return offsets.log_end;
   return isolation == Isolation::kReadCommitted ? offsets.last_stable : offsets.high_watermark;
 }
 
@@ -89,7 +94,7 @@ Status OfflineReader::check_nothing_lost(Offset next, Offset end) const {
   for (const DamageFinding& finding : loaded_.log.report.damage) {
     if (finding.first_offset >= end) continue;
     const std::optional<Offset>& limit = loaded_.known_high_watermark;
-    if (isolation_ != Isolation::kLogEnd && limit && finding.first_offset >= *limit) continue;
+    if (!reads_to_log_end(isolation_) && limit && finding.first_offset >= *limit) continue;
     if (finding.last_offset >= 0 && finding.last_offset < next) continue;
     const std::string& directory = loaded_.directory.path;
     std::string what = finding.what;

@@ -36,6 +36,8 @@ Offset limit_of(Isolation isolation, const OffsetSnapshot& offsets) {
       return offsets.last_stable;
     case Isolation::kLogEnd:
       return offsets.written_end;
+    case Isolation::kAcknowledged:
+      return offsets.acknowledged_end;
   }
   return offsets.last_stable;
 }
@@ -65,6 +67,7 @@ OffsetSnapshot ReadView::offsets() const {
     offsets.durable_end = durable_end_.load(std::memory_order_acquire);
     offsets.written_end = written_end_.load(std::memory_order_acquire);
     offsets.file_end = file_end_.load(std::memory_order_acquire);
+    offsets.acknowledged_end = acknowledged_end_.load(std::memory_order_acquire);
     offsets.generation = generation_.load(std::memory_order_acquire);
     offsets.open = open_.load(std::memory_order_acquire);
     offsets.reloading = reloading_.load(std::memory_order_acquire);
@@ -84,6 +87,7 @@ void ReadView::publish(const OffsetSnapshot& offsets) {
   durable_end_.store(offsets.durable_end, std::memory_order_release);
   written_end_.store(offsets.written_end, std::memory_order_release);
   file_end_.store(offsets.file_end, std::memory_order_release);
+  acknowledged_end_.store(offsets.acknowledged_end, std::memory_order_release);
   generation_.store(offsets.generation, std::memory_order_release);
   open_.store(offsets.open, std::memory_order_release);
   reloading_.store(offsets.reloading, std::memory_order_release);

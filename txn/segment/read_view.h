@@ -28,6 +28,7 @@ struct OffsetSnapshot {
   Offset durable_end = 0;
   Offset written_end = 0;
   Offset file_end = 0;
+  Offset acknowledged_end = 0;
   std::uint64_t generation = 0;
   bool open = false;       ///< false: closed, deleted, failed or not loaded
   bool reloading = false;  ///< files may be truncated, so read errors are not conclusive
@@ -85,6 +86,7 @@ class ReadView {
   std::atomic<Offset> durable_end_{0};
   std::atomic<Offset> written_end_{0};
   std::atomic<Offset> file_end_{0};
+  std::atomic<Offset> acknowledged_end_{0};
   std::atomic<std::uint64_t> generation_{0};
   std::atomic<bool> open_{false};
   std::atomic<bool> reloading_{false};

@@ -39,6 +39,13 @@ Error unknown_identity(const std::string& path) {
       .at(path);
 }
 
+Error unformatted_error(const std::string& path) {
+  return make_error(ErrorCode::kNotFound,
+                    "the data directory has no meta.properties; set cluster.id, or run "
+                    "`kafka-storage format`")
+      .at(path);
+}
+
 void keep_first_error(Status& first, Status next) {
   if (first.ok()) first = std::move(next);
 }
@@ -66,6 +73,12 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
   }
   if (started_.empty()) return data_dirs_.front()->failure().error();
   ONCELOG_TRY_ASSIGN(auto logs, recovery.finish(catalog_, notes_));
+  was_complete_ = started_.size() == options_.data_dirs.size() && has_all_logs(logs);
+  // The loss must not be forgotten by the next startup, which may find new, empty logs.
+  if (!was_complete_ && options_.verify_identity) {
+    for (DataDir* const data_dir : started_)
+      data_dir->note_data_loss();
+  }
   apply_catalog();
   if (!options_.maintenance) erase_checkpoints_elsewhere(logs);
   for (DataDir* const data_dir : started_) {
@@ -92,10 +105,14 @@ Result<std::optional<MetaProperties>> DataDirSet::lock_and_check(StartupScan& sc
       ONCELOG_TRY(lock_and_scan(path, scan, recovery));
     }
   }
+  if (options_.verify_identity)
+    ONCELOG_TRY(verify_node_identity(data_dirs_, options_.cluster_id, options_.node_id));
   ONCELOG_TRY_ASSIGN(std::optional<MetaProperties> identity,
                      find_node_identity(data_dirs_, options_.node_id, notes_));
   ONCELOG_TRY(recovery.check());
   if (!identity && unavailable_.empty()) {
+    if (options_.verify_identity && options_.cluster_id.empty())
+      return unformatted_error(options_.data_dirs.front());
     const Uuid generated =
         make_uuid(options_.data_dirs.front(), io_.clock().wall_ms(), io_.clock().monotonic_ns());
     identity = {1, options_.cluster_id.empty() ? to_string(generated) : options_.cluster_id,
@@ -219,13 +236,50 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
     notes_.push_back(data_dir.path() + ": " + to_string(loss));
     events_.emit(StoreEvent::Kind::kDamaged, {}, notes_.back());
   }
-  if (data_dir.meta() || !identity) return data_dir.mark_unclean();
-  MetaProperties meta = *identity;
-  if (meta.version == 1) {
+  return format(data_dir, identity);
+}
+
+/// Creates or completes meta.properties, and removes the clean-shutdown marker.
+Status DataDirSet::format(DataDir& data_dir, const std::optional<MetaProperties>& identity) {
+  const auto with_new_id = [&](MetaProperties meta) {
+    if (meta.version != 1) return meta;
+    // A version 4 UUID is never one of the ids that Kafka reserves.
     meta.directory_id =
         to_string(make_uuid(data_dir.path(), io_.clock().wall_ms(), io_.clock().monotonic_ns()));
+    return meta;
+  };
+  const std::optional<MetaProperties>& stored = data_dir.meta();
+  if (!stored && identity) return data_dir.begin(with_new_id(*identity));
+  if (stored && options_.verify_identity && !has_usable_directory_id(*stored))
+    ONCELOG_TRY(data_dir.write_meta(with_new_id(*stored)));
+  return data_dir.mark_unclean();
+}
+
+/// False if a log is offline, or has checkpoints but no directory.
+bool DataDirSet::has_all_logs(const std::map<TopicPartition, LogLocation>& logs) const {
+  const auto exists = [&](const TopicPartition& name) { return logs.contains(name); };
+  const auto has_its_logs = [&](const DataDir* data_dir) {
+    return std::ranges::all_of(data_dir->checkpointed_logs(), exists);
+  };
+  return std::ranges::all_of(started_, has_its_logs) &&
+         std::ranges::none_of(logs, [](const auto& log) { return log.second.data_dir == nullptr; });
+}
+
+StoreIdentity DataDirSet::identity() const {
+  StoreIdentity identity;
+  if (was_complete_) identity.previous_broker_epoch = data_dirs_.front()->previous_broker_epoch();
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
+    const bool has_failed = data_dir->has_failed();
+    if (has_failed || data_dir->previous_broker_epoch() != identity.previous_broker_epoch)
+      identity.previous_broker_epoch = -1;
+    const std::optional<MetaProperties>& meta = data_dir->meta();
+    if (!meta) continue;
+    if (identity.cluster_id.empty()) identity.cluster_id = meta->cluster_id;
+    if (identity.node_id < 0) identity.node_id = meta->node_id.value_or(-1);
+    if (!meta->directory_id) continue;
+    (has_failed ? identity.failed_directory_ids : identity.directory_ids).push_back(data_dir->id());
   }
-  return data_dir.begin(meta);
+  return identity;
 }
 
 /// Takes the directory offline if a startup step failed. A shortage fails the startup instead.
@@ -274,6 +328,7 @@ std::vector<DataDirSummary> DataDirSet::summaries() const {
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     DataDirSummary& summary = all.emplace_back();
     summary.path = data_dir->path();
+    summary.id = data_dir->id();
     if (data_dir->reserve().is_full()) summary.state = DataDirSummary::State::kFull;
     if (data_dir->has_failed()) summary.state = DataDirSummary::State::kFailed;
     const Result<std::int64_t> free_bytes = io_.files().free_bytes(data_dir->path());
@@ -295,7 +350,7 @@ Status DataDirSet::write_checkpoints() {
   return first;
 }
 
-Status DataDirSet::close(std::set<const DataDir*> unclean) {
+Status DataDirSet::close(std::set<const DataDir*> unclean, std::int64_t broker_epoch) {
   if (!options_.maintenance) catalog_.propagate();
   // An operator may keep an obsolete copy instead of the log. It was not closed cleanly.
   for (const TopicPartition& name : catalog_.names_with_obsolete_copies()) {
@@ -311,7 +366,7 @@ Status DataDirSet::close(std::set<const DataDir*> unclean) {
   for (DataDir* const data_dir : started_) {
     const bool is_clean = !unclean.contains(data_dir) && !data_dir->replayed_journal().exists();
     Status written = data_dir->write();
-    if (written.ok() && is_clean) written = data_dir->write_clean_marker();
+    if (written.ok() && is_clean) written = data_dir->write_clean_marker(broker_epoch);
     keep_first_error(first, std::move(written));
   }
   keep_first_error(first, unlock());

@@ -55,6 +55,8 @@ class DataDirSet {
   }
   const std::vector<std::unique_ptr<DataShard>>& shards() const { return shards_; }
   std::vector<DataDirSummary> summaries() const;
+  /// Does no I/O. The previous broker epoch does not consider logs that failed to open.
+  StoreIdentity identity() const;
   UnavailableDirectories& unavailable() { return unavailable_; }
   const UnavailableDirectories& unavailable() const { return unavailable_; }
   Catalog& catalog() { return catalog_; }
@@ -66,7 +68,7 @@ class DataDirSet {
 
   /// Writes the checkpoints, marks all directories but `unclean` as cleanly shut down, and unlocks.
   /// REQUIRES: all logs are closed.
-  Status close(std::set<const DataDir*> unclean);
+  Status close(std::set<const DataDir*> unclean, std::int64_t broker_epoch);
   /// Stops syncing replayed segments, so that an unclean shutdown need not wait for all of them.
   void abandon_replays();
   /// Unlocks without writing checkpoints. REQUIRES: all logs are closed or abandoned.
@@ -79,6 +81,8 @@ class DataDirSet {
   Status mark_unavailable(const std::string& path, const Error& error);
   Status prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity,
                  const CatalogRecovery& recovery);
+  Status format(DataDir& data_dir, const std::optional<MetaProperties>& identity);
+  bool has_all_logs(const std::map<TopicPartition, LogLocation>& logs) const;
   void apply_catalog();
   void erase_checkpoints_elsewhere(const std::map<TopicPartition, LogLocation>& logs);
   std::map<std::string, std::size_t> count_logs_in_omitted() const;
@@ -97,6 +101,7 @@ class DataDirSet {
   std::vector<std::unique_ptr<DataShard>> shards_;
   std::map<const DataDir*, ShardAssignment> assignments_;  // one for each of `started_`
   std::vector<std::string> notes_;
+  bool was_complete_ = false;  // no directory or log was missing at startup
 };
 
 }  // namespace oncelog

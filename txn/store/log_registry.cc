@@ -164,7 +164,8 @@ std::vector<LogSummary> LogRegistry::summaries() const {
     const RegisteredLog& log = entry.log;
     if (!log.exists()) continue;
     const bool is_open = log.is_open();
-    all.push_back({name, log.location.directory, is_open, is_open && log.core->has_failed()});
+    all.push_back({name, log.location.directory, is_open, is_open && log.core->has_failed(),
+                   log.directory_id()});
   }
   return all;
 }

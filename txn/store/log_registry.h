@@ -42,6 +42,7 @@ struct RegisteredLog {
   /// False only if no crash and no returning disk can bring the log back.
   bool may_exist() const { return !location.directory.empty(); }
   bool is_open() const { return core != nullptr && !core->is_closed(); }
+  std::string directory_id() const { return is_stored() ? location.data_dir->id() : ""; }
 };
 
 class LogRegistry {

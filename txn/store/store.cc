@@ -61,6 +61,14 @@ std::vector<DataDirSummary> Store::data_dirs() const {
   return core_->data_dirs();
 }
 
+StoreIdentity Store::identity() const {
+  return core_->identity();
+}
+
+std::string Store::directory_id(const TopicPartition& name) const {
+  return core_->directory_id(name);
+}
+
 Status Store::move_log(const TopicPartition& name, const std::string& data_dir) {
   return core_->move_log(name, data_dir);
 }
@@ -107,7 +115,11 @@ std::string Store::io_description() const {
 }
 
 Status Store::close() {
-  return core_->close();
+  return core_->close(-1);
+}
+
+Status Store::close(std::int64_t broker_epoch) {
+  return core_->close(broker_epoch);
 }
 
 }  // namespace oncelog

@@ -343,6 +343,13 @@ Result<std::shared_ptr<Log>> StoreCore::find_log(const TopicPartition& name) {
   return make_handle(found.open);
 }
 
+StoreIdentity StoreCore::identity() const {
+  StoreIdentity identity = directories_.identity();
+  if (identity.previous_broker_epoch >= 0 && registry_.damaged_count() > 0)
+    identity.previous_broker_epoch = -1;
+  return identity;
+}
+
 Status StoreCore::checkpoint() {
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
@@ -404,7 +411,7 @@ Status StoreCore::close_logs() {
   return {};
 }
 
-Status StoreCore::close() {
+Status StoreCore::close(std::int64_t broker_epoch) {
   ONCELOG_TRY(check_not_in_callback());
   const MutexLock lock(close_mutex_);
   if (!calls_.close()) return {};
@@ -413,7 +420,8 @@ Status StoreCore::close() {
   static_cast<void>(
       delete_together(*io_, directories_, registry_, registry_.unfinished_deletions()));
   const Status logs_closed = close_logs();
-  const Status directories_closed = directories_.close(registry_.unclean_directories());
+  const Status directories_closed =
+      directories_.close(registry_.unclean_directories(), broker_epoch);
   return logs_closed.ok() ? directories_closed : logs_closed;
 }
 

@@ -54,6 +54,10 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
   bool has_unavailable_directory() const { return !directories_.unavailable().empty(); }
   std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
+  StoreIdentity identity() const;
+  std::string directory_id(const TopicPartition& name) const {
+    return registry_.describe(name).directory_id();
+  }
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   Status retire_data_dir(const std::string& path);
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
@@ -66,7 +70,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Result<std::string> metrics_text(const MetricsTextOptions& options);
   const std::vector<std::string>& notes() const { return directories_.notes(); }
   std::string io_description() const { return io_->description(); }
-  Status close();
+  Status close(std::int64_t broker_epoch);
   /// For the destructor of Store. Without an earlier `close`, it abandons the logs as a crash
   /// would.
   void shut_down();

@@ -55,6 +55,8 @@ enum class ErrorCode : std::uint8_t {
   kNotCoordinator,             ///< the coordinator is closed, or its state log has failed
   kUnstableOffsetCommit,       ///< an open transaction has pending offsets
   kOffsetMetadataTooLarge,     ///< longer than offset.metadata.max.bytes
+  // Errors of replication.
+  kNotLeader,  ///< the log has resigned its leadership, or did not lead in the given epoch
 };
 
 /// The name that tools print: Kafka's where one exists, such as "OUT_OF_ORDER_SEQUENCE_NUMBER", and

@@ -81,7 +81,8 @@ enum class Visibility : std::uint8_t {
 enum class Isolation : std::uint8_t {
   kReadUncommitted,  ///< up to the high watermark
   kReadCommitted,    ///< up to the last stable offset
-  kLogEnd,           ///< up to the log end: replicas and debugging
+  kLogEnd,           ///< up to the log end, including appends that can still fail
+  kAcknowledged,     ///< up to `LogOffsets::acknowledged_end`: for the fetches of followers
 };
 
 /// How recovery handles corruption of durable data; see docs/recovery.md#verdicts.

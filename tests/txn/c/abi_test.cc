@@ -286,7 +286,8 @@ TEST(CAbi, ConstantsKeepTheirValues) {
                           ONCELOG_ERR_COORDINATOR_NOT_AVAILABLE,
                           ONCELOG_ERR_NOT_COORDINATOR,
                           ONCELOG_ERR_UNSTABLE_OFFSET_COMMIT,
-                          ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE});
+                          ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE,
+                          ONCELOG_ERR_NOT_LEADER});
   expect_consecutive(0, {ONCELOG_CODEC_NONE, ONCELOG_CODEC_GZIP, ONCELOG_CODEC_SNAPPY,
                          ONCELOG_CODEC_LZ4, ONCELOG_CODEC_ZSTD});
   EXPECT_EQ(ONCELOG_BATCH_IDEMPOTENT, 1);

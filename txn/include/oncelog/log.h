@@ -44,6 +44,10 @@ struct LogOffsets {
   Offset high_watermark = 0;
   Offset durable_end = 0;
   Offset log_end = 0;  ///< end of written data, readable with Isolation::kLogEnd
+  /// The end for Isolation::kAcknowledged. Only `truncate` and `truncate_fully` lower it, whereas a
+  /// full disk or a shortage discards the batches above it. With Durability::kDurable it also
+  /// survives a power loss.
+  Offset acknowledged_end = 0;
 };
 
 /// How a long poll ended.
@@ -60,7 +64,8 @@ using WaitId = std::uint64_t;
 /// - kInvalidArgument: a blocking call was made inside a callback.
 ///
 /// THREADS  thread-safe. Callbacks run on the store's thread or in `Store::poll`. Those of calls
-/// made before `close` have run when it returns.
+/// made before `close` have run when it returns. A function that takes a callback does not block,
+/// is allowed in a callback, and accepts a null one.
 class Log {
  public:
   Log(std::shared_ptr<LogCore> core, std::shared_ptr<StoreCore> store);
@@ -83,6 +88,7 @@ class Log {
   ///   transaction.
   /// - kConcurrentTransactions: the producer's previous transaction has no marker yet.
   /// - kFencedLeaderEpoch, kUnknownLeaderEpoch: `leader_epoch` is older or newer than the log's.
+  /// - kNotLeader: the log has resigned, and the origin is not kReplica.
   /// - kOffsetsOutOfOrder: a replica's offsets do not increase.
   /// - kInvalidArgument: a replica's batches span more offsets than a segment can hold.
   /// - kOffsetOutOfRange: the offset would overflow.
@@ -117,9 +123,19 @@ class Log {
               std::function<void(Result<WaitOutcome>)> done);
   /// The blocking form.
   Result<WaitOutcome> wait(Offset offset, Isolation isolation, std::int64_t timeout_ms);
+  /// For acks=all: a long poll that is ready once the high watermark is above `offset`, the last
+  /// offset of an append in leader epoch `epoch`. Unlike `when`, it never mistakes a later leader's
+  /// records for that append. It continues if a newer epoch is assigned without a resignation.
+  ///
+  /// Errors:
+  /// - kNotLeader: the log has resigned since `epoch` was assigned, or has not led in `epoch` since
+  ///   it was opened.
+  /// - kBusy: as for `when`.
+  WaitId when_replicated(Offset offset, LeaderEpoch epoch, std::int64_t timeout_ms,
+                         std::function<void(Result<WaitOutcome>)> done);
   /// Ends a long poll with kCancelled, unless it ends otherwise first. Does not block.
   void cancel_wait(WaitId id);
-  /// Cancels every waiting `wait`, and every `when` that returned an id. Does not block.
+  /// Cancels every waiting `wait`, and every long poll that returned an id. Does not block.
   void cancel_waits();
 
   LogOffsets offsets() const;
@@ -128,13 +144,25 @@ class Log {
   Result<Offset> set_high_watermark(Offset offset);
   /// The asynchronous form, which is allowed in a callback. `done` may be null.
   void set_high_watermark(Offset offset, std::function<void(Result<Offset>)> done);
-  /// Starts a leader epoch at the log end. Later appends are stamped with it.
+  /// Starts a leader epoch at the log end. Later appends are stamped with it. Completes once
+  /// earlier appends have succeeded or failed, so that `leader_epoch_start` is final. After an I/O
+  /// error, repeat the call.
   ///
   /// Errors:
   /// - kInvalidArgument: `epoch` is negative.
-  /// - kFencedLeaderEpoch: `epoch` is older than the current one.
+  /// - kFencedLeaderEpoch: `epoch` is older than the current one, or the log has resigned from it.
   Status assign_leader_epoch(LeaderEpoch epoch);
+  void assign_leader_epoch(LeaderEpoch epoch, std::function<void(Status)> done);
+  /// Makes the log a follower until a new epoch is assigned or the log is reopened: appends of
+  /// clients and coordinators and all `when_replicated` polls fail with kNotLeader. This holds even
+  /// if the call returns an error. Completes once earlier appends have succeeded or failed, so that
+  /// the log end is the follower's fetch offset.
+  Status resign_leadership();
+  void resign_leadership(std::function<void(Status)> done);
+  /// The latest epoch that was assigned or appended; -1 if there is none.
   LeaderEpoch leader_epoch() const;
+  /// The first offset of that epoch, or the log start if that is higher; -1 if there is none.
+  Offset leader_epoch_start() const;
   /// As OffsetForLeaderEpoch: the newest epoch at or below `epoch`, and its end offset. Both are -1
   /// if the log has no epochs or `epoch` is newer than all of them.
   Result<LeaderEpochEnd> end_offset_for_epoch(LeaderEpoch epoch) const;
@@ -146,20 +174,24 @@ class Log {
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is above the high watermark or below -1.
   Result<Offset> delete_records(Offset offset);
+  void delete_records(Offset offset, std::function<void(Result<Offset>)> done);
   /// Durably removes the batch that contains `offset` and all later ones.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is negative.
   Status truncate(Offset offset);
+  void truncate(Offset offset, std::function<void(Status)> done);
   /// Durably removes all records and restarts the log at `offset`.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is negative.
   Status truncate_fully(Offset offset);
+  void truncate_fully(Offset offset, std::function<void(Status)> done);
   /// Starts a new segment unless the active one is empty. Returns the active segment's base offset.
   Result<Offset> roll();
   /// Makes everything accepted so far durable in the segment files.
   Status flush();
+  void flush(std::function<void(Status)> done);
   /// The end of the batches that are in the segment files. With `CommitStrategy::kSharedJournal`,
   /// later ones are in memory, and are cheaper to fetch as bytes than as file ranges. Never blocks.
   Offset file_end() const;
@@ -222,6 +254,7 @@ class Log {
   /// Errors:
   /// - kInvalidArgument: an option is out of range, or segment.index.bytes differs.
   Status set_options(const LogOptions& options);
+  void set_options(const LogOptions& options, std::function<void(Status)> done);
 
   /// Completes queued appends, syncs, and saves indexes and producer state. The clean-shutdown
   /// marker is written by `Store::close`.

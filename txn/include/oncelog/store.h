@@ -118,6 +118,9 @@ struct StoreOptions {
   std::int64_t journal_memory_bytes = 32 << 20;
   /// Fail with kNotFound, and create nothing, unless one of `data_dirs` already holds a store.
   bool must_exist = false;
+  /// For a member of a cluster. Every meta.properties must have `node_id`, and `cluster_id` unless
+  /// that is empty; one without a directory.id gets one. No cluster id is generated.
+  bool verify_identity = false;
 };
 
 /// What opening a log does if the log does not exist.
@@ -127,7 +130,8 @@ struct LogSummary {
   TopicPartition name;
   std::string directory;
   bool open = false;
-  bool failed = false;  ///< open, but rejects writes until it is reopened
+  bool failed = false;            ///< open, but rejects writes until it is reopened
+  std::string directory_id = {};  ///< `DataDirSummary::id` of its data directory
 };
 
 struct DataDirSummary {
@@ -140,6 +144,21 @@ struct DataDirSummary {
   State state = State::kUsable;
   std::int64_t free_bytes = -1;    ///< of its file system; -1: unknown
   std::int64_t reserve_bytes = 0;  ///< current size of `oncelog.reserve`
+  /// directory.id in its meta.properties: 22 characters of URL-safe base64. Empty if it has none,
+  /// or could not be read when the store was opened.
+  std::string id = {};
+};
+
+/// The values that a broker sends to Kafka's controller in its registration and heartbeats.
+struct StoreIdentity {
+  std::string cluster_id;                         ///< empty if no directory has a meta.properties
+  std::int32_t node_id = -1;                      ///< -1 if no directory has one
+  std::vector<std::string> directory_ids;         ///< of the directories that have not failed
+  std::vector<std::string> failed_directory_ids;  ///< of the others, if they could be read
+  /// The broker epoch of the previous clean shutdown. It is -1 after a crash, if a data directory
+  /// is new or offline or the directories disagree, and once records are missing. Read it after
+  /// opening all logs, which detects losses, and before truncating or deleting any.
+  std::int64_t previous_broker_epoch = -1;
 };
 
 struct MetricsTextOptions {
@@ -183,8 +202,10 @@ class Store : public std::enable_shared_from_this<Store> {
   ///
   /// Errors:
   /// - kInvalidArgument: an option is out of range, the directories have different cluster or node
-  ///   ids, or one has been retired.
-  /// - kNotFound: `must_exist` is set and there is no store.
+  ///   ids, or one has been retired. With `verify_identity`: a meta.properties has another cluster
+  ///   or node id, version 0, or the directory.id of another directory.
+  /// - kNotFound: `must_exist` is set and there is no store, or `verify_identity` is set without a
+  ///   `cluster_id` and no directory is formatted.
   /// - kLocked: another store or process has locked a directory.
   /// - kAlreadyExists: two data directories contain the same partition.
   /// - kDamaged: a meta.properties or catalog is invalid, or a corrupt journal leaves no usable
@@ -249,6 +270,11 @@ class Store : public std::enable_shared_from_this<Store> {
   std::vector<LogSummary> logs() const;
   /// All data directories, including failed ones and those that hold logs but were left out.
   std::vector<DataDirSummary> data_dirs() const;
+  /// The store's ids and its previous broker epoch. Does no I/O and is allowed in a callback.
+  StoreIdentity identity() const;
+  /// `DataDirSummary::id` of the directory that holds a log; empty if the log does not exist or the
+  /// id is unknown. Does no I/O and is allowed in a callback.
+  std::string directory_id(const TopicPartition& name) const;
   /// Permanently gives up the data directory that was last used at `path` and is missing or
   /// unreadable. Its logs count as deleted, so transactions complete without them. An empty
   /// directory at `path` joins as a new one at the next `open`; the retired one is refused.
@@ -324,6 +350,9 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kInvalidArgument: the caller is a callback. The store remains open.
   /// - kIo, kDiskFull: the first failure of a log or directory. The store is closed regardless.
   Status close();
+  /// As above, and writes `broker_epoch` to the markers in place of `StoreOptions::broker_epoch`,
+  /// unless it is negative. The next `identity` returns it as `previous_broker_epoch`.
+  Status close(std::int64_t broker_epoch);
 
  private:
   friend class StoreCore;  // gives the coordinator, offset store and clients access to `core_`
