@@ -28,7 +28,7 @@ void JournalWriter::reclaim_space() {
   const std::int64_t ready = ring_.ready_end() - kJournalDataBegin;
   if (needs_ring_space_ || ring_.used_bytes() > ready / 2) grow();
   const std::uint64_t oldest = oldest_held_frame();
-  const std::int64_t capacity = can_grow() ? options_.bytes_max - kJournalDataBegin : ready;
+  const std::int64_t capacity = can_grow() ? file_bytes_max_ - kJournalDataBegin : ready;
   const bool voids_lack_room = !voids_waiting_.empty() && !header_.has_no_voids;
   const bool is_stuck = (needs_ring_space_ && !growing_) || voids_lack_room;
   if (ring_.distance(position_of(oldest), ring_.end()) > capacity / 2 ||
@@ -44,7 +44,7 @@ void JournalWriter::grow() {
   growing_ = true;
   ++pending_operations_;
   const std::int64_t begin = ring_.ready_end();
-  const std::int64_t end = std::min(begin + kJournalGrowBytes, options_.bytes_max);
+  const std::int64_t end = std::min(begin + kJournalGrowBytes, file_bytes_max_);
   driver_.background(
       [&files = files_, path = file_->path(), begin, end]() -> Status {
         // Use a separate descriptor. The kernel reports a writeback error once per open file, and
@@ -128,7 +128,7 @@ void JournalWriter::advance_start(bool force) {
   if (next.start_sequence == header_.start_sequence && !announces_voids) return;
   next.start_position = position_of(next.start_sequence);
   const std::int64_t freed = ring_.distance(ring_.start(), next.start_position);
-  if (!force && freed < (options_.bytes_max - kJournalDataBegin) / 8) return;
+  if (!force && freed < (file_bytes_max_ - kJournalDataBegin) / 8) return;
   ++next.version;
   next.file_bytes_min = ring_.ready_end();
   header_in_flight_ = true;

@@ -2,6 +2,7 @@
 #include "storage/journal/journal_writer.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -27,6 +28,7 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
       driver_(std::move(driver)),
       options_(options),
       frame_bytes_max_(frame_limit(options.bytes_max)),
+      file_bytes_max_(options.bytes_max),
       tails_(options.memory_bytes_max) {
   header_.generation = options.generation;
   header_.has_no_voids = true;
@@ -127,9 +129,19 @@ void JournalWriter::want_frame() {
   if (!ending_round_) schedule_round_end();
 }
 
+void JournalWriter::update_limits() {
+  allowance_ = driver_.allowance ? driver_.allowance() : std::nullopt;
+  const std::int64_t allowed = allowance_.value_or(std::numeric_limits<std::int64_t>::max());
+  tails_.set_limit(std::min(options_.memory_bytes_max, allowed));
+  const bool is_full = driver_.is_disk_full && driver_.is_disk_full();
+  const std::int64_t file_bytes = is_full ? 0 : allowed / kJournalBlockBytes * kJournalBlockBytes;
+  file_bytes_max_ = std::clamp(file_bytes, ring_.ready_end(), options_.bytes_max);
+}
+
 /// Gives the waiting logs their turns, submits the frame that they filled, and starts the work that
 /// frees memory and ring space. Everything that a log can wait for schedules this when it ends.
 void JournalWriter::end_round() {
+  update_limits();
   ending_round_ = true;
   needs_ring_space_ = false;
   taking_turns_.swap(turns_);
@@ -155,6 +167,8 @@ void JournalWriter::end_round() {
 
 JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int64_t batches_bytes) {
   if (state_ != State::kOpen) return Room::kNo;
+  // The group that crosses the limit for tails must fit on the disk too.
+  if (allowance_ && batches_bytes + kJournalBlockBytes > *allowance_ / 4) return Room::kNo;
   const auto entry =
       static_cast<std::int64_t>(kJournalEntryBytes + log.name_.partition.topic.size());
   if (journal_frame_bytes(entry + batches_bytes) > frame_bytes_max_) return Room::kNo;

@@ -63,6 +63,11 @@ class JournalWriter {
     std::function<void(std::function<void()>)> at_round_end;
     /// Optional. Reports that the journal is permanently unusable.
     std::function<void(const Error&)> on_failure = nullptr;
+    /// Optional. The disk space that is held for tails, if the disk is short of space. It then
+    /// limits both the tails and the growth of the file.
+    std::function<std::optional<std::int64_t>()> allowance = nullptr;
+    /// Optional. While true, the file does not grow into the space that is released for tails.
+    std::function<bool()> is_disk_full = nullptr;
   };
 
   JournalWriter(FileSystem& files, Driver driver, const Options& options);
@@ -90,7 +95,7 @@ class JournalWriter {
   enum class Room : std::uint8_t {
     kYes,
     kLater,  ///< the frame, the ring or the memory for tails is full; ask for another turn
-    kNo,     ///< the journal is not open, or waiting would not help
+    kNo,     ///< the journal is not open, the disk is short of space, or waiting would not help
   };
   /// Starts making room if the answer is kLater.
   Room ask_for_room(const JournalLog& log, std::int64_t batches_bytes);
@@ -171,6 +176,7 @@ class JournalWriter {
   // journal_writer.cc
   void schedule_round_end();
   void end_round();
+  void update_limits();
   void want_frame();
   std::uint64_t last_pending_frame() const;
   Room wait_for_ring();
@@ -183,7 +189,7 @@ class JournalWriter {
   void resume();
   // journal_space.cc
   void reclaim_space();
-  bool can_grow() const { return ring_.ready_end() < options_.bytes_max && !growth_failed_; }
+  bool can_grow() const { return ring_.ready_end() < file_bytes_max_ && !growth_failed_; }
   void grow();
   void sync_segments(std::uint64_t goal);
   void start_shared_sync();
@@ -202,6 +208,8 @@ class JournalWriter {
   const Driver driver_;
   const Options options_;
   const std::int64_t frame_bytes_max_;
+  std::int64_t file_bytes_max_;            // `options_.bytes_max`, or less on a small or full disk
+  std::optional<std::int64_t> allowance_;  // at the start of the round
   State state_ = State::kNone;
   std::shared_ptr<File> file_;
   JournalRing ring_{kJournalDataBegin};

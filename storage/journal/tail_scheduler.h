@@ -19,6 +19,7 @@ class TailScheduler {
  public:
   explicit TailScheduler(std::int64_t memory_bytes_max) : memory_bytes_max_(memory_bytes_max) {}
 
+  void set_limit(std::int64_t memory_bytes_max) { memory_bytes_max_ = memory_bytes_max; }
   bool has_memory() const { return memory_bytes_ < memory_bytes_max_; }
   /// The log has added an entry to `frame`, and its tail now takes `memory_bytes`.
   void on_added(JournalLog& log, std::uint64_t frame, std::int64_t memory_bytes);
@@ -44,7 +45,7 @@ class TailScheduler {
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
 
-  const std::int64_t memory_bytes_max_;
+  std::int64_t memory_bytes_max_;
   std::int64_t memory_bytes_ = 0;
   std::set<JournalLog::ByFrame> tails_;
   std::deque<JournalLog*> large_;

@@ -19,6 +19,10 @@ namespace {
 constexpr std::int64_t kPieces = 16;  // the reserve is released in this many steps
 constexpr std::int64_t kRefillBytesMax = 1 << 20;
 constexpr std::int64_t kPageBytes = 4096;
+constexpr std::int64_t kPartialBytesMin = 256 << 10;
+/// With this many times the reserve free, appends are unlikely to fill the disk before it is
+/// written.
+constexpr std::int64_t kLargeDiskFactor = 16;
 
 /// Returns bytes that a file system cannot compress.
 std::vector<std::byte> incompressible(std::int64_t bytes) {
@@ -55,36 +59,64 @@ Status Reserve::open() {
   return {};
 }
 
-Status Reserve::watch(std::int64_t bytes) {
-  ONCELOG_ASSERT(bytes >= 0);
+Status Reserve::watch(std::int64_t bytes, std::int64_t tail_bytes) {
+  ONCELOG_ASSERT(bytes >= 0 && tail_bytes >= 0);
   bool was_full = false;
   {
     const std::lock_guard lock(mutex_);
-    wanted_ = bytes;
+    without_tails_ = bytes;
+    whole_ = bytes + tail_bytes;
+    wanted_ = whole_.load();
+    most_held_ = std::min<std::int64_t>(held_, whole_);
+    may_be_partial_ = tail_bytes > 0;
     is_watched_ = true;
-    was_full = existed_ && held_ < bytes;
-    if (bytes == 0 && existed_) {
+    was_full = existed_ && held_ < whole_;
+    if (whole_ == 0 && existed_) {
       ONCELOG_TRY(remove_if_exists(files_, path_));
       held_ = 0;
     }
   }
-  if (!was_full) return {};
-  ONCELOG_TRY_ASSIGN(const bool has_space, this->has_space());
-  if (!has_space) is_full_ = true;
+  if (was_full) {
+    ONCELOG_TRY_ASSIGN(const bool has_space, measure_space());
+    if (!has_space) is_full_ = true;
+  } else if (may_be_partial_ && !existed_) {
+    // On a small disk, the first appends need a piece. After an error, the periodic refill retries.
+    if (measure_space().ok() && is_urgent()) static_cast<void>(refill());
+  }
   return {};
 }
 
-/// Whether the missing part fits, plus a quarter of the reserve so that appends do not fill the
-/// disk again at once.
-Result<bool> Reserve::has_space() const {
+/// Adapts the target to the disk. Returns whether the missing part fits, plus a quarter of the
+/// target so that appends do not fill the disk again at once.
+Result<bool> Reserve::measure_space() {
   ONCELOG_TRY_ASSIGN(const std::int64_t free, files_.free_bytes(directory_));
+  if (may_be_partial_) {
+    const std::int64_t space = free + held_;
+    const std::int64_t half = std::max(kPartialBytesMin, space / 2 / kPageBytes * kPageBytes);
+    // Never less than was held, or appends would get the space that a full disk has released.
+    const std::int64_t partial =
+        std::max<std::int64_t>(most_held_, std::min<std::int64_t>(without_tails_, half));
+    wanted_ = space - whole_ / 4 >= whole_ ? whole_.load() : partial;
+    is_disk_large_ = free / kLargeDiskFactor >= whole_;
+  }
   return free >= wanted_ - held_ + wanted_ / 4;
+}
+
+/// The part that logs may not use.
+std::int64_t Reserve::kept_bytes() const {
+  return (may_be_partial_ ? most_held_ : wanted_) / 4;
+}
+
+std::optional<std::int64_t> Reserve::journal_allowance() const {
+  if (!may_be_partial_ || (!is_full() && (is_complete() || is_disk_large_))) return std::nullopt;
+  // The remaining third is for the group that crosses the limit, for markers and for indexes.
+  return std::max<std::int64_t>(0, held_ - kept_bytes()) / 3 * 2;
 }
 
 bool Reserve::release_piece(Use use) {
   set_full();
   const std::lock_guard lock(mutex_);
-  const std::int64_t kept = use == Use::kDirectory ? 0 : wanted_ / 4;
+  const std::int64_t kept = use == Use::kDirectory ? 0 : kept_bytes();
   if (held_ <= kept) return false;
   const std::int64_t left = std::max(kept, held_ - piece_of(wanted_));
   const Result<std::shared_ptr<File>> file = files_.open(path_, OpenMode::kReadWrite);
@@ -97,7 +129,7 @@ bool Reserve::release_piece(Use use) {
 }
 
 Status Reserve::refill() {
-  ONCELOG_TRY_ASSIGN(const bool has_space, this->has_space());
+  ONCELOG_TRY_ASSIGN(const bool has_space, measure_space());
   if (!has_space) return {};
   const std::lock_guard lock(mutex_);
   if (held_ < wanted_) {
@@ -116,6 +148,7 @@ Status Reserve::write_piece(std::int64_t bytes) {
   if (written.ok()) written = file->sync();
   if (written.ok()) {
     held_ += bytes;
+    most_held_ = std::max<std::int64_t>(most_held_, held_);
   } else {
     // If this fails, the partial piece is freed when the next one is released.
     static_cast<void>(file->truncate(held_));

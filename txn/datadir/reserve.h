@@ -9,12 +9,16 @@
 // The file may be deleted while the store is closed. After a crash on a full disk, startup uses the
 // rest of the file, and the directory starts as full if the missing part does not fit.
 //
+// A reserve that includes room for the journal's tails is partial while the disk is too small for
+// all of it. The journals then limit themselves to `journal_allowance`.
+//
 // THREADS  any thread. All functions that access the file block.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -37,7 +41,8 @@ class Reserve {
   Status open();
   /// Sets the target size; the caller then calls `refill` periodically. Without this call the
   /// directory is never marked full, and each append discovers a full disk by itself.
-  Status watch(std::int64_t bytes);
+  /// `tail_bytes` is the additional room for tails; if it is 0, the reserve is never partial.
+  Status watch(std::int64_t bytes, std::int64_t tail_bytes);
 
   /// Runs `work`, and retries it after each kDiskFull for which a piece can be released.
   template <class Work>
@@ -59,14 +64,20 @@ class Reserve {
   }
   /// Reveals a full period that began and ended between two calls of `is_full`.
   std::uint64_t times_full() const { return times_full_; }
-  bool is_complete() const { return held_ >= wanted_; }
+  bool is_complete() const { return held_ >= whole_; }
   /// Whether the file existed at startup, with any size.
   bool existed() const { return existed_; }
   std::int64_t held_bytes() const { return held_; }
+  /// The bytes of tails that the file covers now, for all shards together. Empty if the configured
+  /// limits apply: the whole reserve is held or will be soon, or it has no room for tails.
+  std::optional<std::int64_t> journal_allowance() const;
+  /// Whether the disk is too small to put off writing the file.
+  bool is_urgent() const { return may_be_partial_ && !is_disk_large_; }
 
  private:
   Status write_piece(std::int64_t bytes);
-  Result<bool> has_space() const;
+  Result<bool> measure_space();
+  std::int64_t kept_bytes() const;
 
   FileSystem& files_;
   const std::string directory_;
@@ -74,7 +85,12 @@ class Reserve {
   std::mutex mutex_;  // serialises changes to the file
   bool existed_ = false;
   std::atomic<std::int64_t> held_{0};
-  std::atomic<std::int64_t> wanted_{0};
+  std::atomic<std::int64_t> most_held_{0};
+  std::atomic<std::int64_t> wanted_{0};  // the target on this disk; at most `whole_`
+  std::atomic<std::int64_t> whole_{0};
+  std::atomic<std::int64_t> without_tails_{0};
+  std::atomic<bool> may_be_partial_{false};
+  std::atomic<bool> is_disk_large_{false};
   std::atomic<bool> is_watched_{false};
   std::atomic<bool> is_full_{false};
   std::atomic<std::uint64_t> times_full_{0};

@@ -66,8 +66,9 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
   scan.remove_leftovers();
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     if (options_.background && !data_dir->has_failed()) {
-      ONCELOG_TRY(
-          isolate_failure(*data_dir, data_dir->reserve().watch(reserve_bytes_of(options_))));
+      ONCELOG_TRY(isolate_failure(
+          *data_dir,
+          data_dir->reserve().watch(options_.reserve_bytes, tail_reserve_bytes(options_))));
     }
     if (!data_dir->has_failed()) started_.push_back(data_dir.get());
   }

@@ -40,12 +40,11 @@ Error journal_stopped() {
 
 }  // namespace
 
-std::int64_t reserve_bytes_of(const StoreOptions& options) {
-  if (options.reserve_bytes == 0 || options.commit != CommitStrategy::kSharedJournal)
-    return options.reserve_bytes;
+std::int64_t tail_reserve_bytes(const StoreOptions& options) {
+  if (options.reserve_bytes == 0 || options.commit != CommitStrategy::kSharedJournal) return 0;
   // Logs may use only three quarters of the reserve.
   const auto shards = static_cast<std::int64_t>(options.shards_per_directory);
-  return options.reserve_bytes + tail_bytes_max(options) / 3 * 4 * shards;
+  return tail_bytes_max(options) / 3 * 4 * shards;
 }
 
 void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_sync) {
@@ -56,7 +55,8 @@ void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_syn
         journal_options(io.clock(), data_dir_.path(), number_, options);
     journal.shared_sync = &shared_sync;
     journal.device = data_dir_.device();
-    writer_ = std::make_unique<JournalWriter>(io.files(), make_driver(), journal);
+    writer_ = std::make_unique<JournalWriter>(io.files(), make_driver(options.shards_per_directory),
+                                              journal);
   }
   if (data_dir_.replayed_journal().exists()) {
     release_replayed_journal();
@@ -104,7 +104,7 @@ void DirectoryJournal::report_failure(const Error& error) const {
                    "syncs its own segment: " + to_string(error));
 }
 
-JournalWriter::Driver DirectoryJournal::make_driver() {
+JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
   JournalWriter::Driver driver;
   driver.submit = [this](IoRequest request, Shard::IoDone done) {
     submit(std::move(request), std::move(done));
@@ -112,6 +112,12 @@ JournalWriter::Driver DirectoryJournal::make_driver() {
   driver.background = background();
   driver.at_round_end = [this](std::function<void()> task) { run_after_round(std::move(task)); };
   driver.on_failure = [this](const Error& error) { report_failure(error); };
+  driver.allowance = [this, shards] {
+    std::optional<std::int64_t> bytes = data_dir_.reserve().journal_allowance();
+    if (bytes) *bytes /= static_cast<std::int64_t>(shards);
+    return bytes;
+  };
+  driver.is_disk_full = [this] { return data_dir_.reserve().is_full(); };
   return driver;
 }
 

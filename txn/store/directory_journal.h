@@ -20,9 +20,9 @@
 
 namespace oncelog {
 
-/// The size of a data directory's reserve. Acknowledged batches that are only in memory must fit in
-/// their segments on a full disk too.
-std::int64_t reserve_bytes_of(const StoreOptions& options);
+/// The room for tails in a data directory's reserve. Acknowledged batches that are only in memory
+/// must fit in their segments on a full disk too.
+std::int64_t tail_reserve_bytes(const StoreOptions& options);
 
 class DirectoryJournal {
  public:
@@ -56,7 +56,7 @@ class DirectoryJournal {
 
  private:
   enum class State : std::uint8_t { kRunning, kStopping, kStopped };
-  JournalWriter::Driver make_driver();
+  JournalWriter::Driver make_driver(std::size_t shards);
   JournalWriter::Background background();
   void submit(IoRequest request, Shard::IoDone done);
   void run_after_round(std::function<void()> task);

@@ -18,6 +18,10 @@ constexpr std::int64_t kProbeNs = 1'000 * kMs;
 constexpr std::int64_t kCheckpointIntervalNs = 1'000 * kMs;
 constexpr std::size_t kProbesMax = 3;
 
+std::int64_t first_refill_ns(const Reserve& reserve) {
+  return reserve.existed() || reserve.is_urgent() ? 0 : kFirstRefillNs;
+}
+
 }  // namespace
 
 DirectoryWatch::DirectoryWatch(DataDir& data_dir, Shard& shard, const EventSink& events)
@@ -25,7 +29,7 @@ DirectoryWatch::DirectoryWatch(DataDir& data_dir, Shard& shard, const EventSink&
       shard_(shard),
       clock_(shard.io().clock()),
       events_(events),
-      next_ns_(clock_.monotonic_ns() + (data_dir.reserve().existed() ? 0 : kFirstRefillNs)) {}
+      next_ns_(clock_.monotonic_ns() + first_refill_ns(data_dir.reserve())) {}
 
 void DirectoryWatch::tick() {
   if (is_stopped_) return;
