@@ -49,6 +49,7 @@ StoreOptions store_options(const BrokerOptions& options, std::function<void()> d
   store.io = options.io;
   store.driver = options.driver;
   store.node_id = options.node_id;
+  store.reserve_bytes = options.reserve_bytes;
   store.retention_interval_ms = options.retention_interval_ms;
   store.producer_expiry_interval_ms = options.producer_expiry_interval_ms;
   store.compaction_interval_ms =

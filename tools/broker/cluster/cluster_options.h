@@ -8,13 +8,17 @@
 #include <string>
 #include <vector>
 
-namespace oncelog::tools::broker {
+#include "tools/broker/control/controller_quorum.h"
+#include "tools/broker/net/network.h"
+#include "tools/broker/replication/replication_options.h"
 
-class Network;
+namespace oncelog::tools::broker {
 
 /// A named PLAINTEXT listener.
 struct Listener {
-  std::string name;  ///< in upper case
+  std::string name;          ///< in upper case
+  Endpoint advertised = {};  ///< registered with the controller; port 0: the bound port
+  Endpoint bound = {};       ///< used only by `oncelog serve`; an empty host means all interfaces
 };
 
 struct ClusterOptions {
@@ -23,13 +27,15 @@ struct ClusterOptions {
   std::vector<Listener> listeners = {};  ///< at least one
   std::string inter_broker_listener = "PLAINTEXT";
   std::string controller_listener = "CONTROLLER";
+  std::vector<ControllerAddress> controllers = {};  ///< at least one
   std::optional<std::string> rack = {};
 
   std::int32_t heartbeat_interval_ms = 2'000;
   std::int32_t session_timeout_ms = 9'000;
   std::int32_t registration_timeout_ms = 60'000;
-  std::int32_t request_timeout_ms = 30'000;
-  bool controlled_shutdown = true;
+  std::int32_t request_timeout_ms = 30'000;  ///< to other brokers; doubled for forwarded requests
+  std::int32_t quorum_request_timeout_ms = 2'000;
+  bool controlled_shutdown = true;  ///< waits for at most twice the session timeout
 
   std::int32_t replication_factor = 1;  ///< of topics that are created automatically
   std::int32_t min_isr = 1;             ///< unless the topic or the cluster sets it
@@ -38,9 +44,10 @@ struct ClusterOptions {
   std::int32_t transaction_replication_factor = 3;
   std::int32_t transaction_min_isr = 2;
   std::int32_t transaction_segment_bytes = 100 << 20;
+  ReplicationOptions replication = {};
 
   std::shared_ptr<Network> network = nullptr;  ///< required
-  /// Determines the incarnation id and all jitter. It must differ at each start.
+  /// Determines the incarnation id. It must differ at each start.
   std::uint64_t seed = 0;
 };
 

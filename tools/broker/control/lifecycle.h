@@ -38,7 +38,7 @@ struct LifecycleEvents {
   std::function<void(Error)> fatal;
 };
 
-enum class BrokerState : std::uint8_t {
+enum class LifecycleState : std::uint8_t {
   kStarting,      ///< not registered yet
   kRecovering,    ///< registered, and asks to stay fenced
   kFenced,        ///< ready, but not unfenced yet, or fenced again
@@ -47,7 +47,7 @@ enum class BrokerState : std::uint8_t {
   kStopped,
 };
 /// "starting", "recovering", "fenced", "running", "shutting_down" or "stopped".
-std::string_view name_of(BrokerState state);
+std::string_view name_of(LifecycleState state);
 
 class Lifecycle {
  public:
@@ -73,7 +73,7 @@ class Lifecycle {
   BrokerEpochSource epoch_source() const {
     return [this] { return broker_epoch_; };
   }
-  BrokerState state() const;
+  LifecycleState state() const;
 
  private:
   void send_registration();
