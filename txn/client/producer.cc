@@ -12,6 +12,14 @@ Result<std::unique_ptr<Producer>> Producer::open(Backend backend, ProducerOption
     return make_error(ErrorCode::kInvalidArgument,
                       "a producer requires Backend::store and Backend::coordinator");
   }
+  if (CoordinatorCore::of(*backend.coordinator).is_replicated()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "a producer cannot use a coordinator with CoordinatorOptions::cluster");
+  }
+  if (backend.offsets != nullptr && is_replicated(*backend.offsets)) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "a producer cannot use an offset store with OffsetStoreOptions::replication");
+  }
   if (options.retry_ms < 1) {
     return make_error(ErrorCode::kInvalidArgument,
                       "retry_ms must be at least 1, got " + std::to_string(options.retry_ms));

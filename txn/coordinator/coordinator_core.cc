@@ -1,25 +1,44 @@
-// Coordinator core: stopping, looking up ids, serializing their changes, and writing records.
+// Starts and stops the coordinator, routes its requests, and schedules its periodic work.
 #include "txn/coordinator/coordinator_core.h"
 
 #include <algorithm>
+#include <optional>
+#include <span>
 #include <utility>
 
 #include "storage/base/assert.h"
-#include "storage/io/shortage.h"
-#include "txn/log/shard_append.h"
-#include "txn/log/visit_logs.h"
+#include "storage/base/xxh3.h"
+#include "storage/io/entropy.h"
 #include "txn/records/name_partition.h"
+#include "txn/records/offset_records.h"
+#include "txn/store/internal_logs.h"
 
 namespace oncelog {
 namespace {
 
-constexpr std::size_t kWaitersMax = 1000;  // per transactional id
 constexpr std::size_t kIdBytesMax = 32767;
+constexpr std::int64_t kCheckAllNs = 10'000'000'000;  // `on_tick` visits each log once in this time
 
-Buffer make_record(const std::string& key, const std::string& value, TimestampMs now_ms) {
-  RecordBatchBuilder batch;
-  batch.add({.timestamp_ms = now_ms, .key = key, .value = value});
-  return std::move(batch).finish();
+/// Deterministic in the simulator, where it depends only on the clock and the directory.
+std::uint64_t random_for_producer_ids(Io& io, std::string seed) {
+  seed += std::to_string(io.clock().wall_ms());
+  seed += std::to_string(io.clock().monotonic_ns());
+  if (io.has_threads()) seed += system_entropy();
+  return xxh3_64(std::as_bytes(std::span(seed)));
+}
+
+TransactionInfo info_of(const TxnMetadata& txn) {
+  const TxnLogValue& record = txn.record;
+  TransactionInfo info;
+  info.transactional_id = txn.transactional_id;
+  info.state = record.state;
+  info.identity = identity_of(record);
+  info.timeout_ms = record.timeout_ms;
+  info.start_ms = record.start_ms;
+  info.last_update_ms = record.last_update_ms;
+  info.partitions = partitions_of(record);
+  std::sort(info.partitions.begin(), info.partitions.end());
+  return info;
 }
 
 }  // namespace
@@ -27,35 +46,79 @@ Buffer make_record(const std::string& key, const std::string& value, TimestampMs
 CoordinatorCore::CoordinatorCore(StoreCore& store, const CoordinatorOptions& options)
     : store_(store),
       options_(options),
-      producer_ids_([this](ProducerId end, const Then& then) { save_producer_ids(end, then); }) {}
+      work_(store.shard()),
+      local_(store, work_, options.absent_partitions),
+      cluster_(options.cluster ? std::make_shared<ClusterPartitions>(store, *options.cluster)
+                               : nullptr),
+      context_{store,
+               options_,
+               work_,
+               cluster_ ? static_cast<DataPartitions&>(*cluster_) : local_,
+               [this](ResultCallback<ProducerId> done) { next_producer_id(std::move(done)); },
+               options.cluster ? options.cluster->timeout_ms : -1},
+      led_(std::make_shared<LedPartitions>(store, kTransactionLogTopic, options.partitions)),
+      deadlines_(std::make_shared<CallDeadlines>(store.shard(), context_.timeout_ms)),
+      producer_ids_([this](ProducerId end, const Then& then) { save_producer_ids(end, then); }),
+      orphans_(context_) {}
+
+Status CoordinatorCore::open_state_logs() {
+  ProducerId last_producer_id = kNoProducerId;
+  state_logs_.resize(static_cast<std::size_t>(options_.partitions));
+  const auto read = [&](const std::shared_ptr<LogCore>& log) -> Status {
+    const Partition partition = PartitionCoordinator::create(
+        context_, std::make_shared<LeaderLog>(log), options_.partitions);
+    const Offset end = log->view().offsets().written_end;
+    for (bool is_read = false; !is_read;) {
+      ONCELOG_TRY_ASSIGN(is_read, partition->read_more(end));
+    }
+    for (auto& [id, txn] : partition->table().all()) {
+      note_interruption(txn.record);
+      txn.unsynced = txn.record.defers_sync;  // if only the coordinator was reopened
+    }
+    last_producer_id = std::max(last_producer_id, partition->last_producer_id());
+    state_logs_[static_cast<std::size_t>(log->name().partition)] = log;
+    led_->add(log->name().partition, partition);
+    return {};
+  };
+  ONCELOG_TRY(open_internal_logs(store_, kTransactionLogTopic, options_.partitions,
+                                 options_.log_config, read));
+  producer_ids_.start(last_producer_id, random_for_producer_ids(store_.shard().io(),
+                                                                state_logs_.front()->directory()));
+  return {};
+}
+
+void CoordinatorCore::start(const Done& done) {
+  ONCELOG_ASSERT(!running_);
+  work_.set_owner(weak_from_this());
+  inspect_logs();
+  running_ = true;
+  // Steps that fail here are retried periodically.
+  const auto orphans = std::make_shared<Pass>([this, done](const Result<std::size_t>&) {
+    abort_timed_out([done](const Result<std::size_t>&) { done({}); });
+  });
+  const auto decided = std::make_shared<Pass>([this, orphans](const Result<std::size_t>&) {
+    orphans_.resolve_all(orphans);
+    orphans->end({});
+  });
+  for (const Partition& partition : loaded())
+    partition->complete_decided(decided);
+  decided->end({});
+}
 
 void CoordinatorCore::stop(Done done) {
   running_ = false;
-  const Error why = check_running().error();
-  for (StateLog& state : logs_) {
-    for (auto& [id, txn] : state.txns) {
-      if (!txn.change) continue;
-      for (const Change::Waiter& waiter : std::exchange(txn.change->waiters, {}))
-        waiter(why);
-    }
-  }
-  stop_callbacks_.push_back(std::move(done));
-  if (in_flight_ == 0) finish_stop();
+  is_stopping_ = true;
+  led_->unload_all();
+  if (cluster_) cluster_->stop(check_running().error());
+  work_.when_idle([this, done = std::move(done)] {
+    store_.unwatch(*this);  // another coordinator may open now
+    done({});
+  });
 }
 
 void CoordinatorCore::wait_for_end(Done done) {
-  if (stop_callbacks_.empty()) {
-    done({});
-  } else {
-    stop_callbacks_.push_back(std::move(done));
-  }
-}
-
-void CoordinatorCore::finish_stop() {
-  ONCELOG_ASSERT(!running_ && in_flight_ == 0);
-  store_.unwatch(*this);  // another coordinator may open now
-  for (const Done& stopped : std::exchange(stop_callbacks_, {}))
-    stopped({});
+  if (!is_stopping_) return done({});
+  work_.when_idle([done = std::move(done)] { done({}); });
 }
 
 Status CoordinatorCore::check_running() const {
@@ -63,11 +126,34 @@ Status CoordinatorCore::check_running() const {
   return make_error(ErrorCode::kNotCoordinator, "the transaction coordinator is closed");
 }
 
-/// The partition of the transaction log that is responsible for an id.
-Result<StateLog*> CoordinatorCore::log_of(const std::string& transactional_id) {
+void CoordinatorCore::load(const LedPartition& led, const Done& done) {
+  if (!cluster_)
+    return done(make_error(ErrorCode::kInvalidArgument, "load needs CoordinatorOptions::cluster"));
+  if (!running_) return done(check_running());
+  // The appends have no timeout: a change must learn whether its record was committed.
+  const auto make = [this, &led](std::shared_ptr<LogCore> log) {
+    return PartitionCoordinator::create(
+        context_, std::make_shared<LeaderLog>(std::move(log), led.leader_epoch),
+        led.partition_count);
+  };
+  led_->load(led, make, done);
+}
+
+void CoordinatorCore::unload(std::int32_t partition) {
+  if (cluster_) led_->unload(partition);
+}
+
+void CoordinatorCore::set_under_min_isr(std::int32_t partition, bool is_under) {
+  if (!cluster_) return;
+  led_->set_under_min_isr(partition, is_under);
+  const Result<Partition> found = led_->find<PartitionCoordinator>(partition);
+  if (!is_under && found.ok()) (*found)->ender().retry_blocked();
+}
+
+Result<CoordinatorCore::Partition> CoordinatorCore::coordinator_of(
+    const std::string& transactional_id) const {
   ONCELOG_TRY(check_running());
-  const std::optional<std::int32_t> partition =
-      partition_of_name(transactional_id, options_.partitions);
+  const std::optional<std::int32_t> partition = partition_of_name(transactional_id, led_->count());
   if (!partition || transactional_id.empty() || transactional_id.size() > kIdBytesMax) {
     return make_error(ErrorCode::kInvalidArgument,
                       "transactional id must be 1 to 32767 bytes of valid UTF-8");
@@ -76,208 +162,233 @@ Result<StateLog*> CoordinatorCore::log_of(const std::string& transactional_id) {
     return make_error(ErrorCode::kInvalidArgument,
                       "transactional id \"" + transactional_id + "\" is reserved");
   }
-  StateLog& state = logs_[static_cast<std::size_t>(*partition)];
-  ONCELOG_TRY(state.failure);
-  return &state;
+  return led_->find<PartitionCoordinator>(*partition);
 }
 
-Result<TxnMetadata*> CoordinatorCore::find(const std::string& transactional_id,
-                                           ErrorCode when_unknown) {
-  ONCELOG_TRY_ASSIGN(StateLog* const state, log_of(transactional_id));
-  const auto found = state->txns.find(transactional_id);
-  if (found != state->txns.end()) return &found->second;
-  return make_error(when_unknown, "transactional id \"" + transactional_id + "\" is not known");
+Result<TxnMetadata*> CoordinatorCore::find(const std::string& transactional_id) const {
+  ONCELOG_TRY_ASSIGN(const Partition partition, coordinator_of(transactional_id));
+  return partition->table().find(transactional_id, ErrorCode::kTransactionalIdNotFound);
 }
 
-void CoordinatorCore::begin_change(TxnMetadata& txn) {
-  ONCELOG_ASSERT(txn.change == nullptr);  // T3
-  txn.change = std::make_unique<Change>();
-}
-
-/// Retries the waiting requests. Destroys `txn` if the id has no record.
-void CoordinatorCore::end_change(TxnMetadata& txn) {
-  const std::unique_ptr<Change> ended = std::move(txn.change);
-  ONCELOG_ASSERT(ended != nullptr && !ended->blocked);
-  ONCELOG_ASSERT(ended->markers_in_flight == 0 && !is_prepared(txn.record.state));
-  if (txn.record.producer_id == kNoProducerId) {
-    StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
-    state.txns.erase(state.txns.find(txn.transactional_id));
-  }
-  for (const Change::Waiter& waiter : ended->waiters)
-    waiter({});
-}
-
-/// Calls `waiter` when the id's change has ended, or with an error if it is blocked or stopped.
-void CoordinatorCore::wait(TxnMetadata& txn, Change::Waiter waiter) {
-  ONCELOG_ASSERT(txn.change != nullptr);
-  if (const Status running = check_running(); !running.ok()) {
-    waiter(running);
-    return;
-  }
-  if (txn.change->blocked) complete(txn);  // the log may be available again
-  Change& change = *txn.change;
-  if (change.blocked) return waiter(blocked_error(txn));
-  if (change.waiters.size() >= kWaitersMax) {
-    waiter(make_error(ErrorCode::kConcurrentTransactions,
-                      "the last transaction of \"" + txn.transactional_id + "\" is not complete"));
-    return;
-  }
-  change.waiters.push_back(std::move(waiter));
-}
-
-/// Returns a function that a log's shard must call once; `stop` waits for that call. `then` runs on
-/// the control shard at the end of a round, so that steps which become ready together share writes.
-CoordinatorCore::Then CoordinatorCore::track(Then then) {
-  ++in_flight_;
-  const auto held = std::make_shared<Then>(std::move(then));
-  return [this, self = shared_from_this(), held](const Status& status) {
-    const auto finish = [this, held, status] {
-      ONCELOG_ASSERT(*held != nullptr && in_flight_ > 0);
-      std::exchange(*held, nullptr)(status);
-      if (--in_flight_ == 0 && !stop_callbacks_.empty()) finish_stop();
-    };
-    Shard& shard = store_.shard();
-    shard.dispatch([&shard, self, finish] { shard.at_round_end(self, finish); });
-  };
-}
-
-/// Runs `visit` on the shards of `logs`, and `then` on the control shard. Other requests for the id
-/// wait, so `then` finds the record unchanged. It gets an error if the coordinator stops.
-/// REQUIRES: no change is in progress.
-void CoordinatorCore::run_on_logs(TxnMetadata& txn, const Logs& logs,
-                                  std::function<void(LogCore&, std::size_t)> visit, Then then) {
-  begin_change(txn);
-  wait(txn, std::move(then));
-  visit_logs(store_.shard(), logs, std::move(visit),
-             [self = shared_from_this(), &txn] { self->end_change(txn); });
-}
-
-/// As `track`, for an append to a partition of the transaction log. Retriable errors become
-/// kCoordinatorNotAvailable. Any other error except kMessageTooLarge marks the partition as failed,
-/// because its contents are unknown until it is reloaded.
-CoordinatorCore::Then CoordinatorCore::track_append(StateLog& state, Then then) {
-  return track([&state, then = std::move(then)](const Status& appended) {
-    if (appended.ok()) {
-      then(appended);
-      return;
-    }
-    Error why = appended.error();
-    if (why.code == ErrorCode::kDiskFull || why.code == ErrorCode::kBusy || is_shortage(why)) {
-      why.code = ErrorCode::kCoordinatorNotAvailable;
-    } else if (why.code != ErrorCode::kMessageTooLarge) {
-      why.code = ErrorCode::kNotCoordinator;
-      state.failure = why;
-    }
-    then(why);
-  });
-}
-
-Buffer CoordinatorCore::encode_record(const TxnMetadata& txn, const TxnLogValue& value) const {
-  return make_record(encode_txn_log_key(txn.transactional_id), encode_txn_log_value(value),
-                     now_ms());
-}
-
-void CoordinatorCore::append_state(StateLog& state, Buffer bytes, Then then, AppendSync sync) {
-  state.log->route().dispatch([log = state.log, batch = std::make_shared<Buffer>(std::move(bytes)),
-                               done = track_append(state, std::move(then)),
-                               sync] { ShardAppend::start(*log, std::move(*batch), done, sync); });
-}
-
-/// T1: the record takes effect when its append succeeds.
-void CoordinatorCore::store_record(TxnMetadata& txn, const TxnLogValue& value, const Then& then,
-                                   AppendSync sync) {
-  ONCELOG_ASSERT(txn.change != nullptr);
-  StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
-  append_state(
-      state, encode_record(txn, value),
-      [&txn, value, then, sync](const Status& stored) {
-        if (stored.ok()) {
-          txn.record = value;
-          txn.unsynced = sync == AppendSync::kDeferred;
-        }
-        then(stored);
-      },
-      sync);
-}
-
-/// As `store_record`, but it is enough that no later append to `log` can become durable first.
-void CoordinatorCore::store_record_before(TxnMetadata& txn, const TxnLogValue& value,
-                                          const std::shared_ptr<LogCore>& log, const Then& then) {
-  ONCELOG_ASSERT(txn.change != nullptr);
-  StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
-  const auto is_ordered = std::make_shared<bool>(false);
-  const Then done = track_append(state, [&txn, value, is_ordered, then](const Status& stored) {
-    if (stored.ok()) {
-      txn.record = value;
-      txn.unsynced = *is_ordered;
-    }
-    then(stored);
-  });
-  const auto record = std::make_shared<Buffer>(encode_record(txn, value));
-  state.log->route().dispatch([state_log = state.log, log, record, is_ordered, done] {
-    if (!share_journal(*state_log, {log}))
-      return ShardAppend::start(*state_log, std::move(*record), done, AppendSync::kNow);
-    const auto on_durable = [is_ordered, done](const Status& stored) {
-      if (!*is_ordered) done(stored);
-    };
-    *is_ordered =
-        append_in_order(*state_log, std::move(*record), {log}, AppendSync::kDeferred, on_durable);
-    if (*is_ordered) done({});
-  });
-}
-
-CoordinatorEpoch CoordinatorCore::coordinator_epoch(const TxnMetadata& txn) const {
-  const StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
-  const std::optional<EpochEntry> latest = state.log->epochs().latest();
-  return latest ? latest->epoch : 0;
-}
-
-std::vector<std::shared_ptr<LogCore>> CoordinatorCore::open_logs() const {
-  std::vector<std::shared_ptr<LogCore>> open;
-  for (const auto& [name, seen] : seen_logs_) {
-    std::shared_ptr<LogCore> log = seen.lock();
-    if (log != nullptr && !log->is_closed()) open.push_back(std::move(log));
-  }
-  return open;
+void CoordinatorCore::next_producer_id(ResultCallback<ProducerId> done) {
+  if (cluster_) return cluster_->next_producer_id(std::move(done));
+  producer_ids_.next(std::move(done));
 }
 
 void CoordinatorCore::save_producer_ids(ProducerId end, const Then& then) {
-  if (const Status running = check_running(); !running.ok()) {
-    then(running);
-    return;
-  }
-  const std::int32_t partition =
-      partition_of_name(kProducerIdsKey, options_.partitions).value_or(0);
+  if (!running_) return then(check_running());
+  const Result<Partition> partition = led_->find<PartitionCoordinator>(
+      partition_of_name(kProducerIdsKey, options_.partitions).value_or(0));
   TxnLogValue value;
   value.producer_id = end;
   value.producer_epoch = 0;
   value.timeout_ms = options_.timeout_max_ms;
-  value.last_update_ms = now_ms();
-  append_state(
-      logs_[static_cast<std::size_t>(partition)],
-      make_record(encode_txn_log_key(kProducerIdsKey), encode_txn_log_value(value), now_ms()),
-      then);
+  value.last_update_ms = context_.now_ms();
+  StateWriter& writer = (*partition)->writer();
+  writer.append(writer.encode(kProducerIdsKey, value), then);
 }
 
-bool CoordinatorCore::is_deleted(const TopicPartition& name) const {
-  if (store_.find(name).exists) return false;
-  // An unavailable directory may hold unknown logs, so only an observed deletion counts.
-  if (store_.has_unavailable_directory()) return deleted_logs_.contains(name);
-  return !absent_logs_.contains(name);
+void CoordinatorCore::init_producer(const InitProducer& request,
+                                    const ResultCallback<ProducerIdentity>& done,
+                                    AppendSync additions) {
+  if (!running_) return done(check_running().error());
+  if (!request.transactional_id) {
+    return next_producer_id([reply = deadlines_->bound(done, ErrorCode::kCoordinatorLoading)](
+                                const Result<ProducerId>& id) {
+      reply(id.ok() ? Result<ProducerIdentity>(ProducerIdentity{*id, 0}) : id.error());
+    });
+  }
+  if (request.timeout_ms < 1 || request.timeout_ms > options_.timeout_max_ms) {
+    done(make_error(ErrorCode::kInvalidTransactionTimeout,
+                    "transaction timeout " + std::to_string(request.timeout_ms) + " is not in 1.." +
+                        std::to_string(options_.timeout_max_ms) + " ms"));
+    return;
+  }
+  const Result<Partition> partition = coordinator_of(*request.transactional_id);
+  if (!partition.ok()) return done(partition.error());
+  (*partition)
+      ->requests()
+      .init({*request.transactional_id, request.timeout_ms, request.expected,
+             request.expected ? request.expected->epoch : kNoProducerEpoch,
+             additions == AppendSync::kDeferred},
+            done);
+}
+
+void CoordinatorCore::add_partitions(const TransactionalProducer& producer,
+                                     const std::vector<TopicPartition>& partitions,
+                                     const Done& done, AppendSync sync) {
+  const Result<Partition> partition = coordinator_of(producer.transactional_id);
+  if (!partition.ok()) return done(partition.status());
+  (*partition)->requests().add_partitions(producer, partitions, done, sync);
+}
+
+/// Determined on use, because the offset store may create its logs after the coordinator opens. A
+/// wrong count would send the marker to a log that does not hold the group's offsets.
+Result<std::int32_t> CoordinatorCore::offsets_partition_count() {
+  const std::int32_t configured = options_.offsets_partitions;
+  const bool automatic = configured == kPartitionsFromDirectory;
+  if (cluster_) {
+    if (!automatic) return configured;
+    return make_error(ErrorCode::kInvalidArgument,
+                      "in a cluster, add_offsets needs CoordinatorOptions::offsets_partitions");
+  }
+  const auto exists = [this](std::int32_t partition) {
+    return local_.exists({std::string(kOffsetsLogTopic), partition});
+  };
+  if (exists(offsets_partitions_ - 1) && !exists(offsets_partitions_)) return offsets_partitions_;
+  const std::int32_t stored = stored_partition_count(
+      store_.logs(), kOffsetsLogTopic, automatic ? kDefaultInternalPartitions : configured);
+  if (!automatic && stored != configured) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "offsets_partitions is " + std::to_string(configured) +
+                          ", but __consumer_offsets has " + std::to_string(stored) + " partitions");
+  }
+  offsets_partitions_ = stored;
+  return stored;
+}
+
+void CoordinatorCore::add_offsets(const TransactionalProducer& producer, const std::string& group,
+                                  const ResultCallback<TopicPartition>& done, AppendSync sync) {
+  const Result<std::int32_t> count = offsets_partition_count();
+  if (!count.ok()) return done(count.error());
+  const std::optional<std::int32_t> partition = partition_of_name(group, *count);
+  if (!partition)
+    return done(make_error(ErrorCode::kInvalidArgument, "group id must be valid UTF-8"));
+  const TopicPartition log{std::string(kOffsetsLogTopic), *partition};
+  const auto reply = [log, done](const Status& added) {
+    done(added.ok() ? Result<TopicPartition>(log) : added.error());
+  };
+  add_partitions(producer, {log}, reply, sync);
+}
+
+void CoordinatorCore::begin_write(const TransactionalProducer& producer,
+                                  const TopicPartition& partition, Sequence first_sequence,
+                                  const ResultCallback<VerificationToken>& done) {
+  const Result<Partition> owner = coordinator_of(producer.transactional_id);
+  if (!owner.ok()) return done(owner.error());
+  (*owner)->requests().begin_write(producer, partition, first_sequence, done);
+}
+
+Status CoordinatorCore::verify(const TransactionalProducer& producer,
+                               const std::vector<TopicPartition>& partitions) {
+  ONCELOG_TRY_ASSIGN(const Partition partition, coordinator_of(producer.transactional_id));
+  return partition->requests().verify(producer, partitions);
+}
+
+void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransaction& how,
+                          const ResultCallback<TransactionEnd>& done,
+                          const std::shared_ptr<UnsyncedCommit>& unsynced) {
+  const Result<Partition> partition = coordinator_of(producer.transactional_id);
+  if (!partition.ok()) return done(partition.error());
+  (*partition)->ender().end(producer, how, done, unsynced);
+}
+
+void CoordinatorCore::force_abort(const std::string& transactional_id, const Done& done) {
+  const Result<Partition> partition = coordinator_of(transactional_id);
+  if (!partition.ok()) return done(partition.status());
+  (*partition)->ender().force_abort(transactional_id, done);
+}
+
+Result<TransactionInfo> CoordinatorCore::describe(const std::string& transactional_id) {
+  ONCELOG_TRY_ASSIGN(const TxnMetadata* const txn, find(transactional_id));
+  if (txn->record.producer_id != kNoProducerId) return info_of(*txn);
+  return make_error(ErrorCode::kTransactionalIdNotFound,
+                    "the transactional id is still being initialized");
+}
+
+Result<std::vector<TransactionInfo>> CoordinatorCore::list() const {
+  ONCELOG_TRY(check_running());
+  ONCELOG_TRY(led_->check_none_loading());
+  std::vector<TransactionInfo> all;
+  for (const Partition& partition : loaded()) {
+    for (const auto& [id, txn] : partition->table().all()) {
+      if (txn.record.producer_id != kNoProducerId) all.push_back(info_of(txn));
+    }
+  }
+  std::sort(all.begin(), all.end(), [](const TransactionInfo& a, const TransactionInfo& b) {
+    return a.transactional_id < b.transactional_id;
+  });
+  return all;
+}
+
+std::vector<TopicPartition> CoordinatorCore::closed_partitions(
+    const std::string& transactional_id) {
+  const Result<TxnMetadata*> found = find(transactional_id);
+  if (!found.ok() || !(*found)->change) return {};
+  std::vector<TopicPartition> closed = (*found)->change->unmarked;
+  std::erase_if(closed, [this](const TopicPartition& name) {
+    return local_.sole_log(name) != nullptr || local_.is_deleted(name);
+  });
+  return closed;
+}
+
+void CoordinatorCore::retry_blocked(const TopicPartition* partition) {
+  if (!running_) return;
+  for (const Partition& coordinator : loaded())
+    coordinator->ender().retry_blocked(partition);
+}
+
+void CoordinatorCore::abort_timed_out(const ResultCallback<std::size_t>& done) {
+  if (!running_) return done(check_running().error());
+  retry_blocked();
+  const auto pass = std::make_shared<Pass>(done);
+  for (const Partition& partition : loaded())
+    partition->abort_timed_out(pass);
+  orphans_.resolve_all(pass);
+  pass->end({});
+}
+
+void CoordinatorCore::expire_idle(const ResultCallback<std::size_t>& done) {
+  if (!running_) return done(check_running().error());
+  const auto pass = std::make_shared<Pass>(done);
+  for (const Partition& partition : loaded())
+    partition->expire_idle(pass);
+  pass->end({});
 }
 
 void CoordinatorCore::forget_absent(const std::string& topic) {
-  const auto is_of_topic = [&topic](const TopicPartition& name) { return name.topic == topic; };
-  if (std::erase_if(absent_logs_, is_of_topic) > 0) try_blocked([](const Change&) { return true; });
+  if (local_.forget_absent(topic)) retry_blocked();
+}
+
+void CoordinatorCore::on_log_opened(WatchedLog opened) {
+  if (cluster_) return;
+  const std::shared_ptr<LogCore> log = opened.log;
+  local_.on_log_opened(log);
+  uninspected_.push_back(std::move(opened));
+  if (!running_) return;
+  inspect_logs();
+  retry_blocked(&log->name());
+  orphans_.resolve_all(std::make_shared<Pass>(nullptr));
+}
+
+/// Keeps new producer ids clear of those in the logs, and collects the logs' orphans.
+void CoordinatorCore::inspect_logs() {
+  const std::vector<WatchedLog> logs = std::exchange(uninspected_, {});
+  for (const WatchedLog& opened : logs)
+    producer_ids_.skip_past_nearby(opened.producers);
+  orphans_.collect(logs, loaded());
 }
 
 void CoordinatorCore::on_log_deleted(const TopicPartition& name) {
-  absent_logs_.erase(name);
-  if (store_.has_unavailable_directory()) deleted_logs_.insert(name);
-  if (!store_.find(name).exists) seen_logs_.erase(name);
-  try_blocked([&](const Change& change) {
-    return std::find(change.unmarked.begin(), change.unmarked.end(), name) != change.unmarked.end();
-  });
+  if (cluster_) return;  // only this replica is gone
+  local_.on_log_deleted(name);
+  retry_blocked(&name);
+}
+
+/// Checks one partition per call, so that no append waits for a scan of all ids.
+void CoordinatorCore::on_tick() {
+  const std::int64_t now_ns = store_.clock().monotonic_ns();
+  if (!running_ || now_ns < next_check_ns_) return;
+  const std::vector<Partition> partitions = loaded();
+  if (partitions.empty()) return;
+  next_check_ns_ = now_ns + kCheckAllNs / std::ssize(partitions);
+  retry_blocked();
+  PartitionCoordinator& partition = *partitions[next_checked_++ % partitions.size()];
+  const auto pass = std::make_shared<Pass>(nullptr);
+  partition.abort_timed_out(pass);
+  orphans_.resolve_all(pass);
+  partition.expire_idle(pass);
+  pass->end({});
 }
 
 }  // namespace oncelog

@@ -19,6 +19,7 @@ struct MarkerRequest {
   CoordinatorEpoch coordinator_epoch = 0;
   TimestampMs now_ms = kNoTimestamp;
   std::vector<ProducerIdentity> interrupted = {};  ///< of the transactional id's record
+  int transaction_version = 1;                     ///< used only by `ClusterPartitions`
 };
 
 /// Succeeds if the marker is durable, or if the producer has no transaction that it would end.

@@ -19,7 +19,14 @@ Status check_options(const CoordinatorOptions& options) {
                           std::to_string(options.timeout_max_ms) + " and " +
                           std::to_string(options.id_expiration_ms));
   }
-  return {};
+  if (!options.cluster) return {};
+  if (!options.cluster->write_marker || !options.cluster->allocate_producer_ids) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "cluster.write_marker and cluster.allocate_producer_ids must be set");
+  }
+  if (options.cluster->timeout_ms >= 1) return {};
+  return make_error(ErrorCode::kInvalidArgument, "cluster.timeout_ms must be at least 1, got " +
+                                                     std::to_string(options.cluster->timeout_ms));
 }
 
 }  // namespace
@@ -29,7 +36,9 @@ Result<std::shared_ptr<TransactionCoordinator>> TransactionCoordinator::open(
   if (store == nullptr) return make_error(ErrorCode::kInvalidArgument, "store must not be null");
   ONCELOG_TRY(check_options(options));
   CoordinatorOptions resolved = options;
-  resolved.partitions = resolve_partition_count(*store, kTransactionLogTopic, options.partitions);
+  resolved.partitions =
+      options.cluster ? kDefaultInternalPartitions
+                      : resolve_partition_count(*store, kTransactionLogTopic, options.partitions);
   const std::shared_ptr<StoreCore> store_core = StoreCore::of(*store);
   const auto core = std::make_shared<CoordinatorCore>(*store_core, resolved);
   // A destroyed coordinator stops asynchronously, so the previous one may still be stopping.
@@ -38,13 +47,11 @@ Result<std::shared_ptr<TransactionCoordinator>> TransactionCoordinator::open(
                                 [&](Done done) { previous->wait_for_end(std::move(done)); }));
   }
   ONCELOG_TRY(store_core->watch(core));
-  Result<LoadedState> state = load_coordinator_state(*store_core, resolved);
-  if (!state.ok()) {
+  if (Status opened = options.cluster ? Status() : core->open_state_logs(); !opened.ok()) {
     store_core->unwatch(*core);
-    return std::move(state).error();
+    return std::move(opened).error();
   }
-  ONCELOG_TRY(wait_for_status(store_core->shard(),
-                              [&](const Done& done) { core->start(std::move(*state), done); }));
+  ONCELOG_TRY(wait_for_status(store_core->shard(), [&](const Done& done) { core->start(done); }));
   return std::make_shared<TransactionCoordinator>(store_core, core);
 }
 
@@ -57,6 +64,20 @@ TransactionCoordinator::~TransactionCoordinator() {
   store_->shard().post([core = core_] { core->stop([](const Status&) {}); });
 }
 
+void TransactionCoordinator::load(const LedPartition& led, std::function<void(Status)> done) {
+  const Done reply = make_reply<Status>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, led, reply] { core->load(led, reply); });
+}
+
+void TransactionCoordinator::unload(std::int32_t partition) {
+  store_->shard().post([core = core_, partition] { core->unload(partition); });
+}
+
+void TransactionCoordinator::set_under_min_isr(std::int32_t partition, bool is_under) {
+  store_->shard().post(
+      [core = core_, partition, is_under] { core->set_under_min_isr(partition, is_under); });
+}
+
 void TransactionCoordinator::init_producer(const InitProducer& request,
                                            std::function<void(Result<ProducerIdentity>)> done) {
   const auto reply = make_reply<Result<ProducerIdentity>>(store_->shard(), std::move(done));
@@ -64,10 +85,9 @@ void TransactionCoordinator::init_producer(const InitProducer& request,
 }
 
 Result<ProducerIdentity> TransactionCoordinator::init_producer(const InitProducer& request) {
-  return wait_for<ProducerIdentity>(store_->shard(),
-                                    [&](const CoordinatorCore::Callback<ProducerIdentity>& done) {
-                                      core_->init_producer(request, done);
-                                    });
+  return wait_for<ProducerIdentity>(
+      store_->shard(),
+      [&](const ResultCallback<ProducerIdentity>& done) { core_->init_producer(request, done); });
 }
 
 void TransactionCoordinator::add_partitions(const TransactionalProducer& producer,
@@ -96,10 +116,9 @@ void TransactionCoordinator::add_offsets(const TransactionalProducer& producer,
 
 Result<TopicPartition> TransactionCoordinator::add_offsets(const TransactionalProducer& producer,
                                                            const std::string& group) {
-  return wait_for<TopicPartition>(store_->shard(),
-                                  [&](const CoordinatorCore::Callback<TopicPartition>& done) {
-                                    core_->add_offsets(producer, group, done);
-                                  });
+  return wait_for<TopicPartition>(store_->shard(), [&](const ResultCallback<TopicPartition>& done) {
+    core_->add_offsets(producer, group, done);
+  });
 }
 
 void TransactionCoordinator::begin_write(const TransactionalProducer& producer,
@@ -115,7 +134,7 @@ Result<VerificationToken> TransactionCoordinator::begin_write(const Transactiona
                                                               const TopicPartition& partition,
                                                               Sequence first_sequence) {
   return wait_for<VerificationToken>(
-      store_->shard(), [&](const CoordinatorCore::Callback<VerificationToken>& done) {
+      store_->shard(), [&](const ResultCallback<VerificationToken>& done) {
         core_->begin_write(producer, partition, first_sequence, done);
       });
 }
@@ -142,10 +161,9 @@ void TransactionCoordinator::end(const TransactionalProducer& producer, const En
 
 Result<TransactionEnd> TransactionCoordinator::end(const TransactionalProducer& producer,
                                                    const EndTransaction& how) {
-  return wait_for<TransactionEnd>(store_->shard(),
-                                  [&](const CoordinatorCore::Callback<TransactionEnd>& done) {
-                                    core_->end(producer, how, done);
-                                  });
+  return wait_for<TransactionEnd>(store_->shard(), [&](const ResultCallback<TransactionEnd>& done) {
+    core_->end(producer, how, done);
+  });
 }
 
 void TransactionCoordinator::force_abort(const std::string& transactional_id,
@@ -187,22 +205,22 @@ Result<std::vector<TransactionInfo>> TransactionCoordinator::list() {
 }
 
 Result<std::size_t> TransactionCoordinator::abort_timed_out() {
-  return wait_for<std::size_t>(
-      store_->shard(),
-      [&](const CoordinatorCore::Callback<std::size_t>& done) { core_->abort_timed_out(done); });
+  return wait_for<std::size_t>(store_->shard(), [&](const ResultCallback<std::size_t>& done) {
+    core_->abort_timed_out(done);
+  });
 }
 
 Result<std::size_t> TransactionCoordinator::expire_idle() {
   return wait_for<std::size_t>(
-      store_->shard(),
-      [&](const CoordinatorCore::Callback<std::size_t>& done) { core_->expire_idle(done); });
+      store_->shard(), [&](const ResultCallback<std::size_t>& done) { core_->expire_idle(done); });
 }
 
 Status TransactionCoordinator::close() {
   ONCELOG_TRY(wait_for_status(store_->shard(), [&](Done done) { core_->stop(std::move(done)); }));
+  if (core_->is_replicated()) return store_->shard().drain_callbacks();
   Status first;
-  for (const StateLog& state : core_->logs()) {
-    Status closed = state.log->close_and_wait();
+  for (const std::shared_ptr<LogCore>& log : core_->state_logs()) {
+    Status closed = log->close_and_wait();
     if (first.ok() && !closed.ok()) first = std::move(closed);
   }
   return first;

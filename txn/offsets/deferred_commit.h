@@ -23,6 +23,9 @@ struct DeferredCommit {
   }
 };
 
+/// `commit_deferred` cannot be used with such a store.
+bool is_replicated(const OffsetStore& store);
+
 /// As the blocking `OffsetStore::commit`, but returns before the commit is durable if the log is on
 /// the control shard. The offsets still count as pending at once.
 Result<DeferredCommit> commit_deferred(OffsetStore& store, const std::string& group,

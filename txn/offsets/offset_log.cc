@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "storage/base/assert.h"
+#include "txn/records/name_partition.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {
@@ -23,9 +25,28 @@ bool extends_segments(const std::shared_ptr<const SegmentList>& before,
 
 }  // namespace
 
-Status OffsetLog::with_table(const std::function<void(const OffsetTable&)>& visit) {
+Result<bool> OffsetLog::read_more(Offset) {
   const std::lock_guard lock(mutex_);
   ONCELOG_TRY(catch_up());
+  const std::int32_t partition = core_->name().partition;
+  const auto check = [&](const std::string& group) -> Status {
+    if (partition_of_name(group, partition_count_) == partition) return {};
+    return make_error(ErrorCode::kInvalidArgument,
+                      "wrong partition count " + std::to_string(partition_count_) +
+                          " for __consumer_offsets: group \"" + group +
+                          "\" is stored in partition " + std::to_string(partition))
+        .at(core_->directory());
+  };
+  for (const auto& [group, entries] : table_.groups())
+    ONCELOG_TRY(check(group));
+  for (const auto& [group, record] : table_.group_records())
+    ONCELOG_TRY(check(group));
+  return true;
+}
+
+Status OffsetLog::with_table(const std::function<void(const OffsetTable&)>& visit) {
+  const std::lock_guard lock(mutex_);
+  if (const Status read = catch_up(); !read.ok()) return log()->coordinator_error(read.error());
   forget_unread_below(next_);
   visit(table_);
   return {};
@@ -67,7 +88,7 @@ Status OffsetLog::catch_up() {
   while (true) {
     const OffsetSnapshot offsets = core_->view().offsets();
     if (!offsets.open)
-      return make_error(ErrorCode::kNotOpen, "the log is closed").at(log_.directory());
+      return make_error(ErrorCode::kNotOpen, "the log is closed").at(core_->directory());
     if (std::exchange(generation_, offsets.generation) != offsets.generation) reset_table();
     if (!corruption_.ok()) return corruption_;
     next_ = std::max(next_, offsets.log_start);
@@ -87,7 +108,7 @@ Status OffsetLog::catch_up() {
       // Skipping the record could rewind a group to a much older offset.
       corruption_ = make_error(ErrorCode::kDamaged,
                                "cannot decode offset commit record: " + applied.error().message)
-                        .at(log_.directory())
+                        .at(core_->directory())
                         .with_offset(applied.error().offset);
       return corruption_;
     }
@@ -96,52 +117,56 @@ Status OffsetLog::catch_up() {
   }
 }
 
-Result<std::size_t> OffsetLog::remove(
-    const std::function<Keys(const OffsetTable&, const IsCommitting&)>& choose,
-    TimestampMs now_ms) {
-  const std::lock_guard lock(mutex_);
-  forget_unread_below(core_->view().offsets().high_watermark);
-  if (!unread_.empty()) ONCELOG_TRY(log_.flush());
-  ONCELOG_TRY(catch_up());
-  const Keys keys =
-      choose(table_, [this](const std::string& group) { return committing_.count(group) > 0; });
-  // The lock is held until the tombstones are durable. Callbacks that need it wait. That cannot
-  // deadlock, because a shard never takes the lock inside a round.
-  ONCELOG_TRY(append_tombstones(keys, now_ms));
-  return keys.size();
+Status OffsetLog::sync_unread() {
+  {
+    const std::lock_guard lock(mutex_);
+    forget_unread_below(core_->view().offsets().high_watermark);
+    if (unread_.empty()) return {};
+  }
+  return wait_for_status(core_->route(), [this](Done done) { core_->flush(std::move(done)); });
 }
 
-Status OffsetLog::append_tombstones(const Keys& keys, TimestampMs now_ms) {
-  AppendOptions options;
-  options.origin = AppendOrigin::kCoordinator;
-  options.durability = Durability::kDurable;
+Status OffsetLog::remove(const Choose& choose, TimestampMs now_ms,
+                         const std::shared_ptr<Removal>& removal) {
+  // The tombstones are queued under the lock, so they precede every commit that begins later.
+  return with_table([&](const OffsetTable& table) {
+    const auto is_committing = [this](const std::string& group) {
+      return committing_.contains(group);
+    };
+    append_tombstones(choose(table, is_committing), now_ms, removal);
+  });
+}
+
+void OffsetLog::append_tombstones(const Keys& keys, TimestampMs now_ms,
+                                  const std::shared_ptr<Removal>& removal) {
   const auto bytes_max =
-      static_cast<std::size_t>(std::min(kTombstoneBatchBytes, log_.options().message_bytes_max));
+      static_cast<std::size_t>(std::min(kTombstoneBatchBytes, core_->options().message_bytes_max));
   for (auto key = keys.begin(); key != keys.end();) {
     RecordBatchBuilder batch;
-    for (const auto first = key; key != keys.end(); ++key) {
+    const auto first = key;
+    for (; key != keys.end(); ++key) {
       const std::string bytes =
           encode_offset_log_key({.group = key->first, .partition = key->second});
       if (key != first && batch.size_bytes() + bytes.size() + kTombstoneOverheadBytes > bytes_max)
         break;
       batch.add({.timestamp_ms = now_ms, .key = bytes});
     }
-    ONCELOG_TRY(log_.append(std::move(batch).finish(), options));
+    log()->append(std::move(batch).finish(), 0, AppendSync::kNow,
+                  removal->add_batch(static_cast<std::size_t>(key - first)));
   }
-  return {};
 }
 
-OffsetLog::Committing::Committing(std::shared_ptr<void> owner, OffsetLog& log, std::string group)
-    : owner_(std::move(owner)), log_(log), group_(std::move(group)) {
-  const std::lock_guard lock(log_.mutex_);
-  ++log_.committing_[group_];
+OffsetLog::Committing::Committing(std::shared_ptr<OffsetLog> log, std::string group)
+    : log_(std::move(log)), group_(std::move(group)) {
+  const std::lock_guard lock(log_->mutex_);
+  ++log_->committing_[group_];
 }
 
 OffsetLog::Committing::~Committing() {
-  const std::lock_guard lock(log_.mutex_);
-  const auto found = log_.committing_.find(group_);
-  ONCELOG_ASSERT(found != log_.committing_.end() && found->second > 0);
-  if (--found->second == 0) log_.committing_.erase(found);
+  const std::lock_guard lock(log_->mutex_);
+  const auto found = log_->committing_.find(group_);
+  ONCELOG_ASSERT(found != log_->committing_.end() && found->second > 0);
+  if (--found->second == 0) log_->committing_.erase(found);
 }
 
 }  // namespace oncelog

@@ -20,31 +20,34 @@
 #include <vector>
 
 #include "oncelog/fetch.h"
-#include "oncelog/log.h"
 
-#include "txn/log/log_core.h"
+#include "txn/log/leader_log.h"
 #include "txn/offsets/offset_table.h"
+#include "txn/offsets/removal.h"
+#include "txn/store/led_partitions.h"
 
 namespace oncelog {
 
 /// THREADS  any thread.
-class OffsetLog {
+class OffsetLog final : public LedState {
  public:
-  OffsetLog(std::shared_ptr<LogCore> core, std::shared_ptr<StoreCore> store)
-      : core_(core), log_(std::move(core), std::move(store)) {}
+  OffsetLog(const std::shared_ptr<LeaderLog>& leader, std::int32_t partition_count)
+      : LedState(leader), core_(leader->core()), partition_count_(partition_count) {}
 
-  Log& log() { return log_; }
   const std::shared_ptr<LogCore>& core() const { return core_; }
+  /// Reads up to the high watermark. kInvalidArgument if a group belongs to another partition.
+  Result<bool> read_more(Offset end) override;
   /// Catches up with the log and calls `visit` with the table, which is locked during the call.
   Status with_table(const std::function<void(const OffsetTable&)>& visit);
 
   using Keys = std::vector<std::pair<std::string, TopicPartition>>;
   using IsCommitting = std::function<bool(const std::string& group)>;
-  /// Catches up with the log, appends tombstones for the keys that `choose` returns, and returns
-  /// their number. Only a group for which `IsCommitting` is true can commit between the two steps.
-  Result<std::size_t> remove(
-      const std::function<Keys(const OffsetTable&, const IsCommitting&)>& choose,
-      TimestampMs now_ms);
+  using Choose = std::function<Keys(const OffsetTable&, const IsCommitting&)>;
+  /// Catches up with the log, and starts to append tombstones for the keys that `choose` returns.
+  /// Only a group for which `IsCommitting` is true can commit between the two steps.
+  Status remove(const Choose& choose, TimestampMs now_ms, const std::shared_ptr<Removal>& removal);
+  /// Makes the unread commits visible, so that `remove` finds them. Blocks if there are any.
+  Status sync_unread();
 
   /// A transactional commit that was acknowledged before the table could read it.
   struct Unread {
@@ -59,15 +62,13 @@ class OffsetLog {
   /// Marks a group as committing, from before the append until its acknowledgement.
   class Committing {
    public:
-    /// `owner` keeps `log` alive.
-    Committing(std::shared_ptr<void> owner, OffsetLog& log, std::string group);
+    Committing(std::shared_ptr<OffsetLog> log, std::string group);
     Committing(const Committing&) = delete;
     Committing& operator=(const Committing&) = delete;
     ~Committing();
 
    private:
-    const std::shared_ptr<void> owner_;
-    OffsetLog& log_;
+    const std::shared_ptr<OffsetLog> log_;
     const std::string group_;
   };
 
@@ -75,10 +76,11 @@ class OffsetLog {
   Status catch_up();
   void reset_table();
   void forget_unread_below(Offset end);
-  Status append_tombstones(const Keys& keys, TimestampMs now_ms);
+  void append_tombstones(const Keys& keys, TimestampMs now_ms,
+                         const std::shared_ptr<Removal>& removal);
 
   const std::shared_ptr<LogCore> core_;
-  Log log_;
+  const std::int32_t partition_count_;
   std::mutex mutex_;
   OffsetTable table_;             // guarded by mutex_
   Offset next_ = 0;               // guarded by mutex_: the next offset to read

@@ -33,6 +33,11 @@ Status check_options(const OffsetStoreOptions& options) {
     return make_error(ErrorCode::kInvalidArgument, "retention_ms must be at least 1, got " +
                                                        std::to_string(options.retention_ms));
   }
+  if (options.replication && options.replication->timeout_ms < 1) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "replication.timeout_ms must be at least 1, got " +
+                          std::to_string(options.replication->timeout_ms));
+  }
   return {};
 }
 
@@ -59,91 +64,154 @@ GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::
   return out;
 }
 
+Status add_stored_groups(OffsetLog& log, std::vector<GroupMetadata>& out) {
+  Status decoded;
+  ONCELOG_TRY(log.with_table([&](const OffsetTable& table) {
+    for (const auto& [name, record] : table.group_records()) {
+      Result<GroupMetadata> group = decode_group_value(name, std::as_bytes(std::span(record)));
+      if (group.ok()) {
+        out.push_back(*std::move(group));
+      } else {
+        decoded =
+            make_error(ErrorCode::kDamaged, "the record of group \"" + name +
+                                                "\" cannot be decoded: " + group.error().message)
+                .at(log.core()->directory());
+      }
+    }
+  }));
+  return decoded;
+}
+
+// The three selections for removal refer to their arguments.
+OffsetLog::Choose offsets_of_group(const std::string& group,
+                                   const std::vector<TopicPartition>& partitions) {
+  return [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
+    OffsetLog::Keys keys;
+    const OffsetTable::Entries* const entries = table.find(group);
+    if (entries == nullptr) return keys;
+    const std::set<TopicPartition> named(partitions.begin(), partitions.end());
+    for (const auto& [partition, entry] : *entries) {
+      if (named.empty() || named.contains(partition)) keys.emplace_back(group, partition);
+    }
+    return keys;
+  };
+}
+
+OffsetLog::Choose offsets_of_topic(const std::string& topic) {
+  return [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
+    OffsetLog::Keys keys;
+    for (const std::string& group : table.groups_of(topic)) {
+      const OffsetTable::Entries& entries = table.groups().at(group);
+      for (auto it = entries.lower_bound({topic, 0});
+           it != entries.end() && it->first.topic == topic; ++it)
+        keys.emplace_back(group, it->first);
+    }
+    return keys;
+  };
+}
+
+bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms, std::int64_t retention_ms) {
+  if (entry.pending > 0 || !entry.committed) return false;
+  const OffsetLogValue& value = *entry.committed;
+  if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
+  // Avoids arithmetic on `commit_ms`, which the writer chose and which could overflow.
+  return value.commit_ms <= now_ms - retention_ms;
+}
+
+using TopicInUse = std::function<bool(const std::string& group, const std::string& topic)>;
+
+OffsetLog::Choose expired_offsets(const TopicInUse& in_use, TimestampMs now_ms,
+                                  std::int64_t retention_ms) {
+  return [&in_use, now_ms, retention_ms](const OffsetTable& table,
+                                         const OffsetLog::IsCommitting& is_committing) {
+    OffsetLog::Keys keys;
+    for (const auto& [group, entries] : table.groups()) {
+      if (is_committing(group)) continue;
+      for (const auto& [partition, entry] : entries) {
+        if (in_use && in_use(group, partition.topic)) continue;
+        if (is_expired(entry, now_ms, retention_ms)) keys.emplace_back(group, partition);
+      }
+    }
+    return keys;
+  };
+}
+
+Status group_removal_status(const std::string& group, const Result<std::size_t>& removed) {
+  if (!removed.ok() || *removed > 0) return removed.status();
+  return make_error(ErrorCode::kNotFound, "group \"" + group + "\" has no such offset");
+}
+
 }  // namespace
 
 class OffsetStoreCore {
  public:
+  using Logs = std::vector<std::shared_ptr<OffsetLog>>;
+
   OffsetStoreCore(std::shared_ptr<StoreCore> store, const OffsetStoreOptions& options)
-      : store_(std::move(store)), options_(options) {}
+      : store_(std::move(store)),
+        options_(options),
+        led_(std::make_shared<LedPartitions>(*store_, kOffsetsLogTopic, options.partitions)) {}
 
   static const std::shared_ptr<OffsetStoreCore>& of(const OffsetStore& handle) {
     return handle.core_;
   }
 
-  Status open();
+  /// Without replication: opens or creates every partition, and reads it.
+  Status open_logs();
   const OffsetStoreOptions& options() const { return options_; }
   Shard& shard() { return store_->shard(); }
   TimestampMs now_ms() { return store_->clock().wall_ms(); }
-  const std::vector<std::unique_ptr<OffsetLog>>& logs() const { return logs_; }
+  LedPartitions& led() { return *led_; }
+  Logs loaded() const { return led_->loaded<OffsetLog>(); }
   Result<std::int32_t> partition_of(const std::string& group) const;
-  Result<OffsetLog*> log_of(const std::string& group) const;
+  Result<std::shared_ptr<OffsetLog>> log_of(const std::string& group) const;
 
   struct Prepared {
-    OffsetLog* log = nullptr;
+    std::shared_ptr<OffsetLog> log;
     Buffer batch;
-    AppendOptions options;
+    VerificationToken guard = 0;
   };
   Result<Prepared> prepare(const std::string& group, const std::vector<GroupOffset>& offsets,
                            const OffsetCommit& how);
   /// Builds a group metadata record, or its tombstone if `group` is null.
   Result<Prepared> prepare_group(const std::string& name, const GroupMetadata* group);
-  bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms) const;
+  void write(Result<Prepared> prepared, std::function<void(Status)> done);
+  static Status write_and_wait(Result<Prepared> prepared);
 
-  template <class Choose>
-  Result<std::size_t> remove_from_all_logs(const Choose& choose) {
-    std::size_t count = 0;
-    for (const std::unique_ptr<OffsetLog>& log : logs_) {
-      ONCELOG_TRY_ASSIGN(const std::size_t removed, log->remove(choose, now_ms()));
-      count += removed;
-    }
-    return count;
-  }
+  void remove(const Logs& logs, const OffsetLog::Choose& choose, Removal::Callback done);
+  Result<std::size_t> remove_and_wait(const Logs& logs, const OffsetLog::Choose& choose);
 
  private:
   OffsetLogValue value_of(const GroupOffset& offset, TimestampMs now_ms) const;
+  std::shared_ptr<Removal> start_removal(const Logs& logs, const OffsetLog::Choose& choose);
 
   const std::shared_ptr<StoreCore> store_;
   const OffsetStoreOptions options_;
-  std::vector<std::unique_ptr<OffsetLog>> logs_;  // by partition
+  const std::shared_ptr<LedPartitions> led_;
 };
 
-Status OffsetStoreCore::open() {
-  logs_.resize(static_cast<std::size_t>(options_.partitions));
-  return open_internal_logs(
-      *store_, kOffsetsLogTopic, options_.partitions, options_.log_config,
-      [this](const std::shared_ptr<LogCore>& core) {
-        const std::int32_t partition = core->name().partition;
-        std::unique_ptr<OffsetLog>& log = logs_[static_cast<std::size_t>(partition)];
-        log = std::make_unique<OffsetLog>(core, store_);
-        Status status;
-        const Status read = log->with_table([&](const OffsetTable& table) {
-          const auto check = [&](const std::string& group) {
-            if (partition_of_name(group, options_.partitions) == partition) return;
-            status = make_error(ErrorCode::kInvalidArgument,
-                                "wrong partition count " + std::to_string(options_.partitions) +
-                                    " for __consumer_offsets: group \"" + group +
-                                    "\" is stored in partition " + std::to_string(partition))
-                         .at(core->directory());
-          };
-          for (const auto& [group, entries] : table.groups())
-            check(group);
-          for (const auto& [group, record] : table.group_records())
-            check(group);
-        });
-        return read.ok() ? status : read;
-      });
+Status OffsetStoreCore::open_logs() {
+  const auto read = [this](const std::shared_ptr<LogCore>& core) -> Status {
+    const auto log =
+        std::make_shared<OffsetLog>(std::make_shared<LeaderLog>(core), options_.partitions);
+    ONCELOG_TRY(log->read_more(core->view().offsets().high_watermark));
+    led_->add(core->name().partition, log);
+    return {};
+  };
+  return open_internal_logs(*store_, kOffsetsLogTopic, options_.partitions, options_.log_config,
+                            read);
 }
 
 Result<std::int32_t> OffsetStoreCore::partition_of(const std::string& group) const {
-  const auto partition = partition_of_name(group, options_.partitions);
+  const auto partition = partition_of_name(group, led_->count());
   if (partition && !group.empty() && group.size() <= kNameBytesMax) return *partition;
   return make_error(ErrorCode::kInvalidArgument,
                     "group id must be 1 to 32767 bytes of valid UTF-8");
 }
 
-Result<OffsetLog*> OffsetStoreCore::log_of(const std::string& group) const {
+Result<std::shared_ptr<OffsetLog>> OffsetStoreCore::log_of(const std::string& group) const {
   ONCELOG_TRY_ASSIGN(const std::int32_t partition, partition_of(group));
-  return logs_[static_cast<std::size_t>(partition)].get();
+  return led_->find<OffsetLog>(partition);
 }
 
 /// Uses version 3, as Kafka does, or version 1 if the offset has an expiry time.
@@ -186,9 +254,7 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
     batch.add({.timestamp_ms = now, .key = key, .value = value});
   }
   out.batch = std::move(batch).finish();
-  out.options.origin = AppendOrigin::kCoordinator;
-  out.options.durability = Durability::kDurable;
-  out.options.guard = how.guard;
+  out.guard = how.guard;
   return out;
 }
 
@@ -209,74 +275,112 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare_group(const std::stri
   RecordBatchBuilder batch;
   batch.add({.timestamp_ms = now_ms(), .key = key, .value = value});
   out.batch = std::move(batch).finish();
-  out.options.origin = AppendOrigin::kCoordinator;
-  out.options.durability = Durability::kDurable;
   return out;
 }
 
-bool OffsetStoreCore::is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms) const {
-  if (entry.pending > 0 || !entry.committed) return false;
-  const OffsetLogValue& value = *entry.committed;
-  if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
-  // Avoids arithmetic on `commit_ms`, which the writer chose and which could overflow.
-  return value.commit_ms <= now_ms - options_.retention_ms;
+void OffsetStoreCore::write(Result<Prepared> prepared, std::function<void(Status)> done) {
+  const Done reply = make_reply<Status>(shard(), std::move(done));
+  if (!prepared.ok()) return reply(prepared.error());
+  prepared->log->log()->append(std::move(prepared->batch), prepared->guard, AppendSync::kNow,
+                               reply);
 }
 
-namespace {
-
-void send_group(OffsetStoreCore& core, Result<OffsetStoreCore::Prepared> prepared,
-                std::function<void(Status)> done) {
-  if (!prepared.ok()) {
-    make_reply<Status>(core.shard(), std::move(done))(prepared.error());
-    return;
-  }
-  prepared->log->log().append(std::move(prepared->batch), prepared->options,
-                              [done = std::move(done)](const Result<AppendResult>& appended) {
-                                if (done) done(appended.status());
-                              });
-}
-
-Status send_group_and_wait(Result<OffsetStoreCore::Prepared> prepared) {
+Status OffsetStoreCore::write_and_wait(Result<Prepared> prepared) {
   ONCELOG_TRY(prepared.status());
-  return prepared->log->log().append(std::move(prepared->batch), prepared->options).status();
+  LeaderLog& log = *prepared->log->log();
+  return wait_for_status(log.core()->route(), [&](Done done) {
+    log.append(std::move(prepared->batch), prepared->guard, AppendSync::kNow, std::move(done));
+  });
 }
 
-}  // namespace
+std::shared_ptr<Removal> OffsetStoreCore::start_removal(const Logs& logs,
+                                                        const OffsetLog::Choose& choose) {
+  auto removal = std::make_shared<Removal>();
+  for (const std::shared_ptr<OffsetLog>& log : logs) {
+    const Status started = log->remove(choose, now_ms(), removal);
+    if (!started.ok()) removal->add_batch(0)(started);
+  }
+  return removal;
+}
+
+void OffsetStoreCore::remove(const Logs& logs, const OffsetLog::Choose& choose,
+                             Removal::Callback done) {
+  start_removal(logs, choose)->when_done(make_reply(shard(), std::move(done)));
+}
+
+Result<std::size_t> OffsetStoreCore::remove_and_wait(const Logs& logs,
+                                                     const OffsetLog::Choose& choose) {
+  ONCELOG_TRY(check_not_in_callback());
+  for (const std::shared_ptr<OffsetLog>& log : logs)
+    ONCELOG_TRY(log->sync_unread());
+  const std::shared_ptr<Removal> removal = start_removal(logs, choose);
+  return wait_for<std::size_t>(
+      shard(), [&](Removal::Callback done) { removal->when_done(std::move(done)); });
+}
 
 Result<std::shared_ptr<OffsetStore>> OffsetStore::open(const std::shared_ptr<Store>& store,
                                                        const OffsetStoreOptions& options) {
   if (store == nullptr) return make_error(ErrorCode::kInvalidArgument, "store must not be null");
   ONCELOG_TRY(check_options(options));
   OffsetStoreOptions resolved = options;
-  resolved.partitions = resolve_partition_count(*store, kOffsetsLogTopic, options.partitions);
+  if (!options.replication) {
+    resolved.partitions = resolve_partition_count(*store, kOffsetsLogTopic, options.partitions);
+  } else if (options.partitions == kPartitionsFromDirectory) {
+    resolved.partitions = kDefaultInternalPartitions;
+  }
   const auto core = std::make_shared<OffsetStoreCore>(StoreCore::of(*store), resolved);
-  ONCELOG_TRY(core->open());
+  if (!options.replication) ONCELOG_TRY(core->open_logs());
   return std::make_shared<OffsetStore>(core);
 }
 
 OffsetStore::OffsetStore(std::shared_ptr<OffsetStoreCore> core) : core_(std::move(core)) {}
-OffsetStore::~OffsetStore() = default;
+
+OffsetStore::~OffsetStore() {
+  core_->led().unload_all();
+}
+
+void OffsetStore::load(const LedPartition& led, std::function<void(Status)> done) {
+  const Done reply = make_reply<Status>(core_->shard(), std::move(done));
+  const std::optional<OffsetReplication>& replication = core_->options().replication;
+  if (!replication)
+    return reply(
+        make_error(ErrorCode::kInvalidArgument, "load needs OffsetStoreOptions::replication"));
+  const auto make = [&led, timeout_ms = replication->timeout_ms](std::shared_ptr<LogCore> log) {
+    return std::make_shared<OffsetLog>(
+        std::make_shared<LeaderLog>(std::move(log), led.leader_epoch, timeout_ms),
+        led.partition_count);
+  };
+  core_->led().load(led, make, reply);
+}
+
+void OffsetStore::unload(std::int32_t partition) {
+  if (core_->options().replication) core_->led().unload(partition);
+}
+
+void OffsetStore::set_under_min_isr(std::int32_t partition, bool is_under) {
+  if (core_->options().replication) core_->led().set_under_min_isr(partition, is_under);
+}
 
 void OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                          const OffsetCommit& how, std::function<void(Status)> done) {
   Result<OffsetStoreCore::Prepared> prepared = core_->prepare(group, offsets, how);
-  if (!prepared.ok()) {
-    make_reply<Status>(core_->shard(), std::move(done))(prepared.error());
-    return;
-  }
-  OffsetLog& log = *prepared->log;
-  const auto committing = std::make_shared<OffsetLog::Committing>(core_, log, group);
-  log.log().append(std::move(prepared->batch), prepared->options,
-                   [committing, done = std::move(done)](const Result<AppendResult>& appended) {
-                     if (done) done(appended.status());
-                   });
+  if (!prepared.ok()) return core_->write(std::move(prepared), std::move(done));
+  const auto committing = std::make_shared<OffsetLog::Committing>(prepared->log, group);
+  core_->write(std::move(prepared),
+               [core = core_, committing, done = std::move(done)](const Status& written) {
+                 if (done) done(written);
+               });
 }
 
 Status OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                            const OffsetCommit& how) {
   ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared, core_->prepare(group, offsets, how));
-  const OffsetLog::Committing committing(core_, *prepared.log, group);
-  return prepared.log->log().append(std::move(prepared.batch), prepared.options).status();
+  const OffsetLog::Committing committing(prepared.log, group);
+  return OffsetStoreCore::write_and_wait(std::move(prepared));
+}
+
+bool is_replicated(const OffsetStore& store) {
+  return OffsetStoreCore::of(store)->options().replication.has_value();
 }
 
 Result<DeferredCommit> commit_deferred(OffsetStore& store, const std::string& group,
@@ -284,11 +388,14 @@ Result<DeferredCommit> commit_deferred(OffsetStore& store, const std::string& gr
                                        const OffsetCommit& how) {
   const std::shared_ptr<OffsetStoreCore>& core = OffsetStoreCore::of(store);
   ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared, core->prepare(group, offsets, how));
-  const OffsetLog::Committing committing(core, *prepared.log, group);
+  const OffsetLog::Committing committing(prepared.log, group);
   const std::shared_ptr<LogCore>& log = prepared.log->core();
   DeferredCommit commit{log, log->loads()};
   std::vector<LogAppend> append;
-  append.push_back({log, std::move(prepared.batch), prepared.options, log->shard().is_control()});
+  const AppendOptions options{.origin = AppendOrigin::kCoordinator,
+                              .durability = Durability::kDurable,
+                              .guard = prepared.guard};
+  append.push_back({log, std::move(prepared.batch), options, log->shard().is_control()});
   const std::vector<Result<AppendResult>> results = append_together(std::move(append));
   ONCELOG_TRY(results.at(0).status());
   const AppendResult& result = *results.at(0);
@@ -304,12 +411,14 @@ Result<DeferredCommit> commit_deferred(OffsetStore& store, const std::string& gr
 Result<VerificationToken> OffsetStore::start_verification(const std::string& group,
                                                           const ProducerIdentity& producer,
                                                           int transaction_version) {
-  ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
-  return log->log().start_verification(producer.id, producer.epoch, 0, transaction_version);
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, core_->log_of(group));
+  return run_and_wait<VerificationToken>(log->core()->route(), [&] {
+    return log->core()->start_verification(producer.id, producer.epoch, 0, transaction_version);
+  });
 }
 
 Result<std::vector<GroupOffset>> OffsetStore::offsets(const std::string& group) {
-  ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, core_->log_of(group));
   std::vector<GroupOffset> out;
   ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
     const OffsetTable::Entries* const stored = table.find(group);
@@ -334,8 +443,9 @@ Result<std::vector<GroupOffset>> OffsetStore::stable_offsets(const std::string& 
 }
 
 Result<std::vector<std::string>> OffsetStore::groups() {
+  ONCELOG_TRY(core_->led().check_none_loading());
   std::vector<std::string> out;
-  for (const std::unique_ptr<OffsetLog>& log : core_->logs()) {
+  for (const std::shared_ptr<OffsetLog>& log : core_->loaded()) {
     ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
       for (const auto& [group, entries] : table.groups())
         out.push_back(group);
@@ -347,34 +457,28 @@ Result<std::vector<std::string>> OffsetStore::groups() {
 
 Status OffsetStore::remove(const std::string& group,
                            const std::vector<TopicPartition>& partitions) {
-  ONCELOG_TRY_ASSIGN(OffsetLog* const log, core_->log_of(group));
-  const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
-    OffsetLog::Keys keys;
-    const OffsetTable::Entries* const entries = table.find(group);
-    if (entries == nullptr) return keys;
-    const std::set<TopicPartition> named(partitions.begin(), partitions.end());
-    for (const auto& [partition, entry] : *entries) {
-      if (named.empty() || named.contains(partition)) keys.emplace_back(group, partition);
-    }
-    return keys;
-  };
-  ONCELOG_TRY_ASSIGN(const std::size_t removed, log->remove(choose, core_->now_ms()));
-  if (removed > 0) return {};
-  return make_error(ErrorCode::kNotFound, "group \"" + group + "\" has no such offset");
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, core_->log_of(group));
+  return group_removal_status(group,
+                              core_->remove_and_wait({log}, offsets_of_group(group, partitions)));
+}
+
+void OffsetStore::remove(const std::string& group, const std::vector<TopicPartition>& partitions,
+                         std::function<void(Status)> done) {
+  const Result<std::shared_ptr<OffsetLog>> log = core_->log_of(group);
+  if (!log.ok()) return make_reply<Status>(core_->shard(), std::move(done))(log.status());
+  core_->remove({*log}, offsets_of_group(group, partitions),
+                [group, done = std::move(done)](const Result<std::size_t>& removed) {
+                  if (done) done(group_removal_status(group, removed));
+                });
 }
 
 Result<std::size_t> OffsetStore::remove_topic(const std::string& topic) {
-  const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
-    OffsetLog::Keys keys;
-    for (const std::string& group : table.groups_of(topic)) {
-      const OffsetTable::Entries& entries = table.groups().at(group);
-      for (auto it = entries.lower_bound({topic, 0});
-           it != entries.end() && it->first.topic == topic; ++it)
-        keys.emplace_back(group, it->first);
-    }
-    return keys;
-  };
-  return core_->remove_from_all_logs(choose);
+  return core_->remove_and_wait(core_->loaded(), offsets_of_topic(topic));
+}
+
+void OffsetStore::remove_topic(const std::string& topic,
+                               std::function<void(Result<std::size_t>)> done) {
+  core_->remove(core_->loaded(), offsets_of_topic(topic), std::move(done));
 }
 
 Result<std::size_t> OffsetStore::expire(
@@ -387,60 +491,65 @@ Result<std::size_t> OffsetStore::expire(
   });
 }
 
-Result<std::size_t> OffsetStore::expire_by_topic(
-    const std::function<bool(const std::string& group, const std::string& topic)>& in_use) {
-  const TimestampMs now_ms = core_->now_ms();
-  const auto choose = [&](const OffsetTable& table, const OffsetLog::IsCommitting& is_committing) {
-    OffsetLog::Keys keys;
-    for (const auto& [group, entries] : table.groups()) {
-      if (is_committing(group)) continue;
-      for (const auto& [partition, entry] : entries) {
-        if (in_use && in_use(group, partition.topic)) continue;
-        if (core_->is_expired(entry, now_ms)) keys.emplace_back(group, partition);
-      }
-    }
-    return keys;
-  };
-  return core_->remove_from_all_logs(choose);
+Result<std::size_t> OffsetStore::expire_by_topic(const TopicInUse& in_use) {
+  return core_->remove_and_wait(
+      core_->loaded(), expired_offsets(in_use, core_->now_ms(), core_->options().retention_ms));
+}
+
+void OffsetStore::expire_by_topic(const TopicInUse& in_use,
+                                  std::function<void(Result<std::size_t>)> done) {
+  core_->remove(core_->loaded(),
+                expired_offsets(in_use, core_->now_ms(), core_->options().retention_ms),
+                std::move(done));
 }
 
 void OffsetStore::store_group(const GroupMetadata& group, std::function<void(Status)> done) {
-  send_group(*core_, core_->prepare_group(group.group, &group), std::move(done));
+  core_->write(core_->prepare_group(group.group, &group), std::move(done));
 }
 
 Status OffsetStore::store_group(const GroupMetadata& group) {
-  return send_group_and_wait(core_->prepare_group(group.group, &group));
+  return OffsetStoreCore::write_and_wait(core_->prepare_group(group.group, &group));
 }
 
 void OffsetStore::forget_group(const std::string& group, std::function<void(Status)> done) {
-  send_group(*core_, core_->prepare_group(group, nullptr), std::move(done));
+  core_->write(core_->prepare_group(group, nullptr), std::move(done));
 }
 
 Status OffsetStore::forget_group(const std::string& group) {
-  return send_group_and_wait(core_->prepare_group(group, nullptr));
+  return OffsetStoreCore::write_and_wait(core_->prepare_group(group, nullptr));
 }
 
 Result<std::vector<GroupMetadata>> OffsetStore::stored_groups() {
+  ONCELOG_TRY(core_->led().check_none_loading());
   std::vector<GroupMetadata> out;
-  for (const std::unique_ptr<OffsetLog>& log : core_->logs()) {
-    Status decoded;
-    ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
-      for (const auto& [name, record] : table.group_records()) {
-        Result<GroupMetadata> group =
-            decode_group_value(name, std::as_bytes(std::span(record.data(), record.size())));
-        if (group.ok()) {
-          out.push_back(*std::move(group));
-        } else {
-          decoded =
-              make_error(ErrorCode::kDamaged, "the record of group \"" + name +
-                                                  "\" cannot be decoded: " + group.error().message)
-                  .at(log->log().directory());
-        }
-      }
-    }));
-    ONCELOG_TRY(decoded);
-  }
+  for (const std::shared_ptr<OffsetLog>& log : core_->loaded())
+    ONCELOG_TRY(add_stored_groups(*log, out));
   std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.group < b.group; });
+  return out;
+}
+
+Result<std::vector<GroupMetadata>> OffsetStore::stored_groups(std::int32_t partition) {
+  ONCELOG_TRY_ASSIGN(const auto log, core_->led().find<OffsetLog>(partition));
+  std::vector<GroupMetadata> out;
+  ONCELOG_TRY(add_stored_groups(*log, out));
+  return out;
+}
+
+Result<GroupType> OffsetStore::group_type(const std::string& group) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, core_->log_of(group));
+  GroupType type = GroupType::kNone;
+  ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
+    if (const auto other = table.other_groups().find(group); other != table.other_groups().end())
+      type = other->second;
+    if (table.group_records().contains(group)) type = GroupType::kClassic;
+  }));
+  return type;
+}
+
+Result<std::map<std::string, GroupType>> OffsetStore::other_groups(std::int32_t partition) {
+  ONCELOG_TRY_ASSIGN(const auto log, core_->led().find<OffsetLog>(partition));
+  std::map<std::string, GroupType> out;
+  ONCELOG_TRY(log->with_table([&](const OffsetTable& table) { out = table.other_groups(); }));
   return out;
 }
 

@@ -8,6 +8,24 @@
 #include "storage/base/assert.h"
 
 namespace oncelog {
+namespace {
+
+/// The keys of Kafka's ConsumerGroupMetadata, ShareGroupMetadata and StreamsGroupMetadata records
+/// hold a record type and the group id. Every such group has one.
+GroupType group_type_of_key(std::int16_t record_type) {
+  switch (record_type) {
+    case 3:
+      return GroupType::kConsumer;
+    case 11:
+      return GroupType::kShare;
+    case 17:
+      return GroupType::kStreams;
+    default:
+      return GroupType::kNone;
+  }
+}
+
+}  // namespace
 
 Status OffsetTable::apply(const RecordBatchView& batch) {
   ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(batch));
@@ -24,9 +42,9 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
   if (!record.key) return make_error(ErrorCode::kInvalidRecord, "a committed offset has no key");
   Result<OffsetLogKey> key = decode_offset_log_key(*record.key);
   if (!key.ok()) {
-    // Kafka skips unknown key versions, which are reserved for other record types.
-    if (key.error().code == ErrorCode::kUnsupportedFormat) return {};
-    return std::move(key).error();
+    if (key.error().code != ErrorCode::kUnsupportedFormat) return std::move(key).error();
+    apply_other_group(*record.key, record.value.has_value());
+    return {};
   }
   if (!key->is_offset()) {
     apply_group(key->group, record.value);
@@ -58,8 +76,24 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
 void OffsetTable::apply_group(const std::string& group, const OptionalBytes& value) {
   if (value) {
     group_records_[group].assign(reinterpret_cast<const char*>(value->data()), value->size());
+    other_groups_.erase(group);
   } else {
     group_records_.erase(group);
+  }
+}
+
+/// As in Kafka, records of unknown types are skipped.
+void OffsetTable::apply_other_group(std::span<const std::byte> key, bool exists) {
+  MessageReader in(key, MessageForm::kPlain);
+  const GroupType type = group_type_of_key(in.integer<std::int16_t>());
+  if (type == GroupType::kNone) return;
+  const std::string group = in.string();
+  if (exists) {
+    other_groups_[group] = type;
+    group_records_.erase(group);
+  } else if (const auto found = other_groups_.find(group);
+             found != other_groups_.end() && found->second == type) {
+    other_groups_.erase(found);
   }
 }
 

@@ -13,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,8 @@ class OffsetTable {
   std::vector<std::string> groups_of(const std::string& topic) const;
   /// The last metadata record of each group, undecoded (txn/records/group_records.h).
   const std::map<std::string, std::string>& group_records() const { return group_records_; }
+  /// The ids whose latest group record is not a classic one.
+  const std::map<std::string, GroupType>& other_groups() const { return other_groups_; }
 
  private:
   struct Pending {
@@ -57,6 +60,7 @@ class OffsetTable {
   Status apply_record(const BatchHeader& header, const RecordView& record);
   Status apply_control(const BatchHeader& header, const RecordView& record);
   void apply_group(const std::string& group, const OptionalBytes& value);
+  void apply_other_group(std::span<const std::byte> key, bool exists);
   void resolve(const Pending& pending, bool committed);
   static void set(Entry& entry, Offset record, std::optional<OffsetLogValue> value);
   Entry* find_entry(const std::string& group, const TopicPartition& partition);
@@ -65,6 +69,7 @@ class OffsetTable {
   std::map<std::string, Entries> groups_;
   std::map<std::string, std::set<std::string>> groups_by_topic_;
   std::map<std::string, std::string> group_records_;
+  std::map<std::string, GroupType> other_groups_;
   std::map<ProducerId, std::vector<Pending>> open_;  // open transactions; records in log order
 };
 

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/coordinator/coordinator_support.h"
-#include "txn/coordinator/coordinator_state.h"
+#include "txn/coordinator/state_reader.h"
 
 namespace oncelog::testing {
 namespace {

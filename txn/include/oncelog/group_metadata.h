@@ -10,6 +10,15 @@
 
 namespace oncelog {
 
+/// The protocol of the group that owns a group id.
+enum class GroupType : std::uint8_t {
+  kNone,      ///< no group record is stored; the id may still have offsets
+  kClassic,   ///< described by GroupMetadata
+  kConsumer,  ///< KIP-848; this and the following are written by Kafka's brokers only
+  kShare,
+  kStreams,
+};
+
 struct GroupMember {
   std::string id;
   std::optional<std::string> instance_id = {};  ///< group.instance.id of a static member

@@ -10,10 +10,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "oncelog/append.h"
+#include "oncelog/coordinator_cluster.h"
 #include "oncelog/group_metadata.h"
 #include "oncelog/internal_partitions.h"
 #include "oncelog/record_batch.h"
@@ -33,6 +35,9 @@ struct OffsetStoreOptions {
   /// Settings for the topic's logs by their Kafka names, such as max.message.bytes. They change
   /// those in docs/transactions.md#internal-topics.
   std::map<std::string, std::string> log_config = {};
+  /// Makes the store part of a replicated broker. It then serves only the partitions passed to
+  /// `load`, and ignores `log_config`. `partitions` applies only until the first `load`.
+  std::optional<OffsetReplication> replication = {};
 };
 
 /// A group's position in one partition.
@@ -55,7 +60,10 @@ struct OffsetCommit {
 };
 
 /// Reads reflect the logs up to their high watermarks. Transaction markers in the logs decide
-/// transactional commits. The record format is Kafka's.
+/// transactional commits. The record format is Kafka's, and records of other group types are kept.
+///
+/// With `replication`, a write completes when the high watermark has passed it. The broker appends
+/// incoming markers with `Log::append`, as for any other partition.
 ///
 /// The caller manages group membership and generations, and checks that a member may commit.
 ///
@@ -65,10 +73,15 @@ struct OffsetCommit {
 /// - kInvalidArgument: the group id is not 1 to 32,767 bytes of UTF-8, or a blocking call was made
 ///   inside a callback.
 /// - kDamaged: a stored record cannot be decoded.
+/// - kNotCoordinator: the group's partition is not loaded, or its leader epoch has ended.
+/// - kCoordinatorLoading: the group's partition is loading; retry.
+/// - kCoordinatorNotAvailable: the ISR is too small, or replication timed out and the write may
+///   still take effect.
 /// - Those of Log::fetch for reads and Log::append for writes.
 class OffsetStore {
  public:
-  /// Opens or creates the topic's logs and loads them.
+  /// Opens or creates the topic's logs and loads them. With `options.replication`, it opens and
+  /// loads no log.
   /// Errors:
   /// - kInvalidArgument: `store` is null, an option is out of range, or `partitions` contradicts
   ///   the stored topic.
@@ -79,6 +92,14 @@ class OffsetStore {
   OffsetStore(const OffsetStore&) = delete;
   OffsetStore& operator=(const OffsetStore&) = delete;
   ~OffsetStore();
+
+  /// As `TransactionCoordinator::load`, for a partition of __consumer_offsets. Requires
+  /// `options.replication`. After `done`, `stored_groups(partition)` returns its classic groups.
+  void load(const LedPartition& led, std::function<void(Status)> done);
+  /// As `TransactionCoordinator::unload`.
+  void unload(std::int32_t partition);
+  /// As `TransactionCoordinator::set_under_min_isr`.
+  void set_under_min_isr(std::int32_t partition, bool is_under);
 
   /// Commits offsets atomically. Completes when they are durable.
   /// Errors:
@@ -105,22 +126,33 @@ class OffsetStore {
   /// Errors:
   /// - kUnstableOffsetCommit: an offset is pending; retry.
   Result<std::vector<GroupOffset>> stable_offsets(const std::string& group);
-  /// Returns the ids of the groups that have offsets, sorted.
+  /// Returns the ids of the groups that have offsets in the loaded partitions, sorted.
+  /// Errors:
+  /// - kCoordinatorLoading: a partition is loading.
   Result<std::vector<std::string>> groups();
 
   /// Durably deletes the group's offsets for `partitions` (empty: all), including pending ones.
   /// Errors:
   /// - kNotFound: no offset matches.
   Status remove(const std::string& group, const std::vector<TopicPartition>& partitions = {});
+  /// The callback forms of `remove`, `remove_topic` and `expire_by_topic` read the logs and call
+  /// `in_use` on the calling thread, but do not wait for the write.
+  void remove(const std::string& group, const std::vector<TopicPartition>& partitions,
+              std::function<void(Status)> done);
   /// Durably deletes the offsets of all groups for a topic, including pending ones, and returns
-  /// their number. Commits that have not completed yet may survive.
+  /// their number. Commits that have not completed yet may survive. Like expiry, it skips
+  /// partitions that are not loaded.
   Result<std::size_t> remove_topic(const std::string& topic);
+  void remove_topic(const std::string& topic, std::function<void(Result<std::size_t>)> done);
   /// Deletes expired offsets and returns their number. Keeps pending offsets and the groups for
   /// which `in_use` returns true. `in_use` must not call this object.
   Result<std::size_t> expire(const std::function<bool(const std::string& group)>& in_use = {});
   /// Like `expire`, with a decision for each topic of a group.
   Result<std::size_t> expire_by_topic(
       const std::function<bool(const std::string& group, const std::string& topic)>& in_use);
+  void expire_by_topic(
+      const std::function<bool(const std::string& group, const std::string& topic)>& in_use,
+      std::function<void(Result<std::size_t>)> done);
 
   /// Durably stores a group's members and generation.
   /// Errors:
@@ -131,8 +163,15 @@ class OffsetStore {
   /// Deletes the group's metadata record, if any. Its offsets are kept.
   void forget_group(const std::string& group, std::function<void(Status)> done);
   Status forget_group(const std::string& group);
-  /// Returns the latest metadata of each group, sorted by group id.
+  /// Returns the latest metadata of each classic group, sorted by group id. Errors: as `groups`.
   Result<std::vector<GroupMetadata>> stored_groups();
+  /// The same for one partition of __consumer_offsets.
+  Result<std::vector<GroupMetadata>> stored_groups(std::int32_t partition);
+  /// Returns the type of the id's latest group record. Storing classic metadata under the id of
+  /// another type would replace that group.
+  Result<GroupType> group_type(const std::string& group);
+  /// Returns the groups of one partition whose type is not classic.
+  Result<std::map<std::string, GroupType>> other_groups(std::int32_t partition);
 
   /// The log that holds a group's offsets.
   Result<TopicPartition> log_of(const std::string& group) const;

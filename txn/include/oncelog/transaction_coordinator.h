@@ -4,6 +4,9 @@
 //   2. begin_write      once per partition: adds it to the transaction and returns a guard
 //   3. Log::append      with that guard
 //   4. end              stores the decision durably, then writes a marker to every partition
+//
+// In a cluster, the partition's leader performs step 2 in two halves: `Log::start_verification` on
+// its own log, and then `verify` (version 1) or `add_partitions` (version 2) on the coordinator.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "oncelog/coordinator_cluster.h"
 #include "oncelog/internal_partitions.h"
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"
@@ -43,6 +47,10 @@ struct CoordinatorOptions {
   /// Settings for the topic's logs by their Kafka names, such as max.message.bytes. They change
   /// those in docs/transactions.md#internal-topics.
   std::map<std::string, std::string> log_config = {};
+  /// Makes the coordinator part of a replicated broker. It then serves only the partitions passed
+  /// to `load`, and ignores `partitions`, `absent_partitions` and `log_config`. `Producer` cannot
+  /// use it.
+  std::optional<CoordinatorCluster> cluster = {};
 };
 
 struct InitProducer {
@@ -101,14 +109,18 @@ struct TransactionInfo {
 /// - kProducerFenced: the epoch is not the current one.
 /// - kInvalidProducerIdMapping: the transactional id is unknown or has another producer id, or
 ///   another producer has used the producer id in a partition; call `init_producer`.
-/// - kCoordinatorNotAvailable: the disk or an append queue is full; retry.
-/// - kNotCoordinator: the coordinator is closed or a state log failed; close and reopen it.
+/// - kCoordinatorNotAvailable: the disk or an append queue is full; retry. In a cluster also: the
+///   ISR is too small, or replication timed out and the change may still take effect.
+/// - kCoordinatorLoading: the id's partition is loading; retry.
+/// - kNotCoordinator: the coordinator is closed or a state log failed; close and reopen it. In a
+///   cluster also: the id's partition is not loaded, or its leader epoch has ended.
 /// - kInvalidArgument: invalid id or transaction version, or a blocking call inside a callback.
 class TransactionCoordinator {
  public:
   /// Opens or creates the state logs, loads them, and writes the markers of decided transactions.
   /// Open the store's other logs first: markers for a closed log wait until it opens, or until
-  /// `Producer::open` needs them. Deleted logs are skipped.
+  /// `Producer::open` needs them. Deleted logs are skipped. With `options.cluster`, it opens and
+  /// loads no log.
   /// Errors:
   /// - kInvalidArgument: `store` is null, an option is out of range, or `partitions` contradicts
   ///   the stored topic.
@@ -122,6 +134,26 @@ class TransactionCoordinator {
   TransactionCoordinator& operator=(const TransactionCoordinator&) = delete;
   ~TransactionCoordinator();
 
+  /// Starts to coordinate a partition of __transaction_state, replacing an earlier leader epoch.
+  /// Its log must be open in the store and have that leader epoch. Does not block. `done`, which
+  /// may be null, runs when the high watermark has reached the log end and the state is read.
+  /// Decided transactions are then completed. Repeating the call is harmless, and retries a
+  /// failure. Errors:
+  /// - kInvalidArgument: `options.cluster` is not set, a value is out of range, or the partition
+  ///   count contradicts the records or another loaded partition.
+  /// - kNotOpen: the log is not open.
+  /// - kFencedLeaderEpoch, kUnknownLeaderEpoch: the leader epoch is older or newer than the log's.
+  /// - kNotCoordinator: the partition was unloaded meanwhile.
+  /// - kDamaged: a stored record cannot be decoded.
+  /// - Those of Log::fetch.
+  void load(const LedPartition& led, std::function<void(Status)> done);
+  /// Drops the partition's state and fails its waiting calls with kNotCoordinator. Does not block.
+  /// Has no effect unless the partition was passed to `load`.
+  void unload(std::int32_t partition);
+  /// While a partition is under min.insync.replicas, calls that would append to it fail with
+  /// kCoordinatorNotAvailable. The setting outlasts `load` and `unload`. Does not block.
+  void set_under_min_isr(std::int32_t partition, bool is_under);
+
   /// Assigns a producer id and epoch, fencing earlier producers of the transactional id. New
   /// producer ids start at a random value above 2^40. A stored id is replaced if another producer
   /// has used it in an open log.
@@ -132,7 +164,8 @@ class TransactionCoordinator {
                      std::function<void(Result<ProducerIdentity>)> done);
   Result<ProducerIdentity> init_producer(const InitProducer& request);
 
-  /// Durably adds partitions to the producer's transaction, beginning one if none is open.
+  /// Durably adds partitions to the producer's transaction, beginning one if none is open. They
+  /// may include partitions of __consumer_offsets.
   /// Errors:
   /// - kNotFound: a partition does not exist; none is added.
   void add_partitions(const TransactionalProducer& producer,
@@ -143,7 +176,7 @@ class TransactionCoordinator {
   /// Adds the group's __consumer_offsets partition to the transaction and returns it.
   /// Errors:
   /// - kInvalidArgument: `group` is not UTF-8, or `offsets_partitions` contradicts the stored
-  ///   topic.
+  ///   topic. In a cluster, `offsets_partitions` must be set.
   /// - kNotFound: the partition does not exist; open the OffsetStore first.
   void add_offsets(const TransactionalProducer& producer, const std::string& group,
                    std::function<void(Result<TopicPartition>)> done);
@@ -192,7 +225,9 @@ class TransactionCoordinator {
   void describe(const std::string& transactional_id,
                 std::function<void(Result<TransactionInfo>)> done);
   Result<TransactionInfo> describe(const std::string& transactional_id);
-  /// Returns the state of every transactional id, sorted by id.
+  /// Returns the state of every transactional id of the loaded partitions, sorted by id.
+  /// Errors:
+  /// - kCoordinatorLoading: a partition is loading.
   void list(std::function<void(Result<std::vector<TransactionInfo>>)> done);
   Result<std::vector<TransactionInfo>> list();
 
@@ -202,8 +237,8 @@ class TransactionCoordinator {
   /// Deletes ids that were unused for `id_expiration_ms` and returns the count.
   Result<std::size_t> expire_idle();
 
-  /// Fails waiting calls with kNotCoordinator and closes the state logs. Decided transactions are
-  /// completed by the next `open`. Errors: those of Log::close.
+  /// Fails waiting calls with kNotCoordinator and closes the state logs, except in a cluster.
+  /// Decided transactions are completed by the next `open`. Errors: those of Log::close.
   Status close();
 
  private:

@@ -1,37 +1,38 @@
 // Ends a transaction in three steps:
 //
-//   decide           stores PrepareCommit or PrepareAbort. Once durable, the outcome is final.
+//   decide           stores PrepareCommit or PrepareAbort. Once committed, the outcome is final.
 //                    If one journal serves all the logs, the markers share its frame.
 //   complete         sends the other markers to all partitions concurrently. Markers of different
 //                    transactions that reach a log together share its group commit.
 //   on_markers_done  writes CompleteCommit or CompleteAbort, and retries the waiting requests.
 //
 // A closed, full or failed log blocks the id until it accepts its marker. A deleted log is skipped.
+// In a cluster, `ClusterPartitions` retries each marker instead.
 //
 // After a restart, the markers of a prepared transaction are sent again. A repeated marker would
 // end the producer's next transaction if that is already open in the partition, so `write_marker`
 // skips such a partition (docs/transactions.md#crash-safety).
+#include "txn/coordinator/transaction_ender.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "storage/base/assert.h"
-#include "txn/coordinator/coordinator_core.h"
-#include "txn/coordinator/marker_writer.h"
 
 namespace oncelog {
 
-void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransaction& how,
-                          const Callback<TransactionEnd>& done,
-                          const std::shared_ptr<UnsyncedCommit>& unsynced) {
+void TransactionEnder::end(const TransactionalProducer& producer, const EndTransaction& how,
+                           const ResultCallback<TransactionEnd>& done,
+                           const std::shared_ptr<UnsyncedCommit>& unsynced) {
   const Result<TxnMetadata*> found =
-      find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+      table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
   if (!found.ok()) {
     done(found.error());
     return;
   }
   TxnMetadata& txn = **found;
   if (txn.change) {
-    retry_later(
+    table_.retry_later(
         txn, [this, producer, how, done, unsynced] { end(producer, how, done, unsynced); }, done);
     return;
   }
@@ -45,8 +46,8 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
   }
   if (!step.ok()) {
     // Kafka Streams recovers from a timeout only if its commit is reported as fenced.
-    const bool may_have_timed_out =
-        options_.resume_after_timeout && txn.record.state == TransactionState::kCompleteAbort;
+    const bool may_have_timed_out = context_.options.resume_after_timeout &&
+                                    txn.record.state == TransactionState::kCompleteAbort;
     const Status current = check_producer(txn.record, producer);
     done(may_have_timed_out && !current.ok() ? current.error() : step.error());
     return;
@@ -65,85 +66,91 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
       done(TransactionEnd{next, false});
       return;
     }
-    wait(txn, [next, done](const Status& completed) {
+    table_.wait(txn, [next, done](const Status& completed) {
       done(TransactionEnd{next, completed.ok()});
     });
   };
   Decision decision;
   decision.commit = how.commit;
   decision.transaction_version = producer.transaction_version;
-  begin_change(txn);
+  TransactionTable::begin_change(txn);
   txn.change->unsynced = unsynced;
   if (!how.commit) return make_decision(txn, decision, decided);
   sync_written_logs(txn, [this, &txn, decision, decided](const Status& synced) {
-    Status ready = check_running();
+    Status ready = table_.running();
     if (ready.ok() && !synced.ok()) {
       ready = make_error(ErrorCode::kCoordinatorNotAvailable,
                          "cannot sync the transaction's batches: " + to_string(synced.error()));
     }
     if (ready.ok()) return make_decision(txn, decision, decided);
     decided(ready);
-    end_change(txn);
+    table_.end_change(txn);
   });
 }
 
 /// A kWritten log acknowledges batches before they are durable. Without this sync, a power loss
 /// could remove them from a committed transaction.
-void CoordinatorCore::sync_written_logs(const TxnMetadata& txn, const Then& then) {
-  Logs logs;
+void TransactionEnder::sync_written_logs(const TxnMetadata& txn, const Then& then) {
+  LogCores logs;
   for (const TopicPartition& partition : partitions_of(txn.record)) {
-    std::shared_ptr<LogCore> log = store_.find(partition).open;
+    std::shared_ptr<LogCore> log = context_.partitions.sole_log(partition);
     if (log != nullptr && log->options().durability == Durability::kWritten)
       logs.push_back(std::move(log));
   }
   if (logs.empty()) return then({});
   const auto left = std::make_shared<std::size_t>(logs.size());
   const auto first_error = std::make_shared<Status>();
+  const Then finish_one =
+      table_.keep_alive_for(Then([left, first_error, then](const Status& status) {
+        if (first_error->ok()) *first_error = status;
+        if (--*left == 0) then(*first_error);
+      }));
   for (const std::shared_ptr<LogCore>& log : logs) {
-    const Then flushed = track([left, first_error, then](const Status& status) {
-      if (first_error->ok()) *first_error = status;
-      if (--*left == 0) then(*first_error);
-    });
+    const Then flushed = context_.work.track(finish_one);
     log->route().dispatch([log, flushed] { log->make_durable(flushed); });
   }
 }
 
-void CoordinatorCore::begin_decision(TxnMetadata& txn, const Decision& decision,
-                                     const Then& decided) {
-  begin_change(txn);
+void TransactionEnder::begin_decision(TxnMetadata& txn, const Decision& decision,
+                                      const Then& decided) {
+  TransactionTable::begin_change(txn);
   make_decision(txn, decision, decided);
 }
 
 /// Allocates the next producer id if one is needed, then decides.
 /// REQUIRES: a change is in progress.
-void CoordinatorCore::make_decision(TxnMetadata& txn, const Decision& decision,
-                                    const Then& decided) {
+void TransactionEnder::make_decision(TxnMetadata& txn, const Decision& decision,
+                                     const Then& unbounded) {
   ONCELOG_ASSERT(txn.change != nullptr);
+  const Then decided = table_.deadlines().bound(unbounded);
   if (!needs_producer_id(txn.record, decision)) {
     decide(txn, decision, decided);
     return;
   }
-  producer_ids_.next([this, &txn, decision, decided](const Result<ProducerId>& next) {
+  ResultCallback<ProducerId> with_id = [this, &txn, decision,
+                                        decided](const Result<ProducerId>& next) {
     if (!next.ok()) {
       decided(next.status());
-      end_change(txn);
+      table_.end_change(txn);
       return;
     }
     Decision with_successor = decision;
     with_successor.next_producer_id = *next;
     decide(txn, with_successor, decided);
-  });
+  };
+  context_.next_producer_id(table_.keep_alive_for(std::move(with_id)));
 }
 
-void CoordinatorCore::force_abort(const std::string& transactional_id, const Done& done) {
-  const Result<TxnMetadata*> found = find(transactional_id, ErrorCode::kTransactionalIdNotFound);
+void TransactionEnder::force_abort(const std::string& transactional_id, const Done& done) {
+  const Result<TxnMetadata*> found =
+      table_.find(transactional_id, ErrorCode::kTransactionalIdNotFound);
   if (!found.ok()) {
     done(found.status());
     return;
   }
   TxnMetadata& txn = **found;
   if (txn.change) {
-    retry_later(
+    table_.retry_later(
         txn, [this, transactional_id, done] { force_abort(transactional_id, done); }, done);
   } else if (txn.record.state == TransactionState::kOngoing) {
     fence_and_abort(txn, done);
@@ -152,8 +159,7 @@ void CoordinatorCore::force_abort(const std::string& transactional_id, const Don
   }
 }
 
-/// Aborts the open transaction without a request from its producer, and fences that producer.
-void CoordinatorCore::fence_and_abort(TxnMetadata& txn, const Then& decided) {
+void TransactionEnder::fence_and_abort(TxnMetadata& txn, const Then& decided) {
   ONCELOG_ASSERT(txn.record.state == TransactionState::kOngoing);
   Decision decision;
   decision.transaction_version = txn.record.client_transaction_version;
@@ -162,12 +168,12 @@ void CoordinatorCore::fence_and_abort(TxnMetadata& txn, const Then& decided) {
 }
 
 /// The logs of the transaction's partitions, if they can share a journal with the transaction log.
-CoordinatorCore::Logs CoordinatorCore::logs_on_one_shard(const TxnMetadata& txn) const {
-  if (!store_.uses_journal()) return {};
-  const Shard& shard = logs_[static_cast<std::size_t>(txn.partition)].log->shard();
-  Logs logs;
+LogCores TransactionEnder::logs_on_one_shard(const TxnMetadata& txn) const {
+  if (!context_.store.uses_journal()) return {};
+  const Shard& shard = writer_.log().shard();
+  LogCores logs;
   for (const TopicPartition& partition : partitions_of(txn.record)) {
-    logs.push_back(store_.find(partition).open);
+    logs.push_back(context_.partitions.sole_log(partition));
     const LogCore* const log = logs.back().get();
     if (log == nullptr || &log->shard() != &shard) return {};
     if (log->options().durability != Durability::kDurable) return {};
@@ -175,24 +181,26 @@ CoordinatorCore::Logs CoordinatorCore::logs_on_one_shard(const TxnMetadata& txn)
   return logs;
 }
 
-MarkerRequest CoordinatorCore::marker_of(const TxnMetadata& txn, const TxnLogValue& record) const {
+MarkerRequest TransactionEnder::marker_of(const TxnLogValue& record) const {
   const bool commit = record.state == TransactionState::kPrepareCommit;
-  return {identity_of(record), commit, coordinator_epoch(txn), now_ms(), record.interrupted};
+  return {identity_of(record),         commit,
+          writer_.coordinator_epoch(), context_.now_ms(),
+          record.interrupted,          record.client_transaction_version >= 2 ? 2 : 1};
 }
 
-/// `decided` runs when the decision is durable. REQUIRES: a change is in progress.
-void CoordinatorCore::decide(TxnMetadata& txn, const Decision& decision, const Then& decided) {
-  const TxnLogValue value = prepared(txn.record, decision, now_ms());
+/// `decided` runs when the decision is committed. REQUIRES: a change is in progress.
+void TransactionEnder::decide(TxnMetadata& txn, const Decision& decision, const Then& decided) {
+  const TxnLogValue value = prepared(txn.record, decision, context_.now_ms());
   const auto write = std::make_shared<DecisionWrite>(
-      DecisionWrite{encode_record(txn, value), marker_of(txn, value), logs_on_one_shard(txn),
-                    txn.change->unsynced});
+      DecisionWrite{writer_.encode(txn.transactional_id, value), marker_of(value),
+                    logs_on_one_shard(txn), txn.change->unsynced});
   const Then on_stored = [this, &txn, value, write, decided](const Status& stored) {
     if (stored.ok()) {
       txn.record = value;
       txn.unsynced = false;
     }
     decided(stored);
-    if (!stored.ok()) return end_change(txn);
+    if (!stored.ok()) return table_.end_change(txn);
     txn.change->unmarked = partitions_of(txn.record);
     std::sort(write->marked.begin(), write->marked.end());
     std::erase_if(txn.change->unmarked, [&write](const TopicPartition& partition) {
@@ -200,99 +208,86 @@ void CoordinatorCore::decide(TxnMetadata& txn, const Decision& decision, const T
     });
     complete(txn);
   };
-  StateLog& state = logs_[static_cast<std::size_t>(txn.partition)];
-  write_decision(state.log, write, track_append(state, on_stored));
+  writer_.append_decision(write, on_stored);
 }
 
-/// Sends the missing markers. REQUIRES: the id is prepared, and its change has no write in flight.
-void CoordinatorCore::complete(TxnMetadata& txn) {
+void TransactionEnder::complete(TxnMetadata& txn) {
   ONCELOG_ASSERT(is_prepared(txn.record.state));  // T2
-  ONCELOG_ASSERT(txn.change != nullptr && txn.change->markers_in_flight == 0);
-  if (!running_) return;  // T4
+  ONCELOG_ASSERT(txn.change != nullptr && txn.change->writes_in_flight == 0);
   Change& change = *txn.change;
-  if (change.blocked) {
-    change.blocked = false;
+  if (!table_.running().ok() || change.is_fenced) return;  // T4
+  if (!change.blocked.ok()) {
+    change.blocked = {};
     std::erase(blocked_, &txn);
   }
-  for (const TopicPartition& partition : std::exchange(change.unmarked, {}))
-    send_marker(txn, partition);
-  if (change.markers_in_flight == 0) on_markers_done(txn);
-}
-
-void CoordinatorCore::send_marker(TxnMetadata& txn, const TopicPartition& partition) {
-  const StoreCore::Presence log = store_.find(partition);
-  if (!log.exists && is_deleted(partition)) return;  // a deleted partition needs no marker
-  Change& change = *txn.change;
-  if (log.open == nullptr) {
-    change.unmarked.push_back(partition);
-    return;
+  const MarkerRequest marker = marker_of(txn.record);
+  change.writes_in_flight = change.unmarked.size() + 1;  // one for this loop
+  for (const TopicPartition& partition : std::exchange(change.unmarked, {})) {
+    Then marked = [this, &txn, &change, partition](const Status& status) {
+      if (!status.ok()) {
+        change.unmarked.push_back(partition);
+        change.is_fenced = change.is_fenced || status.error().code == ErrorCode::kNotCoordinator;
+      }
+      if (--change.writes_in_flight == 0) on_markers_done(txn);
+    };
+    context_.partitions.send_marker(writer_.log().name().partition, partition, marker,
+                                    table_.keep_alive_for(std::move(marked)));
   }
-  ++change.markers_in_flight;
-  write_marker(log.open, marker_of(txn, txn.record),
-               track([this, &txn, partition](const Status& marked) {
-                 Change& ending = *txn.change;
-                 if (!marked.ok()) ending.unmarked.push_back(partition);
-                 if (--ending.markers_in_flight == 0) on_markers_done(txn);
-               }));
+  if (--change.writes_in_flight == 0) on_markers_done(txn);
 }
 
-void CoordinatorCore::on_markers_done(TxnMetadata& txn) {
-  ONCELOG_ASSERT(txn.change != nullptr && txn.change->markers_in_flight == 0);  // T2
-  if (!running_) return;
+void TransactionEnder::on_markers_done(TxnMetadata& txn) {
+  ONCELOG_ASSERT(txn.change != nullptr && txn.change->writes_in_flight == 0);  // T2
+  if (!table_.running().ok()) return;
   if (!txn.change->unmarked.empty()) {
     block(txn);
     return;
   }
-  ++txn.change->markers_in_flight;  // counts the completion record while it is in flight
+  ++txn.change->writes_in_flight;  // counts the completion record while it is in flight
   const Then written = [this, &txn](const Status& stored) {
-    --txn.change->markers_in_flight;
+    --txn.change->writes_in_flight;
     if (stored.ok()) {
-      end_change(txn);
+      table_.end_change(txn);
     } else {
       block(txn);
     }
   };
   // If a power loss drops this record, the next startup repeats the markers.
-  store_record(txn, completed(txn.record, now_ms()), written, AppendSync::kDeferred);
+  writer_.store(txn, completed(txn.record, context_.now_ms()), written, AppendSync::kDeferred);
 }
 
-std::vector<TopicPartition> CoordinatorCore::closed_partitions(
-    const std::string& transactional_id) {
-  const Result<TxnMetadata*> found = find(transactional_id, ErrorCode::kTransactionalIdNotFound);
-  if (!found.ok() || !(*found)->change) return {};
-  std::vector<TopicPartition> closed = (*found)->change->unmarked;
-  std::erase_if(closed, [this](const TopicPartition& name) {
-    return store_.find(name).open != nullptr || is_deleted(name);
-  });
-  return closed;
-}
-
-Error CoordinatorCore::blocked_error(const TxnMetadata& txn) const {
-  const std::vector<TopicPartition>& unmarked = txn.change->unmarked;
+Error TransactionEnder::blocked_error(const TxnMetadata& txn) const {
+  const Change& change = *txn.change;
   std::string cause = "the transaction log is unavailable";
-  if (!unmarked.empty()) {
-    cause = to_string(unmarked.front());
-    cause += store_.find(unmarked.front()).open ? " is unavailable or rejects its marker"
-                                                : " is not open";
+  if (change.is_fenced) {
+    cause = to_string(change.unmarked.front()) + " has a marker of a newer coordinator";
+  } else if (!change.unmarked.empty()) {
+    const bool is_open = context_.partitions.sole_log(change.unmarked.front()) != nullptr;
+    cause = to_string(change.unmarked.front());
+    cause += is_open ? " is unavailable or rejects its marker" : " is not open";
   }
-  return make_error(ErrorCode::kConcurrentTransactions, "cannot complete the transaction of \"" +
-                                                            txn.transactional_id + "\": " + cause);
+  return make_error(
+      change.is_fenced ? ErrorCode::kNotCoordinator : ErrorCode::kConcurrentTransactions,
+      "cannot complete the transaction of \"" + txn.transactional_id + "\": " + cause);
 }
 
 /// The transaction stays decided. Requests that wait for its completion get a retriable error.
-void CoordinatorCore::block(TxnMetadata& txn) {
+void TransactionEnder::block(TxnMetadata& txn) {
   Change& change = *txn.change;
-  ONCELOG_ASSERT(!change.blocked && change.markers_in_flight == 0);
-  change.blocked = true;
-  blocked_.push_back(&txn);
+  ONCELOG_ASSERT(change.blocked.ok() && change.writes_in_flight == 0);
   const Error why = blocked_error(txn);
-  for (const Change::Waiter& waiter : std::exchange(change.waiters, {}))
+  change.blocked = why;
+  blocked_.push_back(&txn);
+  for (const Then& waiter : std::exchange(change.waiters, {}))
     waiter(why);
 }
 
-void CoordinatorCore::try_blocked(const std::function<bool(const Change&)>& which) {
+void TransactionEnder::retry_blocked(const TopicPartition* partition) {
   for (TxnMetadata* const txn : std::vector<TxnMetadata*>(blocked_)) {
-    if (txn->change->blocked && which(*txn->change)) complete(*txn);
+    const Change& change = *txn->change;
+    const bool is_wanted = partition == nullptr ||
+                           std::ranges::find(change.unmarked, *partition) != change.unmarked.end();
+    if (!change.blocked.ok() && is_wanted) complete(*txn);
   }
 }
 

@@ -1,0 +1,110 @@
+// Work that a partition starts itself: completion after a load, timeouts, and expiry of idle ids.
+#include "txn/coordinator/partition_coordinator.h"
+
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+namespace oncelog {
+namespace {
+
+/// Tombstones are split into batches of about this size, to stay below the log's batch size limit.
+constexpr std::size_t kTombstoneBytesMax = 512 << 10;
+
+}  // namespace
+
+std::shared_ptr<PartitionCoordinator> PartitionCoordinator::create(
+    const CoordinatorContext& context, const std::shared_ptr<LeaderLog>& log,
+    std::int32_t partition_count) {
+  auto coordinator = std::make_shared<PartitionCoordinator>(context, log, partition_count);
+  coordinator->table_.set_owner(coordinator);
+  return coordinator;
+}
+
+PartitionCoordinator::PartitionCoordinator(const CoordinatorContext& context,
+                                           const std::shared_ptr<LeaderLog>& log,
+                                           std::int32_t partition_count)
+    : LedState(log),
+      context_(context),
+      table_(std::make_shared<CallDeadlines>(context.store.shard(), context.timeout_ms),
+             [this](TxnMetadata& txn) { ender_.complete(txn); }),
+      reader_(*log->core(), partition_count, table_.all()),
+      writer_(context, log, table_),
+      ender_(context, table_, writer_),
+      requests_(context, table_, writer_, ender_) {}
+
+void PartitionCoordinator::on_loaded() {
+  const auto pass = std::make_shared<Pass>(nullptr);
+  complete_decided(pass);
+  abort_timed_out(pass);
+}
+
+void PartitionCoordinator::on_unloaded() {
+  table_.stop(make_error(
+      ErrorCode::kNotCoordinator,
+      log()->epoch() ? "the partition was unloaded" : "the transaction coordinator is closed"));
+  context_.partitions.cancel_markers(writer_.log().name().partition);
+}
+
+void PartitionCoordinator::complete_decided(const std::shared_ptr<Pass>& pass) {
+  for (auto& [id, txn] : table_.all()) {
+    if (!is_prepared(txn.record.state)) continue;
+    TransactionTable::begin_change(txn);
+    txn.change->unmarked = partitions_of(txn.record);
+    pass->begin();
+    txn.change->waiters.emplace_back([pass](const Status& completed) { pass->end(completed); });
+    ender_.complete(txn);
+  }
+}
+
+void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
+  const TimestampMs now = context_.now_ms();
+  for (auto& [id, txn] : table_.all()) {
+    if (txn.change || !is_timed_out(txn.record, now)) continue;
+    pass->begin();
+    Decision decision;
+    decision.transaction_version = txn.record.client_transaction_version;
+    // Without the fence, the producer's own abort is handled as a retry of this one.
+    decision.fences = !context_.options.resume_after_timeout || decision.transaction_version < 2;
+    ender_.begin_decision(txn, decision, [this, &aborted = txn, pass](const Status& decided) {
+      if (!decided.ok()) return pass->end(decided);
+      table_.wait(aborted, [pass](const Status&) { pass->end({}, 1); });
+    });
+  }
+}
+
+void PartitionCoordinator::expire_idle(const std::shared_ptr<Pass>& pass) {
+  const TimestampMs now = context_.now_ms();
+  RecordBatchBuilder tombstones;
+  std::vector<TxnMetadata*> txns;
+  for (auto& [id, txn] : table_.all()) {
+    if (txn.change || !is_idle(txn.record, context_.options.id_expiration_ms, now)) continue;
+    const std::string key = encode_txn_log_key(id);
+    tombstones.add({.timestamp_ms = now, .key = key});
+    TransactionTable::begin_change(txn);
+    txns.push_back(&txn);
+    if (tombstones.size_bytes() < kTombstoneBytesMax) continue;
+    append_tombstones(std::move(tombstones).finish(), std::exchange(txns, {}), pass);
+    tombstones = RecordBatchBuilder();
+  }
+  if (!txns.empty()) append_tombstones(std::move(tombstones).finish(), txns, pass);
+}
+
+void PartitionCoordinator::append_tombstones(Buffer tombstones,
+                                             const std::vector<TxnMetadata*>& txns,
+                                             const std::shared_ptr<Pass>& pass) {
+  pass->begin();
+  const Then report =
+      table_.deadlines().bound(Then([pass, count = txns.size()](const Status& stored) {
+        pass->end(stored, stored.ok() ? count : 0);
+      }));
+  writer_.append(std::move(tombstones), [this, txns, report](const Status& stored) {
+    for (TxnMetadata* const txn : txns) {
+      if (stored.ok()) txn->record = {};
+      table_.end_change(*txn);
+    }
+    report(stored);
+  });
+}
+
+}  // namespace oncelog

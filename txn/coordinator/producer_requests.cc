@@ -1,0 +1,280 @@
+// Initializes producers, and adds partitions to their transactions.
+//
+// `init` first aborts the id's open transaction, if any, and fences its producer. The caller then
+// gets the next epoch, or a new producer id if the epochs are exhausted.
+#include "txn/coordinator/producer_requests.h"
+
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "txn/log/visit_logs.h"
+
+namespace oncelog {
+namespace {
+
+bool has_added(const TxnMetadata& txn, const std::vector<TopicPartition>& partitions,
+               AppendSync sync) {
+  return txn.record.state == TransactionState::kOngoing && has_partitions(txn.record, partitions) &&
+         (sync == AppendSync::kDeferred || !txn.unsynced);
+}
+
+}  // namespace
+
+void ProducerRequests::run_on_logs(TxnMetadata& txn, const LogCores& logs,
+                                   std::function<void(LogCore&, std::size_t)> visit, Then then) {
+  if (logs.empty()) return then({});
+  TransactionTable::begin_change(txn);
+  table_.wait(txn, std::move(then));
+  const Then visited =
+      table_.keep_alive_for(Then([this, &txn](const Status&) { table_.end_change(txn); }));
+  visit_logs(context_.store.shard(), logs, std::move(visit),
+             [core = context_.work.keep_alive(), visited] { visited({}); });
+}
+
+Status ProducerRequests::check_collision(const TxnMetadata& txn, const LogCore& log,
+                                         const PartitionProducer& known) const {
+  if (known.identity.id == kNoProducerId) return {};
+  if (!is_foreign_producer(txn.record, writer_.coordinator_epoch(), log.name(), known)) return {};
+  return make_error(ErrorCode::kInvalidProducerIdMapping,
+                    "the partition has state for producer id " + std::to_string(known.identity.id) +
+                        " (epoch " + std::to_string(known.identity.epoch) +
+                        ") that the coordinator of \"" + txn.transactional_id +
+                        "\" did not write; initialize the producer again to get a new id")
+      .at(log.directory());
+}
+
+void ProducerRequests::check_collisions(TxnMetadata& txn, const LogCores& logs, const Then& then) {
+  const auto found = std::make_shared<std::vector<PartitionProducer>>(logs.size());
+  const auto read = [found, producer_id = txn.record.producer_id](const LogCore& log,
+                                                                  std::size_t i) {
+    found->at(i) = find_producer(log.producers().producers(), producer_id);
+  };
+  run_on_logs(txn, logs, read, [this, &txn, logs, found, then](Status status) {
+    for (std::size_t i = 0; i < logs.size() && status.ok(); ++i)
+      status = check_collision(txn, *logs[i], found->at(i));
+    then(status);
+  });
+}
+
+void ProducerRequests::init(const InitRequest& request, const IdentityDone& done) {
+  const Result<TxnMetadata*> found = table_.find_or_add(request.transactional_id);
+  if (!found.ok()) return done(found.error());
+  TxnMetadata& txn = **found;
+  if (txn.change) {
+    table_.retry_later(
+        txn, [this, request, done] { init(request, done); }, done);
+    return;
+  }
+  InitStep step = InitStep::kNewProducerId;
+  if (txn.record.producer_id != kNoProducerId) {
+    const Result<InitStep> decided = decide_init(txn.record, txn.replaced, request.expected);
+    if (!decided.ok()) {
+      done(decided.error());
+      return;
+    }
+    step = *decided;
+  }
+  switch (step) {
+    case InitStep::kRepeat:
+      done(identity_of(txn.record));
+      break;
+    case InitStep::kAbortFirst:
+      init_after_abort(txn, request, done);
+      break;
+    case InitStep::kNextEpoch:
+      init_next_epoch(txn, request, done);
+      break;
+    case InitStep::kNewProducerId:
+      init_new_id(txn, request, done);
+      break;
+  }
+}
+
+void ProducerRequests::init_next_epoch(TxnMetadata& txn, const InitRequest& request,
+                                       const IdentityDone& done) {
+  check_collisions(txn, context_.partitions.sole_logs(),
+                   [this, &txn, request, done](const Status& status) {
+                     if (!table_.running().ok()) return done(table_.running().error());
+                     if (!status.ok()) return init_new_id(txn, request, done);
+                     ONCELOG_ASSERT(txn.record.producer_epoch < kProducerEpochMax);
+                     const auto epoch = static_cast<ProducerEpoch>(txn.record.producer_epoch + 1);
+                     TransactionTable::begin_change(txn);
+                     store_identity(txn, {txn.record.producer_id, epoch}, request,
+                                    table_.deadlines().bound(done));
+                   });
+}
+
+void ProducerRequests::init_new_id(TxnMetadata& txn, const InitRequest& request,
+                                   const IdentityDone& done) {
+  TransactionTable::begin_change(txn);
+  const IdentityDone reply = table_.deadlines().bound(done);
+  ResultCallback<ProducerId> with_id = [this, &txn, request,
+                                        reply](const Result<ProducerId>& next) {
+    if (next.ok()) return store_identity(txn, {*next, 0}, request, reply);
+    reply(next.error());
+    table_.end_change(txn);
+  };
+  context_.next_producer_id(table_.keep_alive_for(std::move(with_id)));
+}
+
+void ProducerRequests::init_after_abort(TxnMetadata& txn, const InitRequest& request,
+                                        const IdentityDone& done) {
+  ender_.fence_and_abort(txn, [this, &txn, request, done](const Status& decided) {
+    if (!decided.ok()) {
+      done(decided.error());
+      return;
+    }
+    // The caller is still the current producer: its own request caused the fence. So the retry
+    // expects the bumped epoch.
+    InitRequest again = request;
+    if (again.expected) again.expected = identity_of(txn.record);
+    table_.retry_later(
+        txn, [this, again, done] { init(again, done); }, done);
+  });
+}
+
+void ProducerRequests::store_identity(TxnMetadata& txn, const ProducerIdentity& next,
+                                      const InitRequest& request, const IdentityDone& done) {
+  TxnLogValue value = initialised(txn.record, next, request.timeout_ms, context_.now_ms());
+  value.defers_sync = request.defers_sync;
+  writer_.store(txn, value,
+                [this, &txn, next, replaces = request.replaces, done](const Status& stored) {
+                  if (stored.ok()) {
+                    txn.replaced = replaces;
+                    done(next);
+                  } else {
+                    done(stored.error());
+                  }
+                  table_.end_change(txn);
+                });
+}
+
+void ProducerRequests::add_partitions(const TransactionalProducer& producer,
+                                      const std::vector<TopicPartition>& partitions,
+                                      const Done& done, AppendSync sync) {
+  const Result<TxnMetadata*> found =
+      table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!found.ok()) {
+    done(found.status());
+    return;
+  }
+  TxnMetadata& txn = **found;
+  if (txn.change) {
+    table_.retry_later(
+        txn,
+        [this, producer, partitions, done, sync] {
+          add_partitions(producer, partitions, done, sync);
+        },
+        done);
+    return;
+  }
+  if (const Status current = check_producer(txn.record, producer); !current.ok())
+    return done(current);
+  LogCores joining;
+  for (const TopicPartition& partition : partitions) {
+    if (!context_.partitions.exists(partition)) {
+      return done(
+          make_error(ErrorCode::kNotFound, "partition does not exist").at(to_string(partition)));
+    }
+    if (has_partition(txn.record, partition)) continue;
+    if (auto log = context_.partitions.sole_log(partition)) joining.push_back(std::move(log));
+  }
+  if (!may_defer_sync(txn.record)) sync = AppendSync::kNow;
+  const int version = producer.transaction_version;
+  const auto add = [this, &txn, version, partitions, done, sync](const Status& status) {
+    if (!status.ok() || partitions.empty() || has_added(txn, partitions, sync)) return done(status);
+    const Then stored = begin_addition(txn, done);
+    writer_.store(txn, with_partitions(txn.record, partitions, version, context_.now_ms()), stored,
+                  sync);
+  };
+  check_collisions(txn, joining, add);
+}
+
+Then ProducerRequests::begin_addition(TxnMetadata& txn, const Done& done) {
+  TransactionTable::begin_change(txn);
+  return [this, &txn, reply = table_.deadlines().bound(done)](const Status& stored) {
+    reply(stored);
+    table_.end_change(txn);
+  };
+}
+
+/// Gets the log's verification guard before it checks the transaction. A marker that is written
+/// between the two steps invalidates the guard, so the log rejects the late batch.
+void ProducerRequests::begin_write(const TransactionalProducer& producer,
+                                   const TopicPartition& partition, Sequence first_sequence,
+                                   const ResultCallback<VerificationToken>& done) {
+  const Result<TxnMetadata*> entry =
+      table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!entry.ok()) {
+    done(entry.error());
+    return;
+  }
+  TxnMetadata& txn = **entry;
+  if (txn.change) {
+    table_.retry_later(
+        txn,
+        [this, producer, partition, first_sequence, done] {
+          begin_write(producer, partition, first_sequence, done);
+        },
+        done);
+    return;
+  }
+  const std::shared_ptr<LogCore> log = context_.store.find(partition).open;
+  if (log == nullptr) {
+    done(make_error(ErrorCode::kNotFound, "partition does not exist or is not open")
+             .at(to_string(partition)));
+    return;
+  }
+  struct Found {
+    PartitionProducer known;
+    Result<VerificationToken> guard = VerificationToken{0};
+  };
+  const auto found = std::make_shared<Found>();
+  const auto start = [found, producer, first_sequence](LogCore& core, std::size_t) {
+    found->known = find_producer(core.producers().producers(), producer.identity.id);
+    found->guard = core.start_verification(producer.identity.id, producer.identity.epoch,
+                                           first_sequence, producer.transaction_version);
+  };
+  const Done reply = [found, done](const Status& status) {
+    done(status.ok() ? found->guard : status.error());
+  };
+  run_on_logs(txn, {log}, start, [this, &txn, producer, log, found, reply](Status status) {
+    const bool is_sole = context_.partitions.sole_log(log->name()) != nullptr;
+    if (status.ok() && is_sole && producer.identity == identity_of(txn.record))
+      status = check_collision(txn, *log, found->known);
+    if (!status.ok() || !found->guard.ok() || *found->guard == 0) return reply(status);
+    confirm_write(txn, producer, log, reply);
+  });
+}
+
+/// Version 1 producers add their partitions themselves. For version 2, the first write does.
+void ProducerRequests::confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
+                                     const std::shared_ptr<LogCore>& log, const Done& done) {
+  if (producer.transaction_version == 1) return done(verify(producer, {log->name()}));
+  const Status current = check_producer(txn.record, producer);
+  if (!current.ok()) return done(current);
+  if (has_added(txn, {log->name()}, AppendSync::kNow)) return done({});
+  const Then stored = begin_addition(txn, done);
+  writer_.store_before(
+      txn,
+      with_partitions(txn.record, {log->name()}, producer.transaction_version, context_.now_ms()),
+      log, stored);
+}
+
+/// Checks the last written record without waiting for a change in progress. That is safe because
+/// the log checks the verification guard when it appends.
+Status ProducerRequests::verify(const TransactionalProducer& producer,
+                                const std::vector<TopicPartition>& partitions) {
+  ONCELOG_TRY_ASSIGN(const TxnMetadata* const txn,
+                     table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping));
+  const TxnLogValue& record = txn->record;
+  ONCELOG_TRY(check_producer(record, producer));
+  if (is_prepared(record.state)) {
+    return make_error(ErrorCode::kConcurrentTransactions, "the transaction is still completing");
+  }
+  if (record.state == TransactionState::kOngoing && has_partitions(record, partitions)) return {};
+  return make_error(ErrorCode::kTransactionAbortable,
+                    "a partition was not added to the transaction");
+}
+
+}  // namespace oncelog

@@ -1,0 +1,73 @@
+// The requests that precede a producer's writes, for one partition of the transaction log:
+// InitProducerId, adding partitions, and verification.
+//
+// THREADS  the control shard's driver. Each `done` is called once, perhaps before the call returns.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "txn/coordinator/coordinator_context.h"
+#include "txn/coordinator/partition_rules.h"
+#include "txn/coordinator/state_writer.h"
+#include "txn/coordinator/transaction_ender.h"
+#include "txn/coordinator/transaction_table.h"
+
+namespace oncelog {
+
+struct InitRequest {
+  std::string transactional_id;
+  std::int32_t timeout_ms = 0;
+  std::optional<ProducerIdentity> expected = {};
+  ProducerEpoch replaces = kNoProducerEpoch;  ///< the epoch that the caller first expected, if any
+  bool defers_sync = false;  ///< the new producer may pass kDeferred to `add_partitions`
+};
+
+class ProducerRequests {
+ public:
+  using IdentityDone = ResultCallback<ProducerIdentity>;
+
+  ProducerRequests(const CoordinatorContext& context, TransactionTable& table, StateWriter& writer,
+                   TransactionEnder& ender)
+      : context_(context), table_(table), writer_(writer), ender_(ender) {}
+
+  void init(const InitRequest& request, const IdentityDone& done);
+  void add_partitions(const TransactionalProducer& producer,
+                      const std::vector<TopicPartition>& partitions, const Done& done,
+                      AppendSync sync);
+  void begin_write(const TransactionalProducer& producer, const TopicPartition& partition,
+                   Sequence first_sequence, const ResultCallback<VerificationToken>& done);
+  Status verify(const TransactionalProducer& producer,
+                const std::vector<TopicPartition>& partitions);
+  /// Runs `visit` on the shards of `logs`, and `then` on the control shard. Other requests for the
+  /// id wait, so `then` finds the record unchanged. It gets an error if the table stops.
+  /// REQUIRES: no change is in progress.
+  void run_on_logs(TxnMetadata& txn, const LogCores& logs,
+                   std::function<void(LogCore&, std::size_t)> visit, Then then);
+
+ private:
+  Status check_collision(const TxnMetadata& txn, const LogCore& log,
+                         const PartitionProducer& known) const;
+  void check_collisions(TxnMetadata& txn, const LogCores& logs, const Then& then);
+  void init_next_epoch(TxnMetadata& txn, const InitRequest& request, const IdentityDone& done);
+  void init_new_id(TxnMetadata& txn, const InitRequest& request, const IdentityDone& done);
+  void init_after_abort(TxnMetadata& txn, const InitRequest& request, const IdentityDone& done);
+  void store_identity(TxnMetadata& txn, const ProducerIdentity& next, const InitRequest& request,
+                      const IdentityDone& done);
+  /// Begins a change, and returns the function that reports its outcome and ends it.
+  Then begin_addition(TxnMetadata& txn, const Done& done);
+  void confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
+                     const std::shared_ptr<LogCore>& log, const Done& done);
+
+  const CoordinatorContext& context_;
+  TransactionTable& table_;
+  StateWriter& writer_;
+  TransactionEnder& ender_;
+};
+
+}  // namespace oncelog

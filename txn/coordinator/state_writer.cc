@@ -1,0 +1,91 @@
+// Appends to a partition of the transaction log.
+#include "txn/coordinator/state_writer.h"
+
+#include <optional>
+#include <string>
+
+#include "storage/base/assert.h"
+#include "storage/io/shortage.h"
+
+namespace oncelog {
+
+CoordinatorEpoch StateWriter::coordinator_epoch() const {
+  if (const std::optional<LeaderEpoch> led = log_->epoch()) return *led;
+  const std::optional<EpochEntry> latest = log().epochs().latest();
+  return latest ? latest->epoch : 0;
+}
+
+Buffer StateWriter::encode(std::string_view transactional_id, const TxnLogValue& value) const {
+  const std::string key = encode_txn_log_key(transactional_id);
+  const std::string bytes = encode_txn_log_value(value);
+  RecordBatchBuilder batch;
+  batch.add({.timestamp_ms = context_.now_ms(), .key = key, .value = bytes});
+  return std::move(batch).finish();
+}
+
+Then StateWriter::track(Then then) {
+  Then convert = [this, then = std::move(then)](const Status& appended) {
+    if (appended.ok()) return then(appended);
+    Error why = appended.error();
+    if (why.code == ErrorCode::kCoordinatorNotAvailable || why.code == ErrorCode::kDiskFull ||
+        why.code == ErrorCode::kBusy || is_shortage(why)) {
+      why.code = ErrorCode::kCoordinatorNotAvailable;
+    } else if (why.code != ErrorCode::kMessageTooLarge) {
+      why.code = ErrorCode::kNotCoordinator;
+      table_.fail(why);
+    }
+    then(why);
+  };
+  return context_.work.track(table_.keep_alive_for(std::move(convert)));
+}
+
+void StateWriter::append(Buffer bytes, Then then, AppendSync sync) {
+  log_->append(std::move(bytes), 0, sync, track(std::move(then)));
+}
+
+void StateWriter::append_decision(const std::shared_ptr<DecisionWrite>& write, Then then) {
+  if (write->logs.empty() && !write->unsynced)
+    return append(std::move(write->record), std::move(then));
+  ONCELOG_ASSERT(!log_->epoch());
+  write_decision(log_->core(), write, track(std::move(then)));
+}
+
+void StateWriter::store(TxnMetadata& txn, const TxnLogValue& value, const Then& then,
+                        AppendSync sync) {
+  ONCELOG_ASSERT(txn.change != nullptr);
+  const auto apply = [&txn, value, then, sync](const Status& stored) {
+    if (stored.ok()) {
+      txn.record = value;
+      txn.unsynced = sync == AppendSync::kDeferred;
+    }
+    then(stored);
+  };
+  append(encode(txn.transactional_id, value), apply, sync);
+}
+
+void StateWriter::store_before(TxnMetadata& txn, const TxnLogValue& value,
+                               const std::shared_ptr<LogCore>& next, const Then& then) {
+  if (log_->epoch()) return store(txn, value, then);  // a journal orders nothing on other replicas
+  ONCELOG_ASSERT(txn.change != nullptr);
+  const auto is_ordered = std::make_shared<bool>(false);
+  const Then done = track([&txn, value, is_ordered, then](const Status& stored) {
+    if (stored.ok()) {
+      txn.record = value;
+      txn.unsynced = *is_ordered;
+    }
+    then(stored);
+  });
+  const auto record = std::make_shared<Buffer>(encode(txn.transactional_id, value));
+  log().route().dispatch([state_log = log_->core(), next, record, is_ordered, done] {
+    if (!share_journal(*state_log, {next}))
+      return ShardAppend::start(*state_log, std::move(*record), done, AppendSync::kNow);
+    const auto on_durable = [is_ordered, done](const Status& stored) {
+      if (!*is_ordered) done(stored);
+    };
+    *is_ordered =
+        append_in_order(*state_log, std::move(*record), {next}, AppendSync::kDeferred, on_durable);
+    if (*is_ordered) done({});
+  });
+}
+
+}  // namespace oncelog

@@ -1,0 +1,70 @@
+// Looks up transactional ids, and serializes their changes.
+#include "txn/coordinator/transaction_table.h"
+
+#include "storage/base/assert.h"
+#include "txn/coordinator/transaction_rules.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::size_t kWaitersMax = 1000;  // per transactional id
+
+}  // namespace
+
+void TransactionTable::stop(const Error& why) {
+  running_ = why;
+  for (auto& [id, txn] : txns_) {
+    if (!txn.change) continue;
+    for (const Then& waiter : std::exchange(txn.change->waiters, {}))
+      waiter(why);
+  }
+  deadlines_->fail_all(why);
+}
+
+Result<TxnMetadata*> TransactionTable::find(const std::string& transactional_id,
+                                            ErrorCode when_unknown) {
+  ONCELOG_TRY(running_);
+  ONCELOG_TRY(failure_);
+  const auto found = txns_.find(transactional_id);
+  if (found != txns_.end()) return &found->second;
+  return make_error(when_unknown, "transactional id \"" + transactional_id + "\" is not known");
+}
+
+Result<TxnMetadata*> TransactionTable::find_or_add(const std::string& transactional_id) {
+  ONCELOG_TRY(running_);
+  ONCELOG_TRY(failure_);
+  TxnMetadata& txn = txns_[transactional_id];
+  txn.transactional_id = transactional_id;
+  return &txn;
+}
+
+void TransactionTable::begin_change(TxnMetadata& txn) {
+  ONCELOG_ASSERT(txn.change == nullptr);  // T3
+  txn.change = std::make_unique<Change>();
+}
+
+void TransactionTable::end_change(TxnMetadata& txn) {
+  const std::unique_ptr<Change> ended = std::move(txn.change);
+  ONCELOG_ASSERT(ended != nullptr && ended->blocked.ok());
+  ONCELOG_ASSERT(ended->writes_in_flight == 0 && !is_prepared(txn.record.state));
+  if (txn.record.producer_id == kNoProducerId) txns_.erase(txns_.find(txn.transactional_id));
+  for (const Then& waiter : ended->waiters)
+    waiter({});
+}
+
+void TransactionTable::wait(TxnMetadata& txn, Then waiter) {
+  ONCELOG_ASSERT(txn.change != nullptr);
+  if (!running_.ok()) return waiter(running_);
+  Change& change = *txn.change;
+  if (!change.blocked.ok()) unblock_(txn);  // the log may be available again
+  if (!change.blocked.ok()) return waiter(change.blocked);
+  if (change.waiters.size() >= kWaitersMax) {
+    waiter(make_error(ErrorCode::kConcurrentTransactions,
+                      "the last transaction of \"" + txn.transactional_id + "\" is not complete"));
+    return;
+  }
+  change.waiters.push_back(
+      deadlines_->bound(std::move(waiter), ErrorCode::kConcurrentTransactions));
+}
+
+}  // namespace oncelog
