@@ -147,8 +147,9 @@ void LeaderLog::advance() {
   const auto polled = [self = shared_from_this()](const Result<WaitOutcome>& outcome) {
     self->on_polled(outcome);
   };
-  log_->when({uncommitted_.front().end - 1, Isolation::kReadUncommitted, polled, poll_,
-              uncommitted_.front().deadline_ns});
+  log_->when_replicated({uncommitted_.front().end - 1, Isolation::kReadUncommitted, polled, poll_,
+                         uncommitted_.front().deadline_ns},
+                        epoch_.value_or(kNoLeaderEpoch));
 }
 
 void LeaderLog::on_polled(const Result<WaitOutcome>& outcome) {

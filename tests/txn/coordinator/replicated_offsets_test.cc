@@ -1,0 +1,146 @@
+// The offset store in a cluster: loading, the commit point, deletion and other group types.
+#include <map>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "tests/txn/coordinator/coordinator_support.h"
+#include "tests/txn/coordinator/sim_cluster.h"
+
+namespace oncelog::testing {
+namespace {
+
+class ReplicatedOffsets : public ::testing::Test {
+ protected:
+  ReplicatedOffsets() { EXPECT_TRUE(cluster_.await(start_commit(1)).ok()); }
+
+  Pending<Status> start_commit(Offset offset) {
+    Pending<Status> committed;
+    cluster_.offsets().commit("g", {{.partition = kOnBroker1, .offset = offset}}, {},
+                              committed.callback());
+    return committed;
+  }
+  Offset stored_offset() {
+    const std::vector<GroupOffset> stored = cluster_.offsets().offsets("g").value();
+    return stored.empty() ? kNoOffset : stored.front().offset;
+  }
+  Result<std::size_t> expire_on(std::size_t index) {
+    cluster_.broker(index).sim.io().clock().advance_ms(OffsetStoreOptions().retention_ms);
+    return cluster_.call<Result<std::size_t>>(
+        [&](auto done) { cluster_.broker(index).offsets->expire_by_topic({}, done); });
+  }
+  /// Appends a record whose key is a record type and a one-letter group id, as Kafka does.
+  void append_group_record(char type, char group, bool has_value = true) {
+    const std::string key{0, type, 0, 1, group};
+    RecordBatchBuilder batch;
+    RecordInput record{.timestamp_ms = kNow, .key = key};
+    if (has_value) record.value = "v";
+    batch.add(record);
+    must_append(cluster_.log(kOffsetsLog), std::move(batch).finish(), as_coordinator());
+    cluster_.run(16);
+  }
+
+  SimCluster cluster_;
+};
+
+TEST_F(ReplicatedOffsets, ACommitTakesEffectAtTheHighWatermark) {
+  cluster_.is_replicating = false;
+  EXPECT_EQ(code_of(cluster_.await(start_commit(2))), ErrorCode::kCoordinatorNotAvailable);
+  EXPECT_EQ(stored_offset(), 1);
+
+  cluster_.is_replicating = true;
+  EXPECT_TRUE(cluster_.await(start_commit(3)).ok());
+  EXPECT_EQ(stored_offset(), 3);
+}
+
+TEST_F(ReplicatedOffsets, ANewLeaderNeverReturnsAnOlderOffset) {
+  ASSERT_TRUE(cluster_.await(start_commit(2)).ok());
+  ASSERT_EQ(cluster_.broker(1).logs.at(kOffsetsLog)->offsets().high_watermark, 1);
+  cluster_.elect(1);
+  cluster_.broker(1).sim.store().poll();
+
+  EXPECT_EQ(code_of(cluster_.offsets().offsets("g").status()), ErrorCode::kCoordinatorLoading);
+  EXPECT_EQ(code_of(cluster_.offsets().groups().status()), ErrorCode::kCoordinatorLoading);
+  EXPECT_EQ(code_of(cluster_.broker(0).offsets->offsets("g").status()), ErrorCode::kNotCoordinator);
+  cluster_.run(32);
+  EXPECT_EQ(stored_offset(), 2);
+}
+
+TEST_F(ReplicatedOffsets, UnloadFailsAWaitingCommit) {
+  cluster_.is_replicating = false;
+  const Pending<Status> committed = start_commit(2);
+  cluster_.run(16);
+  cluster_.offsets().unload(0);
+  cluster_.run(8);
+
+  EXPECT_EQ(code_of(committed.get()), ErrorCode::kNotCoordinator);
+}
+
+TEST_F(ReplicatedOffsets, AppendsNothingUnderTheMinimumIsrOrAfterResigning) {
+  cluster_.offsets().set_under_min_isr(0, true);
+  EXPECT_EQ(code_of(cluster_.await(start_commit(2))), ErrorCode::kCoordinatorNotAvailable);
+  cluster_.offsets().set_under_min_isr(0, false);
+  ASSERT_TRUE(cluster_.log(kOffsetsLog).resign_leadership().ok());
+  EXPECT_EQ(code_of(cluster_.await(start_commit(2))), ErrorCode::kNotCoordinator);
+
+  EXPECT_EQ(cluster_.log(kOffsetsLog).offsets().log_end, 1);
+}
+
+TEST_F(ReplicatedOffsets, OnlyTheLeaderExpiresOffsets) {
+  EXPECT_EQ(*expire_on(1), 0U);
+  EXPECT_EQ(stored_offset(), 1);
+  EXPECT_EQ(*expire_on(0), 1U);
+  EXPECT_EQ(stored_offset(), kNoOffset);
+}
+
+TEST_F(ReplicatedOffsets, ExpirySparesAGroupWhoseCommitIsNotReplicatedYet) {
+  cluster_.broker(0).sim.io().clock().advance_ms(OffsetStoreOptions().retention_ms);
+  const Pending<Status> committed = start_commit(2);
+  const auto expire = [&](auto done) { cluster_.offsets().expire_by_topic({}, done); };
+
+  EXPECT_EQ(*cluster_.call<Result<std::size_t>>(expire), 0U);
+  EXPECT_TRUE(cluster_.await(committed).ok());
+  EXPECT_EQ(stored_offset(), 2);
+}
+
+TEST_F(ReplicatedOffsets, DeletesWithoutBlocking) {
+  const auto remove = [&](auto done) { cluster_.offsets().remove("g", {}, done); };
+  const auto remove_topic = [&](auto done) { cluster_.offsets().remove_topic("a", done); };
+
+  EXPECT_TRUE(cluster_.call<Status>(remove).ok());
+  EXPECT_EQ(code_of(cluster_.call<Status>(remove)), ErrorCode::kNotFound);
+  ASSERT_TRUE(cluster_.await(start_commit(2)).ok());
+  EXPECT_EQ(*cluster_.call<Result<std::size_t>>(remove_topic), 1U);
+  EXPECT_EQ(stored_offset(), kNoOffset);
+}
+
+TEST_F(ReplicatedOffsets, ANewLeaderFindsTheGroupsOfEveryType) {
+  const GroupMetadata classic{.group = "g", .protocol_type = "consumer", .generation = 3};
+  ASSERT_TRUE(
+      cluster_.call<Status>([&](auto done) { cluster_.offsets().store_group(classic, done); })
+          .ok());
+  append_group_record(3, 'c');
+  append_group_record(11, 's');
+  append_group_record(17, 't');
+  append_group_record(17, 'u');
+  append_group_record(17, 'u', false);
+  append_group_record(99, 'x');
+  cluster_.elect(1);
+  cluster_.run(32);
+
+  OffsetStore& offsets = cluster_.offsets();
+  EXPECT_EQ(*offsets.stored_groups(0), std::vector<GroupMetadata>{classic});
+  EXPECT_EQ(
+      *offsets.other_groups(0),
+      (std::map<std::string, GroupType>{
+          {"c", GroupType::kConsumer}, {"s", GroupType::kShare}, {"t", GroupType::kStreams}}));
+  EXPECT_EQ(*offsets.group_type("g"), GroupType::kClassic);
+  EXPECT_EQ(*offsets.group_type("s"), GroupType::kShare);
+  EXPECT_EQ(*offsets.group_type("u"), GroupType::kNone);
+  EXPECT_EQ(code_of(cluster_.broker(0).offsets->stored_groups(0).status()),
+            ErrorCode::kNotCoordinator);
+}
+
+}  // namespace
+}  // namespace oncelog::testing
