@@ -19,6 +19,7 @@ add_library(oncelog_c SHARED
   read_only.cc
   records.cc
   repair.cc
+  replication.cc
   state.cc
   store.cc
   store_logs.cc

@@ -67,6 +67,9 @@ Result<Enum> import_enum(std::string_view name, std::int32_t value, Enum last) {
 /// The size that a struct had when it was introduced. Specialise this when a struct gains a field.
 template <class Struct>
 inline constexpr std::size_t kFirstSize = sizeof(Struct);
+template <>
+inline constexpr std::size_t kFirstSize<oncelog_watermarks> = offsetof(oncelog_watermarks,
+                                                                       acknowledged_end);
 
 Status check_struct_size(std::string_view name, std::size_t size, std::size_t first_size);
 /// Rejects a struct from a newer header that sets a field after the first `known` bytes.

@@ -159,6 +159,7 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("journal.logs.min", options.journal_logs_min, 1);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
   settings.flag("must.exist", options.must_exist);
+  settings.flag("verify.identity", options.verify_identity);
   ONCELOG_TRY(settings.finish("a store"));
   ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
   return options;
@@ -274,7 +275,8 @@ Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
   settings.choice("isolation.level", options.isolation,
                   {{"read_committed", Isolation::kReadCommitted},
                    {"read_uncommitted", Isolation::kReadUncommitted},
-                   {"log_end", Isolation::kLogEnd}});
+                   {"log_end", Isolation::kLogEnd},
+                   {"acknowledged", Isolation::kAcknowledged}});
   settings.choice("auto.offset.reset", options.reset,
                   {{"earliest", OffsetReset::kEarliest}, {"latest", OffsetReset::kLatest}});
   settings.number("max.partition.fetch.bytes", options.bytes_max, 0, INT32_MAX);

@@ -1,4 +1,4 @@
-// C functions that append to, configure and replicate a log.
+// C functions that append to and configure a log.
 #include <memory>
 #include <utility>
 
@@ -85,6 +85,15 @@ oncelog_error* oncelog_log_flush(oncelog_log* log) {
   });
 }
 
+oncelog_error* oncelog_log_flush_async(oncelog_log* log, oncelog_status_callback done,
+                                       void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    return start_async(*log, done, context,
+                       [&](auto callback) { log->log->flush(std::move(callback)); });
+  });
+}
+
 oncelog_error* oncelog_log_watermarks(oncelog_log* log, oncelog_watermarks* watermarks) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);
@@ -96,7 +105,8 @@ oncelog_error* oncelog_log_watermarks(oncelog_log* log, oncelog_watermarks* wate
                    .last_stable = offsets.last_stable,
                    .high_watermark = offsets.high_watermark,
                    .durable_end = offsets.durable_end,
-                   .log_end = offsets.log_end},
+                   .log_end = offsets.log_end,
+                   .acknowledged_end = offsets.acknowledged_end},
                   watermarks);
     return {};
   });
@@ -150,10 +160,31 @@ oncelog_error* oncelog_log_configure(oncelog_log* log, const oncelog_config* con
   });
 }
 
+oncelog_error* oncelog_log_configure_async(oncelog_log* log, const oncelog_config* config,
+                                           oncelog_status_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(config);
+    ONCELOG_TRY_ASSIGN(const LogOptions options, log_options(config, log->log->options()));
+    return start_async(*log, done, context,
+                       [&](auto callback) { log->log->set_options(options, std::move(callback)); });
+  });
+}
+
 oncelog_error* oncelog_log_delete_records(oncelog_log* log, int64_t offset, int64_t* log_start) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);
     return export_value(log->log->delete_records(offset), log_start);
+  });
+}
+
+oncelog_error* oncelog_log_delete_records_async(oncelog_log* log, int64_t offset,
+                                                oncelog_value_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    return start_async(*log, done, context, [&](auto callback) {
+      log->log->delete_records(offset, std::move(callback));
+    });
   });
 }
 
@@ -167,68 +198,6 @@ oncelog_error* oncelog_log_close(oncelog_log* log) {
 
 void oncelog_log_free(oncelog_log* log) {
   free_handle(log);
-}
-
-oncelog_error* oncelog_log_assign_leader_epoch(oncelog_log* log, int32_t epoch) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(log);
-    return log->log->assign_leader_epoch(epoch);
-  });
-}
-
-oncelog_error* oncelog_log_leader_epoch(oncelog_log* log, int32_t* epoch) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(log);
-    ONCELOG_REQUIRE(epoch);
-    *epoch = log->log->leader_epoch();
-    return {};
-  });
-}
-
-oncelog_error* oncelog_log_end_offset_for_epoch(oncelog_log* log, int32_t epoch,
-                                                int32_t* found_epoch, int64_t* end_offset) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(log);
-    ONCELOG_REQUIRE(found_epoch);
-    ONCELOG_REQUIRE(end_offset);
-    ONCELOG_TRY_ASSIGN(const LeaderEpochEnd end, log->log->end_offset_for_epoch(epoch));
-    *found_epoch = end.epoch;
-    *end_offset = end.end_offset;
-    return {};
-  });
-}
-
-oncelog_error* oncelog_log_set_high_watermark(oncelog_log* log, int64_t offset, int64_t* result) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(log);
-    ONCELOG_TRY(check_range("offset", offset, 0));
-    return export_value(log->log->set_high_watermark(offset), result);
-  });
-}
-
-oncelog_error* oncelog_log_set_high_watermark_async(oncelog_log* log, int64_t offset,
-                                                    oncelog_value_callback done, void* context) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(log);
-    ONCELOG_TRY(check_range("offset", offset, 0));
-    return start_async(*log, done, context, [&](auto callback) {
-      log->log->set_high_watermark(offset, std::move(callback));
-    });
-  });
-}
-
-oncelog_error* oncelog_log_truncate(oncelog_log* log, int64_t offset) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(log);
-    return log->log->truncate(offset);
-  });
-}
-
-oncelog_error* oncelog_log_truncate_fully(oncelog_log* log, int64_t offset) {
-  return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(log);
-    return log->log->truncate_fully(offset);
-  });
 }
 
 }  // extern "C"

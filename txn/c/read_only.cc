@@ -87,7 +87,8 @@ oncelog_error* oncelog_read_only_log_watermarks(oncelog_read_only_log* log,
                    .last_stable = offsets.last_stable,
                    .high_watermark = offsets.high_watermark,
                    .durable_end = kNoOffset,
-                   .log_end = offsets.log_end},
+                   .log_end = offsets.log_end,
+                   .acknowledged_end = offsets.log_end},
                   watermarks);
     return {};
   });
@@ -109,7 +110,8 @@ oncelog_error* oncelog_read_only_log_read(oncelog_read_only_log* log, int64_t of
     ONCELOG_TRY(check_range("offset", offset, kNoOffset));
     RecordReadOptions options;
     if (offset != kNoOffset) options.from = offset;
-    ONCELOG_TRY_ASSIGN(options.isolation, import_enum("isolation", isolation, Isolation::kLogEnd));
+    ONCELOG_TRY_ASSIGN(options.isolation,
+                       import_enum("isolation", isolation, Isolation::kAcknowledged));
     std::vector<oncelog_header> headers;
     const auto on_record = [&](const RecordView& record) {
       const oncelog_record exported = export_record(record, headers);

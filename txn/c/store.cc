@@ -114,7 +114,8 @@ oncelog_error* oncelog_store_list_data_dirs(oncelog_store* store, oncelog_data_d
                                       .path = summary.path.c_str(),
                                       .state = static_cast<std::int64_t>(summary.state),
                                       .free_bytes = summary.free_bytes,
-                                      .reserve_bytes = summary.reserve_bytes};
+                                      .reserve_bytes = summary.reserve_bytes,
+                                      .id = summary.id.c_str()};
       visit(context, &data_dir);
     }
     return {};
@@ -200,10 +201,15 @@ oncelog_error* oncelog_store_metrics_with_flags(oncelog_store* store, uint32_t f
 }
 
 oncelog_error* oncelog_store_close(oncelog_store* store) {
+  return oncelog_store_close_with_epoch(store, -1);
+}
+
+oncelog_error* oncelog_store_close_with_epoch(oncelog_store* store, int64_t broker_epoch) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(store);
+    ONCELOG_TRY(check_range("broker_epoch", broker_epoch, -1));
     const oncelog_store held = *store;  // a callback may free the handle
-    return held.owner->store->close();
+    return held.owner->store->close(broker_epoch);
   });
 }
 

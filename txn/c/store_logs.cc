@@ -191,7 +191,8 @@ oncelog_error* oncelog_store_describe_logs(oncelog_store* store, oncelog_log_sum
                                         .name = export_name(log.name),
                                         .directory = log.directory.c_str(),
                                         .open = log.open ? 1 : 0,
-                                        .failed = log.failed ? 1 : 0};
+                                        .failed = log.failed ? 1 : 0,
+                                        .directory_id = log.directory_id.c_str()};
       visit(context, &summary);
     }
     return {};

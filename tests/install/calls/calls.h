@@ -50,5 +50,6 @@ void use_clients(void);
 void use_coordinator(void);
 void use_logs(void);
 void use_offline_calls(void);
+void use_replication(void);
 void use_stores(void);
 // NOLINTEND(modernize-*,readability-identifier-naming)

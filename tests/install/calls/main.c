@@ -137,6 +137,7 @@ int64_t wait_for_callback(oncelog_store* store) {
 }
 
 int main(void) {
+  use_replication();
   use_stores();
   use_logs();
   use_clients();

@@ -60,8 +60,8 @@ TEST(CAbi, StructsKeepTheirLayout) {
     using S = oncelog_watermarks;
     EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, log_start), offsetof(S, last_stable),
                        offsetof(S, high_watermark), offsetof(S, durable_end), offsetof(S, log_end),
-                       sizeof(S)}),
-              (Numbers{0, 8, 16, 24, 32, 40, 48}));
+                       offsetof(S, acknowledged_end), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 56}));
   }
   {
     using S = oncelog_fetch_request;
@@ -222,15 +222,25 @@ TEST(CAbi, StructsOfTheSecondVersionNodeKeepTheirLayout) {
   }
   {
     using S = oncelog_log_summary;
-    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, name), offsetof(S, directory),
-                       offsetof(S, open), offsetof(S, failed), sizeof(S)}),
-              (Numbers{0, 8, 24, 32, 36, 40}));
+    EXPECT_EQ(
+        (Numbers{offsetof(S, struct_size), offsetof(S, name), offsetof(S, directory),
+                 offsetof(S, open), offsetof(S, failed), offsetof(S, directory_id), sizeof(S)}),
+        (Numbers{0, 8, 24, 32, 36, 40, 48}));
   }
   {
     using S = oncelog_data_dir;
-    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, path), offsetof(S, state),
-                       offsetof(S, free_bytes), offsetof(S, reserve_bytes), sizeof(S)}),
-              (Numbers{0, 8, 16, 24, 32, 40}));
+    EXPECT_EQ(
+        (Numbers{offsetof(S, struct_size), offsetof(S, path), offsetof(S, state),
+                 offsetof(S, free_bytes), offsetof(S, reserve_bytes), offsetof(S, id), sizeof(S)}),
+        (Numbers{0, 8, 16, 24, 32, 40, 48}));
+  }
+  {
+    using S = oncelog_store_ids;
+    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, cluster_id), offsetof(S, node_id),
+                       offsetof(S, previous_broker_epoch), offsetof(S, directory_ids),
+                       offsetof(S, directory_count), offsetof(S, failed_directory_ids),
+                       offsetof(S, failed_directory_count), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 56, 64}));
   }
   {
     using S = oncelog_partition;
@@ -302,7 +312,8 @@ TEST(CAbi, ConstantsKeepTheirValues) {
   expect_consecutive(0,
                      {ONCELOG_ORIGIN_CLIENT, ONCELOG_ORIGIN_COORDINATOR, ONCELOG_ORIGIN_REPLICA});
   expect_consecutive(1, {ONCELOG_APPEND_DURABLE, ONCELOG_APPEND_CHECK_LEADER_EPOCH});
-  expect_consecutive(0, {ONCELOG_READ_UNCOMMITTED, ONCELOG_READ_COMMITTED, ONCELOG_READ_LOG_END});
+  expect_consecutive(0, {ONCELOG_READ_UNCOMMITTED, ONCELOG_READ_COMMITTED, ONCELOG_READ_LOG_END,
+                         ONCELOG_READ_ACKNOWLEDGED});
   expect_consecutive(1, {ONCELOG_FETCH_STRICT_SIZE, ONCELOG_FETCH_SKIP_CRC});
   expect_consecutive(1, {ONCELOG_ABORT, ONCELOG_COMMIT});
   expect_consecutive(0, {ONCELOG_SEVERITY_NOTE, ONCELOG_SEVERITY_ERROR});

@@ -43,7 +43,9 @@ void break_argument(oncelog_error* (*function)(Parameter...), const Make& make) 
   }
   if constexpr (SizedStruct<Argument>) {
     std::remove_cvref_t<decltype(*Argument())> value{};
-    for (const std::size_t size : {std::size_t{0}, sizeof(value) - 8, SIZE_MAX - 7}) {
+    constexpr bool kHasGrown = std::is_same_v<Argument, oncelog_watermarks*>;
+    const std::size_t too_small = sizeof(value) - (kHasGrown ? 16 : 8);
+    for (const std::size_t size : {std::size_t{0}, too_small, SIZE_MAX - 7}) {
       value.struct_size = size;
       expect_rejected(&value, "struct_size");
     }
@@ -162,6 +164,21 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(log_set_high_watermark_async, log_, 0, Completions::on_value, nullptr);
   ONCELOG_BREAK_EACH(log_truncate, log_, 0);
   ONCELOG_BREAK_EACH(log_truncate_fully, log_, 0);
+  ONCELOG_BREAK_EACH(log_truncate_async, log_, 0, Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_truncate_fully_async, log_, 0, Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_flush_async, log_, Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_configure_async, log_, config(), Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_delete_records_async, log_, 0, Completions::on_value, nullptr);
+  ONCELOG_BREAK_EACH(log_assign_leader_epoch_async, log_, 0, Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_resign_leadership, log_);
+  ONCELOG_BREAK_EACH(log_resign_leadership_async, log_, Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_leader_epoch_start, log_, &int64);
+  ONCELOG_BREAK_EACH(log_wait_replicated_async, log_, 0, 0, 0, Completions::on_value, nullptr,
+                     nullptr);
+  ONCELOG_BREAK_EACH(
+      store_identity, store_, +[](void*, const oncelog_store_ids*) {}, nullptr);
+  ONCELOG_BREAK_EACH(store_directory_id, store_, "t", 0, &out.buffer);
+  ONCELOG_BREAK_EACH(store_close_with_epoch, store_, 0);
   ONCELOG_BREAK_EACH(coordinator_open, store_, nullptr, &out.coordinator);
   ONCELOG_BREAK_EACH(coordinator_init_producer, coordinator_, nullptr, 0, nullptr, &identity);
   ONCELOG_BREAK_EACH(coordinator_init_producer_async, coordinator_, nullptr, 0, nullptr,
@@ -448,7 +465,7 @@ TEST_F(CApi, LogFunctionsRejectValuesOutOfRange) {
   ONCELOG_EXPECT_INVALID(oncelog_store_poll(store_, -2));
   ONCELOG_EXPECT_INVALID(oncelog_page_batch(page_, 0, &batch));
   ONCELOG_EXPECT_INVALID(oncelog_page_aborted(page_, SIZE_MAX, &value, &value));
-  ONCELOG_EXPECT_INVALID(oncelog_log_wait_async(log_, 0, 3, Completions::on_status, nullptr));
+  ONCELOG_EXPECT_INVALID(oncelog_log_wait_async(log_, 0, 4, Completions::on_status, nullptr));
   ONCELOG_EXPECT_INVALID(oncelog_log_offset_for_timestamp(log_, -9, 0, &value, nullptr));
   ONCELOG_EXPECT_INVALID(oncelog_log_assign_leader_epoch(log_, -1));
   ONCELOG_EXPECT_INVALID(oncelog_log_set_high_watermark(log_, -1, nullptr));
