@@ -39,7 +39,7 @@ oncelog::Result<ReplicaPage> read_for_replica(const Log& leader, Offset offset,
   ReplicaPage page;
   page.leader_epoch = leader.leader_epoch();
   page.log_start = offsets.log_start;
-  page.log_end = offsets.log_end;
+  page.log_end = offsets.acknowledged_end;
   page.high_watermark = offsets.high_watermark;
   if (last_epoch != oncelog::kNoLeaderEpoch && offset >= offsets.log_start) {
     ONCELOG_TRY_ASSIGN(const oncelog::LeaderEpochEnd end, leader.end_offset_for_epoch(last_epoch));
@@ -53,7 +53,7 @@ oncelog::Result<ReplicaPage> read_for_replica(const Log& leader, Offset offset,
   oncelog::FetchBuffer buffer;
   ONCELOG_TRY_ASSIGN(
       const oncelog::FetchPage fetched,
-      leader.fetch({.offset = offset, .isolation = oncelog::Isolation::kLogEnd}, buffer));
+      leader.fetch({.offset = offset, .isolation = oncelog::Isolation::kAcknowledged}, buffer));
   for (const oncelog::RecordBatchView& batch : fetched.batches())
     page.batches.insert(page.batches.end(), batch.bytes().begin(), batch.bytes().end());
   return page;
@@ -131,6 +131,7 @@ oncelog::Status run(Log& one, Log& two) {
   ONCELOG_TRY(print("two", two));
 
   std::printf("one comes back\n");
+  ONCELOG_TRY(one.resign_leadership());
   ONCELOG_TRY(catch_up(one, two));
   ONCELOG_TRY(print("one", one));
 

@@ -50,6 +50,12 @@ oncelog_add_tests(oncelog_txn_tests unit
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)
 
+# The calls of a broker that replicates.
+oncelog_add_tests(oncelog_log_replication_tests unit
+  log/log_replication_test.cc
+  store/store_identity_test.cc)
+target_link_libraries(oncelog_log_replication_tests PRIVATE oncelog_test_support oncelog_sim)
+
 # The public API that works on files without a Store.
 oncelog_add_tests(oncelog_offline_tests unit
   offline/inspect_test.cc
