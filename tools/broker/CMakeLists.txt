@@ -23,19 +23,23 @@ add_library(oncelog_broker STATIC
   configs.cc
   connection.cc
   data_directories.cc
+  delete_records.cc
   event_log.cc
   fetch.cc
+  follower_fetch.cc
   frame_reader.cc
   groups/apis.cc
   groups/group.cc
   groups/group_join.cc
   groups/groups.cc
   groups/offset_apis.cc
+  leadership.cc
   metadata.cc
   net/event_loop.cc
   net/output.cc
   no_coordinator.cc
   offsets.cc
+  partition_reader.cc
   produce.cc
   producers.cc
   protocol/wire.cc

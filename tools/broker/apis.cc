@@ -67,8 +67,8 @@ constexpr Api::Serve kCoordinate = kServe<&Coordinated<kHandler>::handle>;
 constexpr std::array kApis{
     //  key  name                     versions, and the first flexible one
     Api{ 0, "Produce",                 0, 12,  9, kServe<&produce>},
-    Api{ 1, "Fetch",                   4, 17, 12, kServe<&fetch>},
-    Api{ 2, "ListOffsets",             1, 10,  6, kServe<&list_offsets>},
+    Api{ 1, "Fetch",                   4, 18, 12, kServe<&fetch>},
+    Api{ 2, "ListOffsets",             1, 11,  6, kServe<&list_offsets>},
     Api{ 3, "Metadata",                0, 13,  9, kServe<&metadata>},
     Api{ 8, "OffsetCommit",            0,  9,  8, kCoordinate<&offset_commit>},
     Api{ 9, "OffsetFetch",             0,  9,  6, kCoordinate<&offset_fetch_batch>},

@@ -46,6 +46,7 @@ class Arrivals : public std::enable_shared_from_this<Arrivals> {
 
 /// Up to where readers may see.
 inline Offset visible_end(const LogOffsets& offsets, Isolation isolation) {
+  if (isolation == Isolation::kAcknowledged) return offsets.acknowledged_end;
   return isolation == Isolation::kReadCommitted ? offsets.last_stable : offsets.high_watermark;
 }
 

@@ -35,6 +35,8 @@ void fetch(Broker&, const RequestContext&, FetchPartitionsRequest, Reply<FetchPa
 void list_offsets(Broker&, const RequestContext&, ListOffsetsRequest, Reply<ListOffsetsResponse>);
 void offset_for_leader_epoch(Broker&, const RequestContext&, OffsetForLeaderEpochRequest,
                              Reply<OffsetForLeaderEpochResponse>);
+
+// delete_records.cc
 void delete_records(Broker&, const RequestContext&, DeleteRecordsRequest,
                     Reply<DeleteRecordsResponse>);
 

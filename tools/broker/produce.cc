@@ -3,6 +3,8 @@
 // The connection's next request starts as soon as every batch is queued, so that pipelined requests
 // share a commit. A transactional batch is first verified by the coordinator.
 //
+// In a cluster, acks=all then waits until each high watermark has passed its batch.
+//
 // THREADS  Each stage (verification, append) collects its results on the store's thread, one per
 // slot, and wakes the loop once, however many partitions the request has.
 #include <algorithm>
@@ -19,7 +21,9 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/handlers.h"
+#include "tools/broker/leadership.h"
 #include "tools/broker/record_errors.h"
+#include "tools/broker/replication/replica.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -36,7 +40,7 @@ constexpr std::int16_t kProduceTransactionsV2From = 12;
 constexpr std::size_t kRecordErrorsMax = 10'000;
 
 /// Maps coordinator errors to ones that make a client of this version retry, abort or give up.
-KafkaError produce_error(const Error& error, std::int16_t version) {
+KafkaError produce_error(const Partition& partition, const Error& error, std::int16_t version) {
   constexpr std::array kRetriable{ErrorCode::kCoordinatorLoading,
                                   ErrorCode::kCoordinatorNotAvailable, ErrorCode::kNotCoordinator};
   if (error.code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
@@ -45,7 +49,17 @@ KafkaError produce_error(const Error& error, std::int16_t version) {
   if (error.code == ErrorCode::kConcurrentTransactions && version < kProduceTransactionsV2From)
     return KafkaError::kNotEnoughReplicas;
   return std::ranges::count(kRetriable, error.code) > 0 ? KafkaError::kNotEnoughReplicas
-                                                        : error_of(error);
+                                                        : log_error(partition, error);
+}
+
+/// The message for an error that depends only on the partition's state.
+const char* explain_refusal(KafkaError error) {
+  if (error == KafkaError::kKafkaStorageError) return "the partition is offline";
+  if (error == KafkaError::kRequestTimedOut)
+    return "the batch was not replicated within the request's timeout";
+  if (error == KafkaError::kNotEnoughReplicas || error == KafkaError::kNotEnoughReplicasAfterAppend)
+    return "the ISR is smaller than min.insync.replicas";
+  return "this broker is not the leader of the partition";
 }
 
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
@@ -69,6 +83,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     std::optional<BatchHeader> header = {};
     VerificationToken guard = 0;
     std::optional<Error> error = {};
+    std::optional<LeaderEpoch> leader_epoch = {};  // when it was admitted, in a cluster
+    Offset end = kNoOffset;                        // once it is appended
+    Replica::Ticket ticket = 0;                    // while it waits for the followers
   };
   /// Counts the operations of a stage. Until the last completes, `next` keeps the call alive.
   struct Stage {
@@ -84,21 +101,27 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   void admit(const std::string& topic, const Topic* known, std::span<std::byte> bytes,
              Outcome& outcome);
+  KafkaError check_partition(const Partition& partition) const;
   void verify_all();
   void append_all();
   Result<Buffer> batch_of(std::span<std::byte> bytes) const;
   void reject(const std::string& topic, Outcome& outcome, KafkaError error,
               const std::string& reason);
   void report_failure(const Slot& slot, const Error& error);
+  void on_appended();
+  void await_followers();
+  void on_replicated(Slot& slot, KafkaError error);
   void respond();
 
   Broker& broker_;
-  const RequestContext context_;
+  RequestContext context_;
   const ProduceRequest request_;
   const Reply<std::optional<ProduceResponse>> reply_;
   ProduceResponse response_;
   std::vector<Slot> slots_;
   std::size_t record_errors_left_ = kRecordErrorsMax;
+  std::size_t unreplicated_ = 0;
+  Loop::Timer deadline_ = 0;  // its task owns this while slots wait for the followers
 };
 
 void ProduceCall::run() {
@@ -133,8 +156,9 @@ void ProduceCall::admit(const std::string& topic, const Topic* known, std::span<
                   text("acks is {}, must be -1, 0 or 1", request_.acks));
   if (is_internal(topic))
     return refuse(KafkaError::kInvalidTopic, "clients cannot write to an internal topic");
-  if (!slot.partition->log)
-    return refuse(KafkaError::kKafkaStorageError, "the partition is offline");
+  if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone)
+    return refuse(error, explain_refusal(error));
+  slot.leader_epoch = append_epoch(*slot.partition);
   if (const Result<RecordBatchView> batch = RecordBatchView::parse(bytes); batch.ok())
     slot.header = batch->header();
   if (slot.header && slot.header->codec_bits() == static_cast<int>(Codec::kZstd) &&
@@ -143,6 +167,12 @@ void ProduceCall::admit(const std::string& topic, const Topic* known, std::span<
                   text("zstd needs Produce version 7, not {}", context_.version));
   }
   slots_.push_back(std::move(slot));
+}
+
+KafkaError ProduceCall::check_partition(const Partition& partition) const {
+  const KafkaError error = check_leader(&partition);
+  if (error != KafkaError::kNone || request_.acks != -1 || !partition.replica) return error;
+  return partition.replica->has_min_isr() ? KafkaError::kNone : KafkaError::kNotEnoughReplicas;
 }
 
 void ProduceCall::verify_all() {
@@ -174,11 +204,16 @@ void ProduceCall::verify_all() {
 
 void ProduceCall::append_all() {
   const auto stage =
-      std::make_shared<Stage>(broker_.loop(), [self = shared_from_this()] { self->respond(); });
+      std::make_shared<Stage>(broker_.loop(), [self = shared_from_this()] { self->on_appended(); });
   AppendOptions options;
   if (request_.acks == -1) options.durability = Durability::kDurable;
   for (Slot& slot : slots_) {
     if (slot.error) continue;
+    // The leadership or the ISR can change while the coordinator verifies the batch.
+    if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone) {
+      reject(slot.partition->name.topic, *slot.outcome, error, explain_refusal(error));
+      continue;
+    }
     Result<Buffer> batch = batch_of(slot.bytes);
     if (!batch.ok()) {
       slot.error = batch.error();
@@ -186,6 +221,7 @@ void ProduceCall::append_all() {
     }
     const auto appended = [stage, &slot](const Result<AppendResult>& result) {
       if (result.ok()) {
+        slot.end = result->last_offset + 1;
         slot.outcome->base_offset = result->first_offset;
         slot.outcome->log_append_time = result->log_append_time;
         slot.outcome->log_start = result->log_start;
@@ -195,6 +231,7 @@ void ProduceCall::append_all() {
       stage->complete_one();
     };
     options.guard = slot.guard;
+    options.leader_epoch = slot.leader_epoch;
     ++stage->pending;
     slot.partition->log->append(std::move(batch).value(), options, appended);
   }
@@ -215,6 +252,15 @@ void ProduceCall::reject(const std::string& topic, Outcome& outcome, KafkaError 
                          const std::string& reason) {
   outcome.error = error;
   outcome.message = reason;
+  if (error == KafkaError::kNotLeaderOrFollower) {  // routine after each election
+    const std::shared_ptr<Partition> partition = broker_.topics().find(topic, outcome.partition);
+    if (!partition) return;
+    const LeaderHint hint =
+        hint_leader(broker_, context_.listener, *partition, error, response_.leaders);
+    outcome.leader = hint.leader;
+    outcome.leader_epoch = hint.epoch;
+    return;
+  }
   broker_.rejections().report(broker_.loop().now_ms(), context_, {topic, outcome.partition}, error,
                               reason);
 }
@@ -222,8 +268,8 @@ void ProduceCall::reject(const std::string& topic, Outcome& outcome, KafkaError 
 void ProduceCall::report_failure(const Slot& slot, const Error& error) {
   Outcome& outcome = *slot.outcome;
   const Log& log = *slot.partition->log;
-  reject(slot.partition->name.topic, outcome, produce_error(error, context_.version),
-         error.message);
+  reject(slot.partition->name.topic, outcome,
+         produce_error(*slot.partition, error, context_.version), error.message);
   const bool blames_records =
       error.code == ErrorCode::kInvalidRecord || error.code == ErrorCode::kInvalidTimestamp;
   if (blames_records || error.code == ErrorCode::kOutOfOrderSequence ||
@@ -236,10 +282,50 @@ void ProduceCall::report_failure(const Slot& slot, const Error& error) {
   record_errors_left_ -= outcome.record_errors.size();
 }
 
-void ProduceCall::respond() {
+void ProduceCall::on_appended() {
   for (const Slot& slot : slots_) {
     if (slot.error) report_failure(slot, *slot.error);
   }
+  // The fetches that this request now waits for draw on the same budget of request memory.
+  context_.memory = nullptr;
+  if (request_.acks == -1) await_followers();
+  if (unreplicated_ == 0) return respond();
+  deadline_ = broker_.loop().after(request_.timeout_ms, [self = shared_from_this()] {
+    for (Slot& slot : self->slots_) {
+      if (slot.ticket == 0) continue;
+      slot.partition->replica->cancel(slot.ticket);
+      self->on_replicated(slot, KafkaError::kRequestTimedOut);
+    }
+  });
+}
+
+/// A duplicate waits too: its original may not have been replicated yet.
+void ProduceCall::await_followers() {
+  for (Slot& slot : slots_) {
+    if (!slot.leader_epoch || slot.end == kNoOffset) continue;
+    Replica& replica = *slot.partition->replica;
+    const std::optional<KafkaError> outcome = replica.commit_outcome(slot.end, *slot.leader_epoch);
+    if (!outcome) {
+      ++unreplicated_;
+      slot.ticket = replica.await_committed(
+          slot.end, [this, &slot](KafkaError error) { on_replicated(slot, error); });
+    } else if (*outcome != KafkaError::kNone) {
+      reject(slot.partition->name.topic, *slot.outcome, *outcome, explain_refusal(*outcome));
+    }
+  }
+}
+
+void ProduceCall::on_replicated(Slot& slot, KafkaError error) {
+  slot.ticket = 0;
+  if (error != KafkaError::kNone)
+    reject(slot.partition->name.topic, *slot.outcome, error, explain_refusal(error));
+  if (--unreplicated_ > 0) return;
+  const std::shared_ptr<ProduceCall> self = shared_from_this();  // the timer may be the last owner
+  broker_.loop().cancel(deadline_);
+  respond();
+}
+
+void ProduceCall::respond() {
   if (request_.acks != 0) return reply_(std::move(response_));
   // Without a response, closing the connection is the only way to make the client refresh metadata.
   for (const ByTopic<Outcome>& topic : response_.topics) {

@@ -12,6 +12,7 @@
 
 #include "tools/broker/net/loop.h"
 #include "tools/broker/protocol/wire.h"
+#include "tools/broker/replication/offset_waiters.h"
 #include "tools/broker/replication/replica_status.h"
 #include "tools/broker/replication/rules/partition_state.h"
 
@@ -79,26 +80,24 @@ class Replica : public std::enable_shared_from_this<Replica> {
   /// Null unless `is_leader`. Valid until the loop's next task.
   LeaderRole* leader() const { return leader_.get(); }
   void watch(std::weak_ptr<ReplicaWatcher> watcher);
+  /// Also call this after changing the log start.
+  void notify_watchers();
 
   // For ReplicaManager.
   void apply(PartitionState state);
+  void tick();
   /// Fails the waiting requests. Every later request gets NOT_LEADER_OR_FOLLOWER.
   void stop();
   bool is_stopped() const { return is_stopped_; }
 
  private:
-  struct Waiter {
-    Ticket ticket = 0;
-    Offset offset = 0;
-    Done done;
-  };
   bool is_elected() const;
   void end_role();
+  void abandon_waiters();
+  void on_log_idle();
   void start_role();
   void on_epoch_assigned(LeaderEpoch epoch, const Status& status);
   void on_leader_changed();
-  void notify_watchers();
-  static void complete(std::vector<Waiter>& waiters, Offset reached, KafkaError outcome);
 
   const std::shared_ptr<ReplicationContext> context_;
   const std::shared_ptr<Log> log_;
@@ -111,8 +110,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool is_stopped_ = false;
   int failures_ = 0;  // of epoch changes in a row
   Ticket last_ticket_ = 0;
-  std::vector<Waiter> commit_waiters_;
-  std::vector<Waiter> deletion_waiters_;
+  OffsetWaiters commit_waiters_;
+  OffsetWaiters deletion_waiters_;
   std::vector<std::weak_ptr<ReplicaWatcher>> watchers_;
 };
 

@@ -12,6 +12,7 @@
 #include "oncelog/types.h"
 
 #include "tools/broker/net/loop.h"
+#include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/replication/replica.h"
 #include "tools/broker/replication/replication_options.h"
 #include "tools/metadata/cluster_metadata.h"
@@ -20,6 +21,8 @@ namespace oncelog::tools::broker {
 
 class ControllerChannel;
 class FetchSessions;
+class Fetchers;
+class IsrUpdater;
 class Network;
 
 struct ReplicaManagerOptions {
@@ -69,7 +72,7 @@ class ReplicaManager {
                                  const ClusterPartition& partition, std::int32_t min_isr);
   /// Call before a log is deleted or closed, and when it goes offline. Ignores an unknown name.
   void remove(const TopicPartition& name);
-  /// Removes all replicas, and ends all requests to other nodes. Do not call `apply` afterwards.
+  /// Removes all replicas, and ends all requests to other nodes. Later replicas start stopped.
   void stop();
 
   const std::map<TopicPartition, std::shared_ptr<Replica>>& replicas() const { return replicas_; }
@@ -83,8 +86,10 @@ class ReplicaManager {
 
   const std::shared_ptr<ReplicationContext> context_;
   const std::unique_ptr<FetchSessions> sessions_;
+  std::unique_ptr<Fetchers> fetchers_;
+  std::shared_ptr<IsrUpdater> isr_updater_;
   std::map<TopicPartition, std::shared_ptr<Replica>> replicas_;
-  Loop::Timer tick_ = 0;
+  ScopedTimer tick_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -16,6 +16,9 @@
 namespace oncelog::tools::broker {
 
 inline constexpr std::int16_t kFetchByTopicIdFrom = 13;
+/// The replica id of a tool that reads any replica as a consumer would.
+inline constexpr std::int32_t kDebuggingReplica = -2;
+inline constexpr Offset kUnreportedWatermark = std::numeric_limits<Offset>::max();
 
 template <class Partition>
 void describe_fetch_topics(Wire& wire, std::vector<ByTopic<Partition>>& topics) {
@@ -35,6 +38,7 @@ struct FetchPartitionsRequest {
     Offset follower_log_start = kNoOffset;
     std::int32_t bytes_max = 0;
     LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  ///< of the batch before `offset`
+    Offset high_watermark = kUnreportedWatermark;     ///< a follower's own, from version 18
   };
   std::int32_t replica = -1;  ///< -1: a consumer
   std::int32_t wait_ms_max = 0;
@@ -46,6 +50,7 @@ struct FetchPartitionsRequest {
   std::vector<ByTopic<Partition>> topics;
   std::vector<ByTopic<std::int32_t>> forgotten;
   std::string rack;
+  std::int64_t replica_epoch = -1;  ///< a follower's broker epoch, from version 15
 };
 inline void describe(Wire& wire, FetchPartitionsRequest::Partition& it) {
   wire.int32(it.partition);
@@ -54,7 +59,8 @@ inline void describe(Wire& wire, FetchPartitionsRequest::Partition& it) {
   if (wire.version() >= 12) wire.int32(it.last_fetched_epoch);
   if (wire.version() >= 5) wire.int64(it.follower_log_start);
   wire.int32(it.bytes_max);
-  wire.tags();
+  wire.tags({{1, wire.version() >= 18 && it.high_watermark != kUnreportedWatermark,
+              [&](Wire& field) { field.int64(it.high_watermark); }}});
 }
 inline void describe(Wire& wire, FetchPartitionsRequest& it) {
   if (wire.version() <= 14) wire.int32(it.replica);
@@ -69,7 +75,13 @@ inline void describe(Wire& wire, FetchPartitionsRequest& it) {
   describe_fetch_topics(wire, it.topics);
   if (wire.version() >= 7) describe_fetch_topics(wire, it.forgotten);
   if (wire.version() >= 11) wire.string(it.rack);
-  wire.tags();
+  if (wire.version() <= 14) return wire.tags();
+  const auto replica_state = [&](Wire& fields) {
+    fields.int32(it.replica);
+    fields.int64(it.replica_epoch);
+    fields.tags();
+  };
+  wire.tags({{1, it.replica != -1, replica_state}});
 }
 
 struct FetchPartitionsResponse {

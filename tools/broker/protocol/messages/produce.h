@@ -9,6 +9,7 @@
 #include "oncelog/types.h"
 
 #include "tools/broker/protocol/messages/by_topic.h"
+#include "tools/broker/protocol/messages/metadata.h"
 #include "tools/broker/protocol/wire.h"
 
 namespace oncelog::tools::broker {
@@ -49,8 +50,12 @@ struct ProduceResponse {
     Offset log_start = kNoOffset;
     std::vector<RecordError> record_errors = {};
     std::optional<std::string> message = {};
+    /// The current leader, if this broker is not it (KIP-951).
+    std::int32_t leader = -1;
+    LeaderEpoch leader_epoch = kNoLeaderEpoch;
   };
   std::vector<ByTopic<Partition>> topics;
+  std::vector<BrokerNode> leaders = {};  ///< the endpoints of the leaders that partitions name
 };
 inline void describe(Wire& wire, ProduceResponse::RecordError& it) {
   wire.int32(it.index);
@@ -67,12 +72,18 @@ inline void describe(Wire& wire, ProduceResponse::Partition& it) {
     wire.array(it.record_errors);
     wire.nullable_string(it.message);
   }
-  wire.tags();
+  const auto leader = [&](Wire& fields) {
+    fields.int32(it.leader);
+    fields.int32(it.leader_epoch);
+    fields.tags();
+  };
+  wire.tags({{0, wire.version() >= 10 && it.leader >= 0, leader}});
 }
 inline void describe(Wire& wire, ProduceResponse& it) {
   wire.array(it.topics);
   if (wire.version() >= 1) describe_throttle(wire);
-  wire.tags();
+  wire.tags(
+      {{0, wire.version() >= 10 && !it.leaders.empty(), [&](Wire& w) { w.array(it.leaders); }}});
 }
 
 }  // namespace oncelog::tools::broker

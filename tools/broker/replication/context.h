@@ -1,0 +1,60 @@
+// What the replicas of a broker share.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "oncelog/io.h"
+
+#include "tools/broker/net/loop.h"
+#include "tools/broker/replication/replica_manager.h"
+#include "tools/broker/replication/rules/partition_state.h"
+
+namespace oncelog::tools::broker {
+
+class Fetchers;
+class IsrUpdater;
+
+/// Requests can keep a replica, and so this, after the manager is gone. A stopped replica uses only
+/// the loop.
+struct ReplicationContext {
+  std::int64_t now_ms() const { return clock.monotonic_ns() / 1'000'000; }
+  /// The pause after `failures` in a row. Most failures last only until metadata has spread.
+  std::int64_t backoff_ms(int failures) const {
+    const int halvings = std::clamp(kFailuresToLongestBackoff - failures, 0, 6);
+    return std::max(options.replication.fetch_backoff_ms >> halvings, 1);
+  }
+  static constexpr int kFailuresToLongestBackoff = 7;
+
+  Loop& loop;
+  Clock& clock;
+  const ReplicaManagerOptions options;
+  BrokerStates brokers = {};
+  ReplicationCounters counters = {};
+  LeadershipListener leadership_changed = nullptr;
+  Fetchers* fetchers = nullptr;
+  IsrUpdater* isr_updater = nullptr;
+};
+
+/// A callback for the log, which runs `then(owner, result)` on the loop if `owner` still exists.
+template <class Answer, class Owner, class Then>
+std::function<void(Answer)> to_owner(Loop& loop, std::weak_ptr<Owner> owner, Then then) {
+  return [&loop, owner = std::move(owner), then = std::move(then)](Answer answer) {
+    loop.post([owner, then, answer = std::move(answer)] {
+      if (const std::shared_ptr<Owner> alive = owner.lock()) std::invoke(then, *alive, answer);
+    });
+  };
+}
+
+/// A task that runs `then(owner)` if `owner` still exists.
+template <class Owner, class Then>
+Loop::Task for_owner(std::weak_ptr<Owner> owner, Then then) {
+  return [owner = std::move(owner), then = std::move(then)] {
+    if (const std::shared_ptr<Owner> alive = owner.lock()) std::invoke(then, *alive);
+  };
+}
+
+}  // namespace oncelog::tools::broker

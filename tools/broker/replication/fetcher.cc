@@ -1,0 +1,252 @@
+// A partition that is truncating, pausing or slow to append leaves the session, so that it cannot
+// hold up the others.
+#include "tools/broker/replication/fetcher.h"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <tuple>
+
+#include "tools/broker/event_log.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+/// Version 15 adds the follower's broker epoch.
+constexpr ApiRange kReplicaFetchApi{1, 15, 17, 12};
+constexpr ApiRange kReplicaListOffsetsApi{2, 6, 10, 6};
+/// While a partition is left out, it will soon want to join: the long poll is this much shorter.
+constexpr std::int32_t kShortPollDivisor = 8;
+
+template <class Partition>
+void add_by_id(std::vector<ByTopic<Partition>>& topics, const TopicId& id, Partition partition) {
+  if (topics.empty() || topics.back().id != id) topics.emplace_back().id = id;
+  topics.back().partitions.push_back(std::move(partition));
+}
+
+}  // namespace
+
+Fetcher::Fetcher(ReplicationContext& context, Network& network, std::int32_t leader)
+    : context_(context), network_(network), leader_(leader), timer_(context.loop) {}
+
+void Fetcher::set_endpoint(std::optional<Endpoint> endpoint) {
+  if (endpoint == endpoint_) return;
+  endpoint_ = std::move(endpoint);
+  peer_ = nullptr;
+  is_requesting_ = false;
+  reset_session();
+  schedule(0);
+}
+
+void Fetcher::add(std::shared_ptr<FollowerRole> role) {
+  const Key key{role->topic_id(), role->name().partition};
+  entries_[key].role = std::move(role);
+}
+
+void Fetcher::remove(const FollowerRole& role) {
+  const auto found = entries_.find({role.topic_id(), role.name().partition});
+  if (found == entries_.end()) return;
+  found->second.role = nullptr;
+  mark_changed(found->first, found->second);
+}
+
+void Fetcher::on_changed(const FollowerRole& role) {
+  const auto found = entries_.find({role.topic_id(), role.name().partition});
+  if (found != entries_.end()) mark_changed(found->first, found->second);
+}
+
+void Fetcher::mark_changed(const Key& key, Entry& entry) {
+  if (!std::exchange(entry.is_changed, true)) changed_.push_back(key);
+  if (std::exchange(entry.is_appending, false) && --appending_ == 0) timer_.cancel();
+  schedule(0);
+}
+
+void Fetcher::schedule(std::int64_t delay_ms) {
+  if (!is_requesting_ && !timer_.is_pending()) timer_.start(delay_ms, [this] { start_round(); });
+}
+
+void Fetcher::reset_session() {
+  session_epoch_ = 0;
+  range_queries_.clear();
+  for (auto& [key, entry] : entries_) {
+    entry.sent.reset();
+    if (!std::exchange(entry.is_changed, true)) changed_.push_back(key);
+  }
+  sent_count_ = 0;
+}
+
+void Fetcher::start_round() {
+  if (appending_ > 0) {  // these took too long
+    appending_ = 0;
+    for (auto& [key, entry] : entries_)
+      entry.is_appending = false;
+  }
+  if (!range_queries_.empty()) return query_ranges(kEarliestTimestamp);
+  const ReplicationOptions& options = context_.options.replication;
+  FetchPartitionsRequest request;
+  list_changes(request);
+  if (entries_.empty()) peer_ = nullptr;
+  if (sent_count_ == 0) {
+    session_epoch_ = 0;
+    return;
+  }
+  if (!endpoint_) return fail(text("it has no listener {}", context_.options.listener));
+  if (!peer_) peer_ = std::make_unique<Peer>(context_.loop, network_, *endpoint_);
+  request.replica = context_.options.node_id;
+  request.replica_epoch = context_.options.broker_epoch;
+  request.wait_ms_max = options.fetch_wait_max_ms;
+  if (sent_count_ < entries_.size())
+    request.wait_ms_max = std::max(options.fetch_wait_max_ms / kShortPollDivisor, 1);
+  request.bytes_min = options.fetch_bytes_min;
+  request.bytes_max = options.fetch_response_bytes_max;
+  request.session = session_;
+  request.session_epoch = session_epoch_;
+  is_requesting_ = true;
+  peer_->call<FetchPartitionsResponse>(
+      kReplicaFetchApi, std::move(request),
+      std::int64_t{options.socket_timeout_ms} + options.fetch_wait_max_ms,
+      [this](const Result<Received<FetchPartitionsResponse>>& received) { on_fetched(received); });
+}
+
+/// Lists the differences between the roles and the leader's session.
+void Fetcher::list_changes(FetchPartitionsRequest& request) {
+  std::ranges::sort(changed_);
+  for (const Key& key : changed_) {
+    const auto found = entries_.find(key);
+    Entry& entry = found->second;
+    entry.is_changed = false;
+    const std::optional<FetchPosition> now = entry.role ? entry.role->position() : std::nullopt;
+    if (now && now != entry.sent) {
+      add_by_id(request.topics, key.first,
+                {key.second, now->leader_epoch, now->offset, now->log_start, now->bytes_max,
+                 now->last_epoch});
+    }
+    if (now && !entry.sent) ++sent_count_;
+    if (!now && entry.sent) {
+      add_by_id(request.forgotten, key.first, key.second);
+      --sent_count_;
+    }
+    entry.sent = now;
+    if (!entry.role) entries_.erase(found);
+  }
+  changed_.clear();
+}
+
+void Fetcher::on_fetched(const Result<Received<FetchPartitionsResponse>>& received) {
+  if (!received.ok()) return fail(to_string(received.error()));
+  const FetchPartitionsResponse& response = received->body;
+  if (response.error != KafkaError::kNone)
+    return fail(text("Fetch returns error {}", static_cast<int>(response.error)));
+  failures_ = 0;
+  for (const ByTopic<FetchPartitionsResponse::Partition>& topic : response.topics) {
+    for (const FetchPartitionsResponse::Partition& partition : topic.partitions)
+      deliver({topic.id, partition.partition}, partition, received->frame);
+  }
+  session_ = response.session;
+  if (session_ == 0) {  // the leader keeps none
+    std::vector<RangeQuery> queries = std::move(range_queries_);
+    reset_session();
+    range_queries_ = std::move(queries);
+  } else {
+    const bool wraps = session_epoch_ == std::numeric_limits<std::int32_t>::max();
+    session_epoch_ = wraps ? 1 : session_epoch_ + 1;
+  }
+  is_requesting_ = false;
+  schedule(appending_ > 0 ? context_.options.replication.fetch_wait_max_ms + 1 : 0);
+}
+
+void Fetcher::deliver(const Key& key, const FetchPartitionsResponse::Partition& response,
+                      const ResponseFrame& frame) {
+  const auto found = entries_.find(key);
+  if (found == entries_.end()) return;
+  Entry& entry = found->second;
+  if (!entry.role || !entry.sent) return;
+  if (!entry.role->is_at(*entry.sent)) {
+    if (!entry.is_appending) mark_changed(key, entry);
+  } else if (response.error == KafkaError::kOffsetOutOfRange) {
+    range_queries_.push_back({key, entry.role->name().topic, *entry.sent});
+  } else if (entry.role->on_response(response, frame)) {
+    entry.is_appending = true;
+    ++appending_;
+  }
+}
+
+/// A Java leader does not say in its response on which side the offset is out of range.
+void Fetcher::query_ranges(TimestampMs which) {
+  ListOffsetsRequest request;
+  request.replica = context_.options.node_id;
+  std::ranges::sort(range_queries_, {},
+                    [](const RangeQuery& it) { return std::tie(it.topic, it.key.second); });
+  for (const RangeQuery& query : range_queries_) {
+    if (request.topics.empty() || request.topics.back().topic != query.topic)
+      request.topics.emplace_back().topic = query.topic;
+    request.topics.back().partitions.push_back({query.key.second, query.sent.leader_epoch, which});
+  }
+  is_requesting_ = true;
+  peer_->call<ListOffsetsResponse>(
+      kReplicaListOffsetsApi, std::move(request), context_.options.replication.socket_timeout_ms,
+      [this, which](const Result<Received<ListOffsetsResponse>>& received) {
+        on_ranges(which, received);
+      });
+}
+
+void Fetcher::on_ranges(TimestampMs which, const Result<Received<ListOffsetsResponse>>& received) {
+  if (!received.ok()) return fail(to_string(received.error()));
+  std::map<TopicPartition, Offset> offsets;
+  for (const ByTopic<ListOffsetsResponse::Partition>& topic : received->body.topics) {
+    for (const ListOffsetsResponse::Partition& it : topic.partitions) {
+      if (it.error == KafkaError::kNone) offsets[{topic.topic, it.partition}] = it.offset;
+    }
+  }
+  for (RangeQuery& query : range_queries_) {
+    const auto found = offsets.find({query.topic, query.key.second});
+    if (found != offsets.end())
+      (which == kEarliestTimestamp ? query.leader.start : query.leader.end) = found->second;
+  }
+  if (which == kEarliestTimestamp) return query_ranges(kLatestTimestamp);
+  for (const RangeQuery& query : std::exchange(range_queries_, {})) {
+    const auto found = entries_.find(query.key);
+    const std::shared_ptr<FollowerRole> role =
+        found == entries_.end() ? nullptr : found->second.role;
+    if (!role || !role->is_at(query.sent)) continue;
+    if (query.leader.start >= 0 && query.leader.end >= query.leader.start) {
+      role->on_leader_range(query.leader);
+    } else {
+      role->back_off("offset out of range, and the leader does not list its offsets");
+    }
+  }
+  is_requesting_ = false;
+  schedule(0);
+}
+
+void Fetcher::fail(const std::string& reason) {
+  constexpr int kLongest = ReplicationContext::kFailuresToLongestBackoff;
+  failures_ = std::min(failures_ + 1, kLongest + 1);
+  if (failures_ == kLongest) {
+    log_event(Level::kWarn, "leader_unreachable", text("broker-{}", leader_),
+              text("cannot fetch from broker {}: {}", leader_, reason));
+  }
+  reset_session();
+  is_requesting_ = false;
+  schedule(context_.backoff_ms(failures_));
+}
+
+Fetcher& Fetchers::of(std::int32_t leader) {
+  const auto [found, is_new] = fetchers_.try_emplace(leader, context_, network_, leader);
+  if (is_new) found->second.set_endpoint(endpoint_of(leader));
+  return found->second;
+}
+
+void Fetchers::set_endpoints(std::map<std::int32_t, Endpoint> endpoints) {
+  endpoints_ = std::move(endpoints);
+  for (auto& [leader, fetcher] : fetchers_)
+    fetcher.set_endpoint(endpoint_of(leader));
+}
+
+std::optional<Endpoint> Fetchers::endpoint_of(std::int32_t leader) const {
+  const auto found = endpoints_.find(leader);
+  return found == endpoints_.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,101 @@
+// Fetches all partitions that this broker follows from one leader, over one connection.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/broker/control/peer.h"
+#include "tools/broker/net/network.h"
+#include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/protocol/messages/fetch.h"
+#include "tools/broker/protocol/messages/offsets.h"
+#include "tools/broker/replication/context.h"
+#include "tools/broker/replication/follower_role.h"
+
+namespace oncelog::tools::broker {
+
+/// A round is one Fetch and the appends of its response, which share a journal flush. With a fetch
+/// session, a round visits only the partitions that have changed.
+///
+/// THREADS  the loop's. LIFETIME  borrows its arguments.
+class Fetcher {
+ public:
+  Fetcher(ReplicationContext& context, Network& network, std::int32_t leader);
+
+  /// Nothing: the leader has no inter-broker listener in the metadata.
+  void set_endpoint(std::optional<Endpoint> endpoint);
+  void add(std::shared_ptr<FollowerRole> role);
+  void remove(const FollowerRole& role);
+  /// Call when the role's position has changed, appeared or disappeared.
+  void on_changed(const FollowerRole& role);
+
+ private:
+  using Key = std::pair<TopicId, std::int32_t>;
+  struct Entry {
+    std::shared_ptr<FollowerRole>
+        role;                           // null: removed, but the leader's session may still have it
+    std::optional<FetchPosition> sent;  // as the leader's session has it
+    bool is_changed = false;            // listed in `changed_`
+    bool is_appending = false;          // counted in `appending_`
+  };
+  /// A partition whose fetch offset is out of range.
+  struct RangeQuery {
+    Key key;
+    std::string topic;
+    FetchPosition sent;
+    LogRange leader = {kNoOffset, kNoOffset};
+  };
+
+  void mark_changed(const Key& key, Entry& entry);
+  void schedule(std::int64_t delay_ms);
+  void start_round();
+  void list_changes(FetchPartitionsRequest& request);
+  void on_fetched(const Result<Received<FetchPartitionsResponse>>& received);
+  void deliver(const Key& key, const FetchPartitionsResponse::Partition& response,
+               const ResponseFrame& frame);
+  void query_ranges(TimestampMs which);
+  void on_ranges(TimestampMs which, const Result<Received<ListOffsetsResponse>>& received);
+  void reset_session();
+  void fail(const std::string& reason);
+
+  ReplicationContext& context_;
+  Network& network_;
+  const std::int32_t leader_;
+  std::optional<Endpoint> endpoint_;
+  std::unique_ptr<Peer> peer_;  // null while there is nothing to fetch
+  ScopedTimer timer_;           // starts the next round
+  std::map<Key, Entry> entries_;
+  std::vector<Key> changed_;
+  std::vector<RangeQuery> range_queries_;
+  std::size_t sent_count_ = 0;  // entries with `sent`
+  std::size_t appending_ = 0;
+  std::int32_t session_ = 0;
+  std::int32_t session_epoch_ = 0;  // 0: the next request is a full one
+  bool is_requesting_ = false;
+  int failures_ = 0;
+};
+
+/// The fetchers by leader. One that has no partitions holds no connection.
+class Fetchers {
+ public:
+  Fetchers(ReplicationContext& context, Network& network) : context_(context), network_(network) {}
+
+  /// The result is valid as long as this.
+  Fetcher& of(std::int32_t leader);
+  void set_endpoints(std::map<std::int32_t, Endpoint> endpoints);
+
+ private:
+  std::optional<Endpoint> endpoint_of(std::int32_t leader) const;
+
+  ReplicationContext& context_;
+  Network& network_;
+  std::map<std::int32_t, Endpoint> endpoints_;
+  std::map<std::int32_t, Fetcher> fetchers_;
+};
+
+}  // namespace oncelog::tools::broker

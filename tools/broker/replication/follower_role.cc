@@ -1,0 +1,218 @@
+// After any failure the role pauses and resigns again. That call waits for a reload of the log, so
+// the next position describes the log as it then is.
+#include "tools/broker/replication/follower_role.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "tools/broker/event_log.h"
+#include "tools/broker/replication/context.h"
+#include "tools/broker/replication/fetcher.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+
+FollowerRole::FollowerRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
+                           TopicId topic_id, LeaderEpoch epoch)
+    : context_(std::move(context)),
+      log_(std::move(log)),
+      topic_id_(topic_id),
+      epoch_(epoch),
+      segment_bytes_(log_->options().segment_bytes) {}
+
+void FollowerRole::start(std::int32_t leader) {
+  if (leader >= 0) {
+    fetcher_ = &context_->fetchers->of(leader);
+    fetcher_->add(shared_from_this());
+  }
+  settle();
+}
+
+void FollowerRole::reconfigure() {
+  segment_bytes_ = log_->options().segment_bytes;
+}
+
+bool FollowerRole::retire(std::function<void()> idle) {
+  is_retired_ = true;
+  if (fetcher_ != nullptr) std::exchange(fetcher_, nullptr)->remove(*this);
+  if (phase_ != Phase::kBusy) return false;
+  idle_ = std::move(idle);
+  return true;
+}
+
+Offset FollowerRole::lag() const {
+  return std::max<Offset>(leader_.high_watermark - log_->offsets().acknowledged_end, 0);
+}
+
+std::optional<FetchPosition> FollowerRole::position() const {
+  if (phase_ != Phase::kReady) return std::nullopt;
+  const LogOffsets offsets = log_->offsets();
+  const std::int64_t bytes_max =
+      std::min<std::int64_t>(context_->options.replication.fetch_bytes_max, segment_bytes_);
+  return FetchPosition{epoch_, offsets.acknowledged_end, log_->leader_epoch(), offsets.log_start,
+                       static_cast<std::int32_t>(bytes_max)};
+}
+
+bool FollowerRole::is_at(const FetchPosition& sent) const {
+  return phase_ == Phase::kReady && sent.leader_epoch == epoch_ &&
+         sent.offset == log_->offsets().acknowledged_end && sent.last_epoch == log_->leader_epoch();
+}
+
+void FollowerRole::become(Phase phase) {
+  phase_ = phase;
+  if (fetcher_ != nullptr) fetcher_->on_changed(*this);
+}
+
+void FollowerRole::settle() {
+  become(Phase::kBusy);
+  log_->resign_leadership(to_owner<Status>(context_->loop, weak_from_this(),
+                                           [](FollowerRole& role, const Status& status) {
+                                             if (role.end_operation(status))
+                                               role.become(Phase::kReady);
+                                           }));
+}
+
+/// Returns whether the role continues with its next step.
+bool FollowerRole::end_operation(const Status& status) {
+  if (is_retired_) {
+    phase_ = Phase::kPausing;
+    if (idle_) std::exchange(idle_, nullptr)();
+    return false;
+  }
+  if (!status.ok()) back_off(to_string(status.error()));
+  return status.ok();
+}
+
+void FollowerRole::back_off(const std::string& reason) {
+  constexpr int kLongest = ReplicationContext::kFailuresToLongestBackoff;
+  failures_ = std::min(failures_ + 1, kLongest + 1);
+  if (failures_ == kLongest) log_event(Level::kWarn, "replica_stalled", to_string(name()), reason);
+  become(Phase::kPausing);
+  context_->loop.after(context_->backoff_ms(failures_),
+                       for_owner(weak_from_this(), [](FollowerRole& role) {
+                         if (!role.is_retired_) role.settle();
+                       }));
+}
+
+bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& response,
+                               const ResponseFrame& frame) {
+  if (response.error != KafkaError::kNone) {
+    back_off(
+        text("the leader of epoch {} returns error {}", epoch_, static_cast<int>(response.error)));
+    return false;
+  }
+  const LogOffsets offsets = log_->offsets();
+  if (response.diverging_end != kNoOffset) {
+    const Result<LeaderEpochEnd> own = log_->end_offset_for_epoch(response.diverging_epoch);
+    if (!own.ok()) {
+      back_off(to_string(own.error()));
+      return false;
+    }
+    repair(repair_divergence(response.diverging_end, *own, offsets.acknowledged_end),
+           text("epoch {} ends at offset {} on the leader", response.diverging_epoch,
+                response.diverging_end),
+           nullptr);
+    return false;
+  }
+  const Result<AppendPlan> plan =
+      plan_append(response.records.bytes, {offsets.log_start, offsets.acknowledged_end},
+                  response.log_start, segment_bytes_);
+  if (!plan.ok()) {
+    back_off(text("invalid batch from the leader at offset {}: {}", offsets.acknowledged_end,
+                  to_string(plan.error())));
+    return false;
+  }
+  leader_ = {response.log_start, response.high_watermark};
+  if (plan->batches.empty()) {
+    failures_ = 0;
+    adopt_leader_offsets();
+    return false;
+  }
+  if (plan->first.kind == LogRepair::Kind::kNone) {
+    append(plan->batches, frame);
+    return true;
+  }
+  repair(plan->first, "the leader's next batch begins there",
+         [batches = plan->batches, frame](FollowerRole& role) { role.append(batches, frame); });
+  return false;
+}
+
+void FollowerRole::on_leader_range(LogRange leader) {
+  const std::string cause = text("the leader has offsets {} to {}", leader.start, leader.end);
+  const LogRepair needed = repair_range(log_->offsets().acknowledged_end, leader);
+  if (needed.kind == LogRepair::Kind::kNone) return back_off("offset out of range, but " + cause);
+  repair(needed, cause, nullptr);
+}
+
+/// Continues with `next`, or with fetching.
+void FollowerRole::repair(LogRepair repair, const std::string& cause, Step next) {
+  const Offset end = log_->offsets().acknowledged_end;
+  const bool restarts = repair.kind == LogRepair::Kind::kRestart;
+  if (restarts || repair.offset < end) {
+    ++context_->counters.truncations;
+    const bool loses_committed = !restarts && repair.offset < log_->offsets().high_watermark;
+    log_event(
+        loses_committed ? Level::kWarn : Level::kInfo, "replica_truncated", to_string(name()),
+        text("{} the log from end offset {} to {}{}: {}", restarts ? "restarting" : "truncating",
+             end, repair.offset, loses_committed ? ", below its high watermark" : "", cause));
+  }
+  requested_watermark_ = kNoOffset;
+  const auto repaired = [before = position(), next = std::move(next)](FollowerRole& role,
+                                                                      const Status& status) {
+    if (!role.end_operation(status)) return;
+    if (next) return next(role);
+    role.become(Phase::kReady);
+    if (role.position() == before) role.back_off("a truncation for the leader changed nothing");
+  };
+  become(Phase::kBusy);
+  auto done = to_owner<Status>(context_->loop, weak_from_this(), repaired);
+  if (restarts) return log_->truncate_fully(repair.offset, std::move(done));
+  log_->truncate(repair.offset, std::move(done));
+}
+
+void FollowerRole::append(std::span<std::byte> batches, const ResponseFrame& frame) {
+  become(Phase::kBusy);
+  AppendOptions options;
+  options.origin = AppendOrigin::kReplica;
+  options.durability = Durability::kDurable;
+  options.leader_epoch = epoch_;
+  const auto appended = [bytes = std::ssize(batches)](FollowerRole& role,
+                                                      const Result<AppendResult>& result) {
+    if (!role.end_operation(result.status())) return;
+    if (result->last_offset == kNoOffset)
+      return role.back_off("the leader sent a batch of a later epoch");
+    role.context_->counters.replicated_bytes += bytes;
+    role.failures_ = 0;
+    role.adopt_leader_offsets();
+    role.become(Phase::kReady);
+  };
+  log_->append(Buffer(batches, [frame] {}), options,
+               to_owner<Result<AppendResult>>(context_->loop, weak_from_this(), appended));
+}
+
+void FollowerRole::adopt_leader_offsets() {
+  const LogOffsets offsets = log_->offsets();
+  const AdoptedOffsets own{offsets.log_start,
+                           std::max(offsets.high_watermark, requested_watermark_)};
+  const AdoptedOffsets adopted = adopt_offsets(own, leader_, offsets.acknowledged_end);
+  if (adopted.high_watermark > own.high_watermark) {
+    requested_watermark_ = adopted.high_watermark;
+    log_->set_high_watermark(adopted.high_watermark, nullptr);
+  }
+  // This waits for a checkpoint, so fetching continues meanwhile.
+  if (adopted.log_start > own.log_start && !std::exchange(is_deleting_, true)) {
+    log_->delete_records(adopted.log_start,
+                         to_owner<Result<Offset>>(context_->loop, weak_from_this(),
+                                                  &FollowerRole::on_records_deleted));
+  }
+}
+
+void FollowerRole::on_records_deleted(const Result<Offset>& start) {
+  is_deleting_ = false;
+  if (is_retired_ || phase_ != Phase::kReady) return;
+  if (!start.ok()) return back_off(to_string(start.error()));
+  adopt_leader_offsets();
+  become(Phase::kReady);  // the next fetch reports the new start
+}
+
+}  // namespace oncelog::tools::broker

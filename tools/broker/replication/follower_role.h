@@ -1,0 +1,92 @@
+// Runs a follower's rules for one leader epoch: applies the leader's responses to the log.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "oncelog/log.h"
+
+#include "tools/broker/net/network.h"
+#include "tools/broker/protocol/messages/fetch.h"
+#include "tools/broker/replication/rules/follower_rules.h"
+#include "tools/broker/replication/rules/partition_state.h"
+
+namespace oncelog::tools::broker {
+
+class Fetcher;
+struct ReplicationContext;
+
+/// The fields of a partition in a follower's fetch.
+struct FetchPosition {
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;
+  Offset offset = kNoOffset;  ///< the durable end: the leader takes it as an acknowledgement
+  LeaderEpoch last_epoch = kNoLeaderEpoch;
+  Offset log_start = kNoOffset;
+  std::int32_t bytes_max = 0;
+  friend bool operator==(const FetchPosition&, const FetchPosition&) = default;
+};
+
+/// It has at most one append, truncation or resignation in flight, and no position meanwhile.
+///
+/// THREADS  the loop's.
+class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
+ public:
+  FollowerRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
+               TopicId topic_id, LeaderEpoch epoch);
+
+  /// Makes the log resign, and then fetches from `leader`, unless that is -1.
+  void start(std::int32_t leader);
+  /// Call after the log's options have changed.
+  void reconfigure();
+  /// Ends the role. Returns false if the log is idle, and otherwise calls `idle` when it is.
+  bool retire(std::function<void()> idle);
+
+  const TopicId& topic_id() const { return topic_id_; }
+  const TopicPartition& name() const { return log_->name(); }
+  /// Offsets that the log lacks below the leader's last known high watermark.
+  Offset lag() const;
+  /// Nothing while the partition must be left out of fetches.
+  std::optional<FetchPosition> position() const;
+  /// Whether a response to `sent` still applies to the log.
+  bool is_at(const FetchPosition& sent) const;
+
+  // Each of these REQUIRES `is_at` for the position that was sent.
+
+  /// Returns whether an append has started. `frame` owns the records.
+  bool on_response(const FetchPartitionsResponse::Partition& response, const ResponseFrame& frame);
+  /// After OFFSET_OUT_OF_RANGE.
+  void on_leader_range(LogRange leader);
+  /// Pauses the partition. The reason is logged if the failures continue.
+  void back_off(const std::string& reason);
+
+ private:
+  enum class Phase : std::uint8_t { kReady, kBusy, kPausing };
+  using Step = std::function<void(FollowerRole&)>;
+
+  void settle();
+  void repair(LogRepair repair, const std::string& cause, Step next);
+  void append(std::span<std::byte> batches, const ResponseFrame& frame);
+  bool end_operation(const Status& status);
+  void become(Phase phase);
+  void adopt_leader_offsets();
+  void on_records_deleted(const Result<Offset>& start);
+
+  const std::shared_ptr<ReplicationContext> context_;
+  const std::shared_ptr<Log> log_;
+  const TopicId topic_id_;
+  const LeaderEpoch epoch_;
+  Fetcher* fetcher_ = nullptr;  // null without a leader, and once retired
+  Phase phase_ = Phase::kBusy;
+  bool is_retired_ = false;
+  bool is_deleting_ = false;
+  std::function<void()> idle_;
+  std::int64_t segment_bytes_ = 0;
+  AdoptedOffsets leader_;  // as of its last good response
+  Offset requested_watermark_ = kNoOffset;
+  int failures_ = 0;
+};
+
+}  // namespace oncelog::tools::broker

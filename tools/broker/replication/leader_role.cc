@@ -1,0 +1,155 @@
+// Producers, markers and coordinators all append to the log directly, so the role learns of new
+// records from one long poll.
+#include "tools/broker/replication/leader_role.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/ranges.h>
+
+#include "tools/broker/event_log.h"
+#include "tools/broker/replication/context.h"
+#include "tools/broker/replication/isr_updater.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+LeaderState initial_rules(const ReplicationContext& context, const Log& log, PartitionState state) {
+  const ReplicaManagerOptions& options = context.options;
+  const LogOffsets offsets = log.offsets();
+  return {{options.node_id, options.broker_epoch, options.replication.lag_time_max_ms,
+           options.replication.fetch_backoff_ms},
+          context.brokers,
+          std::move(state),
+          {log.leader_epoch_start(), offsets.acknowledged_end, offsets.high_watermark},
+          context.now_ms()};
+}
+
+}  // namespace
+
+LeaderRole::LeaderRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
+                       TopicId topic_id, PartitionState state, std::function<void()> changed)
+    : context_(std::move(context)),
+      log_(std::move(log)),
+      topic_id_(topic_id),
+      changed_(std::move(changed)),
+      rules_(initial_rules(*context_, *log_, std::move(state))),
+      segment_bytes_(log_->options().segment_bytes),
+      committed_end_(rules_.high_watermark()),
+      requested_end_(committed_end_) {}
+
+LeaderRole::~LeaderRole() {
+  log_->cancel_wait(poll_);
+}
+
+void LeaderRole::apply(const PartitionState& state) {
+  segment_bytes_ = log_->options().segment_bytes;
+  const std::vector<std::int32_t> before = rules_.partition().isr;
+  const bool has_proposed = rules_.proposal().has_value();
+  rules_.on_metadata(state);
+  if (has_proposed) report_isr_change(before);  // the metadata can overtake the response
+  decide(context_->now_ms());
+  notify_later();
+}
+
+void LeaderRole::tick() {
+  if (poll_ == 0) watch_log();
+  decide(context_->now_ms());
+  // Retention moves the log start without a notification.
+  const Offset log_start = log_->offsets().log_start;
+  if (std::exchange(log_start_, log_start) != log_start) notify_later();
+}
+
+void LeaderRole::watch_log() {
+  poll_ = log_->when(
+      rules_.log_end(), Isolation::kAcknowledged, -1,
+      to_owner<Result<WaitOutcome>>(context_->loop, weak_from_this(), &LeaderRole::on_log_grew));
+}
+
+void LeaderRole::on_log_grew(const Result<WaitOutcome>& outcome) {
+  poll_ = 0;
+  if (!outcome.ok()) return;
+  const std::int64_t now_ms = context_->now_ms();
+  rules_.on_log_end(log_->offsets().acknowledged_end, now_ms);
+  watch_log();
+  decide(now_ms);
+  changed_();
+}
+
+void LeaderRole::record_fetch(const FollowerPosition& position) {
+  const std::int64_t now_ms = context_->now_ms();
+  const LogOffsets offsets = log_->offsets();
+  const Offset low_watermark = rules_.low_watermark(offsets.log_start);
+  rules_.on_log_end(offsets.acknowledged_end, now_ms);  // the poll may not have returned yet
+  rules_.on_fetch(position, now_ms);
+  decide(now_ms);
+  if (rules_.low_watermark(offsets.log_start) != low_watermark) notify_later();
+}
+
+IsrOutcome LeaderRole::on_isr_response(std::int32_t partition_epoch, const IsrResponse& response) {
+  const std::int64_t now_ms = context_->now_ms();
+  const std::vector<std::int32_t> before = rules_.partition().isr;
+  const IsrOutcome outcome = rules_.on_isr_response(partition_epoch, response, now_ms);
+  report_isr_change(before);
+  if (response.error != KafkaError::kNone) ++context_->counters.failed_isr_updates;
+  decide(now_ms);
+  notify_later();
+  return outcome;
+}
+
+void LeaderRole::report_isr_change(const std::vector<std::int32_t>& before) {
+  const std::vector<std::int32_t>& isr = rules_.partition().isr;
+  if (isr.size() == before.size()) return;
+  const bool has_shrunk = isr.size() < before.size();
+  ++(has_shrunk ? context_->counters.isr_shrinks : context_->counters.isr_expansions);
+  log_event(has_shrunk ? Level::kWarn : Level::kInfo, has_shrunk ? "isr_shrunk" : "isr_expanded",
+            to_string(name()), fmt::format("from {} to {}", before, isr));
+}
+
+void LeaderRole::decide(std::int64_t now_ms) {
+  rules_.advance_high_watermark(now_ms);
+  if (rules_.high_watermark() > requested_end_) {
+    requested_end_ = rules_.high_watermark();
+    log_->set_high_watermark(
+        requested_end_,
+        to_owner<Result<Offset>>(context_->loop, weak_from_this(), &LeaderRole::on_watermark_set));
+  }
+  if (rules_.propose(now_ms)) context_->isr_updater->submit(weak_from_this());
+}
+
+void LeaderRole::on_watermark_set(const Result<Offset>& watermark) {
+  if (!watermark.ok()) {
+    requested_end_ = committed_end_;
+    return;
+  }
+  committed_end_ = std::max(committed_end_, *watermark);
+  changed_();
+}
+
+void LeaderRole::notify_later() {
+  if (std::exchange(is_notifying_, true)) return;
+  context_->loop.post(for_owner(weak_from_this(), [](LeaderRole& role) {
+    role.is_notifying_ = false;
+    role.changed_();
+  }));
+}
+
+std::vector<FollowerStatus> LeaderRole::followers() const {
+  const std::int64_t now_ms = context_->now_ms();
+  std::vector<FollowerStatus> statuses;
+  for (const LeaderState::Follower& follower : rules_.followers()) {
+    const FollowerPosition& position = follower.position;
+    FollowerStatus& status = statuses.emplace_back();
+    status.node = position.node;
+    status.is_in_sync = rules_.is_in_isr(position.node);
+    status.log_end = position.log_end;
+    if (position.log_end != kNoOffset) status.lag = rules_.log_end() - position.log_end;
+    if (follower.caught_up_ms) status.lag_ms = now_ms - *follower.caught_up_ms;
+    if (status.lag == 0) status.lag_ms = 0;
+  }
+  return statuses;
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,95 @@
+// Translates metadata for the replicas, and gives them a periodic tick.
+#include "tools/broker/replication/replica_manager.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "tools/broker/replication/context.h"
+#include "tools/broker/replication/fetch_session.h"
+#include "tools/broker/replication/fetcher.h"
+#include "tools/broker/replication/isr_updater.h"
+
+namespace oncelog::tools::broker {
+
+ReplicaManager::ReplicaManager(Loop& loop, Clock& clock, Network& network,
+                               ControllerChannel& controller, ReplicaManagerOptions options)
+    : context_(std::make_shared<ReplicationContext>(
+          ReplicationContext{loop, clock, std::move(options)})),
+      sessions_(std::make_unique<FetchSessions>(*context_)),
+      fetchers_(std::make_unique<Fetchers>(*context_, network)),
+      isr_updater_(std::make_shared<IsrUpdater>(*context_, controller)),
+      tick_(loop) {
+  context_->fetchers = fetchers_.get();
+  context_->isr_updater = isr_updater_.get();
+  tick();
+}
+
+ReplicaManager::~ReplicaManager() {
+  context_->leadership_changed = nullptr;
+  stop();
+}
+
+void ReplicaManager::set_leadership_listener(LeadershipListener listener) {
+  context_->leadership_changed = std::move(listener);
+}
+
+const ReplicationCounters& ReplicaManager::counters() const {
+  return context_->counters;
+}
+
+const ReplicationOptions& ReplicaManager::options() const {
+  return context_->options.replication;
+}
+
+void ReplicaManager::brokers_changed(const ClusterMetadata& image) {
+  if (!fetchers_) return;
+  context_->brokers.clear();
+  std::map<std::int32_t, Endpoint> endpoints;
+  for (const auto& [node, broker] : image.brokers) {
+    context_->brokers[node] = {broker.epoch, broker.is_fenced, broker.in_controlled_shutdown};
+    const auto found = broker.endpoints.find(context_->options.listener);
+    if (found != broker.endpoints.end()) endpoints[node] = {found->second.host, found->second.port};
+  }
+  fetchers_->set_endpoints(std::move(endpoints));
+  // Not at once: the partition changes of the same metadata would outdate any proposal.
+  tick_.start(0, [this] { tick(); });
+}
+
+std::shared_ptr<Replica> ReplicaManager::apply(const std::shared_ptr<Log>& log,
+                                               const TopicId& topic_id,
+                                               const ClusterPartition& partition,
+                                               std::int32_t min_isr) {
+  std::shared_ptr<Replica>& replica = replicas_[log->name()];
+  if (replica && replica->log() != log) std::exchange(replica, nullptr)->stop();
+  if (!replica) replica = std::make_shared<Replica>(context_, log, topic_id);
+  if (!fetchers_) replica->stop();
+  replica->apply({partition.leader, partition.leader_epoch, partition.partition_epoch,
+                  partition.replicas, partition.isr, partition.is_recovering, min_isr});
+  return replica;
+}
+
+void ReplicaManager::remove(const TopicPartition& name) {
+  if (const auto removed = replicas_.extract(name)) removed.mapped()->stop();
+}
+
+void ReplicaManager::stop() {
+  tick_.cancel();
+  for (const auto& [name, replica] : std::exchange(replicas_, {}))
+    replica->stop();
+  context_->fetchers = nullptr;
+  context_->isr_updater = nullptr;
+  fetchers_ = nullptr;
+  isr_updater_ = nullptr;
+}
+
+void ReplicaManager::tick() {
+  for (const auto& [name, replica] : replicas_)
+    replica->tick();
+  sessions_->expire();
+  const std::int64_t interval_ms =
+      std::min<std::int64_t>(options().lag_time_max_ms / 4, options().fetch_backoff_ms);
+  constexpr std::int64_t kIntervalMinMs = 10;
+  tick_.start(std::max(interval_ms, kIntervalMinMs), [this] { tick(); });
+}
+
+}  // namespace oncelog::tools::broker
