@@ -3,6 +3,7 @@
 add_library(oncelog_c SHARED
   arguments.cc
   batch.cc
+  cluster.cc
   config.cc
   consumer.cc
   coordinator.cc
@@ -28,6 +29,7 @@ add_library(oncelog::c ALIAS oncelog_c)
 target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
   ../include/oncelog/c.h
   ../include/oncelog/c/batch.h
+  ../include/oncelog/c/cluster.h
   ../include/oncelog/c/config.h
   ../include/oncelog/c/consumer.h
   ../include/oncelog/c/coordinator.h

@@ -80,6 +80,19 @@ oncelog_group export_group(const GroupMetadata& group, std::vector<oncelog_group
           .member_count = members.size()};
 }
 
+Status visit_groups(const Result<std::vector<GroupMetadata>>& groups, oncelog_group_visitor visit,
+                    void* context) {
+  ONCELOG_TRY(groups.status());
+  std::vector<oncelog_group_member> members;
+  for (const GroupMetadata& group : *groups) {
+    const oncelog_group exported = export_group(group, members);
+    visit(context, &exported);
+  }
+  return {};
+}
+
+static_assert(static_cast<int>(GroupType::kStreams) == ONCELOG_GROUP_STREAMS);
+
 }  // namespace
 
 extern "C" {
@@ -128,12 +141,39 @@ oncelog_error* oncelog_offsets_list_stored_groups(oncelog_offsets* offsets,
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(offsets);
     ONCELOG_REQUIRE(visit);
-    ONCELOG_TRY_ASSIGN(const auto groups, offsets->offsets->stored_groups());
-    std::vector<oncelog_group_member> members;
-    for (const GroupMetadata& group : groups) {
-      const oncelog_group exported = export_group(group, members);
-      visit(context, &exported);
-    }
+    return visit_groups(offsets->offsets->stored_groups(), visit, context);
+  });
+}
+
+oncelog_error* oncelog_offsets_list_partition_groups(oncelog_offsets* offsets, int32_t partition,
+                                                     oncelog_group_visitor visit, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(visit);
+    return visit_groups(offsets->offsets->stored_groups(partition), visit, context);
+  });
+}
+
+oncelog_error* oncelog_offsets_group_type(oncelog_offsets* offsets, const char* group,
+                                          int32_t* type) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(group);
+    ONCELOG_REQUIRE(type);
+    ONCELOG_TRY_ASSIGN(const GroupType found, offsets->offsets->group_type(group));
+    *type = static_cast<std::int32_t>(found);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_offsets_list_other_groups(oncelog_offsets* offsets, int32_t partition,
+                                                 oncelog_group_type_visitor visit, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(visit);
+    ONCELOG_TRY_ASSIGN(const auto groups, offsets->offsets->other_groups(partition));
+    for (const auto& [group, type] : groups)
+      visit(context, group.c_str(), static_cast<std::int32_t>(type));
     return {};
   });
 }

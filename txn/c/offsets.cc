@@ -2,6 +2,7 @@
 #include "txn/c/offsets.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -72,6 +73,14 @@ Result<CommitRequest> import_commit(const oncelog_offset_commit* commit) {
     request.how.producer = producer.identity;
   }
   return request;
+}
+
+std::function<bool(const std::string&, const std::string&)> import_in_use(
+    oncelog_in_use_predicate in_use, void* context) {
+  if (in_use == nullptr) return {};
+  return [in_use, context](const std::string& group, const std::string& topic) {
+    return in_use(context, group.c_str(), topic.c_str()) != 0;
+  };
 }
 
 }  // namespace
@@ -239,10 +248,42 @@ oncelog_error* oncelog_offsets_expire(oncelog_offsets* offsets, oncelog_in_use_p
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(offsets);
     if (in_use == nullptr) return export_count(offsets->offsets->expire(), count);
-    const auto keeps = [&](const std::string& group, const std::string& topic) {
-      return in_use(context, group.c_str(), topic.c_str()) != 0;
-    };
-    return export_count(offsets->offsets->expire_by_topic(keeps), count);
+    return export_count(offsets->offsets->expire_by_topic(import_in_use(in_use, context)), count);
+  });
+}
+
+oncelog_error* oncelog_offsets_remove_async(oncelog_offsets* offsets, const char* group,
+                                            const oncelog_partition* names, size_t count,
+                                            oncelog_status_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(group);
+    ONCELOG_TRY_ASSIGN(const auto partitions, import_names(names, count));
+    return start_async(*offsets, done, context, [&](auto callback) {
+      offsets->offsets->remove(group, partitions, std::move(callback));
+    });
+  });
+}
+
+oncelog_error* oncelog_offsets_remove_topic_async(oncelog_offsets* offsets, const char* topic,
+                                                  oncelog_value_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(topic);
+    return start_async(*offsets, done, context, [&](auto callback) {
+      offsets->offsets->remove_topic(topic, std::move(callback));
+    });
+  });
+}
+
+oncelog_error* oncelog_offsets_expire_async(oncelog_offsets* offsets,
+                                            oncelog_in_use_predicate in_use, void* in_use_context,
+                                            oncelog_value_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    return start_async(*offsets, done, context, [&](auto callback) {
+      offsets->offsets->expire_by_topic(import_in_use(in_use, in_use_context), std::move(callback));
+    });
   });
 }
 

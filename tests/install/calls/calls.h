@@ -47,6 +47,7 @@ void on_value(void* context, const oncelog_error* error, int64_t value);
 int64_t wait_for_callback(oncelog_store* store);
 
 void use_clients(void);
+void use_cluster(void);
 void use_coordinator(void);
 void use_logs(void);
 void use_offline_calls(void);

@@ -142,6 +142,7 @@ int main(void) {
   use_logs();
   use_clients();
   use_coordinator();
+  use_cluster();
   use_offline_calls();
   return 0;
 }

@@ -55,6 +55,14 @@ Names changing_functions() {
     apply_repair repair_partitions accept_recorded_losses)");
 }
 
+/// These need several brokers, so `torture cluster` calls them instead of the store workload.
+Names cluster_functions() {
+  return names_in(R"(
+    TransactionCoordinator::load TransactionCoordinator::unload
+    TransactionCoordinator::set_under_min_isr
+    OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
+}
+
 /// These change only memory, their arguments or a scratch file.
 Names read_only_functions() {
   return names_in(R"(
@@ -65,6 +73,7 @@ Names read_only_functions() {
     TransactionCoordinator::verify TransactionCoordinator::describe TransactionCoordinator::list
     OffsetStore::start_verification OffsetStore::offsets OffsetStore::stable_offsets
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
+    OffsetStore::group_type OffsetStore::other_groups coordinator_partition
 
     PartitionInspector::open BatchScanner::open BatchScanner::next BatchScanner::skip_invalid
     find_partition list_partitions list_partition_files identify_file find_absent_partitions
@@ -168,6 +177,7 @@ TEST(ApiCoverage, FindsTheFunctionsOfAHeaderThatAreNotConst) {
 
 TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
   Names listed = changing_functions();
+  listed.merge(cluster_functions());
   listed.merge(read_only_functions());
 
   for (const std::string& function : public_functions())

@@ -255,6 +255,14 @@ void expect_consecutive(int first, const std::vector<int>& constants) {
   }
 }
 
+TEST(CAbi, TheClusterStructKeepsItsLayout) {
+  using S = oncelog_cluster;
+  EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, context), offsetof(S, write_marker),
+                     offsetof(S, allocate_producer_ids), offsetof(S, partition_exists),
+                     offsetof(S, timeout_ms), sizeof(S)}),
+            (Numbers{0, 8, 16, 24, 32, 40, 48}));
+}
+
 TEST(CAbi, ConstantsKeepTheirValues) {
   expect_consecutive(-2, {ONCELOG_ERR_INTERNAL,
                           ONCELOG_ERR_NO_MEMORY,
@@ -316,6 +324,8 @@ TEST(CAbi, ConstantsKeepTheirValues) {
                          ONCELOG_READ_ACKNOWLEDGED});
   expect_consecutive(1, {ONCELOG_FETCH_STRICT_SIZE, ONCELOG_FETCH_SKIP_CRC});
   expect_consecutive(1, {ONCELOG_ABORT, ONCELOG_COMMIT});
+  expect_consecutive(0, {ONCELOG_GROUP_NONE, ONCELOG_GROUP_CLASSIC, ONCELOG_GROUP_CONSUMER,
+                         ONCELOG_GROUP_SHARE, ONCELOG_GROUP_STREAMS});
   expect_consecutive(0, {ONCELOG_SEVERITY_NOTE, ONCELOG_SEVERITY_ERROR});
   expect_consecutive(-2, {ONCELOG_SEEK_EARLIEST, ONCELOG_SEEK_LATEST});
   expect_consecutive(0, {ONCELOG_TRANSACTION_EMPTY, ONCELOG_TRANSACTION_ONGOING,
