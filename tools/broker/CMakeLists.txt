@@ -8,7 +8,9 @@ add_library(oncelog_broker STATIC
   ../common/terminal.cc
   ../metadata/cluster_metadata.cc
   ../metadata/expected_partitions.cc
+  ../metadata/metadata_layouts.cc
   ../metadata/metadata_record.cc
+  ../metadata/metadata_replayer.cc
   ../metadata/stored_topic_config.cc
   ../metadata/topic_catalog.cc
   ../metadata/topic_copies.cc

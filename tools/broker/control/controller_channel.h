@@ -34,6 +34,7 @@ class ControllerChannel {
   };
 
   void controller_changed();
+  void reconnect(const Error& error);
   void transmit(std::uint64_t number, PeerCall& call);
   void finish(std::uint64_t number, Result<PeerCall::Body> body);
 

@@ -62,7 +62,7 @@ class ControllerQuorum {
 
   /// The controller that served the metadata log last; none before the first fetch.
   const std::optional<Endpoint>& active() const { return active_; }
-  /// The highest quorum epoch seen, and its leader or -1.
+  /// The newest leader that a controller has named; node -1 before the first.
   const QuorumLeader& leader() const { return leader_; }
   /// Calls `changed` whenever `active` changes.
   [[nodiscard]] Subscription subscribe(std::function<void()> changed) {
@@ -74,7 +74,7 @@ class ControllerQuorum {
   /// The controller to fetch from next.
   const Endpoint& candidate() const { return candidate_; }
   /// The candidate served the metadata log.
-  void confirm_candidate();
+  void confirm_candidate(const QuorumLeader& leader);
   /// The candidate failed or knows no leader: moves on to the next known controller.
   void skip_candidate();
   /// Takes the leader that a response names as the candidate, unless its epoch is outdated. Returns

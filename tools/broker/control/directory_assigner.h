@@ -35,6 +35,7 @@ class DirectoryAssigner {
   bool settle(const AssignReplicasToDirsResponse& response);
 
   const std::int32_t node_;
+  const std::int64_t timeout_ms_;
   const BrokerEpochSource broker_epoch_;
   ControllerChannel channel_;
   std::map<Key, TopicId> wanted_;

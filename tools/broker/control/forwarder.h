@@ -48,20 +48,21 @@ class Forwarder {
 
  private:
   struct Forwarded {
-    explicit Forwarded(Loop& loop) : deadline(loop), retry(loop) {}
+    explicit Forwarded(Loop& loop) : deadline(loop) {}
     EnvelopeRequest envelope;
     std::function<void(Result<Encoded>)> done;
     ScopedTimer deadline;
-    ScopedTimer retry;
   };
 
   void send_next();
   void on_envelope(std::uint64_t number, const Result<Received<EnvelopeResponse>>& response);
   void finish(std::uint64_t number, Result<Encoded> response);
-  void ask_versions();
+  void ask_versions(std::int64_t delay_ms);
 
   Loop& loop_;
   const std::int64_t timeout_ms_;
+  const std::int64_t own_timeout_ms_;
+  const std::int64_t retry_ms_;
   ControllerChannel envelopes_;
   ControllerChannel own_requests_;
   std::map<std::uint64_t, Forwarded> forwarded_;  // sent one at a time, in this order
@@ -69,6 +70,7 @@ class Forwarder {
   bool is_sending_ = false;
   std::map<std::string, std::vector<OnCreated>> creating_;
   std::vector<ApiVersionsResponse::Api> versions_;
+  ScopedTimer retry_timer_;
   ScopedTimer versions_timer_;
   Subscription subscription_;
 };

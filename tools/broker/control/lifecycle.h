@@ -12,6 +12,7 @@
 
 #include "tools/broker/control/controller_channel.h"
 #include "tools/broker/control/metadata_follower.h"
+#include "tools/broker/event_log.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/messages/controller.h"
 
@@ -79,13 +80,14 @@ class Lifecycle {
   void send_registration();
   void on_registration(const Result<Received<BrokerRegistrationResponse>>& response);
   void wait_for_duplicate();
-  void on_metadata();
+  void check_registration();
   void heartbeat_soon();
   void send_heartbeat();
   void on_heartbeat(const Result<Received<BrokerHeartbeatResponse>>& response);
+  void log(Level level, std::string_view event, const std::string& message) const;
   void log_failure(const std::string& message);
   void fail(Error error);
-  void stop(Status outcome);
+  void stop(const Status& outcome);
 
   ControllerQuorum& quorum_;
   const MetadataFollower& follower_;
@@ -102,7 +104,7 @@ class Lifecycle {
   bool is_sending_ = false;      // a heartbeat is in flight
   bool has_news_ = false;        // that heartbeat is already outdated
   bool has_waited_out_ = false;  // the registration timeout has passed
-  std::string last_failure_;     // logged once until a request succeeds
+  bool is_failing_ = false;      // a failure was logged, and no request has succeeded since
   std::function<void(Status)> on_stopped_;
   ScopedTimer next_request_;
   ScopedTimer duplicate_deadline_;

@@ -37,6 +37,7 @@ class ProducerIdBlocks {
   void refill();
 
   const std::int32_t node_;
+  const std::int64_t timeout_ms_;
   const BrokerEpochSource broker_epoch_;
   ControllerChannel channel_;
   std::deque<ProducerIdRange> blocks_;  // none is empty
