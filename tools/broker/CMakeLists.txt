@@ -19,6 +19,7 @@ add_library(oncelog_broker STATIC
   apis.cc
   arrivals.cc
   batched.cc
+  bound_setting.cc
   broker.cc
   broker_settings.cc
   client.cc

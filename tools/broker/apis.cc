@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "tools/broker/broker.h"
+#include "tools/broker/cluster/handlers.h"
+#include "tools/broker/cluster/member.h"
 #include "tools/broker/groups/apis.h"
 #include "tools/broker/handlers.h"
 #include "tools/broker/no_coordinator.h"
@@ -103,15 +105,40 @@ constexpr std::array kApis{
     Api{65, "DescribeTransactions",    0,  0,  0, kCoordinate<&describe_transactions>},
     Api{66, "ListTransactions",        0,  1,  0, kCoordinate<&list_transactions>},
 };
+
+// A member of a cluster uses these rows in place of those with the same key.
+constexpr std::array kMemberApis{
+    Api{ 3, "Metadata",                0, 13,  9, kServe<&cluster_metadata>},
+    Api{19, "CreateTopics",            2,  7,  5, kForwarded},
+    Api{20, "DeleteTopics",            1,  6,  4, kForwarded},
+    Api{33, "AlterConfigs",            0,  2,  2, kForwarded},
+    Api{34, "AlterReplicaLogDirs",     1,  2,  2, kServe<&alter_replica_log_dirs>},
+    Api{37, "CreatePartitions",        0,  3,  2, kForwarded},
+    Api{43, "ElectLeaders",            0,  2,  2, kForwarded},
+    Api{44, "IncrementalAlterConfigs", 0,  1,  1, kForwarded},
+    Api{45, "AlterPartitionReassignments", 0, 1, 0, kForwarded},
+    Api{46, "ListPartitionReassignments", 0, 0, 0, kForwarded},
+    Api{55, "DescribeQuorum",          0,  2,  0, kForwarded},
+    Api{57, "UpdateFeatures",          0,  2,  0, kForwarded},
+    Api{64, "UnregisterBroker",        0,  0,  0, kForwarded},
+    Api{75, "DescribeTopicPartitions", 0,  0,  0, kServe<&describe_topic_partitions>},
+    Api{80, "AddRaftVoter",            0,  1,  0, kForwarded},
+    Api{81, "RemoveRaftVoter",         0,  0,  0, kForwarded},
+};
 // clang-format on
 
-constexpr bool keys_rise() {
-  for (std::size_t i = 1; i < kApis.size(); ++i) {
-    if (kApis.at(i - 1).key >= kApis.at(i).key) return false;
+constexpr bool keys_rise(std::span<const Api> table) {
+  for (std::size_t i = 1; i < table.size(); ++i) {
+    if (table[i - 1].key >= table[i].key) return false;
   }
   return true;
 }
-static_assert(keys_rise());
+static_assert(keys_rise(kApis) && keys_rise(kMemberApis));
+
+const Api* find_in(std::span<const Api> table, std::int16_t key) {
+  const auto found = std::ranges::lower_bound(table, key, {}, &Api::key);
+  return found != table.end() && found->key == key ? &*found : nullptr;
+}
 
 ApiVersionsResponse all_versions() {
   ApiVersionsResponse response;
@@ -121,9 +148,32 @@ ApiVersionsResponse all_versions() {
   return response;
 }
 
+/// A forwarded API is announced with the versions that the controller also accepts.
+ApiVersionsResponse member_versions(const Forwarder& forwarder) {
+  ApiVersionsResponse response = all_versions();
+  std::erase_if(response.apis, [](const auto& api) { return find_in(kMemberApis, api.key); });
+  for (const Api& api : kMemberApis) {
+    ApiVersionsResponse::Api range{api.key, api.lowest, api.highest};
+    if (api.serve == kForwarded && forwarder.knows_versions()) {
+      const std::optional<ApiVersionsResponse::Api> accepted = forwarder.accepted_versions(api.key);
+      if (!accepted) continue;
+      range.lowest = std::max(range.lowest, accepted->lowest);
+      range.highest = std::min(range.highest, accepted->highest);
+    }
+    if (range.lowest <= range.highest) response.apis.push_back(range);
+  }
+  std::ranges::sort(response.apis, {}, &ApiVersionsResponse::Api::key);
+  return response;
+}
+
 // NOLINTBEGIN(performance-unnecessary-value-param): every handler has this form.
-void api_versions(Broker&, const RequestContext& context, ApiVersionsRequest,
+void api_versions(Broker& broker, const RequestContext& context, ApiVersionsRequest,
                   Reply<ApiVersionsResponse> reply) {
+  if (ClusterMember* const member = broker.cluster()) {
+    ApiVersionsResponse response = member_versions(member->forwarder());
+    describe_features(broker, context.version, response);
+    return reply(std::move(response));
+  }
   constexpr std::int16_t kTransactionVersion = 2;  // KIP-890
   // Older Java clients fail on a supported range that starts at 0.
   constexpr std::int16_t kLevelZeroFrom = 4;
@@ -150,10 +200,12 @@ std::span<const Api> apis() {
 }
 
 const Api* find_api(std::int16_t key) {
-  const auto* const found =
-      std::lower_bound(kApis.begin(), kApis.end(), key,
-                       [](const Api& api, std::int16_t wanted) { return api.key < wanted; });
-  return found != kApis.end() && found->key == key ? found : nullptr;
+  return find_in(kApis, key);
+}
+
+const Api* find_member_api(std::int16_t key) {
+  const Api* const own = find_in(kMemberApis, key);
+  return own != nullptr ? own : find_api(key);
 }
 
 Wire begin_answer(const Api& api, const RequestHeader& request) {

@@ -53,10 +53,15 @@ struct Api {
   WireFormat format(std::int16_t version) const { return {version, version >= flexible_from}; }
 };
 
-/// By key.
+/// The `serve` of an API whose requests a member of a cluster passes to the controller unread.
+inline constexpr Api::Serve kForwarded = nullptr;
+
+/// Those of a single node, by key.
 std::span<const Api> apis();
 /// Null when there is none.
 const Api* find_api(std::int16_t key);
+/// As `find_api`, for a member of a cluster.
+const Api* find_member_api(std::int16_t key);
 
 inline constexpr std::int16_t kProduceKey = 0;
 inline constexpr std::int16_t kApiVersionsKey = 18;

@@ -9,6 +9,7 @@
 
 #include "tools/broker/ask.h"
 #include "tools/broker/cluster/member.h"
+#include "tools/broker/cluster/member_directories.h"
 #include "tools/broker/coordination/local_coordination.h"
 #include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
@@ -21,11 +22,15 @@ namespace {
 
 constexpr std::int64_t kJournalMemoryBytes = 32 << 20;  // of all shards together
 constexpr std::int64_t kShardMemoryBytesMin = 1 << 20;
+constexpr std::int32_t kClusterInternalPartitions = 50;
 
 void choose_defaults(BrokerOptions& options) {
-  if (options.offsets_partitions == 0) options.offsets_partitions = options.internal_partitions;
-  if (options.transaction_partitions == 0)
-    options.transaction_partitions = options.internal_partitions;
+  const std::int32_t internal =
+      options.cluster ? kClusterInternalPartitions : options.internal_partitions;
+  if (options.offsets_partitions == 0) options.offsets_partitions = internal;
+  if (options.transaction_partitions == 0) options.transaction_partitions = internal;
+  // After a crash, the other replicas serve a member's partitions.
+  if (options.cluster && !options.commit) options.commit = CommitStrategy::kSharedJournal;
   if (options.metadata_dir.empty())
     options.metadata_dir = find_metadata_dir(options.io->files(), options.data_dirs);
   // Kafka cannot replay a journal, so it could not take over after a crash.
@@ -39,7 +44,8 @@ void choose_defaults(BrokerOptions& options) {
   }
 }
 
-StoreOptions store_options(const BrokerOptions& options, std::function<void()> directory_failed) {
+StoreOptions store_options(const BrokerOptions& options,
+                           std::function<void(StoreEvent::Kind)> on_failure) {
   StoreOptions store;
   store.data_dirs = options.data_dirs;
   store.commit = options.commit.value_or(CommitStrategy::kPerLog);
@@ -49,7 +55,10 @@ StoreOptions store_options(const BrokerOptions& options, std::function<void()> d
   store.io = options.io;
   store.driver = options.driver;
   store.node_id = options.node_id;
-  store.reserve_bytes = options.reserve_bytes;
+  if (options.cluster) {
+    store.verify_identity = true;
+    store.cluster_id = options.cluster->cluster_id;
+  }
   store.retention_interval_ms = options.retention_interval_ms;
   store.producer_expiry_interval_ms = options.producer_expiry_interval_ms;
   store.compaction_interval_ms =
@@ -62,8 +71,9 @@ StoreOptions store_options(const BrokerOptions& options, std::function<void()> d
     store.commit = CommitStrategy::kPerLog;
     store.shards_per_directory = 1;
   }
-  store.listener = [failed = std::move(directory_failed)](const StoreEvent& event) {
-    if (event.kind == StoreEvent::Kind::kDirectoryFailed) failed();
+  store.listener = [failed = std::move(on_failure)](const StoreEvent& event) {
+    if (event.kind == StoreEvent::Kind::kDirectoryFailed || event.kind == StoreEvent::Kind::kFailed)
+      failed(event.kind);
     const bool routine =
         event.kind == StoreEvent::Kind::kRecovered || event.kind == StoreEvent::Kind::kRolled;
     // The broker moves only the internal topics, into the first directory, when it creates them.
@@ -122,24 +132,23 @@ Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) 
   }
   choose_defaults(options);
   auto broker = std::make_unique<Broker>(loop, std::move(options));
-  const Status started = broker->start();
+  const std::optional<ClusterOptions>& cluster = broker->options_.cluster;
+  const Status started = cluster ? broker->start_member(*cluster) : broker->start_single_node();
   if (started.ok()) return broker;
   // A refused directory gets its clean-shutdown marker back.
   if (broker->store_) static_cast<void>(broker->store_->close());
   return started.error();
 }
 
-Status Broker::start() {
-  ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> strays,
-                     set_strays_aside(topic_options(options_)));
-  const auto directory_failed = [&loop = loop_, weak = std::weak_ptr(self_)] {
+Status Broker::open_store() {
+  const auto failed = [&loop = loop_, weak = std::weak_ptr(self_)](StoreEvent::Kind kind) {
     if (weak.expired()) return;
-    loop.post([weak] {
-      if (const auto self = weak.lock()) (*self)->check_directories();
+    loop.post([weak, kind] {
+      if (const auto self = weak.lock()) (*self)->on_failure(kind);
     });
   };
   const std::vector<std::string> crashed = find_journals(options_.io->files(), options_.data_dirs);
-  ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_, directory_failed)));
+  ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_, failed)));
   const DataDirectories directories = data_directories_of(*store_);
   offline_directories_ = directories.offline;
   log_store_startup(*store_, crashed, directories);
@@ -147,6 +156,27 @@ Status Broker::start() {
     if (cluster_id_.empty())
       cluster_id_ = read_meta_property(options_.io->files(), data_dir, "cluster.id");
   }
+  return {};
+}
+
+Status Broker::start_member(const ClusterOptions& cluster) {
+  if (!cluster.network || cluster.listeners.empty() || cluster.controllers.empty()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "a member of a cluster needs a network, a listener and a controller");
+  }
+  ONCELOG_TRY(
+      check_member_directories(options_.io->files(), options_.data_dirs, cluster.cluster_id));
+  ONCELOG_TRY(open_store());
+  if (options_.is_trial) return {};
+  cluster_ = std::make_unique<ClusterMember>(*this, cluster);
+  ONCELOG_TRY_ASSIGN(coordination_, cluster_->open_coordination());
+  return {};
+}
+
+Status Broker::start_single_node() {
+  ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> strays,
+                     set_strays_aside(topic_options(options_)));
+  ONCELOG_TRY(open_store());
   topic_changes_ = std::make_unique<TopicChanges>(loop_, topics_, store_, topic_options(options_));
   ONCELOG_TRY(topic_changes_->load());
   // The store may remember a stray's name, which would prevent extending the topic. It finds no
@@ -160,6 +190,11 @@ Status Broker::start() {
   return {};
 }
 
+void Broker::on_failure(StoreEvent::Kind kind) {
+  if (kind == StoreEvent::Kind::kDirectoryFailed) return check_directories();
+  if (cluster_) cluster_->log_failed();
+}
+
 /// Asks on a worker, because the store also reads the free space of the failed disk.
 void Broker::check_directories() {
   ask(
@@ -171,14 +206,18 @@ void Broker::check_directories() {
         for (const std::string& data_dir : offline) {
           if (std::ranges::count(broker.offline_directories_, data_dir) == 0)
             broker.offline_directories_.push_back(data_dir);
-          broker.topics_.take_offline(data_dir);
+          if (broker.cluster_) {
+            broker.cluster_->directory_failed(data_dir);
+          } else {
+            broker.topics_.take_offline(data_dir);
+          }
         }
       });
 }
 
 Status Broker::close() {
   const Status decided = coordination_ ? coordination_->close() : Status();
-  const Status closed = store_->close();
+  const Status closed = store_->close(cluster_ ? cluster_->broker_epoch() : -1);
   return decided.ok() ? closed : decided;
 }
 

@@ -52,7 +52,7 @@ struct BrokerOptions {
   Driver driver = Driver::kOwnThread;
   TopicConfig topic_defaults = {};  ///< set by the operator; applied on top of `log`
   std::string metadata_dir = {};    ///< of Kafka's metadata log; empty: in `data_dirs`, if anywhere
-  std::int32_t offsets_partitions = 0;      ///< 0: `internal_partitions`
+  std::int32_t offsets_partitions = 0;      ///< 0: `internal_partitions`, or 50 in a cluster
   std::int32_t transaction_partitions = 0;  ///< 0: `internal_partitions`
   bool delete_topics = true;
   bool compaction = true;
@@ -64,7 +64,8 @@ struct BrokerOptions {
   std::int64_t offset_expiry_interval_ms = 600'000;
   GroupOptions group = {};
   CoordinatorOptions coordinator = {};  ///< the partition counts are taken from the topics
-  /// Unset: the shared journal, unless there is a metadata log, with which Kafka may run next.
+  /// Unset: the shared journal, unless a single node finds a metadata log, with which Kafka may run
+  /// next.
   std::optional<CommitStrategy> commit = {};
   std::int32_t shards = 1;                                            ///< per data directory
   std::int64_t journal_bytes_max = StoreOptions().journal_bytes_max;  ///< per shard
@@ -117,7 +118,10 @@ class Broker {
   Status close();
 
  private:
-  Status start();
+  Status open_store();
+  Status start_single_node();
+  Status start_member(const ClusterOptions& cluster);
+  void on_failure(StoreEvent::Kind kind);
   void check_directories();
 
   Loop& loop_;
@@ -131,9 +135,9 @@ class Broker {
   std::shared_ptr<Store> store_;
   Topics topics_;
   std::unique_ptr<TopicChanges> topic_changes_;
-  std::unique_ptr<Coordination> coordination_;
-  RejectionLog rejections_;
   std::unique_ptr<ClusterMember> cluster_;
+  std::unique_ptr<Coordination> coordination_;  // refers to `cluster_`
+  RejectionLog rejections_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <type_traits>
 #include <utility>
-#include <variant>
 
+#include "tools/broker/bound_setting.h"
+#include "tools/broker/cluster/cluster_settings.h"
 #include "tools/broker/topic_config.h"
 #include "tools/common/text.h"
 #include "tools/metadata/broker_synonyms.h"
@@ -18,50 +18,11 @@ namespace {
 using DescribedConfig = DescribeConfigsResponse::Config;
 
 constexpr const char* kMetadataLogDir = "metadata.log.dir";
+constexpr const char* kMinIsr = "min.insync.replicas";
 constexpr const char* kLogDirs = "log.dirs";
 constexpr const char* kLogDir = "log.dir";  // applies if log.dirs is not set
 
 constexpr std::int64_t kTimerMsMax = std::int64_t{1} << 40;  // 34 years; does not overflow a timer
-
-struct ValueRange {
-  std::int64_t min = INT64_MIN;
-  std::int64_t max = INT64_MAX;
-};
-
-struct BoundSetting {
-  std::string name;
-  std::variant<bool*, std::int32_t*, std::int64_t*> member;
-  ValueRange accepted = {0};
-  ValueRange effective = {};  ///< an accepted value is clamped to this range
-  bool is_double = false;     ///< in Kafka; the fraction is dropped
-
-  ConfigType type() const {
-    if (is_double) return ConfigType::kDouble;
-    if (std::holds_alternative<bool*>(member)) return ConfigType::kBoolean;
-    return std::holds_alternative<std::int32_t*>(member) ? ConfigType::kInt : ConfigType::kLong;
-  }
-  std::string value() const {
-    const std::string value =
-        std::visit([](const auto* from) { return text("{}", *from); }, member);
-    return is_double && parse_integer(value) == kUnlimited ? "1.7976931348623157E308" : value;
-  }
-  Result<std::int64_t> parse(std::string_view given) const {
-    ONCELOG_TRY_ASSIGN(const std::string checked,
-                       check_value({name, type(), {}, accepted.min, accepted.max}, given));
-    if (!is_double) return parse_integer(checked).value_or(checked == "true" ? 1 : 0);
-    const double number = parse_double(given).value_or(0);
-    if (number > 0) return number < 0x1p63 ? static_cast<std::int64_t>(number) : kUnlimited;
-    return make_error(ErrorCode::kInvalidArgument,
-                      text("invalid value \"{}\" for {}: expected a positive number", given, name));
-  }
-  Status assign(std::string_view given) const {
-    ONCELOG_TRY_ASSIGN(const std::int64_t parsed, parse(given));
-    const std::int64_t number = std::clamp(parsed, effective.min, effective.max);
-    std::visit([number](auto* to) { *to = static_cast<std::decay_t<decltype(*to)>>(number); },
-               member);
-    return {};
-  }
-};
 
 /// The settings that are not defaults of topic settings.
 std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
@@ -130,7 +91,7 @@ void add_source(DescribedConfig& config, std::string_view name, std::string_view
 }
 
 DescribedConfig describe_setting(const Setting& setting, const TopicConfig& config,
-                                 const TopicConfig& defaults) {
+                                 const TopicConfig& defaults, const DynamicDefaults& dynamic = {}) {
   DescribedConfig out;
   out.name = setting.name;
   out.type = static_cast<std::int8_t>(setting.type);
@@ -140,6 +101,10 @@ DescribedConfig describe_setting(const Setting& setting, const TopicConfig& conf
       synonym == kBrokerSynonyms.end() ? setting.name : synonym->broker_name;
   if (config.contains(out.name))
     add_source(out, setting.name, config.at(out.name), ConfigSource::kTopic);
+  if (dynamic.broker.contains(out.name))
+    add_source(out, broker_name, dynamic.broker.at(out.name), ConfigSource::kDynamicBroker);
+  if (dynamic.cluster.contains(out.name))
+    add_source(out, broker_name, dynamic.cluster.at(out.name), ConfigSource::kDynamicDefault);
   if (defaults.contains(out.name))
     add_source(out, broker_name, defaults.at(out.name), ConfigSource::kBroker);
   if (setting.default_value)
@@ -166,7 +131,8 @@ BrokerSettings from_printed_form(const BrokerSettings& printed) {
   for (const auto& [name, given] : printed) {
     std::string_view value = trim_blanks(given);
     if (value == "null" || (name == "broker.id" && value == "-1")) continue;
-    const bool is_list = name == kLogDirs || name == kLogDir || name == "log.cleanup.policy";
+    const bool is_list = name == kLogDirs || name == kLogDir || name == "log.cleanup.policy" ||
+                         is_cluster_list(name);
     if (is_list && value.starts_with('[') && value.ends_with(']'))
       value = value.substr(1, value.size() - 2);
     settings.emplace(name, value);
@@ -189,18 +155,34 @@ Status apply_topic_defaults(TopicConfig& defaults, const BrokerSettings& setting
   return check_topic_config({}, {}, defaults);
 }
 
+/// The static defaults of topic settings.
+TopicConfig static_defaults(const BrokerOptions& options) {
+  TopicConfig defaults = options.topic_defaults;
+  if (options.cluster && options.cluster->min_isr != 1)
+    defaults.emplace(kMinIsr, std::to_string(options.cluster->min_isr));
+  return defaults;
+}
+
 }  // namespace
 
-bool is_broker_setting(std::string_view name) {
+bool selects_cluster(const BrokerSettings& given) {
+  const BrokerSettings settings = from_printed_form(given);
+  const auto roles = settings.find(kProcessRoles);
+  return roles != settings.end() && join_list(split_list(roles->second)) == "broker";
+}
+
+bool is_broker_setting(std::string_view name, bool in_cluster) {
+  if (in_cluster && is_cluster_setting(name)) return true;
   BrokerOptions options;
-  return name == kMetadataLogDir || name == kLogDirs || name == kLogDir ||
+  return name == kProcessRoles || name == kMetadataLogDir || name == kLogDirs || name == kLogDir ||
          std::ranges::count(kBrokerSynonyms, name, &BrokerSynonym::broker_name) > 0 ||
          std::ranges::count(bind_settings(options), name, &BoundSetting::name) > 0;
 }
 
 Status apply_settings(BrokerOptions& options, const BrokerSettings& given) {
+  const bool in_cluster = selects_cluster(given);
   for (const auto& [name, value] : given) {
-    if (!is_broker_setting(name))
+    if (!is_broker_setting(name, in_cluster))
       return make_error(ErrorCode::kInvalidArgument, text("unsupported broker setting {}", name));
   }
   const BrokerSettings settings = from_printed_form(given);
@@ -218,7 +200,26 @@ Status apply_settings(BrokerOptions& options, const BrokerSettings& given) {
         text("group.min.session.timeout.ms ({}) exceeds group.max.session.timeout.ms ({})",
              options.group.session_timeout_min_ms, options.group.session_timeout_max_ms));
   }
-  return apply_topic_defaults(options.topic_defaults, settings);
+  ONCELOG_TRY(apply_topic_defaults(options.topic_defaults, settings));
+  if (!in_cluster) return check_single_node_roles(settings);
+  ONCELOG_TRY_ASSIGN(options.cluster, cluster_options_of(settings));
+  return {};
+}
+
+TopicConfig topic_defaults_of(const TopicConfig& broker_config) {
+  TopicConfig defaults;
+  for (const BrokerSynonym& synonym : kBrokerSynonyms) {
+    const auto given = broker_config.find(std::string(synonym.broker_name));
+    if (given == broker_config.end() || synonym.factor != 1) continue;
+    const Result<std::string> value = topic_default_of(synonym, given->second);
+    if (value.ok()) defaults.emplace(synonym.topic_name, *value);
+  }
+  for (const char* const name : {kMinIsr, "unclean.leader.election.enable"}) {
+    const auto given = broker_config.find(name);
+    if (given != broker_config.end() && check_topic_config({*given}, {}, {}).ok())
+      defaults.insert(*given);
+  }
+  return defaults;
 }
 
 std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options) {
@@ -229,12 +230,19 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
   BrokerOptions copy = options;
   for (const BoundSetting& setting : bind_settings(copy))
     add(setting.name, setting.type(), setting.value());
-  add("default.replication.factor", ConfigType::kInt, "1");
+  if (copy.cluster) {
+    for (const BoundSetting& setting : bind_cluster_settings(*copy.cluster))
+      add(setting.name, setting.type(), setting.value());
+    for (const auto& [name, value] : describe_cluster_addresses(*copy.cluster))
+      add(name, ConfigType::kString, value);
+  } else {
+    add("default.replication.factor", ConfigType::kInt, "1");
+    add(kMinIsr, ConfigType::kInt, "1");
+  }
   std::string directories;
   for (const std::string& path : options.data_dirs)
     directories += text("{}{}", directories.empty() ? "" : ",", path);
   add(kLogDirs, ConfigType::kString, directories);
-  add("min.insync.replicas", ConfigType::kInt, "1");
   for (const BrokerSynonym& synonym : kBrokerSynonyms) {
     const Setting* const setting = find_topic_setting(synonym.topic_name);
     if (setting == nullptr || synonym.factor != 1) continue;
@@ -247,10 +255,12 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
 }
 
 std::vector<DescribedConfig> describe_topic_config(const BrokerOptions& options,
-                                                   const TopicConfig& config) {
+                                                   const TopicConfig& config,
+                                                   const DynamicDefaults& dynamic) {
+  const TopicConfig defaults = static_defaults(options);
   std::vector<DescribedConfig> out;
   for (const Setting& setting : topic_settings()) {
-    DescribedConfig described = describe_setting(setting, config, options.topic_defaults);
+    DescribedConfig described = describe_setting(setting, config, defaults, dynamic);
     if (described.value) out.push_back(std::move(described));
   }
   return out;

@@ -12,16 +12,30 @@
 
 namespace oncelog::tools::broker {
 
-bool is_broker_setting(std::string_view name);
+/// Whether the settings are those of a member of a cluster: process.roles is exactly "broker".
+bool selects_cluster(const BrokerSettings& given);
+bool is_broker_setting(std::string_view name, bool in_cluster = false);
 
 /// Sets the members of `options` that `given` names. Takes values as Kafka reads them, and as it
 /// prints them: "null" if unset, and lists in brackets. Errors:
 /// - kInvalidArgument: a name is unknown or a value is invalid.
+/// - those of `cluster_options_of`.
 Status apply_settings(BrokerOptions& options, const BrokerSettings& given);
+
+/// Converts dynamic broker settings to the topic settings for which they are the defaults. Invalid
+/// values are left out, because Kafka's controller stores them unchecked.
+TopicConfig topic_defaults_of(const TopicConfig& broker_config);
+
+/// The defaults in a cluster's metadata, by the names of topic settings.
+struct DynamicDefaults {
+  TopicConfig broker = {};  ///< of this broker; takes precedence
+  TopicConfig cluster = {};
+  friend bool operator==(const DynamicDefaults&, const DynamicDefaults&) = default;
+};
 
 std::vector<DescribeConfigsResponse::Config> describe_broker_config(const BrokerOptions& options);
 /// Every setting of a topic with these overrides, with its source and synonyms.
-std::vector<DescribeConfigsResponse::Config> describe_topic_config(const BrokerOptions& options,
-                                                                   const TopicConfig& config);
+std::vector<DescribeConfigsResponse::Config> describe_topic_config(
+    const BrokerOptions& options, const TopicConfig& config, const DynamicDefaults& dynamic = {});
 
 }  // namespace oncelog::tools::broker

@@ -7,6 +7,9 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/broker_settings.h"
+#include "tools/broker/cluster/handlers.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/cluster/replica_config.h"
 #include "tools/broker/handlers.h"
 #include "tools/broker/refusal.h"
 #include "tools/broker/repeated.h"
@@ -23,15 +26,16 @@ constexpr auto kResourceKey = [](const auto& resource) {
   return std::pair(resource.type, resource.name);
 };
 
-DescribeConfigsResponse::Result describe_resource(
-    Broker& broker, const DescribeConfigsRequest::Resource& resource) {
+DescribeConfigsResponse::Result describe_resource(Broker& broker,
+                                                  const DescribeConfigsRequest::Resource& resource,
+                                                  const DynamicDefaults& dynamic) {
   DescribeConfigsResponse::Result out;
   out.type = resource.type;
   out.name = resource.name;
   const auto type = static_cast<ResourceType>(resource.type);
   if (type == ResourceType::kTopic) {
     if (const Topic* const topic = broker.topics().find(resource.name)) {
-      out.configs = describe_topic_config(broker.options(), topic->config);
+      out.configs = describe_topic_config(broker.options(), topic->config, dynamic);
     } else {
       out.error = check_name(resource.name).ok() ? KafkaError::kUnknownTopicOrPartition
                                                  : KafkaError::kInvalidTopic;
@@ -41,10 +45,13 @@ DescribeConfigsResponse::Result describe_resource(
            {KafkaError::kInvalidRequest, text("unsupported resource type {}", int{resource.type})});
   } else if (resource.name == std::to_string(broker.options().node_id)) {
     out.configs = describe_broker_config(broker.options());
-  } else if (!resource.name.empty()) {  // the empty name means dynamic defaults, and there are none
+  } else if (!resource.name.empty()) {  // the empty name means the dynamic defaults
     report(out, {KafkaError::kInvalidRequest,
                  text("expected broker id {}, got {}", broker.options().node_id, resource.name)});
   }
+  if (broker.cluster() != nullptr && type == ResourceType::kBroker &&
+      out.error == KafkaError::kNone)
+    add_dynamic_configs(broker, resource.name, out.configs);
   if (resource.keys && !resource.keys->empty()) {
     std::erase_if(out.configs, [&](const auto& config) {
       return std::ranges::count(*resource.keys, config.name) == 0;
@@ -149,10 +156,13 @@ void alter_resources(Broker& broker, const ChangeConfigsRequest& request, bool r
 void describe_configs(Broker& broker, const RequestContext&, DescribeConfigsRequest request,
                       Reply<DescribeConfigsResponse> reply) {
   drop_repeated(request.resources, kResourceKey);
+  DynamicDefaults dynamic;
+  if (const ClusterMember* const member = broker.cluster())
+    dynamic = dynamic_defaults_of(member->image(), broker.options().node_id);
   DescribeConfigsResponse response;
   response.results.reserve(request.resources.size());
   for (const DescribeConfigsRequest::Resource& resource : request.resources) {
-    response.results.push_back(describe_resource(broker, resource));
+    response.results.push_back(describe_resource(broker, resource, dynamic));
     if (request.synonyms) continue;
     for (DescribeConfigsResponse::Config& config : response.results.back().configs)
       config.synonyms.clear();

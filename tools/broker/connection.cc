@@ -37,7 +37,7 @@ Connection::Connection(EventLoop& loop, Descriptor socket, Peer peer, const Limi
       active_ms_(loop.now_ms()) {}
 
 Status Connection::start(Broker& broker, std::function<void()> closed) {
-  session_ = std::make_shared<Session>(broker, *this, peer_.host);
+  session_ = std::make_shared<Session>(broker, *this, peer_.host, peer_.listener);
   closed_ = std::move(closed);
   return loop_.watch(socket_.get(), EPOLLIN | EPOLLOUT | EPOLLRDHUP,
                      [this](std::uint32_t events) { on_events(events); });

@@ -32,6 +32,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   struct Peer {
     std::string host;
     std::int32_t port = 0;
+    std::string listener = {};  ///< the name of the listener to which it connected
   };
 
   /// `memory` outlives this.

@@ -1,9 +1,10 @@
-// Metadata and DescribeCluster: one broker that leads every partition.
+// Metadata of a single node, which leads every partition, and DescribeCluster.
 #include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "tools/broker/broker.h"
+#include "tools/broker/cluster/handlers.h"
 #include "tools/broker/handlers.h"
 #include "tools/broker/repeated.h"
 #include "tools/broker/topic_changes.h"
@@ -112,7 +113,7 @@ void metadata(Broker& broker, const RequestContext& context, MetadataRequest req
   create_missing(broker, std::make_shared<const MetadataRequest>(std::move(request)), 0, reply);
 }
 
-void describe_cluster(Broker& broker, const RequestContext&, DescribeClusterRequest request,
+void describe_cluster(Broker& broker, const RequestContext& context, DescribeClusterRequest request,
                       Reply<DescribeClusterResponse> reply) {
   DescribeClusterResponse response;
   if (request.endpoint_type != kBrokerEndpoints) {
@@ -124,8 +125,12 @@ void describe_cluster(Broker& broker, const RequestContext&, DescribeClusterRequ
   }
   if (request.operations) response.operations = kClusterOperations;
   response.cluster_id = broker.cluster_id();
-  response.controller = broker.options().node_id;
-  response.brokers = {this_broker(broker)};
+  if (broker.cluster() != nullptr) {
+    describe_brokers(broker, context.listener, request.include_fenced, response);
+  } else {
+    response.controller = broker.options().node_id;
+    response.brokers = {this_broker(broker)};
+  }
   reply(std::move(response));
 }
 

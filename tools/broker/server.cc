@@ -44,7 +44,10 @@ Connection::Peer peer_of(Address& address) {
                     NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
     return peer;
   }
+  // An IPv4 client of a socket that also accepts IPv6.
+  constexpr std::string_view kMapped = "::ffff:";
   peer.host = host.data();
+  if (peer.host.starts_with(kMapped)) peer.host.erase(0, kMapped.size());
   const std::string_view digits = port.data();
   std::from_chars(digits.data(), digits.data() + digits.size(), peer.port);
   return peer;
@@ -52,7 +55,12 @@ Connection::Peer peer_of(Address& address) {
 
 }  // namespace
 
-Result<Descriptor> listen_on(const std::string& address, std::int32_t port) {
+Result<Descriptor> bind_to(const std::string& address, std::int32_t port) {
+  if (address.empty()) {
+    Result<Descriptor> both_families = bind_to("::", port);
+    if (both_families.ok()) return both_families;
+    return bind_to("0.0.0.0", port);
+  }
   const std::string where = text("{}:{}", address, port);
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
@@ -65,12 +73,18 @@ Result<Descriptor> listen_on(const std::string& address, std::int32_t port) {
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, &::freeaddrinfo);
   Descriptor socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   const int yes = 1;
-  const bool listens =
+  const bool is_bound =
       socket.is_open() &&
       ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes)) == 0 &&
-      ::bind(socket.get(), found->ai_addr, found->ai_addrlen) == 0 &&
-      ::listen(socket.get(), kBacklog) == 0;
-  if (!listens) return system_error("cannot listen").at(where);
+      ::bind(socket.get(), found->ai_addr, found->ai_addrlen) == 0;
+  if (!is_bound) return system_error("cannot listen").at(where);
+  return socket;
+}
+
+Result<Descriptor> listen_on(const std::string& address, std::int32_t port) {
+  ONCELOG_TRY_ASSIGN(Descriptor socket, bind_to(address, port));
+  if (::listen(socket.get(), kBacklog) != 0)
+    return system_error("cannot listen").at(text("{}:{}", address, port));
   return socket;
 }
 
@@ -81,35 +95,56 @@ std::int32_t port_of(const Descriptor& socket) {
 }
 
 Server::Server(EventLoop& loop, Broker& broker, Descriptor socket, const Limits& limits)
+    : Server(loop, broker, std::vector<Socket>(), limits) {
+  sockets_.push_back({std::move(socket)});
+}
+
+Server::Server(EventLoop& loop, Broker& broker, std::vector<Socket> sockets, const Limits& limits)
     : loop_(loop),
       broker_(broker),
-      socket_(std::move(socket)),
+      sockets_(std::move(sockets)),
       limits_(limits),
       memory_(std::make_shared<RequestMemory>(loop, limits.memory_bytes_max)) {}
 
 Status Server::start() {
   std::signal(SIGPIPE, SIG_IGN);  // sendfile has no MSG_NOSIGNAL
   loop_.after(kCheckMs, [this] { check_times(); });
-  return loop_.watch(socket_.get(), EPOLLIN, [this](std::uint32_t) { accept_waiting(); });
+  for (const Socket& socket : sockets_) {
+    if (::listen(socket.descriptor.get(), kBacklog) != 0)
+      return system_error("cannot listen").at(text("port {}", port_of(socket.descriptor)));
+    ONCELOG_TRY(
+        loop_.watch(socket.descriptor.get(), EPOLLIN, [this](std::uint32_t) { accept_waiting(); }));
+  }
+  return {};
 }
 
 void Server::accept_waiting() {
-  for (int i = 0; i < kAcceptsMax && socket_.is_open(); ++i) {
+  bool has_more = false;
+  for (const Socket& socket : sockets_)
+    has_more = !accept_from(socket) || has_more;
+  if (has_more) loop_.post([this] { accept_waiting(); });
+}
+
+/// Returns false if more connections may be waiting.
+bool Server::accept_from(const Socket& listening) {
+  for (int i = 0; i < kAcceptsMax; ++i) {
     Address address;
-    Descriptor socket(
-        ::accept4(socket_.get(), address.get(), &address.size, SOCK_CLOEXEC | SOCK_NONBLOCK));
+    Descriptor socket(::accept4(listening.descriptor.get(), address.get(), &address.size,
+                                SOCK_CLOEXEC | SOCK_NONBLOCK));
     if (socket.is_open()) {
-      admit(std::move(socket), peer_of(address));
+      Connection::Peer peer = peer_of(address);
+      peer.listener = listening.listener;
+      admit(std::move(socket), std::move(peer));
       continue;
     }
-    if (errno == EAGAIN) return;
+    if (errno == EAGAIN) return true;
     if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
       loop_.cancel(accept_again_);
       accept_again_ = loop_.after(kAcceptAgainMs, [this] { accept_waiting(); });
-      return;
+      return true;
     }
   }
-  if (socket_.is_open()) loop_.post([this] { accept_waiting(); });
+  return false;
 }
 
 void Server::admit(Descriptor socket, Connection::Peer peer) {
@@ -134,8 +169,9 @@ void Server::check_times() {
 }
 
 void Server::close(std::int64_t patience_ms, const std::function<void()>& closed) {
-  if (socket_.is_open()) loop_.forget(socket_.get());
-  socket_ = {};
+  for (const Socket& socket : sockets_)
+    loop_.forget(socket.descriptor.get());
+  sockets_.clear();
   for (const std::shared_ptr<Connection>& connection : connections_)
     connection->finish();
   end_idle(loop_.now_ms() + patience_ms, closed);

@@ -1,4 +1,4 @@
-// The listening socket and its connections.
+// The listening sockets and their connections.
 #pragma once
 
 #include <cstdint>
@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <unordered_set>
+#include <vector>
 
 #include "tools/broker/broker.h"
 #include "tools/broker/connection.h"
@@ -16,6 +17,9 @@ namespace oncelog::tools::broker {
 
 /// A socket that listens; clients that connect wait until somebody accepts. `port` 0: any free one.
 Result<Descriptor> listen_on(const std::string& address, std::int32_t port);
+/// As `listen_on`, but connections are refused until a Server starts with the socket. An empty
+/// `address` means all interfaces.
+Result<Descriptor> bind_to(const std::string& address, std::int32_t port);
 std::int32_t port_of(const Descriptor& socket);
 
 /// THREADS  the loop's. LIFETIME  the loop has ended, or `close` has, before this goes.
@@ -26,7 +30,13 @@ class Server {
     std::size_t memory_bytes_max = std::size_t{64} << 20;  ///< of requests; more only for one alone
     Connection::Limits connection = {};
   };
+  struct Socket {
+    Descriptor descriptor;
+    std::string listener = {};  ///< its name; empty on a single node
+  };
   Server(EventLoop& loop, Broker& broker, Descriptor socket, const Limits& limits);
+  /// The sockets share the limits.
+  Server(EventLoop& loop, Broker& broker, std::vector<Socket> sockets, const Limits& limits);
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
   ~Server() = default;
@@ -39,13 +49,14 @@ class Server {
 
  private:
   void accept_waiting();
+  bool accept_from(const Socket& listening);
   void admit(Descriptor socket, Connection::Peer peer);
   void check_times();
   void end_idle(std::int64_t deadline_ms, const std::function<void()>& closed);
 
   EventLoop& loop_;
   Broker& broker_;
-  Descriptor socket_;
+  std::vector<Socket> sockets_;  // empty after `close`
   const Limits limits_;
   const std::shared_ptr<RequestMemory> memory_;
   std::unordered_set<std::shared_ptr<Connection>> connections_;

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "tools/broker/apis.h"
+#include "tools/broker/cluster/handlers.h"
+#include "tools/broker/cluster/member.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -32,7 +34,9 @@ void Session::begin(const Frame& frame) {
   const std::uint64_t number = first_ + requests_.size();
   requests_.emplace_back().writes = header.api == kProduceKey;
 
-  const Api* const api = find_api(header.api);
+  const ClusterMember* const member = broker_.cluster();
+  if (member != nullptr && !member->is_serving()) return hang_up("");
+  const Api* const api = member != nullptr ? find_member_api(header.api) : find_api(header.api);
   if (!in.ok()) return hang_up(text("invalid request header: {}", in.fault()));
   if (api == nullptr) return hang_up(text("unsupported API key {}", header.api));
   if (header.version < api->lowest || header.version > api->highest) {
@@ -47,11 +51,13 @@ void Session::begin(const Frame& frame) {
   const std::shared_ptr<void> memory = api->key == kProduceKey ? frame.memory : nullptr;
   const RequestContext context{
       header.version, header.client_id.value_or(""), client_host_, memory, self, number, listener_};
-  const bool read = api->serve(broker_, context, in, begin_answer(*api, header),
-                               [weak = std::weak_ptr(self), number](Encoded answer) {
-                                 const std::shared_ptr<Session> session = weak.lock();
-                                 if (session) session->answer(number, std::move(answer));
-                               });
+  auto reply = [weak = std::weak_ptr(self), number](Encoded answer) {
+    const std::shared_ptr<Session> session = weak.lock();
+    if (session) session->answer(number, std::move(answer));
+  };
+  if (api->serve == kForwarded)
+    return forward_request(broker_, context, frame.bytes(), std::move(reply));
+  const bool read = api->serve(broker_, context, in, begin_answer(*api, header), std::move(reply));
   if (!read) hang_up(text("{} version {}: {}", api->name, header.version, in.fault()));
 }
 

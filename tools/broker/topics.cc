@@ -78,7 +78,7 @@ void Topics::replace(Partition partition) {
   ++generation_;
 }
 
-std::vector<TopicPartition> Topics::take_offline(const std::string& data_dir) {
+void Topics::take_offline(const std::string& data_dir) {
   std::vector<TopicPartition> names;
   for (const auto& [name, topic] : topics_) {
     for (const std::shared_ptr<Partition>& partition : topic.partitions) {
@@ -89,7 +89,6 @@ std::vector<TopicPartition> Topics::take_offline(const std::string& data_dir) {
   const Error why = make_error(ErrorCode::kIo, text("the data directory {} is offline", data_dir));
   for (const TopicPartition& name : names)
     replace({.name = name, .trouble = why});
-  return names;
 }
 
 }  // namespace oncelog::tools::broker

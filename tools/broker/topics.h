@@ -74,8 +74,8 @@ class Topics {
   void unpublish(const std::string& name);
   /// REQUIRES: the partition exists.
   void replace(Partition partition);
-  /// Takes the partitions of a failed data directory offline, and returns their names.
-  std::vector<TopicPartition> take_offline(const std::string& data_dir);
+  /// Takes the partitions of a failed data directory offline.
+  void take_offline(const std::string& data_dir);
 
  private:
   std::map<std::string, Topic> topics_;

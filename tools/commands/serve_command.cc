@@ -5,10 +5,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <csignal>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <random>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,8 +19,10 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/broker_settings.h"
+#include "tools/broker/cluster/member.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/net/event_loop.h"
+#include "tools/broker/net/socket_network.h"
 #include "tools/broker/server.h"
 #include "tools/broker/status/status_page.h"
 #include "tools/broker/topic_config.h"
@@ -112,7 +117,8 @@ struct Listener {
 };
 
 Result<Listener> listener_of(const ServeArguments& arguments) {
-  ONCELOG_TRY_ASSIGN(HostAndPort bound, parse_address("--listen", arguments.address, 0));
+  const std::string address = arguments.address.empty() ? "127.0.0.1" : arguments.address;
+  ONCELOG_TRY_ASSIGN(HostAndPort bound, parse_address("--listen", address, 0));
   if (bound.port && arguments.port && *bound.port != *arguments.port) {
     return make_error(ErrorCode::kInvalidArgument, text("--listen {} contradicts --port {}",
                                                         arguments.address, *arguments.port));
@@ -128,7 +134,55 @@ Result<Listener> listener_of(const ServeArguments& arguments) {
   return Listener{bound, advertised};
 }
 
-/// Unsupported names are skipped with a warning, so that Kafka's own file can be used.
+struct BoundSockets {
+  std::vector<broker::Server::Socket> sockets;
+  std::string address;  ///< of the first one
+};
+
+/// Clients that connect while logs are opened wait in the socket's queue.
+Result<BoundSockets> bind_single_node(const ServeArguments& arguments,
+                                      broker::BrokerOptions& options) {
+  ONCELOG_TRY_ASSIGN(const Listener listener, listener_of(arguments));
+  ONCELOG_TRY_ASSIGN(
+      broker::Descriptor socket,
+      broker::listen_on(listener.bound.host, listener.bound.port.value_or(options.port)));
+  const std::int32_t port = broker::port_of(socket);
+  options.host = listener.advertised.host;
+  options.port = listener.advertised.port.value_or(port);
+  BoundSockets bound{{}, text("{}:{}", listener.bound.host, port)};
+  bound.sockets.push_back({std::move(socket)});
+  return bound;
+}
+
+/// Clients that connect before the member serves are refused, and so turn to other brokers.
+Result<BoundSockets> bind_member(const ServeArguments& arguments, broker::ClusterOptions& cluster) {
+  if (!arguments.address.empty() || arguments.port || !arguments.advertised.empty()) {
+    return make_error(
+        ErrorCode::kInvalidArgument,
+        "--listen, --port and --advertise do not apply with process.roles=broker; set "
+        "listeners and advertised.listeners, or run a single node with --override process.roles=");
+  }
+  if (arguments.durability == "written") {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--durability written does not apply with process.roles=broker: replicas "
+                      "acknowledge only flushed records");
+  }
+  std::array<char, 256> machine{};
+  if (::gethostname(machine.data(), machine.size() - 1) != 0)
+    return broker::system_error("cannot read the host name");
+  BoundSockets bound;
+  for (broker::Listener& listener : cluster.listeners) {
+    ONCELOG_TRY_ASSIGN(broker::Descriptor socket,
+                       broker::bind_to(listener.bound.host, listener.bound.port));
+    listener.bound.port = broker::port_of(socket);
+    if (listener.advertised.port == 0) listener.advertised.port = listener.bound.port;
+    if (listener.advertised.host.empty()) listener.advertised.host = machine.data();
+    if (bound.address.empty()) bound.address = format_endpoint(listener.advertised);
+    bound.sockets.push_back({std::move(socket), listener.name});
+  }
+  return bound;
+}
+
 Result<PropertiesFile> read_settings_file(const std::string& path) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
   ONCELOG_TRY_ASSIGN(const FileStat stat, io->files().stat(path));
@@ -139,13 +193,19 @@ Result<PropertiesFile> read_settings_file(const std::string& path) {
   if (!file.ok()) return std::move(file).error().at(path);
   for (const std::string& warning : file->warnings)
     log_event(Level::kWarn, "config_syntax", path, warning);
-  std::erase_if(file->values, [&path](const auto& setting) {
-    if (broker::is_broker_setting(setting.first)) return false;
+  return file;
+}
+
+/// Skips the file's unsupported names with a warning, so that Kafka's own file can be used.
+void skip_unsupported(Properties& settings, PropertiesFile& file, const std::string& path) {
+  const bool in_cluster = broker::selects_cluster(settings);
+  std::erase_if(file.values, [&](const auto& setting) {
+    if (broker::is_broker_setting(setting.first, in_cluster)) return false;
     log_event(Level::kWarn, "setting_ignored", "broker",
               text("{} in {} is not supported", setting.first, path));
+    settings.erase(setting.first);
     return true;
   });
-  return file;
 }
 
 /// Applies --config and --override. An error that one entry of the file causes names its line.
@@ -164,12 +224,23 @@ Status apply_given_settings(broker::BrokerOptions& options, const ServeArguments
     settings[parsed->first] = parsed->second;
     file.values.erase(parsed->first);
   }
+  skip_unsupported(settings, file, arguments.config_file);
   Status applied = broker::apply_settings(options, settings);
+  if (applied.ok() && !options.cluster &&
+      settings["process.roles"].find(',') != std::string::npos) {
+    log_event(Level::kWarn, "setting_ignored", "broker",
+              "process.roles includes controller, so this is a single node that joins no cluster; "
+              "to join one, set process.roles=broker and run Kafka's controllers separately");
+  }
   if (applied.ok()) return applied;
   for (const auto& [name, value] : file.values) {
     broker::BrokerOptions scratch;
-    const Status alone = broker::apply_settings(scratch, {{name, value}});
+    Properties entry{{name, value}};
+    if (!broker::is_broker_setting(name)) entry.emplace("process.roles", "broker");
+    const Status alone = broker::apply_settings(scratch, entry);
     if (alone.ok() || alone.error().message != applied.error().message) continue;
+    if (alone.error().message.starts_with("process.roles=broker requires"))
+      break;  // no line has it
     return make_error(ErrorCode::kInvalidArgument,
                       text("line {}: {}", file.lines.at(name), alone.error().message))
         .at(arguments.config_file);
@@ -280,15 +351,44 @@ void log_start(broker::Broker& node, const ServeArguments& arguments, const std:
                  node.store().io_description()));
 }
 
+/// Serves until a signal arrives or the cluster refuses the broker, and then closes it.
+Status run_broker(broker::EventLoop& loop, broker::Broker& node, broker::Server& server,
+                  const broker::Descriptor& signals, const std::function<void()>& announce) {
+  Status outcome;
+  broker::ClusterMember* const member = node.cluster();
+  const auto close_server = [&] { server.close(kPatienceMs, [&loop] { loop.stop(); }); };
+  const auto stop = [&] { member != nullptr ? member->shut_down(close_server) : close_server(); };
+  const auto start = [&] {
+    outcome = server.start();
+    outcome.ok() ? announce() : stop();
+  };
+  ONCELOG_TRY(loop.watch(signals.get(), EPOLLIN, [&](std::uint32_t) {
+    log_event(Level::kInfo, "stopping", "broker", "");
+    stop();
+  }));
+  if (member != nullptr) {
+    member->when_serving(start);
+    member->when_failed([&](const Error& error) {
+      outcome = error;
+      close_server();
+    });
+  } else {
+    start();
+  }
+  loop.run();
+  limit_closing();
+  const Status closed = node.close();
+  if (closed.ok() && outcome.ok()) log_event(Level::kInfo, "stopped", "broker", "");
+  return outcome.ok() ? closed : outcome;
+}
+
 Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const broker::Descriptor signals, catch_signals());
-  ONCELOG_TRY_ASSIGN(const Listener listener, listener_of(arguments));
+  ONCELOG_TRY(listener_of(arguments).status());
   ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments));
   ONCELOG_TRY_ASSIGN(const std::int32_t files_max, raise_file_limit());
-  ONCELOG_TRY_ASSIGN(
-      broker::Descriptor socket,
-      broker::listen_on(listener.bound.host, listener.bound.port.value_or(options.port)));
-  const std::int32_t port = broker::port_of(socket);
+  ONCELOG_TRY_ASSIGN(BoundSockets bound, options.cluster ? bind_member(arguments, *options.cluster)
+                                                         : bind_single_node(arguments, options));
   broker::Descriptor status_socket;
   if (arguments.status_port) {
     // The page has no authentication, so it is served only to this machine.
@@ -297,10 +397,12 @@ Status serve(const ServeArguments& arguments) {
         broker::listen_on("127.0.0.1", static_cast<std::int32_t>(*arguments.status_port)));
   }
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::EventLoop> loop, broker::EventLoop::make());
-  options.host = listener.advertised.host;
-  options.port = listener.advertised.port.value_or(port);
-  // Clients that connect while logs are opened wait in the socket's queue.
   options.logs_max = files_max / 2;
+  if (options.cluster) {
+    std::random_device random;
+    options.cluster->seed = std::uint64_t{random()} << 32 | random();
+    options.cluster->network = std::make_shared<broker::SocketNetwork>(*loop);
+  }
   ONCELOG_TRY(try_start(options));
   // The store then sees all appends of a loop iteration at once, and commits them together.
   options.driver = Driver::kCaller;
@@ -308,23 +410,14 @@ Status serve(const ServeArguments& arguments) {
                      broker::Broker::open(*loop, std::move(options)));
   ONCELOG_TRY(loop->drive(node->store().native_handle(), [&node] { node->store().poll(); }));
 
-  broker::Server server(*loop, *node, std::move(socket),
+  broker::Server server(*loop, *node, std::move(bound.sockets),
                         server_limits(arguments, node->options(), files_max));
-  ONCELOG_TRY(server.start());
   std::unique_ptr<broker::HttpServer> status;
   if (arguments.status_port) {
     ONCELOG_TRY_ASSIGN(status, serve_status(*loop, *node, std::move(status_socket)));
   }
-  ONCELOG_TRY(loop->watch(signals.get(), EPOLLIN, [&](std::uint32_t) {
-    log_event(Level::kInfo, "stopping", "broker", "");
-    server.close(kPatienceMs, [&] { loop->stop(); });
-  }));
-  log_start(*node, arguments, text("{}:{}", listener.bound.host, port));
-  loop->run();
-  limit_closing();
-  Status closed = node->close();
-  if (closed.ok()) log_event(Level::kInfo, "stopped", "broker", "");
-  return closed;
+  return run_broker(*loop, *node, server, signals,
+                    [&] { log_start(*node, arguments, bound.address); });
 }
 
 }  // namespace
@@ -332,8 +425,8 @@ Status serve(const ServeArguments& arguments) {
 void add_serve(Cli& cli) {
   const auto arguments = std::make_shared<ServeArguments>();
   cli.add("serve",
-          "Run a single-node Kafka broker on one or more data directories.\n"
-          "For development, tests and small deployments; no replication, TLS or SASL.\n"
+          "Run a Kafka broker on one or more data directories, alone or in a cluster.\n"
+          "With process.roles=broker in --config it joins a KRaft cluster. No TLS, SASL or ACLs.\n"
           "By default, records are synced to disk before they are acknowledged. Existing topics\n"
           "of unknown configuration get retention.ms=-1. SIGTERM shuts down cleanly.",
           "oncelog serve data & echo hello | kcat -b 127.0.0.1 -t greetings -P")
@@ -356,7 +449,7 @@ void add_serve(Cli& cli) {
               "durability of acks=1; acks=all always waits for fsync")
       .choice("--commit", arguments->commit, {"auto", "journal", "per-log"},
               "sync one shared journal, or each partition's segment; auto: per-log only with "
-              "Kafka's metadata log")
+              "Kafka's metadata log on a single node")
       .number("--shards", arguments->shards,
               "shards per data directory, each with its own thread and journal (default 1)", 1, 64)
       .number("--connections", arguments->connections_max,
@@ -365,7 +458,6 @@ void add_serve(Cli& cli) {
               "memory for in-flight requests, in MiB (default 32; 64 with per-log syncs)", 1,
               1 << 20)
       .action([arguments] {
-        if (arguments->address.empty()) arguments->address = "127.0.0.1";
         const Status served = serve(*arguments);
         return served.ok() ? kExitFine : fail(served.error());
       });

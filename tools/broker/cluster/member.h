@@ -3,20 +3,36 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "oncelog/result.h"
+#include "oncelog/store.h"
 #include "oncelog/types.h"
 
+#include "tools/broker/cluster/cluster_options.h"
+#include "tools/broker/control/controller_channel.h"
+#include "tools/broker/control/controller_quorum.h"
+#include "tools/broker/control/directory_assigner.h"
+#include "tools/broker/control/forwarder.h"
+#include "tools/broker/control/lifecycle.h"
+#include "tools/broker/control/metadata_follower.h"
+#include "tools/broker/control/producer_id_blocks.h"
+#include "tools/broker/coordination/mode.h"
+#include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/messages/metadata.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 
 class Broker;
-class Forwarder;
+class ClusterCoordination;
+class ClusterTopics;
+class Coordination;
 class ReplicaManager;
 
 /// Nothing happens before the loop runs. To stop: `shut_down`, close the connections, and then call
@@ -26,9 +42,9 @@ class ReplicaManager;
 class ClusterMember {
  public:
   enum class State : std::uint8_t {
-    kCatchingUp,  ///< reads the metadata log
+    kCatchingUp,   ///< reads the metadata log
+    kOpeningLogs,  ///< first, because the registration tells whether records were lost
     kRegistering,
-    kOpeningLogs,
     kUnfencing,  ///< waits until its metadata shows it as unfenced
     kServing,
     kStopping,  ///< serves while the controller moves its leaderships
@@ -37,10 +53,14 @@ class ClusterMember {
   };
 
   /// `broker` owns this, and its store is open.
-  explicit ClusterMember(Broker& broker);
+  ClusterMember(Broker& broker, const ClusterOptions& options);
   ClusterMember(const ClusterMember&) = delete;
   ClusterMember& operator=(const ClusterMember&) = delete;
-  ~ClusterMember() = default;
+  ~ClusterMember();
+
+  /// Call once, before the loop runs; blocks. The result must be destroyed before this.
+  /// Errors: those of `open_cluster_coordination`.
+  Result<std::unique_ptr<Coordination>> open_coordination();
 
   State state() const { return state_; }
   /// Otherwise a request ends its connection.
@@ -55,21 +75,67 @@ class ClusterMember {
   void shut_down(std::function<void()> done);
 
   /// Valid until the loop's next task. `Broker::topics()` has the same topics while serving.
-  const ClusterMetadata& image() const;
+  const ClusterMetadata& image() const { return follower_.image(); }
   /// Null if the metadata has no such partition.
-  const ClusterPartition* find_partition(const TopicPartition& name) const;
+  const ClusterPartition* find_partition(const TopicPartition& name) const {
+    return image().find_partition(name.topic, name.partition);
+  }
   /// Nothing if the broker is unknown or fenced, or lacks that listener.
   std::optional<BrokerNode> live_broker(std::int32_t node_id, const std::string& listener) const;
   /// -1 until it has registered.
-  std::int64_t broker_epoch() const;
+  std::int64_t broker_epoch() const { return lifecycle_.broker_epoch(); }
+  /// Chosen when the metadata has been read.
+  CoordinationMode mode() const { return mode_; }
+  const ControllerQuorum& quorum() const { return quorum_; }
 
-  ReplicaManager& replicas();
-  Forwarder& forwarder();
+  /// Whether `replicas` may be called: from kUnfencing on, if the broker got that far.
+  bool has_replicas() const { return replicas_ != nullptr; }
+  ReplicaManager& replicas() { return *replicas_; }
+  Forwarder& forwarder() { return forwarder_; }
+  /// Asks the controller for a topic with this broker's default partition and replica counts.
+  void auto_create(const std::string& topic);
+  /// Queues a move of a local log to another data directory. A failure is logged.
+  void move_log(const TopicPartition& name, const std::string& data_dir);
+
+  // Events of the store.
+  void directory_failed(const std::string& data_dir);
+  void log_failed();
 
  private:
+  bool has_ended() const { return state_ == State::kStopped || state_ == State::kFailed; }
+  void on_metadata(const MetadataDelta& delta);
+  Status open_logs();
+  void register_broker();
+  void start_replication();
+  void check_unfenced();
+  void warn_while_catching_up();
+  void stop_work(State state);
+  void fail(const Error& error);
+
+  Broker& broker_;
+  const ClusterOptions& options_;
   State state_ = State::kCatchingUp;
+  CoordinationMode mode_ = CoordinationMode::kFull;
   std::function<void()> serving_;
   std::function<void(const Error&)> failed_;
+  std::function<void()> stopped_;
+  std::vector<std::string> online_directories_;  // the ids that the controller takes for usable
+  std::string last_creation_failure_;
+
+  ControllerQuorum quorum_;
+  MetadataFollower follower_;
+  Lifecycle lifecycle_;
+  Forwarder forwarder_;
+  ProducerIdBlocks producer_ids_;
+  DirectoryAssigner directories_;
+  ControllerChannel isr_channel_;
+  std::unique_ptr<ReplicaManager> replicas_;
+  const std::unique_ptr<ClusterTopics> topics_;
+  ClusterCoordination* coordination_ = nullptr;  // owned by the broker
+  ScopedTimer timer_;
 };
+
+/// "catching_up", "serving" and so on.
+std::string_view name_of(ClusterMember::State state);
 
 }  // namespace oncelog::tools::broker

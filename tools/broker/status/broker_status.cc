@@ -7,7 +7,9 @@
 
 #include "tools/broker/ask.h"
 #include "tools/broker/broker.h"
+#include "tools/broker/cluster/member.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/replication/replica.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -19,6 +21,21 @@ struct Known {
   std::shared_ptr<OffsetStore> offsets;
 };
 
+MemberStatus member_status(ClusterMember& member, std::int32_t node_id) {
+  MemberStatus status{.node_id = node_id,
+                      .state = std::string(name_of(member.state())),
+                      .mode = std::string(to_string(member.mode())),
+                      .broker_epoch = member.broker_epoch(),
+                      .controller = member.quorum().leader().node,
+                      .metadata_end = member.image().log_end};
+  for (const auto& [id, broker] : member.image().brokers) {
+    if (!broker.is_fenced) status.live_brokers.push_back(id);
+    if (id == node_id && broker.epoch == status.broker_epoch) status.is_fenced = broker.is_fenced;
+  }
+  if (member.has_replicas()) status.counters = member.replicas().counters();
+  return status;
+}
+
 std::shared_ptr<Known> look_around(Broker& broker) {
   auto known = std::make_shared<Known>();
   known->status.now_ms = broker.loop().now_ms();
@@ -26,9 +43,13 @@ std::shared_ptr<Known> look_around(Broker& broker) {
   known->status.store = broker.store().metrics();
   known->status.offline_directories = broker.offline_directories();
   known->status.has_coordinators = broker.has_coordinators();
+  if (ClusterMember* const member = broker.cluster())
+    known->status.member = member_status(*member, broker.options().node_id);
   for (const auto& [name, topic] : broker.topics().all()) {
     for (const std::shared_ptr<Partition>& partition : topic.partitions) {
+      if (known->status.member && !partition->log && !partition->trouble) continue;
       PartitionStatus status{.name = partition->name};
+      if (partition->replica) status.replica = partition->replica->status();
       if (partition->log) {
         known->logs.emplace(partition->name, partition->log);
       } else {

@@ -15,6 +15,8 @@
 #include "oncelog/transaction_coordinator.h"
 #include "oncelog/types.h"
 
+#include "tools/broker/replication/replica_manager.h"
+#include "tools/broker/replication/replica_status.h"
 #include "tools/common/json.h"
 
 namespace oncelog::tools::broker {
@@ -34,13 +36,26 @@ struct PartitionStatus {
   LogOffsets offsets = {};
   std::string trouble = {};  ///< why it is not served
   std::optional<LsoHolder> holder = {};
+  std::optional<ReplicaStatus> replica = {};  ///< in a cluster, unless it is offline
+};
+
+struct MemberStatus {
+  std::int32_t node_id = -1;
+  std::string state = {};
+  std::string mode = {};
+  std::int64_t broker_epoch = -1;
+  bool is_fenced = true;
+  std::int32_t controller = -1;  ///< the node id of the active one, as far as it is known
+  Offset metadata_end = 0;
+  std::vector<std::int32_t> live_brokers = {};
+  ReplicationCounters counters = {};
 };
 
 struct GroupStatus {
   struct Place {
     TopicPartition partition;
     Offset committed = kNoOffset;
-    Offset end = kNoOffset;  ///< the high watermark; -1: there is no such partition any more
+    Offset end = kNoOffset;  ///< the high watermark; -1: the broker has no such log
     bool pending = false;    ///< an open transaction has a newer offset
 
     std::int64_t lag() const {
@@ -57,12 +72,13 @@ struct GroupStatus {
 struct BrokerStatus {
   TimestampMs now_ms = 0;
   std::string cluster_id;
-  std::vector<PartitionStatus> partitions;    ///< by name
+  std::vector<PartitionStatus> partitions;    ///< by name; in a cluster, this broker's replicas
   std::vector<GroupStatus> groups;            ///< by name
   std::vector<TransactionInfo> transactions;  ///< by id
   StoreMetrics store = {};
   std::vector<std::string> offline_directories = {};
   bool has_coordinators = true;
+  std::optional<MemberStatus> member = {};
 };
 
 /// Looks at everything; what waits does so apart from the loop. Nothing of it is one instant.
@@ -71,6 +87,12 @@ void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> don
 Json to_json(const BrokerStatus& status);
 /// Offline partitions, groups and transactions in Prometheus' text format; the store has the rest.
 std::string metrics_text(const BrokerStatus& status);
+/// The parts of the above for a member of a cluster.
+Json to_json(const MemberStatus& member);
+Json to_json(const ReplicaStatus& replica);
+std::string member_metrics_text(const BrokerStatus& status, const MemberStatus& member);
+/// A label's value in quotes, with Prometheus' escapes.
+std::string quoted_label(std::string_view value);
 /// Writes the bytes of label values that are not UTF-8 as the text \xff. Prometheus rejects a whole
 /// page for one such byte, and a path or a stored topic name can have any.
 std::string with_valid_labels(std::string_view page);

@@ -64,20 +64,45 @@ function heldText(partition, nowMs) {
           spanText(nowMs - holder.sinceMs), 'held'];
 }
 
+function lagText(replica) {
+  if (replica.role !== 'leader') return replica.lag ? count(replica.lag) + ' records' : 'none';
+  return replica.followers.map(one => 'broker ' + one.node + ': ' +
+                               (one.lag < 0 ? 'no fetch yet' : count(one.lag))).join(', ');
+}
+
+// The cells that only a member of a cluster has.
+function replicaCells(replica) {
+  if (!replica) return ['offline', '', ''];
+  const role = replica.role === 'leader' ? 'leader'
+      : replica.leader < 0 ? ['no leader', 'held'] : 'follows ' + replica.leader;
+  const isr = replica.isr.join(',') + ' of ' + replica.replicas.join(',');
+  const isShort = replica.isr.length < replica.replicas.length;
+  return [role, [isr, isShort ? 'held' : ''], lagText(replica)];
+}
+
+function memberText(member) {
+  return ' · broker ' + member.nodeId + ' (' + member.state + ', ' + member.mode + ' mode) · ' +
+      'live brokers ' + (member.liveBrokers.join(',') || 'none') + ' · controller ' +
+      (member.controller < 0 ? 'unknown' : member.controller);
+}
+
 function topicTable(status, partitions, label) {
   const ends = place => answer => {
     const found = answer.partitions.find(one => nameOf(one) === nameOf(place));
     return found ? found.end : place.end;
   };
   return table(label, ['partition', ['first', 'number'], ['end', 'number'],
-                       ['records/s', 'number'], 'read-committed readers see'],
+                       ['records/s', 'number'], ...(status.member ? ['role', 'ISR', 'lag'] : []),
+                       'read-committed readers see'],
                partitions.map(one => [nameOf(one), one.start, one.end, rate(status, ends(one)),
+                                      ...(status.member ? replicaCells(one.replica) : []),
                                       heldText(one, status.nowMs)]));
 }
 
 function drawTroubles(status) {
   const lines = status.offlineDirectories.map(path => 'Data directory ' + path + ' is offline.');
   if (!status.coordinatorsOnline) lines.push('Consumer groups and transactions are unavailable.');
+  if (status.member && status.member.fenced) lines.push('The broker is fenced, and leads nothing.');
   find('troubles').replaceChildren(...lines.map(line => element('p', {class: 'trouble'}, line)));
 }
 
@@ -88,8 +113,9 @@ function drawTopics(status) {
                           element('summary', {}, count(internal.length) + ' internal partitions'),
                           topicTable(status, internal, 'internal topics'));
   details.addEventListener('toggle', () => remember(' internal', details.open));
+  const noTopics = status.member ? 'This broker has no replicas.' : 'There are no topics yet.';
   find('topics').replaceChildren(
-      own.length ? topicTable(status, own, 'topics') : element('p', {}, 'There are no topics yet.'),
+      own.length ? topicTable(status, own, 'topics') : element('p', {}, noTopics),
       details);
 }
 
@@ -108,7 +134,8 @@ function drawGroups(status) {
               ['partition', ['committed', 'number'], ['end', 'number'], ['behind', 'number'], ''],
               group.places.map(place => [
                 nameOf(place), place.committed < 0 ? 'none' : place.committed,
-                place.end < 0 ? 'gone' : place.end, place.lag,
+                place.end >= 0 ? place.end : status.member ? 'no local replica' : 'gone',
+                place.lag,
                 place.pending ? 'a transaction has a newer one' : ''])));
     details.addEventListener('toggle', () => remember(group.name, details.open));
     return details;
@@ -188,7 +215,8 @@ function draw(status) {
   facts.replaceChildren(
       element('b', {}, count(rate(status, one => one.appends)) + ' appends/s'), ', ' +
       count(rate(status, one => one.appendedBytes) / 1024) + ' KiB/s · cluster ' +
-      status.clusterId + ' · ' + new Date(status.nowMs).toISOString().slice(11, 19) + ' UTC');
+      status.clusterId + (status.member ? memberText(status.member) : '') + ' · ' +
+      new Date(status.nowMs).toISOString().slice(11, 19) + ' UTC');
   drawTroubles(status);
   drawTopics(status);
   drawGroups(status);

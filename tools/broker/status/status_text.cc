@@ -23,7 +23,8 @@ Json partition_json(const PartitionStatus& partition) {
                        {"stable", partition.offsets.last_stable},
                        {"end", partition.offsets.high_watermark},
                        {"trouble", partition.trouble},
-                       {"holder", holder_json(partition.holder)}});
+                       {"holder", holder_json(partition.holder)},
+                       {"replica", partition.replica ? to_json(*partition.replica) : Json()}});
 }
 
 Json group_json(const GroupStatus& group) {
@@ -79,8 +80,9 @@ Json array_json(const Items& items, Convert convert) {
   return out;
 }
 
-/// A label's value as Prometheus wants it.
-std::string in_quotes(std::string_view value) {
+}  // namespace
+
+std::string quoted_label(std::string_view value) {
   std::string out = "\"";
   for (const char c : value) {
     if (c == '\\' || c == '"') out += '\\';
@@ -93,12 +95,11 @@ std::string in_quotes(std::string_view value) {
   return out + '"';
 }
 
-}  // namespace
-
 Json to_json(const BrokerStatus& status) {
   const StoreMetrics& store = status.store;
   return Json::object({{"nowMs", status.now_ms},
                        {"clusterId", status.cluster_id},
+                       {"member", status.member ? to_json(*status.member) : Json()},
                        {"offlineDirectories", Json::array_of(status.offline_directories)},
                        {"coordinatorsOnline", status.has_coordinators},
                        {"appends", store.appends},
@@ -137,8 +138,8 @@ std::string metrics_text(const BrokerStatus& status) {
       "# HELP oncelog_group_members Members of a consumer group.\n"
       "# TYPE oncelog_group_members gauge\n";
   for (const GroupStatus& group : status.groups) {
-    out += text("oncelog_group_members{{group={},state={}}} {}\n", in_quotes(group.name),
-                in_quotes(group.state), group.members);
+    out += text("oncelog_group_members{{group={},state={}}} {}\n", quoted_label(group.name),
+                quoted_label(group.state), group.members);
   }
   out +=
       "# HELP oncelog_group_lag_records Records after a group's committed offset.\n"
@@ -146,7 +147,7 @@ std::string metrics_text(const BrokerStatus& status) {
   for (const GroupStatus& group : status.groups) {
     for (const GroupStatus::Place& place : group.places) {
       out += text("oncelog_group_lag_records{{group={},topic={},partition=\"{}\"}} {}\n",
-                  in_quotes(group.name), in_quotes(place.partition.topic),
+                  quoted_label(group.name), quoted_label(place.partition.topic),
                   place.partition.partition, place.lag());
     }
   }
@@ -161,6 +162,7 @@ std::string metrics_text(const BrokerStatus& status) {
                 std::count_if(status.transactions.begin(), status.transactions.end(),
                               [&](const TransactionInfo& one) { return one.state == state; }));
   }
+  if (status.member) out += member_metrics_text(status, *status.member);
   return out;
 }
 

@@ -14,7 +14,13 @@ namespace oncelog::tools::broker {
 enum class ResourceType : std::int8_t { kTopic = 2, kBroker = 4 };  ///< others are not configured
 
 /// Where a value comes from.
-enum class ConfigSource : std::int8_t { kTopic = 1, kBroker = 4, kDefault = 5 };
+enum class ConfigSource : std::int8_t {
+  kTopic = 1,
+  kDynamicBroker = 2,
+  kDynamicDefault = 3,
+  kBroker = 4,
+  kDefault = 5
+};
 
 struct DescribeConfigsRequest {
   struct Resource {

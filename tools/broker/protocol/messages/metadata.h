@@ -63,6 +63,7 @@ struct BrokerNode {
   std::string host;
   std::int32_t port = 0;
   std::optional<std::string> rack;
+  bool is_fenced = false;  ///< only in DescribeCluster
 };
 inline void describe(Wire& wire, BrokerNode& it) {
   wire.int32(it.node);
@@ -167,8 +168,7 @@ inline void describe(Wire& wire, DescribeClusterResponse& it) {
     fields.string(node.host);
     fields.int32(node.port);
     fields.nullable_string(node.rack);
-    bool fenced = false;
-    if (fields.version() >= 2) fields.boolean(fenced);
+    if (fields.version() >= 2) fields.boolean(node.is_fenced);
     fields.tags();
   });
   wire.int32(it.operations);

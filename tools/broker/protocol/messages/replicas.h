@@ -1,4 +1,4 @@
-// Replica placement: DescribeLogDirs and ListPartitionReassignments.
+// Replica placement: DescribeLogDirs, AlterReplicaLogDirs and ListPartitionReassignments.
 #pragma once
 
 #include <cstdint>
@@ -57,6 +57,41 @@ inline void describe(Wire& wire, DescribeLogDirsResponse& it) {
   describe_throttle(wire);
   if (wire.version() >= 3) wire.error(it.error);
   wire.array(it.directories);
+  wire.tags();
+}
+
+struct AlterReplicaLogDirsRequest {
+  struct Directory {
+    std::string path;
+    std::vector<ByTopic<std::int32_t>> topics;
+  };
+  std::vector<Directory> directories;
+};
+inline void describe(Wire& wire, AlterReplicaLogDirsRequest::Directory& it) {
+  wire.string(it.path);
+  wire.array(it.topics);
+  wire.tags();
+}
+inline void describe(Wire& wire, AlterReplicaLogDirsRequest& it) {
+  wire.array(it.directories);
+  wire.tags();
+}
+
+struct AlterReplicaLogDirsResponse {
+  struct Partition {
+    std::int32_t partition = 0;
+    KafkaError error = KafkaError::kNone;
+  };
+  std::vector<ByTopic<Partition>> topics;
+};
+inline void describe(Wire& wire, AlterReplicaLogDirsResponse::Partition& it) {
+  wire.int32(it.partition);
+  wire.error(it.error);
+  wire.tags();
+}
+inline void describe(Wire& wire, AlterReplicaLogDirsResponse& it) {
+  describe_throttle(wire);
+  wire.array(it.topics);
   wire.tags();
 }
 

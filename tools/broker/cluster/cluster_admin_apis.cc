@@ -1,0 +1,117 @@
+// Forwarded requests, features, dynamic broker settings and moves between data directories.
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/broker_settings.h"
+#include "tools/broker/cluster/handlers.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/control/features.h"
+#include "tools/broker/topic_config.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+/// The metadata stores passwords and keys for Java brokers, under names that oncelog does not know.
+bool may_be_secret(const std::string& name, const std::string& value) {
+  if (is_broker_setting(name, true)) return false;
+  const bool is_plain = parse_integer(value) || canonical_value(ConfigType::kBoolean, value);
+  return !is_plain || name.find("password") != std::string::npos ||
+         name.find("secret") != std::string::npos;
+}
+
+void add_dynamic_source(std::vector<DescribeConfigsResponse::Config>& configs,
+                        const TopicConfig& values, ConfigSource source) {
+  for (const auto& [name, value] : values) {
+    auto config = std::ranges::find(configs, name, &DescribeConfigsResponse::Config::name);
+    if (config == configs.end()) config = configs.emplace(configs.end());
+    config->name = name;
+    config->sensitive = may_be_secret(name, value);
+    config->value = config->sensitive ? std::nullopt : std::optional(value);
+    config->source = static_cast<std::int8_t>(source);
+    config->is_default = false;
+    config->read_only = false;
+    config->synonyms.insert(config->synonyms.begin(), {name, config->value, config->source});
+  }
+}
+
+/// The data directory as the store knows it; clients have its absolute path from DescribeLogDirs.
+const std::string* find_data_dir(const BrokerOptions& options, const std::string& path) {
+  for (const std::string& data_dir : options.data_dirs) {
+    std::error_code error;
+    if (data_dir == path || std::filesystem::absolute(data_dir, error) == path) return &data_dir;
+  }
+  return nullptr;
+}
+
+KafkaError start_move(Broker& broker, const TopicPartition& name, const std::string& path) {
+  const std::string* const data_dir = find_data_dir(broker.options(), path);
+  if (data_dir == nullptr) return KafkaError::kLogDirNotFound;
+  const std::shared_ptr<Partition> partition = broker.topics().find(name.topic, name.partition);
+  if (std::ranges::count(broker.offline_directories(), *data_dir) > 0 ||
+      (partition && partition->trouble)) {
+    return KafkaError::kKafkaStorageError;
+  }
+  if (!partition || !partition->log) return KafkaError::kReplicaNotAvailable;
+  broker.cluster()->move_log(name, *data_dir);
+  return KafkaError::kNone;
+}
+
+}  // namespace
+
+void forward_request(Broker& broker, const RequestContext& context,
+                     std::span<const std::byte> request, std::function<void(Encoded)> reply) {
+  broker.cluster()->forwarder().forward(
+      request, context.client_host,
+      [caller = context.caller, reply = std::move(reply)](Result<Encoded> response) {
+        if (response.ok()) return reply(std::move(*response));
+        caller->hang_up(text("cannot forward the request: {}", response.error().message));
+      });
+}
+
+void describe_features(Broker& broker, std::int16_t version, ApiVersionsResponse& response) {
+  // Older Java clients fail on a supported range that starts at 0.
+  constexpr std::int16_t kLevelZeroFrom = 4;
+  const ClusterMember& member = *broker.cluster();
+  for (const FeatureRange& range : supported_features(member.mode() == CoordinationMode::kFull)) {
+    if (range.lowest > 0 || version >= kLevelZeroFrom)
+      response.supported.push_back({range.name, range.lowest, range.highest});
+  }
+  for (const auto& [name, level] : member.image().features)
+    response.finalized.push_back({name, level, level});
+  response.finalized_epoch = member.image().log_end - 1;
+}
+
+void add_dynamic_configs(Broker& broker, const std::string& resource,
+                         std::vector<DescribeConfigsResponse::Config>& configs) {
+  const std::map<std::string, TopicConfig>& stored = broker.cluster()->image().broker_configs;
+  if (stored.contains(""))
+    add_dynamic_source(configs, stored.at(""), ConfigSource::kDynamicDefault);
+  if (!resource.empty() && stored.contains(resource))
+    add_dynamic_source(configs, stored.at(resource), ConfigSource::kDynamicBroker);
+}
+
+// NOLINTBEGIN(performance-unnecessary-value-param): handlers share one signature.
+
+void alter_replica_log_dirs(Broker& broker, const RequestContext&,
+                            AlterReplicaLogDirsRequest request,
+                            Reply<AlterReplicaLogDirsResponse> reply) {
+  using Moved = AlterReplicaLogDirsResponse::Partition;
+  AlterReplicaLogDirsResponse response;
+  for (const AlterReplicaLogDirsRequest::Directory& directory : request.directories) {
+    const std::vector<ByTopic<Moved>> topics =
+        answer_each(directory.topics, [&](const std::string& topic, std::int32_t partition) {
+          return Moved{partition, start_move(broker, {topic, partition}, directory.path)};
+        });
+    response.topics.insert(response.topics.end(), topics.begin(), topics.end());
+  }
+  reply(std::move(response));
+}
+
+// NOLINTEND(performance-unnecessary-value-param)
+
+}  // namespace oncelog::tools::broker

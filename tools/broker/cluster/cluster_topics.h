@@ -1,0 +1,111 @@
+// Keeps the topic catalog, the local logs and their replicas in line with the cluster's metadata.
+//
+// INVARIANTS
+//   Nothing is served, created or removed before `activate`, because older metadata may lack a
+//   replica's assignment, or name this broker as the leader of records that it has lost.
+//   A log is deleted only if the metadata deleted its topic id or assigns it to other brokers. One
+//   whose id the metadata does not know is set aside.
+//   A log leaves `held_` and its replica is stopped before its removal is queued, and removals run
+//   before creations. So a recreated topic never sees the records of its predecessor.
+// THREADS  the loop's. One batch of disk work at a time runs on a worker.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/cluster/replica_config.h"
+#include "tools/broker/cluster/replica_logs.h"
+#include "tools/broker/coordination/mode.h"
+#include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/topics.h"
+#include "tools/metadata/cluster_metadata.h"
+
+namespace oncelog::tools::broker {
+
+class DirectoryAssigner;
+class ReplicaManager;
+
+class ClusterTopics {
+ public:
+  /// The references outlive this. `options` has `cluster`.
+  ClusterTopics(Loop& loop, const BrokerOptions& options, const std::shared_ptr<Store>& store,
+                Topics& topics, const ClusterMetadata& image);
+
+  /// Opens and recovers the logs of the topics in the image.
+  void open_existing(CoordinationMode mode, std::function<void()> done);
+  /// Whether a replica that the image takes for complete has no usable log.
+  bool lacks_records() const;
+  /// Starts to serve and to change logs. Calls `settled` when all assigned logs exist or have
+  /// failed. REQUIRES: `open_existing` is done, and the image has this process's registration.
+  void activate(ReplicaManager& replicas, DirectoryAssigner& directories,
+                std::function<void()> settled);
+  /// Call for every change of the image, also before `activate`.
+  void apply(const MetadataDelta& delta);
+
+  void take_offline(const std::string& data_dir);
+  /// Takes the logs offline that have failed with an I/O error, so that other replicas lead them.
+  void check_failed_logs();
+  /// Moves run one at a time, apart from the batches. A later call for a queued log replaces its
+  /// move.
+  void move(const TopicPartition& name, const std::string& data_dir);
+  /// Ignores all later changes. A running batch of disk work still completes.
+  void stop();
+
+ private:
+  bool is_active() const { return replicas_ != nullptr; }
+  /// The topic, if the image assigns this broker a replica of the partition.
+  const ClusterTopic* assigned_topic(const TopicPartition& name) const;
+  /// Why this broker cannot replicate a topic.
+  std::optional<Error> refusal_of(const std::string& name, const ClusterTopic& topic) const;
+  void publish(const std::string& name);
+  void unpublish(const DeletedTopic& deleted);
+  void reconfigure(const std::string& name);
+  void refresh(const TopicPartition& name);
+  void serve(const TopicPartition& name, const ClusterTopic& topic, const LocalLog& local);
+  void withdraw(const TopicPartition& name, const std::optional<Error>& trouble);
+  void discard(const TopicPartition& name);
+  void fail_log(const TopicPartition& name, const Error& why);
+  LogChanges next_batch();
+  void start_batch();
+  void finish_batch(LocalLogs created, std::uint64_t config_version);
+  void start_move();
+  /// Runs `work` on a worker, and then `done` with its result unless this has been destroyed.
+  template <class Work, class Done>
+  void run(Work work, Done done);
+
+  Loop& loop_;
+  const BrokerOptions& options_;
+  const std::shared_ptr<Store> store_;
+  Topics& topics_;
+  const ClusterMetadata& image_;
+  const std::shared_ptr<ReplicaLogs> logs_;
+  ReplicaConfig config_;
+  CoordinationMode mode_ = CoordinationMode::kFull;
+  ReplicaManager* replicas_ = nullptr;
+  DirectoryAssigner* directories_ = nullptr;
+  std::function<void()> settled_;
+
+  LocalLogs held_;
+  std::set<TopicPartition> uncreated_;  // in `held_` with the error of a creation that is retried
+  std::set<TopicId> deleted_ids_;       // kept while a log that is not in `held_` may have one
+  std::deque<LogRemoval> removals_;
+  std::set<TopicPartition> creations_;
+  std::set<TopicPartition> reconfigurations_;
+  std::map<TopicPartition, std::string> moves_;  // with the destination
+  std::uint64_t config_version_ = 0;
+  bool is_working_ = false;
+  bool is_moving_ = false;
+  bool is_checking_ = false;
+  bool must_check_again_ = false;
+  ScopedTimer retry_;
+  const std::shared_ptr<const void> alive_ = std::make_shared<char>();
+};
+
+}  // namespace oncelog::tools::broker

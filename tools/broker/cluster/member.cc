@@ -1,0 +1,263 @@
+// The order of a member's start and shutdown, and the distribution of metadata changes.
+#include "tools/broker/cluster/member.h"
+
+#include <algorithm>
+#include <array>
+#include <random>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/cluster/cluster_topics.h"
+#include "tools/broker/control/features.h"
+#include "tools/broker/coordination/cluster_coordination.h"
+#include "tools/broker/event_log.h"
+#include "tools/broker/replication/replica_manager.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+QuorumOptions quorum_options_of(const Broker& broker, const ClusterOptions& options) {
+  return {.cluster_id = broker.cluster_id(),
+          .node = broker.options().node_id,
+          .controllers = options.controllers,
+          .listener_name = options.controller_listener,
+          .request_timeout_ms = options.quorum_request_timeout_ms};
+}
+
+LifecycleOptions lifecycle_options_of(const ClusterOptions& options) {
+  // The controller waits for all other brokers, and takes one session to give up on a dead one.
+  return {.heartbeat_interval_ms = options.heartbeat_interval_ms,
+          .session_timeout_ms = options.session_timeout_ms,
+          .registration_timeout_ms = options.registration_timeout_ms,
+          .shutdown_timeout_ms = 2 * std::int64_t{options.session_timeout_ms}};
+}
+
+TopicId incarnation_of(std::uint64_t seed) {
+  std::mt19937_64 random(seed);
+  TopicId id{};
+  for (std::uint8_t& byte : id)
+    byte = static_cast<std::uint8_t>(random());
+  return id;
+}
+
+Status check_no_acls(const ClusterMetadata& image) {
+  if (image.acls.empty()) return {};
+  return make_error(
+      ErrorCode::kUnsupported,
+      text("the cluster has {} ACLs, which oncelog does not enforce; list them with "
+           "`kafka-acls.sh --list`, and delete them with `kafka-acls.sh --remove` if the cluster "
+           "needs no authorization",
+           image.acls.size()));
+}
+
+}  // namespace
+
+std::string_view name_of(ClusterMember::State state) {
+  constexpr auto kNames =
+      std::to_array<std::string_view>({"catching_up", "opening_logs", "registering", "unfencing",
+                                       "serving", "stopping", "stopped", "failed"});
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
+ClusterMember::ClusterMember(Broker& broker, const ClusterOptions& options)
+    : broker_(broker),
+      options_(options),
+      quorum_(broker.loop(), *options.network, quorum_options_of(broker, options)),
+      follower_(
+          quorum_,
+          [this](const ClusterMetadata&, const MetadataDelta& delta) { on_metadata(delta); },
+          [this](const Error& error) { fail(error); }),
+      lifecycle_(quorum_, follower_, lifecycle_options_of(options),
+                 {[this] { start_replication(); }, [this](const Error& error) { fail(error); }}),
+      forwarder_(quorum_, 2 * std::int64_t{options.request_timeout_ms}),
+      producer_ids_(quorum_, lifecycle_.epoch_source()),
+      directories_(quorum_, lifecycle_.epoch_source()),
+      isr_channel_(quorum_),
+      topics_(std::make_unique<ClusterTopics>(broker.loop(), broker.options(),
+                                              broker.store().shared_from_this(), broker.topics(),
+                                              follower_.image())),
+      timer_(broker.loop()) {
+  warn_while_catching_up();
+}
+
+ClusterMember::~ClusterMember() = default;
+
+Result<std::unique_ptr<Coordination>> ClusterMember::open_coordination() {
+  ONCELOG_TRY_ASSIGN(
+      std::unique_ptr<ClusterCoordination> opened,
+      open_cluster_coordination(broker_, broker_.store().shared_from_this(), producer_ids_));
+  coordination_ = opened.get();
+  return std::unique_ptr<Coordination>(std::move(opened));
+}
+
+void ClusterMember::warn_while_catching_up() {
+  timer_.start(options_.session_timeout_ms, [this] {
+    if (state_ != State::kCatchingUp) return;
+    log_event(Level::kWarn, "waiting_for_controller", format_endpoint(quorum_.candidate()),
+              "the broker serves no request until it has read the cluster's metadata");
+    warn_while_catching_up();
+  });
+}
+
+void ClusterMember::on_metadata(const MetadataDelta& delta) {
+  if (has_ended()) return;
+  if (const Status allowed = check_no_acls(image()); !allowed.ok()) return fail(allowed.error());
+  if (replicas_ && delta.brokers_changed) replicas_->brokers_changed(image());
+  topics_->apply(delta);
+  if (replicas_) coordination_->metadata_changed(delta);
+  if (state_ == State::kCatchingUp) {
+    if (const Status opening = open_logs(); !opening.ok()) return fail(opening.error());
+  }
+  check_unfenced();
+}
+
+Status ClusterMember::open_logs() {
+  ONCELOG_TRY_ASSIGN(mode_, choose_mode(image()));
+  ONCELOG_TRY(check_features(image(), supported_features(mode_ == CoordinationMode::kFull),
+                             quorum_.active().value_or(quorum_.candidate())));
+  state_ = State::kOpeningLogs;
+  topics_->open_existing(mode_, [this] { register_broker(); });
+  return {};
+}
+
+void ClusterMember::register_broker() {
+  if (state_ != State::kOpeningLogs) return;
+  const StoreIdentity identity = broker_.store().identity();
+  BrokerRegistrationRequest registration;
+  registration.incarnation = incarnation_of(options_.seed);
+  for (const Listener& listener : options_.listeners) {
+    registration.listeners.push_back({listener.name, listener.advertised.host,
+                                      static_cast<std::uint16_t>(listener.advertised.port)});
+  }
+  registration.features = supported_features(mode_ == CoordinationMode::kFull);
+  registration.rack = options_.rack;
+  online_directories_ = identity.directory_ids;
+  for (const std::string& id : online_directories_)
+    registration.directories.push_back(parse_topic_id(id).value_or(kNoTopicId));
+  if (!topics_->lacks_records())
+    registration.previous_broker_epoch = identity.previous_broker_epoch;
+  state_ = State::kRegistering;
+  lifecycle_.start(std::move(registration));
+}
+
+void ClusterMember::start_replication() {
+  if (state_ != State::kRegistering) return;
+  state_ = State::kUnfencing;
+  const BrokerOptions& options = broker_.options();
+  replicas_ = std::make_unique<ReplicaManager>(
+      broker_.loop(), options.io->clock(), *options_.network, isr_channel_,
+      ReplicaManagerOptions{options.node_id, broker_epoch(), options_.inter_broker_listener,
+                            options_.replication});
+  replicas_->set_leadership_listener(
+      [this](const TopicPartition& name, const std::shared_ptr<Log>&, LeaderEpoch epoch,
+             bool is_leader) { coordination_->leadership_changed(name, epoch, is_leader); });
+  replicas_->brokers_changed(image());
+  topics_->activate(*replicas_, directories_, [this] { lifecycle_.set_ready(); });
+  MetadataDelta everything;
+  everything.brokers_changed = true;
+  everything.features_changed = true;
+  coordination_->metadata_changed(everything);
+}
+
+void ClusterMember::check_unfenced() {
+  if (state_ != State::kUnfencing) return;
+  const ClusterBroker* const self = image().find_broker(broker_.options().node_id);
+  if (self == nullptr || self->epoch != broker_epoch() || self->is_fenced) return;
+  state_ = State::kServing;
+  if (serving_) std::exchange(serving_, nullptr)();
+}
+
+std::optional<BrokerNode> ClusterMember::live_broker(std::int32_t node_id,
+                                                     const std::string& listener) const {
+  const ClusterBroker* const broker = image().find_broker(node_id);
+  if (broker == nullptr || broker->is_fenced) return std::nullopt;
+  const auto endpoint = broker->endpoints.find(listener);
+  if (endpoint == broker->endpoints.end()) return std::nullopt;
+  return BrokerNode{node_id, endpoint->second.host, endpoint->second.port, broker->rack};
+}
+
+void ClusterMember::auto_create(const std::string& topic) {
+  CreateTopicsRequest::Topic wanted;
+  wanted.name = topic;
+  wanted.partitions = broker_.options().partitions;
+  wanted.replicas = static_cast<std::int16_t>(options_.replication_factor);
+  forwarder_.create_topic(
+      std::move(wanted), [this, topic](const CreateTopicsResponse::Topic& result) {
+        if (result.error == KafkaError::kNone || result.error == KafkaError::kTopicAlreadyExists)
+          return;
+        // Clients ask again several times a second.
+        const std::string why =
+            result.message.value_or(text("error {}", static_cast<int>(result.error)));
+        if (std::exchange(last_creation_failure_, why) != why)
+          log_event(Level::kWarn, "creation_failed", topic, why);
+      });
+}
+
+void ClusterMember::directory_failed(const std::string& data_dir) {
+  if (has_ended()) return;
+  const StoreIdentity identity = broker_.store().identity();
+  if (identity.directory_ids.empty())
+    return fail(make_error(ErrorCode::kIo, "all data directories are offline"));
+  for (const std::string& id : identity.failed_directory_ids) {
+    if (std::erase(online_directories_, id) > 0)
+      lifecycle_.report_failed_directory(parse_topic_id(id).value_or(kNoTopicId));
+  }
+  topics_->take_offline(data_dir);
+}
+
+void ClusterMember::log_failed() {
+  topics_->check_failed_logs();
+}
+
+void ClusterMember::move_log(const TopicPartition& name, const std::string& data_dir) {
+  topics_->move(name, data_dir);
+}
+
+void ClusterMember::stop_work(State state) {
+  state_ = state;
+  topics_->stop();
+  coordination_->stop();
+  if (replicas_) replicas_->stop();
+  if (stopped_) broker_.loop().post(std::exchange(stopped_, nullptr));
+}
+
+void ClusterMember::shut_down(std::function<void()> done) {
+  if (has_ended()) return broker_.loop().post(std::move(done));
+  if (state_ == State::kStopping) {
+    stopped_ = [first = std::move(stopped_), second = std::move(done)] {
+      first();
+      second();
+    };
+    return;
+  }
+  stopped_ = std::move(done);
+  if (!options_.controlled_shutdown) return stop_work(State::kStopped);
+  if (state_ != State::kServing) {
+    // The controller may have unfenced this broker already, and then has leaderships to move.
+    const std::function<void()> stopped = std::exchange(stopped_, nullptr);
+    stop_work(State::kStopped);
+    return lifecycle_.shut_down([stopped](const Status&) { stopped(); });
+  }
+  state_ = State::kStopping;
+  lifecycle_.shut_down([this](const Status& outcome) {
+    if (!outcome.ok())
+      log_event(Level::kWarn, "shutdown_uncontrolled", "broker", outcome.error().message);
+    if (state_ == State::kStopping) stop_work(State::kStopped);
+  });
+}
+
+/// Gives the controller one heartbeat interval to move the leaderships. It would otherwise do that
+/// only when the session expires.
+void ClusterMember::fail(const Error& error) {
+  if (has_ended()) return;
+  const bool was_stopping = state_ == State::kStopping;
+  stop_work(State::kFailed);
+  const auto report = [this, error] {
+    if (failed_) std::exchange(failed_, nullptr)(error);
+  };
+  if (was_stopping) return report();
+  timer_.start(options_.heartbeat_interval_ms, report);
+  lifecycle_.shut_down([report](const Status&) { report(); });
+}
+
+}  // namespace oncelog::tools::broker

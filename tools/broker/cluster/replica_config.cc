@@ -1,0 +1,66 @@
+// Combining a topic's overrides with dynamic and static defaults.
+#include "tools/broker/cluster/replica_config.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "tools/broker/event_log.h"
+#include "tools/broker/topic_config.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+
+DynamicDefaults dynamic_defaults_of(const ClusterMetadata& image, std::int32_t node_id) {
+  const auto defaults_of = [&image](const std::string& resource) {
+    const auto found = image.broker_configs.find(resource);
+    return found == image.broker_configs.end() ? TopicConfig() : topic_defaults_of(found->second);
+  };
+  return {defaults_of(std::to_string(node_id)), defaults_of("")};
+}
+
+bool ReplicaConfig::update(const ClusterMetadata& image) {
+  const DynamicDefaults dynamic = dynamic_defaults_of(image, options_.node_id);
+  TopicConfig defaults = dynamic.broker;
+  defaults.insert(dynamic.cluster.begin(), dynamic.cluster.end());
+  defaults.insert(options_.topic_defaults.begin(), options_.topic_defaults.end());
+  if (options_.cluster)
+    defaults.emplace("min.insync.replicas", std::to_string(options_.cluster->min_isr));
+  return std::exchange(defaults_, defaults) != defaults;
+}
+
+LogOptions ReplicaConfig::log_options(const std::string& name, const ClusterTopic& topic) const {
+  LogOptions options = options_.log;
+  options.durability = Durability::kDurable;
+  options.visibility = Visibility::kEmbedder;
+  options.txn_verification = true;
+  const Result<LogOptions> configured = log_options_of(options, topic.config, defaults_);
+  if (configured.ok()) {
+    options = *configured;
+  } else {
+    log_event(
+        Level::kWarn, "retention_disabled", name,
+        text("unsupported configuration, keeping all records: {}", configured.error().message));
+    options.retention_ms = -1;
+    options.retention_bytes = -1;
+    options.cleanup_compact = false;
+  }
+  return is_internal(name) ? for_internal_topic(options) : options;
+}
+
+std::int32_t ReplicaConfig::min_isr(const ClusterTopic& topic) const {
+  for (const TopicConfig* const config : {&topic.config, &defaults_}) {
+    const auto found = config->find("min.insync.replicas");
+    if (found == config->end()) continue;
+    if (const auto count = parse_integer(found->second))
+      return static_cast<std::int32_t>(std::clamp<std::int64_t>(*count, 1, INT32_MAX));
+  }
+  return 1;
+}
+
+bool ReplicaConfig::has_remote_storage(const ClusterTopic& topic) {
+  const auto found = topic.config.find("remote.storage.enable");
+  return found != topic.config.end() &&
+         canonical_value(ConfigType::kBoolean, found->second) == "true";
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,166 @@
+// Matching partition directories with topic ids, and changing them in batches that share flushes.
+#include "tools/broker/cluster/replica_logs.h"
+
+#include <cstdint>
+
+#include "tools/broker/data_directories.h"
+#include "tools/broker/event_log.h"
+#include "tools/common/text.h"
+#include "tools/metadata/topic_file.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+LocalLog local_log_of(const TopicId& id, const Result<std::shared_ptr<Log>>& opened) {
+  if (opened.ok()) return {id, *opened};
+  return {id, nullptr, opened.error()};
+}
+
+bool is_not_found(const Status& status) {
+  return !status.ok() && status.error().code == ErrorCode::kNotFound;
+}
+
+/// An unused path with the 32 hexadecimal digits that Kafka expects.
+std::string free_stray_path(Io& io, const LogSummary& log) {
+  constexpr std::size_t kNameBytesMax = 255;
+  for (std::int64_t unique = io.clock().wall_ms();; ++unique) {
+    const std::string suffix = text("-{}.{:032x}-stray", log.name.partition, unique);
+    std::string path = text("{}/{}{}", data_dir_of(log.directory),
+                            log.name.topic.substr(0, kNameBytesMax - suffix.size()), suffix);
+    if (!io.files().stat(path).ok()) return path;
+  }
+}
+
+void configure_log(Log& log, LogOptions options) {
+  const LogOptions current = log.options();
+  // An open log would refuse all the options if this one differed. It applies at the next start.
+  options.segment_index_bytes = current.segment_index_bytes;
+  if (stored_config(options) == stored_config(current)) return;
+  const Status applied = log.set_options(options);
+  if (!applied.ok() && applied.error().code != ErrorCode::kNotOpen)
+    log_event(Level::kWarn, "config_not_applied", to_string(log.name()),
+              to_string(applied.error()));
+}
+
+}  // namespace
+
+std::map<TopicPartition, LogSummary> ReplicaLogs::list() const {
+  std::map<TopicPartition, LogSummary> logs;
+  for (const LogSummary& log : store_->logs())
+    logs.emplace(log.name, log);
+  return logs;
+}
+
+LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& topics) {
+  LocalLogs found;
+  for (const LogSummary& log : store_->logs()) {
+    if (!io_->files().stat(log.directory).ok()) continue;
+    const Result<TopicId> id = read_partition_topic_id(io_->files(), log.directory);
+    if (id.ok()) found[log.name].id = *id;
+  }
+  const auto is_known = [&](const TopicPartition& name) {
+    return found.contains(name) && topics.contains(name.topic) &&
+           topics.at(name.topic).id == found.at(name).id;
+  };
+  const std::vector<OpenOutcome> outcomes = store_->open_logs([&](const TopicPartition& name) {
+    // The store rejects invalid options before it touches a directory.
+    return is_known(name) ? topics.at(name.topic).options : LogOptions{.segment_bytes = 0};
+  });
+  for (const OpenOutcome& opened : outcomes) {
+    if (is_known(opened.name))
+      found[opened.name] = local_log_of(topics.at(opened.name.topic).id, opened.log);
+  }
+  return found;
+}
+
+LocalLogs ReplicaLogs::apply(const LogChanges& changes) {
+  remove(changes.removals);
+  LocalLogs created = create(changes.creations);
+  for (const auto& [log, options] : changes.options)
+    configure_log(*log, options);
+  return created;
+}
+
+void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
+  const auto report = [](const TopicPartition& name, const Status& status) {
+    if (!status.ok() && !is_not_found(status))
+      log_event(Level::kWarn, "cleanup_failed", to_string(name), to_string(status.error()));
+  };
+  std::map<TopicPartition, LogSummary> logs;
+  std::vector<TopicPartition> names;
+  std::vector<std::string> reasons;
+  for (const LogRemoval& removal : removals) {
+    if (!removal.keeps_files) {
+      names.push_back(removal.name);
+      reasons.push_back(removal.reason);
+      continue;
+    }
+    if (logs.empty()) logs = list();
+    if (logs.contains(removal.name))
+      report(removal.name, set_aside(logs.at(removal.name), removal.reason));
+  }
+  if (names.empty()) return;
+  const std::vector<Status> outcomes = store_->delete_logs(names);
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (outcomes[i].ok())
+      log_event(Level::kInfo, "partition_deleted", to_string(names[i]), reasons[i]);
+    report(names[i], outcomes[i]);
+  }
+}
+
+/// The store forgets a log's checkpoints only by deleting it, so it gets an empty directory for
+/// that.
+Status ReplicaLogs::set_aside(const LogSummary& log, const std::string& reason) {
+  FileSystem& files = io_->files();
+  if (const auto open = store_->find_log(log.name); open.ok()) static_cast<void>((*open)->close());
+  const std::string path = free_stray_path(*io_, log);
+  ONCELOG_TRY(files.rename(log.directory, path));
+  ONCELOG_TRY(files.make_directory(log.directory));
+  ONCELOG_TRY(files.sync_directory(data_dir_of(log.directory)));
+  log_event(Level::kWarn, "partition_stray", to_string(log.name),
+            text("{}; it is not served, and is kept as {} until you remove it", reason, path));
+  return store_->delete_log(log.name);
+}
+
+LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creations) {
+  LocalLogs created;
+  if (creations.empty()) return created;
+  std::vector<NewLog> wanted;
+  wanted.reserve(creations.size());
+  for (const auto& [name, topic] : creations)
+    wanted.push_back({name, topic.options, format_topic_id(topic.id)});
+  std::map<TopicPartition, LogSummary> logs;
+  for (const OpenOutcome& outcome : store_->create_logs(wanted)) {
+    const TopicSpec& topic = creations.at(outcome.name);
+    if (!outcome.log.ok() && logs.empty()) logs = list();
+    const bool is_taken = !outcome.log.ok() && logs.contains(outcome.name);
+    created[outcome.name] =
+        local_log_of(topic.id, is_taken ? replace(logs.at(outcome.name), topic) : outcome.log);
+  }
+  return created;
+}
+
+/// Handles a name that is taken by a failed creation or deletion, or by a disk that is gone.
+Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
+                                                  const TopicSpec& topic) {
+  const Status present = io_->files().stat(existing.directory).status();
+  if (is_not_found(present)) {
+    // The store refuses this while the disk is listed and may come back, and removes no file.
+    ONCELOG_TRY(store_->delete_log(existing.name));
+  } else {
+    ONCELOG_TRY(present);
+    ONCELOG_TRY_ASSIGN(const TopicId id, read_partition_topic_id(io_->files(), existing.directory));
+    if (id == topic.id) {
+      if (const auto open = store_->find_log(existing.name); open.ok())
+        static_cast<void>((*open)->close());
+      return store_->open_log(existing.name, topic.options, IfMissing::kFail);
+    }
+    ONCELOG_TRY(set_aside(existing, text("the directory has the topic id {}, and not {}",
+                                         format_topic_id(id), format_topic_id(topic.id))));
+  }
+  return store_->create_logs({{existing.name, topic.options, format_topic_id(topic.id)}})
+      .front()
+      .log;
+}
+
+}  // namespace oncelog::tools::broker

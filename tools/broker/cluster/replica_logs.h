@@ -1,0 +1,74 @@
+// The disk work for a cluster member's replicas: opening, creating, configuring and removing logs.
+//
+// A log belongs to a partition only if it has the topic's id. One with another id is renamed to
+// `<topic>-<partition>.<id>-stray`, as Kafka does, unless the caller asks to delete it.
+// THREADS  one call at a time; calls block.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/io.h"
+#include "oncelog/log.h"
+#include "oncelog/result.h"
+#include "oncelog/store.h"
+
+#include "tools/metadata/topic_id.h"
+
+namespace oncelog::tools::broker {
+
+struct TopicSpec {
+  TopicId id = {};
+  LogOptions options = {};
+};
+
+/// A partition directory of this broker.
+struct LocalLog {
+  TopicId id = {};                     ///< of its topic
+  std::shared_ptr<Log> log = nullptr;  ///< null without `trouble`: the metadata lacks its topic
+  std::optional<Error> trouble = {};
+};
+using LocalLogs = std::map<TopicPartition, LocalLog>;
+
+struct LogRemoval {
+  TopicPartition name;
+  bool keeps_files = false;  ///< set the directory aside
+  std::string reason = {};
+};
+
+/// Carried out in the order of the members.
+struct LogChanges {
+  std::vector<LogRemoval> removals;
+  std::map<TopicPartition, TopicSpec> creations;
+  std::vector<std::pair<std::shared_ptr<Log>, LogOptions>> options;
+
+  std::size_t size() const { return removals.size() + creations.size() + options.size(); }
+};
+
+class ReplicaLogs {
+ public:
+  ReplicaLogs(std::shared_ptr<Store> store, std::shared_ptr<Io> io)
+      : store_(std::move(store)), io_(std::move(io)) {}
+
+  /// Lists the readable partition directories, and opens those of `topics`. Removes nothing.
+  LocalLogs open_existing(const std::map<std::string, TopicSpec>& topics);
+  /// Returns the outcome of each creation. Other failures are only logged: the next start, or the
+  /// next creation of that name, finds what they left.
+  LocalLogs apply(const LogChanges& changes);
+
+ private:
+  void remove(const std::vector<LogRemoval>& removals);
+  LocalLogs create(const std::map<TopicPartition, TopicSpec>& creations);
+  Result<std::shared_ptr<Log>> replace(const LogSummary& existing, const TopicSpec& topic);
+  Status set_aside(const LogSummary& log, const std::string& reason);
+  std::map<TopicPartition, LogSummary> list() const;
+
+  const std::shared_ptr<Store> store_;
+  const std::shared_ptr<Io> io_;
+};
+
+}  // namespace oncelog::tools::broker
