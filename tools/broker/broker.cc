@@ -59,6 +59,7 @@ StoreOptions store_options(const BrokerOptions& options,
     store.verify_identity = true;
     store.cluster_id = options.cluster->cluster_id;
   }
+  store.reserve_bytes = options.reserve_bytes;
   store.retention_interval_ms = options.retention_interval_ms;
   store.producer_expiry_interval_ms = options.producer_expiry_interval_ms;
   store.compaction_interval_ms =

@@ -94,7 +94,7 @@ class ClusterTopics {
 
   LocalLogs held_;
   std::set<TopicPartition> uncreated_;  // in `held_` with the error of a creation that is retried
-  std::set<TopicId> deleted_ids_;       // kept while a log that is not in `held_` may have one
+  std::set<TopicId> deleted_ids_;  // until the next batch; the running one may create their logs
   std::deque<LogRemoval> removals_;
   std::set<TopicPartition> creations_;
   std::set<TopicPartition> reconfigurations_;

@@ -1,0 +1,7 @@
+# A broker as a member of a cluster: its settings, its logs and its requests.
+if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_tests(oncelog_member_tests unit
+    cluster_settings_test.cc
+    cluster_topics_test.cc)
+  target_link_libraries(oncelog_member_tests PRIVATE oncelog_broker oncelog_sim oncelog_test_support)
+endif()

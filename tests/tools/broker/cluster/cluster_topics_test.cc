@@ -1,0 +1,273 @@
+// The logs of a member under metadata that the test writes, without any peer.
+#include "tools/broker/cluster/cluster_topics.h"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "tests/support/assert_ok.h"
+#include "tests/support/sim_machine.h"
+#include "tools/broker/control/directory_assigner.h"
+#include "tools/broker/event_log.h"
+#include "tools/broker/replication/replica.h"
+#include "tools/broker/replication/replica_manager.h"
+#include "tools/torture/cluster/machines/sim_loop.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+constexpr std::int32_t kSelf = 1;
+constexpr std::int32_t kOther = 2;
+
+class SilentNetwork final : public Network {
+ public:
+  std::unique_ptr<Link> link(Endpoint) override { return std::make_unique<SilentLink>(); }
+
+ private:
+  class SilentLink final : public Link {
+   public:
+    void exchange(Encoded, std::int64_t, Done) override {}
+  };
+};
+
+/// One process of the broker.
+struct MemberParts {
+  MemberParts(testing::SimMachine& machine, BrokerOptions given, const ClusterMetadata& image)
+      : options(std::move(given)),
+        replicas(loop, clock, network, channel, {kSelf, 1, "PLAINTEXT"}),
+        topics(loop, options, machine.shared_store(), catalog, image) {}
+
+  const BrokerOptions options;
+  SimClock clock;
+  SimLoop loop{clock};
+  SilentNetwork network;
+  ControllerQuorum quorum{loop, network, {"cluster", kSelf, {{9, {"controller", 1}}}}};
+  ControllerChannel channel{quorum};
+  DirectoryAssigner directories{quorum, [] { return 1; }};
+  Topics catalog;
+  ReplicaManager replicas;
+  ClusterTopics topics;
+};
+
+class ClusterLogs : public ::testing::Test {
+ protected:
+  ClusterLogs() {
+    machine_.options().verify_identity = true;
+    machine_.options().cluster_id = "b25jZWxvZy10ZXN0LWlkMQ";
+    machine_.options().node_id = kSelf;
+    options_.node_id = kSelf;
+    options_.cluster.emplace();
+  }
+
+  void open(CoordinationMode mode = CoordinationMode::kFull) {
+    parts_.reset();
+    ASSERT_OK(machine_.start({"/data"}));
+    options_.io = std::shared_ptr<Io>(std::shared_ptr<Io>(), &machine_.io());
+    parts_ = std::make_unique<MemberParts>(machine_, options_, image_);
+    parts_->topics.open_existing(mode, [] {});
+    settle();
+  }
+  void activate() {
+    bool is_settled = false;
+    parts_->replicas.brokers_changed(image_);
+    parts_->topics.activate(parts_->replicas, parts_->directories, [&] { is_settled = true; });
+    settle();
+    EXPECT_TRUE(is_settled);
+  }
+  void start(CoordinationMode mode = CoordinationMode::kFull) {
+    open(mode);
+    activate();
+  }
+  void settle() {
+    for (bool is_busy = true; is_busy;) {
+      machine_.run_until_idle();
+      is_busy = parts_->loop.run_one();
+    }
+  }
+  void apply(const MetadataDelta& delta) {
+    parts_->topics.apply(delta);
+    settle();
+  }
+
+  /// Replaces the topic. `node` leads, and has the only replica of each partition.
+  MetadataDelta put(const std::string& name, std::uint8_t id, std::int32_t count,
+                    std::int32_t node = kSelf) {
+    MetadataDelta delta;
+    ClusterTopic& topic = image_.topics[name];
+    if (topic.id != kNoTopicId && topic.id != TopicId{id})
+      delta.deleted_topics.push_back({name, topic.id});
+    topic.id = {id};
+    topic.partitions.clear();
+    ++epoch_;
+    for (std::int32_t i = 0; i < count; ++i) {
+      topic.partitions[i] = {{node}, {node}, node, epoch_};
+      delta.changed_partitions[name].insert(i);
+    }
+    return delta;
+  }
+  MetadataDelta erase(const std::string& name) {
+    return {.deleted_topics = {{name, image_.topics.extract(name).mapped().id}}};
+  }
+
+  std::shared_ptr<Partition> partition(const std::string& topic, std::int32_t number = 0) {
+    return parts_->catalog.find(topic, number);
+  }
+  std::size_t stray_count() const {
+    return machine_.paths_with("-stray/partition.metadata").size();
+  }
+  std::size_t log_count() { return machine_.store().logs().size(); }
+
+  const MutedEventLog muted_;
+  testing::SimMachine machine_;
+  BrokerOptions options_;
+  ClusterMetadata image_;
+  LeaderEpoch epoch_ = 0;
+  std::unique_ptr<MemberParts> parts_;
+};
+
+TEST_F(ClusterLogs, ExistOnlyForOwnReplicas) {
+  put("own", 1, 2);
+  put("other", 2, 1, kOther);
+  start();
+  ASSERT_TRUE(partition("own", 1)->replica);
+  EXPECT_TRUE(partition("own", 1)->replica->is_leader());
+  EXPECT_EQ(partition("own", 1)->log->topic_id(), format_topic_id({1}));
+  EXPECT_FALSE(partition("other")->log);
+  EXPECT_FALSE(partition("other")->trouble);
+  EXPECT_EQ(log_count(), 2U);
+}
+
+TEST_F(ClusterLogs, AreCreatedInSeveralBatches) {
+  start();
+  apply(put("wide", 1, 260));
+  EXPECT_EQ(parts_->catalog.log_count(), 260);
+}
+
+TEST_F(ClusterLogs, AreDeletedWithTheirTopicOrReplica) {
+  put("deleted", 1, 2);
+  put("moved", 2, 1);
+  start();
+  const std::shared_ptr<Replica> replica = partition("moved")->replica;
+  apply(erase("deleted"));
+  apply(put("moved", 2, 1, kOther));
+  EXPECT_FALSE(partition("deleted"));
+  EXPECT_FALSE(partition("moved")->log);
+  EXPECT_TRUE(replica->is_stopped());
+  EXPECT_EQ(log_count(), 0U);
+  EXPECT_EQ(stray_count(), 0U);
+}
+
+TEST_F(ClusterLogs, AreReplacedWhenATopicIsRecreatedDuringTheirCreation) {
+  start();
+  parts_->topics.apply(put("t", 1, 3));
+  parts_->topics.apply(put("t", 2, 1));
+  settle();
+  ASSERT_TRUE(partition("t")->log);
+  EXPECT_EQ(partition("t")->log->topic_id(), format_topic_id({2}));
+  EXPECT_EQ(log_count(), 1U);
+  EXPECT_EQ(stray_count(), 0U);
+}
+
+TEST_F(ClusterLogs, AreKeptUntilTheMetadataIsKnownToBeCurrent) {
+  put("t", 1, 1);
+  start();
+  const ClusterMetadata current = std::exchange(image_, {});
+  open();
+  EXPECT_EQ(log_count(), 1U);
+  image_ = current;
+  activate();
+  EXPECT_TRUE(partition("t")->log);
+  EXPECT_EQ(stray_count(), 0U);
+}
+
+TEST_F(ClusterLogs, WithAnUnknownIdAreSetAside) {
+  put("recreated", 1, 1);
+  put("unknown", 2, 1);
+  start();
+  put("recreated", 3, 1);
+  erase("unknown");
+  start();
+  EXPECT_EQ(partition("recreated")->log->topic_id(), format_topic_id({3}));
+  EXPECT_EQ(log_count(), 1U);
+  EXPECT_EQ(stray_count(), 2U);
+  start();
+  EXPECT_EQ(stray_count(), 2U);
+}
+
+TEST_F(ClusterLogs, AreDeletedAtStartupIfTheMetadataProvesThemObsolete) {
+  put("deleted", 1, 1);
+  put("moved", 2, 1);
+  start();
+  put("moved", 2, 1, kOther);
+  const MetadataDelta deletion = erase("deleted");
+  open();
+  apply(deletion);
+  activate();
+  EXPECT_EQ(log_count(), 0U);
+  EXPECT_EQ(stray_count(), 0U);
+}
+
+TEST_F(ClusterLogs, ThatAreMissingCountAsLostRecords) {
+  put("t", 1, 1);
+  start();
+  open();
+  EXPECT_FALSE(parts_->topics.lacks_records());
+  machine_.rename("/data/t-0", "/elsewhere");
+  open();
+  EXPECT_TRUE(parts_->topics.lacks_records());
+  activate();
+  EXPECT_TRUE(partition("t")->log);
+}
+
+TEST_F(ClusterLogs, FollowTheTopicAndThenTheBrokerTheClusterAndTheFile) {
+  options_.topic_defaults["retention.ms"] = "4000";
+  put("t", 1, 1);
+  start();
+  const auto retention = [this] { return partition("t")->log->options().retention_ms; };
+  EXPECT_EQ(retention(), 4000);
+  image_.broker_configs[""]["log.retention.ms"] = "3000";
+  image_.broker_configs["2"]["log.retention.ms"] = "1";
+  apply({.broker_configs_changed = true});
+  EXPECT_EQ(retention(), 3000);
+  image_.broker_configs["1"]["log.retention.ms"] = "2000";
+  apply({.broker_configs_changed = true});
+  EXPECT_EQ(retention(), 2000);
+  image_.topics["t"].config["retention.ms"] = "1000";
+  apply({.reconfigured_topics = {"t"}});
+  EXPECT_EQ(retention(), 1000);
+}
+
+TEST_F(ClusterLogs, GetAConfigurationThatArrivesDuringTheirCreation) {
+  start();
+  parts_->topics.apply(put("t", 1, 1));
+  image_.topics["t"].config["retention.ms"] = "1000";
+  apply({.reconfigured_topics = {"t"}});
+  EXPECT_EQ(partition("t")->log->options().retention_ms, 1000);
+}
+
+TEST_F(ClusterLogs, OfUnsupportedTopicsAreOfflineButKept) {
+  const std::string offsets(kOffsetsTopic);
+  put(offsets, 1, 1);
+  put("tiered", 2, 1);
+  start();
+  image_.topics["tiered"].config["remote.storage.enable"] = "true";
+  start(CoordinationMode::kDataOnly);
+  EXPECT_TRUE(partition(offsets)->trouble);
+  EXPECT_TRUE(partition("tiered")->trouble);
+  EXPECT_TRUE(parts_->replicas.replicas().empty());
+  EXPECT_EQ(log_count(), 2U);
+}
+
+TEST_F(ClusterLogs, OfAFailedDirectoryStopReplicating) {
+  put("t", 1, 1);
+  start();
+  parts_->topics.take_offline("/data");
+  apply(put("t", 1, 1));
+  EXPECT_TRUE(partition("t")->trouble);
+  EXPECT_TRUE(parts_->replicas.replicas().empty());
+}
+
+}  // namespace
+}  // namespace oncelog::tools::broker
