@@ -281,15 +281,24 @@ void ClusterTopics::start_batch() {
     return;
   }
   is_working_ = true;
+  std::vector<TopicPartition> configured;
+  configured.reserve(batch.options.size());
+  for (const auto& [log, options] : batch.options)
+    configured.push_back(log->name());
   run([logs = logs_, batch = std::move(batch)] { return logs->apply(batch); },
-      [this, version = config_version_](LocalLogs created) {
-        finish_batch(std::move(created), version);
+      [this, configured, version = config_version_](LocalLogs created) {
+        is_working_ = false;
+        if (!is_active()) return;
+        add_created(std::move(created), version);
+        // A replica reads its log's options when it is applied.
+        for (const TopicPartition& name : configured) {
+          if (held_.contains(name)) refresh(name);
+        }
+        start_batch();
       });
 }
 
-void ClusterTopics::finish_batch(LocalLogs created, std::uint64_t config_version) {
-  is_working_ = false;
-  if (!is_active()) return;
+void ClusterTopics::add_created(LocalLogs created, std::uint64_t config_version) {
   for (auto& [name, local] : created) {
     if (!local.trouble) {
       uncreated_.erase(name);
@@ -307,7 +316,6 @@ void ClusterTopics::finish_batch(LocalLogs created, std::uint64_t config_version
       start_batch();
     });
   }
-  start_batch();
 }
 
 void ClusterTopics::fail_log(const TopicPartition& name, const Error& why) {

@@ -216,8 +216,8 @@ void ClusterMember::move_log(const TopicPartition& name, const std::string& data
 void ClusterMember::stop_work(State state) {
   state_ = state;
   topics_->stop();
-  coordination_->stop();
   if (replicas_) replicas_->stop();
+  coordination_->stop();
   if (stopped_) broker_.loop().post(std::exchange(stopped_, nullptr));
 }
 
