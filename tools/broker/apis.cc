@@ -49,10 +49,11 @@ template <class Request, class Response,
 struct Coordinated<kHandler> {
   static void handle(Broker& broker, const RequestContext& context, Request request,
                      Reply<Response> reply) {
-    if (broker.has_coordinators())
+    const KafkaError error = check_coordinator(broker.coordination(), request);
+    if (error == KafkaError::kNone)
       return kHandler(broker, context, std::move(request), std::move(reply));
     Response response;
-    refuse_without_coordinator(request, response);
+    refuse_without_coordinator(request, response, error);
     reply(std::move(response));
   }
 };
@@ -73,13 +74,13 @@ constexpr std::array kApis{
     Api{ 2, "ListOffsets",             1, 11,  6, kServe<&list_offsets>},
     Api{ 3, "Metadata",                0, 13,  9, kServe<&metadata>},
     Api{ 8, "OffsetCommit",            0,  9,  8, kCoordinate<&offset_commit>},
-    Api{ 9, "OffsetFetch",             0,  9,  6, kCoordinate<&offset_fetch_batch>},
-    Api{10, "FindCoordinator",         0,  6,  3, kCoordinate<&find_coordinator>},
+    Api{ 9, "OffsetFetch",             0,  9,  6, kServe<&offset_fetch_batch>},
+    Api{10, "FindCoordinator",         0,  6,  3, kServe<&find_coordinator>},
     Api{11, "JoinGroup",               0,  9,  6, kCoordinate<&join_group>},
     Api{12, "Heartbeat",               0,  4,  4, kCoordinate<&heartbeat>},
     Api{13, "LeaveGroup",              0,  5,  4, kCoordinate<&leave_group>},
     Api{14, "SyncGroup",               0,  5,  4, kCoordinate<&sync_group>},
-    Api{15, "DescribeGroups",          0,  6,  5, kCoordinate<&describe_groups>},
+    Api{15, "DescribeGroups",          0,  6,  5, kServe<&describe_groups>},
     Api{16, "ListGroups",              0,  5,  3, kCoordinate<&list_groups>},
     Api{18, "ApiVersions",             0,  4,  3, kServe<&api_versions>},
     Api{19, "CreateTopics",            0,  7,  5, kServe<&create_topics>},
@@ -87,22 +88,22 @@ constexpr std::array kApis{
     Api{21, "DeleteRecords",           0,  2,  2, kServe<&delete_records>},
     Api{22, "InitProducerId",          0,  5,  2, kServe<&init_producer_id>},
     Api{23, "OffsetForLeaderEpoch",    0,  4,  4, kServe<&offset_for_leader_epoch>},
-    Api{24, "AddPartitionsToTxn",      0,  5,  3, kCoordinate<&add_partitions_batch>},
+    Api{24, "AddPartitionsToTxn",      0,  5,  3, kServe<&add_partitions_batch>},
     Api{25, "AddOffsetsToTxn",         0,  4,  3, kCoordinate<&add_offsets_to_txn>},
     Api{26, "EndTxn",                  0,  5,  3, kCoordinate<&end_txn>},
-    Api{27, "WriteTxnMarkers",         0,  1,  1, kServe<&write_txn_markers>},
+    Api{27, "WriteTxnMarkers",         0,  2,  1, kServe<&write_txn_markers>},
     Api{28, "TxnOffsetCommit",         0,  5,  3, kCoordinate<&txn_offset_commit>},
     Api{32, "DescribeConfigs",         0,  4,  4, kServe<&describe_configs>},
     Api{33, "AlterConfigs",            0,  2,  2, kServe<&alter_configs>},
     Api{35, "DescribeLogDirs",         0,  4,  2, kServe<&describe_log_dirs>},
     Api{37, "CreatePartitions",        0,  3,  2, kServe<&create_partitions>},
-    Api{42, "DeleteGroups",            0,  2,  2, kCoordinate<&delete_groups>},
+    Api{42, "DeleteGroups",            0,  2,  2, kServe<&delete_groups>},
     Api{44, "IncrementalAlterConfigs", 0,  1,  1, kServe<&change_configs>},
     Api{46, "ListPartitionReassignments", 0, 0, 0, kServe<&list_reassignments>},
     Api{47, "OffsetDelete",            0,  0,  kNotFlexible, kCoordinate<&offset_delete>},
     Api{60, "DescribeCluster",         0,  2,  0, kServe<&describe_cluster>},
     Api{61, "DescribeProducers",       0,  0,  0, kServe<&describe_producers>},
-    Api{65, "DescribeTransactions",    0,  0,  0, kCoordinate<&describe_transactions>},
+    Api{65, "DescribeTransactions",    0,  0,  0, kServe<&describe_transactions>},
     Api{66, "ListTransactions",        0,  1,  0, kCoordinate<&list_transactions>},
 };
 

@@ -19,4 +19,12 @@ void ask(Loop& loop, Read read, Done done) {
              [found, done = std::move(done)] { done(*std::move(*found)); });
 }
 
+/// Runs `start`, which may wait, on the loop's pool, and passes it a callback for any thread. That
+/// callback runs `done` on the loop.
+template <class Answer, class Start>
+void ask_async(Loop& loop, Start start, std::function<void(Answer)> done) {
+  loop.block([start = std::move(start), answer = on_loop(loop, std::move(done))] { start(answer); },
+             [] {});
+}
+
 }  // namespace oncelog::tools::broker

@@ -61,6 +61,9 @@ void init_producer_id(Broker&, const RequestContext&, InitProducerIdRequest,
                       Reply<InitProducerIdResponse>);
 void add_partitions_to_txn(Broker&, const RequestContext&, AddPartitionsToTxnRequest,
                            Reply<AddPartitionsToTxnResponse>);
+/// AddPartitionsToTxn as a partition's leader sends it, which may be this broker.
+void add_partitions_for_leader(Broker&, const AddPartitionsToTxnRequest&,
+                               const Reply<AddPartitionsToTxnResponse>&);
 void add_offsets_to_txn(Broker&, const RequestContext&, AddOffsetsToTxnRequest,
                         Reply<AddOffsetsToTxnResponse>);
 void end_txn(Broker&, const RequestContext&, EndTxnRequest, Reply<EndTxnResponse>);

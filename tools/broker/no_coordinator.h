@@ -1,7 +1,10 @@
-// The responses of a broker that started without its group and transaction coordinators, because a
-// partition of an internal topic is in an offline data directory.
+// The responses to requests that this broker cannot coordinate: it does not lead the key's
+// partition, is still loading it, or has that partition in an offline data directory.
 #pragma once
 
+#include "oncelog/result.h"
+
+#include "tools/broker/coordination/coordination.h"
 #include "tools/broker/protocol/messages/group_admin.h"
 #include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
@@ -10,18 +13,31 @@
 
 namespace oncelog::tools::broker {
 
-/// Sets COORDINATOR_NOT_AVAILABLE, which clients retry, for everything that `request` names.
-template <class Request, class Response>
-void refuse_without_coordinator(const Request&, Response& response) {
-  response.error = KafkaError::kCoordinatorNotAvailable;
+class Broker;
+
+/// Coordination::check for a request with one key. Handlers check those with several keys.
+template <class Request>
+KafkaError check_coordinator(Coordination& coordination, const Request& request) {
+  return coordination.check(KeyType::kGroup, request.group);
 }
-void refuse_without_coordinator(const FindCoordinatorRequest&, FindCoordinatorResponse&);
-void refuse_without_coordinator(const OffsetCommitRequest&, OffsetCommitResponse&);
-void refuse_without_coordinator(const TxnOffsetCommitRequest&, TxnOffsetCommitResponse&);
-void refuse_without_coordinator(const OffsetFetchBatchRequest&, OffsetFetchBatchResponse&);
-void refuse_without_coordinator(const DescribeGroupsRequest&, DescribeGroupsResponse&);
-void refuse_without_coordinator(const DeleteGroupsRequest&, DeleteGroupsResponse&);
-void refuse_without_coordinator(const AddPartitionsBatchRequest&, AddPartitionsBatchResponse&);
-void refuse_without_coordinator(const DescribeTransactionsRequest&, DescribeTransactionsResponse&);
+KafkaError check_coordinator(Coordination&, const AddOffsetsToTxnRequest&);
+KafkaError check_coordinator(Coordination&, const EndTxnRequest&);
+KafkaError check_coordinator(Coordination&, const ListGroupsRequest&);
+KafkaError check_coordinator(Coordination&, const ListTransactionsRequest&);
+
+/// Reports `error`, which `check_coordinator` returned, for everything that `request` names.
+template <class Request, class Response>
+void refuse_without_coordinator(const Request&, Response& response, KafkaError error) {
+  response.error = error;
+}
+void refuse_without_coordinator(const HeartbeatRequest&, HeartbeatResponse&, KafkaError);
+void refuse_without_coordinator(const SyncGroupRequest&, SyncGroupResponse&, KafkaError);
+void refuse_without_coordinator(const OffsetCommitRequest&, OffsetCommitResponse&, KafkaError);
+void refuse_without_coordinator(const TxnOffsetCommitRequest&, TxnOffsetCommitResponse&,
+                                KafkaError);
+
+/// The error for a failed call to a coordinator. In a cluster, another broker takes over from a
+/// failed log, so its errors become ones that make the client look for the coordinator again.
+KafkaError coordinator_error(const Broker& broker, const Status& status);
 
 }  // namespace oncelog::tools::broker

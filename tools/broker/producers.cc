@@ -1,27 +1,19 @@
-// What operators ask about producers and transactions, and the marker that they write by hand.
+// The state of producers and transactions, and markers from coordinators and operators.
 #include <algorithm>
 #include <memory>
 #include <set>
 #include <utility>
 
-#include "oncelog/control_record.h"
 #include "oncelog/transaction_state.h"
 
 #include "tools/broker/broker.h"
+#include "tools/broker/coordination/markers.h"
 #include "tools/broker/handlers.h"
+#include "tools/broker/leadership.h"
 #include "tools/broker/repeated.h"
 
 namespace oncelog::tools::broker {
 namespace {
-
-std::vector<ByTopic<std::int32_t>> by_topic(const std::vector<TopicPartition>& sorted) {
-  std::vector<ByTopic<std::int32_t>> topics;
-  for (const TopicPartition& name : sorted) {
-    if (topics.empty() || topics.back().topic != name.topic) topics.push_back({name.topic, {}});
-    topics.back().partitions.push_back(name.partition);
-  }
-  return topics;
-}
 
 DescribeProducersResponse::Partition describe_log(const Log& log, std::int32_t partition) {
   DescribeProducersResponse::Partition out;
@@ -52,7 +44,8 @@ void describe_transaction(const Result<TransactionInfo>& found,
   out.timeout_ms = found->timeout_ms;
   out.start_ms = found->start_ms;
   out.producer = found->identity;
-  out.topics = by_topic(found->partitions);
+  for (const TopicPartition& name : found->partitions)
+    add_partition(out.topics, name);
 }
 
 bool is_state(std::string_view name) {
@@ -61,22 +54,6 @@ bool is_state(std::string_view name) {
     if (to_string(static_cast<TransactionState>(state)) == name) return true;
   }
   return false;
-}
-
-/// Appends the marker to one log, says what came of it, and calls `done`.
-void write_marker(Loop& loop, const WriteTxnMarkersRequest::Marker& marker, Log& log,
-                  WriteTxnMarkersResponse::Partition& outcome, std::function<void()> done) {
-  const EndTxnMarker end{marker.commit ? ControlType::kCommit : ControlType::kAbort,
-                         marker.coordinator_epoch};
-  AppendOptions options;
-  options.origin = AppendOrigin::kCoordinator;
-  options.durability = Durability::kDurable;
-  log.append(make_end_txn_marker(marker.producer, end, loop.now_ms()), options,
-             on_loop<Result<AppendResult>>(
-                 loop, [&outcome, done = std::move(done)](const Result<AppendResult>& result) {
-                   outcome.error = error_of(result.status());
-                   done();
-                 }));
 }
 
 }  // namespace
@@ -92,22 +69,28 @@ void describe_producers(Broker& broker, const RequestContext&, DescribeProducers
     });
   }
   const auto response = std::make_shared<DescribeProducersResponse>();
-  const auto logs = std::make_shared<std::vector<std::shared_ptr<Partition>>>();
+  struct Source {
+    std::shared_ptr<Log> log;
+    KafkaError error = KafkaError::kNone;
+  };
+  const auto sources = std::make_shared<std::vector<Source>>();
   for (const ByTopic<std::int32_t>& topic : request.topics) {
-    for (const std::int32_t partition : topic.partitions)
-      logs->push_back(broker.topics().find(topic.topic, partition));
+    for (const std::int32_t partition : topic.partitions) {
+      const std::shared_ptr<Partition> found = broker.topics().find(topic.topic, partition);
+      const KafkaError error = check_leader(found.get());
+      sources->push_back({error == KafkaError::kNone ? found->log : nullptr, error});
+    }
   }
   broker.loop().block(
-      [response, logs, request = std::move(request)] {
+      [response, sources, request = std::move(request)] {
         std::size_t next = 0;
         response->topics =
             answer_each(request.topics, [&](const std::string&, std::int32_t partition) {
-              const std::shared_ptr<Partition>& found = (*logs)[next++];
-              if (found && found->log) return describe_log(*found->log, partition);
+              const Source& source = (*sources)[next++];
+              if (source.log) return describe_log(*source.log, partition);
               DescribeProducersResponse::Partition out;
               out.partition = partition;
-              out.error =
-                  found ? KafkaError::kKafkaStorageError : KafkaError::kUnknownTopicOrPartition;
+              out.error = source.error;
               return out;
             });
       },
@@ -127,6 +110,8 @@ void describe_transactions(Broker& broker, const RequestContext&,
   for (std::size_t i = 0; i < response->transactions.size(); ++i) {
     DescribeTransactionsResponse::Transaction& out = response->transactions[i];
     out.transactional_id = std::move(request.transactional_ids[i]);
+    out.error = broker.coordination().check(KeyType::kTransaction, out.transactional_id);
+    if (out.error != KafkaError::kNone) continue;
     const auto described = [&out, finish_one](const Result<TransactionInfo>& found) {
       describe_transaction(found, out);
       finish_one();
@@ -178,15 +163,19 @@ void write_txn_markers(Broker& broker, const RequestContext&, WriteTxnMarkersReq
   for (const WriteTxnMarkersRequest::Marker& marker : request.markers) {
     WriteTxnMarkersResponse::Marker& out = pending->response.markers.emplace_back();
     out.producer_id = marker.producer.id;
+    const TransactionMarker end{marker.producer, marker.commit, marker.coordinator_epoch,
+                                marker.transaction_version >= 2 ? 2 : 1};
     out.topics = answer_each(marker.topics, [](const std::string&, std::int32_t partition) {
-      return WriteTxnMarkersResponse::Partition{partition, KafkaError::kUnknownTopicOrPartition};
+      return WriteTxnMarkersResponse::Partition{partition};
     });
     for (ByTopic<WriteTxnMarkersResponse::Partition>& topic : out.topics) {
       for (WriteTxnMarkersResponse::Partition& partition : topic.partitions) {
-        const auto found = broker.topics().find(topic.topic, partition.partition);
-        if (!found || !found->log) continue;
         ++pending->left;
-        write_marker(broker.loop(), marker, *found->log, partition, finish_one);
+        append_marker(broker, {topic.topic, partition.partition}, end,
+                      [&partition, finish_one](KafkaError error) {
+                        partition.error = error;
+                        finish_one();
+                      });
       }
     }
   }

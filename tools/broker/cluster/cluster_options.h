@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tools/broker/control/controller_quorum.h"
+#include "tools/broker/coordination/coordination_options.h"
 #include "tools/broker/net/network.h"
 #include "tools/broker/replication/replication_options.h"
 
@@ -45,6 +46,7 @@ struct ClusterOptions {
   std::int32_t transaction_min_isr = 2;
   std::int32_t transaction_segment_bytes = 100 << 20;
   ReplicationOptions replication = {};
+  CoordinationOptions coordination = {};
 
   std::shared_ptr<Network> network = nullptr;  ///< required
   /// Determines the incarnation id. It must differ at each start.

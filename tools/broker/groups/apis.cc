@@ -3,12 +3,15 @@
 
 #include <algorithm>
 #include <cctype>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "tools/broker/broker.h"
+#include "tools/broker/cluster/member.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/handlers.h"
 #include "tools/broker/repeated.h"
 #include "tools/common/text.h"
 
@@ -24,27 +27,62 @@ bool matches_group_filter(const std::vector<std::string>& filter, const std::str
          });
 }
 
+/// Removes the groups that this broker does not coordinate from `names`, and returns their
+/// responses.
+template <class Outcome>
+std::vector<Outcome> take_refused(Broker& broker, std::vector<std::string>& names) {
+  std::vector<Outcome> refused;
+  std::erase_if(names, [&](const std::string& name) {
+    const KafkaError error = broker.coordination().check(KeyType::kGroup, name);
+    if (error == KafkaError::kNone) return false;
+    Outcome& outcome = refused.emplace_back();
+    outcome.name = name;
+    outcome.error = error;
+    return true;
+  });
+  return refused;
+}
+
+FindCoordinatorResponse::Coordinator locate(Broker& broker, const RequestContext& context,
+                                            std::int8_t key_type, const std::string& key) {
+  FindCoordinatorResponse::Coordinator out;
+  out.key = key;
+  const auto refuse = [&](KafkaError error, const std::string& message) {
+    out.error = error;
+    out.message = message;
+    return out;
+  };
+  if (key_type != 0 && key_type != 1) {
+    return refuse(KafkaError::kInvalidRequest,
+                  "coordinator key type must be 0 (group) or 1 (transaction)");
+  }
+  const FoundCoordinator found = broker.coordination().find(static_cast<KeyType>(key_type), key);
+  if (found.error != KafkaError::kNone) return refuse(found.error, found.message);
+  const std::optional<BrokerNode> node =
+      broker.cluster() != nullptr ? broker.cluster()->live_broker(found.node, context.listener)
+                                  : this_broker(broker);
+  if (!node) {
+    return refuse(KafkaError::kCoordinatorNotAvailable,
+                  text("broker {} is fenced or has no listener {}", found.node, context.listener));
+  }
+  out.node = found.node;
+  out.host = node->host;
+  out.port = node->port;
+  return out;
+}
+
 }  // namespace
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-/// One node coordinates everything.
-void find_coordinator(Broker& broker, const RequestContext&, FindCoordinatorRequest request,
+void find_coordinator(Broker& broker, const RequestContext& context, FindCoordinatorRequest request,
                       Reply<FindCoordinatorResponse> reply) {
-  FindCoordinatorResponse::Coordinator coordinator;
-  if (request.key_type != 0 && request.key_type != 1) {
-    coordinator.error = KafkaError::kInvalidRequest;
-    coordinator.message = "coordinator key type must be 0 (group) or 1 (transaction)";
-  } else {
-    coordinator.node = broker.options().node_id;
-    coordinator.host = broker.options().host;
-    coordinator.port = broker.options().port;
-  }
   drop_repeated(request.keys);
   FindCoordinatorResponse response;
-  for (std::string& key : request.keys)
-    response.coordinators.emplace_back(coordinator).key = std::move(key);
-  reply(response);
+  response.coordinators.reserve(request.keys.size());
+  for (const std::string& key : request.keys)
+    response.coordinators.push_back(locate(broker, context, request.key_type, key));
+  reply(std::move(response));
 }
 
 void join_group(Broker& broker, const RequestContext& context, JoinGroupRequest request,
@@ -76,20 +114,22 @@ void leave_group(Broker& broker, const RequestContext& context, LeaveGroupReques
 void describe_groups(Broker& broker, const RequestContext& context, DescribeGroupsRequest request,
                      Reply<DescribeGroupsResponse> reply) {
   drop_repeated(request.groups);
-  broker.groups().describe(request.groups,
-                           [reply, version = context.version,
-                            operations = request.operations](DescribeGroupsResponse response) {
-                             constexpr std::int16_t kNotFoundFrom = 6;
-                             for (DescribeGroupsResponse::Group& group : response.groups) {
-                               if (version >= kNotFoundFrom && group.state == "Dead") {
-                                 group.error = KafkaError::kGroupIdNotFound;
-                                 group.message = text("Group {} not found.", group.name);
-                               }
-                               if (operations && group.error == KafkaError::kNone)
-                                 group.operations = kGroupOperations;
-                             }
-                             reply(std::move(response));
-                           });
+  const auto refused = take_refused<DescribeGroupsResponse::Group>(broker, request.groups);
+  if (request.groups.empty()) return reply({refused});
+  const auto described = [reply, refused, version = context.version,
+                          operations = request.operations](DescribeGroupsResponse response) {
+    constexpr std::int16_t kNotFoundFrom = 6;
+    for (DescribeGroupsResponse::Group& group : response.groups) {
+      if (version >= kNotFoundFrom && group.state == "Dead") {
+        group.error = KafkaError::kGroupIdNotFound;
+        group.message = text("Group {} not found.", group.name);
+      }
+      if (operations && group.error == KafkaError::kNone) group.operations = kGroupOperations;
+    }
+    response.groups.insert(response.groups.end(), refused.begin(), refused.end());
+    reply(std::move(response));
+  };
+  broker.groups().describe(request.groups, described);
 }
 
 void list_groups(Broker& broker, const RequestContext&, ListGroupsRequest request,
@@ -105,7 +145,12 @@ void list_groups(Broker& broker, const RequestContext&, ListGroupsRequest reques
 
 void delete_groups(Broker& broker, const RequestContext&, DeleteGroupsRequest request,
                    Reply<DeleteGroupsResponse> reply) {
-  broker.groups().remove(request.groups, reply);
+  const auto refused = take_refused<DeleteGroupsResponse::Group>(broker, request.groups);
+  if (request.groups.empty()) return reply({refused});
+  broker.groups().remove(request.groups, [reply, refused](DeleteGroupsResponse response) {
+    response.groups.insert(response.groups.end(), refused.begin(), refused.end());
+    reply(std::move(response));
+  });
 }
 
 // NOLINTEND(performance-unnecessary-value-param)

@@ -19,8 +19,10 @@ constexpr std::size_t kClientInIdBytesMax = 255;
 
 }  // namespace
 
-std::string make_member_id(std::string_view client) {
-  std::random_device random;
+std::string make_member_id(GroupWorld& world, std::string_view client) {
+  const auto random = [&] {
+    return world.random ? static_cast<unsigned>((*world.random)()) : std::random_device()();
+  };
   std::string id(client.substr(0, kClientInIdBytesMax));
   for (int i = 0; i < 4; ++i) {
     std::array<char, 16> part{};
@@ -219,6 +221,16 @@ KafkaError Group::check_commit(const Committer& who) {
 KafkaError Group::check_transactional_commit(const Committer& who) const {
   if (who.generation < 0 && who.member.empty() && !who.instance) return KafkaError::kNone;
   return check_member(who.member, who.instance, who.generation);
+}
+
+void Group::resign() {
+  for (auto& [id, member] : members_) {
+    JoinGroupResponse moved;
+    moved.error = KafkaError::kNotCoordinator;
+    if (member.knows_its_id) moved.member = id;
+    answer_join(member, moved);
+  }
+  answer_syncs(KafkaError::kNotCoordinator);
 }
 
 void Group::silent(const std::string& id) {

@@ -20,6 +20,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <random>
 #include <set>
 #include <string>
 #include <string_view>
@@ -50,6 +51,8 @@ struct GroupWorld {
   GroupOptions options;
   /// Keeps a group durably, one after another; answers on the loop, not inside the call.
   std::function<void(const GroupMetadata&, std::function<void(Status)>)> store;
+  /// The source of member ids. Unset: the operating system.
+  std::optional<std::mt19937_64> random = {};
 };
 
 enum class GroupState : std::uint8_t { kEmpty, kPreparing, kCompleting, kStable };
@@ -76,6 +79,8 @@ class Group : public std::enable_shared_from_this<Group> {
   KafkaError check_commit(const Committer& who);
   /// The same in a transaction, for which producers of the older protocol do not say who they are.
   KafkaError check_transactional_commit(const Committer& who) const;
+  /// Fails the waiting joins and syncs with NOT_COORDINATOR. Destroy the group afterwards.
+  void resign();
 
   const std::string& name() const { return name_; }
   GroupState state() const { return state_; }
@@ -167,6 +172,6 @@ class Group : public std::enable_shared_from_this<Group> {
 };
 
 /// Not used by anybody else: Kafka's form, the client's own name and 128 random bits.
-std::string make_member_id(std::string_view client);
+std::string make_member_id(GroupWorld& world, std::string_view client);
 
 }  // namespace oncelog::tools::broker

@@ -40,8 +40,8 @@ void Group::join(const RequestContext& context, const JoinGroupRequest& request,
       return refuse(KafkaError::kGroupMaxSizeReached);
     if (context.version >= kIdFirstVersion && !request.instance)
       return promise_id(context, request, reply);
-    return admit(make_member_id(request.instance.value_or(context.client_id)), context, request,
-                 reply);
+    return admit(make_member_id(world_, request.instance.value_or(context.client_id)), context,
+                 request, reply);
   }
   if (const auto promised = promised_.find(request.member); promised != promised_.end()) {
     stop_timer(promised->second);
@@ -71,7 +71,7 @@ void Group::promise_id(const RequestContext& context, const JoinGroupRequest& re
                        const Reply<JoinGroupResponse>& reply) {
   JoinGroupResponse response;
   response.error = KafkaError::kMemberIdRequired;
-  response.member = make_member_id(context.client_id);
+  response.member = make_member_id(world_, context.client_id);
   promised_[response.member] =
       world_.loop.after(request.session_timeout_ms, [this, id = response.member] {
         promised_.erase(id);
@@ -117,7 +117,7 @@ void Group::replace_static(const std::string& old_id, const RequestContext& cont
   answer_join(node.mapped(), fenced);
   answer_sync(node.mapped(), KafkaError::kFencedInstanceId);
   stop_timer(node.mapped().session);
-  const std::string id = make_member_id(*request.instance);
+  const std::string id = make_member_id(world_, *request.instance);
   node.key() = id;
   node.mapped().id = id;
   node.mapped().knows_its_id = true;  // by its instance it finds the place again

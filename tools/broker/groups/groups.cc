@@ -24,6 +24,17 @@ void describe_from_offsets(OffsetStore& offsets, DescribeGroupsResponse::Group& 
   }
 }
 
+/// -1 for an invalid group id.
+std::int32_t partition_of(const std::string& group, std::int32_t partition_count) {
+  const Result<std::int32_t> partition = coordinator_partition(group, partition_count);
+  return partition.ok() ? *partition : -1;
+}
+
+/// Kafka lets a classic group replace a KIP-848 consumer group, but not one of these.
+bool excludes_classic(GroupType type) {
+  return type == GroupType::kShare || type == GroupType::kStreams;
+}
+
 }  // namespace
 
 Groups::Groups(Loop& loop, std::shared_ptr<OffsetStore> offsets, const GroupsOptions& options)
@@ -33,7 +44,10 @@ Groups::Groups(Loop& loop, std::shared_ptr<OffsetStore> offsets, const GroupsOpt
       world_{loop, options.group,
              [this](const GroupMetadata& group, std::function<void(Status)> done) {
                offsets_->store_group(group, on_loop(loop_, std::move(done)));
-             }} {}
+             }} {
+  if (options.seed) world_.random.emplace(*options.seed);
+  expire_later();
+}
 
 Groups::~Groups() {
   if (expiry_ != 0) loop_.cancel(expiry_);
@@ -45,8 +59,35 @@ Result<std::unique_ptr<Groups>> Groups::open(Loop& loop, std::shared_ptr<OffsetS
   ONCELOG_TRY_ASSIGN(const std::vector<GroupMetadata> stored, out->offsets_->stored_groups());
   for (const GroupMetadata& group : stored)
     out->groups_.emplace(group.group, std::make_shared<Group>(out->world_, group));
-  out->expire_later();
+  out->has_all_partitions_ = true;
   return out;
+}
+
+void Groups::adopt(const LedPartition& led, const StoredGroups& stored) {
+  ++handovers_;
+  partition_count_ = led.partition_count;
+  adopted_.insert(led.partition);
+  for (const GroupMetadata& group : stored.classic)
+    groups_[group.group] = std::make_shared<Group>(world_, group);
+  others_.insert(stored.others.begin(), stored.others.end());
+}
+
+void Groups::drop(std::int32_t partition) {
+  if (adopted_.erase(partition) == 0) return;
+  ++handovers_;
+  const auto is_dropped = [&](const auto& entry) {
+    return partition_of(entry.first, partition_count_) == partition;
+  };
+  for (const auto& entry : groups_) {
+    if (is_dropped(entry)) entry.second->resign();
+  }
+  std::erase_if(groups_, is_dropped);
+  std::erase_if(others_, is_dropped);
+}
+
+GroupType Groups::other_type(const std::string& name) const {
+  const auto found = others_.find(name);
+  return found == others_.end() ? GroupType::kNone : found->second;
 }
 
 Group* Groups::find(const std::string& name) const {
@@ -62,6 +103,8 @@ void Groups::join(const RequestContext& context, const JoinGroupRequest& request
   } else if (request.session_timeout_ms < options_.group.session_timeout_min_ms ||
              request.session_timeout_ms > options_.group.session_timeout_max_ms) {
     error = KafkaError::kInvalidSessionTimeout;
+  } else if (excludes_classic(other_type(request.group))) {
+    error = KafkaError::kInconsistentGroupProtocol;
   } else if (find(request.group) == nullptr && !request.member.empty()) {
     error = KafkaError::kUnknownMemberId;
   }
@@ -102,16 +145,19 @@ LeaveGroupResponse Groups::leave(const LeaveGroupRequest& request) {
 }
 
 void Groups::ensure_exists(const std::string& name) {
-  if (!groups_.contains(name)) groups_.emplace(name, std::make_shared<Group>(world_, name));
+  if (!groups_.contains(name) && !excludes_classic(other_type(name)))
+    groups_.emplace(name, std::make_shared<Group>(world_, name));
 }
 
 KafkaError Groups::check_commit(const std::string& group, const Committer& who) {
+  if (other_type(group) == GroupType::kShare) return KafkaError::kGroupIdNotFound;
   if (Group* const found = find(group); found != nullptr) return found->check_commit(who);
   return who.generation < 0 ? KafkaError::kNone : KafkaError::kIllegalGeneration;
 }
 
 KafkaError Groups::check_transactional_commit(const std::string& group,
                                               const Committer& who) const {
+  if (other_type(group) == GroupType::kShare) return KafkaError::kGroupIdNotFound;
   if (const Group* const found = find(group); found != nullptr)
     return found->check_transactional_commit(who);
   return who.generation < 0 ? KafkaError::kNone : KafkaError::kIllegalGeneration;
@@ -142,18 +188,24 @@ void Groups::list(const std::vector<std::string>& states, const Reply<ListGroups
       loop_, [offsets = offsets_] { return offsets->groups(); },
       [this, states, reply](const Result<std::vector<std::string>>& with_offsets) {
         ListGroupsResponse response;
-        const auto add = [&](const std::string& name, GroupState state, const std::string& type) {
+        const auto add = [&](const std::string& name, GroupState state, const std::string& protocol,
+                             const std::string& type = "classic") {
           const std::string word(to_string(state));
           if (states.empty() || std::find(states.begin(), states.end(), word) != states.end())
-            response.groups.push_back({name, type, word});
+            response.groups.push_back({name, protocol, word, type});
         };
         for (const auto& [name, group] : groups_)
           add(name, group->state(), group->metadata().protocol_type);
+        for (const auto& [name, type] : others_) {
+          const std::string word = type == GroupType::kShare ? "share" : "streams";
+          if (excludes_classic(type)) add(name, GroupState::kEmpty, word, word);
+        }
         if (!with_offsets.ok()) {
           response.error = error_of(with_offsets.error());
         } else {
           for (const std::string& name : *with_offsets) {
-            if (find(name) == nullptr) add(name, GroupState::kEmpty, {});
+            if (find(name) == nullptr && !excludes_classic(other_type(name)))
+              add(name, GroupState::kEmpty, {});
           }
         }
         reply(response);
@@ -162,41 +214,49 @@ void Groups::list(const std::vector<std::string>& states, const Reply<ListGroups
 
 void Groups::remove(const std::vector<std::string>& names,
                     const Reply<DeleteGroupsResponse>& reply) {
-  auto response = std::make_shared<DeleteGroupsResponse>();
-  std::vector<std::string> unused;
+  const auto response = std::make_shared<DeleteGroupsResponse>();
+  response->groups.reserve(names.size());
+  const auto left = std::make_shared<std::size_t>(1);
+  const auto finish_one = [response, left, reply] {
+    if (--*left == 0) reply(*response);
+  };
+  std::vector<std::pair<std::string, std::function<void(Status)>>> removals;
   for (const std::string& name : names) {
     const Group* const group = find(name);
     const bool used = group != nullptr && !group->is_unused();
     response->groups.push_back({name, used ? KafkaError::kNonEmptyGroup : KafkaError::kNone});
-    if (!used) unused.push_back(name);
+    if (used) continue;
+    ++*left;
+    const auto removed = [this, &outcome = response->groups.back(), handovers = handovers_,
+                          finish_one](const Status& status) {
+      finish_removal(outcome, status, handovers);
+      finish_one();
+    };
+    removals.emplace_back(name, on_loop<Status>(loop_, removed));
   }
-  const auto remove_offsets = [offsets = offsets_, unused] {
-    std::map<std::string, Status> removed;
-    for (const std::string& name : unused) {
-      const Status status = offsets->remove(name);
-      if (status.ok())
-        log_event(Level::kInfo, "group_deleted", "groups", "deleted the offsets of " + name);
-      removed.emplace(name, status);
-    }
-    return removed;
-  };
-  ask(loop_, remove_offsets, [this, response, reply](const std::map<std::string, Status>& removed) {
-    for (DeleteGroupsResponse::Group& answer : response->groups) {
-      const auto offsets = removed.find(answer.name);
-      if (offsets == removed.end()) continue;
-      const Group* const group = find(answer.name);
-      const bool none =
-          !offsets->second.ok() && offsets->second.error().code == ErrorCode::kNotFound;
-      if (none) {
-        if (group == nullptr) answer.error = KafkaError::kGroupIdNotFound;
-      } else {
-        answer.error = error_of(offsets->second);
-      }
-      // Somebody may have joined while its offsets were removed.
-      if (group != nullptr && group->is_unused()) forget(answer.name);
-    }
-    reply(*response);
-  });
+  loop_.block(
+      [offsets = offsets_, removals = std::move(removals)] {
+        for (const auto& [name, removed] : removals)
+          offsets->remove(name, {}, removed);
+      },
+      finish_one);
+}
+
+void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& removed,
+                            std::uint64_t handovers) {
+  const Group* const group = find(outcome.name);
+  const bool had_none = !removed.ok() && removed.error().code == ErrorCode::kNotFound;
+  if (removed.ok())
+    log_event(Level::kInfo, "group_deleted", "groups", "deleted the offsets of " + outcome.name);
+  if (!removed.ok() && !had_none) {
+    outcome.error = error_of(removed);
+  } else if (handovers != handovers_) {
+    outcome.error = KafkaError::kNotCoordinator;
+  } else if (group == nullptr) {
+    if (had_none) outcome.error = KafkaError::kGroupIdNotFound;
+  } else if (group->is_unused()) {  // a member may have joined meanwhile
+    forget(outcome.name);
+  }
 }
 
 /// Its record goes behind all that were stored before, and in front of what a successor stores.
@@ -214,24 +274,39 @@ void Groups::expire(std::function<void()> done) {
       in_use[name] =
           group->state() == GroupState::kStable ? group->subscribed_topics() : std::nullopt;
   }
-  const auto expire_offsets = [offsets = offsets_, in_use]() -> Result<std::vector<std::string>> {
-    const auto is_used = [&](const std::string& group, const std::string& topic) {
-      const auto found = in_use.find(group);
-      return found != in_use.end() && (!found->second || found->second->contains(topic));
-    };
-    ONCELOG_TRY_ASSIGN(const std::size_t expired, offsets->expire_by_topic(is_used));
-    if (expired > 0) {
-      log_event(Level::kInfo, "offsets_expired", "groups",
-                "deleted " + std::to_string(expired) + " expired offsets");
-    }
-    return offsets->groups();
+  const auto is_used = [in_use = std::move(in_use), has_all = has_all_partitions_,
+                        adopted = adopted_, count = partition_count_](const std::string& group,
+                                                                      const std::string& topic) {
+    // The members of a loaded partition are unknown until it is adopted.
+    if (!has_all && !adopted.contains(partition_of(group, count))) return true;
+    const auto found = in_use.find(group);
+    return found != in_use.end() && (!found->second || found->second->contains(topic));
   };
-  ask(loop_, expire_offsets,
-      [this, done = std::move(done)](const Result<std::vector<std::string>>& with_offsets) {
+  ask_async<Result<std::size_t>>(
+      loop_,
+      [offsets = offsets_, is_used](const auto& answer) {
+        offsets->expire_by_topic(is_used, answer);
+      },
+      [this, done = std::move(done)](const Result<std::size_t>& expired) {
+        if (!expired.ok()) return done();
+        if (*expired > 0) {
+          log_event(Level::kInfo, "offsets_expired", "groups",
+                    "deleted " + std::to_string(*expired) + " expired offsets");
+        }
+        forget_unused(done);
+      });
+}
+
+/// Forgets the groups that have neither members nor offsets.
+void Groups::forget_unused(std::function<void()> done) {
+  ask(
+      loop_, [offsets = offsets_] { return offsets->groups(); },
+      [this, handovers = handovers_,
+       done = std::move(done)](const Result<std::vector<std::string>>& with_offsets) {
+        if (!with_offsets.ok() || handovers != handovers_) return done();
         std::vector<std::string> over;
         for (const auto& [name, group] : groups_) {
-          if (!with_offsets.ok() || !group->is_unused()) continue;
-          if (!std::binary_search(with_offsets->begin(), with_offsets->end(), name))
+          if (group->is_unused() && !std::ranges::binary_search(*with_offsets, name))
             over.push_back(name);
         }
         for (const std::string& name : over)

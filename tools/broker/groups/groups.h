@@ -6,6 +6,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,13 @@ struct GroupsOptions {
   std::int64_t retention_ms = 7 * 86'400'000LL;  ///< of the offset store
   /// offsets.retention.check.interval.ms; 0: only `expire` does it
   std::int64_t expiry_interval_ms = 600'000;
+  std::optional<std::uint64_t> seed = {};  ///< for member ids; unset: the operating system's source
+};
+
+/// The groups that are stored in one partition of __consumer_offsets.
+struct StoredGroups {
+  std::vector<GroupMetadata> classic;
+  std::map<std::string, GroupType> others;
 };
 
 /// THREADS  the loop's. LIFETIME  outlives what it has put on the loop.
@@ -30,10 +39,16 @@ class Groups {
   /// Reads what is stored; blocks. kDamaged: a group's record cannot be understood.
   static Result<std::unique_ptr<Groups>> open(Loop& loop, std::shared_ptr<OffsetStore> offsets,
                                               const GroupsOptions& options);
+  /// Starts without groups. A cluster member then calls `adopt` for each partition.
   Groups(Loop& loop, std::shared_ptr<OffsetStore> offsets, const GroupsOptions& options);
   Groups(const Groups&) = delete;
   Groups& operator=(const Groups&) = delete;
   ~Groups();
+
+  /// Starts to coordinate the groups of a partition that the offset store has loaded.
+  void adopt(const LedPartition& led, const StoredGroups& stored);
+  /// Drops a partition's groups, and fails their waiting joins and syncs with NOT_COORDINATOR.
+  void drop(std::int32_t partition);
 
   void join(const RequestContext& context, const JoinGroupRequest& request,
             const Reply<JoinGroupResponse>& reply);
@@ -60,7 +75,12 @@ class Groups {
 
  private:
   Group* find(const std::string& name) const;
+  /// kNone unless a Java broker stored a group of a newer protocol under this id.
+  GroupType other_type(const std::string& name) const;
+  void finish_removal(DeleteGroupsResponse::Group& outcome, const Status& removed,
+                      std::uint64_t handovers);
   void forget(const std::string& name);
+  void forget_unused(std::function<void()> done);
   void expire_later();
 
   Loop& loop_;
@@ -68,6 +88,11 @@ class Groups {
   const GroupsOptions options_;
   GroupWorld world_;
   std::map<std::string, std::shared_ptr<Group>> groups_;
+  std::map<std::string, GroupType> others_;
+  std::set<std::int32_t> adopted_;
+  std::int32_t partition_count_ = 0;  // 0 until the first `adopt`
+  bool has_all_partitions_ = false;   // on a single node
+  std::uint64_t handovers_ = 0;       // calls of `adopt` and `drop`, which outdate earlier reads
   Loop::Timer expiry_ = 0;
 };
 

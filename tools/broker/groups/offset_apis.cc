@@ -12,6 +12,7 @@
 #include "tools/broker/event_log.h"
 #include "tools/broker/groups/apis.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/no_coordinator.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -69,19 +70,24 @@ void answer(const Reply<Response>& reply, CommitAnswers answers, KafkaError erro
   reply(std::move(response));
 }
 
-KafkaError commit_error(const Status& status) {
-  const KafkaError error = error_of(status);
+KafkaError commit_error(Broker& broker, const Status& status) {
+  const KafkaError error = coordinator_error(broker, status);
   return error == KafkaError::kMessageTooLarge ? KafkaError::kInvalidCommitOffsetSize : error;
 }
 
 /// As the group's coordinator says it to producers, who know fewer words than the transaction's.
-KafkaError transactional_error(const Status& status, std::int16_t version) {
+KafkaError transactional_error(Broker& broker, const Status& status, std::int16_t version) {
   if (status.ok()) return KafkaError::kNone;
   if (status.error().code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
   // From clients of a later protocol only.
   if (status.error().code == ErrorCode::kTransactionAbortable && version < 4)
     return KafkaError::kInvalidTxnState;
-  return commit_error(status);
+  // Producers treat this as fatal here. The transaction's coordinator is busy, not the group's.
+  if (status.error().code == ErrorCode::kConcurrentTransactions && version < 5 &&
+      broker.cluster() != nullptr) {
+    return KafkaError::kCoordinatorLoadInProgress;
+  }
+  return commit_error(broker, status);
 }
 
 OffsetFetchResponse::Partition fetched(const GroupOffset& found, bool stable) {
@@ -164,18 +170,21 @@ void store_offsets(Broker& broker, const std::string& group, Sorted sorted, Offs
 }
 
 /// Without `must_have_offsets`, the group is known to exist.
-KafkaError delete_offsets(OffsetStore& offsets, const std::string& group,
-                          const std::vector<TopicPartition>& partitions, bool must_have_offsets) {
+void delete_offsets(OffsetStore& offsets, const std::string& group,
+                    const std::vector<TopicPartition>& partitions, bool must_have_offsets,
+                    const std::function<void(KafkaError)>& done) {
   const Result<std::vector<GroupOffset>> found = offsets.offsets(group);
-  if (!found.ok()) return error_of(found.error());
-  if (found->empty() && must_have_offsets) return KafkaError::kGroupIdNotFound;
-  if (partitions.empty()) return KafkaError::kNone;  // `remove` would take it to mean all
-  const Status removed = offsets.remove(group, partitions);
-  if (!removed.ok())
-    return removed.error().code == ErrorCode::kNotFound ? KafkaError::kNone : error_of(removed);
-  log_event(Level::kInfo, "offsets_deleted", "groups",
-            text("a client deleted offsets of group {}", group));
-  return KafkaError::kNone;
+  if (!found.ok()) return done(error_of(found.error()));
+  if (found->empty() && must_have_offsets) return done(KafkaError::kGroupIdNotFound);
+  if (partitions.empty()) return done(KafkaError::kNone);  // `remove` would take it to mean all
+  offsets.remove(group, partitions, [group, done](const Status& removed) {
+    if (removed.ok()) {
+      log_event(Level::kInfo, "offsets_deleted", "groups",
+                text("a client deleted offsets of group {}", group));
+    }
+    const bool had_none = !removed.ok() && removed.error().code == ErrorCode::kNotFound;
+    done(had_none ? KafkaError::kNone : error_of(removed));
+  });
 }
 
 }  // namespace
@@ -193,8 +202,8 @@ void offset_commit(Broker& broker, const RequestContext& context, OffsetCommitRe
   const KafkaError error = check_committer(broker, request.group, request.who, context.version);
   if (error != KafkaError::kNone) return answer(reply, std::move(sorted.answers), error);
   store_offsets(broker, request.group, std::move(sorted), {},
-                [reply](const CommitAnswers& answers, const Status& stored) {
-                  answer(reply, answers, commit_error(stored));
+                [&broker, reply](const CommitAnswers& answers, const Status& stored) {
+                  answer(reply, answers, commit_error(broker, stored));
                 });
 }
 
@@ -207,37 +216,49 @@ void txn_offset_commit(Broker& broker, const RequestContext& context,
     return answer(reply, early.answers, log.ok() ? error : KafkaError::kInvalidGroupId);
 
   const ProducerIdentity producer{request.producer_id, request.producer_epoch};
-  const auto respond = [reply, version = context.version](const CommitAnswers& answers,
-                                                          const Status& status) {
-    answer(reply, answers, transactional_error(status, version));
+  const auto respond = [&broker, reply, version = context.version](const CommitAnswers& answers,
+                                                                   const Status& status) {
+    answer(reply, answers, transactional_error(broker, status, version));
   };
   const auto verified = [&broker, request, producer, reply,
-                         respond](const Result<VerificationToken>& guard) {
-    // A topic may have been deleted, or the member fenced, while the coordinator was asked.
+                         respond](const Coordination::Guards& guards) {
+    // A topic may have been deleted, the member fenced, or the group moved to another broker, while
+    // the coordinator was asked.
     Sorted sorted = sort_out(broker, request.topics, kNoTimestamp);
+    KafkaError refused = broker.coordination().check(KeyType::kGroup, request.group);
+    if (refused != KafkaError::kNone) return answer(reply, sorted.answers, refused);
+    const Result<VerificationToken>& guard = guards.front();
     if (!guard.ok()) return respond(sorted.answers, guard.status());
-    const KafkaError fenced =
-        broker.groups().check_transactional_commit(request.group, request.who);
-    if (fenced != KafkaError::kNone) return answer(reply, sorted.answers, fenced);
+    refused = broker.groups().check_transactional_commit(request.group, request.who);
+    if (refused != KafkaError::kNone) return answer(reply, sorted.answers, refused);
     store_offsets(broker, request.group, std::move(sorted), {.producer = producer, .guard = *guard},
                   respond);
   };
+  const std::shared_ptr<Partition> partition = broker.topics().find(log->topic, log->partition);
+  if (!partition || !partition->log)
+    return answer(reply, early.answers, KafkaError::kNotCoordinator);
   // From version 5 the commit itself adds the offsets partition to the transaction.
-  broker.coordinator().begin_write(
-      {request.transactional_id, producer, context.version >= 5 ? 2 : 1}, *log, 0,
-      on_loop<Result<VerificationToken>>(broker.loop(), verified));
+  broker.coordination().begin_writes(request.transactional_id, context.version >= 5 ? 2 : 1,
+                                     {{*log, partition->log, producer, 0}}, verified);
 }
 
 void offset_fetch(Broker& broker, const RequestContext&, OffsetFetchRequest request,
                   Reply<OffsetFetchResponse> reply) {
+  if (const KafkaError error = broker.coordination().check(KeyType::kGroup, request.group);
+      error != KafkaError::kNone) {
+    OffsetFetchResponse response;
+    response.error = error;
+    if (request.topics) response.topics = those_asked_for(*request.topics, {}, false, error);
+    return reply(std::move(response));
+  }
   ask(
       broker.loop(),
       [offsets = broker.offsets(), group = request.group] { return offsets->offsets(group); },
-      [request, reply](const Result<std::vector<GroupOffset>>& found) {
+      [&broker, request, reply](const Result<std::vector<GroupOffset>>& found) {
         OffsetFetchResponse response;
         // An invalid group id has no offsets.
         if (!found.ok() && found.error().code != ErrorCode::kInvalidArgument)
-          response.error = error_of(found.error());
+          response.error = coordinator_error(broker, found.status());
         const std::vector<GroupOffset> none;
         const std::vector<GroupOffset>& offsets = found.ok() ? *found : none;
         response.topics = request.topics ? those_asked_for(*request.topics, offsets, request.stable,
@@ -275,10 +296,10 @@ void offset_delete(Broker& broker, const RequestContext&, OffsetDeleteRequest re
       response.topics.back().partitions.push_back({partition, error});
     }
   }
-  ask(
+  ask_async<KafkaError>(
       broker.loop(),
-      [offsets = broker.offsets(), name = request.group, partitions, is_known] {
-        return delete_offsets(*offsets, name, partitions, !is_known);
+      [offsets = broker.offsets(), name = request.group, partitions, is_known](const auto& done) {
+        delete_offsets(*offsets, name, partitions, !is_known, done);
       },
       [response, reply](KafkaError error) {
         reply(error == KafkaError::kNone ? response : OffsetDeleteResponse{{}, error});

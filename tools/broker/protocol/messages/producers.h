@@ -140,6 +140,7 @@ struct WriteTxnMarkersRequest {
     bool commit = false;
     std::vector<ByTopic<std::int32_t>> topics;
     CoordinatorEpoch coordinator_epoch = 0;
+    std::int8_t transaction_version = 0;  ///< 0 and 1: the protocol that keeps the epoch
   };
   std::vector<Marker> markers;
 };
@@ -148,6 +149,7 @@ inline void describe(Wire& wire, WriteTxnMarkersRequest::Marker& it) {
   wire.boolean(it.commit);
   wire.array(it.topics);
   wire.int32(it.coordinator_epoch);
+  if (wire.version() >= 2) wire.int8(it.transaction_version);
   wire.tags();
 }
 inline void describe(Wire& wire, WriteTxnMarkersRequest& it) {

@@ -19,6 +19,12 @@ inline void describe(Wire& wire, ProducerIdentity& it) {
   wire.int16(it.epoch);
 }
 
+/// Appends a partition to `topics`. Add the partitions of one topic consecutively.
+inline void add_partition(std::vector<ByTopic<std::int32_t>>& topics, const TopicPartition& name) {
+  if (topics.empty() || topics.back().topic != name.topic) topics.push_back({name.topic, {}});
+  topics.back().partitions.push_back(name.partition);
+}
+
 struct InitProducerIdRequest {
   std::optional<std::string> transactional_id;
   std::int32_t timeout_ms = 0;

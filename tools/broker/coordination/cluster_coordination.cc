@@ -1,0 +1,282 @@
+// Connects the library's coordinators to a cluster member's metadata, replicas and peers.
+#include "tools/broker/coordination/cluster_coordination.h"
+
+#include <optional>
+#include <utility>
+
+#include "oncelog/coordinator_cluster.h"
+
+#include "tools/broker/ask.h"
+#include "tools/broker/broker.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/control/producer_id_blocks.h"
+#include "tools/broker/coordination/deleted_topic_offsets.h"
+#include "tools/broker/coordination/internal_topics.h"
+#include "tools/broker/coordination/led_partitions.h"
+#include "tools/broker/coordination/markers.h"
+#include "tools/broker/coordination/routing.h"
+#include "tools/broker/coordination/write_verifier.h"
+#include "tools/broker/groups/groups.h"
+#include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/replication/replica.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+using Loaded = std::function<void(Result<LedPartitions::Activate>)>;
+
+ChannelContext channel_context(Broker& broker) {
+  const ClusterOptions& cluster = cluster_options(broker);
+  return {broker.loop(), *cluster.network,
+          [&broker](std::int32_t node) { return peer_endpoint(broker, node); },
+          cluster.request_timeout_ms};
+}
+
+/// Blocks.
+Result<StoredGroups> read_groups(OffsetStore& offsets, std::int32_t partition) {
+  StoredGroups stored;
+  ONCELOG_TRY_ASSIGN(stored.classic, offsets.stored_groups(partition));
+  ONCELOG_TRY_ASSIGN(stored.others, offsets.other_groups(partition));
+  return stored;
+}
+
+class Coordinators final : public ClusterCoordination {
+ public:
+  Coordinators(Broker& broker, ProducerIdBlocks& producer_ids,
+               std::shared_ptr<OffsetStore> offsets);
+
+  Status open_transactions(const std::shared_ptr<Store>& store);
+
+  FoundCoordinator find(KeyType type, const std::string& key) override;
+  KafkaError check(KeyType type, const std::string& key) override;
+  KafkaError check_listing(KeyType type) const override {
+    return (type == KeyType::kGroup ? group_partitions_ : transaction_partitions_).check_all();
+  }
+  void init_idempotent_producer(const InitProducer& request,
+                                std::function<void(Result<ProducerIdentity>)> done) override;
+  void begin_writes(const std::string& transactional_id, int transaction_version,
+                    std::vector<TransactionalWrite> writes,
+                    std::function<void(Guards)> done) override {
+    verifier_.verify(transactional_id, transaction_version, std::move(writes), std::move(done));
+  }
+  TransactionCoordinator* transactions() const override { return transactions_.get(); }
+  Groups* groups() const override { return groups_.get(); }
+  std::shared_ptr<OffsetStore> offsets() const override { return offsets_; }
+  Status close() override { return transactions_->close(); }
+
+  void leadership_changed(const TopicPartition& name, LeaderEpoch epoch, bool is_leader) override;
+  void metadata_changed(const MetadataDelta& delta) override;
+  void stop() override;
+
+ private:
+  LedPartitions& partitions_of(KeyType type) {
+    return type == KeyType::kGroup ? group_partitions_ : transaction_partitions_;
+  }
+  LedPartitions::Hooks group_hooks();
+  LedPartitions::Hooks transaction_hooks();
+  bool has_min_isr(KeyType type, std::int32_t partition) const;
+  void load_groups(const LedPartition& led, const Loaded& done);
+  void allocate_producer_id(const std::function<void(Result<ProducerIdBlock>)>& done);
+  void refresh_later();
+
+  Broker& broker_;
+  ProducerIdBlocks& producer_ids_;
+  const std::shared_ptr<OffsetStore> offsets_;
+  const std::unique_ptr<Groups> groups_;
+  std::shared_ptr<TransactionCoordinator> transactions_;
+  LedPartitions group_partitions_;
+  LedPartitions transaction_partitions_;
+  InternalTopicCreator creator_;
+  DeletedTopicOffsets deleted_topics_;
+  WriteVerifier verifier_;
+  BrokerChannel<OutgoingMarker> markers_;
+  ScopedTimer refresh_timer_;
+  bool is_stopped_ = false;
+  Lifetime lifetime_;
+};
+
+GroupsOptions groups_options(const Broker& broker) {
+  const BrokerOptions& options = broker.options();
+  return {options.group, std::int64_t{options.offset_retention_minutes} * 60'000,
+          options.offset_expiry_interval_ms, cluster_options(broker).seed};
+}
+
+Coordinators::Coordinators(Broker& broker, ProducerIdBlocks& producer_ids,
+                           std::shared_ptr<OffsetStore> offsets)
+    : broker_(broker),
+      producer_ids_(producer_ids),
+      offsets_(std::move(offsets)),
+      groups_(std::make_unique<Groups>(broker.loop(), offsets_, groups_options(broker))),
+      group_partitions_(internal_topic(KeyType::kGroup), group_hooks()),
+      transaction_partitions_(internal_topic(KeyType::kTransaction), transaction_hooks()),
+      creator_(broker),
+      deleted_topics_(broker, offsets_, group_partitions_),
+      verifier_(broker, channel_context(broker)),
+      markers_(channel_context(broker)),
+      refresh_timer_(broker.loop()) {}
+
+/// The coordinator calls its hooks on the store's thread.
+Status Coordinators::open_transactions(const std::shared_ptr<Store>& store) {
+  const auto deliver = lifetime_.guard(
+      [this](const OutgoingMarker& item) { deliver_marker(broker_, markers_, item); });
+  const auto allocate = lifetime_.guard([this](const auto& done) { allocate_producer_id(done); });
+  CoordinatorCluster cluster;
+  cluster.write_marker = [&loop = broker_.loop(), deliver](const TopicPartition& partition,
+                                                           const TransactionMarker& marker,
+                                                           std::function<void(Status)> done) {
+    loop.post(
+        [deliver, item = OutgoingMarker{partition, marker, std::move(done)}] { deliver(item); });
+  };
+  cluster.allocate_producer_ids = [&loop = broker_.loop(),
+                                   allocate](std::function<void(Result<ProducerIdBlock>)> done) {
+    loop.post([allocate, done = std::move(done)] { allocate(done); });
+  };
+  cluster.timeout_ms = cluster_options(broker_).coordination.commit_timeout_ms;
+  CoordinatorOptions options = broker_.options().coordinator;
+  options.resume_after_timeout = true;
+  options.cluster = std::move(cluster);
+  ONCELOG_TRY_ASSIGN(transactions_, TransactionCoordinator::open(store, options));
+  return {};
+}
+
+LedPartitions::Hooks Coordinators::group_hooks() {
+  return {[this](const LedPartition& led, const Loaded& done) { load_groups(led, done); },
+          [this](std::int32_t partition) {
+            groups_->drop(partition);
+            offsets_->unload(partition);
+          },
+          [this](std::int32_t partition) { return has_min_isr(KeyType::kGroup, partition); },
+          [this](std::int32_t partition, bool is_under) {
+            offsets_->set_under_min_isr(partition, is_under);
+          }};
+}
+
+LedPartitions::Hooks Coordinators::transaction_hooks() {
+  const auto load = [this](const LedPartition& led, const Loaded& done) {
+    transactions_->load(led, on_loop<Status>(broker_.loop(), [done](const Status& status) {
+                          if (!status.ok()) return done(status.error());
+                          done(LedPartitions::Activate());
+                        }));
+  };
+  return {load, [this](std::int32_t partition) { transactions_->unload(partition); },
+          [this](std::int32_t partition) { return has_min_isr(KeyType::kTransaction, partition); },
+          [this](std::int32_t partition, bool is_under) {
+            transactions_->set_under_min_isr(partition, is_under);
+          },
+          [this](const LedPartition& led) { transactions_->load(led, nullptr); }};
+}
+
+bool Coordinators::has_min_isr(KeyType type, std::int32_t partition) const {
+  const std::shared_ptr<Partition> found = broker_.topics().find(internal_topic(type), partition);
+  return !found || !found->replica || found->replica->has_min_isr();
+}
+
+void Coordinators::load_groups(const LedPartition& led, const Loaded& done) {
+  const auto read = [this, led, done](const Result<StoredGroups>& stored) {
+    if (!stored.ok()) return done(stored.error());
+    done(LedPartitions::Activate([this, led, groups = *stored] { groups_->adopt(led, groups); }));
+  };
+  const auto loaded = [this, partition = led.partition, done, read](const Status& status) {
+    if (!status.ok()) return done(status.error());
+    ask(
+        broker_.loop(),
+        [offsets = offsets_, partition] { return read_groups(*offsets, partition); }, read);
+  };
+  offsets_->load(led, on_loop<Status>(broker_.loop(), lifetime_.guard(loaded)));
+}
+
+FoundCoordinator Coordinators::find(KeyType type, const std::string& key) {
+  const Result<KeyPlace> place = place_of(broker_.cluster()->image(), type, key);
+  if (!place.ok() && place.error().code == ErrorCode::kNotFound)
+    return {KafkaError::kCoordinatorNotAvailable, -1, creator_.create(type)};
+  if (!place.ok()) return {error_of(place.error()), -1, place.error().message};
+  if (place->leader >= 0) return {KafkaError::kNone, place->leader};
+  return {KafkaError::kCoordinatorNotAvailable, -1,
+          text("{}-{} has no leader", internal_topic(type), place->partition)};
+}
+
+KafkaError Coordinators::check(KeyType type, const std::string& key) {
+  const Result<KeyPlace> place = place_of(broker_.cluster()->image(), type, key);
+  if (place.ok()) return partitions_of(type).check(place->partition);
+  if (place.error().code == ErrorCode::kNotFound) return KafkaError::kNotCoordinator;
+  return type == KeyType::kGroup ? KafkaError::kInvalidGroupId : KafkaError::kInvalidRequest;
+}
+
+void Coordinators::init_idempotent_producer(const InitProducer&,
+                                            std::function<void(Result<ProducerIdentity>)> done) {
+  producer_ids_.take([done = std::move(done)](const Result<ProducerId>& id) {
+    if (!id.ok()) return done(id.error());
+    done(ProducerIdentity{*id, 0});
+  });
+}
+
+void Coordinators::allocate_producer_id(const std::function<void(Result<ProducerIdBlock>)>& done) {
+  producer_ids_.take([done](const Result<ProducerId>& id) {
+    if (!id.ok()) return done(id.error());
+    done(ProducerIdBlock{*id, 1});
+  });
+}
+
+void Coordinators::leadership_changed(const TopicPartition& name, LeaderEpoch epoch,
+                                      bool is_leader) {
+  if (!is_internal(name.topic) || is_stopped_) return;
+  LedPartitions& partitions =
+      partitions_of(name.topic == kOffsetsTopic ? KeyType::kGroup : KeyType::kTransaction);
+  if (!is_leader) return partitions.resign(name.partition);
+  const ClusterMetadata& image = broker_.cluster()->image();
+  const auto topic = image.topics.find(name.topic);
+  if (topic == image.topics.end()) return;
+  partitions.lead(
+      {name.partition, static_cast<std::int32_t>(topic->second.partitions.size()), epoch});
+  refresh_later();
+}
+
+void Coordinators::metadata_changed(const MetadataDelta& delta) {
+  if (is_stopped_) return;
+  if (delta.brokers_changed) {
+    markers_.brokers_changed();
+    verifier_.channel().brokers_changed();
+  }
+  for (const DeletedTopic& topic : delta.deleted_topics)
+    deleted_topics_.add(topic.name);
+  if (delta.changed_partitions.contains(internal_topic(KeyType::kTransaction)))
+    transaction_partitions_.refresh();
+  refresh_later();
+}
+
+void Coordinators::refresh_later() {
+  if (refresh_timer_.is_pending()) return;
+  refresh_timer_.start(cluster_options(broker_).coordination.retry_interval_ms, [this] {
+    group_partitions_.refresh();
+    transaction_partitions_.refresh();
+    deleted_topics_.retry();
+    refresh_later();
+  });
+}
+
+void Coordinators::stop() {
+  is_stopped_ = true;
+  refresh_timer_.cancel();
+  group_partitions_.resign_all();
+  transaction_partitions_.resign_all();
+  markers_.stop();
+  verifier_.channel().stop();
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ClusterCoordination>> open_cluster_coordination(
+    Broker& broker, const std::shared_ptr<Store>& store, ProducerIdBlocks& producer_ids) {
+  OffsetStoreOptions options;
+  options.partitions = broker.options().offsets_partitions;
+  options.metadata_bytes_max = broker.options().offset_metadata_bytes_max;
+  options.retention_ms = groups_options(broker).retention_ms;
+  options.replication = OffsetReplication{cluster_options(broker).coordination.commit_timeout_ms};
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<OffsetStore> offsets, OffsetStore::open(store, options));
+  auto coordinators = std::make_unique<Coordinators>(broker, producer_ids, std::move(offsets));
+  ONCELOG_TRY(coordinators->open_transactions(store));
+  return std::unique_ptr<ClusterCoordination>(std::move(coordinators));
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,29 @@
+// Creates a cluster's internal topics when a client first needs them.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "tools/broker/coordination/coordination.h"
+#include "tools/broker/coordination/lifetime.h"
+
+namespace oncelog::tools::broker {
+
+class Broker;
+
+/// THREADS  the loop's.
+class InternalTopicCreator {
+ public:
+  explicit InternalTopicCreator(Broker& broker) : broker_(broker) {}
+
+  /// Asks the controller for the topic, with Kafka's settings. Returns a message for the client,
+  /// which includes the reason if the previous attempt was refused.
+  std::string create(KeyType type);
+
+ private:
+  Broker& broker_;
+  std::map<std::string, std::string> refusals_;  // by topic; each reason is logged once
+  Lifetime lifetime_;
+};
+
+}  // namespace oncelog::tools::broker
