@@ -37,6 +37,7 @@ enum class Mutant : std::uint8_t {
   kTailWrittenEarly,     ///< batches reach their segment before their frame is durable
   kRolledSegmentLost,    ///< replay does not create a segment that only the journal names
   kFenceIgnored,         ///< after a journal failure, logs sync in any order
+  kUnacknowledgedShown,  ///< the acknowledged end is the written end
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

@@ -36,6 +36,7 @@ Names changing_functions() {
     Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
     Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention
     Log::checkpoint_to Log::scrub Log::compact Log::set_options Log::close
+    Log::resign_leadership
 
     TransactionCoordinator::open TransactionCoordinator::init_producer
     TransactionCoordinator::add_partitions TransactionCoordinator::add_offsets
@@ -67,6 +68,7 @@ Names cluster_functions() {
 Names read_only_functions() {
   return names_in(R"(
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
+    Log::when_replicated
     Log::start_verification Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing

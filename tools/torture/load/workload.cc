@@ -262,10 +262,22 @@ void Workload::settle_refused(LogNumber log, Offset end) {
   }
 }
 
+/// A reload hides the batches that it discards before it does any I/O, so this check sees it.
+void Workload::check_acknowledged_end(LogNumber log, const LogOffsets& offsets) {
+  LogFacts& facts = facts_[log];
+  const Offset end = facts.is_truncating ? kNoOffset : offsets.acknowledged_end;
+  const Offset before = std::exchange(facts.shown_acknowledged, end);
+  if (facts.is_truncating || end >= before) return;
+  complain(Invariant::kWatermarkBack, log,
+           "the acknowledged end fell from " + std::to_string(before) + " to " +
+               std::to_string(end) + " without a truncation");
+}
+
 void Workload::show() {
   for (std::size_t n = 0; begun_ && n < logs_.size(); ++n) {
     if (logs_[n] == nullptr) continue;
     const LogOffsets offsets = logs_[n]->offsets();
+    check_acknowledged_end(static_cast<LogNumber>(n), offsets);
     LogFacts& facts = facts_[n];
     if (offsets.log_start == facts.shown_start && offsets.high_watermark == facts.shown_high &&
         offsets.last_stable == facts.shown_stable) {

@@ -123,6 +123,8 @@ class Workload {
     Offset shown_start = kNoOffset;
     Offset shown_high = kNoOffset;
     Offset shown_stable = kNoOffset;
+    Offset shown_acknowledged = kNoOffset;
+    bool is_truncating = false;
   };
 
   // workload.cc
@@ -144,6 +146,7 @@ class Workload {
   void report(Event::Kind kind, LogNumber log, Offset offset = kNoOffset);
   void report_answer(Event::Kind kind, LogNumber log, BatchNumber batch);
   void report_opened(LogNumber log);
+  void check_acknowledged_end(LogNumber log, const LogOffsets& offsets);
   void complain(Invariant invariant, LogNumber log, std::string what);
   /// For a call that has no reason to fail.
   bool check(const Status& status, LogNumber log, const char* what);

@@ -77,6 +77,7 @@ void Workload::truncate(LogNumber log, sim::Random& random) {
   // that takes a key's last record would bring nothing back. Leaders' replicas never ask for that.
   if (end < std::max(logs_[log]->offsets().log_start + 1, compacted_[log])) return;
   report(Event::Kind::kTruncating, log, end);
+  facts_[log].is_truncating = true;
   const Status cut = logs_[log]->truncate(end);
   if (ended()) return;
   if (!check(cut, log, "truncate")) {
@@ -84,6 +85,8 @@ void Workload::truncate(LogNumber log, sim::Random& random) {
     return;
   }
   report(Event::Kind::kTruncated, log, end);
+  facts_[log].is_truncating = false;
+  facts_[log].shown_acknowledged = kNoOffset;
   starts.resize(starts.size() - back);
   facts_[log].acked_end = end;
   resume_clients(log);
@@ -99,6 +102,7 @@ void Workload::restart(LogNumber log, sim::Random& random) {
     start = static_cast<Offset>(random.below(static_cast<std::uint64_t>(offsets.log_end) + 1));
   }
   report(Event::Kind::kRestarting, log, start);
+  facts_[log].is_truncating = true;
   const Status restarted = logs_[log]->truncate_fully(start);
   if (ended()) return;
   if (!check(restarted, log, "truncate_fully")) {
@@ -106,6 +110,8 @@ void Workload::restart(LogNumber log, sim::Random& random) {
     return;
   }
   report(Event::Kind::kRestarted, log, start);
+  facts_[log].is_truncating = false;
+  facts_[log].shown_acknowledged = kNoOffset;
   facts_[log].starts.clear();
   facts_[log].acked_end = start;
   compacted_[log] = 0;

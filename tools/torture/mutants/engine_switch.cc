@@ -40,6 +40,7 @@ constexpr Named kMutants[] = {
     {"tail-early", Mutant::kTailWrittenEarly},
     {"rolled-segment-lost", Mutant::kRolledSegmentLost},
     {"fence-ignored", Mutant::kFenceIgnored},
+    {"unacknowledged-shown", Mutant::kUnacknowledgedShown},
 };
 
 bool turn_on(std::string_view fault) {

@@ -48,6 +48,8 @@ constexpr std::array kFaults{
     PlantedFault{"rolled-segment-lost", "replay creates no segment for a deferred roll", true},
     PlantedFault{"fence-ignored", "after a journal failure, logs sync in any order", true,
                  Workloads::kStore},
+    PlantedFault{"unacknowledged-shown", "followers read batches that can still be lost", true,
+                 Workloads::kStore},
 };
 
 EngineSwitch& the_switch() {

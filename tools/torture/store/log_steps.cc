@@ -43,11 +43,75 @@ void acknowledge_in(NameModel& name, RecordId id, const AppendResult& result) {
     log.acknowledge(id, result.first_offset, result.durable);
 }
 
+/// Selects the callback form of a call, or a follower, without a random draw.
+bool is_variant(const StoreWorld& world) {
+  return world.known.last_id % 2 == 0;
+}
+
+/// Reads from `next` on as a follower. The model then treats the records from `first` on that it
+/// saw as acknowledged, so they must keep their offsets through every reload and crash.
+void follow(StoreWorld& world, std::size_t log, RecordId first, Offset& next) {
+  const std::shared_ptr<Log> handle = world.session.logs[log];
+  if (!world.is_running() || handle->offsets().acknowledged_end <= next) return;
+  const Result<ObservedLog> seen = observe_as_follower(*handle, next);
+  if (!world.attempted("Log::fetch", seen.status())) return;
+  next = seen->end;
+  const bool is_durable = handle->options().durability == Durability::kDurable;
+  for (const ObservedRecord& record : seen->records) {
+    if (record.id >= first)
+      world.incarnation(log).acknowledge(record.id, record.offset, is_durable);
+  }
+}
+
+/// As `follow`, for records whose offsets are known. It does no I/O, so it can run between a write
+/// and its sync.
+void acknowledge_shown(StoreWorld& world, std::size_t log,
+                       const std::vector<ModelRecord>& records) {
+  const Log& handle = *world.session.logs[log];
+  const Offset end = handle.offsets().acknowledged_end;
+  const bool is_durable = handle.options().durability == Durability::kDurable;
+  for (const ModelRecord& record : records) {
+    if (record.offset < end)
+      world.incarnation(log).acknowledge(record.id, record.offset, is_durable);
+  }
+}
+
+Status truncate_to(StoreWorld& world, Log& log, Offset offset, bool fully) {
+  if (!is_variant(world)) return fully ? log.truncate_fully(offset) : log.truncate(offset);
+  return world.await([&](const std::function<void(Status)>& done) {
+    fully ? log.truncate_fully(offset, done) : log.truncate(offset, done);
+  });
+}
+
+/// A log without transactions resigns first, and must then refuse a client's append.
+void change_leader(StoreWorld& world, std::size_t log) {
+  Log& handle = *world.session.logs[log];
+  const bool resigns = log >= world.swarm.transactional_logs;
+  if (resigns) {
+    world.succeeded("Log::resign_leadership",
+                    world.await([&](const auto& done) { handle.resign_leadership(done); }));
+    const ModelRecord record{.id = world.known.last_id + 1, .value_bytes = 20};
+    if (!world.is_running()) return;
+    world.count_check(Invariant::kFencedWrote);
+    if (handle.append(batch_of(record, {}, world.machine.clock().wall_ms())).ok())
+      world.fail(Invariant::kFencedWrote, log, "a log that has resigned accepts an append");
+  }
+  LeaderEpoch& epoch = world.session.leader_epoch;
+  epoch = std::max(epoch, handle.leader_epoch()) + 1;
+  const Status assigned =
+      is_variant(world)
+          ? world.await([&](const auto& done) { handle.assign_leader_epoch(epoch, done); })
+          : handle.assign_leader_epoch(epoch);
+  if (!world.succeeded("Log::assign_leader_epoch", assigned) && resigns)
+    world.session.needs_restart = true;
+}
+
 void truncate_fully(StoreWorld& world, std::size_t log, Offset offset) {
   Incarnation& model = world.incarnation(log);
   model.begin_truncation(0);
   model.allow_removal_below(kUnlimited);
-  if (!world.succeeded("Log::truncate_fully", world.session.logs[log]->truncate_fully(offset))) {
+  if (!world.succeeded("Log::truncate_fully",
+                       truncate_to(world, *world.session.logs[log], offset, true))) {
     world.session.needs_restart = true;
     return;
   }
@@ -76,6 +140,13 @@ void compact_internal_log(StoreWorld& world, sim::Random& random) {
 void append_to(StoreWorld& world, std::size_t log, sim::Random& random) {
   const std::shared_ptr<Log> handle = world.session.logs[log];
   const bool restarts_on_error = random.percent(60);
+  std::function<void()> follower;
+  if (is_variant(world)) {
+    follower = [&world, log, first = world.known.last_id + 1,
+                next = handle->offsets().acknowledged_end]() mutable {
+      follow(world, log, first, next);
+    };
+  }
   for (std::uint64_t left = 1 + random.below(4); left > 0; --left) {
     const ModelRecord record = world.submit(log, random, draw_value_bytes(*handle, random));
     ++world.session.appends_in_flight;
@@ -88,9 +159,9 @@ void append_to(StoreWorld& world, std::size_t log, sim::Random& random) {
                        return acknowledge_in(world.known.names[log], id, *result);
                      if (restarts_on_error) world.session.needs_restart = true;
                    });
-    if (random.percent(40)) world.drain();
+    if (random.percent(40)) world.drain(follower);
   }
-  if (random.percent(75)) world.drain();
+  if (random.percent(75)) world.drain(follower);
 }
 
 void replicate_to(StoreWorld& world, std::size_t log, sim::Random& random) {
@@ -114,7 +185,10 @@ void replicate_to(StoreWorld& world, std::size_t log, sim::Random& random) {
     bytes.insert(bytes.end(), batch.bytes().begin(), batch.bytes().end());
   }
   world.trace("  " + to_string(handle.name()) + ": " + std::to_string(bytes.size()) + " bytes");
+  // After a fault, a pending reload could put earlier records at these offsets.
+  if (!world.is_disturbed()) world.watch = [&] { acknowledge_shown(world, log, records); };
   const auto result = handle.append(Buffer(std::move(bytes)), {.origin = AppendOrigin::kReplica});
+  world.watch = nullptr;
   if (!world.succeeded("Log::append", result.status())) {
     if (random.percent(60)) world.session.needs_restart = true;
     return;
@@ -138,7 +212,7 @@ void truncate_log(StoreWorld& world, std::size_t log, sim::Random& random) {
   world.trace("  " + to_string(name_of_log(log)) + " to " + std::to_string(offset));
   if (fully) return truncate_fully(world, log, offset);
   world.incarnation(log).begin_truncation(offset);
-  if (world.succeeded("Log::truncate", world.session.logs[log]->truncate(offset)))
+  if (world.succeeded("Log::truncate", truncate_to(world, *world.session.logs[log], offset, false)))
     return world.incarnation(log).end_truncation(offset);
   world.session.needs_restart = true;  // the truncation may still be completed later
 }
@@ -188,8 +262,7 @@ void maintain_log(StoreWorld& world, std::size_t log, sim::Random& random) {
   } else if (choice == 2) {
     world.succeeded("Log::scrub", handle.scrub().status());
   } else if (choice == 3) {
-    world.succeeded("Log::assign_leader_epoch",
-                    handle.assign_leader_epoch(handle.leader_epoch() + 1));
+    change_leader(world, log);
   } else if (choice == 4) {
     world.succeeded("Log::expire_producers", handle.expire_producers().status());
   } else if (choice == 5 && log >= world.swarm.transactional_logs) {

@@ -48,6 +48,18 @@ std::string data_directory_of(const Log& log) {
   return log.directory().substr(0, log.directory().rfind('/'));
 }
 
+Result<ObservedLog> observe_as_follower(const Log& log, Offset from) {
+  FetchBuffer buffer;
+  ONCELOG_TRY_ASSIGN(const FetchPage page,
+                     log.fetch({.offset = from, .isolation = Isolation::kAcknowledged}, buffer));
+  ObservedLog observed{log.topic_id(), data_directory_of(log), from, page.next_offset};
+  for (const RecordBatchView& batch : page.batches()) {
+    if (!batch.header().is_control())
+      ONCELOG_TRY(add_records(batch, BatchVerdict::kNonTransactional, observed));
+  }
+  return observed;
+}
+
 Result<ObservedLog> observe(const Log& log) {
   const LogOffsets offsets = log.offsets();
   ObservedLog observed{log.topic_id(), data_directory_of(log), offsets.log_start, offsets.log_end};

@@ -17,5 +17,7 @@ Buffer batch_of(const ModelRecord& record, const RecordBatchOptions& options, Ti
 std::string data_directory_of(const Log& log);
 /// Reads the whole log. Errors: those of Log::fetch, and kDamaged for a malformed value.
 Result<ObservedLog> observe(const Log& log);
+/// Fetches once from `from` on, as a follower does. `end` is the next offset to fetch.
+Result<ObservedLog> observe_as_follower(const Log& log, Offset from);
 
 }  // namespace oncelog::torture::store_level

@@ -120,6 +120,15 @@ void check_log(StoreWorld& world, std::size_t log, const std::vector<OpenOutcome
                  std::to_string(offsets.last_stable));
 }
 
+void check_broker_epoch(StoreWorld& world) {
+  const std::int64_t closed_with = std::exchange(world.known.broker_epoch, -1);
+  const std::int64_t found = world.session.backend.store->identity().previous_broker_epoch;
+  if (found == -1 || found == closed_with) return;
+  world.fail(
+      Invariant::kCameBack, 0,
+      "the store claims a clean shutdown in the outdated broker epoch " + std::to_string(found));
+}
+
 }  // namespace
 
 void crash(StoreWorld& world, sim::Random& random) {
@@ -142,8 +151,9 @@ void crash(StoreWorld& world, sim::Random& random) {
 }
 
 bool close_store(StoreWorld& world) {
-  const bool is_clean = world.succeeded("Store::close", world.session.backend.store->close()) &&
-                        !world.is_disturbed();
+  world.known.broker_epoch = static_cast<std::int64_t>(world.known.last_id);
+  const Status closed = world.session.backend.store->close(world.known.broker_epoch);
+  const bool is_clean = world.succeeded("Store::close", closed) && !world.is_disturbed();
   for (std::size_t log = 0; log < world.swarm.logs; ++log) {
     if (is_clean && world.session.logs[log] != nullptr) world.incarnation(log).sync();
   }
@@ -173,6 +183,7 @@ void start_store(StoreWorld& world, sim::Random& random, bool resolves_transacti
     check_log(world, log, outcomes, is_resolved);
   if (is_resolved) check_group(world);
   if (world.is_disturbed()) return;
+  check_broker_epoch(world);
   Directories& directories = world.known.directories;
   directories.joined = true;
   if (std::exchange(directories.retirement, Retirement::kNone) == Retirement::kDone)

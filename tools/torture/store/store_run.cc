@@ -136,6 +136,7 @@ class StoreRun {
  private:
   void before(const SimOperation& operation) {
     trace_io(world_, operation);
+    if (world_.watch) world_.watch();
     if (odds_ > 0 && step_random_.below(1000) < odds_) take_crash_point(operation.index);
     odds_ = crash_points_per_mille_after(operation);
     if (world_.interference) world_.interference(operation);

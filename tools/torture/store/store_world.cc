@@ -92,14 +92,27 @@ void StoreWorld::release(std::size_t log) {
   if (client.sequences.contains(log)) client.must_abort = true;
 }
 
-void StoreWorld::drain() {
+void StoreWorld::drain(const std::function<void()>& after_poll) {
   for (int polls = 0; polls < 10'000 && session.appends_in_flight > 0 && is_running(); ++polls) {
     session.backend.store->poll(1'000'000);
+    if (after_poll) after_poll();
     while (machine.io()->executor().run_one()) {
     }
   }
   if (session.appends_in_flight > 0 && is_running())
     fail(Invariant::kUnexpectedError, 0, "an append gets no response");
+}
+
+Status StoreWorld::await(const std::function<void(std::function<void(Status)>)>& start) {
+  const auto outcome = std::make_shared<std::optional<Status>>();
+  start([outcome](Status status) { *outcome = std::move(status); });
+  for (int polls = 0; polls < 10'000 && !*outcome && is_running(); ++polls) {
+    session.backend.store->poll(1'000'000);
+    while (machine.io()->executor().run_one()) {
+    }
+  }
+  if (!*outcome && is_running()) fail(Invariant::kUnexpectedError, 0, "a call gets no response");
+  return outcome->value_or(make_error(ErrorCode::kIo, "no response"));
 }
 
 void StoreWorld::drop_session() {
@@ -109,6 +122,7 @@ void StoreWorld::drop_session() {
   session.backend.offsets = nullptr;
   session.backend.store = nullptr;
   session.appends_in_flight = 0;
+  session.leader_epoch = kNoLeaderEpoch;
   session.lost_partition = false;
   session.needs_restart = false;
 }

@@ -75,7 +75,8 @@ struct Knowledge {
   Register group_generation;
   std::array<bool, kClients> may_have_open_transaction{};
   std::vector<Backup> backups;
-  RecordId last_id = 0;  ///< also numbers backups and group offsets
+  std::int64_t broker_epoch = -1;  ///< of the last close, until the next undisturbed start
+  RecordId last_id = 0;            ///< also numbers backups and group offsets
 };
 
 /// A transactional id. Client 0 uses `Producer`, and client 1 calls the coordinator.
@@ -93,6 +94,7 @@ struct Session {
   std::vector<std::shared_ptr<Log>> logs;  ///< null unless open and reconciled with the model
   std::array<Client, kClients> clients;
   std::size_t appends_in_flight = 0;
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;  ///< the highest that was assigned to any log
   bool lost_partition = false;  ///< a log was closed or deleted, so transactions may fail
   bool needs_restart = false;
 };
@@ -133,8 +135,10 @@ struct StoreWorld {
                      TransactionId transaction = kNoTransaction);
   /// Forgets the handle of a log that is being closed or deleted.
   void release(std::size_t log);
-  /// Waits for the responses to all appends.
-  void drain();
+  /// Waits for the responses to all appends, and calls the optional `after_poll` meanwhile.
+  void drain(const std::function<void()>& after_poll = nullptr);
+  /// Calls `start` with a callback, and polls until that has run or the process has ended.
+  Status await(const std::function<void(std::function<void(Status)>)>& start);
   /// Destroys the session's objects. REQUIRES: the process was killed.
   void drop_session();
 
@@ -147,6 +151,8 @@ struct StoreWorld {
   std::string last_crash;
   /// Runs before each I/O operation, to play a concurrent caller.
   std::function<void(const SimOperation&)> interference;
+  /// Runs before each I/O operation and its crash state, to update the model. It must do no I/O.
+  std::function<void()> watch;
 };
 
 TopicPartition name_of_log(std::size_t log);
