@@ -62,17 +62,11 @@ void refuse_without_coordinator(const TxnOffsetCommitRequest& request,
 KafkaError coordinator_error(const Broker& broker, const Status& status) {
   const KafkaError error = error_of(status);
   if (broker.cluster() == nullptr) return error;
-  switch (error) {
-    case KafkaError::kNotLeaderOrFollower:
-    case KafkaError::kFencedLeaderEpoch:
-    case KafkaError::kUnknownLeaderEpoch:
-    case KafkaError::kKafkaStorageError:
-      return KafkaError::kNotCoordinator;
-    case KafkaError::kRequestTimedOut:
-      return KafkaError::kCoordinatorNotAvailable;
-    default:
-      return error;
-  }
+  if (error == KafkaError::kRequestTimedOut) return KafkaError::kCoordinatorNotAvailable;
+  const bool has_moved =
+      error == KafkaError::kNotLeaderOrFollower || error == KafkaError::kFencedLeaderEpoch ||
+      error == KafkaError::kUnknownLeaderEpoch || error == KafkaError::kKafkaStorageError;
+  return has_moved ? KafkaError::kNotCoordinator : error;
 }
 
 }  // namespace oncelog::tools::broker

@@ -35,7 +35,8 @@ void add_dynamic_source(std::vector<DescribeConfigsResponse::Config>& configs,
     config->source = static_cast<std::int8_t>(source);
     config->is_default = false;
     config->read_only = false;
-    config->synonyms.insert(config->synonyms.begin(), {name, config->value, config->source});
+    config->synonyms.push_back({name, config->value, config->source});
+    std::ranges::sort(config->synonyms, {}, &DescribeConfigsResponse::Synonym::source);
   }
 }
 

@@ -25,6 +25,14 @@ bool has_node(const std::vector<std::int32_t>& nodes, std::int32_t node) {
   return std::ranges::find(nodes, node) != nodes.end();
 }
 
+/// REQUIRES: `queue` is not empty.
+template <class Queue>
+typename Queue::value_type take_first(Queue& queue) {
+  typename Queue::value_type first = *queue.begin();
+  queue.erase(queue.begin());
+  return first;
+}
+
 /// The topic ids of the logs that reject writes. Blocks.
 std::map<TopicPartition, std::string> find_failed_logs(Store& store) {
   std::map<TopicPartition, std::string> failed;
@@ -230,7 +238,8 @@ void ClusterTopics::withdraw(const TopicPartition& name, const std::optional<Err
 
 /// REQUIRES: the log is held, but not served.
 void ClusterTopics::discard(const TopicPartition& name) {
-  const TopicId id = held_.extract(name).mapped().id;
+  const TopicId id = held_.at(name).id;
+  held_.erase(name);
   // A creation may have failed because of a directory whose id could not be read.
   const bool is_identified = uncreated_.erase(name) == 0;
   const auto topic = image_.topics.find(name.topic);
@@ -258,14 +267,14 @@ LogChanges ClusterTopics::next_batch() {
   for (; !removals_.empty() && batch.size() < kBatchLogsMax; removals_.pop_front())
     batch.removals.push_back(std::move(removals_.front()));
   while (!creations_.empty() && batch.size() < kBatchLogsMax) {
-    const TopicPartition name = creations_.extract(creations_.begin()).value();
+    const TopicPartition name = take_first(creations_);
     const ClusterTopic* const topic = assigned_topic(name);
     if (topic == nullptr || refusal_of(name.topic, *topic)) continue;
     if (!held_.contains(name) || uncreated_.contains(name))
       batch.creations[name] = {topic->id, options_of(name.topic)};
   }
   while (!reconfigurations_.empty() && batch.size() < kBatchLogsMax) {
-    const auto local = held_.find(reconfigurations_.extract(reconfigurations_.begin()).value());
+    const auto local = held_.find(take_first(reconfigurations_));
     if (local != held_.end() && local->second.log)
       batch.options.emplace_back(local->second.log, options_of(local->first.topic));
   }
@@ -359,9 +368,9 @@ void ClusterTopics::move(const TopicPartition& name, const std::string& data_dir
 void ClusterTopics::start_move() {
   if (is_moving_ || moves_.empty() || !is_active()) return;
   is_moving_ = true;
-  const auto next = moves_.extract(moves_.begin());
-  run([store = store_, name = next.key(), to = next.mapped()] { return store->move_log(name, to); },
-      [this, name = next.key()](const Status& moved) {
+  const auto next = take_first(moves_);
+  run([store = store_, name = next.first, to = next.second] { return store->move_log(name, to); },
+      [this, name = next.first](const Status& moved) {
         is_moving_ = false;
         if (!moved.ok())
           log_event(Level::kWarn, "move_failed", to_string(name), to_string(moved.error()));

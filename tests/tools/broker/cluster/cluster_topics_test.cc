@@ -108,7 +108,9 @@ class ClusterLogs : public ::testing::Test {
     return delta;
   }
   MetadataDelta erase(const std::string& name) {
-    return {.deleted_topics = {{name, image_.topics.extract(name).mapped().id}}};
+    const TopicId id = image_.topics.at(name).id;
+    image_.topics.erase(name);
+    return {.deleted_topics = {{name, id}}};
   }
 
   std::shared_ptr<Partition> partition(const std::string& topic, std::int32_t number = 0) {
