@@ -20,26 +20,16 @@ constexpr std::int64_t kBackoffMsMax = 20;
 
 /// An error that says nothing about the transaction becomes one that the client retries.
 ErrorCode code_of(KafkaError error) {
-  switch (error) {
-    case KafkaError::kProducerFenced:
-    case KafkaError::kInvalidProducerEpoch:
-      return ErrorCode::kProducerFenced;
-    case KafkaError::kInvalidProducerIdMapping:
-      return ErrorCode::kInvalidProducerIdMapping;
-    case KafkaError::kConcurrentTransactions:
-      return ErrorCode::kConcurrentTransactions;
-    case KafkaError::kTransactionAbortable:
-      return ErrorCode::kTransactionAbortable;
-    case KafkaError::kInvalidTxnState:
-    case KafkaError::kClusterAuthorizationFailed:
-      return ErrorCode::kInvalidTxnState;
-    case KafkaError::kInvalidRequest:
-      return ErrorCode::kInvalidArgument;
-    case KafkaError::kCoordinatorLoadInProgress:
-      return ErrorCode::kCoordinatorLoading;
-    default:
-      return ErrorCode::kCoordinatorNotAvailable;
-  }
+  using enum KafkaError;
+  if (error == kProducerFenced || error == kInvalidProducerEpoch) return ErrorCode::kProducerFenced;
+  if (error == kInvalidProducerIdMapping) return ErrorCode::kInvalidProducerIdMapping;
+  if (error == kConcurrentTransactions) return ErrorCode::kConcurrentTransactions;
+  if (error == kTransactionAbortable) return ErrorCode::kTransactionAbortable;
+  if (error == kInvalidTxnState || error == kClusterAuthorizationFailed)
+    return ErrorCode::kInvalidTxnState;
+  if (error == kInvalidRequest) return ErrorCode::kInvalidArgument;
+  if (error == kCoordinatorLoadInProgress) return ErrorCode::kCoordinatorLoading;
+  return ErrorCode::kCoordinatorNotAvailable;
 }
 
 Error refusal(KafkaError error) {
