@@ -182,10 +182,12 @@ LogCores TransactionEnder::logs_on_one_shard(const TxnMetadata& txn) const {
 }
 
 MarkerRequest TransactionEnder::marker_of(const TxnLogValue& record) const {
-  const bool commit = record.state == TransactionState::kPrepareCommit;
-  return {identity_of(record),         commit,
-          writer_.coordinator_epoch(), context_.now_ms(),
-          record.interrupted,          record.client_transaction_version >= 2 ? 2 : 1};
+  return {.producer = identity_of(record),
+          .commit = record.state == TransactionState::kPrepareCommit,
+          .coordinator_epoch = writer_.coordinator_epoch(),
+          .now_ms = context_.now_ms(),
+          .interrupted = record.interrupted,
+          .transaction_version = record.client_transaction_version >= 2 ? 2 : 1};
 }
 
 /// `decided` runs when the decision is committed. REQUIRES: a change is in progress.

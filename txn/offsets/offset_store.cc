@@ -65,21 +65,18 @@ GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::
 }
 
 Status add_stored_groups(OffsetLog& log, std::vector<GroupMetadata>& out) {
-  Status decoded;
-  ONCELOG_TRY(log.with_table([&](const OffsetTable& table) {
-    for (const auto& [name, record] : table.group_records()) {
-      Result<GroupMetadata> group = decode_group_value(name, std::as_bytes(std::span(record)));
-      if (group.ok()) {
-        out.push_back(*std::move(group));
-      } else {
-        decoded =
-            make_error(ErrorCode::kDamaged, "the record of group \"" + name +
-                                                "\" cannot be decoded: " + group.error().message)
-                .at(log.core()->directory());
-      }
+  std::map<std::string, std::string> records;
+  ONCELOG_TRY(log.with_table([&](const OffsetTable& table) { records = table.group_records(); }));
+  for (const auto& [name, record] : records) {
+    Result<GroupMetadata> group = decode_group_value(name, std::as_bytes(std::span(record)));
+    if (!group.ok()) {
+      return make_error(ErrorCode::kDamaged, "the record of group \"" + name +
+                                                 "\" cannot be decoded: " + group.error().message)
+          .at(log.core()->directory());
     }
-  }));
-  return decoded;
+    out.push_back(*std::move(group));
+  }
+  return {};
 }
 
 // The three selections for removal refer to their arguments.

@@ -7,6 +7,7 @@ oncelog_add_tests(oncelog_coordinator_tests unit
   producer_ids_test.cc
   replicated_coordinator_test.cc
   replicated_offsets_test.cc
+  replicated_threads_test.cc
   sim_cluster.cc
   transaction_rules_test.cc)
 target_link_libraries(oncelog_coordinator_tests PRIVATE oncelog_test_support)
