@@ -51,6 +51,22 @@ TEST_F(StoreModel, RequiresDurableRecordsAndNoHoleAfterAPowerLoss) {
   EXPECT_EQ(judge({1, 3}), "hole");
 }
 
+TEST_F(StoreModel, LetsOnlyOtherWritersOvertakeASentRecordAndOnlyUntilItsFlush) {
+  for (RecordId id = 4; id <= 6; ++id)
+    log().records.push_back({.id = id});
+  log().begin_send(4);
+  log().begin_send(5);
+  log().settle_sends();
+  log().records.push_back({.id = 7});
+
+  EXPECT_EQ(judge({1, 2, 3, 4, 5, 6, 7}), "accepted");
+  EXPECT_EQ(judge({1, 2, 3, 6, 4, 5, 7}), "accepted");
+  EXPECT_EQ(judge({1, 2, 3, 6, 4}), "accepted");
+  EXPECT_EQ(judge({1, 2, 3, 5, 4, 6, 7}), "value_changed");
+  EXPECT_EQ(judge({1, 2, 3, 4, 6, 7, 5}), "value_changed");
+  EXPECT_EQ(judge({1, 2, 3, 4, 6, 4, 5}), "value_changed");
+}
+
 TEST_F(StoreModel, RejectsTruncatedRecordsOnlyOnceTheTruncationSucceeded) {
   log().begin_truncation(2);
   EXPECT_EQ(judge({1, 2}), "accepted");

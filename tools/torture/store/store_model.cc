@@ -10,6 +10,8 @@ namespace {
 
 using Finding = std::optional<Violation>;
 
+constexpr RecordId kAnyRecord = UINT32_MAX;
+
 Violation finding(Invariant invariant, std::string what) {
   return {invariant, 0, std::move(what)};
 }
@@ -71,6 +73,24 @@ Finding check_bounds(const Incarnation& log, const ObservedLog& observed) {
                  "the log is in " + observed.directory + " instead of " + log.directory);
 }
 
+/// Moves each sent record behind those that were allowed to overtake it, and did.
+void place_sent_records(std::vector<ModelRecord>& records, const ObservedLog& observed) {
+  const auto place_of = [&observed](const ModelRecord& record) {
+    return std::ranges::find(observed.records, record.id, &ObservedRecord::id);
+  };
+  for (auto sent = records.end(); sent != records.begin();) {
+    const std::optional<RecordId> limit = (--sent)->may_follow;
+    if (!limit) continue;
+    const auto place = place_of(*sent);  // the end, if it is still to be sent again
+    auto last = sent;
+    for (auto other = sent + 1; other != records.end(); ++other) {
+      if (other->may_follow || other->id > *limit) break;
+      if (place_of(*other) < place) last = other;
+    }
+    std::rotate(sent, sent + 1, last + 1);
+  }
+}
+
 /// The observed records must be a subsequence of the model's that omits no required one.
 Finding narrow(Incarnation& log, const ObservedLog& observed, Outcomes& outcomes) {
   std::vector<ModelRecord> remaining;
@@ -80,6 +100,7 @@ Finding narrow(Incarnation& log, const ObservedLog& observed, Outcomes& outcomes
     return finding(Invariant::kCameBack,
                    name_of(one.id, one.offset) + " was removed or belongs to another log");
   }
+  place_sent_records(log.records, observed);
   for (ModelRecord record : log.records) {
     const bool has_more = seen != observed.records.end();
     if (!has_more || seen->id != record.id) {
@@ -90,6 +111,7 @@ Finding narrow(Incarnation& log, const ObservedLog& observed, Outcomes& outcomes
     if (Finding found = check_present(record, *seen, outcomes)) return found;
     record.offset = seen++->offset;
     record.acknowledged = true;
+    record.may_follow.reset();
     record.survives = std::max(record.survives, Survives::kKill);
     remaining.push_back(record);
   }
@@ -104,6 +126,17 @@ Finding narrow(Incarnation& log, const ObservedLog& observed, Outcomes& outcomes
 }
 
 }  // namespace
+
+void Incarnation::begin_send(RecordId id) {
+  const auto record = std::ranges::find(records, id, &ModelRecord::id);
+  if (record != records.end()) record->may_follow = kAnyRecord;
+}
+
+void Incarnation::settle_sends() {
+  for (ModelRecord& record : records) {
+    if (record.may_follow == kAnyRecord) record.may_follow = records.back().id;
+  }
+}
 
 void Incarnation::acknowledge(RecordId id, Offset offset, bool durable) {
   const auto record = std::ranges::find(records, id, &ModelRecord::id);

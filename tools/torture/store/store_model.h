@@ -40,6 +40,9 @@ struct ModelRecord {
   Survives survives = Survives::kNothing;
   bool acknowledged = false;  ///< no later record may survive without it
   bool removable = false;     ///< by compaction or a higher log start offset
+  /// Set for a `Producer`'s record until it is observed. The producer sends it again if the log
+  /// loses it before a flush, so it may follow other writers' records with ids up to this one.
+  std::optional<RecordId> may_follow = {};
 };
 
 /// A log from its creation or restore to its deletion.
@@ -52,6 +55,9 @@ struct Incarnation {
   std::vector<LogOptions> settings = {};  ///< those that may be stored; empty: any valid ones
 
   void acknowledge(RecordId id, Offset offset, bool durable);
+  /// The record is sent by the `Producer`, and takes its place before the next `settle_sends`.
+  void begin_send(RecordId id);
+  void settle_sends();
   /// Everything that was written is now durable.
   void sync();
   void begin_truncation(Offset offset);

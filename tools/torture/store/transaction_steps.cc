@@ -52,9 +52,18 @@ bool begin_transaction(StoreWorld& world, std::size_t number, sim::Random& rando
   return true;
 }
 
+/// The `Producer` has flushed or ended its transaction, and sends none of its records again.
+void settle_sends(StoreWorld& world) {
+  for (NameModel& name : world.known.names) {
+    for (Incarnation& log : name.candidates)
+      log.settle_sends();
+  }
+}
+
 bool send_record(StoreWorld& world, Client& client, std::size_t log, sim::Random& random) {
   const ModelRecord record = world.submit(log, random, 20 + random.below(99), client.transaction);
   ++client.sequences[log];
+  world.incarnation(log).begin_send(record.id);
   const Status sent =
       client.producer->send(name_of_log(log), {.key = key_of(record), .value = value_of(record)});
   if (!transactional_call(world, "Producer::send", sent)) return false;
@@ -63,6 +72,7 @@ bool send_record(StoreWorld& world, Client& client, std::size_t log, sim::Random
     world.incarnation(log).acknowledge(record.id, kNoOffset, false);
   if (random.percent(85)) return true;
   if (!transactional_call(world, "Producer::flush", client.producer->flush())) return false;
+  settle_sends(world);
   world.incarnation(log).acknowledge(record.id, kNoOffset, true);
   return true;
 }
@@ -144,6 +154,7 @@ void end_transaction(StoreWorld& world, Client& client, sim::Random& random) {
     ended = commit ? transactional_call(world, "Producer::commit", client.producer->commit())
                    : transactional_call(world, "Producer::abort", client.producer->abort());
     client.sequences.clear();
+    settle_sends(world);
   } else {
     ended = end_by_coordinator(world, client, {commit, random.percent(60)});
   }
