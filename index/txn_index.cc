@@ -2,6 +2,7 @@
 #include "index/txn_index.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "index/damaged.h"
 #include "storage/base/endian.h"
@@ -122,7 +123,9 @@ Result<std::unique_ptr<TxnIndex>> TxnIndex::decode(std::span<const std::byte> by
                                                  std::to_string(txn.last_offset));
     }
     // A valid last stable offset is the start of an open transaction, or the marker's offset + 1.
-    if (txn.last_stable_offset < 0 || txn.last_stable_offset - 1 > txn.last_offset) {
+    // On a Kafka follower, that transaction can start later in the marker's segment.
+    if (txn.last_stable_offset < 0 ||
+        txn.last_stable_offset - txn.last_offset > std::numeric_limits<std::int32_t>::max()) {
       return damaged_at(at + kLastStableOffsetAt,
                         "invalid last stable offset " + std::to_string(txn.last_stable_offset) +
                             " for the abort at offset " + std::to_string(txn.last_offset));

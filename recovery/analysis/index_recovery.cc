@@ -33,7 +33,10 @@ void SegmentPass::add(const ScannedBatch& batch) {
   const BatchHeader& header = batch.header;
   if (!header.has_producer() || header.record_count == 0) return;
   if (!header.is_control()) {
-    if (header.is_transactional()) open_records.try_emplace(header.producer_id, header.base_offset);
+    if (header.is_transactional() &&
+        open_records.try_emplace(header.producer_id, header.base_offset).second) {
+      txn_starts.push_back(header.base_offset);
+    }
     return;
   }
   const auto marker = marker_of(batch);
@@ -284,6 +287,14 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
   }
   ONCELOG_TRY_ASSIGN(const bool starts_agree, agree(entry.first_offset, replayed.first_offset));
   if (!starts_agree) return false;
+  // A Kafka follower opens all transactions of a fetch response before it completes any.
+  if (replayed.last_stable_offset == entry.last_offset + 1 &&
+      entry.last_stable_offset > replayed.last_stable_offset &&
+      entry.last_stable_offset <= pass.build.summary().last_offset) {
+    if (std::ranges::binary_search(pass.txn_starts, entry.last_stable_offset)) return true;
+    ONCELOG_TRY_ASSIGN(const bool is_removed, was_compacted_away(entry.last_stable_offset));
+    if (is_removed) return true;
+  }
   return agree(entry.last_stable_offset, replayed.last_stable_offset);
 }
 

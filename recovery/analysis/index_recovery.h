@@ -38,6 +38,7 @@ struct SegmentPass {
   std::unordered_map<ProducerId, Offset> open_records;
   /// The same for aborted transactions, by marker offset. No entry if no record remains.
   std::unordered_map<Offset, Offset> aborted_records;
+  std::vector<Offset> txn_starts;  ///< the offsets that entered `open_records`, ascending
   bool from_beginning = true;
   std::string txn_fault;  ///< why the .txnindex must be rebuilt; otherwise empty
   std::int64_t txn_fault_position = -1;

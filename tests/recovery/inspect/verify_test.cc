@@ -176,6 +176,29 @@ TEST(Verify, FindsAnEpochThatBeginsInsideABatch) {
       << all(*above);
 }
 
+TEST(Verify, AcceptsTheLaterTransactionThatAKafkaFollowerStoresAsLastStableOffset) {
+  LogImage image;
+  image.add({.producer_id = 7, .transactional = true});
+  image.add_marker(7, 0, false);
+  image.add();
+  image.add({.producer_id = 8, .transactional = true});
+  image.add();
+  image.write_indexes();
+  const std::string name = file_name(FileKind::kTxnIndex, 0);
+  for (const Offset stable : {2, 3, 4, 5}) {
+    TxnIndex index(0);
+    index.append({7, 0, 1, stable});
+    image.file(name) = index.encode();
+    SimIo io(image.disk());
+
+    const auto report =
+        verify_partition(io.files(), LogImage::kDirectory, root_at(5, true), VerifyOptions{});
+
+    ASSERT_TRUE(report.ok()) << to_string(report.error());
+    EXPECT_EQ(files_with_errors(*report).contains(name), stable > 3) << stable << all(*report);
+  }
+}
+
 TEST(Verify, FindsAnyFlippedBitInAnIndexOfALogOfOurs) {
   LogImage image;
   image.add({.records = 3, .timestamp = 1000});
