@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import oncelog.support.Clients;
 import oncelog.support.Kafka;
+import oncelog.support.Manual;
 import oncelog.support.Outcome;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
@@ -291,7 +292,7 @@ class MigrateTest {
         "sasl.enabled.mechanisms=PLAIN",
         "listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain"
             + ".PlainLoginModule required user_migrator=\"secret\";").start();
-    Files.writeString(BOX.path("client.properties"), Manual.block("Options"));
+    Files.writeString(BOX.path("client.properties"), Manual.block("migration.md", "Options"));
     append("tls", 0, Sources.records("a"));
     var command = List.of("migrate", "tls", "--to", address, "--client-config=client.properties",
         "-X", "broker.address.family=v4");

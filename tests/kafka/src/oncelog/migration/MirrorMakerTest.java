@@ -7,6 +7,7 @@ import java.util.List;
 import oncelog.support.Clients;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
+import oncelog.support.Manual;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import oncelog.support.Wait;
@@ -39,10 +40,11 @@ class MirrorMakerTest {
     Kafka.startAll(kafka, kafka.addBroker(2, box.path("kafka2")));
     Clients cluster = kafka.clients();
 
-    Manual manual = new Manual(box, "SOURCE=" + source.address(), "BOOTSTRAP=" + kafka.address());
+    Manual manual = new Manual(box, "migration.md",
+        "SOURCE=" + source.address(), "BOOTSTRAP=" + kafka.address());
     manual.addScript("connect-mirror-maker.sh",
         List.of("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", "libs/*"),
-        "connect.mirror.MirrorMaker");
+        "org.apache.kafka.connect.mirror.MirrorMaker");
     manual.start("MirrorMaker 2");
     Wait.until("the group's offset", () -> cluster.groupOffsets("billing").containsKey(orders));
     source.clients().produce("orders", "c");

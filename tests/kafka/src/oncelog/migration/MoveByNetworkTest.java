@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Files;
 import java.util.List;
+import oncelog.support.Manual;
 import org.junit.jupiter.api.Test;
 
 /** The manual's procedure with {@code migrate --to}. */

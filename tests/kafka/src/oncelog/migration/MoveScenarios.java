@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import oncelog.support.Clients;
 import oncelog.support.Kafka;
+import oncelog.support.Manual;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import oncelog.support.Wait;
@@ -60,7 +61,8 @@ abstract class MoveScenarios {
     receiver = controller.addBroker(2, BOX.path("kafka2"));
     Kafka.startAll(controller, receiver);
     cluster = controller.clients();
-    move(new Manual(BOX, "BOOTSTRAP=" + controller.address(), "BROKER_ID=2", "REPLICAS=2,1",
+    move(new Manual(BOX, "migration.md",
+        "BOOTSTRAP=" + controller.address(), "BROKER_ID=2", "REPLICAS=2,1",
         "KAFKA_DATA=" + receiver.directory()));
   }
 

@@ -51,7 +51,7 @@ final class Instance {
   }
 
   void signal(String name) throws Exception {
-    box.run("sh", "-c", "kill -" + name + " " + process.pid()).ok();
+    process.signal(name);
   }
 
   /** Whether the instance has finished rebalancing and restoring. Fails if it has exited. */

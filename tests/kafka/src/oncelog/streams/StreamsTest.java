@@ -74,7 +74,7 @@ class StreamsTest {
 
   private void start(String guarantee, int commitIntervalMs) throws Exception {
     broker = new Serve(box, box.path("data")).start();
-    workload = new Workload(broker.clients());
+    workload = new Workload(broker.clients(), 1);
     List<String> settings = List.of("bootstrap.servers=" + broker.address(),
         "processing.guarantee=" + guarantee, "commit.interval.ms=" + commitIntervalMs,
         "session.timeout.ms=6000", "heartbeat.interval.ms=500", "transaction.timeout.ms=5000",

@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import oncelog.support.Clients;
 import oncelog.support.Wait;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -33,11 +34,11 @@ final class Workload {
   private final List<String> unexpected = new ArrayList<>();
   private final AtomicReference<Exception> sendFailure = new AtomicReference<>();
   private int orders;
-  private int received;
+  private volatile int received;
 
-  Workload(Clients clients) throws Exception {
+  Workload(Clients clients, int replicas) throws Exception {
     for (String topic : List.of("orders", "payments", "results")) {
-      clients.createTopic(topic, RESULTS.size());
+      clients.createTopic(new NewTopic(topic, RESULTS.size(), (short) replicas));
     }
     producer = clients.producer();
     consumer = clients.consumer("fetch.max.wait.ms=500");
@@ -47,10 +48,15 @@ final class Workload {
   /** Keeps sending orders and checking results until the condition holds. */
   void runUntil(String description, Callable<Boolean> condition) throws Exception {
     Wait.until(description, () -> {
-      sendOrder();
-      receive();
+      step();
       return condition.call();
     });
+  }
+
+  /** Sends an order, and checks the results that have arrived. */
+  void step() throws Exception {
+    sendOrder();
+    receive();
   }
 
   /** Sends an order of each customer, and waits for all results that are due up to them. */
@@ -83,6 +89,7 @@ final class Workload {
     return unexpected;
   }
 
+  /** The number of results so far. Any thread may call this. */
   int received() {
     return received;
   }

@@ -94,6 +94,13 @@ public final class Child implements AutoCloseable {
     }
   }
 
+  /** Sends a signal, such as STOP or CONT. */
+  public void signal(String name) throws Exception {
+    if (new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid()).start().waitFor() != 0) {
+      throw failure("could not be sent SIG" + name);
+    }
+  }
+
   @Override
   public void close() {
     kill();
@@ -103,7 +110,8 @@ public final class Child implements AutoCloseable {
     return err().contains(text) || out().contains(text);
   }
 
-  private AssertionError failure(String problem) throws IOException {
+  /** An error that ends with the last output of the process. */
+  public AssertionError failure(String problem) throws IOException {
     String output = out() + err();
     return new AssertionError("the process " + problem + "; " + err + " ends with:\n"
         + output.substring(Math.max(0, output.length() - TAIL_LENGTH)));

@@ -29,11 +29,14 @@ import org.apache.kafka.common.utils.Utils;
 /** Creates and owns Kafka's Java clients for one address. Settings are {@code "name=value"}. */
 public final class Clients implements AutoCloseable {
   private final String address;
+  private final String[] common;
   private final Deque<AutoCloseable> closers = new ArrayDeque<>();
   private Admin admin;
 
-  public Clients(String address) {
+  /** {@code common} applies to every client, unless its own settings differ. */
+  public Clients(String address, String... common) {
     this.address = address;
+    this.common = common;
   }
 
   /** The common configuration followed by {@code settings}, for clients of other types. */
@@ -43,6 +46,7 @@ public final class Clients implements AutoCloseable {
         "retry.backoff.max.ms=300", "reconnect.backoff.max.ms=300",
         "default.api.timeout.ms=" + Wait.LIMIT.toMillis(),
         "max.block.ms=" + Wait.LIMIT.toMillis()));
+    config.putAll(Settings.parse(common));
     config.putAll(Settings.parse(settings));
     return config;
   }

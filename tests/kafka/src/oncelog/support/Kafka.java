@@ -147,7 +147,8 @@ public final class Kafka implements Broker {
     return clients;
   }
 
-  void launch(List<String> jvm) throws Exception {
+  /** Starts the process without waiting for it. */
+  public void launch(List<String> jvm) throws Exception {
     if (!Files.exists(directory.resolve("__cluster_metadata-0"))) {
       format();
     }
@@ -155,11 +156,12 @@ public final class Kafka implements Broker {
         "-Djava.io.tmpdir=" + box.path(""), "kafka.Kafka", writeProperties());
   }
 
-  void awaitStartup() throws Exception {
+  public void awaitStartup() throws Exception {
     process.awaitOutput("Kafka Server started");
   }
 
-  private Path writeProperties() throws IOException {
+  /** Writes the settings as a server.properties file. */
+  public Path writeProperties() throws IOException {
     Path file = box.path("kafka-" + port + ".properties");
     try (OutputStream stream = Files.newOutputStream(file)) {
       properties.store(stream, null);

@@ -53,6 +53,11 @@ public final class Sandbox
     return resource;
   }
 
+  /** Keeps the directory at the end, as after a failed test. */
+  public void keep() {
+    keep = true;
+  }
+
   /** A free TCP port. Holding the UDP port of that number reserves it against other sandboxes. */
   public int port() throws IOException {
     InetAddress loopback = InetAddress.getLoopbackAddress();

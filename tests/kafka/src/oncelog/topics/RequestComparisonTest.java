@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
+import oncelog.support.RawClient;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import oncelog.support.Wait;

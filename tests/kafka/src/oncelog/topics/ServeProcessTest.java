@@ -10,6 +10,7 @@ import java.util.List;
 import oncelog.support.Child;
 import oncelog.support.Clients;
 import oncelog.support.Env;
+import oncelog.support.RawClient;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import org.apache.kafka.clients.admin.NewTopic;

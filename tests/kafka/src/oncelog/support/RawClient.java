@@ -1,11 +1,9 @@
-package oncelog.topics;
+package oncelog.support;
 
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import oncelog.support.Broker;
-import oncelog.support.Wait;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
@@ -17,10 +15,10 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 
 /** Sends requests exactly as given, without the checks and retries of Kafka's clients. */
-final class RawClient implements AutoCloseable {
+public final class RawClient implements AutoCloseable {
   private final Socket socket;
 
-  RawClient(Broker broker) throws IOException {
+  public RawClient(Broker broker) throws IOException {
     socket = new Socket("127.0.0.1", broker.port());
     socket.setTcpNoDelay(true);
     socket.setSoTimeout((int) Wait.LIMIT.toMillis());
@@ -37,12 +35,12 @@ final class RawClient implements AutoCloseable {
   }
 
   /** Waits for the response to begin, and leaves it unread. */
-  void sendWithoutReading(ApiMessage request, int version) throws Exception {
+  public void sendWithoutReading(ApiMessage request, int version) throws Exception {
     send(request, version);
     Wait.until("the response begins", () -> socket.getInputStream().available() > 0);
   }
 
-  ApiMessage call(ApiMessage request, int version) throws IOException {
+  public ApiMessage call(ApiMessage request, int version) throws IOException {
     RequestHeader header = send(request, version);
     var input = new DataInputStream(socket.getInputStream());
     ByteBuffer response = ByteBuffer.wrap(input.readNBytes(input.readInt()));
@@ -50,7 +48,7 @@ final class RawClient implements AutoCloseable {
   }
 
   /** The topic's id on this broker, or an unused id if there is no such topic. */
-  Uuid topicId(String name) throws IOException {
+  public Uuid topicId(String name) throws IOException {
     var request = new MetadataRequestData().setAllowAutoTopicCreation(false);
     request.topics().add(new MetadataRequestTopic().setName(name));
     Uuid id = ((MetadataResponseData) call(request, 12)).topics().find(name).topicId();

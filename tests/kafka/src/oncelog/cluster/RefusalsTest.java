@@ -1,0 +1,93 @@
+package oncelog.cluster;
+
+import static oncelog.cluster.Node.Kind.ONCELOG;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import oncelog.cluster.Cluster.Mode;
+import oncelog.support.Clients;
+import oncelog.support.Kafka;
+import oncelog.support.Manual;
+import oncelog.support.Outcome;
+import oncelog.support.Sandbox;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A broker that cannot join a cluster names the cause, and the commands that it prints work. */
+class RefusalsTest {
+  @RegisterExtension final Sandbox box = new Sandbox();
+
+  @Test
+  void thePrintedCommandsMakeAnOlderDefaultClusterJoinable() throws Exception {
+    Cluster cluster = new Cluster(box, Mode.DATA_ONLY, ONCELOG);
+    Node controller = cluster.controllers().get(0).format("--release-version", "4.3").start();
+    Node broker = cluster.broker(1);
+    Manual manual = new Manual(box, "cluster.md");
+
+    String features = refusal(broker.startAndAwaitExit(), "metadata.version", "share.version");
+    manual.shell(find("run: (kafka-features.sh [^\"\n]*)", features)).await().ok();
+    String topics = refusal(broker.startAndAwaitExit(), "group.version", Cluster.OFFSETS);
+    manual.shell(find("`(kafka-features.sh [^`]*)`", topics)
+        .replace("HOST:PORT", controller.address())).await().ok();
+    assertTrue(broker.start().log().contains("full mode"), broker.log());
+  }
+
+  @Test
+  void wrongIdsAndUnsupportedSecurityAndStorageAreRefused() throws Exception {
+    Cluster cluster = new Cluster(box, Mode.FULL, ONCELOG);
+    Node controller = cluster.controllers().get(0).set("super.users=User:ANONYMOUS",
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    controller.format("--feature", "share.version=0", "--feature", "group.version=0",
+        "--feature", "streams.version=0").start();
+    Node member = cluster.broker(1).start();
+
+    String otherId = Uuid.randomUuid().toString();
+    refusal(attempt(cluster, 2, "cluster.id=" + otherId), otherId, Kafka.CLUSTER_ID);
+    refusal(attempt(cluster, 1, "initial.broker.registration.timeout.ms=3000"), "node.id");
+    refusal(attempt(cluster, 2, "remote.log.storage.system.enable=true"), "remote");
+    refusal(attempt(cluster, 2, "listener.security.protocol.map="
+        + "PLAINTEXT:PLAINTEXT,PEERS:PLAINTEXT,CONTROLLER:SASL_SSL"), "SASL_SSL");
+    assertTrue(member.isServing());
+
+    var config = new Clients("").config("bootstrap.controllers=" + controller.address());
+    config.remove("bootstrap.servers");
+    box.own(Admin.create(config)).createAcls(List.of(new AclBinding(
+        new ResourcePattern(ResourceType.TOPIC, "secret", PatternType.LITERAL),
+        new AccessControlEntry("User:alice", "*", AclOperation.READ, AclPermissionType.ALLOW))))
+        .all().get();
+    refusal(member.awaitExit(), "ACL");
+    refusal(member.startAndAwaitExit(), "ACL");
+  }
+
+  private static Outcome attempt(Cluster cluster, int id, String setting) throws Exception {
+    return cluster.newBroker(id, ONCELOG).set(setting).startAndAwaitExit();
+  }
+
+  /** Returns the last line of the log, which must contain the causes. */
+  private static String refusal(Outcome outcome, String... causes) {
+    assertEquals(2, outcome.status(), outcome.err());
+    String message = outcome.err().lines().reduce("", (earlier, later) -> later);
+    for (String cause : causes) {
+      assertTrue(message.contains(cause), () -> cause + " in the last line of\n" + outcome.err());
+    }
+    return message;
+  }
+
+  private static String find(String pattern, String text) {
+    Matcher match = Pattern.compile(pattern).matcher(text);
+    assertTrue(match.find(), text);
+    return match.group(1);
+  }
+}
