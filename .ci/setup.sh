@@ -145,3 +145,14 @@ maven() {
   MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" \
     mvn --batch-mode --no-transfer-progress --file tests/kafka/pom.xml "$@"
 }
+
+# exec_kafka_java ARGUMENT...: replaces the shell by a JVM that has Kafka and tests/kafka on its
+# class path. Builds the program unless ONCELOG names one.
+exec_kafka_java() {
+  local out=$PWD/build/kafka
+  [[ -n ${ONCELOG:-} ]] || ./run --version >&2
+  ONCELOG=$(realpath -e "${ONCELOG:-build/release/bin/oncelog}")
+  export ONCELOG
+  maven --quiet test-compile dependency:build-classpath "-Dmdep.outputFile=$out/bench.classpath"
+  exec java -cp "$(<"$out/bench.classpath"):$out/test-classes" "$@"
+}

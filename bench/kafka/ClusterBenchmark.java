@@ -1,0 +1,295 @@
+import static oncelog.cluster.Node.Kind.JAVA;
+import static oncelog.cluster.Node.Kind.ONCELOG;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import oncelog.cluster.Cluster;
+import oncelog.cluster.Node;
+import oncelog.support.Env;
+import oncelog.support.Sandbox;
+import oncelog.support.Settings;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/**
+ * Three oncelog brokers against three Java brokers, with and without flush.messages=1.
+ *
+ * <p>Topics have three replicas and min.insync.replicas=2, and producers use acks=all. Runs are
+ * interleaved after a warm-up, and ratios are those of the medians.
+ */
+public final class ClusterBenchmark {
+  /** Both kinds of Kafka run in one cluster, so that they share its compiled code. */
+  private record Side(Cluster cluster, boolean flushes) {
+    String topic(String workload) {
+      return flushes ? workload + "-flushed" : workload;
+    }
+
+    String flushMessages() {
+      return "" + (flushes ? 1 : Long.MAX_VALUE);
+    }
+  }
+
+  private interface Measurement {
+    double take(Side side, long durationNs) throws Exception;
+  }
+
+  private static final int PARTITIONS = 64;
+  private static final int PARTITIONS_PER_TRANSACTION = 4;
+  private static final int MANY_PARTITIONS = 3000;
+  private static final int SESSION_TIMEOUT_MS = 6000;
+  // Kafka's defaults in place of the tests' small values, and the same failure detection for both.
+  private static final String[] COMMON = {
+    "broker.session.timeout.ms=" + SESSION_TIMEOUT_MS, "broker.heartbeat.interval.ms=500",
+    "replica.lag.time.max.ms=30000", "replica.socket.timeout.ms=30000", "request.timeout.ms=30000",
+    "log.index.size.max.bytes=10485760", "log.segment.delete.delay.ms=100",
+    "metadata.log.max.record.bytes.between.snapshots=20971520"};
+  // Fetcher threads flush concurrently. The default backoff of 20 ms would limit transactions.
+  private static final String[] JAVA_TUNING = {
+    "num.network.threads=3", "num.io.threads=8", "background.threads=10", "num.replica.fetchers=4",
+    "add.partitions.to.txn.retry.backoff.ms=1", "log.initial.task.delay.ms=0"};
+  private static final List<String> KAFKA_JVM = List.of("java", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC",
+      "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35", "-XX:MaxInlineLevel=15",
+      "-cp", System.getProperty("java.class.path"));
+
+  private final Sandbox box;
+  private final Map<String, String> overrides;
+  private final byte[] value = new byte[1000];
+  private final int rounds = (int) Env.number("ONCELOG_ROUNDS", 5);
+  private final long runNs = Env.number("ONCELOG_RUN_MS", 3000) * 1_000_000;
+  private final List<Side> sides = new ArrayList<>();
+  private volatile Exception failure;
+
+  private ClusterBenchmark(Sandbox box, String[] arguments) {
+    this.box = box;
+    overrides = Settings.parse(arguments);
+    new Random(1).nextBytes(value);
+    if (rounds < 1 || runNs < 1) {
+      throw new IllegalArgumentException("ONCELOG_ROUNDS and ONCELOG_RUN_MS must be positive");
+    }
+  }
+
+  public static void main(String[] arguments) throws Exception {
+    try (Sandbox box = new Sandbox()) {
+      new ClusterBenchmark(box, arguments).compare();
+    }
+  }
+
+  private void compare() throws Exception {
+    Cluster kafka = start(JAVA, JAVA_TUNING);
+    sides.addAll(
+        List.of(new Side(start(ONCELOG), false), new Side(kafka, false), new Side(kafka, true)));
+    System.out.printf("Medians (ranges) of %d runs of %d ms%n%n", rounds, runNs / 1_000_000);
+    System.out.println(
+        "| Workload | oncelog | default Kafka | ratio | Kafka, flush.messages=1 | ratio |");
+    System.out.println("|---".repeat(6) + "|");
+
+    createTopics("records");
+    report("produce, 64 partitions (records/s)", sides, 12,
+        (side, duration) -> produce(side, "records", PARTITIONS, duration));
+    deleteTopics("records");
+    createTopics("transactions");
+    report("transactions, 8 producers (1/s)", sides, 12, (side, ns) -> transact(side, 8, ns));
+    report("transactions, 1 producer (1/s)", sides, 1, (side, ns) -> transact(side, 1, ns));
+    report("coordinator killed, until the next commit (ms; session " + SESSION_TIMEOUT_MS + ")",
+        sides.subList(0, 2), 0, this::failOver);
+    kafka.nodes().forEach(Node::kill);
+    reportMemory(sides.get(0));
+  }
+
+  private Cluster start(Node.Kind kind, String... settings) throws Exception {
+    Cluster cluster = new Cluster(box, Cluster.Mode.FULL, kind, kind, kind);
+    cluster.nodes().forEach(node -> node.useJvm(KAFKA_JVM));
+    return cluster.withoutProxies().set(COMMON).set(settings).start();
+  }
+
+  private void createTopics(String workload) throws Exception {
+    for (Side side : sides) {
+      side.cluster.createTopic(side.topic(workload), side.cluster.spread(PARTITIONS),
+          "flush.messages=" + side.flushMessages());
+    }
+  }
+
+  private void deleteTopics(String workload) throws Exception {
+    for (Side side : sides) {
+      side.cluster.clients().admin().deleteTopics(List.of(side.topic(workload))).all().get();
+    }
+  }
+
+  /** Default Kafka warms up for {@code warmUpRuns}, the others for at most two. */
+  private void report(String name, List<Side> measured, int warmUpRuns, Measurement measurement)
+      throws Exception {
+    for (int index = 0; index < measured.size() && warmUpRuns > 0; index++) {
+      long runs = index == 1 ? warmUpRuns : Math.min(2, warmUpRuns);
+      measurement.take(prepare(measured.get(index)), runs * runNs);
+    }
+    double[][] figures = new double[measured.size()][rounds];
+    for (int round = 0; round < rounds; round++) {
+      for (int turn = 0; turn < measured.size(); turn++) {
+        int index = (round + turn) % measured.size();
+        figures[index][round] = measurement.take(prepare(measured.get(index)), runNs);
+      }
+    }
+    System.out.print("| " + name);
+    for (int index = 0; index < figures.length; index++) {
+      double[] runs = figures[index];
+      Arrays.sort(runs);
+      System.out.printf(" | %,.0f (%,.0f-%,.0f)", median(runs), runs[0], runs[rounds - 1]);
+      if (index > 0) {
+        System.out.printf(" | %.2f", median(figures[0]) / median(runs));
+      }
+    }
+    System.out.println(" | |".repeat(sides.size() - measured.size()) + " |");
+  }
+
+  private static double median(double[] sorted) {
+    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+  }
+
+  /** Every run starts with complete ISRs, and with no writeback left by earlier runs. */
+  private Side prepare(Side side) throws Exception {
+    var flush = new AlterConfigOp(
+        new ConfigEntry("flush.messages", side.flushMessages()), AlterConfigOp.OpType.SET);
+    side.cluster.clients().admin().incrementalAlterConfigs(Map.of(
+        new ConfigResource(ConfigResource.Type.TOPIC, Cluster.TRANSACTIONS), List.of(flush)))
+        .all().get();
+    side.cluster.settle();
+    box.run("sync", "-f", ".").ok();
+    return side;
+  }
+
+  private double produce(Side side, String workload, int partitions, long durationNs)
+      throws Exception {
+    try (var producer = producer(side)) {
+      send(producer, side.topic(workload), 0, partitions);
+      producer.flush();
+      long count = 0;
+      long start = System.nanoTime();
+      for (; System.nanoTime() - start < durationNs; count += partitions) {
+        send(producer, side.topic(workload), 0, partitions);
+      }
+      producer.flush();
+      checkSends();
+      return count * 1e9 / (System.nanoTime() - start);
+    }
+  }
+
+  private double transact(Side side, int producers, long durationNs) throws Exception {
+    List<Producer<byte[], byte[]>> opened = new ArrayList<>();
+    List<Callable<Double>> loops = new ArrayList<>();
+    for (int index = 0; index < producers; index++) {
+      var producer = transactionalProducer(side, "producer-" + index);
+      int first = index * PARTITIONS_PER_TRANSACTION;
+      opened.add(producer);
+      commitOne(producer, side, first);
+      loops.add(() -> commitFor(producer, side, first, durationNs));
+    }
+    ExecutorService threads = Executors.newFixedThreadPool(producers);
+    try {
+      double rate = 0;
+      for (Future<Double> loop : threads.invokeAll(loops)) {
+        rate += loop.get();
+      }
+      return rate;
+    } finally {
+      threads.shutdown();
+      opened.forEach(producer -> producer.close(Duration.ZERO));
+    }
+  }
+
+  /** Always kills the same broker, so that the JVMs that take over stay warm. */
+  private double failOver(Side side, long durationNs) throws Exception {
+    String id = "producer-0";
+    Node coordinator = side.cluster.leaderOf(Cluster.partitionOf(Cluster.TRANSACTIONS, id));
+    double elapsedMs;
+    try (var producer = transactionalProducer(side, id)) {
+      // The random part varies the time since the last heartbeat.
+      commitFor(producer, side, 0, durationNs / 3 + new Random().nextLong(500_000_000));
+      long killed = System.nanoTime();
+      coordinator.kill();
+      commitOne(producer, side, 0);
+      elapsedMs = (System.nanoTime() - killed) / 1e6;
+    }
+    coordinator.start();
+    return elapsedMs;
+  }
+
+  private double commitFor(Producer<byte[], byte[]> producer, Side side, int first, long durationNs)
+      throws Exception {
+    long count = 0;
+    long start = System.nanoTime();
+    for (; System.nanoTime() - start < durationNs; count++) {
+      commitOne(producer, side, first);
+    }
+    return count * 1e9 / (System.nanoTime() - start);
+  }
+
+  private void commitOne(Producer<byte[], byte[]> producer, Side side, int first) throws Exception {
+    producer.beginTransaction();
+    send(producer, side.topic("transactions"), first, PARTITIONS_PER_TRANSACTION);
+    producer.flush();
+    producer.commitTransaction();
+    checkSends();
+  }
+
+  private void send(Producer<byte[], byte[]> producer, String topic, int first, int count) {
+    for (int partition = first; partition < first + count; partition++) {
+      producer.send(new ProducerRecord<>(topic, partition, null, value), (stored, error) -> {
+        if (error != null) {
+          failure = error;
+        }
+      });
+    }
+  }
+
+  private void checkSends() throws Exception {
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  private Producer<byte[], byte[]> transactionalProducer(Side side, String id) {
+    var producer = producer(side, "transactional.id=" + id, "retry.backoff.ms=5",
+        "retry.backoff.max.ms=50", "reconnect.backoff.max.ms=100");
+    producer.initTransactions();
+    return producer;
+  }
+
+  private Producer<byte[], byte[]> producer(Side side, String... settings) {
+    Map<String, Object> config = new HashMap<>(Settings.parse(settings));
+    config.putAll(overrides);
+    config.put("bootstrap.servers", side.cluster.bootstrapServers());
+    return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  /** Every broker has a replica of every partition. The peak includes the earlier workloads. */
+  private void reportMemory(Side side) throws Exception {
+    side.cluster.settle();
+    side.cluster.createTopic("many", side.cluster.spread(MANY_PARTITIONS));
+    side.cluster.settle();
+    double rate = produce(side, "many", MANY_PARTITIONS, 5 * runNs);
+    long peak = 0;
+    for (Node broker : side.cluster.brokers()) {
+      String line = Files.readAllLines(Path.of("/proc/" + broker.process().pid(), "status"))
+          .stream().filter(entry -> entry.startsWith("VmHWM:")).findFirst().orElseThrow();
+      peak = Math.max(peak, Long.parseLong(line.replaceAll("\\D", "")) * 1024 / 1_000_000);
+    }
+    System.out.printf("| produce, 3,000 partitions (records/s) | %,.0f | | | | |%n", rate);
+    System.out.printf("| peak memory of a broker after that (MB) | %d | | | | |%n", peak);
+  }
+}
