@@ -77,7 +77,7 @@ void describe_producers(Broker& broker, const RequestContext&, DescribeProducers
   for (const ByTopic<std::int32_t>& topic : request.topics) {
     for (const std::int32_t partition : topic.partitions) {
       const std::shared_ptr<Partition> found = broker.topics().find(topic.topic, partition);
-      const KafkaError error = check_leader(found.get());
+      const KafkaError error = check_replica(found.get());  // find-hanging asks followers too
       sources->push_back({error == KafkaError::kNone ? found->log : nullptr, error});
     }
   }
