@@ -121,7 +121,8 @@ KafkaError FollowerFetch::examine(Item& item) const {
   item.out.log_start = offsets.log_start;
   item.leader_epoch = leader.rules().partition().leader_epoch;
   item.is_in_isr = leader.rules().is_in_isr(follower_);
-  if (std::max(offset, entry.empty_until) < offsets.acknowledged_end) {
+  if (std::max(offset, entry.empty_until) < offsets.acknowledged_end &&
+      !leader.is_throttled(follower_)) {
     item.end = offsets.acknowledged_end;
     item.asked = entry.asked;
     item.asked.last_fetched_epoch = kNoLeaderEpoch;  // already checked
@@ -223,6 +224,8 @@ void FollowerFetch::respond(Items& items) {
     const bool has_bytes = item.out.records.size() > 0;
     if (has_bytes) {
       served.push_back(item.entry);
+      if (LeaderRole* const leader = item.source.partition->replica->leader())
+        leader->record_sent(static_cast<std::int64_t>(item.out.records.size()), item.is_in_isr);
     } else if (item.has_failed() || item.has_records() || !item.is_in_isr) {
       session_->list(item.entry);
     }

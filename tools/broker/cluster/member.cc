@@ -103,6 +103,10 @@ void ClusterMember::on_metadata(const MetadataDelta& delta) {
   if (has_ended()) return;
   if (const Status allowed = check_no_acls(image()); !allowed.ok()) return fail(allowed.error());
   if (replicas_ && delta.brokers_changed) replicas_->brokers_changed(image());
+  if (replicas_ && (delta.broker_configs_changed || !delta.reconfigured_topics.empty() ||
+                    !delta.deleted_topics.empty())) {
+    replicas_->configs_changed(image());
+  }
   topics_->apply(delta);
   if (replicas_) coordination_->metadata_changed(delta);
   if (state_ == State::kCatchingUp) {
@@ -152,6 +156,7 @@ void ClusterMember::start_replication() {
       [this](const TopicPartition& name, const std::shared_ptr<Log>&, LeaderEpoch epoch,
              bool is_leader) { coordination_->leadership_changed(name, epoch, is_leader); });
   replicas_->brokers_changed(image());
+  replicas_->configs_changed(image());
   topics_->activate(*replicas_, directories_, [this] { lifecycle_.set_ready(); });
   MetadataDelta everything;
   everything.brokers_changed = true;

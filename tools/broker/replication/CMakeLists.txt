@@ -8,4 +8,5 @@ target_sources(oncelog_broker PRIVATE
   replica.cc
   replica_manager.cc
   rules/follower_rules.cc
-  rules/leader_state.cc)
+  rules/leader_state.cc
+  rules/throttle.cc)

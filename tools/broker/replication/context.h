@@ -12,6 +12,7 @@
 #include "tools/broker/net/loop.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/broker/replication/rules/partition_state.h"
+#include "tools/broker/replication/rules/throttle.h"
 
 namespace oncelog::tools::broker {
 
@@ -33,6 +34,8 @@ struct ReplicationContext {
   Clock& clock;
   const ReplicaManagerOptions options;
   BrokerStates brokers = {};
+  Throttle leader_throttle = {};
+  Throttle follower_throttle = {};
   ReplicationCounters counters = {};
   LeadershipListener leadership_changed = nullptr;
   Fetchers* fetchers = nullptr;

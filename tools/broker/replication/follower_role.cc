@@ -184,10 +184,26 @@ void FollowerRole::append(std::span<std::byte> batches, const ResponseFrame& fra
     role.context_->counters.replicated_bytes += bytes;
     role.failures_ = 0;
     role.adopt_leader_offsets();
-    role.become(Phase::kReady);
+    Throttle& throttle = role.context_->follower_throttle;
+    if (throttle.applies_to(role.name()))
+      throttle.record(bytes, role.lag() == 0, role.context_->now_ms());
+    role.resume_unless_throttled();
   };
   log_->append(Buffer(batches, [frame] {}), options,
                to_owner<Result<AppendResult>>(context_->loop, weak_from_this(), appended));
+}
+
+void FollowerRole::resume_unless_throttled() {
+  if (is_retired_) return;
+  const Throttle& throttle = context_->follower_throttle;
+  const std::int64_t delay_ms =
+      throttle.applies_to(name()) && lag() > 0 ? throttle.delay_ms(context_->now_ms()) : 0;
+  if (delay_ms == 0) return become(Phase::kReady);
+  become(Phase::kPausing);
+  // In steps, because the operator may raise the rate.
+  context_->loop.after(
+      std::min(delay_ms, context_->backoff_ms(ReplicationContext::kFailuresToLongestBackoff)),
+      for_owner(weak_from_this(), &FollowerRole::resume_unless_throttled));
 }
 
 void FollowerRole::adopt_leader_offsets() {

@@ -69,6 +69,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   void settle();
   void repair(LogRepair repair, const std::string& cause, Step next);
   void append(std::span<std::byte> batches, const ResponseFrame& frame);
+  void resume_unless_throttled();
   bool end_operation(const Status& status);
   void become(Phase phase);
   void adopt_leader_offsets();

@@ -136,6 +136,17 @@ void LeaderRole::notify_later() {
   }));
 }
 
+bool LeaderRole::is_throttled(std::int32_t follower) const {
+  const Throttle& throttle = context_->leader_throttle;
+  return throttle.applies_to(name()) && !rules_.is_in_isr(follower) &&
+         throttle.delay_ms(context_->now_ms()) > 0;
+}
+
+void LeaderRole::record_sent(std::int64_t bytes, bool is_in_isr) {
+  Throttle& throttle = context_->leader_throttle;
+  if (throttle.applies_to(name())) throttle.record(bytes, is_in_isr, context_->now_ms());
+}
+
 std::vector<FollowerStatus> LeaderRole::followers() const {
   const std::int64_t now_ms = context_->now_ms();
   std::vector<FollowerStatus> statuses;

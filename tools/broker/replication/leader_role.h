@@ -43,6 +43,10 @@ class LeaderRole : public std::enable_shared_from_this<LeaderRole> {
   Offset low_watermark() const { return rules_.low_watermark(log_->offsets().log_start); }
   /// A follower cannot append more than this at once.
   std::int64_t segment_bytes() const { return segment_bytes_; }
+  /// Whether `follower` must get no batches for now.
+  bool is_throttled(std::int32_t follower) const;
+  /// Counts the bytes of a response against the throttle.
+  void record_sent(std::int64_t bytes, bool is_in_isr);
   std::vector<FollowerStatus> followers() const;
 
  private:

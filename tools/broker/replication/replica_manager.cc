@@ -10,6 +10,28 @@
 #include "tools/broker/replication/isr_updater.h"
 
 namespace oncelog::tools::broker {
+namespace {
+
+/// `side` is "leader" or "follower".
+void configure_throttle(Throttle& throttle, const std::string& side, const ClusterMetadata& image,
+                        std::int32_t node) {
+  std::string rate;
+  for (const std::string& scope : {std::string(), std::to_string(node)}) {
+    const auto config = image.broker_configs.find(scope);
+    if (config == image.broker_configs.end()) continue;
+    const auto found = config->second.find(side + ".replication.throttled.rate");
+    if (found != config->second.end()) rate = found->second;
+  }
+  throttle.configure(rate);
+  if (!throttle.is_on()) return;
+  const std::string key = side + ".replication.throttled.replicas";
+  for (const auto& [name, topic] : image.topics) {
+    const auto found = topic.config.find(key);
+    if (found != topic.config.end()) throttle.add_replicas(name, found->second, node);
+  }
+}
+
+}  // namespace
 
 ReplicaManager::ReplicaManager(Loop& loop, Clock& clock, Network& network,
                                ControllerChannel& controller, ReplicaManagerOptions options)
@@ -53,6 +75,11 @@ void ReplicaManager::brokers_changed(const ClusterMetadata& image) {
   fetchers_->set_endpoints(std::move(endpoints));
   // Not at once: the partition changes of the same metadata would outdate any proposal.
   tick_.start(0, [this] { tick(); });
+}
+
+void ReplicaManager::configs_changed(const ClusterMetadata& image) {
+  configure_throttle(context_->leader_throttle, "leader", image, context_->options.node_id);
+  configure_throttle(context_->follower_throttle, "follower", image, context_->options.node_id);
 }
 
 std::shared_ptr<Replica> ReplicaManager::apply(const std::shared_ptr<Log>& log,

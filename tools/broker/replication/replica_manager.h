@@ -65,6 +65,9 @@ class ReplicaManager {
   /// Call before the first `apply`, and whenever a broker's record changes, before the partition
   /// changes of the same metadata.
   void brokers_changed(const ClusterMetadata& image);
+  /// Reads the replication throttles. Call at the start, and whenever a setting of a broker or a
+  /// topic changes.
+  void configs_changed(const ClusterMetadata& image);
   /// Call when a log has been opened, and when its partition, its options or `min_isr` have
   /// changed. Returns the same replica for the same log. The log has Visibility::kEmbedder and
   /// Durability::kDurable.
