@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import oncelog.support.Child;
 import oncelog.support.Clients;
 import oncelog.support.Wait;
 import org.apache.kafka.common.TopicPartition;
@@ -36,10 +38,14 @@ public final class Audit {
       assertEquals(clients.highWatermark(partition), clients.lastStableOffset(partition),
           "last stable offset of " + partition);
     }
+    List<Child> searches = new ArrayList<>();
     for (Node broker : cluster.brokers()) {
-      String table = cluster.box().java("org.apache.kafka.tools.TransactionsCommand",
+      searches.add(cluster.box().java("org.apache.kafka.tools.TransactionsCommand",
           "--bootstrap-server", broker.address(), "find-hanging", "--broker-id", broker.id(),
-          "--max-transaction-timeout", 0).await().ok().out();
+          "--max-transaction-timeout", 0));
+    }
+    for (Child search : searches) {
+      String table = search.await().ok().out();
       assertTrue(table.startsWith("Topic") && table.lines().count() == 1, table);
     }
   }

@@ -77,13 +77,14 @@ class ReplicationTest {
     Node follower = opposite(kind);
     TopicPartition partition = create("minimum-" + kind, List.of(leader, follower));
     clients.produce(partition.topic(), "replicated");
-    cluster.network().holdRequests(follower, List.of(leader));
+    cluster.network().holdResponses(follower, List.of(leader));
+    assertEquals(1, clients.producer("acks=1").send(record(partition)).get().offset());
     cluster.await("an ISR of one", view -> view.placement(partition).isr().size() == 1);
 
     var refused = clients.producer("enable.idempotence=false", "retries=0").send(record(partition));
     assertInstanceOf(NotEnoughReplicasException.class,
         assertThrows(ExecutionException.class, refused::get).getCause());
-    assertEquals(1, clients.producer("acks=1").send(record(partition)).get().offset());
+    assertEquals(2, clients.producer("acks=1").send(record(partition)).get().offset());
     assertEquals(1, clients.highWatermark(partition));
     var eligible = Cluster.retry(() -> cluster.admin().describeTopics(List.of(partition.topic()))
         .allTopicNames()).get(partition.topic()).partitions().get(0).elr();
@@ -93,7 +94,7 @@ class ReplicationTest {
     cluster.await("a new leader", view -> view.placement(partition).leader() == follower.id());
     cluster.network().healAndDrop();
     leader.resume();
-    cluster.settle(); // the first leader truncates its unreplicated record, and leads again
+    cluster.settle(); // the first leader truncates its unreplicated records, and leads again
     clients.produce(partition.topic(), "next");
     assertEquals(List.of("replicated", "next"), clients.values(partition.topic()));
   }
