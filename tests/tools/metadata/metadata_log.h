@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -48,7 +49,9 @@ struct MetadataLog {
     const broker::Encoded encoded = std::move(fields).take();
     for (const std::byte byte : encoded.bytes)
       value += static_cast<char>(byte);
-    value += tags;
+    add_value(value + tags);
+  }
+  void add_value(const std::string& value) {
     RecordBatchBuilder builder({.base_offset = end++});
     builder.add({.timestamp_ms = 1, .value = value});
     const Buffer batch = std::move(builder).finish();
@@ -86,6 +89,58 @@ struct MetadataLog {
     add(MetadataType::kConfig, fields);
   }
 
+  void set_feature(std::string name, std::int16_t level) {
+    broker::Wire fields = writer();
+    fields.string(name);
+    fields.int16(level);
+    add(MetadataType::kFeatureLevel, fields);
+  }
+  /// The broker listens on PLAINTEXT://broker:40000. Its epoch is the record's offset.
+  void register_broker(std::int32_t node, TopicId incarnation) {
+    broker::Wire fields = writer();
+    std::optional<std::string> rack = "r";
+    bool is_fenced = true;
+    fields.int32(node);
+    fields.uuid(incarnation);
+    fields.int64(end);
+    add_listener(fields, "PLAINTEXT", "broker");
+    fields.nullable_string(rack);
+    fields.boolean(is_fenced);
+    add(MetadataType::kRegisterBroker, fields);
+  }
+  /// The controller listens on CONTROLLER://`host`:40000.
+  void register_controller(std::int32_t node, std::string host) {
+    broker::Wire fields = writer();
+    TopicId incarnation{};
+    bool is_migrating = false;
+    fields.int32(node);
+    fields.uuid(incarnation);
+    fields.boolean(is_migrating);
+    add_listener(fields, "CONTROLLER", std::move(host));
+    add(MetadataType::kRegisterController, fields);
+  }
+
+  /// Writes the arrays of endpoints and features.
+  static void add_listener(broker::Wire& fields, std::string name, std::string host) {
+    std::vector<std::uint16_t> ports{40'000};
+    fields.array(ports, [&](broker::Wire& endpoint, std::uint16_t& port) {
+      std::int16_t plaintext = 0;
+      endpoint.string(name);
+      endpoint.string(host);
+      endpoint.uint16(port);
+      endpoint.int16(plaintext);
+      endpoint.tags();
+    });
+    std::vector<std::int32_t> features;
+    fields.array(features);
+  }
+  static broker::Wire about_broker(std::int32_t node) {
+    broker::Wire fields = writer();
+    std::int64_t epoch = 0;
+    fields.int32(node);
+    fields.int64(epoch);
+    return fields;
+  }
   static broker::Wire writer() { return broker::Wire({.flexible = true}); }
   static broker::Wire about(TopicId id, std::int32_t partition) {
     broker::Wire fields = writer();
