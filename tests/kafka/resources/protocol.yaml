@@ -486,5 +486,5 @@ WRITE_TXN_MARKERS:
   - send:
       markers:
         - {producer_id: 9, producer_epoch: 3, transaction_result: false, topics: *partitionZero,
-           coordinator_epoch: 2}
+           coordinator_epoch: 2, transaction_version: 2}
     expect: {markers: [{producer_id: 9, topics: [{name: $name, partitions: [{error_code: 47}]}]}]}
