@@ -8,6 +8,7 @@
 
 #include "tests/tools/broker/requests.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/topic_changes.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -96,7 +97,7 @@ TEST(TopicIndexes, FollowCreationDeletionAndOfflineDirectories) {
     options.logs_max = 5;
   });
   SimClient client(sim);
-  Topics& topics = sim.broker().topics();
+  TopicChanges& topics = sim.broker().topic_changes();
   create_topic(client, "a.b", 2);
   EXPECT_FALSE(topics.check_conflicts("a_b").ok());
   EXPECT_TRUE(topics.check_conflicts("a.b").ok());
@@ -108,7 +109,7 @@ TEST(TopicIndexes, FollowCreationDeletionAndOfflineDirectories) {
   EXPECT_TRUE(topics.check_room(3).ok());
   EXPECT_FALSE(topics.check_room(4).ok());
 
-  topics.take_offline(sim.broker().options().data_dirs.front());
+  sim.broker().topics().take_offline(sim.broker().options().data_dirs.front());
   EXPECT_TRUE(topics.check_room(5).ok());
   EXPECT_FALSE(topics.check_room(6).ok());
 }

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/requests.h"
+#include "tools/broker/topic_changes.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -70,7 +71,7 @@ class TopicAtomicity : public ::testing::TestWithParam<TopicChange> {
   static Status change(SimBroker& sim) {
     std::optional<Status> outcome;
     const auto done = [&outcome](const Status& status) { outcome = status; };
-    Topics& topics = sim.broker().topics();
+    TopicChanges& topics = sim.broker().topic_changes();
     SimDisk& disk = sim.io().disk();
     if (GetParam() == TopicChange::kDeleteOnFullDisk) disk.set_capacity(disk.used_bytes());
     if (GetParam() == TopicChange::kCreate) topics.create("new", {2}, done);
