@@ -212,6 +212,7 @@ std::vector<BoundSetting> bind_cluster_settings(ClusterOptions& options) {
       {"initial.broker.registration.timeout.ms", &options.registration_timeout_ms, {1}},
       {"max.incremental.fetch.session.cache.slots", &replication.fetch_sessions_max},
       {"min.insync.replicas", &options.min_isr, {1}},
+      {"offsets.commit.timeout.ms", &options.coordination.commit_timeout_ms, {1}},
       {"offsets.topic.replication.factor", &options.offsets_replication_factor, kReplicas},
       {"offsets.topic.segment.bytes", &options.offsets_segment_bytes, kSegmentBytes},
       {"replica.fetch.backoff.ms", &replication.fetch_backoff_ms, {0}, {1}},
