@@ -27,9 +27,15 @@ std::optional<ProducerEntry> ProducerState::find(ProducerId producer_id) const {
 void ProducerState::consume_guards(std::span<const ProducerInput> batches) {
   if (verifications_.empty()) return;
   for (const ProducerInput& batch : batches) {
-    if (batch.header.has_producer() && batch.header.is_transactional()) {
-      verifications_.erase(batch.header.producer_id);
-    }
+    const BatchHeader& header = batch.header;
+    if (!header.has_producer() || !header.is_transactional()) continue;
+    const auto pending = verifications_.find(header.producer_id);
+    if (pending == verifications_.end()) continue;
+    // In version 2, a marker has the epoch of the next transaction, and so does not end it. A new
+    // coordinator repeats markers, which can arrive while that transaction is being verified.
+    const bool is_for_previous = header.is_control() && pending->second.transaction_version >= 2 &&
+                                 header.producer_epoch == pending->second.epoch;
+    if (!is_for_previous) verifications_.erase(pending);
   }
 }
 

@@ -293,6 +293,17 @@ TEST(Verification, RefusesAWriteWhoseGuardAMarkerTook) {
   EXPECT_EQ(append_with(state, data_batch({.offset = 1, .transactional = true}), fresh), "ok");
 }
 
+TEST(Verification, KeepsTheGuardOfTheNextTransactionWhenAVersion2MarkerIsRepeated) {
+  ProducerState state = verifying();
+  EXPECT_EQ(try_append(state, marker_batch({.epoch = 1, .offset = 0}), kCoordinatorContext), "ok");
+  const VerificationGuard guard = *state.start_verification(7, 1, 0, 2, 0);
+
+  EXPECT_EQ(try_append(state, marker_batch({.epoch = 1, .offset = 1}), kCoordinatorContext), "ok");
+
+  const ProducerInput next = data_batch({.epoch = 1, .offset = 2, .transactional = true});
+  EXPECT_EQ(append_with(state, next, guard), "ok");
+}
+
 TEST(Verification, ReportsTheOldEpochOfAWriteThatAFenceOvertook) {
   ProducerState state = verifying();
   const VerificationGuard guard = *state.start_verification(7, 0, 0, 2, 0);
