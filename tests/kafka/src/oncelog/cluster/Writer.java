@@ -99,6 +99,9 @@ final class Writer {
   }
 
   private void checkOffset() {
+    // A replaced coordinator can still return its old offsets, in Kafka too, but cannot store any.
+    // A consumer's join has the same effect as this commit: it finds the current coordinator.
+    group.commitSync(Map.of(new TopicPartition(Load.TOPIC, 1), new OffsetAndMetadata(0)));
     OffsetAndMetadata stored = group.committed(Set.of(input)).get(input);
     long offset = stored == null ? -1 : stored.offset();
     if (inDoubt >= 0) {
