@@ -1,11 +1,4 @@
 // `oncelog torture`: tries to make the engine lose data.
-#include <unistd.h>
-
-#include <array>
-#include <charconv>
-#include <csignal>
-#include <cstdio>
-#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
@@ -51,25 +44,6 @@ Result<torture::Workloads> parse_workload(const std::string& name) {
                     "--workload must be log or store, got '" + name + "'");
 }
 
-/// Names the seed in which an assertion failed.
-void report_aborted_seed(int /*signal*/) {
-  std::array<char, 48> line{"aborted in seed "};
-  char* const number = line.data() + std::string_view(line.data()).size();
-  char* const end = std::to_chars(number, &line.back(), torture::current_seed()).ptr;
-  *end = '\n';
-  [[maybe_unused]] const auto written =
-      ::write(STDERR_FILENO, line.data(), static_cast<std::size_t>(end + 1 - line.data()));
-}
-
-[[noreturn]] void report_stuck_seed(std::uint64_t seed) {
-  print_failure("sim",
-                {.seed = seed,
-                 .how = "the run itself",
-                 .violation = {torture::Invariant::kUnexpectedError, 0, "a call does not return"}});
-  std::fflush(stdout);
-  std::_Exit(kExitDamaged);
-}
-
 Status export_seed_history(const std::string& path, const torture::RunOptions& run) {
   return export_history(path, [&run](std::ostream& out) { write_seed_history(run, out); });
 }
@@ -83,8 +57,7 @@ int run_sim(const TortureArguments& options) {
     return fail(cleared.error());
   torture::SeedsOptions seeds;
   seeds.workloads = *workloads;
-  seeds.on_stuck = report_stuck_seed;
-  std::signal(SIGABRT, report_aborted_seed);
+  name_seed_on_crash("sim", seeds);
   seeds.first = range->first;
   seeds.last = range->last;
   seeds.states = static_cast<std::uint64_t>(options.states.value_or(0));
@@ -200,6 +173,7 @@ void add_torture(Cli& cli) {
       .text("--history", seed->history, "write the minimized history to this file as JSON lines")
       .action([seed] { return run_shrink(*seed); });
   add_torture_txn(command);
+  add_torture_cluster(command);
   add_torture_self_test(command);
   add_torture_disk(command);
   add_torture_full(command);

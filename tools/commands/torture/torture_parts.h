@@ -5,6 +5,7 @@
 
 namespace oncelog::tools {
 
+void add_torture_cluster(Command& torture);
 void add_torture_disk(Command& torture);
 void add_torture_full(Command& torture);
 void add_torture_kill(Command& torture);

@@ -3,16 +3,33 @@
 
 #include <unistd.h>
 
+#include <array>
+#include <charconv>
 #include <cmath>
+#include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <string>
 
 #include "tools/commands/torture/guarantee_report.h"
+#include "tools/common/cli.h"
 #include "tools/common/text.h"
 #include "tools/version.h"
 
 namespace oncelog::tools {
 namespace {
+
+/// Names the seed in which an assertion failed or the process crashed.
+void report_aborted_seed(int signal) {
+  std::array<char, 48> line{"aborted in seed "};
+  char* const number = line.data() + std::string_view(line.data()).size();
+  char* const end = std::to_chars(number, &line.back(), torture::current_seed()).ptr;
+  *end = '\n';
+  [[maybe_unused]] const auto written =
+      ::write(STDERR_FILENO, line.data(), static_cast<std::size_t>(end + 1 - line.data()));
+  std::signal(signal, SIG_DFL);
+  std::raise(signal);
+}
 
 using torture::Failure;
 using torture::SeedsResult;
@@ -62,6 +79,19 @@ void print_failure(std::string_view mode, const Failure& failure) {
                                          {"log", failure.violation.log},
                                          {"what", failure.violation.what},
                                          {"how", failure.how}})));
+}
+
+void name_seed_on_crash(std::string_view mode, torture::SeedsOptions& seeds) {
+  std::signal(SIGABRT, report_aborted_seed);
+  std::signal(SIGSEGV, report_aborted_seed);
+  seeds.on_stuck = [mode](std::uint64_t seed) {
+    print_failure(
+        mode, {.seed = seed,
+               .how = "the run itself",
+               .violation = {torture::Invariant::kUnexpectedError, 0, "a call does not return"}});
+    std::fflush(stdout);
+    std::_Exit(kExitDamaged);
+  };
 }
 
 Json summary_json(std::string_view mode, const SeedsResult& result) {

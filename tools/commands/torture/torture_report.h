@@ -18,6 +18,8 @@ double rounded(double value);
 
 /// One JSON line on stdout.
 void print_failure(std::string_view mode, const torture::Failure& failure);
+/// Has a seed that crashes the process or does not return print its number. `mode` is a literal.
+void name_seed_on_crash(std::string_view mode, torture::SeedsOptions& seeds);
 Json summary_json(std::string_view mode, const torture::SeedsResult& result);
 void print_summary(const torture::SeedsResult& result);
 

@@ -12,6 +12,8 @@
 
 #include "tools/common/child_process.h"
 #include "tools/torture/check/check.h"
+#include "tools/torture/check/history_writer.h"
+#include "tools/torture/cluster/cluster_run.h"
 #include "tools/torture/mutants/planted_faults.h"
 #include "tools/torture/sim/run.h"
 
@@ -28,6 +30,34 @@ struct Progress {
 };
 static_assert(sizeof(Progress) <= 512);
 
+namespace simulation = tools::broker::simulation;
+
+void search_store_seed(const RunOptions& run, Progress& progress) {
+  const RunResult result = run_seed(run);
+  progress.states += result.tally.states;
+  progress.checks.add(result.tally.checks);
+  progress.found = result.tally.violations > 0;
+  if (!result.tally.failures.empty())
+    progress.by = result.tally.failures.front().violation.invariant;
+}
+
+/// Only the guarantee for which the fault was planted counts, so that each is shown to fail.
+void search_cluster_seed(const simulation::PlantedClusterFault& fault, Progress& progress) {
+  const simulation::Findings findings = simulation::run_cluster_seed({progress.seed, &fault});
+  progress.checks.add(findings.checks);
+  progress.found = findings.has(fault.found_by);
+  progress.by = fault.found_by;
+}
+
+void write_cluster_history(std::uint64_t seed, const simulation::PlantedClusterFault& fault,
+                           std::ostream& out) {
+  HistoryWriter history(out, "cluster", seed);
+  const simulation::Findings findings = simulation::run_cluster_seed(
+      {seed, &fault, [&history](const std::string& line) { history.note(line); }});
+  for (const simulation::Findings::Violation& violation : findings.violations)
+    history.violation({violation.invariant, 0, violation.what}, fault.what);
+}
+
 /// Runs in a process of its own, which ends with it.
 [[noreturn]] void search(const PlantedFault& fault, const SelfTestOptions& options, int report) {
   // An assertion of a broken engine is a finding, not something for the reader's screen.
@@ -36,25 +66,28 @@ static_assert(sizeof(Progress) <= 512);
   RunOptions run;
   run.wrap_io = wrapper_of(fault.name);
   run.workloads = fault.found_by;
+  const auto* const in_cluster = simulation::find_planted_cluster_fault(fault.name);
   Progress progress;
   for (std::uint64_t i = 0; i < options.seeds_max && !progress.found; ++i) {
     progress.seed = options.first_seed + i;
     // Told before, so that an abort is known to belong to this seed.
     if (::write(report, &progress, sizeof(progress)) != sizeof(progress)) ::_exit(2);
     run.seed = progress.seed;
-    const RunResult result = run_seed(run);
-    progress.states += result.tally.states;
-    progress.checks.add(result.tally.checks);
-    progress.found = result.tally.violations > 0;
-    if (!result.tally.failures.empty()) {
-      progress.by = result.tally.failures.front().violation.invariant;
+    if (in_cluster != nullptr) {
+      search_cluster_seed(*in_cluster, progress);
+    } else {
+      search_store_seed(run, progress);
     }
   }
   if (::write(report, &progress, sizeof(progress)) != sizeof(progress)) ::_exit(2);
   const std::string_view exported = options.only.empty() ? kControlName : options.only.front();
   if (progress.found && !options.history.empty() && fault.name == exported) {
     std::ofstream out(options.history);
-    write_seed_history(run, out);
+    if (in_cluster != nullptr) {
+      write_cluster_history(progress.seed, *in_cluster, out);
+    } else {
+      write_seed_history(run, out);
+    }
     if (!out.flush()) ::_exit(2);
   }
   ::_exit(0);
@@ -120,16 +153,18 @@ Result<FoundFault> finish(const Search& search_process, const PlantedFault& faul
 }
 
 Result<std::vector<PlantedFault>> chosen(const SelfTestOptions& options) {
+  std::vector<PlantedFault> faults(planted_faults().begin(), planted_faults().end());
+  for (const simulation::PlantedClusterFault& fault : simulation::planted_cluster_faults())
+    faults.push_back({fault.name, fault.what});
   std::vector<PlantedFault> out;
   for (const std::string& name : options.only) {
-    const auto faults = planted_faults();
     const bool known = std::any_of(faults.begin(), faults.end(),
                                    [&](const PlantedFault& fault) { return fault.name == name; });
     if (!known) {
       return make_error(ErrorCode::kInvalidArgument, "there is no planted fault '" + name + "'");
     }
   }
-  for (const PlantedFault& fault : planted_faults()) {
+  for (const PlantedFault& fault : faults) {
     const bool wanted = options.only.empty() || std::find(options.only.begin(), options.only.end(),
                                                           fault.name) != options.only.end();
     if (!wanted) continue;

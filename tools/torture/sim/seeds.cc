@@ -106,7 +106,7 @@ class Pool {
       run.seed = running_seed = *seed;
       run.workloads = options_.workloads;
       run.wrap_io = options_.wrap_io;
-      RunResult result = run_seed(run);
+      RunResult result = options_.run(run);
       const std::lock_guard lock(mutex_);
       started_.erase(*seed);
       so_far_.add(result.tally);

@@ -27,6 +27,7 @@ struct SeedsOptions {
   /// `stuck_seconds`. Should end the process.
   std::function<void(std::uint64_t seed)> on_stuck = nullptr;
   std::int64_t stuck_seconds = 300;
+  std::function<RunResult(const RunOptions&)> run = run_seed;  ///< called by all threads
 };
 
 struct SeedsResult {

@@ -58,6 +58,11 @@ class SimLoop final : public Loop {
     return tasks_.empty() ? timers_.next_due().value_or(kNever) : 0;
   }
   bool has_timers() const { return timers_.next_due().has_value(); }
+  /// Destroys all tasks without running them. Their destructors may use the loop.
+  void clear() {
+    while (timers_.take_due(kNever) || !tasks_.empty())
+      std::exchange(tasks_, {}).clear();
+  }
 
  private:
   SimClock& clock_;

@@ -1,0 +1,31 @@
+# Brokers and a model of the controller in the simulator. The broker's tests link this too.
+add_library(oncelog_sim_cluster STATIC
+  controller/broker_sessions.cc
+  controller/controller_model.cc
+  controller/election.cc
+  controller/model_log.cc
+  controller/model_requests.cc
+  controller/record_encoder.cc
+  machines/broker_machine.cc
+  machines/controller_nodes.cc
+  machines/sim_cluster.cc
+  machines/sim_network.cc
+  machines/timed_io.cc)
+target_link_libraries(oncelog_sim_cluster PUBLIC oncelog_broker oncelog_sim)
+
+# `oncelog torture cluster`.
+set(sources
+  cluster_client.cc
+  cluster_faults.cc
+  cluster_run.cc
+  commit_steps.cc
+  ledger.cc
+  offset_committer.cc
+  partition_reader.cc
+  planted_cluster_faults.cc
+  plain_producers.cc
+  replica_watch.cc
+  scenario.cc
+  transactional_client.cc)
+target_sources(oncelog_torture PRIVATE ${sources})
+target_link_libraries(oncelog_torture PUBLIC oncelog_sim_cluster)

@@ -1,0 +1,209 @@
+// The phases of a run: startup, faults, recovery and the final checks.
+#include "tools/torture/cluster/cluster_run.h"
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "tools/broker/protocol/messages/offsets.h"
+#include "tools/torture/cluster/cluster_faults.h"
+#include "tools/torture/cluster/commit_steps.h"
+#include "tools/torture/cluster/offset_committer.h"
+#include "tools/torture/cluster/partition_reader.h"
+#include "tools/torture/cluster/plain_producers.h"
+#include "tools/torture/cluster/replica_watch.h"
+#include "tools/torture/cluster/scenario.h"
+#include "tools/torture/cluster/transactional_client.h"
+
+namespace oncelog::tools::broker::simulation {
+namespace {
+
+/// Over thirty session timeouts.
+constexpr std::int64_t kRecoveryMsMax = 30'000;
+
+class ClusterRun {
+ public:
+  ClusterRun(SimCluster& cluster, const Scenario& scenario, std::uint64_t seed,
+             std::uint64_t random_state)
+      : scenario_(scenario),
+        run_(cluster, seed, random_state),
+        ledger_(run_),
+        watch_(run_, ledger_),
+        faults_(run_, std::ranges::count(scenario.transaction_versions, 1) > 0),
+        steps_(run_, [this](const TopicPartition& name) { return faults_.replace_leader(name); }),
+        admin_(run_, "admin") {
+    ledger_.on_new_batch([this](const TopicPartition& name, const RecordBatchView& batch) {
+      steps_.on_committed(name, batch);
+    });
+    run_.controller().on_commit(
+        [this](const std::vector<TopicPartition>& changed) { count_changes(changed); });
+  }
+
+  Findings run() {
+    SimCluster& cluster = run_.cluster();
+    if (await(Invariant::kClusterStuck, [&] { return cluster.instability(); })) {
+      start_clients();
+      faults_.begin(workload_faults(), scenario_.fault_interval_ms_max);
+      cluster.run_for(scenario_.fault_phase_ms);
+      run_.trace().line("the faults end");
+      run_.set_calm();
+      faults_.end();
+      recover_and_verify();
+    }
+    faults_.review_problems();
+    Findings& findings = run_.findings();
+    findings.faults["lost_message"] = cluster.network().lost();
+    findings.faults["delayed_message"] = cluster.network().delayed();
+    run_.note("messages", cluster.network().delivered());
+    run_.note("snapshots_fetched", cluster.quorum().snapshots_sent());
+    run_.note("simulated_ms", static_cast<std::uint64_t>(cluster.elapsed_ms()));
+    findings.trace_hash = cluster.network().hash();
+    return findings;
+  }
+
+ private:
+  std::vector<TopicPartition> create_topic(const std::string& name, std::int32_t count) {
+    std::vector<NodeIds> assignments;
+    std::vector<TopicPartition> partitions;
+    for (std::int32_t index = 0; index < count; ++index) {
+      NodeIds& replicas = assignments.emplace_back(run_.cluster().nodes());
+      run_.random().shuffle(replicas);
+      replicas.resize(static_cast<std::size_t>(scenario_.replicas));
+      partitions.push_back({name, index});
+    }
+    run_.controller().create_topic(name, assignments, scenario_.topic_config);
+    return partitions;
+  }
+
+  void start_clients() {
+    const std::int64_t pause_ms = scenario_.pause_ms_max;
+    std::vector<TopicPartition> all = create_topic(kEventsTopic, scenario_.event_partitions);
+    for (const TopicPartition& name : all) {
+      auto producer = std::make_unique<IdempotentProducer>(run_, ledger_, name, pause_ms);
+      producers_.push_back(producer.get());
+      actors_.push_back(std::move(producer));
+      actors_.push_back(std::make_unique<PartitionReader>(run_, ledger_, name, false));
+    }
+    if (!scenario_.transaction_versions.empty()) {
+      const auto orders = create_topic(kOrdersTopic, scenario_.order_partitions);
+      all.insert(all.end(), orders.begin(), orders.end());
+      for (const TopicPartition& name : orders)
+        actors_.push_back(std::make_unique<PartitionReader>(run_, ledger_, name, true));
+      for (const int version : scenario_.transaction_versions) {
+        actors_.push_back(std::make_unique<TransactionalClient>(
+            run_, ledger_, steps_,
+            TransactionalClient::Options{text("t{}", actors_.size()), version, orders, pause_ms}));
+      }
+      actors_.push_back(std::make_unique<OffsetCommitter>(run_));
+    }
+    actors_.push_back(std::make_unique<LeaderAckProducer>(run_, ledger_, all, pause_ms));
+  }
+
+  std::vector<ClusterFaults::Kind> workload_faults() {
+    const auto aim = [this] {
+      steps_.aim();
+      return !scenario_.transaction_versions.empty();
+    };
+    return {{"delete_records", 4, [this] { return delete_records(); }},
+            {"aimed_at_commit", 6, aim},
+            {"aimed_at_commit", 6, aim}};
+  }
+
+  bool delete_records() {
+    const IdempotentProducer& producer = *run_.any_of(producers_);
+    const Offset offset = producer.last_acknowledged() - run_.between(0, 5);
+    if (offset <= 0) return false;
+    const TopicPartition name = producer.partition();
+    run_.trace().line("admin: deletes the records of {} below {}", to_string(name), offset);
+    ledger_.allow_deletion(name, offset);
+    const NodeId leader = run_.controller().leader_of(name);
+    const auto received = [this](const std::optional<DeleteRecordsResponse>& response) {
+      const KafkaError error = response ? sole_error(*response) : KafkaError::kNetworkException;
+      // A new leader's high watermark may be lower.
+      admin_.check_error(api::kDeleteRecords, error,
+                         is_retriable_error(error) || error == KafkaError::kOffsetOutOfRange);
+      if (error == KafkaError::kNone) run_.note("deletions_acknowledged");
+    };
+    admin_.wire().send<DeleteRecordsResponse>(
+        {leader == kNoNode ? 1 : leader, api::kDeleteRecords, 2},
+        DeleteRecordsRequest{{{name.topic, {{name.partition, offset}}}}, 500}, received);
+    return true;
+  }
+
+  void count_changes(const std::vector<TopicPartition>& changed) {
+    for (const TopicPartition& name : changed) {
+      const ModelPartition& now = run_.controller().at(name);
+      const ModelPartition before = std::exchange(previous_[name], now);
+      if (before.replicas.empty()) continue;
+      if (now.isr.size() != before.isr.size())
+        run_.note(now.isr.size() > before.isr.size() ? "isr_expansions" : "isr_shrinks");
+      if (now.leader == before.leader || now.leader == kNoNode) continue;
+      run_.note("elections");
+      if (has_node(before.elr, now.leader)) run_.note("elections_from_elr");
+      if (now.is_recovering) run_.note("elections_of_last_known_leader");
+    }
+  }
+
+  /// Runs until `obstacle` returns an empty string.
+  bool await(Invariant guarantee, const std::function<std::string()>& obstacle) {
+    constexpr std::int64_t kIntervalMs = 50;
+    std::string found = obstacle();
+    for (std::int64_t ms = 0; ms < kRecoveryMsMax && !found.empty(); ms += kIntervalMs) {
+      if (!run_.cluster().run_for(kIntervalMs)) break;
+      found = obstacle();
+    }
+    return run_.check(guarantee, found.empty(), [&] { return found; });
+  }
+
+  std::string unfinished_work() {
+    std::string found = run_.cluster().instability();
+    for (const std::unique_ptr<Actor>& actor : actors_) {
+      if (found.empty()) found = actor->unfinished();
+    }
+    if (found.empty()) found = watch_.open_transaction();
+    return found.empty() ? watch_.lag() : found;
+  }
+
+  void recover_and_verify() {
+    if (await(Invariant::kClusterStuck, [&] { return run_.cluster().instability(); })) {
+      await(Invariant::kClusterStuck, [&] { return unfinished_work(); });
+      if (!scenario_.transaction_versions.empty())
+        await(Invariant::kTransactionHangs, [&] { return watch_.open_transaction(); });
+    }
+    watch_.verify_all();
+    for (const std::unique_ptr<Actor>& actor : actors_)
+      actor->verify();
+  }
+
+  const Scenario& scenario_;
+  RunContext run_;
+  Ledger ledger_;
+  ReplicaWatch watch_;
+  ClusterFaults faults_;
+  CommitSteps steps_;
+  ClusterClient admin_;
+  std::vector<std::unique_ptr<Actor>> actors_;
+  std::vector<const IdempotentProducer*> producers_;
+  std::map<TopicPartition, ModelPartition> previous_;
+};
+
+}  // namespace
+
+Findings run_cluster_seed(const ClusterRunOptions& options) {
+  sim::Random random(options.seed);
+  Scenario scenario = draw_scenario(random);
+  scenario.cluster.trace = options.trace;
+  const PlantedClusterFault planted = options.planted ? *options.planted : PlantedClusterFault();
+  if (planted.configure != nullptr) planted.configure(scenario.cluster);
+  if (options.trace) options.trace(text("seed {}: {}", options.seed, scenario.description));
+  SimCluster cluster(scenario.cluster);
+  if (planted.tamper != nullptr) {
+    cluster.network().intercept([&planted](Packet& packet) {
+      planted.tamper(packet);
+      return Fate::kDelivered;
+    });
+  }
+  return ClusterRun(cluster, scenario, options.seed, random.next()).run();
+}
+
+}  // namespace oncelog::tools::broker::simulation

@@ -1,0 +1,189 @@
+// Starts, steps and ends a broker's process, in the order that `oncelog serve` uses.
+#include "tools/torture/cluster/machines/broker_machine.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/torture/cluster/machines/memory_connection.h"
+
+namespace oncelog::tools::broker::simulation {
+
+class BrokerMachine::End final : public ServerEnd, private MemoryConnection {
+ public:
+  End(BrokerMachine& machine, SimNetwork::Respond respond)
+      : MemoryConnection(*machine.broker_, "10.0.0.1", "PLAINTEXT"),
+        machine_(machine),
+        respond_(std::move(respond)) {}
+  End(const End&) = delete;
+  End& operator=(const End&) = delete;
+  ~End() override { end_session(); }
+
+  void deliver(std::vector<std::byte> frame) override {
+    receive(std::span(frame).subspan(kLengthBytes));
+  }
+
+ private:
+  /// As with `sendfile`, a range of a file that was truncated meanwhile breaks the connection.
+  void on_response(const Encoded& response) override {
+    if (machine_.io_->dead()) return;
+    Result<std::vector<std::byte>> frame = flatten_frame(response);
+    respond_(frame.ok() ? std::move(frame).value() : std::vector<std::byte>());
+  }
+  void on_closed(const std::string& why) override {
+    if (machine_.is_serving() && !machine_.io_->dead())
+      machine_.context_.report(machine_.id(), "closed a connection: " + why);
+    respond_({});
+  }
+
+  BrokerMachine& machine_;
+  const SimNetwork::Respond respond_;
+};
+
+BrokerMachine::BrokerMachine(const MachineContext& context, BrokerOptions options,
+                             std::uint64_t seed)
+    : context_(context), options_(std::move(options)), random_(seed) {
+  wipe();
+}
+
+BrokerMachine::~BrokerMachine() {
+  if (loop_) end_process(Crash::kKill);
+}
+
+bool BrokerMachine::is_serving() const {
+  return broker_ != nullptr && broker_->cluster()->is_serving();
+}
+
+void BrokerMachine::wipe() {
+  ONCELOG_ASSERT(!is_running());
+  disk_ = std::make_shared<SimDisk>(random_.percent(50) ? MetadataMode::kStrict
+                                                        : MetadataMode::kJournalled);
+}
+
+void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
+  if (is_running()) return;
+  ++starts_;
+  context_.trace.line("broker {}: starts", id());
+  loop_ = std::make_unique<SimLoop>(*context_.clock, [this] {
+    const std::uint64_t range_ns = random_.percent(3) ? 40'000'000 : 1'000'000;
+    return static_cast<std::int64_t>(random_.below(range_ns));
+  });
+  io_ = std::make_shared<SimIo>(disk_, SimOptions{random_.next(), context_.clock});
+  if (crash_after) crash_soon(*crash_after, how);
+  timed_io_ =
+      std::make_shared<TimedIo>(context_.wrap_io ? context_.wrap_io(id(), io_) : io_, [this] {
+        return static_cast<std::int64_t>(
+            random_.below(static_cast<std::uint64_t>(disk_latency_us_) * 2000));
+      });
+  BrokerOptions options = options_;
+  options.io = timed_io_;
+  if (options.cluster) {
+    options.cluster->network = context_.network.attach(id(), *loop_);
+    options.cluster->seed = random_.next();
+  }
+  Result<std::unique_ptr<Broker>> opened = Broker::open(*loop_, std::move(options));
+  if (!opened.ok()) {
+    exit_ = opened.status();
+    return finish_process();
+  }
+  broker_ = std::move(opened).value();
+  broker_->cluster()->when_serving([this] { listen(); });
+  broker_->cluster()->when_failed([this](const Error& error) { exit_ = Status(error); });
+}
+
+void BrokerMachine::listen() {
+  context_.network.listen(id(), [this](SimNetwork::Respond respond) {
+    return std::make_unique<End>(*this, std::move(respond));
+  });
+}
+
+void BrokerMachine::stop() {
+  if (!is_running() || std::exchange(is_stopping_, true)) return;
+  loop_->post([this] {
+    broker_->cluster()->shut_down([this] {
+      if (!exit_) exit_ = Status();
+    });
+  });
+}
+
+void BrokerMachine::crash(Crash how) {
+  context_.trace.line("broker {}: {}", id(), how == Crash::kKill ? "killed" : "loses power");
+  if (loop_) end_process(how);
+  if (how == Crash::kKill) return;
+  constexpr std::array kModes{PowerCut::kNoneKept, PowerCut::kNoneKept, PowerCut::kPrefix,
+                              PowerCut::kSubset, PowerCut::kTorn};
+  const PowerCut mode = kModes.at(random_.below(kModes.size()));
+  disk_->power_cut(mode, random_.next());
+}
+
+void BrokerMachine::crash_soon(std::uint64_t operations, Crash how) {
+  if (!io_) return;
+  pending_crash_ = how;
+  io_->crash_at(io_->operation_count() + operations);
+}
+
+void BrokerMachine::cancel_crash() {
+  if (io_) io_->crash_at(UINT64_MAX);
+}
+
+void BrokerMachine::set_paused(bool paused) {
+  is_paused_ = paused && is_running();
+  context_.network.set_paused(id(), is_paused_);
+}
+
+/// Closes the broker after it has stopped or failed, unless it crashes first.
+void BrokerMachine::finish_process() {
+  Status outcome = exit_.value_or(Status());
+  if (broker_ && !io_->dead()) {
+    context_.network.stop_listening(id(), true);
+    const Status closed = broker_->close();
+    if (outcome.ok()) outcome = closed;
+  }
+  if (io_->dead()) return crash(pending_crash_);
+  context_.trace.line("broker {}: exits", id());
+  if (!outcome.ok()) context_.report(id(), "failed: " + to_string(outcome.error()));
+  end_process(Crash::kKill);
+}
+
+void BrokerMachine::end_process(Crash how) {
+  io_->kill();
+  disk_->kill(random_.next());
+  context_.network.stop_listening(id(), how == Crash::kKill);
+  broker_.reset();
+  // Tasks may own parts of the store, whose destruction posts further tasks.
+  do {
+    loop_->clear();
+  } while (io_->executor().run_pending() > 0);
+  timed_io_.reset();
+  io_.reset();
+  loop_.reset();
+  exit_.reset();
+  is_stopping_ = false;
+  set_paused(false);
+}
+
+std::int64_t BrokerMachine::next_due_ns() const {
+  if (!is_running() || is_paused_) return SimLoop::kNever;
+  if (io_->executor().pending() > 0 || io_->dead()) return 0;
+  return std::min(loop_->next_due_ns(), timed_io_->next_due_ns());
+}
+
+bool BrokerMachine::step() {
+  const std::int64_t now_ns = context_.clock->monotonic_ns();
+  const bool store_is_due = timed_io_->next_due_ns() <= now_ns;
+  bool changed = false;
+  if (io_->dead()) {
+    // It crashed while it received a request.
+  } else if (store_is_due && (loop_->next_due_ns() > now_ns || random_.percent(30))) {
+    changed = timed_io_->poll(broker_->store());
+  } else if (!loop_->run_one()) {
+    io_->executor().run_one();
+  }
+  if (!exit_ && !io_->dead()) return changed;
+  finish_process();
+  return false;
+}
+
+}  // namespace oncelog::tools::broker::simulation

@@ -1,0 +1,103 @@
+// A simulated machine with a disk, on which one broker process runs at a time.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "oncelog/sim.h"
+
+#include "storage/sim/random.h"
+#include "tools/broker/broker.h"
+#include "tools/torture/cluster/controller/trace.h"
+#include "tools/torture/cluster/machines/sim_loop.h"
+#include "tools/torture/cluster/machines/sim_network.h"
+#include "tools/torture/cluster/machines/timed_io.h"
+
+namespace oncelog::tools::broker::simulation {
+
+enum class Crash : std::uint8_t { kKill, kPowerLoss };
+
+/// What the machines of a cluster share. All of it outlives them.
+struct MachineContext {
+  std::shared_ptr<SimClock> clock;
+  SimNetwork& network;
+  const Trace& trace;
+  /// Called for a process that ends by itself or cannot start, and for a connection that a serving
+  /// broker closes.
+  std::function<void(NodeId node, const std::string& problem)> report;
+  /// Wraps the I/O of each process, if set.
+  std::function<std::shared_ptr<Io>(NodeId node, std::shared_ptr<Io>)> wrap_io;
+};
+
+/// Its functions must not be called from a task of its own broker.
+class BrokerMachine {
+ public:
+  static constexpr std::int64_t kDiskLatencyUs = 500;
+
+  /// `options.cluster` is set; each start fills in its network and seed, and the I/O.
+  BrokerMachine(const MachineContext& context, BrokerOptions options, std::uint64_t seed);
+  BrokerMachine(const BrokerMachine&) = delete;
+  BrokerMachine& operator=(const BrokerMachine&) = delete;
+  ~BrokerMachine();
+
+  NodeId id() const { return options_.node_id; }
+  /// For the next start.
+  BrokerOptions& options() { return options_; }
+  SimDisk& disk() { return *disk_; }
+  /// Null unless a process is running.
+  Broker* broker() const { return broker_.get(); }
+  bool is_running() const { return broker_ != nullptr; }
+  bool is_serving() const;
+  bool is_paused() const { return is_paused_; }
+  bool is_stopping() const { return is_stopping_; }
+  std::uint64_t starts() const { return starts_; }
+
+  /// Does nothing if a process is running. With `crash_after`, see `crash_soon`.
+  void start(std::optional<std::uint64_t> crash_after = {}, Crash how = Crash::kKill);
+  /// Begins a controlled shutdown. The process ends later, with a clean close.
+  void stop();
+  /// A power loss also applies to a machine without a process.
+  void crash(Crash how);
+  /// Crashes after that many more I/O operations, which may be within a blocking call.
+  void crash_soon(std::uint64_t operations, Crash how);
+  void cancel_crash();
+  /// As SIGSTOP and SIGCONT.
+  void set_paused(bool paused);
+  /// Replaces the disk by an empty one. REQUIRES: !is_running().
+  void wipe();
+  /// Of queued writes and syncs; each takes up to twice as long.
+  void set_disk_latency_us(std::int64_t latency_us) { disk_latency_us_ = latency_us; }
+
+  /// The monotonic time at which `step` has work, or SimLoop::kNever.
+  std::int64_t next_due_ns() const;
+  /// Runs one task or polls the store once. Returns whether a log may have changed.
+  bool step();
+
+ private:
+  class End;
+
+  void listen();
+  void finish_process();
+  void end_process(Crash how);
+
+  const MachineContext& context_;
+  BrokerOptions options_;
+  sim::Random random_;
+  std::shared_ptr<SimDisk> disk_;
+  std::int64_t disk_latency_us_ = kDiskLatencyUs;
+  std::uint64_t starts_ = 0;
+  // Of the running process:
+  std::unique_ptr<SimLoop> loop_;
+  std::shared_ptr<SimIo> io_;
+  std::shared_ptr<TimedIo> timed_io_;
+  std::unique_ptr<Broker> broker_;
+  Crash pending_crash_ = Crash::kKill;
+  std::optional<Status> exit_;  // set when the broker has stopped or failed
+  bool is_paused_ = false;
+  bool is_stopping_ = false;
+};
+
+}  // namespace oncelog::tools::broker::simulation

@@ -1,0 +1,74 @@
+// A queue that withholds completions, and records the timeouts for which the store would sleep.
+#include "tools/torture/cluster/machines/timed_io.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "tools/torture/cluster/machines/sim_loop.h"
+
+namespace oncelog::tools::broker::simulation {
+
+class TimedIo::Queue final : public IoQueue {
+ public:
+  Queue(TimedIo& io, std::unique_ptr<IoQueue> inner) : io_(io), inner_(std::move(inner)) {
+    io_.queues_.push_back(this);
+  }
+  Queue(const Queue&) = delete;
+  Queue& operator=(const Queue&) = delete;
+  ~Queue() override { std::erase(io_.queues_, this); }
+
+  void submit(IoRequest request) override {
+    if (inner_->in_flight() == 0) completion_ns_ = io_.clock().monotonic_ns() + io_.latency_ns_();
+    inner_->submit(std::move(request));
+  }
+  std::size_t poll(std::vector<IoCompletion>& done, std::int64_t timeout_ns) override {
+    if (!io_.is_polling_) {
+      wake();  // a blocking call may leave callbacks and new timers
+      return inner_->poll(done, timeout_ns);
+    }
+    const std::int64_t now_ns = io_.clock().monotonic_ns();
+    if (next_completion_ns() <= now_ns) {
+      completion_ns_ = now_ns + io_.latency_ns_();
+      return inner_->poll(done, -1);
+    }
+    if (timeout_ns > 0) io_.wake_ns_ = std::min(io_.wake_ns_, now_ns + timeout_ns);
+    return 0;
+  }
+  void wake() override { io_.wake_ns_ = 0; }
+  std::size_t in_flight() const override { return inner_->in_flight(); }
+  int native_handle() const noexcept override { return -1; }
+
+  std::int64_t next_completion_ns() const {
+    return inner_->in_flight() > 0 ? completion_ns_ : SimLoop::kNever;
+  }
+
+ private:
+  TimedIo& io_;
+  std::unique_ptr<IoQueue> inner_;
+  std::int64_t completion_ns_ = 0;
+};
+
+Result<std::unique_ptr<IoQueue>> TimedIo::make_queue() {
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> inner, inner_->make_queue());
+  return std::unique_ptr<IoQueue>(std::make_unique<Queue>(*this, std::move(inner)));
+}
+
+bool TimedIo::poll(Store& store) {
+  constexpr std::int64_t kSleepNs = 1'000'000'000;
+  wake_ns_ = SimLoop::kNever;
+  is_polling_ = true;
+  const bool had_work = store.poll(kSleepNs) > 0;
+  is_polling_ = false;
+  // Only a poll without work reveals the next timer.
+  if (had_work || wake_ns_ == SimLoop::kNever) wake_ns_ = 0;
+  return had_work;
+}
+
+std::int64_t TimedIo::next_due_ns() const {
+  std::int64_t due_ns = wake_ns_;
+  for (const Queue* const queue : queues_)
+    due_ns = std::min(due_ns, queue->next_completion_ns());
+  return due_ns;
+}
+
+}  // namespace oncelog::tools::broker::simulation

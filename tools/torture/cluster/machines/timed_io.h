@@ -1,0 +1,44 @@
+// Gives a simulated disk a latency, and finds out when its store needs the next poll.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "oncelog/io.h"
+#include "oncelog/store.h"
+
+namespace oncelog::tools::broker::simulation {
+
+/// Queued operations complete after a delay, so that messages and crashes can come between a write
+/// and its sync. Blocking calls still take no time.
+class TimedIo final : public Io {
+ public:
+  TimedIo(std::shared_ptr<Io> inner, std::function<std::int64_t()> latency_ns)
+      : inner_(std::move(inner)), latency_ns_(std::move(latency_ns)) {}
+
+  FileSystem& files() override { return inner_->files(); }
+  Executor& executor() override { return inner_->executor(); }
+  Clock& clock() override { return inner_->clock(); }
+  Result<std::unique_ptr<IoQueue>> make_queue() override;
+  std::string description() const override { return inner_->description(); }
+  bool has_threads() const noexcept override { return false; }
+
+  /// Polls the store that uses this, without advancing the clock. Returns whether it had work.
+  bool poll(Store& store);
+  /// The monotonic time of the store's next message, completion or timer.
+  std::int64_t next_due_ns() const;
+
+ private:
+  class Queue;
+
+  std::shared_ptr<Io> inner_;
+  std::function<std::int64_t()> latency_ns_;
+  std::vector<const Queue*> queues_;
+  bool is_polling_ = false;
+  std::int64_t wake_ns_ = 0;
+};
+
+}  // namespace oncelog::tools::broker::simulation

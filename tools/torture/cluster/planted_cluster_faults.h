@@ -1,0 +1,27 @@
+// Bugs that `torture cluster` must detect. Each changes messages, syncs or elections so that the
+// cluster behaves as if a broker had the bug.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "tools/torture/check/violation.h"
+
+namespace oncelog::tools::broker::simulation {
+
+struct Packet;
+struct SimClusterOptions;
+
+struct PlantedClusterFault {
+  std::string_view name;
+  std::string_view what;
+  torture::Invariant found_by = torture::Invariant::kAcknowledgedLost;
+  void (*tamper)(Packet& packet) = nullptr;
+  void (*configure)(SimClusterOptions& options) = nullptr;
+};
+
+std::span<const PlantedClusterFault> planted_cluster_faults();
+/// Null if there is none.
+const PlantedClusterFault* find_planted_cluster_fault(std::string_view name);
+
+}  // namespace oncelog::tools::broker::simulation

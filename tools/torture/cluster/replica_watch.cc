@@ -1,0 +1,162 @@
+// The checks that look into the brokers' logs.
+#include "tools/torture/cluster/replica_watch.h"
+
+#include <algorithm>
+
+#include "tools/broker/cluster/member.h"
+
+namespace oncelog::tools::broker::simulation {
+
+ReplicaWatch::ReplicaWatch(RunContext& run, Ledger& ledger) : run_(run), ledger_(ledger) {
+  run_.cluster().on_logs_changed([this](NodeId node) { inspect(node); });
+  run_.controller().on_commit([this](const std::vector<TopicPartition>& changed) {
+    for (const TopicPartition& name : changed)
+      check_isr(name);
+  });
+}
+
+void ReplicaWatch::inspect(NodeId node) {
+  for (const auto& [name, topic] : run_.cluster().machine(node).broker()->topics().all()) {
+    for (const std::shared_ptr<Partition>& partition : topic.partitions) {
+      if (partition->log) advance(node, partition->log);
+    }
+  }
+}
+
+Invariant ReplicaWatch::guarantee_for(NodeId node, const TopicPartition& name) {
+  return run_.controller().leader_of(name) == node ? Invariant::kExposedReplaced
+                                                   : Invariant::kReplicasDiffer;
+}
+
+void ReplicaWatch::advance(NodeId node, const std::shared_ptr<Log>& log) {
+  Cursor& cursor = cursors_[{node, log.get()}];
+  if (cursor.log.expired()) cursor = {log, 0};
+  const LogOffsets offsets = log->offsets();
+  if (offsets.high_watermark == cursor.next) return;
+  const TopicPartition& name = log->name();
+  const Offset known_end = ledger_.of(name).end;
+  const Offset from = std::max(std::min(cursor.next, offsets.high_watermark), offsets.log_start);
+  cursor.next = read(*log, from, Isolation::kReadUncommitted, [&](const RecordBatchView& batch) {
+    ledger_.observe(name, batch, node, guarantee_for(node, name));
+  });
+  if (ledger_.of(name).end == known_end) return;
+  run_.trace().line("broker {}: {}: high watermark {}", node, to_string(name), cursor.next);
+  check_isr(name);
+}
+
+/// Returns the offset at which it stopped, which is early if the log cannot be read now.
+Offset ReplicaWatch::read(const Log& log, Offset from, Isolation isolation, const Visit& visit) {
+  const LogOffsets offsets = log.offsets();
+  const Offset end = isolation == Isolation::kLogEnd ? offsets.log_end : offsets.high_watermark;
+  while (from < end) {
+    const auto page =
+        log.fetch({.offset = from, .bytes_max = 16 << 10, .isolation = isolation}, buffer_);
+    if (!page.ok() || page->next_offset <= from) break;
+    for (const RecordBatchView& batch : page->batches())
+      visit(batch);
+    from = page->next_offset;
+  }
+  return from;
+}
+
+/// The controller may elect any of these members, and a power loss may hit them all.
+void ReplicaWatch::check_isr(const TopicPartition& name) {
+  const ModelPartition* const partition = run_.controller().find(name);
+  if (partition == nullptr) return;
+  const Offset committed = ledger_.of(name).end;
+  for (const NodeId node : partition->replicas) {
+    if (!has_node(partition->isr, node) && !has_node(partition->elr, node)) continue;
+    const std::shared_ptr<Log> log = run_.cluster().log(node, name);
+    // Until a new process has registered, the membership is that of the previous one.
+    if (!log || !run_.cluster().machine(node).is_serving()) continue;
+    const Offset flushed = log->offsets().durable_end;
+    run_.check(Invariant::kIsrIncomplete, flushed >= committed, [&] {
+      return text("broker {} has flushed {} up to {}, but a high watermark has reached {}; {}",
+                  node, to_string(name), flushed, committed, partition_text(*partition));
+    });
+  }
+}
+
+std::string ReplicaWatch::lag() {
+  for (const TopicPartition& name : run_.controller().partitions()) {
+    std::optional<Offset> end;
+    for (const NodeId node : run_.controller().at(name).replicas) {
+      const std::shared_ptr<Log> log = run_.cluster().log(node, name);
+      if (!log) return text("broker {} has no log of {}", node, to_string(name));
+      const LogOffsets offsets = log->offsets();
+      if (!end) end = offsets.log_end;
+      if (offsets.log_end == end && offsets.high_watermark == end) continue;
+      return text("{} ends at {}, but broker {} has high watermark {} and log end {}",
+                  to_string(name), *end, node, offsets.high_watermark, offsets.log_end);
+    }
+  }
+  return {};
+}
+
+std::string ReplicaWatch::open_transaction() {
+  for (const TopicPartition& name : run_.controller().partitions()) {
+    const NodeId leader = run_.controller().leader_of(name);
+    const std::shared_ptr<Log> log = leader == kNoNode ? nullptr : run_.cluster().log(leader, name);
+    if (!log) continue;
+    const LogOffsets offsets = log->offsets();
+    if (offsets.last_stable == offsets.high_watermark) continue;
+    return text("the last stable offset of {} stays at {} on broker {}, with high watermark {}",
+                to_string(name), offsets.last_stable, leader, offsets.high_watermark);
+  }
+  return {};
+}
+
+void ReplicaWatch::verify_all() {
+  for (const TopicPartition& name : run_.controller().partitions()) {
+    for (const NodeId node : run_.controller().at(name).isr) {
+      const std::shared_ptr<Log> log = run_.cluster().log(node, name);
+      if (!log) continue;
+      verify_replica(node, *log);
+      verify_acknowledged(node, *log);
+    }
+  }
+}
+
+void ReplicaWatch::verify_replica(NodeId node, const Log& log) {
+  const TopicPartition& name = log.name();
+  const LogOffsets offsets = log.offsets();
+  const Invariant guarantee = guarantee_for(node, name);
+  Offset expected = offsets.log_start;
+  read(log, expected, Isolation::kReadUncommitted, [&](const RecordBatchView& batch) {
+    ledger_.observe(name, batch, node, guarantee);
+    if (is_internal(name.topic)) return;  // compaction leaves gaps
+    run_.check(Invariant::kHole, batch.header().base_offset <= expected, [&] {
+      return text("broker {} has no batch at {} of {}", node, expected, to_string(name));
+    });
+    expected = batch.header().next_offset();
+  });
+  const Ledger::PartitionLedger& known = ledger_.of(name);
+  const bool is_whole = offsets.log_start <= known.deletion_bound && offsets.log_end >= known.end;
+  run_.check(guarantee, is_whole, [&] {
+    return text("broker {} has offsets {} to {} of {}, but {} to {} were exposed and not deleted",
+                node, offsets.log_start, offsets.log_end, to_string(name), known.deletion_bound,
+                known.end);
+  });
+}
+
+void ReplicaWatch::verify_acknowledged(NodeId node, const Log& log) {
+  const Ledger::PartitionLedger& known = ledger_.of(log.name());
+  if (known.acknowledged.empty()) return;
+  std::map<Offset, BatchId> stored;
+  read(log, log.offsets().log_start, Isolation::kLogEnd, [&](const RecordBatchView& batch) {
+    stored.emplace(batch.header().base_offset, batch_id_of(batch));
+  });
+  for (const auto& [offset, entry] : known.entries) {
+    if (offset < known.deletion_bound) stored.emplace(offset, entry.id);
+  }
+  for (const Ledger::Acknowledgement& sent : known.acknowledged) {
+    const auto found = stored.find(sent.offset);
+    run_.check(
+        Invariant::kAcknowledgedLost, found != stored.end() && found->second == sent.id, [&] {
+          return text("batch {} was acknowledged at {} of {}, but broker {} does not have it there",
+                      sent.id, sent.offset, to_string(log.name()), node);
+        });
+  }
+}
+
+}  // namespace oncelog::tools::broker::simulation

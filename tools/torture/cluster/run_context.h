@@ -1,0 +1,68 @@
+// What the clients, faults and checks of one seed share.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "storage/sim/random.h"
+#include "tools/torture/cluster/findings.h"
+#include "tools/torture/cluster/machines/sim_cluster.h"
+
+namespace oncelog::tools::broker::simulation {
+
+/// The topic of the idempotent producers, from which records are deleted.
+inline constexpr const char* kEventsTopic = "events";
+/// The topic of the transactional producers.
+inline constexpr const char* kOrdersTopic = "orders";
+
+class RunContext {
+ public:
+  RunContext(SimCluster& cluster, std::uint64_t seed, std::uint64_t random_state)
+      : cluster_(cluster), seed_(seed), random_(random_state) {}
+
+  SimCluster& cluster() { return cluster_; }
+  ControllerModel& controller() { return cluster_.controller(); }
+  const Trace& trace() const { return cluster_.trace(); }
+  Findings& findings() { return findings_; }
+  sim::Random& random() { return random_; }
+  /// Both bounds are included.
+  std::int64_t between(std::int64_t low, std::int64_t high) {
+    return low +
+           static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(high - low + 1)));
+  }
+  /// REQUIRES: `items` is not empty.
+  template <class T>
+  T any_of(const std::vector<T>& items) {
+    return items[random_.below(items.size())];
+  }
+  /// Runs `task` after a random time. The cluster must not run once its owner is destroyed.
+  void after(std::int64_t low_ms, std::int64_t high_ms, Loop::Task task) {
+    cluster_.loop().after(between(low_ms, high_ms), std::move(task));
+  }
+
+  /// Once the faults have ended, each client completes one more operation and stops.
+  bool is_calm() const { return is_calm_; }
+  void set_calm() { is_calm_ = true; }
+
+  void note(std::string_view event, std::uint64_t count = 1) { findings_.events[event] += count; }
+  /// Counts a check. If it fails, records the violation that `describe` returns.
+  template <class Describe>
+  bool check(Invariant invariant, bool holds, const Describe& describe) {
+    findings_.checks.count(invariant);
+    if (holds || findings_.has(invariant)) return holds;
+    findings_.violations.push_back({seed_, invariant, cluster_.elapsed_ms(), describe()});
+    trace().line("VIOLATION {}: {}", to_string(invariant), findings_.violations.back().what);
+    return false;
+  }
+
+ private:
+  SimCluster& cluster_;
+  const std::uint64_t seed_;
+  sim::Random random_;
+  Findings findings_;
+  bool is_calm_ = false;
+};
+
+}  // namespace oncelog::tools::broker::simulation

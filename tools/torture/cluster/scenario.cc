@@ -1,0 +1,72 @@
+// Draws a scenario. Sizes are small, so that logs roll and fetches are split within seconds.
+#include "tools/torture/cluster/scenario.h"
+
+#include <initializer_list>
+
+namespace oncelog::tools::broker::simulation {
+namespace {
+
+std::int32_t one_of(sim::Random& random, std::initializer_list<std::int32_t> values) {
+  return values.begin()[random.below(values.size())];
+}
+
+void draw_broker_options(sim::Random& random, Scenario& scenario) {
+  const bool has_two_directories = random.percent(15);
+  const bool uses_journal = random.percent(80);
+  const std::int32_t internal_partitions = one_of(random, {1, 1, 2});
+  const std::int32_t internal_segment_bytes = one_of(random, {2000, 100 << 20});
+  const std::int32_t lag_ms = one_of(random, {400, 1000, 3000});
+  const std::int32_t fetch_bytes = one_of(random, {600, 1 << 20, 1 << 20});
+  const std::int32_t sessions = one_of(random, {0, 1, 1000, 1000, 1000});
+  scenario.cluster.adjust = [=](BrokerOptions& options) {
+    if (has_two_directories) options.data_dirs = {"/data", "/more"};
+    options.commit = uses_journal ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
+    options.offsets_partitions = options.transaction_partitions = internal_partitions;
+    options.retention_interval_ms = options.compaction_interval_ms = 1000;
+    if (!options.cluster) return;
+    options.cluster->offsets_segment_bytes = internal_segment_bytes;
+    options.cluster->transaction_segment_bytes = internal_segment_bytes;
+    options.cluster->replication.lag_time_max_ms = lag_ms;
+    options.cluster->replication.fetch_bytes_max = fetch_bytes;
+    options.cluster->replication.fetch_sessions_max = sessions;
+  };
+  scenario.description += text(
+      "; {} data directories, {}, {} internal partitions with segments of {} bytes, lag limit {} "
+      "ms, fetches of {} bytes, {} fetch sessions",
+      has_two_directories ? 2 : 1, uses_journal ? "journal" : "no journal", internal_partitions,
+      internal_segment_bytes, lag_ms, fetch_bytes, sessions);
+}
+
+}  // namespace
+
+Scenario draw_scenario(sim::Random& random) {
+  Scenario scenario;
+  scenario.cluster.seed = random.next();
+  scenario.cluster.brokers = one_of(random, {3, 3, 3, 4, 4, 5});
+  scenario.cluster.controllers = one_of(random, {1, 3});
+  ControllerOptions& controller = scenario.cluster.controller;
+  controller.has_elr = random.percent(80);
+  controller.min_isr = one_of(random, {1, 2, 2, 2, 2, 3});
+  controller.transaction_version = random.percent(85) ? 2 : 0;
+  controller.producer_id_block = one_of(random, {1, 1000});
+  scenario.replicas = one_of(random, {2, 3, 3, 3});
+  scenario.event_partitions = one_of(random, {1, 1, 2});
+  scenario.order_partitions = one_of(random, {1, 2, 2});
+  const std::int32_t segment_bytes = one_of(random, {3000, 10'000, 1 << 20});
+  scenario.topic_config = {{"segment.bytes", std::to_string(segment_bytes)}};
+  for (std::int32_t left = one_of(random, {0, 1, 1, 2}); left > 0; --left) {
+    const bool uses_version_2 = controller.transaction_version == 2 && random.percent(60);
+    scenario.transaction_versions.push_back(uses_version_2 ? 2 : 1);
+  }
+  scenario.pause_ms_max = one_of(random, {60, 150, 300});
+  scenario.fault_phase_ms = one_of(random, {3000, 5000, 7000});
+  scenario.fault_interval_ms_max = one_of(random, {400, 900, 1600});
+  scenario.description =
+      text("{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes",
+           scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas,
+           controller.min_isr, controller.has_elr ? "on" : "off", segment_bytes);
+  draw_broker_options(random, scenario);
+  return scenario;
+}
+
+}  // namespace oncelog::tools::broker::simulation

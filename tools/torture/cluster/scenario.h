@@ -1,0 +1,28 @@
+// The cluster, the workload and the kinds of faults that a seed selects.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "storage/sim/random.h"
+#include "tools/torture/cluster/machines/sim_cluster.h"
+
+namespace oncelog::tools::broker::simulation {
+
+struct Scenario {
+  SimClusterOptions cluster;
+  std::int32_t replicas = 3;
+  std::int32_t event_partitions = 1;
+  std::int32_t order_partitions = 2;
+  ConfigValues topic_config;
+  std::vector<int> transaction_versions;  ///< one for each transactional producer
+  std::int64_t pause_ms_max = 100;        ///< between a client's operations
+  std::int64_t fault_phase_ms = 0;
+  std::int64_t fault_interval_ms_max = 0;
+  std::string description;
+};
+
+Scenario draw_scenario(sim::Random& random);
+
+}  // namespace oncelog::tools::broker::simulation
