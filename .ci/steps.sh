@@ -109,6 +109,7 @@ step_torture() {
   build_release oncelog_program oncelog_mutants
   "$program" torture sim --seeds 1..250 --html build/torture-sim.html
   "$program" torture txn --seeds 1..50
+  "$program" torture cluster --seeds 1..500
   "$program" torture kill --seeds 1..12 --html build/torture-kill.html
   "$program" torture full --seeds 1..6
   "$program" torture disk --seeds 1..4 --html build/torture-disk.html
@@ -209,8 +210,9 @@ fuzz_one() {
 step_torture_long() {
   local sixth=$(((${ONCELOG_TORTURE_S:-1200} + 5) / 6)) program=build/release/bin/oncelog
   build_release oncelog_program
-  "$program" torture sim --seconds $((3 * sixth)) --html build/torture-sim.html
+  "$program" torture sim --seconds $((2 * sixth)) --html build/torture-sim.html
   "$program" torture txn --seconds "$sixth"
+  "$program" torture cluster --seconds "$sixth"
   "$program" torture kill --seconds "$sixth" --html build/torture-kill.html
   "$program" torture disk --seconds "$sixth" --html build/torture-disk.html
   "$program" torture full --rounds "$sixth"

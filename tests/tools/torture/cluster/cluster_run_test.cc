@@ -1,0 +1,52 @@
+// `torture cluster` runs clean, repeats from its seed, exercises its faults and finds planted ones.
+#include "tools/torture/cluster/cluster_run.h"
+
+#include <cstdint>
+#include <string>
+
+#include <gtest/gtest.h>
+
+namespace oncelog::tools::broker::simulation {
+namespace {
+
+TEST(ClusterTorture, InjectsEveryFaultAndFindsNoViolation) {
+  Findings all;
+
+  for (std::uint64_t seed = 1; seed <= 40; ++seed)
+    all.add(run_cluster_seed({seed}));
+
+  for (const Findings::Violation& violation : all.violations)
+    ADD_FAILURE() << "seed " << violation.seed << ": " << violation.what;
+  for (const auto& [name, count] : all.faults)
+    EXPECT_GT(count, 0U) << name;
+  for (const PlantedClusterFault& fault : planted_cluster_faults())
+    EXPECT_GT(all.checks.of(fault.found_by), 0U) << to_string(fault.found_by);
+  EXPECT_GT(all.events["transactions_committed"], 100U);
+  EXPECT_GT(all.events["elections"], 100U);
+}
+
+TEST(ClusterTorture, RepeatsFromItsSeedWithAndWithoutATrace) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    std::string trace;
+
+    const Findings traced =
+        run_cluster_seed({seed, nullptr, [&trace](const std::string& line) { trace += line; }});
+
+    EXPECT_EQ(traced.trace_hash, run_cluster_seed({seed}).trace_hash) << "seed " << seed;
+    EXPECT_NE(trace.find("controller: broker 1 unfenced"), std::string::npos);
+  }
+}
+
+TEST(ClusterTorture, FindsEachPlantedFaultByItsGuarantee) {
+  for (const PlantedClusterFault& fault : planted_cluster_faults()) {
+    bool is_found = false;
+
+    for (std::uint64_t seed = 1; seed <= 200 && !is_found; ++seed)
+      is_found = run_cluster_seed({seed, &fault}).has(fault.found_by);
+
+    EXPECT_TRUE(is_found) << fault.name;
+  }
+}
+
+}  // namespace
+}  // namespace oncelog::tools::broker::simulation
