@@ -76,10 +76,14 @@ void ClusterTopics::open_existing(CoordinationMode mode, std::function<void()> d
         held_ = std::move(found);
         for (const auto& [name, local] : held_) {
           if (!local.trouble) continue;
-          log_event(
-              Level::kError, "not_served", to_string(name),
-              text("{}; to copy it from the leader, stop the broker and move its directory away",
-                   to_string(*local.trouble)));
+          const bool needs_space = local.trouble->code == ErrorCode::kDiskFull;
+          if (needs_space) uncreated_.insert(name);  // its creation opens what exists
+          const std::string_view advice =
+              needs_space
+                  ? "it is opened when space is available"
+                  : "to copy it from the leader, stop the broker and move its directory away";
+          log_event(Level::kError, "not_served", to_string(name),
+                    text("{}; {}", to_string(*local.trouble), advice));
         }
         done();
       });
@@ -113,6 +117,7 @@ void ClusterTopics::activate(ReplicaManager& replicas, DirectoryAssigner& direct
     if (image_.find_partition(name.topic, name.partition) == nullptr) refresh(name);
   }
   check_failed_logs();
+  schedule_retry();
   start_batch();
 }
 
@@ -319,12 +324,15 @@ void ClusterTopics::add_created(LocalLogs created, std::uint64_t config_version)
     held_[name] = std::move(local);
     refresh(name);
   }
-  if (!uncreated_.empty() && !retry_.is_pending()) {
-    retry_.start(kCreationRetryMs, [this] {
-      creations_.insert(uncreated_.begin(), uncreated_.end());
-      start_batch();
-    });
-  }
+  schedule_retry();
+}
+
+void ClusterTopics::schedule_retry() {
+  if (uncreated_.empty() || retry_.is_pending()) return;
+  retry_.start(kCreationRetryMs, [this] {
+    creations_.insert(uncreated_.begin(), uncreated_.end());
+    start_batch();
+  });
 }
 
 void ClusterTopics::fail_log(const TopicPartition& name, const Error& why) {

@@ -1,6 +1,7 @@
 // Matching partition directories with topic ids, and changing them in batches that share flushes.
 #include "tools/broker/cluster/replica_logs.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include "tools/broker/data_directories.h"
@@ -111,12 +112,16 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
 /// The store forgets a log's checkpoints only by deleting it, so it gets an empty directory for
 /// that.
 Status ReplicaLogs::set_aside(const LogSummary& log, const std::string& reason) {
+  // The store could not finish the deletion there, and its journal may hold records of the log.
+  const std::string data_dir = data_dir_of(log.directory);
+  if (std::ranges::count(data_directories_of(*store_).offline, data_dir) > 0)
+    return make_error(ErrorCode::kIo, text("the data directory {} is offline", data_dir));
   FileSystem& files = io_->files();
   if (const auto open = store_->find_log(log.name); open.ok()) static_cast<void>((*open)->close());
   const std::string path = free_stray_path(*io_, log);
   ONCELOG_TRY(files.rename(log.directory, path));
   ONCELOG_TRY(files.make_directory(log.directory));
-  ONCELOG_TRY(files.sync_directory(data_dir_of(log.directory)));
+  ONCELOG_TRY(files.sync_directory(data_dir));
   log_event(Level::kWarn, "partition_stray", to_string(log.name),
             text("{}; it is not served, and is kept as {} until you remove it", reason, path));
   return store_->delete_log(log.name);
