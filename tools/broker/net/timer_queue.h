@@ -33,9 +33,11 @@ class TimerQueue {
   /// Takes out the first task that is due at `now`; an empty one when none is.
   Loop::Task take_due(std::int64_t now) {
     if (tasks_.empty() || tasks_.begin()->first.first > now) return nullptr;
-    auto first = tasks_.extract(tasks_.begin());
-    due_.erase(first.key().second);
-    return std::move(first.mapped());
+    const auto first = tasks_.begin();
+    Loop::Task task = std::move(first->second);
+    due_.erase(first->first.second);
+    tasks_.erase(first);
+    return task;
   }
 
  private:

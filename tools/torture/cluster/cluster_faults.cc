@@ -192,6 +192,7 @@ bool ClusterFaults::fill_disk(NodeId node) {
   run_.trace().line("broker {}: its disk is full", node);
   machine.disk().set_capacity(machine.disk().used_bytes() + run_.between(0, 1) * 4096);
   hosts_[node].is_full = true;
+  if (!machine.is_serving()) hosts_[node].has_started_full = true;
   hosts_[node].full_in_start = machine.starts();
   run_.after(500, 3000, [this, node] { free_disk(node); });
   return true;
@@ -267,7 +268,10 @@ bool ClusterFaults::reassign() {
 void ClusterFaults::supervise() {
   review_problems();
   for (const NodeId node : run_.cluster().nodes()) {
-    if (run_.cluster().machine(node).is_running()) continue;
+    if (run_.cluster().machine(node).is_running()) {
+      revive_offline_directory(node);
+      continue;
+    }
     if (std::exchange(hosts_[node].is_restart_planned, true)) continue;
     const bool is_quick = run_.is_calm() || run_.random().percent(50);
     run_.after(0, is_quick ? 50 : 2000, [this, node] { restart(node); });
@@ -287,10 +291,21 @@ void ClusterFaults::restart(NodeId node) {
     machine.wipe();
   }
   host.is_restart_planned = false;
+  host.has_started_full = host.is_full;
   review_problems();
   if (run_.is_calm() || run_.random().percent(85)) return machine.start();
   count("crash_during_startup");
   machine.start(run_.random().below(250), Crash::kPowerLoss);
+}
+
+/// A data directory without space to replay its journal is offline until the broker is restarted.
+void ClusterFaults::revive_offline_directory(NodeId node) {
+  Host& host = hosts_[node];
+  BrokerMachine& machine = run_.cluster().machine(node);
+  if (host.is_full || !machine.is_serving() || !std::exchange(host.has_started_full, false)) return;
+  if (machine.broker()->offline_directories().empty()) return;
+  run_.note("restarts_after_start_on_full_disk");
+  machine.stop();
 }
 
 /// Kafka elects the last member of the ISR, or the last known leader, even with an empty disk.

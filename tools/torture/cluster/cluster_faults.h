@@ -44,6 +44,7 @@ class ClusterFaults {
     bool was_wiped = false;
     bool is_full = false;
     std::uint64_t full_in_start = 0;  // the last start that met a full disk
+    bool has_started_full = false;
   };
 
   std::vector<Kind> machine_kinds();
@@ -68,6 +69,7 @@ class ClusterFaults {
 
   void supervise();
   void restart(NodeId node);
+  void revive_offline_directory(NodeId node);
   bool is_wipe_safe(NodeId node);
 
   RunContext& run_;

@@ -18,7 +18,9 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
   const std::int32_t lag_ms = one_of(random, {400, 1000, 3000});
   const std::int32_t fetch_bytes = one_of(random, {600, 1 << 20, 1 << 20});
   const std::int32_t sessions = one_of(random, {0, 1, 1000, 1000, 1000});
+  const std::int32_t reserve_bytes = one_of(random, {32 << 10, 256 << 10});
   scenario.cluster.adjust = [=](BrokerOptions& options) {
+    options.reserve_bytes = reserve_bytes;
     if (has_two_directories) options.data_dirs = {"/data", "/more"};
     options.commit = uses_journal ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
     options.offsets_partitions = options.transaction_partitions = internal_partitions;
@@ -32,9 +34,9 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
   };
   scenario.description += text(
       "; {} data directories, {}, {} internal partitions with segments of {} bytes, lag limit {} "
-      "ms, fetches of {} bytes, {} fetch sessions",
+      "ms, fetches of {} bytes, {} fetch sessions, reserve of {} bytes",
       has_two_directories ? 2 : 1, uses_journal ? "journal" : "no journal", internal_partitions,
-      internal_segment_bytes, lag_ms, fetch_bytes, sessions);
+      internal_segment_bytes, lag_ms, fetch_bytes, sessions, reserve_bytes);
 }
 
 }  // namespace

@@ -96,6 +96,8 @@ class ControllerNodes::End final : public ServerEnd {
         return serve_if_active<AssignReplicasToDirsRequest>(model_assign_directories);
       case kAllocateProducerIdsApi.key:
         return serve_if_active<AllocateProducerIdsRequest>(model_allocate_ids);
+      case api::kCreateTopics:
+        return serve<CreateTopicsRequest>([&](const auto& it) { return create_topics(it); });
       case kEnvelopeApi.key:
         return serve_if_active<EnvelopeRequest>(open_envelope);
       default:
@@ -127,6 +129,14 @@ class ControllerNodes::End final : public ServerEnd {
       refusal.error = KafkaError::kNotController;
       return refusal;
     });
+  }
+
+  CreateTopicsResponse create_topics(const CreateTopicsRequest& request) {
+    if (is_active()) return model_create_topics(nodes_.model_, request);
+    CreateTopicsResponse refusal;
+    for (const CreateTopicsRequest::Topic& topic : request.topics)
+      refusal.topics.push_back({topic.name, KafkaError::kNotController, {}});
+    return refusal;
   }
 
   /// Fills in the leader, and the errors that Fetch and FetchSnapshot share.
