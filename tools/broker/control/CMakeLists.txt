@@ -2,6 +2,7 @@
 target_sources(oncelog_broker PRIVATE
   ../net/resolver.cc
   ../net/socket_network.cc
+  ../protocol/error_names.cc
   ../protocol/messages/quorum.cc
   controller_channel.cc
   controller_quorum.cc

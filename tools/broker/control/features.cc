@@ -2,6 +2,7 @@
 #include "tools/broker/control/features.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 
 #include "tools/common/text.h"

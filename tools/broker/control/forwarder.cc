@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 
 #include "tools/broker/apis.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -105,8 +106,8 @@ void Forwarder::on_envelope(std::uint64_t number,
     finish(number, response.error());
   } else if (response->body.error != KafkaError::kNone) {
     finish(number, make_error(ErrorCode::kUnsupported,
-                              text("the controller rejected a forwarded request with error code {}",
-                                   static_cast<int>(response->body.error))));
+                              text("the controller rejected a forwarded request with {}",
+                                   error_name(response->body.error))));
   } else {
     finish(number, frame_of(response->body.response));
   }

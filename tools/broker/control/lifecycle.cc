@@ -7,6 +7,7 @@
 
 #include "tools/broker/control/features.h"
 #include "tools/broker/event_log.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -58,8 +59,7 @@ std::optional<Error> refusal_of(KafkaError error, const BrokerRegistrationReques
 
 template <class Response>
 std::string failure_of(const Result<Received<Response>>& response) {
-  return response.ok() ? text("error code {}", static_cast<int>(response->body.error))
-                       : to_string(response.error());
+  return response.ok() ? error_name(response->body.error) : to_string(response.error());
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "tools/broker/control/peer.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/broker/protocol/messages/metadata.h"
 #include "tools/common/text.h"
 
@@ -103,7 +104,7 @@ class MetadataFollower::Fetcher {
                                   where())));
     }
     const bool is_leader = error == KafkaError::kSnapshotNotFound;  // it has a newer snapshot
-    const std::string reason = text("{} returned error code {}", where(), static_cast<int>(error));
+    const std::string reason = text("{} returned {}", where(), error_name(error));
     const LeaderEpoch earlier = quorum_.leader().epoch;
     if (!is_leader && !quorum_.follow_hint(leader, endpoints)) quorum_.skip_candidate();
     if (quorum_.leader().epoch > earlier) failures_ = 0;

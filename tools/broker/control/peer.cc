@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "tools/broker/apis.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -66,8 +67,8 @@ void Peer::negotiate(std::int64_t timeout_ms) {
 
 void Peer::negotiated(Result<Received<ApiVersionsResponse>> response) {
   if (response.ok() && response->body.error != KafkaError::kNone) {
-    response = make_error(ErrorCode::kIo, text("ApiVersions failed with error code {}",
-                                               static_cast<int>(response->body.error)));
+    response = make_error(ErrorCode::kIo,
+                          text("ApiVersions failed with {}", error_name(response->body.error)));
   }
   if (response.ok()) versions_ = std::move(response->body.apis);
   for (PeerCall& call : std::exchange(waiting_, {})) {

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "tools/broker/protocol/error_names.h"
 #include "tools/broker/protocol/messages/controller.h"
 #include "tools/common/text.h"
 
@@ -19,8 +20,7 @@ Result<ProducerIdRange> block_of(const Result<Received<AllocateProducerIdsRespon
   return make_error(
       ErrorCode::kCoordinatorLoading,
       text("the controller allocated no producer ids: {}",
-           response.ok() ? text("error code {}", static_cast<int>(response->body.error))
-                         : to_string(response.error())));
+           response.ok() ? error_name(response->body.error) : to_string(response.error())));
 }
 
 }  // namespace

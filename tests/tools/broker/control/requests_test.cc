@@ -172,8 +172,9 @@ TEST_F(Forwarding, RetriesAcrossAFailoverInOrderAndReturnsTheResponseUnchanged) 
   EXPECT_EQ(sent.read<EnvelopeRequest>().client_address.size(), 16U);
   sent.respond(EnvelopeResponse{"", KafkaError::kUnsupportedVersion});
 
-  EXPECT_EQ(outcomes, (Outcomes{{0, 0, 0, 2, 'a', 'b'},
-                                "the controller rejected a forwarded request with error code 35"}));
+  EXPECT_EQ(outcomes,
+            (Outcomes{{0, 0, 0, 2, 'a', 'b'},
+                      "the controller rejected a forwarded request with UNSUPPORTED_VERSION"}));
   EXPECT_EQ(forwarder.accepted_versions(19).value_or(ApiVersionsResponse::Api{}).lowest, 2);
   EXPECT_FALSE(forwarder.accepted_versions(20));
 }

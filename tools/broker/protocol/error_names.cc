@@ -1,0 +1,116 @@
+// The table of error names.
+#include "tools/broker/protocol/error_names.h"
+
+#include <array>
+#include <utility>
+
+namespace oncelog::tools::broker {
+namespace {
+
+constexpr auto kErrorNames = std::to_array<std::pair<KafkaError, const char*>>({
+    {KafkaError::kUnknownServerError, "UNKNOWN_SERVER_ERROR"},
+    {KafkaError::kNone, "NONE"},
+    {KafkaError::kOffsetOutOfRange, "OFFSET_OUT_OF_RANGE"},
+    {KafkaError::kCorruptMessage, "CORRUPT_MESSAGE"},
+    {KafkaError::kUnknownTopicOrPartition, "UNKNOWN_TOPIC_OR_PARTITION"},
+    {KafkaError::kLeaderNotAvailable, "LEADER_NOT_AVAILABLE"},
+    {KafkaError::kNotLeaderOrFollower, "NOT_LEADER_OR_FOLLOWER"},
+    {KafkaError::kRequestTimedOut, "REQUEST_TIMED_OUT"},
+    {KafkaError::kBrokerNotAvailable, "BROKER_NOT_AVAILABLE"},
+    {KafkaError::kReplicaNotAvailable, "REPLICA_NOT_AVAILABLE"},
+    {KafkaError::kMessageTooLarge, "MESSAGE_TOO_LARGE"},
+    {KafkaError::kStaleControllerEpoch, "STALE_CONTROLLER_EPOCH"},
+    {KafkaError::kOffsetMetadataTooLarge, "OFFSET_METADATA_TOO_LARGE"},
+    {KafkaError::kNetworkException, "NETWORK_EXCEPTION"},
+    {KafkaError::kCoordinatorLoadInProgress, "COORDINATOR_LOAD_IN_PROGRESS"},
+    {KafkaError::kCoordinatorNotAvailable, "COORDINATOR_NOT_AVAILABLE"},
+    {KafkaError::kNotCoordinator, "NOT_COORDINATOR"},
+    {KafkaError::kInvalidTopic, "INVALID_TOPIC_EXCEPTION"},
+    {KafkaError::kRecordListTooLarge, "RECORD_LIST_TOO_LARGE"},
+    {KafkaError::kNotEnoughReplicas, "NOT_ENOUGH_REPLICAS"},
+    {KafkaError::kNotEnoughReplicasAfterAppend, "NOT_ENOUGH_REPLICAS_AFTER_APPEND"},
+    {KafkaError::kInvalidRequiredAcks, "INVALID_REQUIRED_ACKS"},
+    {KafkaError::kIllegalGeneration, "ILLEGAL_GENERATION"},
+    {KafkaError::kInconsistentGroupProtocol, "INCONSISTENT_GROUP_PROTOCOL"},
+    {KafkaError::kInvalidGroupId, "INVALID_GROUP_ID"},
+    {KafkaError::kUnknownMemberId, "UNKNOWN_MEMBER_ID"},
+    {KafkaError::kInvalidSessionTimeout, "INVALID_SESSION_TIMEOUT"},
+    {KafkaError::kRebalanceInProgress, "REBALANCE_IN_PROGRESS"},
+    {KafkaError::kInvalidCommitOffsetSize, "INVALID_COMMIT_OFFSET_SIZE"},
+    {KafkaError::kTopicAuthorizationFailed, "TOPIC_AUTHORIZATION_FAILED"},
+    {KafkaError::kClusterAuthorizationFailed, "CLUSTER_AUTHORIZATION_FAILED"},
+    {KafkaError::kInvalidTimestamp, "INVALID_TIMESTAMP"},
+    {KafkaError::kUnsupportedVersion, "UNSUPPORTED_VERSION"},
+    {KafkaError::kTopicAlreadyExists, "TOPIC_ALREADY_EXISTS"},
+    {KafkaError::kInvalidPartitions, "INVALID_PARTITIONS"},
+    {KafkaError::kInvalidReplicationFactor, "INVALID_REPLICATION_FACTOR"},
+    {KafkaError::kInvalidReplicaAssignment, "INVALID_REPLICA_ASSIGNMENT"},
+    {KafkaError::kInvalidConfig, "INVALID_CONFIG"},
+    {KafkaError::kNotController, "NOT_CONTROLLER"},
+    {KafkaError::kInvalidRequest, "INVALID_REQUEST"},
+    {KafkaError::kUnsupportedForMessageFormat, "UNSUPPORTED_FOR_MESSAGE_FORMAT"},
+    {KafkaError::kPolicyViolation, "POLICY_VIOLATION"},
+    {KafkaError::kOutOfOrderSequenceNumber, "OUT_OF_ORDER_SEQUENCE_NUMBER"},
+    {KafkaError::kDuplicateSequenceNumber, "DUPLICATE_SEQUENCE_NUMBER"},
+    {KafkaError::kInvalidProducerEpoch, "INVALID_PRODUCER_EPOCH"},
+    {KafkaError::kInvalidTxnState, "INVALID_TXN_STATE"},
+    {KafkaError::kInvalidProducerIdMapping, "INVALID_PRODUCER_ID_MAPPING"},
+    {KafkaError::kInvalidTransactionTimeout, "INVALID_TRANSACTION_TIMEOUT"},
+    {KafkaError::kConcurrentTransactions, "CONCURRENT_TRANSACTIONS"},
+    {KafkaError::kTransactionCoordinatorFenced, "TRANSACTION_COORDINATOR_FENCED"},
+    {KafkaError::kTransactionalIdAuthorizationFailed, "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"},
+    {KafkaError::kSecurityDisabled, "SECURITY_DISABLED"},
+    {KafkaError::kOperationNotAttempted, "OPERATION_NOT_ATTEMPTED"},
+    {KafkaError::kKafkaStorageError, "KAFKA_STORAGE_ERROR"},
+    {KafkaError::kLogDirNotFound, "LOG_DIR_NOT_FOUND"},
+    {KafkaError::kUnknownProducerId, "UNKNOWN_PRODUCER_ID"},
+    {KafkaError::kReassignmentInProgress, "REASSIGNMENT_IN_PROGRESS"},
+    {KafkaError::kNonEmptyGroup, "NON_EMPTY_GROUP"},
+    {KafkaError::kGroupIdNotFound, "GROUP_ID_NOT_FOUND"},
+    {KafkaError::kFetchSessionIdNotFound, "FETCH_SESSION_ID_NOT_FOUND"},
+    {KafkaError::kInvalidFetchSessionEpoch, "INVALID_FETCH_SESSION_EPOCH"},
+    {KafkaError::kListenerNotFound, "LISTENER_NOT_FOUND"},
+    {KafkaError::kTopicDeletionDisabled, "TOPIC_DELETION_DISABLED"},
+    {KafkaError::kFencedLeaderEpoch, "FENCED_LEADER_EPOCH"},
+    {KafkaError::kUnknownLeaderEpoch, "UNKNOWN_LEADER_EPOCH"},
+    {KafkaError::kUnsupportedCompressionType, "UNSUPPORTED_COMPRESSION_TYPE"},
+    {KafkaError::kStaleBrokerEpoch, "STALE_BROKER_EPOCH"},
+    {KafkaError::kOffsetNotAvailable, "OFFSET_NOT_AVAILABLE"},
+    {KafkaError::kMemberIdRequired, "MEMBER_ID_REQUIRED"},
+    {KafkaError::kGroupMaxSizeReached, "GROUP_MAX_SIZE_REACHED"},
+    {KafkaError::kFencedInstanceId, "FENCED_INSTANCE_ID"},
+    {KafkaError::kGroupSubscribedToTopic, "GROUP_SUBSCRIBED_TO_TOPIC"},
+    {KafkaError::kInvalidRecord, "INVALID_RECORD"},
+    {KafkaError::kUnstableOffsetCommit, "UNSTABLE_OFFSET_COMMIT"},
+    {KafkaError::kThrottlingQuotaExceeded, "THROTTLING_QUOTA_EXCEEDED"},
+    {KafkaError::kProducerFenced, "PRODUCER_FENCED"},
+    {KafkaError::kInvalidUpdateVersion, "INVALID_UPDATE_VERSION"},
+    {KafkaError::kPrincipalDeserializationFailure, "PRINCIPAL_DESERIALIZATION_FAILURE"},
+    {KafkaError::kSnapshotNotFound, "SNAPSHOT_NOT_FOUND"},
+    {KafkaError::kPositionOutOfRange, "POSITION_OUT_OF_RANGE"},
+    {KafkaError::kUnknownTopicId, "UNKNOWN_TOPIC_ID"},
+    {KafkaError::kDuplicateBrokerRegistration, "DUPLICATE_BROKER_REGISTRATION"},
+    {KafkaError::kBrokerIdNotRegistered, "BROKER_ID_NOT_REGISTERED"},
+    {KafkaError::kInconsistentTopicId, "INCONSISTENT_TOPIC_ID"},
+    {KafkaError::kInconsistentClusterId, "INCONSISTENT_CLUSTER_ID"},
+    {KafkaError::kTransactionalIdNotFound, "TRANSACTIONAL_ID_NOT_FOUND"},
+    {KafkaError::kFetchSessionTopicIdError, "FETCH_SESSION_TOPIC_ID_ERROR"},
+    {KafkaError::kIneligibleReplica, "INELIGIBLE_REPLICA"},
+    {KafkaError::kNewLeaderElected, "NEW_LEADER_ELECTED"},
+    {KafkaError::kOffsetMovedToTieredStorage, "OFFSET_MOVED_TO_TIERED_STORAGE"},
+    {KafkaError::kMismatchedEndpointType, "MISMATCHED_ENDPOINT_TYPE"},
+    {KafkaError::kUnsupportedEndpointType, "UNSUPPORTED_ENDPOINT_TYPE"},
+    {KafkaError::kInvalidRegistration, "INVALID_REGISTRATION"},
+    {KafkaError::kTransactionAbortable, "TRANSACTION_ABORTABLE"},
+});
+
+}  // namespace
+
+std::string error_name(KafkaError error) {
+  for (const auto& [code, name] : kErrorNames) {
+    if (code == error) return name;
+  }
+  return "error code " + std::to_string(static_cast<int>(error));
+}
+
+}  // namespace oncelog::tools::broker
