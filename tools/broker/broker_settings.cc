@@ -202,7 +202,9 @@ Status apply_settings(BrokerOptions& options, const BrokerSettings& given) {
   }
   ONCELOG_TRY(apply_topic_defaults(options.topic_defaults, settings));
   if (!in_cluster) return check_single_node_roles(settings);
-  ONCELOG_TRY_ASSIGN(options.cluster, cluster_options_of(settings));
+  ONCELOG_TRY_ASSIGN(ClusterOptions cluster, cluster_options_of(settings));
+  if (settings.contains("num.partitions")) cluster.partitions = options.partitions;
+  options.cluster = std::move(cluster);
   return {};
 }
 
@@ -231,8 +233,9 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
   for (const BoundSetting& setting : bind_settings(copy))
     add(setting.name, setting.type(), setting.value());
   if (copy.cluster) {
-    for (const BoundSetting& setting : bind_cluster_settings(*copy.cluster))
-      add(setting.name, setting.type(), setting.value());
+    for (const BoundSetting& setting : bind_cluster_settings(*copy.cluster)) {
+      if (setting.value() != "-1") add(setting.name, setting.type(), setting.value());
+    }
     for (const auto& [name, value] : describe_cluster_addresses(*copy.cluster))
       add(name, ConfigType::kString, value);
   } else {

@@ -43,6 +43,8 @@ using broker::log_event;
 constexpr std::int64_t kPatienceMs = 2'000;
 /// And closing the logs this long: what looks after services kills them after half a minute.
 constexpr unsigned kCloseSecondsMax = 25;
+/// A member gets longer, because an unclean stop costs it its place among the eligible leaders.
+constexpr std::int64_t kLogsPerExtraSecond = 25;
 
 struct ServeArguments {
   std::vector<std::string> data_dirs;
@@ -76,14 +78,14 @@ Result<broker::Descriptor> catch_signals() {
 
 /// Ends the process when closing takes too long. Nothing is lost then: the next start finds all
 /// that was acknowledged, as after any other death.
-void limit_closing() {
+void limit_closing(std::int64_t extra_seconds) {
   std::signal(SIGALRM, [](int) {
     constexpr std::string_view kLate =
         "oncelog: shutdown timed out; unclosed logs are recovered at the next start\n";
     static_cast<void>(!::write(STDERR_FILENO, kLate.data(), kLate.size()));
     ::_exit(kExitTrouble);
   });
-  ::alarm(kCloseSecondsMax);
+  ::alarm(kCloseSecondsMax + static_cast<unsigned>(extra_seconds));
 }
 
 struct HostAndPort {
@@ -279,6 +281,7 @@ Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments) {
   if (arguments.shards) options.shards = static_cast<std::int32_t>(*arguments.shards);
   if (arguments.no_auto_create) options.auto_create = false;
   if (arguments.partitions) options.partitions = static_cast<std::int32_t>(*arguments.partitions);
+  if (arguments.partitions && options.cluster) options.cluster->partitions = options.partitions;
   if (arguments.durability == "written") options.log.durability = Durability::kWritten;
   return options;
 }
@@ -376,7 +379,7 @@ Status run_broker(broker::EventLoop& loop, broker::Broker& node, broker::Server&
     start();
   }
   loop.run();
-  limit_closing();
+  limit_closing(member != nullptr ? node.topics().log_count() / kLogsPerExtraSecond : 0);
   const Status closed = node.close();
   if (closed.ok() && outcome.ok()) log_event(Level::kInfo, "stopped", "broker", "");
   return outcome.ok() ? closed : outcome;

@@ -38,7 +38,9 @@ struct ClusterOptions {
   std::int32_t quorum_request_timeout_ms = 2'000;
   bool controlled_shutdown = true;  ///< waits for at most twice the session timeout
 
-  std::int32_t replication_factor = 1;  ///< of topics that are created automatically
+  /// Of topics that are created automatically; -1: the controller's default.
+  std::int32_t partitions = -1;
+  std::int32_t replication_factor = -1;
   std::int32_t min_isr = 1;             ///< unless the topic or the cluster sets it
   std::int32_t offsets_replication_factor = 3;
   std::int32_t offsets_segment_bytes = 100 << 20;

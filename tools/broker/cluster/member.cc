@@ -184,7 +184,7 @@ std::optional<BrokerNode> ClusterMember::live_broker(std::int32_t node_id,
 void ClusterMember::auto_create(const std::string& topic) {
   CreateTopicsRequest::Topic wanted;
   wanted.name = topic;
-  wanted.partitions = broker_.options().partitions;
+  wanted.partitions = options_.partitions;
   wanted.replicas = static_cast<std::int16_t>(options_.replication_factor);
   forwarder_.create_topic(
       std::move(wanted), [this, topic](const CreateTopicsResponse::Topic& result) {

@@ -92,7 +92,7 @@ class ClusterMember {
   bool has_replicas() const { return replicas_ != nullptr; }
   ReplicaManager& replicas() { return *replicas_; }
   Forwarder& forwarder() { return forwarder_; }
-  /// Asks the controller for a topic with this broker's default partition and replica counts.
+  /// Asks the controller for a topic with the default partition and replica counts.
   void auto_create(const std::string& topic);
   /// Queues a move of a local log to another data directory. A failure is logged.
   void move_log(const TopicPartition& name, const std::string& data_dir);

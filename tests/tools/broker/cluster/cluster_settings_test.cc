@@ -70,6 +70,13 @@ TEST(ClusterSettings, BindVotersAndReplication) {
   EXPECT_EQ(cluster.replication.lag_time_max_ms, 10'000);
 }
 
+TEST(ClusterSettings, LeaveTheSizeOfNewTopicsToTheControllerUnlessSet) {
+  EXPECT_EQ(cluster_with({}).partitions, -1);
+  EXPECT_EQ(cluster_with({}).replication_factor, -1);
+  EXPECT_EQ(cluster_with({{"num.partitions", "1"}}).partitions, 1);
+  EXPECT_EQ(cluster_with({{"default.replication.factor", "1"}}).replication_factor, 1);
+}
+
 TEST(ClusterSettings, NameTheCauseOfARefusal) {
   const std::vector<std::pair<BrokerSettings, std::string>> cases{
       {{{"listeners", "PLAINTEXT://:1,SSL://:2"}}, "the listener SSL uses SSL"},
