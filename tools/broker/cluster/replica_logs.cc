@@ -86,45 +86,48 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
   const auto report = [](const TopicPartition& name, const Status& status) {
     if (!status.ok() && !is_not_found(status))
       log_event(Level::kWarn, "cleanup_failed", to_string(name), to_string(status.error()));
+    return status.ok();
   };
   std::map<TopicPartition, LogSummary> logs;
+  std::map<TopicPartition, std::string> reasons;
+  std::map<std::string, std::vector<TopicPartition>> emptied;  // by data directory
   std::vector<TopicPartition> names;
-  std::vector<std::string> reasons;
   for (const LogRemoval& removal : removals) {
+    const TopicPartition& name = removal.name;
     if (!removal.keeps_files) {
-      names.push_back(removal.name);
-      reasons.push_back(removal.reason);
+      names.push_back(name);
+      reasons.emplace(name, removal.reason);
       continue;
     }
     if (logs.empty()) logs = list();
-    if (logs.contains(removal.name))
-      report(removal.name, set_aside(logs.at(removal.name), removal.reason));
+    if (logs.contains(name) && report(name, set_aside(logs.at(name), removal.reason)))
+      emptied[data_dir_of(logs.at(name).directory)].push_back(name);
+  }
+  for (const auto& [data_dir, in_directory] : emptied) {
+    if (report(in_directory.front(), io_->files().sync_directory(data_dir)))
+      names.insert(names.end(), in_directory.begin(), in_directory.end());
   }
   if (names.empty()) return;
   const std::vector<Status> outcomes = store_->delete_logs(names);
   for (std::size_t i = 0; i < names.size(); ++i) {
-    if (outcomes[i].ok())
-      log_event(Level::kInfo, "partition_deleted", to_string(names[i]), reasons[i]);
-    report(names[i], outcomes[i]);
+    if (report(names[i], outcomes[i]) && reasons.contains(names[i]))
+      log_event(Level::kInfo, "partition_deleted", to_string(names[i]), reasons.at(names[i]));
   }
 }
 
-/// The store forgets a log's checkpoints only by deleting it, so it gets an empty directory for
-/// that.
+/// Leaves an empty directory, because the store forgets a log's checkpoints only by deleting it.
+/// The caller does that after it has synced the data directory.
 Status ReplicaLogs::set_aside(const LogSummary& log, const std::string& reason) {
   // The store could not finish the deletion there, and its journal may hold records of the log.
   const std::string data_dir = data_dir_of(log.directory);
   if (std::ranges::count(data_directories_of(*store_).offline, data_dir) > 0)
     return make_error(ErrorCode::kIo, text("the data directory {} is offline", data_dir));
-  FileSystem& files = io_->files();
   if (const auto open = store_->find_log(log.name); open.ok()) static_cast<void>((*open)->close());
   const std::string path = free_stray_path(*io_, log);
-  ONCELOG_TRY(files.rename(log.directory, path));
-  ONCELOG_TRY(files.make_directory(log.directory));
-  ONCELOG_TRY(files.sync_directory(data_dir));
+  ONCELOG_TRY(io_->files().rename(log.directory, path));
   log_event(Level::kWarn, "partition_stray", to_string(log.name),
             text("{}; it is not served, and is kept as {} until you remove it", reason, path));
-  return store_->delete_log(log.name);
+  return io_->files().make_directory(log.directory);
 }
 
 LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creations) {
@@ -149,10 +152,7 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
 Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
                                                   const TopicSpec& topic) {
   const Status present = io_->files().stat(existing.directory).status();
-  if (is_not_found(present)) {
-    // The store refuses this while the disk is listed and may come back, and removes no file.
-    ONCELOG_TRY(store_->delete_log(existing.name));
-  } else {
+  if (!is_not_found(present)) {
     ONCELOG_TRY(present);
     ONCELOG_TRY_ASSIGN(const TopicId id, read_partition_topic_id(io_->files(), existing.directory));
     if (id == topic.id) {
@@ -162,7 +162,10 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
     }
     ONCELOG_TRY(set_aside(existing, text("the directory has the topic id {}, and not {}",
                                          format_topic_id(id), format_topic_id(topic.id))));
+    ONCELOG_TRY(io_->files().sync_directory(data_dir_of(existing.directory)));
   }
+  // For a missing directory, the store refuses this while its disk is listed and may come back.
+  ONCELOG_TRY(store_->delete_log(existing.name));
   return store_->create_logs({{existing.name, topic.options, format_topic_id(topic.id)}})
       .front()
       .log;

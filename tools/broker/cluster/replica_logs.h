@@ -42,9 +42,9 @@ struct LogRemoval {
 
 /// Carried out in the order of the members.
 struct LogChanges {
-  std::vector<LogRemoval> removals;
-  std::map<TopicPartition, TopicSpec> creations;
-  std::vector<std::pair<std::shared_ptr<Log>, LogOptions>> options;
+  std::vector<LogRemoval> removals = {};
+  std::map<TopicPartition, TopicSpec> creations = {};
+  std::vector<std::pair<std::shared_ptr<Log>, LogOptions>> options = {};
 
   std::size_t size() const { return removals.size() + creations.size() + options.size(); }
 };

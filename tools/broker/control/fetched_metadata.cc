@@ -35,7 +35,12 @@ Result<bool> replay(const RecordBatchView& batch, Offset from, MetadataReplayer&
 MetadataDelta FetchedMetadata::take_delta() {
   MetadataDelta replayed = replayer_.take_delta();
   std::optional<MetadataDelta> replaced = std::exchange(snapshot_delta_, std::nullopt);
-  if (!std::exchange(is_published_, true)) return compare_images({}, image());
+  if (!std::exchange(is_published_, true)) {
+    // The deletions since the snapshot prove that a log on disk is obsolete.
+    MetadataDelta everything = compare_images({}, image());
+    everything.deleted_topics = std::move(replayed.deleted_topics);
+    return everything;
+  }
   return replaced ? std::move(*replaced) : std::move(replayed);
 }
 

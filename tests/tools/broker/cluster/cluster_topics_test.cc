@@ -32,6 +32,10 @@ class SilentNetwork final : public Network {
   };
 };
 
+std::shared_ptr<Io> borrow_io(testing::SimMachine& machine) {
+  return {std::shared_ptr<Io>(), &machine.io()};
+}
+
 /// One process of the broker.
 struct MemberParts {
   MemberParts(testing::SimMachine& machine, BrokerOptions given, const ClusterMetadata& image)
@@ -64,7 +68,7 @@ class ClusterLogs : public ::testing::Test {
   void open(CoordinationMode mode = CoordinationMode::kFull) {
     parts_.reset();
     ASSERT_OK(machine_.start({"/data"}));
-    options_.io = std::shared_ptr<Io>(std::shared_ptr<Io>(), &machine_.io());
+    options_.io = borrow_io(machine_);
     parts_ = std::make_unique<MemberParts>(machine_, options_, image_);
     parts_->topics.open_existing(mode, [] {});
     settle();
@@ -196,6 +200,23 @@ TEST_F(ClusterLogs, WithAnUnknownIdAreSetAside) {
   EXPECT_EQ(stray_count(), 2U);
   start();
   EXPECT_EQ(stray_count(), 2U);
+}
+
+TEST_F(ClusterLogs, ThatAreSetAsideSurviveEveryCrash) {
+  put("t", 1, 1);
+  start();
+  put("t", 2, 1);
+  open();
+  machine_.for_each_crash_state(
+      [this] { activate(); },
+      [](testing::SimMachine& crashed) {
+        ASSERT_OK(crashed.start({"/data"}));
+        ReplicaLogs logs(crashed.shared_store(), borrow_io(crashed));
+        const LocalLogs created = logs.apply({.creations = {{{"t", 0}, {{2}}}}});
+        ASSERT_TRUE(created.at({"t", 0}).log);
+        EXPECT_EQ(created.at({"t", 0}).log->topic_id(), format_topic_id({2}));
+        EXPECT_EQ(crashed.paths_with("-stray/partition.metadata").size(), 1U);
+      });
 }
 
 TEST_F(ClusterLogs, AreDeletedAtStartupIfTheMetadataProvesThemObsolete) {
