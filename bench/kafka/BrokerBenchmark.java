@@ -1,14 +1,9 @@
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import oncelog.support.Broker;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
@@ -18,7 +13,6 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * Throughput of one Java producer on oncelog, default Kafka, and Kafka with flush.messages=1.
@@ -93,7 +87,7 @@ public final class BrokerBenchmark {
       report(workload, runInterleaved(brokers, workload));
     }
     reportMemory(brokers);
-    discard(brokers);
+    Sandbox.discard(brokers);
   }
 
   /** Returns the rates by broker and round. All runs of a broker append to one topic. */
@@ -196,35 +190,12 @@ public final class BrokerBenchmark {
   }
 
   private static void reportMemory(List<Broker> brokers) throws Exception {
-    long peak = peakMegabytes(brokers.get(0));
+    long peak = brokers.get(0).process().peakMegabytes();
     System.out.printf("| peak memory (MB) | %d", peak);
     for (Broker kafka : brokers.subList(1, brokers.size())) {
-      System.out.printf(" | %d |", peakMegabytes(kafka));
+      System.out.printf(" | %d |", kafka.process().peakMegabytes());
     }
     System.out.printf(
         " | under %d%s |%n", MEMORY_TARGET_MB, peak < MEMORY_TARGET_MB ? "" : ", missed");
-  }
-
-  /** Removes the data concurrently: with online discard, each file can take milliseconds. */
-  private static void discard(List<Broker> brokers) throws Exception {
-    List<Callable<Void>> removals = new ArrayList<>();
-    for (Broker broker : brokers) {
-      broker.kill();
-      try (var entries = Files.list(broker.directory())) {
-        entries.forEach(entry -> removals.add(() -> {
-          Utils.delete(entry.toFile());
-          return null;
-        }));
-      }
-    }
-    ExecutorService threads = Executors.newFixedThreadPool(32);
-    threads.invokeAll(removals); // The sandbox removes what is left, and reports errors.
-    threads.shutdown();
-  }
-
-  private static long peakMegabytes(Broker broker) throws Exception {
-    String line = Files.readAllLines(Path.of("/proc/" + broker.process().pid(), "status")).stream()
-        .filter(entry -> entry.startsWith("VmHWM:")).findFirst().orElseThrow();
-    return Long.parseLong(line.replaceAll("\\D", "")) * 1024 / 1_000_000;
   }
 }

@@ -1,8 +1,6 @@
 import static oncelog.cluster.Node.Kind.JAVA;
 import static oncelog.cluster.Node.Kind.ONCELOG;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -108,8 +106,9 @@ public final class ClusterBenchmark {
     report("transactions, 1 producer (1/s)", sides, 1, (side, ns) -> transact(side, 1, ns));
     report("coordinator killed, until the next commit (ms; session " + SESSION_TIMEOUT_MS + ")",
         sides.subList(0, 2), 0, this::failOver);
-    kafka.nodes().forEach(Node::kill);
+    Sandbox.discard(kafka.nodes());
     reportMemory(sides.get(0));
+    Sandbox.discard(sides.get(0).cluster.nodes());
   }
 
   private Cluster start(Node.Kind kind, String... settings) throws Exception {
@@ -285,9 +284,7 @@ public final class ClusterBenchmark {
     double rate = produce(side, "many", MANY_PARTITIONS, 5 * runNs);
     long peak = 0;
     for (Node broker : side.cluster.brokers()) {
-      String line = Files.readAllLines(Path.of("/proc/" + broker.process().pid(), "status"))
-          .stream().filter(entry -> entry.startsWith("VmHWM:")).findFirst().orElseThrow();
-      peak = Math.max(peak, Long.parseLong(line.replaceAll("\\D", "")) * 1024 / 1_000_000);
+      peak = Math.max(peak, broker.process().peakMegabytes());
     }
     System.out.printf("| produce, 3,000 partitions (records/s) | %,.0f | | | | |%n", rate);
     System.out.printf("| peak memory of a broker after that (MB) | %d | | | | |%n", peak);

@@ -13,6 +13,7 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * One transactional id of a {@link Load}. Each transaction also commits its own number as an
@@ -51,7 +52,11 @@ final class Writer {
       }
       transact();
     } catch (KafkaException | IllegalStateException failure) {
-      System.out.printf(" [%s: %s]", id, failure.getCause() == null ? failure : failure.getCause());
+      String cause = "" + (failure.getCause() == null ? failure : failure.getCause());
+      System.out.printf(" [%s: %s]", id, cause);
+      if (cause.contains(Errors.INVALID_TXN_STATE.message())) {
+        ledger.problem("%s got an error that is fatal for applications: %s", id, cause);
+      }
       if (producer != null) {
         producer.close(Duration.ZERO);
         producer = null;

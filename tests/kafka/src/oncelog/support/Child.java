@@ -44,6 +44,13 @@ public final class Child implements AutoCloseable {
     return process.isAlive();
   }
 
+  /** The peak resident memory so far. */
+  public long peakMegabytes() throws IOException {
+    String line = Files.readAllLines(Path.of("/proc/" + pid(), "status")).stream()
+        .filter(entry -> entry.startsWith("VmHWM:")).findFirst().orElseThrow();
+    return Long.parseLong(line.replaceAll("\\D", "")) * 1024 / 1_000_000;
+  }
+
   /** The standard output so far. */
   public String out() throws IOException {
     return new String(Files.readAllBytes(out), UTF_8);

@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.utils.Utils;
@@ -97,6 +100,23 @@ public final class Sandbox
   /** Starts a JVM with a main class of the tests or of Kafka's tools. */
   public Child java(String mainClass, Object... arguments) throws Exception {
     return spawn(Jvm.command(), mainClass, arguments);
+  }
+
+  /** Kills brokers and deletes their data concurrently: each file can take milliseconds. */
+  public static void discard(List<? extends Broker> brokers) throws Exception {
+    List<Callable<Void>> removals = new ArrayList<>();
+    for (Broker broker : brokers) {
+      broker.kill();
+      try (var entries = Files.list(broker.directory())) {
+        entries.forEach(entry -> removals.add(() -> {
+          Utils.delete(entry.toFile());
+          return null;
+        }));
+      }
+    }
+    ExecutorService threads = Executors.newFixedThreadPool(32);
+    threads.invokeAll(removals); // The sandbox removes what is left, and reports errors.
+    threads.shutdown();
   }
 
   @Override
