@@ -217,9 +217,6 @@ Status ClusterProducer::send(const TopicPartition& partition, const std::string&
     const Status appended =
         cluster_.log(partition).append(std::move(batch).finish(), {.guard = guard}).status();
     if (appended.ok()) ++sequence;
-    // The previous transaction's marker came between the two halves, and invalidated the guard.
-    if (!appended.ok() && appended.error().code == ErrorCode::kInvalidTxnState)
-      return make_error(ErrorCode::kConcurrentTransactions, appended.error().message);
     return appended;
   });
 }
