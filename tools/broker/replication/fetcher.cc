@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "tools/broker/event_log.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -54,6 +55,20 @@ void Fetcher::remove(const FollowerRole& role) {
 void Fetcher::on_changed(const FollowerRole& role) {
   const auto found = entries_.find({role.topic_id(), role.name().partition});
   if (found != entries_.end()) mark_changed(found->first, found->second);
+}
+
+void Fetcher::report_stall(const TopicPartition& name, const std::string& reason) {
+  constexpr std::int64_t kReportIntervalMs = 10'000;
+  const std::int64_t now_ms = context_.now_ms();
+  if (stall_reported_ms_ && now_ms - *stall_reported_ms_ < kReportIntervalMs) {
+    ++unreported_stalls_;
+    return;
+  }
+  stall_reported_ms_ = now_ms;
+  const std::int64_t others = std::exchange(unreported_stalls_, 0);
+  log_event(Level::kWarn, "replica_stalled", to_string(name),
+            text("cannot follow broker {}: {}{}", leader_, reason,
+                 others > 0 ? text("; {} more failures were not logged", others) : ""));
 }
 
 void Fetcher::mark_changed(const Key& key, Entry& entry) {
@@ -137,7 +152,7 @@ void Fetcher::on_fetched(const Result<Received<FetchPartitionsResponse>>& receiv
   if (!received.ok()) return fail(to_string(received.error()));
   const FetchPartitionsResponse& response = received->body;
   if (response.error != KafkaError::kNone)
-    return fail(text("Fetch returns error {}", static_cast<int>(response.error)));
+    return fail(text("Fetch returns {}", error_name(response.error)));
   failures_ = 0;
   for (const ByTopic<FetchPartitionsResponse::Partition>& topic : response.topics) {
     for (const FetchPartitionsResponse::Partition& partition : topic.partitions)

@@ -33,6 +33,8 @@ class Fetcher {
   void remove(const FollowerRole& role);
   /// Call when the role's position has changed, appeared or disappeared.
   void on_changed(const FollowerRole& role);
+  /// Logs that a partition keeps failing, unless another one was reported just before.
+  void report_stall(const TopicPartition& name, const std::string& reason);
 
  private:
   using Key = std::pair<TopicId, std::int32_t>;
@@ -78,6 +80,8 @@ class Fetcher {
   std::int32_t session_epoch_ = 0;  // 0: the next request is a full one
   bool is_requesting_ = false;
   int failures_ = 0;
+  std::optional<std::int64_t> stall_reported_ms_;
+  std::int64_t unreported_stalls_ = 0;
 };
 
 /// The fetchers by leader. One that has no partitions holds no connection.

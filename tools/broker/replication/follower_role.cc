@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "tools/broker/event_log.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/fetcher.h"
 #include "tools/common/text.h"
@@ -85,8 +86,8 @@ bool FollowerRole::end_operation(const Status& status) {
 
 void FollowerRole::back_off(const std::string& reason) {
   constexpr int kLongest = ReplicationContext::kFailuresToLongestBackoff;
-  failures_ = std::min(failures_ + 1, kLongest + 1);
-  if (failures_ == kLongest) log_event(Level::kWarn, "replica_stalled", to_string(name()), reason);
+  failures_ = std::min(failures_ + 1, kLongest);
+  if (failures_ == kLongest && fetcher_ != nullptr) fetcher_->report_stall(name(), reason);
   become(Phase::kPausing);
   context_->loop.after(context_->backoff_ms(failures_),
                        for_owner(weak_from_this(), [](FollowerRole& role) {
@@ -97,8 +98,7 @@ void FollowerRole::back_off(const std::string& reason) {
 bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& response,
                                const ResponseFrame& frame) {
   if (response.error != KafkaError::kNone) {
-    back_off(
-        text("the leader of epoch {} returns error {}", epoch_, static_cast<int>(response.error)));
+    back_off(text("the leader of epoch {} returns {}", epoch_, error_name(response.error)));
     return false;
   }
   const LogOffsets offsets = log_->offsets();
@@ -123,18 +123,18 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
     return false;
   }
   leader_ = {response.log_start, response.high_watermark};
-  if (plan->batches.empty()) {
-    failures_ = 0;
-    adopt_leader_offsets();
+  if (plan->first.kind != LogRepair::Kind::kNone) {
+    repair(plan->first, "the leader's next batch begins there",
+           [batches = plan->batches, frame](FollowerRole& role) { role.append(batches, frame); });
     return false;
   }
-  if (plan->first.kind == LogRepair::Kind::kNone) {
-    append(plan->batches, frame);
-    return true;
+  adopt_leader_offsets();  // also before an append, so that DeleteRecords can free a full disk
+  if (plan->batches.empty()) {
+    failures_ = 0;
+    return false;
   }
-  repair(plan->first, "the leader's next batch begins there",
-         [batches = plan->batches, frame](FollowerRole& role) { role.append(batches, frame); });
-  return false;
+  append(plan->batches, frame);
+  return true;
 }
 
 void FollowerRole::on_leader_range(LogRange leader) {

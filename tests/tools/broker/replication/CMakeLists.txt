@@ -3,7 +3,8 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_replication_tests unit
     follower_rules_test.cc
     leader_state_test.cc
+    replication_test.cc
     throttle_test.cc)
   target_link_libraries(oncelog_replication_tests PRIVATE
-    oncelog_tools oncelog_test_support oncelog_sim)
+    oncelog_sim_cluster oncelog_test_support)
 endif()

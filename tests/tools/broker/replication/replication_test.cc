@@ -1,0 +1,312 @@
+// Replication between whole brokers in the simulator, as clients and followers observe it.
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "tests/tools/broker/requests.h"
+#include "tools/torture/cluster/controller/record_encoder.h"
+#include "tools/torture/cluster/machines/sim_cluster.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+using simulation::NodeId;
+using simulation::NodeIds;
+using Values = std::vector<std::string>;
+using Produced = ProduceResponse::Partition;
+
+/// Partition t-0 has the replicas 1, 2 and 3, of which 1 leads. The minimum ISR is 2.
+class Replication : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+    cluster_.controller().create_topic(name_.topic, {{1, 2, 3}});
+    ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+    ASSERT_EQ(produce(1, {"first"}).error, KafkaError::kNone);
+  }
+  void TearDown() override {
+    for (const auto& problem : cluster_.problems())
+      ADD_FAILURE() << "node " << problem.node << ": " << problem.what;
+  }
+
+  Produced produce(NodeId node, const Values& values, std::int16_t acks = -1,
+                   std::int32_t timeout_ms = 10'000, const RecordBatchOptions& how = {}) {
+    Buffer batch = batch_of(values, how);
+    ProduceRequest request = produce_to(name_.topic, 0, batch);
+    request.acks = acks;
+    request.timeout_ms = timeout_ms;
+    produced_ = call<ProduceResponse>(node, kProduce, 12, request);
+    return produced_.topics.at(0).partitions.at(0);
+  }
+  ListOffsetsResponse::Partition list_offset(NodeId node, TimestampMs timestamp) {
+    ListOffsetsRequest request;
+    request.topics = {{name_.topic, {{0, kNoLeaderEpoch, timestamp}}}};
+    return call<ListOffsetsResponse>(node, kListOffsets, 11, request).topics.at(0).partitions.at(0);
+  }
+  DeleteRecordsResponse::Partition delete_before(Offset offset, std::int32_t timeout_ms = 10'000) {
+    const DeleteRecordsRequest request{{{name_.topic, {{0, offset}}}}, timeout_ms};
+    return call<DeleteRecordsResponse>(1, kDeleteRecords, 2, request).topics.at(0).partitions.at(0);
+  }
+  /// A request as broker 3 would send it.
+  FetchPartitionsRequest follower_request(Offset offset, LeaderEpoch last_epoch = 0) {
+    FetchPartitionsRequest request = fetch_from("", offset);
+    request.replica = 3;
+    request.replica_epoch = cluster_.controller().state().brokers.at(3).epoch;
+    request.topics[0].id = cluster_.controller().state().topics.at(name_.topic).id;
+    request.topics[0].partitions[0].current_leader_epoch = state().leader_epoch;
+    request.topics[0].partitions[0].last_fetched_epoch = last_epoch;
+    return request;
+  }
+  FetchPartitionsResponse fetch(const FetchPartitionsRequest& request) {
+    return call<FetchPartitionsResponse>(1, kFetch, 18, request);
+  }
+  template <class Response, class Request>
+  Response call(NodeId node, std::int16_t api, std::int16_t version, const Request& request) {
+    return cluster_.call<Response>({node, api, version}, request).value_or(Response{});
+  }
+
+  void separate(NodeId one, NodeId other) {
+    cluster_.network().block(one, other);
+    cluster_.network().block(other, one);
+  }
+  const simulation::ModelPartition& state() { return cluster_.controller().at(name_); }
+  LogOffsets offsets(NodeId node) { return cluster_.log(node, name_)->offsets(); }
+  Values stored(NodeId node) {
+    FetchBuffer buffer;
+    Values values;
+    const Result<FetchPage> page =
+        cluster_.log(node, name_)
+            ->fetch({.offset = offsets(node).log_start, .isolation = Isolation::kLogEnd}, buffer);
+    if (!page.ok()) return {to_string(page.error())};
+    for (const RecordBatchView& batch : page->batches()) {
+      std::vector<std::byte> bytes(batch.bytes().begin(), batch.bytes().end());
+      FetchPartitionsResponse::Partition holder;
+      holder.records.bytes = bytes;
+      for (const std::string& value : values_of(holder))
+        values.push_back(value);
+    }
+    return values;
+  }
+
+  const TopicPartition name_{"t", 0};
+  simulation::SimCluster cluster_;
+  ProduceResponse produced_;
+};
+
+TEST_F(Replication, AcknowledgesOnlyWhatEveryMemberHasFlushed) {
+  EXPECT_EQ(produce(1, {"a", "b"}).base_offset, 1);
+  for (const NodeId node : cluster_.nodes())
+    EXPECT_EQ(offsets(node).durable_end, 3) << node;
+  EXPECT_EQ(offsets(1).high_watermark, 3);
+}
+
+TEST_F(Replication, SendsTheHighWatermarkBeforeTheLongPollEnds) {
+  cluster_.run_for(1'000);
+  produce(1, {"a"});
+  cluster_.run_for(30);
+  EXPECT_EQ(offsets(2).high_watermark, 2);
+  EXPECT_EQ(offsets(3).high_watermark, 2);
+}
+
+TEST_F(Replication, MakesADuplicateWaitForItsOriginal) {
+  separate(1, 3);
+  const RecordBatchOptions idempotent{.producer = {7, 0}, .base_sequence = 0};
+  EXPECT_EQ(produce(1, {"a"}, -1, 100, idempotent).error, KafkaError::kRequestTimedOut);
+  EXPECT_EQ(produce(1, {"a"}, -1, 100, idempotent).error, KafkaError::kRequestTimedOut);
+  const Produced third = produce(1, {"a"}, -1, 10'000, idempotent);
+  EXPECT_EQ(third.error, KafkaError::kNone);
+  EXPECT_EQ(third.base_offset, 1);
+  EXPECT_EQ(state().isr, (NodeIds{1, 2}));
+}
+
+TEST_F(Replication, CommitsNothingBelowTheMinimumIsr) {
+  separate(1, 2);
+  separate(1, 3);
+  EXPECT_EQ(produce(1, {"a"}, 1).error, KafkaError::kNone);
+  cluster_.run_for(3'000);
+  ASSERT_EQ(state().isr, NodeIds{1});
+  EXPECT_EQ(produce(1, {"refused"}).error, KafkaError::kNotEnoughReplicas);
+  EXPECT_EQ(offsets(1).high_watermark, 1);
+  cluster_.network().heal();
+  ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+  EXPECT_EQ(stored(3), (Values{"first", "a"}));
+  EXPECT_EQ(list_offset(1, kLatestTimestamp).offset, 2);
+}
+
+TEST_F(Replication, NamesTheLeaderToAProducerThatAsksAFollower) {
+  const Produced refused = produce(2, {"a"});
+  EXPECT_EQ(refused.error, KafkaError::kNotLeaderOrFollower);
+  EXPECT_EQ(refused.leader, 1);
+  EXPECT_EQ(refused.leader_epoch, state().leader_epoch);
+  ASSERT_EQ(produced_.leaders.size(), 1U);
+  EXPECT_EQ(produced_.leaders[0].host, simulation::endpoint_of(1).host);
+}
+
+TEST_F(Replication, FailsAndTruncatesTheUncommittedRecordsOfAFormerLeader) {
+  separate(1, 2);
+  separate(1, 3);
+  cluster_.loop().after(100, [this] { cluster_.controller().move_leader(name_, 2); });
+  EXPECT_EQ(produce(1, {"lost", "too"}).error, KafkaError::kNotLeaderOrFollower);
+  cluster_.run_for(100);
+  ASSERT_EQ(produce(2, {"kept"}, 1).error, KafkaError::kNone);
+  cluster_.network().heal();
+  ASSERT_EQ(produce(2, {"last"}).error, KafkaError::kNone);
+  EXPECT_EQ(stored(1), (Values{"first", "kept", "last"}));
+}
+
+TEST_F(Replication, WithholdsTheLatestOffsetWhileANewLeadersWatermarkIsBehind) {
+  separate(1, 3);
+  separate(2, 3);
+  produce(1, {"a"}, 1);
+  cluster_.run_for(50);
+  cluster_.controller().move_leader(name_, 2);
+  cluster_.run_for(100);
+  EXPECT_EQ(list_offset(2, kLatestTimestamp).error, KafkaError::kOffsetNotAvailable);
+  EXPECT_EQ(list_offset(2, kEarliestTimestamp).offset, 0);
+  cluster_.network().heal();
+  cluster_.run_for(1'000);
+  EXPECT_EQ(list_offset(2, kLatestTimestamp).offset, 2);
+}
+
+TEST_F(Replication, CompletesDeleteRecordsWhenEveryLiveReplicaHasDeleted) {
+  produce(1, {"a", "b"});
+  separate(1, 3);
+  EXPECT_EQ(delete_before(2, 100).error, KafkaError::kRequestTimedOut);
+  cluster_.network().heal();
+  EXPECT_EQ(delete_before(2).log_start, 2);
+  for (const NodeId node : cluster_.nodes())
+    EXPECT_EQ(offsets(node).log_start, 2) << node;
+}
+
+TEST_F(Replication, RestartsAWipedFollowerInsideTheLeadersFirstBatch) {
+  produce(1, {"a", "b"});
+  ASSERT_EQ(delete_before(2).error, KafkaError::kNone);
+  cluster_.machine(3).crash(simulation::Crash::kKill);
+  cluster_.machine(3).wipe();
+  cluster_.machine(3).start();
+  ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+  cluster_.run_for(100);
+  EXPECT_EQ(offsets(3).log_start, 2);
+  EXPECT_EQ(stored(3), stored(1));
+}
+
+TEST_F(Replication, DeletesRecordsOnAFollowerThatCannotAppend) {
+  cluster_.log(3, name_)->flush(nullptr);
+  cluster_.run_for(100);
+  SimDisk& disk = cluster_.machine(3).disk();
+  disk.set_capacity(disk.used_bytes() + 50'000);
+  ASSERT_EQ(produce(1, {std::string(200'000, 'x')}).error, KafkaError::kNone);
+  ASSERT_EQ(state().isr, (NodeIds{1, 2}));
+  EXPECT_EQ(delete_before(1).log_start, 1);
+}
+
+TEST_F(Replication, ReadmitsAFollowerWhoseDiskWasFull) {
+  SimDisk& disk = cluster_.machine(3).disk();
+  disk.set_capacity(disk.used_bytes());
+  ASSERT_EQ(produce(1, {std::string(200'000, 'x')}).error, KafkaError::kNone);
+  ASSERT_EQ(state().isr, (NodeIds{1, 2}));
+  disk.set_capacity(-1);
+  ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+  EXPECT_TRUE(stored(3) == stored(1));
+}
+
+TEST_F(Replication, SendsNothingThatAFullLeaderDiscards) {
+  SimDisk& disk = cluster_.machine(1).disk();
+  disk.set_capacity(disk.used_bytes() + 50'000);
+  EXPECT_EQ(produce(1, {std::string(200'000, 'x')}).error, KafkaError::kKafkaStorageError);
+  disk.set_capacity(-1);
+  cluster_.run_for(5'000);
+  ASSERT_EQ(produce(1, {"a"}).error, KafkaError::kNone);
+  for (const NodeId node : cluster_.nodes())
+    EXPECT_TRUE(stored(node) == (Values{"first", "a"})) << node;
+}
+
+TEST_F(Replication, LeavesIdlePartitionsOutOfEveryRound) {
+  cluster_.controller().create_topic("idle", std::vector<NodeIds>(40, NodeIds{1, 2, 3}));
+  ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+  cluster_.run_for(1'000);
+  const auto largest = std::make_shared<std::size_t>(0);
+  cluster_.network().intercept([largest](const simulation::Packet& packet) {
+    if (packet.api == kFetch && packet.from + packet.to == 1 + 2)
+      *largest = std::max(*largest, packet.frame.size());
+    return simulation::Fate::kDelivered;
+  });
+  ASSERT_EQ(produce(1, {"a"}).error, KafkaError::kNone);
+  cluster_.run_for(1'000);
+  EXPECT_GT(*largest, 0U);
+  EXPECT_LT(*largest, 250U);
+}
+
+TEST_F(Replication, ServesAFollowerWithoutASessionPastTheHighWatermark) {
+  separate(1, 3);
+  produce(1, {"a"}, 1);
+  const FetchPartitionsResponse response = fetch(follower_request(1));
+  EXPECT_EQ(response.session, 0);
+  EXPECT_EQ(values_of(response.topics.at(0).partitions.at(0)), Values{"a"});
+  EXPECT_EQ(response.topics[0].partitions[0].high_watermark, 1);
+  fetch(follower_request(2));
+  cluster_.run_for(20);
+  EXPECT_EQ(offsets(1).high_watermark, 2);
+}
+
+TEST_F(Replication, DoesNotCountThePositionOfADivergingOrReplacedFollower) {
+  separate(1, 3);
+  produce(1, {"a"}, 1);
+  EXPECT_EQ(fetch(follower_request(5)).topics.at(0).partitions.at(0).diverging_end, 2);
+  FetchPartitionsRequest replaced = follower_request(2);
+  --replaced.replica_epoch;
+  EXPECT_EQ(fetch(replaced).topics.at(0).partitions.at(0).error, KafkaError::kNotLeaderOrFollower);
+  cluster_.run_for(20);
+  EXPECT_EQ(offsets(1).high_watermark, 1);
+}
+
+TEST_F(Replication, ChecksTheIdAndEpochOfAFetchSession) {
+  FetchPartitionsRequest request = follower_request(1);
+  request.session_epoch = 0;
+  request.session = fetch(request).session;
+  ASSERT_NE(request.session, 0);
+  request.topics.clear();
+  request.session_epoch = 1;
+  const FetchPartitionsResponse unchanged = fetch(request);
+  EXPECT_EQ(unchanged.error, KafkaError::kNone);
+  EXPECT_TRUE(unchanged.topics.empty());
+  EXPECT_EQ(fetch(request).error, KafkaError::kInvalidFetchSessionEpoch);
+  request.session_epoch = -1;  // closes it
+  fetch(request);
+  request.session_epoch = 2;
+  EXPECT_EQ(fetch(request).error, KafkaError::kFetchSessionIdNotFound);
+}
+
+class ThrottledReplication : public Replication,
+                             public ::testing::WithParamInterface<std::string> {};
+
+TEST_P(ThrottledReplication, LimitsAReplicaThatCatchesUpButNotTheIsr) {
+  constexpr std::size_t kRate = 1'000;
+  cluster_.machine(3).crash(simulation::Crash::kKill);
+  cluster_.machine(3).options().cluster.value().replication.fetch_bytes_max = 1;
+  cluster_.controller().configure_topic("t", GetParam() + ".replication.throttled.replicas", "*");
+  cluster_.controller().append_record(
+      simulation::config_record(simulation::ConfigOwner::kBroker, GetParam() == "leader" ? "1" : "",
+                                GetParam() + ".replication.throttled.rate", std::to_string(kRate)));
+  ASSERT_TRUE(cluster_.run_until([this] { return state().isr.size() == 2; }));
+  const std::int64_t start_ms = cluster_.elapsed_ms();
+  for (int i = 0; i < 10; ++i)
+    ASSERT_EQ(produce(1, {std::string(kRate, 'x')}).error, KafkaError::kNone);
+  EXPECT_LT(cluster_.elapsed_ms() - start_ms, 1'000);
+  cluster_.run_for(12'000);  // the bytes of the ISR count against the rate too
+  cluster_.machine(3).start();
+  cluster_.run_for(6'000);
+  EXPECT_GT(offsets(3).log_end, 3);
+  EXPECT_LT(offsets(3).log_end, 11);
+  EXPECT_TRUE(cluster_.await_stable()) << cluster_.instability();
+}
+
+INSTANTIATE_TEST_SUITE_P(Sides, ThrottledReplication, ::testing::Values("leader", "follower"));
+
+}  // namespace
+}  // namespace oncelog::tools::broker
