@@ -1,0 +1,8 @@
+# Transactions and groups across the brokers of a simulated cluster.
+if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_tests(oncelog_coordination_tests unit
+    cluster_groups_test.cc
+    cluster_transactions_test.cc
+    mode_test.cc)
+  target_link_libraries(oncelog_coordination_tests PRIVATE oncelog_sim_cluster)
+endif()
