@@ -114,6 +114,12 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
            nullptr);
     return false;
   }
+  const LogRepair unverified =
+      repair_unverified(offsets, log_->leader_epoch() == epoch_, response.log_start);
+  if (unverified.kind != LogRepair::Kind::kNone) {
+    repair(unverified, "the leader has deleted the records that would show a divergence", nullptr);
+    return false;
+  }
   const Result<AppendPlan> plan =
       plan_append(response.records.bytes, {offsets.log_start, offsets.acknowledged_end},
                   response.log_start, segment_bytes_);

@@ -62,6 +62,17 @@ TEST(FollowerRange, TruncatesOnlyPastTheLeadersEnd) {
   EXPECT_EQ(repair_range(20, {10, 20}).kind, Repair::kNone);
 }
 
+TEST(FollowerRange, RestartsIfAnUncommittedTailEndsAtTheLeadersStart) {
+  LogOffsets own;
+  own.high_watermark = 7;
+  own.acknowledged_end = 10;
+  EXPECT_EQ(fields_of(repair_unverified(own, false, 10)), std::pair(Repair::kRestart, Offset{10}));
+  EXPECT_EQ(repair_unverified(own, true, 10).kind, Repair::kNone);
+  EXPECT_EQ(repair_unverified(own, false, 9).kind, Repair::kNone);
+  own.high_watermark = 10;
+  EXPECT_EQ(repair_unverified(own, false, 10).kind, Repair::kNone);
+}
+
 TEST(FollowerAppend, TakesTheWholeBatchesOfAResponseOfAnyLength) {
   std::vector<std::byte> records = batches_at({4, 6});
   for (std::size_t size = 0; size <= records.size(); ++size) {

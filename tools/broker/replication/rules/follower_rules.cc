@@ -33,6 +33,13 @@ LogRepair repair_range(Offset log_end, LogRange leader) {
   return {};
 }
 
+LogRepair repair_unverified(const LogOffsets& own, bool ends_in_leader_epoch, Offset leader_start) {
+  const Offset end = own.acknowledged_end;
+  const bool is_committed = std::max(own.log_start, own.high_watermark) >= end;
+  if (end > leader_start || is_committed || ends_in_leader_epoch) return {};
+  return {LogRepair::Kind::kRestart, leader_start};
+}
+
 Result<AppendPlan> plan_append(std::span<std::byte> records, LogRange log, Offset leader_start,
                                std::int64_t segment_bytes) {
   std::size_t size = 0;

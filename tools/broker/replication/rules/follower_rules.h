@@ -33,6 +33,11 @@ LogRepair repair_divergence(Offset leader_epoch_end, const LeaderEpochEnd& own, 
 /// For OFFSET_OUT_OF_RANGE. Nothing is needed if the leader's log has grown since.
 LogRepair repair_range(Offset log_end, LogRange leader);
 
+/// For a response without divergence. A leader forgets the epochs below its log start offset, so it
+/// cannot tell whether a log that ends there has diverged. Such a log restarts, unless it is
+/// committed or `ends_in_leader_epoch`.
+LogRepair repair_unverified(const LogOffsets& own, bool ends_in_leader_epoch, Offset leader_start);
+
 struct AppendPlan {
   LogRepair first = {};               ///< needed if the first batch begins below the log end
   std::span<std::byte> batches = {};  ///< can be empty
