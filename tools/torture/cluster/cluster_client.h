@@ -87,7 +87,8 @@ class ClusterClient {
   void call(const Call& how, const Request& request, KafkaError (*error_of)(const Response&),
             const std::function<void(KafkaError, const Response&)>& done) {
     locate(how.route, [this, how, request, error_of, done](Location at) {
-      const auto received = [this, how, request, error_of, done](std::optional<Response> response) {
+      const auto received = [this, how, request, error_of,
+                             done](const std::optional<Response>& response) {
         const KafkaError error = response ? error_of(*response) : KafkaError::kNetworkException;
         if (response && !is_retriable_error(error)) return done(error, *response);
         back_off(how.route, error,

@@ -30,6 +30,7 @@ std::vector<ClusterFaults::Kind> ClusterFaults::machine_kinds() {
           {"clean_restart", 2, stop},
           {"pause", 2, [this] { return pause(choose_broker()); }},
           {"full_disk", 2, [this] { return fill_disk(choose_broker()); }},
+          {"failed_directory", 1, [this] { return fail_directory(choose_broker()); }},
           {"slow_disk", 1, [this] { return slow_disk(choose_broker()); }}};
 }
 
@@ -193,7 +194,7 @@ bool ClusterFaults::fill_disk(NodeId node) {
   machine.disk().set_capacity(machine.disk().used_bytes() + run_.between(0, 1) * 4096);
   hosts_[node].is_full = true;
   if (!machine.is_serving()) hosts_[node].has_started_full = true;
-  hosts_[node].full_in_start = machine.starts();
+  hosts_[node].start_with_disk_fault = machine.starts();
   run_.after(500, 3000, [this, node] { free_disk(node); });
   return true;
 }
@@ -205,7 +206,19 @@ void ClusterFaults::free_disk(NodeId node) {
   run_.note("writes_refused_by_full_disk", machine.disk().times_full());
   machine.disk().set_capacity(-1);
   hosts_[node].is_full = false;
-  hosts_[node].full_in_start = machine.starts();
+  hosts_[node].start_with_disk_fault = machine.starts();
+}
+
+/// An operator later repairs the disk and restarts the broker.
+bool ClusterFaults::fail_directory(NodeId node) {
+  BrokerMachine& machine = run_.cluster().machine(node);
+  if (!machine.is_running()) return false;
+  machine.fail_directory(run_.any_of(machine.options().data_dirs));
+  hosts_[node].start_with_disk_fault = machine.starts();
+  undo_later([&machine, start = machine.starts()] {
+    if (machine.starts() == start) machine.stop();
+  });
+  return true;
 }
 
 bool ClusterFaults::slow_disk(NodeId node) {
@@ -320,12 +333,12 @@ void ClusterFaults::review_problems() {
   const std::vector<SimCluster::Problem>& problems = run_.cluster().problems();
   for (; problems_reviewed_ < problems.size(); ++problems_reviewed_) {
     const SimCluster::Problem& problem = problems[problems_reviewed_];
-    const bool met_full_disk =
+    const bool has_disk_fault =
         has_node(run_.cluster().nodes(), problem.node) &&
-        (hosts_[problem.node].is_full ||
-         hosts_[problem.node].full_in_start == run_.cluster().machine(problem.node).starts());
-    if (met_full_disk) run_.note("exits_on_full_disk");
-    run_.check(Invariant::kUnexpectedError, met_full_disk,
+        (hosts_[problem.node].is_full || hosts_[problem.node].start_with_disk_fault ==
+                                             run_.cluster().machine(problem.node).starts());
+    if (has_disk_fault) run_.note("exits_after_disk_fault");
+    run_.check(Invariant::kUnexpectedError, has_disk_fault,
                [&] { return text("node {}: {}", problem.node, problem.what); });
   }
 }

@@ -34,7 +34,7 @@ class ClusterFaults {
   void end();
   /// Has another member of the ISR elected, in a random way. False if there is none.
   bool replace_leader(const TopicPartition& name);
-  /// Records a violation for each problem of the cluster that a full disk does not explain.
+  /// Records a violation for each problem of the cluster that a disk fault does not explain.
   void review_problems();
 
  private:
@@ -43,7 +43,7 @@ class ClusterFaults {
     bool wants_wipe = false;
     bool was_wiped = false;
     bool is_full = false;
-    std::uint64_t full_in_start = 0;  // the last start that met a full disk
+    std::uint64_t start_with_disk_fault = 0;  // the latest one
     bool has_started_full = false;
   };
 
@@ -61,6 +61,7 @@ class ClusterFaults {
   bool pause(NodeId node);
   bool fill_disk(NodeId node);
   void free_disk(NodeId node);
+  bool fail_directory(NodeId node);
   bool slow_disk(NodeId node);
   bool isolate(NodeId node);
   bool block(const NodeIds& senders, const NodeIds& receivers, bool both_ways);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tools/broker/protocol/messages/offsets.h"
+#include "tools/broker/protocol/messages/replicas.h"
 #include "tools/torture/cluster/cluster_faults.h"
 #include "tools/torture/cluster/commit_steps.h"
 #include "tools/torture/cluster/offset_committer.h"
@@ -96,6 +97,7 @@ class ClusterRun {
       }
       actors_.push_back(std::make_unique<OffsetCommitter>(run_));
     }
+    if (run_.random().percent(30)) all.push_back(create_topic(kScratchTopic, 1).front());
     actors_.push_back(std::make_unique<LeaderAckProducer>(run_, ledger_, all, pause_ms));
   }
 
@@ -105,8 +107,42 @@ class ClusterRun {
       return !scenario_.transaction_versions.empty();
     };
     return {{"delete_records", 4, [this] { return delete_records(); }},
+            {"topic_recreated", 3, [this] { return delete_scratch_topic(); }},
+            {"directory_move", 3, [this] { return move_replica(); }},
             {"aimed_at_commit", 6, aim},
             {"aimed_at_commit", 6, aim}};
+  }
+
+  bool delete_scratch_topic() {
+    if (run_.controller().find({kScratchTopic, 0}) == nullptr) return false;
+    run_.controller().delete_topic(kScratchTopic);
+    ledger_.forget({kScratchTopic, 0});
+    previous_.erase({kScratchTopic, 0});
+    run_.after(0, run_.random().percent(50) ? 0 : 500, [this] { recreate_scratch_topic(); });
+    return true;
+  }
+
+  /// Creation fails while none of the chosen brokers is active.
+  void recreate_scratch_topic() {
+    create_topic(kScratchTopic, 1);
+    if (run_.controller().find({kScratchTopic, 0}) == nullptr)
+      run_.after(50, 50, [this] { recreate_scratch_topic(); });
+  }
+
+  bool move_replica() {
+    const TopicPartition name = run_.any_of(run_.controller().partitions());
+    const NodeId node = run_.any_of(run_.controller().at(name).replicas);
+    const std::vector<std::string>& data_dirs = run_.cluster().machine(node).options().data_dirs;
+    if (data_dirs.size() < 2) return false;
+    AlterReplicaLogDirsRequest request;
+    request.directories = {{run_.any_of(data_dirs), {{name.topic, {name.partition}}}}};
+    run_.trace().line("admin: moves {} of broker {} to {}", to_string(name), node,
+                      request.directories.front().path);
+    admin_.wire().send<AlterReplicaLogDirsResponse>(
+        {node, api::kAlterReplicaLogDirs, 2}, request, [this](const auto& response) {
+          if (response && sole_error(*response) == KafkaError::kNone) run_.note("moves_accepted");
+        });
+    return true;
   }
 
   bool delete_records() {

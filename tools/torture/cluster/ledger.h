@@ -54,6 +54,8 @@ class Ledger {
                Invariant guarantee);
   void acknowledge(const TopicPartition& name, BatchId id, Offset offset);
   void allow_deletion(const TopicPartition& name, Offset offset);
+  /// The topic was deleted.
+  void forget(const TopicPartition& name) { partitions_.erase(name); }
   /// Sets the function that is called for each batch that is new here.
   void on_new_batch(std::function<void(const TopicPartition&, const RecordBatchView&)> listener) {
     on_new_batch_ = std::move(listener);

@@ -16,7 +16,10 @@ ReplicaWatch::ReplicaWatch(RunContext& run, Ledger& ledger) : run_(run), ledger_
 }
 
 void ReplicaWatch::inspect(NodeId node) {
+  const std::map<std::string, ModelTopic>& topics = run_.controller().state().topics;
   for (const auto& [name, topic] : run_.cluster().machine(node).broker()->topics().all()) {
+    const auto current = topics.find(name);
+    if (current == topics.end() || current->second.id != topic.id) continue;
     for (const std::shared_ptr<Partition>& partition : topic.partitions) {
       if (partition->log) advance(node, partition->log);
     }

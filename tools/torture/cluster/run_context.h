@@ -16,6 +16,8 @@ namespace oncelog::tools::broker::simulation {
 inline constexpr const char* kEventsTopic = "events";
 /// The topic of the transactional producers.
 inline constexpr const char* kOrdersTopic = "orders";
+/// A topic that is deleted and created again. Only the acks=1 producer writes to it.
+inline constexpr const char* kScratchTopic = "scratch";
 
 class RunContext {
  public:

@@ -11,7 +11,7 @@ std::int32_t one_of(sim::Random& random, std::initializer_list<std::int32_t> val
 }
 
 void draw_broker_options(sim::Random& random, Scenario& scenario) {
-  const bool has_two_directories = random.percent(15);
+  const bool has_two_directories = random.percent(20);
   const bool uses_journal = random.percent(80);
   const std::int32_t internal_partitions = one_of(random, {1, 1, 2});
   const std::int32_t internal_segment_bytes = one_of(random, {2000, 100 << 20});

@@ -99,7 +99,7 @@ std::vector<NodeIds> place_replicas(const ControllerModel& model,
     NodeIds& nodes = placement.emplace_back(active);
     nodes.insert(nodes.end(), inactive.begin(), inactive.end());
     nodes.resize(replicas);
-    std::ranges::rotate(active, active.begin() + 1);
+    std::rotate(active.begin(), active.begin() + 1, active.end());
   }
   return placement;
 }

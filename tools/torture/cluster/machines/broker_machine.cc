@@ -72,11 +72,13 @@ void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
   });
   io_ = std::make_shared<SimIo>(disk_, SimOptions{random_.next(), context_.clock});
   if (crash_after) crash_soon(*crash_after, how);
-  timed_io_ =
-      std::make_shared<TimedIo>(context_.wrap_io ? context_.wrap_io(id(), io_) : io_, [this] {
-        return static_cast<std::int64_t>(
-            random_.below(static_cast<std::uint64_t>(disk_latency_us_) * 2000));
-      });
+  io_faults_ = std::make_shared<FaultPlan>();
+  std::shared_ptr<Io> io = std::make_shared<FaultIo>(io_, io_faults_);
+  if (context_.wrap_io) io = context_.wrap_io(id(), std::move(io));
+  timed_io_ = std::make_shared<TimedIo>(std::move(io), [this] {
+    return static_cast<std::int64_t>(
+        random_.below(static_cast<std::uint64_t>(disk_latency_us_) * 2000));
+  });
   BrokerOptions options = options_;
   options.io = timed_io_;
   if (options.cluster) {
@@ -124,6 +126,14 @@ void BrokerMachine::crash_soon(std::uint64_t operations, Crash how) {
   io_->crash_at(io_->operation_count() + operations);
 }
 
+void BrokerMachine::fail_directory(const std::string& data_dir) {
+  if (!is_running()) return;
+  context_.trace.line("broker {}: {} fails", id(), data_dir);
+  const Status added =
+      io_faults_->add({.on = FaultPoint::kChange, .file = data_dir + '*', .times = -1});
+  ONCELOG_ASSERT(added.ok());
+}
+
 void BrokerMachine::cancel_crash() {
   if (io_) io_->crash_at(UINT64_MAX);
 }
@@ -166,21 +176,17 @@ void BrokerMachine::end_process(Crash how) {
 
 std::int64_t BrokerMachine::next_due_ns() const {
   if (!is_running() || is_paused_) return SimLoop::kNever;
-  if (io_->executor().pending() > 0 || io_->dead()) return 0;
+  if (io_->dead()) return 0;
   return std::min(loop_->next_due_ns(), timed_io_->next_due_ns());
 }
 
 bool BrokerMachine::step() {
   const std::int64_t now_ns = context_.clock->monotonic_ns();
   const bool store_is_due = timed_io_->next_due_ns() <= now_ns;
-  bool changed = false;
-  if (io_->dead()) {
-    // It crashed while it received a request.
-  } else if (store_is_due && (loop_->next_due_ns() > now_ns || random_.percent(30))) {
-    changed = timed_io_->poll(broker_->store());
-  } else if (!loop_->run_one()) {
-    io_->executor().run_one();
-  }
+  const bool polls = store_is_due && (loop_->next_due_ns() > now_ns || random_.percent(30));
+  // The process may have crashed while it received a request.
+  const bool changed = polls && !io_->dead() && timed_io_->poll(broker_->store());
+  if (!polls && !io_->dead()) loop_->run_one();
   if (!exit_ && !io_->dead()) return changed;
   finish_process();
   return false;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "oncelog/fault_io.h"
 #include "oncelog/sim.h"
 
 #include "storage/sim/random.h"
@@ -66,6 +67,8 @@ class BrokerMachine {
   void cancel_crash();
   /// As SIGSTOP and SIGCONT.
   void set_paused(bool paused);
+  /// Every change in that data directory fails with EIO until the process ends.
+  void fail_directory(const std::string& data_dir);
   /// Replaces the disk by an empty one. REQUIRES: !is_running().
   void wipe();
   /// Of queued writes and syncs; each takes up to twice as long.
@@ -92,6 +95,7 @@ class BrokerMachine {
   // Of the running process:
   std::unique_ptr<SimLoop> loop_;
   std::shared_ptr<SimIo> io_;
+  std::shared_ptr<FaultPlan> io_faults_;
   std::shared_ptr<TimedIo> timed_io_;
   std::unique_ptr<Broker> broker_;
   Crash pending_crash_ = Crash::kKill;

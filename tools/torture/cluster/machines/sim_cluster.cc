@@ -97,8 +97,9 @@ void SimCluster::trace_log_line(const std::string& line) const {
 
 std::shared_ptr<Log> SimCluster::log(NodeId node, const TopicPartition& name) {
   Broker* const broker = machine(node).broker();
-  const auto partition =
-      broker == nullptr ? nullptr : broker->topics().find(name.topic, name.partition);
+  const Topic* const topic = broker == nullptr ? nullptr : broker->topics().find(name.topic);
+  if (topic == nullptr || controller_.topic_name(topic->id).empty()) return nullptr;
+  const auto partition = broker->topics().find(name.topic, name.partition);
   return partition ? partition->log : nullptr;
 }
 

@@ -58,7 +58,7 @@ class SimCluster {
   BrokerMachine& machine(NodeId node) { return *machines_.at(static_cast<std::size_t>(node - 1)); }
   /// 1 to the number of brokers.
   const NodeIds& nodes() const { return nodes_; }
-  /// The open log of a broker's replica, or null.
+  /// The open log of a broker's replica. Null if it has none, or if the topic was deleted.
   std::shared_ptr<Log> log(NodeId node, const TopicPartition& name);
   std::int64_t elapsed_ms() const { return clock_->monotonic_ns() / 1'000'000; }
   std::uint64_t steps() const { return steps_; }

@@ -53,19 +53,33 @@ Result<std::unique_ptr<IoQueue>> TimedIo::make_queue() {
   return std::unique_ptr<IoQueue>(std::make_unique<Queue>(*this, std::move(inner)));
 }
 
+void TimedIo::run(std::function<void()> task) {
+  if (tasks_++ == 0) task_ns_ = clock().monotonic_ns() + latency_ns_();
+  inner_->executor().run(std::move(task));
+}
+
+bool TimedIo::run_one() {
+  if (is_polling_ || tasks_ == 0) return false;
+  if (--tasks_ > 0) task_ns_ = clock().monotonic_ns() + latency_ns_();
+  wake_ns_ = 0;
+  return inner_->executor().run_one();
+}
+
 bool TimedIo::poll(Store& store) {
   constexpr std::int64_t kSleepNs = 1'000'000'000;
+  if (task_ns_ <= clock().monotonic_ns() && run_one()) return false;
   wake_ns_ = SimLoop::kNever;
   is_polling_ = true;
   const bool had_work = store.poll(kSleepNs) > 0;
   is_polling_ = false;
-  // Only a poll without work reveals the next timer.
-  if (had_work || wake_ns_ == SimLoop::kNever) wake_ns_ = 0;
+  // Only a poll without work reveals the next timer, and with several shards only one without
+  // tasks.
+  if (had_work || (wake_ns_ == SimLoop::kNever && tasks_ == 0)) wake_ns_ = 0;
   return had_work;
 }
 
 std::int64_t TimedIo::next_due_ns() const {
-  std::int64_t due_ns = wake_ns_;
+  std::int64_t due_ns = tasks_ > 0 ? std::min(wake_ns_, task_ns_) : wake_ns_;
   for (const Queue* const queue : queues_)
     due_ns = std::min(due_ns, queue->next_completion_ns());
   return due_ns;

@@ -12,33 +12,39 @@
 
 namespace oncelog::tools::broker::simulation {
 
-/// Queued operations complete after a delay, so that messages and crashes can come between a write
-/// and its sync. Blocking calls still take no time.
-class TimedIo final : public Io {
+/// Queued operations and background tasks complete after a delay, so that messages and crashes can
+/// come between a write and its sync. Blocking calls still take no time.
+class TimedIo final : public Io, private Executor {
  public:
   TimedIo(std::shared_ptr<Io> inner, std::function<std::int64_t()> latency_ns)
       : inner_(std::move(inner)), latency_ns_(std::move(latency_ns)) {}
 
   FileSystem& files() override { return inner_->files(); }
-  Executor& executor() override { return inner_->executor(); }
+  Executor& executor() override { return *this; }
   Clock& clock() override { return inner_->clock(); }
   Result<std::unique_ptr<IoQueue>> make_queue() override;
   std::string description() const override { return inner_->description(); }
   bool has_threads() const noexcept override { return false; }
 
-  /// Polls the store that uses this, without advancing the clock. Returns whether it had work.
+  /// Runs a background task or polls the store that uses this, without advancing the clock. Returns
+  /// whether the store had work.
   bool poll(Store& store);
-  /// The monotonic time of the store's next message, completion or timer.
+  /// The monotonic time of the store's next message, completion, task or timer.
   std::int64_t next_due_ns() const;
 
  private:
   class Queue;
+
+  void run(std::function<void()> task) override;
+  bool run_one() override;
 
   std::shared_ptr<Io> inner_;
   std::function<std::int64_t()> latency_ns_;
   std::vector<const Queue*> queues_;
   bool is_polling_ = false;
   std::int64_t wake_ns_ = 0;
+  std::size_t tasks_ = 0;
+  std::int64_t task_ns_ = 0;  // when the next one runs
 };
 
 }  // namespace oncelog::tools::broker::simulation
