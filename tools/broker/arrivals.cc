@@ -4,6 +4,12 @@
 #include <utility>
 
 namespace oncelog::tools::broker {
+namespace {
+
+/// A failed log rejects each wait at once but can still be read, so readers would spin.
+constexpr std::int64_t kFailedLogPauseMs = 100;
+
+}  // namespace
 
 Arrivals::Readers& Arrivals::readers(Isolation isolation) {
   return readers_[isolation == Isolation::kReadCommitted ? 1 : 0];
@@ -25,7 +31,12 @@ Arrivals::Ticket Arrivals::wait(Isolation isolation, Offset seen, std::function<
     tell_later(false);
   } else if (!here.asked) {
     here.asked = true;
-    log_->when(end, isolation, [tell_later](const Status&) { tell_later(true); });
+    log_->when(end, isolation, [&loop = loop_, tell_later](const Status& status) {
+      if (status.ok() || status.error().code == ErrorCode::kNotOpen) return tell_later(true);
+      loop.post([&loop, tell_later] {
+        loop.after(kFailedLogPauseMs, [tell_later] { tell_later(true); });
+      });
+    });
   }
   return last_;
 }

@@ -62,8 +62,10 @@ class ControllerModelTest : public ::testing::Test {
   }
   KafkaError alter(NodeId sender, const AlterPartitionRequest::Partition& wanted) {
     const TopicId id = model_.state().topics.at(name_.topic).id;
-    const AlterPartitionResponse response =
-        model_alter_partition(model_, {sender, epochs_[sender], {{id, {wanted}}}});
+    AlterPartitionRequest request{sender, epochs_[sender]};
+    request.topics.emplace_back().id = id;
+    request.topics.back().partitions.push_back(wanted);
+    const AlterPartitionResponse response = model_alter_partition(model_, request);
     return response.topics.at(0).partitions.at(0).error;
   }
   const ModelPartition& now() const { return model_.at(name_); }
@@ -136,7 +138,9 @@ TEST_F(ControllerModelTest, ElectsAReplacedDiskOnlyAfterItsAssignment) {
   EXPECT_FALSE(model_.move_leader(name_, 3));
 
   const TopicId id = model_.state().topics.at(name_.topic).id;
-  AssignReplicasToDirsRequest request{3, epochs_[3], {{TopicId{8}, {{id}}}}};
+  AssignReplicasToDirsRequest request{3, epochs_[3]};
+  request.directories.emplace_back().id = TopicId{8};
+  request.directories[0].topics.emplace_back().id = id;
   request.directories[0].topics[0].partitions.push_back({0});
   model_assign_directories(model_, request);
 
