@@ -6,6 +6,7 @@ if(ONCELOG_BUILD_TOOLS)
     commands/journal_readers_test.cc
     commands/left_journal_test.cc
     commands/lso_command_test.cc
+    commands/member_directory_test.cc
     commands/move_command_test.cc
     commands/retire_dir_command_test.cc
     commands/repair_command_test.cc

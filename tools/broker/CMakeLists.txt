@@ -8,6 +8,7 @@ add_library(oncelog_broker STATIC
   ../common/terminal.cc
   ../metadata/cluster_metadata.cc
   ../metadata/expected_partitions.cc
+  ../metadata/member_marker.cc
   ../metadata/metadata_layouts.cc
   ../metadata/metadata_record.cc
   ../metadata/metadata_replayer.cc

@@ -16,6 +16,7 @@
 #include "tools/broker/stray_partitions.h"
 #include "tools/broker/topic_changes.h"
 #include "tools/common/text.h"
+#include "tools/metadata/member_marker.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -169,12 +170,26 @@ Status Broker::start_member(const ClusterOptions& cluster) {
       check_member_directories(options_.io->files(), options_.data_dirs, cluster.cluster_id));
   ONCELOG_TRY(open_store());
   if (options_.is_trial) return {};
+  for (const std::string& data_dir : data_directories_of(*store_).online) {
+    // A full or failing disk must not keep the broker from serving its other directories.
+    if (const Status marked = mark_member_directory(options_.io->files(), data_dir); !marked.ok()) {
+      log_event(
+          Level::kWarn, "startup_note", "broker",
+          text("offline commands will not refuse this directory: {}", to_string(marked.error())));
+    }
+  }
   cluster_ = std::make_unique<ClusterMember>(*this, cluster);
   ONCELOG_TRY_ASSIGN(coordination_, cluster_->open_coordination());
   return {};
 }
 
 Status Broker::start_single_node() {
+  for (const std::string& data_dir : options_.data_dirs) {
+    ONCELOG_TRY(refuse_member_directory(
+        options_.io->files(), data_dir,
+        "start it with process.roles=broker in --config. Only if the broker has left its cluster "
+        "for good, delete that file to serve the directory as a single node"));
+  }
   ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> strays,
                      set_strays_aside(topic_options(options_)));
   ONCELOG_TRY(open_store());

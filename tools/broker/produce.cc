@@ -22,6 +22,7 @@
 #include "tools/broker/broker.h"
 #include "tools/broker/handlers.h"
 #include "tools/broker/leadership.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/broker/record_errors.h"
 #include "tools/broker/replication/replica.h"
 #include "tools/common/text.h"
@@ -331,8 +332,8 @@ void ProduceCall::respond() {
   for (const ByTopic<Outcome>& topic : response_.topics) {
     for (const Outcome& partition : topic.partitions) {
       if (partition.error == KafkaError::kNone) continue;
-      context_.caller->hang_up(text("Produce with acks=0 failed for {}-{}: error {}", topic.topic,
-                                    partition.partition, static_cast<int>(partition.error)));
+      context_.caller->hang_up(text("Produce with acks=0 failed for {}-{}: {}", topic.topic,
+                                    partition.partition, error_name(partition.error)));
       return;
     }
   }

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "tools/broker/event_log.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -21,9 +22,9 @@ void RejectionLog::report(std::int64_t now_ms, const RequestContext& client,
   }
   // Names come from the client, so they appear only in the message, which is escaped.
   constexpr std::size_t kNameBytesMax = 255;
-  std::string message = text("{}-{}: {} (error {}, client '{}')",
+  std::string message = text("{}-{}: {} ({}, client '{}')",
                              partition.topic.substr(0, kNameBytesMax), partition.partition, reason,
-                             static_cast<int>(error), client.client_id.substr(0, kNameBytesMax));
+                             error_name(error), client.client_id.substr(0, kNameBytesMax));
   if (suppressed_ > 0)
     message += text("; {} earlier rejections were not logged", std::exchange(suppressed_, 0));
   log_event(Level::kWarn, "batch_rejected", client.client_host, message);

@@ -152,7 +152,9 @@ void print(const AbortArguments& options, const Ended& ended) {
 int run(const AbortArguments& options) {
   options.announce();
   Ended ended;
-  const Status status = edit_log({.directory = options.directory, .dry_run = options.dry_run},
+  const Status status = edit_log({.directory = options.directory,
+                                  .dry_run = options.dry_run,
+                                  .cluster_alternative = "use `kafka-transactions.sh abort`"},
                                  [&](const EditedLog& edited) -> Status {
                                    ONCELOG_TRY_ASSIGN(ended, end_transaction(edited, options));
                                    return {};

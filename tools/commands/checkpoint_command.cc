@@ -15,6 +15,7 @@
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/metadata/expected_partitions.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/metadata/topic_catalog.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/repair_advice.h"
@@ -91,6 +92,10 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
   const CopyOptions options{arguments.hard_links, source_files.get()};
   const std::string destination = absolute_path(arguments.destination);
   ONCELOG_TRY(require_outside_data_dir(destination, listing.data_dir));
+  ONCELOG_TRY(
+      refuse_member_directory(io.files(), destination,
+                              "start the broker, which copies a missing replica from its leader, "
+                              "or add a replica with kafka-reassign-partitions.sh"));
   const Progress progress(text("copying {}", arguments.directory));
   for (const std::string& path : listing.partitions) {
     if (report_source_loss(*source_files, path)) has_loss = true;
@@ -109,7 +114,13 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
     print_error(text("cannot check the source for missing partitions: {}", to_string(error)));
     if (exit_code_of(error) == kExitDamaged) has_loss = true;
   }
-  return back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions);
+  ONCELOG_TRY_ASSIGN(
+      DataDirectoryCopy copy,
+      back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions));
+  // The copy has the broker's identity, so it can take the original's place.
+  if (is_member_directory(io.files(), listing.data_dir))
+    ONCELOG_TRY(mark_member_directory(io.files(), destination));
+  return copy;
 }
 
 /// Names the next step for a partition that is listed but has no directory.

@@ -11,6 +11,7 @@
 #include "tools/common/json.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/metadata/topic_catalog.h"
 #include "tools/partition/log_edit.h"
 
@@ -93,6 +94,11 @@ Result<LogOptions> configured_compaction(const PartitionPlace& place,
 
 Result<LogOptions> compaction_options(const CompactArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const PartitionPlace place, existing_place(arguments.directory));
+  // Before the refusals that suggest --force.
+  ONCELOG_TRY_ASSIGN(const auto io, system_io());
+  ONCELOG_TRY(refuse_member_directory(
+      io->files(), place.root,
+      "set cleanup.policy=compact with kafka-configs.sh, and the brokers compact the topic"));
   const Result<LogOptions> configured = configured_compaction(place, arguments.metadata_dir);
   if (!arguments.force && !configured.ok()) {
     return refuse_compaction(arguments, text("cannot read the topic's configuration: {}",

@@ -22,6 +22,7 @@ struct CompareArguments {
   std::string first;
   std::string second;
   bool json = false;
+  bool replicas = false;
 };
 
 /// What stands at a place of one replica.
@@ -86,7 +87,7 @@ class Side {
 };
 
 /// How two batches, or a batch and its absence, differ.
-enum class Difference { kNone, kBadBytes, kOffsets, kLeaderEpoch, kContent };
+enum class Difference { kNone, kBadBytes, kOffsets, kLeaderEpoch, kContent, kLogStart, kLogEnd };
 
 const char* name_of(Difference difference) {
   switch (difference) {
@@ -100,6 +101,10 @@ const char* name_of(Difference difference) {
       return "leaderEpoch";
     case Difference::kContent:
       return "content";
+    case Difference::kLogStart:
+      return "logStartOffset";
+    case Difference::kLogEnd:
+      return "logEndOffset";
   }
   return "none";
 }
@@ -116,6 +121,10 @@ const char* description_of(Difference difference) {
       return "different leader epochs";
     case Difference::kContent:
       return "different content";
+    case Difference::kLogStart:
+      return "different log start offsets";
+    case Difference::kLogEnd:
+      return "different log end offsets";
   }
   return "none";
 }
@@ -142,6 +151,14 @@ struct Comparison {
   Difference difference = Difference::kNone;
 };
 
+/// REQUIRES: one side has ended.
+Difference difference_at_end(const Side& a, const Side& b, bool needs_equal_range) {
+  if ((a.at && !a.at->bad.empty()) || (b.at && !b.at->bad.empty())) return Difference::kBadBytes;
+  if (!needs_equal_range) return Difference::kNone;
+  if (a.start != b.start) return Difference::kLogStart;
+  return a.at || b.at ? Difference::kLogEnd : Difference::kNone;
+}
+
 Result<Comparison> compare(FileSystem& files, const CompareArguments& arguments) {
   Progress progress(text("comparing {}", arguments.first), segment_bytes(files, arguments.first));
   Comparison out;
@@ -153,9 +170,7 @@ Result<Comparison> compare(FileSystem& files, const CompareArguments& arguments)
     ONCELOG_TRY(out.a.advance(files, out.from));
     ONCELOG_TRY(out.b.advance(files, out.from));
     if (!out.a.at || !out.b.at) {
-      const bool is_bad =
-          (out.a.at && !out.a.at->bad.empty()) || (out.b.at && !out.b.at->bad.empty());
-      if (is_bad) out.difference = Difference::kBadBytes;
+      out.difference = difference_at_end(out.a, out.b, arguments.replicas);
       return out;
     }
     out.difference = difference_of(*out.a.at, *out.b.at);
@@ -167,6 +182,7 @@ Result<Comparison> compare(FileSystem& files, const CompareArguments& arguments)
 }
 
 Offset first_difference(const Comparison& result) {
+  if (result.difference == Difference::kLogStart) return std::min(result.a.start, result.b.start);
   const auto place = [](const Side& side) {
     return side.at ? side.at->header.base_offset : side.end;
   };
@@ -194,10 +210,15 @@ Json seen_json(const Side& side) {
 void print_json(const Comparison& result) {
   Json first;
   if (result.difference != Difference::kNone) {
+    const auto side_json = [&result](const Side& side) {
+      return result.difference == Difference::kLogStart
+                 ? Json::object({{"logStartOffset", side.start}})
+                 : seen_json(side);
+    };
     first = Json::object({{"offset", first_difference(result)},
                           {"what", name_of(result.difference)},
-                          {"first", seen_json(result.a)},
-                          {"second", seen_json(result.b)}});
+                          {"first", side_json(result.a)},
+                          {"second", side_json(result.b)}});
   }
   print_line("{}", to_text(Json::object({{"ok", result.difference == Difference::kNone},
                                          {"first", result.a.directory},
@@ -242,8 +263,13 @@ void print_text(const Comparison& result) {
   }
   print_line("first difference at offset {}: {}", first_difference(result),
              description_of(result.difference));
-  print_side(result.a);
-  print_side(result.b);
+  for (const Side* const side : {&result.a, &result.b}) {
+    if (result.difference == Difference::kLogStart) {
+      print_line("  {} starts at offset {}", side->directory, side->start);
+    } else {
+      print_side(*side);
+    }
+  }
 }
 
 int compare_partitions(FileSystem& files, const CompareArguments& arguments) {
@@ -296,8 +322,8 @@ int run(const CompareArguments& arguments) {
   std::size_t matching = 0;
   const int code = for_each_partition(common, arguments.json, [&](const std::string& path) {
     if (!arguments.json) print_line("{}:", path);
-    const int one =
-        compare_partitions(files, {path, counterpart_in(*second, path), arguments.json});
+    const int one = compare_partitions(
+        files, {path, counterpart_in(*second, path), arguments.json, arguments.replicas});
     if (one == kExitFine) ++matching;
     return one;
   });
@@ -314,11 +340,12 @@ void add_compare(Cli& cli) {
   cli.add("compare",
           "Find the first difference between two replicas.\n"
           "Compares the offsets, leader epoch and CRC of each batch in the range that both\n"
-          "replicas contain. A longer log is not a difference. Exits with 1 if they differ\n"
-          "or a batch is invalid. Read-only.",
+          "replicas contain. A longer log is a difference only with --replicas. Exits with\n"
+          "1 if they differ or a batch is invalid. Read-only.",
           "oncelog compare /mnt/broker1/data/orders-0 /mnt/broker2/data/orders-0")
       .path("DIR", arguments->first, "partition directory or data directory")
       .path("OTHER", arguments->second, "the same kind of directory from another broker")
+      .flag("--replicas", arguments->replicas, "also require equal log start and end offsets")
       .flag("--json", arguments->json, "print a JSON object per partition")
       .action([arguments] { return run(*arguments); });
 }

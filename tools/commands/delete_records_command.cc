@@ -35,7 +35,8 @@ int run(const DeleteArguments& arguments) {
   };
   const Status status = edit_log({.directory = arguments.directory,
                                   .dry_run = arguments.dry_run,
-                                  .refuses_internal_topics = !arguments.force},
+                                  .refuses_internal_topics = !arguments.force,
+                                  .cluster_alternative = "use kafka-delete-records.sh"},
                                  delete_records);
   if (!status.ok()) {
     Error error = status.error();

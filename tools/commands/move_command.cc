@@ -15,6 +15,7 @@
 #include "tools/common/json.h"
 #include "tools/common/links.h"
 #include "tools/common/text.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
 
@@ -115,14 +116,19 @@ Result<Moved> move(const MoveArguments& arguments, bool is_preview) {
   ONCELOG_TRY(require_outside_data_dir(to, place.root));
   const std::string from = text("{}/{}", place.root, to_string(place.name));
   ONCELOG_TRY_ASSIGN(const auto io, writer_io(is_preview));
+  const bool is_replica = is_member_directory(io->files(), place.root);
+  if (!is_replica)
+    ONCELOG_TRY(refuse_member_directory(io->files(), to,
+                                        "copy the topic into the cluster with `oncelog migrate`"));
   ONCELOG_TRY_ASSIGN(const FileAttributes attributes, attributes_in(io->files(), from));
   if (!is_preview) ONCELOG_TRY(create_data_dir(io->files(), to, from));
   const bool is_final = is_preview == arguments.dry_run;
   ONCELOG_TRY_ASSIGN(const auto store, open_store({place.root, to}, io, is_final));
-  const Status exists = require_not_deleted(*store, place, from);
-  const auto log = exists.ok() ? open_for_maintenance(*store, io->files(), place,
-                                                      settings_of(*store, place.name))
-                               : exists.error();
+  Status ready = require_not_deleted(*store, place, from);
+  if (ready.ok() && is_replica) ready = mark_member_directory(io->files(), to);
+  const auto log =
+      ready.ok() ? open_for_maintenance(*store, io->files(), place, settings_of(*store, place.name))
+                 : ready.error();
   if (is_final && log.ok()) warn_of_truncation(**log);
   const Result<std::int64_t> bytes =
       log.ok() ? move_partition(*store, io->files(), **log, to, is_preview) : log.error();

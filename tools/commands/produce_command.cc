@@ -325,11 +325,13 @@ int run(ProduceArguments options) {
   if (options.requires_keys && !reads_json && options.key_separator.empty())
     return fail(missing_key_error(options, 1));
   defer_interrupts();
-  LogEdit edit{.directory = options.directory,
-               .dry_run = options.dry_run,
-               .previews_first = false,
-               .creates_log = true,
-               .refuses_internal_topics = !options.force};
+  LogEdit edit{
+      .directory = options.directory,
+      .dry_run = options.dry_run,
+      .previews_first = false,
+      .creates_log = true,
+      .refuses_internal_topics = !options.force,
+      .cluster_alternative = "produce through the cluster, with kafka-console-producer.sh"};
   const Result<LogOptions> log_options = options_for_run(options, *config);
   if (!log_options.ok()) return fail(log_options.error());
   edit.options = *log_options;

@@ -13,6 +13,7 @@
 #include "tools/commands/commands.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/partition/each_partition.h"
 #include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
@@ -42,6 +43,7 @@ Result<std::vector<std::string>> steps_after_recovery(const Log& log, FileSystem
   std::vector<TruncatedTxn> open;
   if (log.recovery_report().verdict == Verdict::kDamage &&
       log.options().on_damage == OnDamage::kCut) {
+    if (is_member_directory(files, data_dir)) return std::vector<std::string>{kCatchUpReplica};
     ONCELOG_TRY_ASSIGN(const LogState state, log.state());
     open.reserve(state.open_txns.size());
     for (const OpenTxnInfo& txn : state.open_txns)
@@ -71,7 +73,10 @@ Result<Json> recover_one(Store& store, FileSystem& files, const std::string& dir
   ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
                      options.accept_loss ? accept_recorded_losses(files, log->directory())
                                          : list_recorded_losses(files, log->directory()));
-  if (!losses.empty() && !options.accept_loss) steps.push_back(step_for_recorded_loss(directory));
+  if (!losses.empty() && !options.accept_loss) {
+    steps.push_back(is_member_directory(files, place.root) ? kCopyReplicaAgain
+                                                           : step_for_recorded_loss(directory));
+  }
   const RecoveryReport& report = log->recovery_report();
   const LogOffsets offsets = log->offsets();
   if (!options.json) {
@@ -212,6 +217,7 @@ Result<int> recover_all(const RecoverArguments& options) {
   const bool accepts = options.accept_loss && listing.is_data_dir;
   ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
                      recover_journal_losses(io->files(), listing, accepts, options.json));
+  if (options.accept_loss) ONCELOG_TRY(revoke_clean_shutdown(io->files(), listing.data_dir));
   if (!losses.empty() && !accepts) code = std::max<int>(code, kExitDamaged);
   Json::Array journal_losses;
   for (const RecordedLoss& loss : losses)

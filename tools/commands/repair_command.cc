@@ -10,6 +10,7 @@
 #include "tools/commands/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/partition/each_partition.h"
 #include "tools/partition/log_edit.h"
 #include "tools/partition/partition.h"
@@ -105,6 +106,10 @@ void print_repairs(FileSystem& files, const RepairReport& report, const RepairAr
 
 Result<RepairReport> repair_listed(const std::shared_ptr<Io>& io, const PartitionListing& listing,
                                    const RepairArguments& arguments, const RepairOptions& options) {
+  if (options.topic_id) {
+    // The id is all that ties a directory's records to the topic's other replicas.
+    ONCELOG_TRY(refuse_member_directory(io->files(), listing.data_dir, kCopyReplicaAgain));
+  }
   for (const std::string& directory : listing.partitions)
     ONCELOG_TRY(check_may_modify(directory));
   if (const Status valid = verify_meta_properties(io->files(), listing.data_dir); !valid.ok()) {
@@ -121,7 +126,11 @@ Result<RepairReport> repair_listed(const std::shared_ptr<Io>& io, const Partitio
                  arguments.dry_run ? "would replay the journal first" : "replayed the journal");
     }
   }
-  return repair_partitions(io->files(), arguments.path, options);
+  ONCELOG_TRY_ASSIGN(RepairReport report, repair_partitions(io->files(), arguments.path, options));
+  const auto has_acted = [](const PartitionRepair& repair) { return !repair.actions.empty(); };
+  if (std::ranges::any_of(report.partitions, has_acted))
+    ONCELOG_TRY(revoke_clean_shutdown(io->files(), listing.data_dir));
+  return report;
 }
 
 /// `verify` of a data directory includes the metadata log, which is repaired only if it is named.

@@ -7,6 +7,8 @@
 #include "tools/commands/commands.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/system_files.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/script/host.h"
 #include "tools/script/parser.h"
 #include "tools/script/runner.h"
@@ -59,6 +61,11 @@ int run(const ScriptArguments& options) {
     temporary.emplace(std::move(made).value());
     directory = temporary->path();
   }
+  const auto io = system_io();
+  if (!io.ok()) return fail(io.error());
+  const Status allowed =
+      refuse_member_directory((*io)->files(), directory, "give --dir another directory");
+  if (!allowed.ok()) return fail(allowed.error());
   const auto host = script::make_directory_host(directory);
   if (!host.ok()) return fail(host.error());
   return run_on(**host, *steps, options.json);

@@ -210,6 +210,18 @@ void skip_unsupported(Properties& settings, PropertiesFile& file, const std::str
   });
 }
 
+/// Only a warning, because release 0.1.1 ran a single node with such a file.
+void warn_of_missing_roles(const Properties& settings) {
+  if (settings.contains("process.roles")) return;
+  const auto quorum = settings.lower_bound("controller.quorum.");
+  if (quorum == settings.end() || !quorum->first.starts_with("controller.quorum.")) return;
+  log_event(
+      Level::kWarn, "single_node", "broker",
+      text("{} is set but process.roles is not, so this is a single node that joins no cluster, "
+           "and its directory cannot join one later; to join, set process.roles=broker",
+           quorum->first));
+}
+
 /// Applies --config and --override. An error that one entry of the file causes names its line.
 Status apply_given_settings(broker::BrokerOptions& options, const ServeArguments& arguments) {
   PropertiesFile file;
@@ -226,6 +238,7 @@ Status apply_given_settings(broker::BrokerOptions& options, const ServeArguments
     settings[parsed->first] = parsed->second;
     file.values.erase(parsed->first);
   }
+  warn_of_missing_roles(settings);
   skip_unsupported(settings, file, arguments.config_file);
   Status applied = broker::apply_settings(options, settings);
   if (applied.ok() && !options.cluster &&

@@ -6,6 +6,7 @@
 
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "tools/metadata/member_marker.h"
 
 namespace oncelog::tools {
 namespace {
@@ -58,6 +59,8 @@ Status edit_log(const LogEdit& edit, const std::function<Status(const EditedLog&
     place = partition_place(edit.directory);
   }
   ONCELOG_TRY(place.status());
+  ONCELOG_TRY_ASSIGN(const auto io, system_io());
+  ONCELOG_TRY(refuse_member_directory(io->files(), place->root, edit.cluster_alternative));
   if (edit.refuses_internal_topics && is_coordinator_topic(place->name.topic)) {
     return make_error(ErrorCode::kPolicyViolation,
                       "modifying this internal topic can make Kafka lose groups or transactions; "
@@ -69,7 +72,6 @@ Status edit_log(const LogEdit& edit, const std::function<Status(const EditedLog&
     ONCELOG_TRY(edit_once(edit, *place, preview, &preview->files(), work));
   }
   if (edit.dry_run) return {};
-  ONCELOG_TRY_ASSIGN(const auto io, system_io());
   return edit_once(edit, *place, io, nullptr, work);
 }
 

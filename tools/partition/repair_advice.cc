@@ -9,6 +9,7 @@
 #include "oncelog/transaction_log.h"
 
 #include "tools/common/text.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/partition/overlap_advice.h"
 
 namespace oncelog::tools {
@@ -91,6 +92,20 @@ std::vector<std::string> steps_for_overlapping_log(FileSystem& files,
                steps.ok() ? "" : "; comparing them failed: " + to_string(steps.error()))};
 }
 
+/// Accepting a gap or ending a transaction locally would make the replica diverge.
+std::vector<std::string> steps_for_replica(const PartitionRepair& repair) {
+  std::vector<std::string> steps;
+  if (repair.truncation) steps.emplace_back(kCatchUpReplica);
+  if (!repair.remaining.empty()) steps.emplace_back(kCopyReplicaAgain);
+  if (repair.needs_truncation) {
+    steps.push_back(
+        text("`oncelog repair {} --cut` truncates the log and keeps a copy of the removed bytes; "
+             "the broker then copies the rest from the leader, if another replica has it",
+             as_shell_argument(repair.before.directory.path)));
+  }
+  return steps;
+}
+
 }  // namespace
 
 std::string as_shell_argument(const std::string& path) {
@@ -145,6 +160,7 @@ std::vector<std::string> steps_for_open_transactions(
 
 std::vector<std::string> steps_after_repair(FileSystem& files, const PartitionRepair& repair) {
   const PartitionDirectory& directory = repair.before.directory;
+  if (is_member_directory(files, directory.data_dir)) return steps_for_replica(repair);
   if (std::ranges::any_of(repair.remaining, is_overlap))
     return steps_for_overlapping_log(files, directory.path);
   std::vector<std::string> steps;

@@ -9,6 +9,15 @@
 
 namespace oncelog::tools {
 
+/// The remedy for a replica in the directory of a cluster member.
+inline constexpr const char* kCopyReplicaAgain =
+    "if another replica is in sync, move the partition's directory out of the data directory and "
+    "start the broker, which copies it from the leader";
+/// The step after such a replica has been truncated.
+inline constexpr const char* kCatchUpReplica =
+    "start the broker, which copies the removed records from the leader; only if no other replica "
+    "has them, reset the consumers that had read them and run `kafka-transactions.sh find-hanging`";
+
 /// Quotes a path if a shell would otherwise interpret it.
 std::string as_shell_argument(const std::string& path);
 

@@ -60,6 +60,19 @@ TEST_F(Replicas, DifferWhenOneOfThemHasBytesThatAreNoBatchBehindTheEndOfTheOther
   EXPECT_TRUE(first["first"].is_null());
 }
 
+TEST_F(Replicas, MustHaveTheSameRangeOnRequest) {
+  const auto expect = [&](int exit_code, const std::string& output) {
+    const ProgramRun run = run_program("compare --replicas " + at("a") + " " + at("b"));
+    EXPECT_EQ(run.exit_code, exit_code) << run.errors;
+    EXPECT_NE(run.out.find(output), std::string::npos) << run.out;
+  };
+  expect(0, "both end at offset 3");
+  produce(at("b/t-0"), "four\n");
+  expect(1, "offset 3: different log end offsets");
+  ASSERT_EQ(run_program("delete-records " + at("b/t-0") + " 1").exit_code, 0);
+  expect(1, "offset 0: different log start offsets");
+}
+
 TEST_F(Replicas, DifferFromTheFirstBatchOfOtherContent) {
   produce(at("a/t-0"), "four\n");
   produce(at("b/t-0"), "five\nsix\n");

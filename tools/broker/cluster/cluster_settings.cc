@@ -124,6 +124,12 @@ Status check_plaintext(const BrokerSettings& settings, const std::string& listen
 }
 
 Status check_unsupported_features(const BrokerSettings& settings) {
+  if (const std::string protocol = upper_case(setting_or(settings, kInterBrokerProtocol));
+      protocol == "SSL" || protocol.starts_with("SASL_")) {
+    return make_error(ErrorCode::kUnsupported,
+                      text("{} is {}, but oncelog supports no TLS or SASL; set it to PLAINTEXT",
+                           kInterBrokerProtocol, protocol));
+  }
   if (const std::string authorizer = setting_or(settings, kAuthorizer); !authorizer.empty()) {
     return make_error(ErrorCode::kUnsupported,
                       text("{} is {}, but oncelog enforces no ACLs; remove the setting if the "

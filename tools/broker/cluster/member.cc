@@ -10,6 +10,7 @@
 #include "tools/broker/control/features.h"
 #include "tools/broker/coordination/cluster_coordination.h"
 #include "tools/broker/event_log.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/common/text.h"
 
@@ -191,8 +192,7 @@ void ClusterMember::auto_create(const std::string& topic) {
         if (result.error == KafkaError::kNone || result.error == KafkaError::kTopicAlreadyExists)
           return;
         // Clients ask again several times a second.
-        const std::string why =
-            result.message.value_or(text("error {}", static_cast<int>(result.error)));
+        const std::string why = result.message.value_or(error_name(result.error));
         if (std::exchange(last_creation_failure_, why) != why)
           log_event(Level::kWarn, "creation_failed", topic, why);
       });

@@ -87,6 +87,7 @@ class ClusterMember {
   /// Chosen when the metadata has been read.
   CoordinationMode mode() const { return mode_; }
   const ControllerQuorum& quorum() const { return quorum_; }
+  std::int64_t controller_contact_age_ms() const { return follower_.contact_age_ms(); }
 
   /// Whether `replicas` may be called: from kUnfencing on, if the broker got that far.
   bool has_replicas() const { return replicas_ != nullptr; }

@@ -29,12 +29,16 @@ class MetadataFollower::Fetcher {
         on_fatal_(std::move(on_fatal)),
         first_listener_(listeners_.add(std::move(listener))),
         next_request_(quorum.loop()),
-        warning_(quorum.loop()) {
+        warning_(quorum.loop()),
+        contact_ms_(quorum.loop().now_ms()) {
     next_request_.start(0, [this] { send(); });
   }
 
   const ClusterMetadata& image() const { return fetched_.image(); }
   bool is_current() const { return is_current_; }
+  std::int64_t contact_age_ms() const {
+    return std::max<std::int64_t>(quorum_.loop().now_ms() - contact_ms_, 0);
+  }
   Subscription subscribe(Listener listener) { return listeners_.add(std::move(listener)); }
 
  private:
@@ -77,6 +81,7 @@ class MetadataFollower::Fetcher {
       return false;
     }
     warning_.cancel();
+    contact_ms_ = quorum_.loop().now_ms();
     quorum_.confirm_candidate(body.leader);
     return true;
   }
@@ -221,6 +226,7 @@ class MetadataFollower::Fetcher {
   std::string last_failure_;
   ScopedTimer next_request_;
   ScopedTimer warning_;
+  std::int64_t contact_ms_;
 };
 
 MetadataFollower::MetadataFollower(ControllerQuorum& quorum, Listener listener, OnFatal on_fatal)
@@ -234,6 +240,10 @@ const ClusterMetadata& MetadataFollower::image() const {
 
 bool MetadataFollower::is_current() const {
   return fetcher_->is_current();
+}
+
+std::int64_t MetadataFollower::contact_age_ms() const {
+  return fetcher_->contact_age_ms();
 }
 
 Subscription MetadataFollower::subscribe(Listener listener) {

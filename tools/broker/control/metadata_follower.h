@@ -1,6 +1,7 @@
 // Keeps a copy of the cluster's metadata in memory, by fetching the metadata log as an observer.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 
@@ -37,6 +38,8 @@ class MetadataFollower {
   /// Whether the listener has run. The image may still come from a deposed controller: it is known
   /// to be newer than this process only from Lifecycle's `registered` event on.
   bool is_current() const;
+  /// The time since the active controller last responded to a fetch, or since the construction.
+  std::int64_t contact_age_ms() const;
   /// A further listener, which runs after the earlier ones.
   [[nodiscard]] Subscription subscribe(Listener listener);
 

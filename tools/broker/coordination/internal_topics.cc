@@ -10,6 +10,7 @@
 #include "tools/broker/control/forwarder.h"
 #include "tools/broker/coordination/routing.h"
 #include "tools/broker/event_log.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -38,7 +39,7 @@ CreateTopicsRequest::Topic definition_of(const Broker& broker, KeyType type) {
 }
 
 std::string reason_for(KeyType type, const CreateTopicsResponse::Topic& refused) {
-  std::string reason = refused.message.value_or(text("error {}", static_cast<int>(refused.error)));
+  std::string reason = refused.message.value_or(error_name(refused.error));
   if (refused.error != KafkaError::kInvalidReplicationFactor) return reason;
   return text("{} Start more brokers, or lower {}.replication.factor", reason,
               type == KeyType::kGroup ? "offsets.topic" : "transaction.state.log");

@@ -12,6 +12,7 @@
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/coordination/routing.h"
 #include "tools/broker/leadership.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/replica.h"
 #include "tools/common/text.h"
 
@@ -25,8 +26,8 @@ Status outcome_of(const TopicPartition& name, KafkaError error) {
   ErrorCode code = ErrorCode::kCoordinatorNotAvailable;
   if (error == KafkaError::kInvalidProducerEpoch) code = ErrorCode::kInvalidProducerEpoch;
   if (error == KafkaError::kTransactionCoordinatorFenced) code = ErrorCode::kCoordinatorFenced;
-  return make_error(code, text("the leader of {} rejected a transaction marker with error {}",
-                               to_string(name), static_cast<int>(error)));
+  return make_error(code, text("the leader of {} rejected a transaction marker with {}",
+                               to_string(name), error_name(error)));
 }
 
 KafkaError append_error(const Partition& partition, const Error& error) {

@@ -11,6 +11,7 @@
 #include "tools/broker/coordination/guard_collector.h"
 #include "tools/broker/coordination/routing.h"
 #include "tools/broker/handlers.h"
+#include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -34,9 +35,8 @@ ErrorCode code_of(KafkaError error) {
 
 Error refusal(KafkaError error) {
   const ErrorCode code = code_of(error);
-  return make_error(code,
-                    text("the transaction coordinator did not verify the write: {} (error {})",
-                         to_string(code), static_cast<int>(error)));
+  return make_error(code, text("the transaction coordinator did not verify the write: {} ({})",
+                               to_string(code), error_name(error)));
 }
 
 std::map<TopicPartition, KafkaError> errors_of(const AddPartitionsToTxnResponse& response) {

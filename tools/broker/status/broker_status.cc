@@ -27,6 +27,7 @@ MemberStatus member_status(ClusterMember& member, std::int32_t node_id) {
                       .mode = std::string(to_string(member.mode())),
                       .broker_epoch = member.broker_epoch(),
                       .controller = member.quorum().leader().node,
+                      .controller_contact_age_ms = member.controller_contact_age_ms(),
                       .metadata_end = member.image().log_end};
   for (const auto& [id, broker] : member.image().brokers) {
     if (!broker.is_fenced) status.live_brokers.push_back(id);

@@ -46,6 +46,7 @@ struct MemberStatus {
   std::int64_t broker_epoch = -1;
   bool is_fenced = true;
   std::int32_t controller = -1;  ///< the node id of the active one, as far as it is known
+  std::int64_t controller_contact_age_ms = 0;  ///< since the last successful metadata fetch
   Offset metadata_end = 0;
   std::vector<std::int32_t> live_brokers = {};
   ReplicationCounters counters = {};

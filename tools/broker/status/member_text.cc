@@ -68,6 +68,7 @@ Json to_json(const MemberStatus& member) {
                        {"brokerEpoch", member.broker_epoch},
                        {"fenced", member.is_fenced},
                        {"controller", member.controller},
+                       {"controllerContactAgeMs", member.controller_contact_age_ms},
                        {"metadataEnd", member.metadata_end},
                        {"liveBrokers", Json::array_of(member.live_brokers)}});
 }
@@ -96,6 +97,9 @@ std::string member_metrics_text(const BrokerStatus& status, const MemberStatus& 
   const ReplicationCounters& counters = member.counters;
   return scalar_metric("broker_fenced", "1 while the controller has this broker fenced.",
                        member.is_fenced ? 1 : 0) +
+         scalar_metric("controller_contact_age_seconds",
+                       "Time since the last successful metadata fetch.",
+                       member.controller_contact_age_ms / 1000) +
          scalar_metric("metadata_end_offset", "End of the applied cluster metadata.",
                        member.metadata_end) +
          scalar_metric("isr_expansions_total", "Replicas added to an ISR.",

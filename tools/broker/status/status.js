@@ -83,7 +83,8 @@ function replicaCells(replica) {
 function memberText(member) {
   return ' · broker ' + member.nodeId + ' (' + member.state + ', ' + member.mode + ' mode) · ' +
       'live brokers ' + (member.liveBrokers.join(',') || 'none') + ' · controller ' +
-      (member.controller < 0 ? 'unknown' : member.controller);
+      (member.controller < 0 ? 'unknown' : member.controller) +
+      ', last reached ' + Math.floor(member.controllerContactAgeMs / 1000) + ' s ago';
 }
 
 function topicTable(status, partitions, label) {

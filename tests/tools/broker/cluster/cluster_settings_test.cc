@@ -82,7 +82,7 @@ TEST(ClusterSettings, NameTheCauseOfARefusal) {
       {{{"listeners", "PLAINTEXT://:1,SSL://:2"}}, "the listener SSL uses SSL"},
       {{{"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_SSL"}},
        "the listener CONTROLLER uses SASL_SSL"},
-      {{{"security.inter.broker.protocol", "SSL"}}, "inter-broker listener SSL is not in"},
+      {{{"security.inter.broker.protocol", "SSL"}}, "is SSL, but oncelog supports no TLS"},
       {{{"listeners", "OTHER://:1"}}, "add OTHER:PLAINTEXT to listener.security.protocol.map"},
       {{{"listeners", "PLAINTEXT://:1,CONTROLLER://:2"}}, "the controller listener CONTROLLER"},
       {{{"listeners", "PLAINTEXT://:1,plaintext://:2"}}, "PLAINTEXT twice"},
@@ -129,6 +129,7 @@ TEST(MemberDirectories, NeedAClusterIdOrFormatting) {
   ASSERT_OK(machine.start({"/formatted"}));
   FileSystem& files = machine.io().files();
   EXPECT_ERROR(ErrorCode::kNotFound, check_member_directories(files, {"/new"}, ""));
+  EXPECT_ERROR(ErrorCode::kInvalidArgument, check_member_directories(files, {"/new"}, "typo"));
   EXPECT_OK(check_member_directories(files, {"/new"}, "b25jZWxvZy10ZXN0LWlkMQ"));
   EXPECT_OK(check_member_directories(files, {"/new", "/formatted"}, ""));
 }

@@ -10,6 +10,7 @@
 
 #include "tests/support/assert_ok.h"
 #include "tools/broker/cluster/handlers.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker::simulation {
@@ -90,6 +91,32 @@ TEST_F(Member, DeletesATopicThatWasDeletedWhileItWasDown) {
   EXPECT_TRUE(cluster_.machine(1).broker()->store().logs().empty());
 }
 
+TEST_F(Member, LeavesNoStrayOfATopicThatWasRecreatedWhileItWasDown) {
+  stop(1);
+  cluster_.controller().delete_topic("t");
+  ASSERT_TRUE(cluster_.controller().create_topic("t", {{2, 3, 1}}));
+  cluster_.machine(1).start();
+  ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+  EXPECT_NE(cluster_.log(1, {"t", 0}), nullptr);
+  const auto entries = cluster_.machine(1).broker()->options().io->files().list("/data");
+  ASSERT_OK(entries);
+  for (const DirEntry& entry : *entries)
+    EXPECT_FALSE(entry.name.ends_with("-stray")) << entry.name;
+}
+
+TEST_F(Member, MarksItsDirectory) {
+  EXPECT_TRUE(is_member_directory(cluster_.machine(1).broker()->options().io->files(), "/data"));
+}
+
+TEST_F(Member, ReportsHowLongTheControllerHasBeenSilent) {
+  const ClusterMember& member = *cluster_.machine(1).broker()->cluster();
+  cluster_.run_for(5'000);
+  EXPECT_LT(member.controller_contact_age_ms(), 1'000);
+  cluster_.quorum().fail_over(60'000);
+  cluster_.run_for(5'000);
+  EXPECT_GE(member.controller_contact_age_ms(), 4'900);
+}
+
 TEST_F(Member, StopsServingWhenAnAclAppears) {
   // An AccessControlEntryRecord: its id, and a topic "t" that the user "u" may read from any host.
   const std::string record =
@@ -114,6 +141,7 @@ TEST_F(Member, RefusesADirectoryOfAnotherCluster) {
   cluster_.machine(1).options().cluster.value().cluster_id = "b25jZWxvZy10ZXN0LWlkMQ";
   cluster_.machine(1).start();
   EXPECT_NE(await_failure().find("meta.properties"), std::string::npos) << await_failure();
+  EXPECT_NE(await_failure().find("empty it"), std::string::npos) << await_failure();
 }
 
 TEST_F(Member, ReportsAStoppedBrokerAsFencedAndItsReplicasAsOffline) {
