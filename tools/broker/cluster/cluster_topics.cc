@@ -300,10 +300,10 @@ void ClusterTopics::start_batch() {
   for (const auto& [log, options] : batch.options)
     configured.push_back(log->name());
   run([logs = logs_, batch = std::move(batch)] { return logs->apply(batch); },
-      [this, configured, version = config_version_](LocalLogs created) {
+      [this, configured, version = config_version_](const LocalLogs& created) {
         is_working_ = false;
         if (!is_active()) return;
-        add_created(std::move(created), version);
+        add_created(created, version);
         // A replica reads its log's options when it is applied.
         for (const TopicPartition& name : configured) {
           if (held_.contains(name)) refresh(name);
@@ -312,8 +312,8 @@ void ClusterTopics::start_batch() {
       });
 }
 
-void ClusterTopics::add_created(LocalLogs created, std::uint64_t config_version) {
-  for (auto& [name, local] : created) {
+void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_version) {
+  for (const auto& [name, local] : created) {
     if (!local.trouble) {
       uncreated_.erase(name);
       if (config_version != config_version_) reconfigurations_.insert(name);
@@ -321,7 +321,7 @@ void ClusterTopics::add_created(LocalLogs created, std::uint64_t config_version)
       log_event(Level::kError, "not_served", to_string(name),
                 text("cannot create the log, retrying: {}", to_string(*local.trouble)));
     }
-    held_[name] = std::move(local);
+    held_[name] = local;
     refresh(name);
   }
   schedule_retry();

@@ -74,7 +74,7 @@ class ClusterTopics {
   void fail_log(const TopicPartition& name, const Error& why);
   LogChanges next_batch();
   void start_batch();
-  void add_created(LocalLogs created, std::uint64_t config_version);
+  void add_created(const LocalLogs& created, std::uint64_t config_version);
   void schedule_retry();
   void start_move();
   /// Runs `work` on a worker, and then `done` with its result unless this has been destroyed.

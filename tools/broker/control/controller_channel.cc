@@ -12,7 +12,8 @@ ControllerChannel::ControllerChannel(ControllerQuorum& quorum)
 
 void ControllerChannel::send(PeerCall call) {
   const std::uint64_t number = ++last_number_;
-  Pending& pending = pending_.try_emplace(number, quorum_.loop(), std::move(call)).first->second;
+  Pending& pending = pending_.try_emplace(number, quorum_.loop()).first->second;
+  pending.call = std::move(call);
   pending.deadline.start(pending.call.timeout_ms, [this, number, ms = pending.call.timeout_ms] {
     if (peer_ == nullptr)
       return finish(number, make_error(ErrorCode::kIo, "no active controller is known"));

@@ -28,7 +28,7 @@ class ControllerChannel {
 
  private:
   struct Pending {
-    Pending(Loop& loop, PeerCall pending) : call(std::move(pending)), deadline(loop) {}
+    explicit Pending(Loop& loop) : deadline(loop) {}
     PeerCall call;
     ScopedTimer deadline;
   };

@@ -115,12 +115,12 @@ void ControllerModel::delete_topic(const std::string& name) {
   append_record(topic_removal_record(id));
 }
 
-void ControllerModel::configure_topic(const std::string& name, const std::string& key,
+void ControllerModel::configure_topic(const std::string& topic, const std::string& name,
                                       const std::optional<std::string>& value) {
-  ConfigValues& config = state_.topics.at(name).config;
-  config.erase(key);
-  if (value) config.emplace(key, *value);
-  append_record(config_record(ConfigOwner::kTopic, name, key, value));
+  ConfigValues& config = state_.topics.at(topic).config;
+  config.erase(name);
+  if (value) config.emplace(name, *value);
+  append_record(config_record(ConfigOwner::kTopic, topic, name, value));
 }
 
 bool ControllerModel::reassign(const TopicPartition& name, const NodeIds& target) {

@@ -56,7 +56,7 @@ class ControllerModel {
                     const ConfigValues& config = {});
   void delete_topic(const std::string& name);
   /// No value deletes the setting.
-  void configure_topic(const std::string& name, const std::string& key,
+  void configure_topic(const std::string& topic, const std::string& name,
                        const std::optional<std::string>& value);
   /// False while another reassignment of the partition is under way.
   bool reassign(const TopicPartition& name, const NodeIds& target);
