@@ -41,7 +41,7 @@ struct ClusterOptions {
   /// Of topics that are created automatically; -1: the controller's default.
   std::int32_t partitions = -1;
   std::int32_t replication_factor = -1;
-  std::int32_t min_isr = 1;             ///< unless the topic or the cluster sets it
+  std::int32_t min_isr = 1;  ///< unless the topic or the cluster sets it
   std::int32_t offsets_replication_factor = 3;
   std::int32_t offsets_segment_bytes = 100 << 20;
   std::int32_t transaction_replication_factor = 3;
