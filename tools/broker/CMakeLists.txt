@@ -1,6 +1,7 @@
 # `oncelog serve`: the broker. A library of its own, with what it needs of the tools, so that it can be
 # fuzzed without them. One line per source.
 find_package(fmt REQUIRED)
+find_package(OpenSSL 3.0 REQUIRED)
 
 add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common common)
 
@@ -62,7 +63,8 @@ add_library(oncelog_broker STATIC
   topics.cc
   transactions.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt)
+target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
+  OpenSSL::SSL OpenSSL::Crypto)
 
 add_subdirectory(cluster)
 add_subdirectory(control)

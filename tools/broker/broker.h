@@ -23,6 +23,7 @@
 #include "tools/broker/held_files.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/rejection_log.h"
+#include "tools/broker/security/security_options.h"
 #include "tools/broker/topic_options.h"
 #include "tools/broker/topics.h"
 
@@ -76,6 +77,7 @@ struct BrokerOptions {
   bool is_trial = false;
   /// Set for a member of a cluster, which ignores `host` and `port`.
   std::optional<ClusterOptions> cluster = {};
+  SecurityOptions security = {};
 };
 
 /// Everything that handlers work on. THREADS  the loop's, but for `open` and `close`, which block.

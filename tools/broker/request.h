@@ -8,6 +8,9 @@
 
 namespace oncelog::tools::broker {
 
+/// The principal of a client that its listener does not authenticate.
+inline constexpr const char* kAnonymous = "User:ANONYMOUS";
+
 /// The connection that a request came over, as handlers see it. The network thread's.
 class Caller {
  public:
@@ -32,8 +35,10 @@ struct RequestContext {
   std::shared_ptr<void> memory;    ///< holds the bytes that a request's RecordSets borrow
   std::shared_ptr<Caller> caller;  ///< never null
   std::uint64_t number = 0;        ///< of the request, within its connection
-  /// In a cluster, the name of the listener that received the request. Empty on a single node.
+  /// The name of the listener that received the request. Empty on a single node without
+  /// `listeners`.
   std::string listener = {};
+  std::string principal = kAnonymous;  ///< authenticated by SASL or by a client certificate
 };
 
 /// Takes the answer, once; on the network thread. The connection may be gone by then.
