@@ -66,6 +66,7 @@ target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
   OpenSSL::SSL OpenSSL::Crypto)
 
+add_subdirectory(authorization)
 add_subdirectory(cluster)
 add_subdirectory(control)
 add_subdirectory(coordination)

@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "tools/broker/authorization/rule.h"
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/handlers.h"
 #include "tools/broker/cluster/member.h"
@@ -16,27 +17,36 @@
 namespace oncelog::tools::broker {
 namespace {
 
-/// Reads a handler's request and writes its answer.
+/// Reads a handler's request, applies a rule to it and writes the response.
 template <auto kHandler>
 struct Served;
 template <class Request, class Response,
           void (*kHandler)(Broker&, const RequestContext&, Request, Reply<Response>)>
 struct Served<kHandler> {
+  using ItsRule = Rule<Request, Response>;
+
+  template <ItsRule kRule>
   static bool serve(Broker& broker, const RequestContext& context, Wire& in, Wire out,
-                    std::function<void(Encoded)> reply) {
+                    std::function<void(Encoded)> send) {
     Request request;
     describe(in, request);
     if (!in.ok()) return false;
-    kHandler(broker, context, std::move(request),
-             [out = std::move(out), reply = std::move(reply)](Response response) mutable {
-               if constexpr (requires { response.has_value(); }) {
-                 if (!response) return reply({});
-                 describe(out, *response);
-               } else {
-                 describe(out, response);
-               }
-               reply(end_frame(std::move(out).take()));
-             });
+    Reply<Response> reply = [out = std::move(out),
+                             send = std::move(send)](Response response) mutable {
+      if constexpr (requires { response.has_value(); }) {
+        if (!response) return send({});
+        describe(out, *response);
+      } else {
+        describe(out, response);
+      }
+      send(end_frame(std::move(out).take()));
+    };
+    if (broker.options().security.authorizer.enabled) {
+      kRule(Access(broker, context), std::move(request), std::move(reply),
+            {kHandler, broker, context});
+    } else {
+      kHandler(broker, context, std::move(request), std::move(reply));
+    }
     return true;
   }
 };
@@ -62,58 +72,96 @@ void api_versions(Broker&, const RequestContext&, ApiVersionsRequest,
                   Reply<ApiVersionsResponse> reply);
 
 // clang-format off
-template <auto kHandler>
-constexpr Api::Serve kServe = Served<kHandler>::serve;
-template <auto kHandler>
-constexpr Api::Serve kCoordinate = kServe<&Coordinated<kHandler>::handle>;
+template <auto kHandler, typename Served<kHandler>::ItsRule kRule>
+constexpr Api::Serve kServe = &Served<kHandler>::template serve<kRule>;
+template <auto kHandler, typename Served<kHandler>::ItsRule kRule>
+constexpr Api::Serve kCoordinate = kServe<&Coordinated<kHandler>::handle, kRule>;
 
 constexpr std::array kApis{
-    //  key  name                     versions, and the first flexible one
-    Api{ 0, "Produce",                 0, 12,  9, kServe<&produce>},
-    Api{ 1, "Fetch",                   4, 18, 12, kServe<&fetch>},
-    Api{ 2, "ListOffsets",             1, 11,  6, kServe<&list_offsets>},
-    Api{ 3, "Metadata",                0, 13,  9, kServe<&metadata>},
-    Api{ 8, "OffsetCommit",            0,  9,  8, kCoordinate<&offset_commit>},
-    Api{ 9, "OffsetFetch",             0,  9,  6, kServe<&offset_fetch_batch>},
-    Api{10, "FindCoordinator",         0,  6,  3, kServe<&find_coordinator>},
-    Api{11, "JoinGroup",               0,  9,  6, kCoordinate<&join_group>},
-    Api{12, "Heartbeat",               0,  4,  4, kCoordinate<&heartbeat>},
-    Api{13, "LeaveGroup",              0,  5,  4, kCoordinate<&leave_group>},
-    Api{14, "SyncGroup",               0,  5,  4, kCoordinate<&sync_group>},
-    Api{15, "DescribeGroups",          0,  6,  5, kServe<&describe_groups>},
-    Api{16, "ListGroups",              0,  5,  3, kCoordinate<&list_groups>},
-    Api{18, "ApiVersions",             0,  4,  3, kServe<&api_versions>},
-    Api{19, "CreateTopics",            0,  7,  5, kServe<&create_topics>},
-    Api{20, "DeleteTopics",            0,  6,  4, kServe<&delete_topics>},
-    Api{21, "DeleteRecords",           0,  2,  2, kServe<&delete_records>},
-    Api{22, "InitProducerId",          0,  5,  2, kServe<&init_producer_id>},
-    Api{23, "OffsetForLeaderEpoch",    0,  4,  4, kServe<&offset_for_leader_epoch>},
-    Api{24, "AddPartitionsToTxn",      0,  5,  3, kServe<&add_partitions_batch>},
-    Api{25, "AddOffsetsToTxn",         0,  4,  3, kCoordinate<&add_offsets_to_txn>},
-    Api{26, "EndTxn",                  0,  5,  3, kCoordinate<&end_txn>},
-    Api{27, "WriteTxnMarkers",         0,  2,  1, kServe<&write_txn_markers>},
-    Api{28, "TxnOffsetCommit",         0,  5,  3, kCoordinate<&txn_offset_commit>},
-    Api{32, "DescribeConfigs",         0,  4,  4, kServe<&describe_configs>},
-    Api{33, "AlterConfigs",            0,  2,  2, kServe<&alter_configs>},
-    Api{35, "DescribeLogDirs",         0,  4,  2, kServe<&describe_log_dirs>},
-    Api{37, "CreatePartitions",        0,  3,  2, kServe<&create_partitions>},
-    Api{42, "DeleteGroups",            0,  2,  2, kServe<&delete_groups>},
-    Api{44, "IncrementalAlterConfigs", 0,  1,  1, kServe<&change_configs>},
-    Api{46, "ListPartitionReassignments", 0, 0, 0, kServe<&list_reassignments>},
-    Api{47, "OffsetDelete",            0,  0,  kNotFlexible, kCoordinate<&offset_delete>},
-    Api{60, "DescribeCluster",         0,  2,  0, kServe<&describe_cluster>},
-    Api{61, "DescribeProducers",       0,  0,  0, kServe<&describe_producers>},
-    Api{65, "DescribeTransactions",    0,  0,  0, kServe<&describe_transactions>},
-    Api{66, "ListTransactions",        0,  1,  0, kCoordinate<&list_transactions>},
+    //  key  name                     versions, and the first flexible one; handler and rule
+    Api{ 0, "Produce",                 0, 12,  9,
+        kServe<&produce, &super_users_only>},
+    Api{ 1, "Fetch",                   4, 18, 12,
+        kServe<&fetch, &super_users_only>},
+    Api{ 2, "ListOffsets",             1, 11,  6,
+        kServe<&list_offsets, &super_users_only>},
+    Api{ 3, "Metadata",                0, 13,  9,
+        kServe<&metadata, &super_users_only>},
+    Api{ 8, "OffsetCommit",            0,  9,  8,
+        kCoordinate<&offset_commit, &super_users_only>},
+    Api{ 9, "OffsetFetch",             0,  9,  6,
+        kServe<&offset_fetch_batch, &super_users_only>},
+    Api{10, "FindCoordinator",         0,  6,  3,
+        kServe<&find_coordinator, &super_users_only>},
+    Api{11, "JoinGroup",               0,  9,  6,
+        kCoordinate<&join_group, &super_users_only>},
+    Api{12, "Heartbeat",               0,  4,  4,
+        kCoordinate<&heartbeat, &super_users_only>},
+    Api{13, "LeaveGroup",              0,  5,  4,
+        kCoordinate<&leave_group, &super_users_only>},
+    Api{14, "SyncGroup",               0,  5,  4,
+        kCoordinate<&sync_group, &super_users_only>},
+    Api{15, "DescribeGroups",          0,  6,  5,
+        kServe<&describe_groups, &super_users_only>},
+    Api{16, "ListGroups",              0,  5,  3,
+        kCoordinate<&list_groups, &super_users_only>},
+    Api{18, "ApiVersions",             0,  4,  3,
+        kServe<&api_versions, &open_to_all>},
+    Api{19, "CreateTopics",            0,  7,  5,
+        kServe<&create_topics, &super_users_only>},
+    Api{20, "DeleteTopics",            0,  6,  4,
+        kServe<&delete_topics, &super_users_only>},
+    Api{21, "DeleteRecords",           0,  2,  2,
+        kServe<&delete_records, &super_users_only>},
+    Api{22, "InitProducerId",          0,  5,  2,
+        kServe<&init_producer_id, &super_users_only>},
+    Api{23, "OffsetForLeaderEpoch",    0,  4,  4,
+        kServe<&offset_for_leader_epoch, &super_users_only>},
+    Api{24, "AddPartitionsToTxn",      0,  5,  3,
+        kServe<&add_partitions_batch, &super_users_only>},
+    Api{25, "AddOffsetsToTxn",         0,  4,  3,
+        kCoordinate<&add_offsets_to_txn, &super_users_only>},
+    Api{26, "EndTxn",                  0,  5,  3,
+        kCoordinate<&end_txn, &super_users_only>},
+    Api{27, "WriteTxnMarkers",         0,  2,  1,
+        kServe<&write_txn_markers, &super_users_only>},
+    Api{28, "TxnOffsetCommit",         0,  5,  3,
+        kCoordinate<&txn_offset_commit, &super_users_only>},
+    Api{32, "DescribeConfigs",         0,  4,  4,
+        kServe<&describe_configs, &super_users_only>},
+    Api{33, "AlterConfigs",            0,  2,  2,
+        kServe<&alter_configs, &super_users_only>},
+    Api{35, "DescribeLogDirs",         0,  4,  2,
+        kServe<&describe_log_dirs, &needs_cluster<AclOperation::kDescribe>>},
+    Api{37, "CreatePartitions",        0,  3,  2,
+        kServe<&create_partitions, &super_users_only>},
+    Api{42, "DeleteGroups",            0,  2,  2,
+        kServe<&delete_groups, &super_users_only>},
+    Api{44, "IncrementalAlterConfigs", 0,  1,  1,
+        kServe<&change_configs, &super_users_only>},
+    Api{46, "ListPartitionReassignments", 0, 0, 0,
+        kServe<&list_reassignments, &needs_cluster<AclOperation::kDescribe>>},
+    Api{47, "OffsetDelete",            0,  0,  kNotFlexible,
+        kCoordinate<&offset_delete, &super_users_only>},
+    Api{60, "DescribeCluster",         0,  2,  0,
+        kServe<&describe_cluster, &super_users_only>},
+    Api{61, "DescribeProducers",       0,  0,  0,
+        kServe<&describe_producers, &super_users_only>},
+    Api{65, "DescribeTransactions",    0,  0,  0,
+        kServe<&describe_transactions, &super_users_only>},
+    Api{66, "ListTransactions",        0,  1,  0,
+        kCoordinate<&list_transactions, &super_users_only>},
 };
 
 // A member of a cluster uses these rows in place of those with the same key.
 constexpr std::array kMemberApis{
-    Api{ 3, "Metadata",                0, 13,  9, kServe<&cluster_metadata>},
+    Api{ 3, "Metadata",                0, 13,  9,
+        kServe<&cluster_metadata, &super_users_only>},
     Api{19, "CreateTopics",            2,  7,  5, kForwarded},
     Api{20, "DeleteTopics",            1,  6,  4, kForwarded},
     Api{33, "AlterConfigs",            0,  2,  2, kForwarded},
-    Api{34, "AlterReplicaLogDirs",     1,  2,  2, kServe<&alter_replica_log_dirs>},
+    Api{34, "AlterReplicaLogDirs",     1,  2,  2,
+        kServe<&alter_replica_log_dirs, &super_users_only>},
     Api{37, "CreatePartitions",        0,  3,  2, kForwarded},
     Api{43, "ElectLeaders",            0,  2,  2, kForwarded},
     Api{44, "IncrementalAlterConfigs", 0,  1,  1, kForwarded},
@@ -122,7 +170,8 @@ constexpr std::array kMemberApis{
     Api{55, "DescribeQuorum",          0,  2,  0, kForwarded},
     Api{57, "UpdateFeatures",          0,  2,  0, kForwarded},
     Api{64, "UnregisterBroker",        0,  0,  0, kForwarded},
-    Api{75, "DescribeTopicPartitions", 0,  0,  0, kServe<&describe_topic_partitions>},
+    Api{75, "DescribeTopicPartitions", 0,  0,  0,
+        kServe<&describe_topic_partitions, &super_users_only>},
     Api{80, "AddRaftVoter",            0,  1,  0, kForwarded},
     Api{81, "RemoveRaftVoter",         0,  0,  0, kForwarded},
 };

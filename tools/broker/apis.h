@@ -5,7 +5,7 @@
 //   void heartbeat(Broker&, const RequestContext&, HeartbeatRequest, Reply<HeartbeatResponse>);
 //
 // and its messages are structs with a `describe` (wire.h). A reply of std::optional<Response> that
-// holds nothing sends nothing.
+// holds nothing sends nothing. Each row also names an authorization rule (authorization/rule.h).
 #pragma once
 
 #include <cstddef>
@@ -48,12 +48,13 @@ struct Api {
   std::int16_t lowest = 0;  ///< version
   std::int16_t highest = 0;
   std::int16_t flexible_from = 0;  ///< first version with compact fields and tags
-  Serve serve = nullptr;
+  Serve serve;  ///< no default: -Wmissing-field-initializers rejects a row without one
 
   WireFormat format(std::int16_t version) const { return {version, version >= flexible_from}; }
 };
 
 /// The `serve` of an API whose requests a member of a cluster passes to the controller unread.
+/// The controller authorizes them for the client's principal.
 inline constexpr Api::Serve kForwarded = nullptr;
 
 /// Those of a single node, by key.

@@ -16,6 +16,7 @@
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
+#include "tools/broker/authorization/denial_log.h"
 #include "tools/broker/cluster/cluster_options.h"
 #include "tools/broker/coordination/coordination.h"
 #include "tools/broker/copied_records.h"
@@ -114,6 +115,7 @@ class Broker {
   std::shared_ptr<OffsetStore> offsets() { return coordination_->offsets(); }
   Groups& groups() { return *coordination_->groups(); }
   TransactionCoordinator& coordinator() { return *coordination_->transactions(); }
+  DenialLog& denials() { return denials_; }
   RejectionLog& rejections() { return rejections_; }
 
   /// Ends what is under way and closes the logs cleanly.
@@ -139,6 +141,7 @@ class Broker {
   std::unique_ptr<TopicChanges> topic_changes_;
   std::unique_ptr<ClusterMember> cluster_;
   std::unique_ptr<Coordination> coordination_;  // refers to `cluster_`
+  DenialLog denials_;
   RejectionLog rejections_;
 };
 

@@ -32,15 +32,15 @@ DescribeConfigsResponse::Result describe_resource(Broker& broker,
   DescribeConfigsResponse::Result out;
   out.type = resource.type;
   out.name = resource.name;
-  const auto type = static_cast<ResourceType>(resource.type);
-  if (type == ResourceType::kTopic) {
+  const auto type = static_cast<ConfigResource>(resource.type);
+  if (type == ConfigResource::kTopic) {
     if (const Topic* const topic = broker.topics().find(resource.name)) {
       out.configs = describe_topic_config(broker.options(), topic->config, dynamic);
     } else {
       out.error = check_name(resource.name).ok() ? KafkaError::kUnknownTopicOrPartition
                                                  : KafkaError::kInvalidTopic;
     }
-  } else if (type != ResourceType::kBroker) {
+  } else if (type != ConfigResource::kBroker) {
     report(out,
            {KafkaError::kInvalidRequest, text("unsupported resource type {}", int{resource.type})});
   } else if (resource.name == std::to_string(broker.options().node_id)) {
@@ -49,7 +49,7 @@ DescribeConfigsResponse::Result describe_resource(Broker& broker,
     report(out, {KafkaError::kInvalidRequest,
                  text("expected broker id {}, got {}", broker.options().node_id, resource.name)});
   }
-  if (broker.cluster() != nullptr && type == ResourceType::kBroker &&
+  if (broker.cluster() != nullptr && type == ConfigResource::kBroker &&
       out.error == KafkaError::kNone)
     add_dynamic_configs(broker, resource.name, out.configs);
   if (resource.keys && !resource.keys->empty()) {
@@ -96,7 +96,7 @@ Refusal check_resource(const ChangeConfigsRequest::Resource& resource) {
     if (!change.value && operation != ConfigOperation::kDelete)
       return {KafkaError::kInvalidRequest, text("null value for {}", change.name)};
   }
-  if (static_cast<ResourceType>(resource.type) != ResourceType::kTopic)
+  if (static_cast<ConfigResource>(resource.type) != ConfigResource::kTopic)
     return {KafkaError::kInvalidRequest, "only the configuration of a topic can be altered"};
   for (const ChangeConfigsRequest::Change& change : resource.changes) {
     TopicConfig unused;

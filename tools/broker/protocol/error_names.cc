@@ -38,6 +38,7 @@ constexpr auto kErrorNames = std::to_array<std::pair<KafkaError, const char*>>({
     {KafkaError::kRebalanceInProgress, "REBALANCE_IN_PROGRESS"},
     {KafkaError::kInvalidCommitOffsetSize, "INVALID_COMMIT_OFFSET_SIZE"},
     {KafkaError::kTopicAuthorizationFailed, "TOPIC_AUTHORIZATION_FAILED"},
+    {KafkaError::kGroupAuthorizationFailed, "GROUP_AUTHORIZATION_FAILED"},
     {KafkaError::kClusterAuthorizationFailed, "CLUSTER_AUTHORIZATION_FAILED"},
     {KafkaError::kInvalidTimestamp, "INVALID_TIMESTAMP"},
     {KafkaError::kUnsupportedVersion, "UNSUPPORTED_VERSION"},

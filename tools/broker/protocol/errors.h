@@ -40,6 +40,7 @@ enum class KafkaError : std::int16_t {
   kRebalanceInProgress = 27,
   kInvalidCommitOffsetSize = 28,
   kTopicAuthorizationFailed = 29,
+  kGroupAuthorizationFailed = 30,
   kClusterAuthorizationFailed = 31,
   kInvalidTimestamp = 32,
   kUnsupportedVersion = 35,

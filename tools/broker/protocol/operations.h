@@ -1,5 +1,5 @@
-// Authorized operations (KIP-430), as bit sets of Kafka's ACL operation codes. The broker has no
-// ACLs, so every operation that applies to a resource type is allowed.
+// Authorized operations (KIP-430), as bit sets of Kafka's ACL operation codes. Handlers report all
+// that apply to a resource type, and the authorization rules remove those that are denied.
 #pragma once
 
 #include <cstdint>

@@ -11,7 +11,14 @@
 
 namespace oncelog::tools::broker {
 
-enum class ResourceType : std::int8_t { kTopic = 2, kBroker = 4 };  ///< others are not configured
+/// Only topics and brokers have a configuration here.
+enum class ConfigResource : std::int8_t {
+  kTopic = 2,
+  kBroker = 4,
+  kBrokerLogger = 8,
+  kClientMetrics = 16,
+  kGroup = 32
+};
 
 /// Where a value comes from.
 enum class ConfigSource : std::int8_t {

@@ -84,6 +84,7 @@ struct CreateTopicsResponse {
     std::int32_t partitions = -1;
     std::int16_t replicas = -1;
     std::vector<Config> configs = {};
+    KafkaError config_error = KafkaError::kNone;  ///< why `configs` is empty
   };
   std::vector<Topic> topics;
 };
@@ -105,7 +106,8 @@ inline void describe(Wire& wire, CreateTopicsResponse::Topic& it) {
     wire.int16(it.replicas);
     wire.array(it.configs);
   }
-  wire.tags();
+  wire.tags({{0, it.config_error != KafkaError::kNone,
+              [&](Wire& field) { field.error(it.config_error); }}});
 }
 inline void describe(Wire& wire, CreateTopicsResponse& it) {
   if (wire.version() >= 2) describe_throttle(wire);

@@ -1,0 +1,3 @@
+target_sources(oncelog_broker PRIVATE
+  access.cc
+  denial_log.cc)

@@ -1,0 +1,44 @@
+// Rate-limited logging of denied operations.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "tools/metadata/acl.h"
+
+namespace oncelog::tools::broker {
+
+struct Denial {
+  std::string_view principal;
+  std::string_view host;
+  AclOperation operation = AclOperation::kUnknown;
+  ResourceType type = ResourceType::kUnknown;
+  std::string_view name;
+};
+
+/// Logs each distinct denial once per window, and limits the lines of each principal, so that one
+/// client cannot hide the denials of others. Each line counts those suppressed before it.
+///
+/// THREADS  the loop's.
+class DenialLog {
+ public:
+  static constexpr std::int64_t kWindowMs = 10'000;
+  static constexpr std::size_t kLinesPerPrincipal = 5;
+  static constexpr std::size_t kLinesPerWindow = 20;
+
+  void report(std::int64_t now_ms, const Denial& denial);
+  /// Since startup, logged or not.
+  std::int64_t count() const { return count_; }
+
+ private:
+  std::int64_t window_start_ms_ = 0;
+  std::set<std::string> logged_;                        // the messages of this window
+  std::multiset<std::string, std::less<>> principals_;  // one for each of them
+  std::int64_t suppressed_ = 0;
+  std::int64_t count_ = 0;
+};
+
+}  // namespace oncelog::tools::broker
