@@ -1,0 +1,66 @@
+// The certificates and TLS settings of one listener, for accepted and for outgoing connections.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "oncelog/result.h"
+
+#include "tools/broker/event_log.h"
+#include "tools/broker/net/descriptor.h"
+#include "tools/broker/security/security_options.h"
+
+namespace oncelog::tools::broker {
+
+class PrincipalMapper;
+class Stream;
+
+/// Sessions are never resumed, so every connection is verified against the current trust store.
+///
+/// THREADS  any.
+class TlsContext {
+ public:
+  struct Notice {
+    Level level = Level::kInfo;
+    std::string message;
+  };
+
+  /// Reads the stores, which blocks. The key store is optional for outgoing connections.
+  /// - kIo, kNotFound: a file cannot be read.
+  /// - kInvalidArgument: a setting, a password or a store is wrong, or the certificate is expired.
+  static Result<std::shared_ptr<TlsContext>> load(TlsOptions options, std::string listener);
+  TlsContext(TlsOptions options, std::string listener,
+             std::shared_ptr<const PrincipalMapper> principals);
+
+  const std::string& listener() const { return listener_; }
+  const PrincipalMapper& principals() const { return *principals_; }
+  /// Whether there is a key store, which accepting connections requires.
+  bool has_certificate() const;
+
+  /// The handshake begins with `Stream::establish`.
+  std::unique_ptr<Stream> accept(Descriptor socket) const;
+  /// `host` is the name or the address that the peer's certificate must have.
+  std::unique_ptr<Stream> connect(Descriptor socket, const std::string& host) const;
+
+  /// Reads the files again, which blocks, and uses changed ones for new connections. A store that
+  /// cannot be used keeps its previous contents. Returns each change and each problem once.
+  /// `Server` and `SocketNetwork` call this periodically.
+  std::vector<Notice> reload();
+
+ private:
+  struct Loaded;
+
+  std::shared_ptr<const Loaded> current() const;
+
+  const TlsOptions options_;
+  const std::string listener_;
+  const std::shared_ptr<const PrincipalMapper> principals_;
+  mutable std::mutex mutex_;
+  std::shared_ptr<const Loaded> loaded_;  // guarded by mutex_
+  std::mutex reload_mutex_;
+  std::vector<std::string> problems_;  // of the last reload; guarded by reload_mutex_
+};
+
+}  // namespace oncelog::tools::broker
