@@ -22,6 +22,7 @@
 #include "tools/broker/copied_records.h"
 #include "tools/broker/groups/group.h"
 #include "tools/broker/held_files.h"
+#include "tools/broker/listener.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/rejection_log.h"
 #include "tools/broker/security/security_options.h"
@@ -79,6 +80,10 @@ struct BrokerOptions {
   /// Set for a member of a cluster, which ignores `host` and `port`.
   std::optional<ClusterOptions> cluster = {};
   SecurityOptions security = {};
+  /// Of a single node. A request from any other listener is given `host` and `port`.
+  std::vector<Listener> listeners = {};
+  /// The security settings that were given, for DescribeConfigs. Secrets have empty values.
+  BrokerSettings security_settings = {};
 };
 
 /// Everything that handlers work on. THREADS  the loop's, but for `open` and `close`, which block.

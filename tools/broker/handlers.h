@@ -20,7 +20,7 @@ namespace oncelog::tools::broker {
 class Broker;
 
 // metadata.cc
-BrokerNode this_broker(const Broker& broker);
+BrokerNode this_broker(const Broker& broker, const std::string& listener);
 void metadata(Broker&, const RequestContext&, MetadataRequest, Reply<MetadataResponse>);
 void describe_cluster(Broker&, const RequestContext&, DescribeClusterRequest,
                       Reply<DescribeClusterResponse>);

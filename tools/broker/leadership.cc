@@ -53,7 +53,7 @@ LeaderHint hint_leader(Broker& broker, const std::string& listener, const Partit
     leader = cluster->live_broker(recorded->leader, listener);
     epoch = recorded->leader_epoch;
   } else if (partition.log) {
-    leader = this_broker(broker);
+    leader = this_broker(broker, listener);
     epoch = partition.log->leader_epoch();
   }
   if (!leader) return {};

@@ -53,10 +53,9 @@ MetadataResponse::Topic describe_topic(Broker& broker, const TopicId& id) {
   return out;
 }
 
-/// REQUIRES: `request.topics` is not null.
+/// Leaves `brokers` empty. REQUIRES: `request.topics` is not null.
 MetadataResponse collect_metadata(Broker& broker, const MetadataRequest& request) {
   MetadataResponse response;
-  response.brokers = {this_broker(broker)};
   response.cluster_id = broker.cluster_id();
   response.controller = broker.options().node_id;
   response.topics.reserve(request.topics->size() + request.ids.size());
@@ -88,15 +87,22 @@ void create_missing(Broker& broker, const std::shared_ptr<const MetadataRequest>
 
 }  // namespace
 
-BrokerNode this_broker(const Broker& broker) {
+BrokerNode this_broker(const Broker& broker, const std::string& listener) {
   const BrokerOptions& options = broker.options();
-  return {options.node_id, options.host, options.port, {}};
+  const auto found = std::ranges::find(options.listeners, listener, &Listener::name);
+  if (found == options.listeners.end()) return {options.node_id, options.host, options.port, {}};
+  return {options.node_id, found->advertised.host, found->advertised.port, {}};
 }
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
 void metadata(Broker& broker, const RequestContext& context, MetadataRequest request,
               Reply<MetadataResponse> reply) {
+  reply = [node = this_broker(broker, context.listener),
+           send = std::move(reply)](MetadataResponse response) {
+    response.brokers = {node};
+    send(std::move(response));
+  };
   const bool all = !request.topics || (context.version == 0 && request.topics->empty());
   if (all) {
     std::vector<std::string>& names = request.topics.emplace();
@@ -129,7 +135,7 @@ void describe_cluster(Broker& broker, const RequestContext& context, DescribeClu
     describe_brokers(broker, context.listener, request.include_fenced, response);
   } else {
     response.controller = broker.options().node_id;
-    response.brokers = {this_broker(broker)};
+    response.brokers = {this_broker(broker, context.listener)};
   }
   reply(std::move(response));
 }

@@ -187,6 +187,7 @@ std::optional<std::string> canonical_value(ConfigType type, std::string_view val
   std::string word(trim_blanks(value));
   switch (type) {
     case ConfigType::kString:
+    case ConfigType::kPassword:
       return word;
     case ConfigType::kList:
       return join_list(split_list(value));

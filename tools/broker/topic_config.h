@@ -22,7 +22,8 @@ enum class ConfigType : std::int8_t {
   kInt = 3,
   kLong = 5,
   kDouble = 6,
-  kList = 7
+  kList = 7,
+  kPassword = 9
 };
 
 struct Setting {

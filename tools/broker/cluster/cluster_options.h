@@ -10,17 +10,11 @@
 
 #include "tools/broker/control/controller_quorum.h"
 #include "tools/broker/coordination/coordination_options.h"
+#include "tools/broker/listener.h"
 #include "tools/broker/net/network.h"
 #include "tools/broker/replication/replication_options.h"
 
 namespace oncelog::tools::broker {
-
-/// A named PLAINTEXT listener.
-struct Listener {
-  std::string name;          ///< in upper case
-  Endpoint advertised = {};  ///< registered with the controller; port 0: the bound port
-  Endpoint bound = {};       ///< used only by `oncelog serve`; an empty host means all interfaces
-};
 
 struct ClusterOptions {
   /// If set, empty data directories are formatted with it. Otherwise they must be formatted.

@@ -60,7 +60,7 @@ FindCoordinatorResponse::Coordinator locate(Broker& broker, const RequestContext
   if (found.error != KafkaError::kNone) return refuse(found.error, found.message);
   const std::optional<BrokerNode> node =
       broker.cluster() != nullptr ? broker.cluster()->live_broker(found.node, context.listener)
-                                  : this_broker(broker);
+                                  : this_broker(broker, context.listener);
   if (!node) {
     return refuse(KafkaError::kCoordinatorNotAvailable,
                   text("broker {} is fenced or has no listener {}", found.node, context.listener));
