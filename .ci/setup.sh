@@ -15,7 +15,7 @@ CLIENT_PACKAGES=(kcat python3-kafka chromium)
 KAFKAJS=kafkajs@2.2.4
 
 # For ./test kafka, in addition to a JDK and Maven.
-KAFKA_TEST_PACKAGES=(librdkafka-dev kcat time)
+KAFKA_TEST_PACKAGES=(librdkafka-dev kcat openssl time)
 
 # install_clients: all of them; kafkajs goes to build/kafkajs.
 install_clients() {

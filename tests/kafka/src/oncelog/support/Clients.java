@@ -1,5 +1,8 @@
 package oncelog.support;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,7 +32,7 @@ import org.apache.kafka.common.utils.Utils;
 /** Creates and owns Kafka's Java clients for one address. Settings are {@code "name=value"}. */
 public final class Clients implements AutoCloseable {
   private final String address;
-  private final String[] common;
+  private volatile String[] common;
   private final Deque<AutoCloseable> closers = new ArrayDeque<>();
   private Admin admin;
 
@@ -37,6 +40,18 @@ public final class Clients implements AutoCloseable {
   public Clients(String address, String... common) {
     this.address = address;
     this.common = common;
+  }
+
+  /** Adds common settings, such as those of TLS and SASL, for clients that are created later. */
+  public Clients use(String... settings) {
+    common = Settings.join(common, settings);
+    return this;
+  }
+
+  /** Writes the common settings to a new file, for the --command-config of Kafka's tools. */
+  public Path writeProperties(Sandbox box) throws IOException {
+    return Files.write(Files.createTempFile(box.path(""), "client-", ".properties"),
+        List.of(common));
   }
 
   /** The common configuration followed by {@code settings}, for clients of other types. */

@@ -13,6 +13,8 @@ import java.util.regex.Pattern;
 /** Runs the commands of a page in docs/, with oncelog and Kafka's scripts on the path. */
 public final class Manual {
   private static final Map<String, String> SCRIPTS = Map.of(
+      "kafka-acls.sh", "org.apache.kafka.tools.AclCommand",
+      "kafka-configs.sh", "org.apache.kafka.tools.ConfigCommand",
       "kafka-cluster.sh", "org.apache.kafka.tools.ClusterTool",
       "kafka-consumer-groups.sh", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
       "kafka-features.sh", "org.apache.kafka.tools.FeatureCommand",

@@ -2,6 +2,7 @@ package oncelog.support;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Kafka settings written as {@code "name=value"}. */
 public final class Settings {
@@ -18,5 +19,9 @@ public final class Settings {
       map.put(parts[0], parts[1]);
     }
     return map;
+  }
+
+  public static String[] join(String[] first, String... more) {
+    return Stream.concat(Stream.of(first), Stream.of(more)).toArray(String[]::new);
   }
 }
