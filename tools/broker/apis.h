@@ -48,7 +48,7 @@ struct Api {
   std::int16_t lowest = 0;  ///< version
   std::int16_t highest = 0;
   std::int16_t flexible_from = 0;  ///< first version with compact fields and tags
-  Serve serve;  ///< no default: -Wmissing-field-initializers rejects a row without one
+  Serve serve = nullptr;
 
   WireFormat format(std::int16_t version) const { return {version, version >= flexible_from}; }
 };

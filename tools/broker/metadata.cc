@@ -71,17 +71,23 @@ MetadataResponse collect_metadata(Broker& broker, const MetadataRequest& request
   return response;
 }
 
+struct AutoCreation {
+  MetadataRequest request;
+  /// When the request was authorized. A topic that is deleted later is not created again.
+  std::vector<std::string> missing;
+};
+
 /// Creates the missing topics one at a time, starting at index `from`, and then responds.
-void create_missing(Broker& broker, const std::shared_ptr<const MetadataRequest>& request,
+void create_missing(Broker& broker, const std::shared_ptr<const AutoCreation>& job,
                     std::size_t from, const Reply<MetadataResponse>& reply) {
-  const std::vector<std::string>& names = *request->topics;
+  const std::vector<std::string>& names = job->missing;
   const TopicEntry entry{broker.options().partitions, {}, false};
   while (from < names.size() && !broker.topic_changes().check_new(names[from], entry).ok())
     ++from;
-  if (from == names.size()) return reply(collect_metadata(broker, *request));
+  if (from == names.size()) return reply(collect_metadata(broker, job->request));
   // After a failure the topic is reported as unknown, and the client retries.
-  broker.topic_changes().create(names[from], entry, [&broker, request, from, reply](const Status&) {
-    create_missing(broker, request, from + 1, reply);
+  broker.topic_changes().create(names[from], entry, [&broker, job, from, reply](const Status&) {
+    create_missing(broker, job, from + 1, reply);
   });
 }
 
@@ -116,7 +122,12 @@ void metadata(Broker& broker, const RequestContext& context, MetadataRequest req
   if (!request.auto_create || !broker.options().auto_create) {
     return reply(collect_metadata(broker, request));
   }
-  create_missing(broker, std::make_shared<const MetadataRequest>(std::move(request)), 0, reply);
+  const auto job = std::make_shared<AutoCreation>();
+  for (const std::string& name : *request.topics) {
+    if (broker.topics().find(name) == nullptr) job->missing.push_back(name);
+  }
+  job->request = std::move(request);
+  create_missing(broker, job, 0, reply);
 }
 
 void describe_cluster(Broker& broker, const RequestContext& context, DescribeClusterRequest request,

@@ -226,12 +226,19 @@ void delete_topics(Broker& broker, const RequestContext& context, DeleteTopicsRe
   for (std::string& name : request.topics)
     request.targets.push_back({std::move(name)});
   const auto response = std::make_shared<DeleteTopicsResponse>();
+  if (!broker.options().delete_topics) {
+    // This precedes authorization, so the response only repeats the request.
+    const KafkaError error =
+        context.version < 3 ? KafkaError::kInvalidRequest : KafkaError::kTopicDeletionDisabled;
+    for (const TopicReference& target : request.targets) {
+      response->topics.push_back(
+          {target.name.value_or(""), error, "delete.topic.enable is false", target.id});
+    }
+    return reply(std::move(*response));
+  }
   response->topics = resolve_targets(broker.topics(), std::move(request.targets));
-  const KafkaError disabled =
-      context.version < 3 ? KafkaError::kInvalidRequest : KafkaError::kTopicDeletionDisabled;
-  const auto each = [&broker, response, disabled](std::size_t i, const Continue& next) {
+  const auto each = [&broker, response](std::size_t i, const Continue& next) {
     DeleteTopicsResponse::Topic& result = response->topics[i];
-    if (!broker.options().delete_topics) report(result, {disabled, "delete.topic.enable is false"});
     if (result.error == KafkaError::kNone && broker.topics().name_of(result.id) == nullptr)
       report(result, {KafkaError::kUnknownTopicOrPartition, "the topic was deleted concurrently"});
     if (result.error != KafkaError::kNone) return next();

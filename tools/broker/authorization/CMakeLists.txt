@@ -1,3 +1,7 @@
 target_sources(oncelog_broker PRIVATE
   access.cc
-  denial_log.cc)
+  config_rules.cc
+  denial_log.cc
+  metadata_rules.cc
+  record_rules.cc
+  topic_rules.cc)

@@ -16,12 +16,14 @@
 namespace oncelog::tools::broker {
 namespace {
 
-/// The metadata stores passwords and keys for Java brokers, under names that oncelog does not know.
+/// The metadata stores passwords and keys in plain text, also under names that only Java brokers
+/// know. Text under an unknown name is therefore treated as a secret.
 bool may_be_secret(const std::string& name, const std::string& value) {
-  if (is_broker_setting(name, true)) return false;
-  const bool is_plain = parse_integer(value) || canonical_value(ConfigType::kBoolean, value);
-  return !is_plain || name.find("password") != std::string::npos ||
-         name.find("secret") != std::string::npos;
+  for (const char* const part : {"password", "secret", "jaas", "ssl.keystore.key", "certificate"}) {
+    if (name.find(part) != std::string::npos) return true;
+  }
+  return !is_broker_setting(name, true) && !parse_integer(value) &&
+         !canonical_value(ConfigType::kBoolean, value);
 }
 
 void add_dynamic_source(std::vector<DescribeConfigsResponse::Config>& configs,
@@ -30,7 +32,7 @@ void add_dynamic_source(std::vector<DescribeConfigsResponse::Config>& configs,
     auto config = std::ranges::find(configs, name, &DescribeConfigsResponse::Config::name);
     if (config == configs.end()) config = configs.emplace(configs.end());
     config->name = name;
-    config->sensitive = may_be_secret(name, value);
+    config->sensitive = config->sensitive || may_be_secret(name, value);
     config->value = config->sensitive ? std::nullopt : std::optional(value);
     config->source = static_cast<std::int8_t>(source);
     config->is_default = false;

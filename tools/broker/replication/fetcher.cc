@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <string>
 #include <tuple>
 
@@ -209,9 +210,11 @@ void Fetcher::query_ranges(TimestampMs which) {
 void Fetcher::on_ranges(TimestampMs which, const Result<Received<ListOffsetsResponse>>& received) {
   if (!received.ok()) return fail(to_string(received.error()));
   std::map<TopicPartition, Offset> offsets;
+  std::set<std::string> denied;
   for (const ByTopic<ListOffsetsResponse::Partition>& topic : received->body.topics) {
     for (const ListOffsetsResponse::Partition& it : topic.partitions) {
       if (it.error == KafkaError::kNone) offsets[{topic.topic, it.partition}] = it.offset;
+      if (it.error == KafkaError::kTopicAuthorizationFailed) denied.insert(topic.topic);
     }
   }
   for (RangeQuery& query : range_queries_) {
@@ -227,6 +230,10 @@ void Fetcher::on_ranges(TimestampMs which, const Result<Received<ListOffsetsResp
     if (!role || !role->is_at(query.sent)) continue;
     if (query.leader.start >= 0 && query.leader.end >= query.leader.start) {
       role->on_leader_range(query.leader);
+    } else if (denied.contains(query.topic)) {
+      role->back_off(
+          "offset out of range, and ListOffsets returns TOPIC_AUTHORIZATION_FAILED; grant this "
+          "broker's principal Describe on the topic");
     } else {
       role->back_off("offset out of range, and the leader does not list its offsets");
     }

@@ -98,7 +98,10 @@ void FollowerRole::back_off(const std::string& reason) {
 bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& response,
                                const ResponseFrame& frame) {
   if (response.error != KafkaError::kNone) {
-    back_off(text("the leader of epoch {} returns {}", epoch_, error_name(response.error)));
+    const bool is_denied = response.error == KafkaError::kTopicAuthorizationFailed ||
+                           response.error == KafkaError::kClusterAuthorizationFailed;
+    back_off(text("the leader of epoch {} returns {}{}", epoch_, error_name(response.error),
+                  is_denied ? "; grant this broker's principal ClusterAction on the cluster" : ""));
     return false;
   }
   const LogOffsets offsets = log_->offsets();

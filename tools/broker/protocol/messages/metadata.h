@@ -110,10 +110,13 @@ inline void describe(Wire& wire, MetadataResponse::Partition& it) {
 }
 inline void describe(Wire& wire, MetadataResponse::Topic& it) {
   wire.error(it.error);
-  if (it.error != KafkaError::kUnknownTopicId) {
-    wire.string(it.name);
-  } else {
+  // Only a topic that was requested by id can have a null name.
+  const bool may_lack_name =
+      wire.is_reading() || it.id != TopicId{} || it.error == KafkaError::kUnknownTopicId;
+  if (may_lack_name) {
     wire.string_or_null(it.name, 12);
+  } else {
+    wire.string(it.name);
   }
   if (wire.version() >= 10) wire.uuid(it.id);
   if (wire.version() >= 1) wire.boolean(it.internal);
