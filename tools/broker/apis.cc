@@ -13,6 +13,7 @@
 #include "tools/broker/handlers.h"
 #include "tools/broker/no_coordinator.h"
 #include "tools/broker/protocol/messages/api_versions.h"
+#include "tools/broker/sasl/handlers.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -105,6 +106,8 @@ constexpr std::array kApis{
         kServe<&describe_groups, &super_users_only>},
     Api{16, "ListGroups",              0,  5,  3,
         kCoordinate<&list_groups, &super_users_only>},
+    Api{17, "SaslHandshake",           0,  1,  kNotFlexible,
+        kServe<&late_sasl_handshake, &open_to_all>},
     Api{18, "ApiVersions",             0,  4,  3,
         kServe<&api_versions, &open_to_all>},
     Api{19, "CreateTopics",            0,  7,  5,
@@ -133,6 +136,8 @@ constexpr std::array kApis{
         kServe<&alter_configs, &authorize_alter_configs>},
     Api{35, "DescribeLogDirs",         0,  4,  2,
         kServe<&describe_log_dirs, &needs_cluster<AclOperation::kDescribe>>},
+    Api{36, "SaslAuthenticate",        0,  2,  2,
+        kServe<&late_sasl_authenticate, &open_to_all>},
     Api{37, "CreatePartitions",        0,  3,  2,
         kServe<&create_partitions, &authorize_create_partitions>},
     Api{42, "DeleteGroups",            0,  2,  2,

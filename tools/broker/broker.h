@@ -25,6 +25,7 @@
 #include "tools/broker/listener.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/rejection_log.h"
+#include "tools/broker/sasl/authentication_log.h"
 #include "tools/broker/security/security_options.h"
 #include "tools/broker/topic_options.h"
 #include "tools/broker/topics.h"
@@ -122,6 +123,7 @@ class Broker {
   TransactionCoordinator& coordinator() { return *coordination_->transactions(); }
   DenialLog& denials() { return denials_; }
   RejectionLog& rejections() { return rejections_; }
+  AuthenticationLog& authentication_log() { return authentication_log_; }
 
   /// Ends what is under way and closes the logs cleanly.
   Status close();
@@ -148,6 +150,7 @@ class Broker {
   std::unique_ptr<Coordination> coordination_;  // refers to `cluster_`
   DenialLog denials_;
   RejectionLog rejections_;
+  AuthenticationLog authentication_log_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -8,18 +8,32 @@
 #include "tools/broker/apis.h"
 #include "tools/broker/cluster/handlers.h"
 #include "tools/broker/cluster/member.h"
+#include "tools/broker/sasl/authenticator.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
 Session::Session(Broker& broker, Transport& transport, std::string client_host,
-                 std::string listener)
+                 std::string listener, std::string principal)
     : broker_(broker),
       transport_(&transport),
       client_host_(std::move(client_host)),
       listener_(std::move(listener)) {
   const std::optional<ClusterOptions>& cluster = broker.options().cluster;
   if (cluster && listener_.empty()) listener_ = cluster->inter_broker_listener;
+  const ListenerSecurity& security = broker.options().security.of(listener_);
+  if (uses_sasl(security.protocol)) {
+    authenticator_ =
+        std::make_unique<Authenticator>(broker, security.sasl, client_host_, listener_);
+  } else {
+    principal_ = principal.empty() ? kAnonymous : std::move(principal);
+  }
+}
+
+Session::~Session() = default;
+
+bool Session::expects_raw_token() const {
+  return authenticator_ && authenticator_->expects_raw_token();
 }
 
 void Session::begin(const Frame& frame) {
@@ -36,6 +50,7 @@ void Session::begin(const Frame& frame) {
 
   const ClusterMember* const member = broker_.cluster();
   if (member != nullptr && !member->is_serving()) return hang_up("");
+  if (authenticator_ && !admit(frame, number)) return;
   const Api* const api = member != nullptr ? find_member_api(header.api) : find_api(header.api);
   if (!in.ok()) return hang_up(text("invalid request header: {}", in.fault()));
   if (api == nullptr) return hang_up(text("unsupported API key {}", header.api));
@@ -50,7 +65,8 @@ void Session::begin(const Frame& frame) {
   // Batches stay where they came in until the disk has them. Everything else was copied.
   const std::shared_ptr<void> memory = api->key == kProduceKey ? frame.memory : nullptr;
   const RequestContext context{
-      header.version, header.client_id.value_or(""), client_host_, memory, self, number, listener_};
+      header.version, header.client_id.value_or(""), client_host_, memory, self, number, listener_,
+      principal_};
   auto reply = [weak = std::weak_ptr(self), number](Encoded answer) {
     const std::shared_ptr<Session> session = weak.lock();
     if (session) session->answer(number, std::move(answer));
@@ -59,6 +75,23 @@ void Session::begin(const Frame& frame) {
     return forward_request(broker_, context, frame.bytes(), std::move(reply));
   const bool read = api->serve(broker_, context, in, begin_answer(*api, header), std::move(reply));
   if (!read) hang_up(text("{} version {}: {}", api->name, header.version, in.fault()));
+}
+
+/// Whether the request goes to its handler. Otherwise this function takes care of the response.
+bool Session::admit(const Frame& frame, std::uint64_t number) {
+  Authenticator::Verdict verdict = authenticator_->inspect(frame.bytes());
+  if (verdict.action == Authenticator::Action::kServe) return true;
+  if (verdict.action == Authenticator::Action::kRespond) {
+    principal_ = authenticator_->principal();
+    answer(number, std::move(verdict.response));
+    return false;
+  }
+  is_closing_ = true;
+  authenticator_->delay_refusal(
+      [weak = weak_from_this(), number, response = std::move(verdict.response)] {
+        if (const std::shared_ptr<Session> self = weak.lock()) self->answer(number, response);
+      });
+  return false;
 }
 
 bool Session::must_wait(const RequestHeader& header) const {
@@ -81,6 +114,7 @@ void Session::answer(std::uint64_t number, Encoded answer) {
   request->gone = nullptr;
   if (number + 1 == first_ + requests_.size()) next_may_begin_ = true;
   send_answers();
+  if (is_closing_ && requests_.empty()) return hang_up("");
   if (held_ && transport_ != nullptr) return begin(*std::exchange(held_, std::nullopt));
   if (!was_ready && is_ready()) transport_->ready();
 }
@@ -111,6 +145,7 @@ void Session::hang_up(const std::string& why) {
 
 void Session::end() {
   transport_ = nullptr;
+  if (authenticator_) authenticator_->stop();
   // First all, then each: what is told may answer, and so change the list.
   std::vector<std::function<void()>> waiting;
   for (Request& request : requests_) {

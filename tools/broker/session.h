@@ -17,6 +17,8 @@
 
 namespace oncelog::tools::broker {
 
+class Authenticator;
+
 /// What a session asks of whoever holds the socket.
 class Transport {
  public:
@@ -42,9 +44,18 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
 
   /// `transport` outlives this, or `end` is called before it goes.
   /// In a cluster, an empty `listener` stands for the inter-broker listener.
-  Session(Broker& broker, Transport& transport, std::string client_host, std::string listener = {});
+  /// `principal` is that of the client's certificate; a SASL listener ignores it.
+  Session(Broker& broker, Transport& transport, std::string client_host, std::string listener = {},
+          std::string principal = kAnonymous);
+  ~Session() override;
 
-  bool is_ready() const { return transport_ != nullptr && next_may_begin_ && !held_ && has_room(); }
+  /// Whether the client has logged in once, or its listener does not use SASL.
+  bool is_authenticated() const { return !principal_.empty(); }
+  /// Whether the next frame is a SASL token, which can be shorter than a request header.
+  bool expects_raw_token() const;
+  bool is_ready() const {
+    return transport_ != nullptr && next_may_begin_ && !held_ && !is_closing_ && has_room();
+  }
   /// Every request is answered.
   bool is_idle() const { return requests_.empty() && !held_; }
   /// REQUIRES: is_ready().
@@ -63,6 +74,7 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
     bool answered = false;
     bool writes = false;
   };
+  bool admit(const Frame& frame, std::uint64_t number);
   bool must_wait(const RequestHeader& header) const;
   bool has_room() const { return requests_.size() < kRequestsMax; }
   Request* find(std::uint64_t number);
@@ -73,9 +85,12 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   Transport* transport_;  // null: gone
   const std::string client_host_;
   std::string listener_;
+  std::string principal_;                         // empty until the client is authenticated
+  std::unique_ptr<Authenticator> authenticator_;  // null without SASL
   std::deque<Request> requests_;  // begun and not sent; the first is number `first_`
   std::uint64_t first_ = 0;
   bool next_may_begin_ = true;
+  bool is_closing_ = false;  // the connection is closed after the last response
   // A request that waits for earlier Produce requests. No later request begins before it.
   std::optional<Frame> held_;
 };

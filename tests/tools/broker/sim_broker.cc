@@ -71,8 +71,9 @@ void SimBroker::run_for(std::int64_t ms) {
   run_until([&] { return clock_->wall_ms() >= until; });
 }
 
-SimClient::SimClient(SimBroker& broker)
-    : MemoryConnection(broker.broker(), "10.0.0.1"), sim_(broker) {}
+SimClient::SimClient(SimBroker& broker, std::string principal, std::string listener)
+    : MemoryConnection(broker.broker(), "10.0.0.1", std::move(listener), std::move(principal)),
+      sim_(broker) {}
 
 void SimClient::on_response(const Encoded& response) {
   for (const Encoded::Insert& insert : response.files)

@@ -63,7 +63,9 @@ class SimBroker {
 /// Speaks to the broker by the same descriptions of messages, from the other side.
 class SimClient final : public MemoryConnection {
  public:
-  explicit SimClient(SimBroker& broker);
+  /// `principal` is as from a client certificate.
+  explicit SimClient(SimBroker& broker, std::string principal = kAnonymous,
+                     std::string listener = {});
   SimClient(const SimClient&) = delete;
   SimClient& operator=(const SimClient&) = delete;
   ~SimClient() override = default;
@@ -106,6 +108,12 @@ class SimClient final : public MemoryConnection {
       return {};
     }
     return *response;
+  }
+  /// The same as a whole frame.
+  std::vector<std::byte> take_frame() {
+    std::vector<std::byte> frame = std::move(answers_.front());
+    answers_.pop_front();
+    return frame;
   }
   std::size_t answer_count() const { return answers_.size(); }
   std::int32_t last_correlation() const { return last_correlation_; }

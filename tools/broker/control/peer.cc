@@ -39,6 +39,23 @@ Error malformed_response(std::int16_t key, const Wire& wire) {
       text("malformed response to API key {}, version {}: {}", key, wire.version(), wire.fault()));
 }
 
+void transmit_call(Link& link, PeerCall call, std::int16_t version, std::int32_t correlation) {
+  const WireFormat format{version, version >= call.api.flexible_from};
+  RequestHeader header{call.api.key, version, correlation, "oncelog"};
+  Wire wire({});
+  std::int32_t length = 0;
+  wire.int32(length);
+  describe(wire, header);
+  wire.become(format);
+  wire.tags();
+  call.write(wire);
+  link.exchange(end_frame(std::move(wire).take()), call.timeout_ms,
+                [header, format, done = std::move(call.done)](Result<ResponseFrame> frame) {
+                  if (!frame.ok()) return done(std::move(frame).error());
+                  done(open_response(header, format, std::move(frame).value()));
+                });
+}
+
 Peer::Peer(Loop& loop, Network& network, Endpoint endpoint)
     : endpoint_(std::move(endpoint)), link_(network.link(endpoint_)), rejection_timer_(loop) {}
 
@@ -81,23 +98,13 @@ void Peer::negotiated(Result<Received<ApiVersionsResponse>> response) {
 }
 
 void Peer::transmit(PeerCall call, std::int16_t version) {
-  const WireFormat format{version, version >= call.api.flexible_from};
-  RequestHeader header{call.api.key, version, static_cast<std::int32_t>(++correlation_ & INT32_MAX),
-                       "oncelog"};
-  Wire wire({});
-  std::int32_t length = 0;
-  wire.int32(length);
-  describe(wire, header);
-  wire.become(format);
-  wire.tags();
-  call.write(wire);
-  link_->exchange(end_frame(std::move(wire).take()), call.timeout_ms,
-                  [this, header, format, done = std::move(call.done)](Result<ResponseFrame> frame) {
-                    if (frame.ok())
-                      return done(open_response(header, format, std::move(frame).value()));
-                    versions_.reset();  // another program may listen there next
-                    done(std::move(frame).error());
-                  });
+  call.done = [this, done = std::move(call.done)](Result<PeerCall::Body> body) {
+    // After a failed connection, another program may listen there.
+    if (!body.ok() && body.error().code == ErrorCode::kIo) versions_.reset();
+    done(std::move(body));
+  };
+  transmit_call(*link_, std::move(call), version,
+                static_cast<std::int32_t>(++correlation_ & INT32_MAX));
 }
 
 void Peer::reject(PeerCall call, Error error) {

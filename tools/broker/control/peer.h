@@ -58,6 +58,9 @@ PeerCall make_call(ApiRange api, Request request, std::int64_t timeout_ms,
           }};
 }
 
+/// Sends `call` in `version`, whatever the peer accepts, and checks the response header.
+void transmit_call(Link& link, PeerCall call, std::int16_t version, std::int32_t correlation);
+
 /// Sends ApiVersions first, and again after each failure, and uses the highest common version.
 /// Requests are pipelined on one connection, but Kafka executes them one at a time.
 ///

@@ -48,6 +48,9 @@ class Link {
   /// timeout closes the connection and fails every pending exchange with kIo; the peer may or may
   /// not have executed those requests.
   virtual void exchange(Encoded request, std::int64_t timeout_ms, Done done) = 0;
+  /// False if the next exchange would open a new connection. A link overrides this if it can lose
+  /// its connection without failing an exchange.
+  virtual bool has_connection() const { return true; }
 };
 
 /// LIFETIME  outlives its links.

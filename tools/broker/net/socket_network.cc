@@ -56,6 +56,7 @@ class SocketLink final : public Link {
       deferred_.start(0, [this] { resolve(); });
     }
   }
+  bool has_connection() const override { return socket_.is_open(); }
 
  private:
   struct Pending {

@@ -37,9 +37,10 @@ inline Result<std::vector<std::byte>> flatten_frame(const Encoded& frame) {
 /// Queues requests until its `Session` takes them, as `Connection` does.
 class MemoryConnection : public Transport {
  public:
-  MemoryConnection(Broker& broker, std::string client_host, std::string listener = {})
+  MemoryConnection(Broker& broker, std::string client_host, std::string listener = {},
+                   std::string principal = kAnonymous)
       : session_(std::make_shared<Session>(broker, *this, std::move(client_host),
-                                           std::move(listener))) {}
+                                           std::move(listener), std::move(principal))) {}
   MemoryConnection(const MemoryConnection&) = delete;
   MemoryConnection& operator=(const MemoryConnection&) = delete;
   ~MemoryConnection() override { session_->end(); }
@@ -52,6 +53,8 @@ class MemoryConnection : public Transport {
     ready();
   }
   bool is_ready() const { return session_->is_ready(); }
+  bool is_authenticated() const { return session_->is_authenticated(); }
+  bool expects_raw_token() const { return session_->expects_raw_token(); }
 
   void send(Encoded answer) final {
     on_response(answer);

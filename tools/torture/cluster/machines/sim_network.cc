@@ -70,6 +70,7 @@ class SimNetwork::SimLink final : public Link {
     pending_.push_back({std::move(done), loop_.after(timeout_ms, [this] { fail("timed out"); })});
     network_.send(channel_, std::move(packet));
   }
+  bool has_connection() const override { return channel_ != nullptr; }
 
   void receive(std::vector<std::byte> frame) {
     if (frame.empty()) return fail("the connection was closed");

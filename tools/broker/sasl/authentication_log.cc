@@ -1,0 +1,52 @@
+// Rate-limited logging of authentication failures.
+#include "tools/broker/sasl/authentication_log.h"
+
+#include <utility>
+
+#include "tools/broker/event_log.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+
+std::string quote_peer_text(std::string_view name) {
+  constexpr std::size_t kBytesMax = 128;
+  return text("'{}{}'", name.substr(0, kBytesMax), name.size() > kBytesMax ? "..." : "");
+}
+
+void AuthenticationLog::succeeded(bool is_reauthentication) {
+  ++counts_.successes;
+  if (is_reauthentication) ++counts_.reauthentications;
+}
+
+void AuthenticationLog::failed(std::int64_t now_ms, const std::string& host,
+                               std::string_view reason) {
+  ++counts_.failures;
+  write(now_ms, host, reason);
+}
+
+void AuthenticationLog::expired(std::int64_t now_ms, const std::string& host,
+                                std::string_view reason) {
+  ++counts_.expired_sessions;
+  write(now_ms, host, reason);
+}
+
+void AuthenticationLog::write(std::int64_t now_ms, const std::string& host,
+                              std::string_view reason) {
+  if (now_ms < window_start_ms_ || now_ms - window_start_ms_ >= kWindowMs) {
+    window_start_ms_ = now_ms;
+    lines_ = 0;
+    lines_by_host_.clear();
+  }
+  if (lines_ == kLinesPerWindow || ++lines_by_host_[host] > kLinesPerHost) {
+    ++suppressed_;
+    return;
+  }
+  ++lines_;
+  constexpr std::size_t kReasonBytesMax = 1024;
+  std::string message(reason.substr(0, kReasonBytesMax));
+  if (suppressed_ > 0)
+    message += text("; {} earlier failures were not logged", std::exchange(suppressed_, 0));
+  log_event(Level::kWarn, event_, host, message);
+}
+
+}  // namespace oncelog::tools::broker
