@@ -27,12 +27,14 @@
 #include "tools/broker/rejection_log.h"
 #include "tools/broker/sasl/authentication_log.h"
 #include "tools/broker/security/security_options.h"
+#include "tools/broker/security/security_state.h"
 #include "tools/broker/topic_options.h"
 #include "tools/broker/topics.h"
 
 namespace oncelog::tools::broker {
 
 class ClusterMember;
+class SecurityChanges;
 class TopicChanges;
 
 /// Values by Kafka's broker-level names, such as "log.retention.hours".
@@ -106,6 +108,9 @@ class Broker {
   ClusterMember* cluster() const { return cluster_.get(); }
   /// REQUIRES: this is a single node.
   TopicChanges& topic_changes() { return *topic_changes_; }
+  SecurityState& security() { return security_; }
+  /// REQUIRES: this is a single node.
+  SecurityChanges& security_changes() { return *security_changes_; }
   Store& store() { return *store_; }
   const HeldFiles& held_files() const { return held_files_; }
   const CopiedRecords& copied_records() const { return copied_records_; }
@@ -144,6 +149,8 @@ class Broker {
   std::vector<std::string> offline_directories_;
   std::string cluster_id_;
   std::shared_ptr<Store> store_;
+  SecurityState security_{options_.security.authorizer};
+  std::shared_ptr<SecurityChanges> security_changes_;
   Topics topics_;
   std::unique_ptr<TopicChanges> topic_changes_;
   std::unique_ptr<ClusterMember> cluster_;

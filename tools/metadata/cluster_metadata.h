@@ -1,5 +1,5 @@
-// The state that Kafka's metadata log describes: brokers, features, topics, partitions and dynamic
-// configuration.
+// The state that Kafka's metadata log describes: brokers, features, topics, partitions, dynamic
+// configuration, ACLs and SCRAM credentials.
 //
 // THREADS  any thread. Calls block, take no lock and modify nothing.
 #pragma once
@@ -15,6 +15,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "tools/metadata/security_change.h"
 #include "tools/metadata/topic_id.h"
 
 namespace oncelog::tools {
@@ -66,6 +67,9 @@ struct ClusterBroker {
   friend bool operator==(const ClusterBroker&, const ClusterBroker&) = default;
 };
 
+/// Names by entity type, such as "user". A missing name is the type's default.
+using QuotaEntity = std::map<std::string, std::optional<std::string>>;
+
 struct ClusterMetadata {
   std::map<std::string, ClusterTopic> topics;
   /// Dynamic broker configuration by node id; "" is the cluster-wide default. Static settings from
@@ -79,7 +83,12 @@ struct ClusterMetadata {
   std::map<std::int32_t, ClusterEndpoints> controllers = {};  ///< the registered ones, by node id
   /// Finalized feature levels, such as "metadata.version". A feature at level 0 is absent.
   std::map<std::string, std::int16_t> features = {};
-  std::set<TopicId> acls = {};  ///< the ids of the access control entries
+  std::map<TopicId, Acl> acls = {};  ///< by id
+  ScramCredentials scram_credentials = {};
+  std::map<QuotaEntity, std::map<std::string, double>> quotas = {};
+  std::set<std::string> delegation_tokens = {};  ///< their ids
+  /// The name of a record about ACLs or credentials that was skipped for its unknown version.
+  std::string skipped_security_record = {};
 
   std::int16_t feature_level(const std::string& name) const {
     const auto found = features.find(name);
@@ -110,7 +119,7 @@ struct MetadataDelta {
   bool brokers_changed = false;
   bool broker_configs_changed = false;
   bool features_changed = false;
-  bool acls_changed = false;
+  SecurityChange security = {};
 };
 
 /// Reads the newest snapshot in `data_dir`/__cluster_metadata-0 and the records after it. Aborted

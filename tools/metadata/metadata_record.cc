@@ -56,9 +56,15 @@ Json read_array(ByteReader& in, const ReadElement& read_element) {
   return items;
 }
 
-Json read_fields(ByteReader& in, const std::vector<FieldLayout>& layout, std::uint32_t version);
+Json read_secret(ByteReader& in, std::vector<std::string>& secrets) {
+  const Json secret = read_string(in);
+  secrets.emplace_back(secret.as_string());
+  return secret.is_null() ? Json() : Json("[hidden]");
+}
 
-Json read_field(ByteReader& in, const FieldLayout& field, std::uint32_t version) {
+Json read_fields(ByteReader& in, const std::vector<FieldLayout>& layout, MetadataRecord& record);
+
+Json read_field(ByteReader& in, const FieldLayout& field, MetadataRecord& record) {
   switch (field.kind) {
     case FieldKind::kBool:
       return in.big_endian<std::uint8_t>() != 0;
@@ -77,7 +83,7 @@ Json read_field(ByteReader& in, const FieldLayout& field, std::uint32_t version)
     case FieldKind::kString:
       return read_string(in);
     case FieldKind::kSecret:
-      return read_string(in).is_null() ? Json() : Json("[hidden]");
+      return read_secret(in, record.secrets);
     case FieldKind::kUuid:
       return read_uuid(in);
     case FieldKind::kInt32s:
@@ -87,23 +93,23 @@ Json read_field(ByteReader& in, const FieldLayout& field, std::uint32_t version)
     case FieldKind::kUuids:
       return read_array(in, read_uuid);
     case FieldKind::kStructs:
-      return read_array(in, [&](ByteReader& r) { return read_fields(r, field.members, version); });
+      return read_array(in, [&](ByteReader& r) { return read_fields(r, field.members, record); });
   }
   return {};
 }
 
-Json read_fields(ByteReader& in, const std::vector<FieldLayout>& layout, std::uint32_t version) {
+Json read_fields(ByteReader& in, const std::vector<FieldLayout>& layout, MetadataRecord& record) {
   Json fields = Json::object();
   for (const FieldLayout& field : layout) {
-    if (!field.tag && version >= field.version_min)
-      fields.set(field.name, read_field(in, field, version));
+    if (!field.tag && record.version >= field.version_min)
+      fields.set(field.name, read_field(in, field, record));
   }
   for (std::uint32_t left = read_varint(in); left > 0 && in.ok(); --left) {
     const std::uint32_t tag = read_varint(in);
     ByteReader tagged(in.bytes(read_varint(in)));
     for (const FieldLayout& field : layout) {
       if (field.tag != tag) continue;
-      fields.set(field.name, read_field(tagged, field, version));
+      fields.set(field.name, read_field(tagged, field, record));
       if (!tagged.is_complete()) in.fail();
     }
   }
@@ -131,7 +137,7 @@ Result<MetadataRecord> decode_metadata_record(std::span<const std::byte> value) 
     return make_error(ErrorCode::kUnsupportedFormat,
                       text("unsupported version {} of {}", record.version, record.name));
   }
-  record.fields = read_fields(in, layout->fields, record.version);
+  record.fields = read_fields(in, layout->fields, record);
   if (!in.is_complete()) {
     return make_error(ErrorCode::kInvalidRecord,
                       text("malformed {} of {} bytes", record.name, value.size()));

@@ -7,7 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "oncelog/result.h"
 
@@ -55,6 +57,7 @@ struct MetadataRecord {
   /// An object with the field names that kafka-dump-log prints, without absent tagged fields and
   /// without SCRAM secrets. Null if the type or its version is unknown.
   Json fields;
+  std::vector<std::string> secrets = {};  ///< the bytes that `fields` hides, in order
 };
 
 /// Decodes the value of a record that is not in a control batch. Errors:

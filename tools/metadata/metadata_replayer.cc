@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <initializer_list>
 #include <span>
+#include <type_traits>
 
 #include "oncelog/control_record.h"
 
@@ -15,6 +16,16 @@ namespace {
 
 std::int32_t int32_of(const Json& value) {
   return static_cast<std::int32_t>(value.as_integer());
+}
+
+double double_of(const Json& value) {
+  return value.visit([](const auto& held) {
+    if constexpr (std::is_same_v<decltype(held), const double&>) {
+      return held;
+    } else {
+      return 0.0;
+    }
+  });
 }
 
 TopicId uuid_of(const Json& value) {
@@ -56,6 +67,31 @@ ClusterBroker registered_broker(const Json& fields) {
 
 bool is_one_of(MetadataType type, std::initializer_list<MetadataType> types) {
   return std::ranges::find(types, type) != types.end();
+}
+
+template <class Code>
+Code code_of(const Json& value) {
+  return static_cast<Code>(value.as_integer());
+}
+
+Acl acl_of(const Json& fields) {
+  return {code_of<ResourceType>(fields["resourceType"]),
+          std::string(fields["resourceName"].as_string()),
+          code_of<PatternType>(fields["patternType"]),
+          std::string(fields["principal"].as_string()),
+          std::string(fields["host"].as_string()),
+          code_of<AclOperation>(fields["operation"]),
+          code_of<AclPermission>(fields["permissionType"])};
+}
+
+bool is_about_acls(MetadataType type) {
+  return type == MetadataType::kAccessControlEntry ||
+         type == MetadataType::kRemoveAccessControlEntry;
+}
+
+bool is_about_credentials(MetadataType type) {
+  return type == MetadataType::kUserScramCredential ||
+         type == MetadataType::kRemoveUserScramCredential;
 }
 
 Error unknown_record(const MetadataRecord& record) {
@@ -112,8 +148,11 @@ Result<bool> MetadataReplayer::replay_control(const RecordView& record) {
 Status MetadataReplayer::add(const RecordView& stored) {
   ONCELOG_TRY_ASSIGN(MetadataRecord record,
                      decode_metadata_record(stored.value.value_or(std::span<const std::byte>())));
-  if (record.fields.is_null())
+  if (record.fields.is_null()) {
+    if (is_about_acls(record.type) || is_about_credentials(record.type))
+      image_.skipped_security_record = record.name;
     return unknown_ == UnknownRecords::kSkip ? Status() : unknown_record(record);
+  }
   if (is_one_of(record.type, {MetadataType::kBeginTransaction, MetadataType::kAbortTransaction})) {
     in_transaction_ = record.type == MetadataType::kBeginTransaction;
     pending_.clear();
@@ -130,7 +169,6 @@ Status MetadataReplayer::add(const RecordView& stored) {
   return {};
 }
 
-/// Quotas, credentials and tokens have no effect on the image.
 Status MetadataReplayer::apply(const MetadataRecord& record) {
   using enum MetadataType;
   const MetadataType type = record.type;
@@ -148,10 +186,52 @@ Status MetadataReplayer::apply(const MetadataRecord& record) {
   if (type == kRegisterController)
     image_.controllers[int32_of(fields["controllerId"])] = endpoints_of(fields);
   if (type == kUnregisterController) image_.controllers.erase(int32_of(fields["controllerId"]));
-  if (type == kAccessControlEntry) image_.acls.insert(uuid_of(fields["id"]));
-  if (type == kRemoveAccessControlEntry) image_.acls.erase(uuid_of(fields["id"]));
-  if (is_one_of(type, {kAccessControlEntry, kRemoveAccessControlEntry})) delta_.acls_changed = true;
+  if (is_about_acls(type)) change_acl(record);
+  if (is_about_credentials(type)) change_credential(record);
+  if (type == kClientQuota) change_quota(fields);
+  if (type == kDelegationToken) image_.delegation_tokens.emplace(fields["tokenId"].as_string());
+  if (type == kRemoveDelegationToken)
+    image_.delegation_tokens.erase(std::string(fields["tokenId"].as_string()));
   return {};
+}
+
+void MetadataReplayer::change_acl(const MetadataRecord& record) {
+  const TopicId id = uuid_of(record.fields["id"]);
+  if (auto earlier = image_.acls.extract(id))
+    delta_.security.acls.push_back({std::move(earlier.mapped()), false});
+  if (record.type == MetadataType::kRemoveAccessControlEntry) return;
+  const Acl& added = image_.acls[id] = acl_of(record.fields);
+  delta_.security.acls.push_back({added, true});
+}
+
+void MetadataReplayer::change_credential(const MetadataRecord& record) {
+  const ScramUser user{record.fields["name"].as_string(),
+                       code_of<ScramMechanism>(record.fields["mechanism"])};
+  if (record.type == MetadataType::kRemoveUserScramCredential) {
+    image_.scram_credentials.erase(user);
+    delta_.security.credentials[user] = std::nullopt;
+    return;
+  }
+  const ScramCredential credential{record.secrets.at(0), record.secrets.at(1), record.secrets.at(2),
+                                   int32_of(record.fields["iterations"])};
+  image_.scram_credentials[user] = credential;
+  delta_.security.credentials[user] = credential;
+}
+
+void MetadataReplayer::change_quota(const Json& fields) {
+  QuotaEntity entity;
+  for (const Json& part : fields["entity"].items()) {
+    std::optional<std::string>& name = entity[std::string(part["entityType"].as_string())];
+    if (part["entityName"].is_string()) name = part["entityName"].as_string();
+  }
+  std::map<std::string, double>& values = image_.quotas[entity];
+  const std::string key(fields["key"].as_string());
+  if (fields["remove"].as_bool()) {
+    values.erase(key);
+  } else {
+    values[key] = double_of(fields["value"]);
+  }
+  if (values.empty()) image_.quotas.erase(entity);
 }
 
 void MetadataReplayer::add_topic(const Json& fields) {
@@ -303,7 +383,8 @@ MetadataDelta compare_images(const ClusterMetadata& before, const ClusterMetadat
   delta.brokers_changed = before.brokers != after.brokers;
   delta.broker_configs_changed = before.broker_configs != after.broker_configs;
   delta.features_changed = before.features != after.features;
-  delta.acls_changed = before.acls != after.acls;
+  delta.security = security_difference(before.acls, after.acls, before.scram_credentials,
+                                       after.scram_credentials);
   return delta;
 }
 

@@ -51,6 +51,9 @@ class MetadataReplayer {
   void clear_eligible_leaders(const Json& fields);
   void configure(const Json& fields);
   void change_broker(const MetadataRecord& record);
+  void change_acl(const MetadataRecord& record);
+  void change_credential(const MetadataRecord& record);
+  void change_quota(const Json& fields);
   void set_feature(const std::string& name, std::int64_t level);
 
   UnknownRecords unknown_;

@@ -119,7 +119,7 @@ TEST_F(MetadataReplay, TheDeltaOfRecordsEqualsTheComparisonOfImages) {
     EXPECT_EQ(delta.deleted_topics, (std::vector<DeletedTopic>{{"recreated", {2}}}));
     EXPECT_EQ(delta.changed_partitions, (Changed{{"kept", {1}}, {"new", {0}}, {"recreated", {0}}}));
     EXPECT_EQ(delta.reconfigured_topics, std::set<std::string>{"new"});
-    EXPECT_TRUE(delta.features_changed && !delta.brokers_changed && !delta.acls_changed);
+    EXPECT_TRUE(delta.features_changed && !delta.brokers_changed && delta.security.empty());
   }
   EXPECT_TRUE(image.features.empty());
   EXPECT_EQ(image.topics.at("new").config.at("retention.ms"), "2");
@@ -128,7 +128,7 @@ TEST_F(MetadataReplay, TheDeltaOfRecordsEqualsTheComparisonOfImages) {
 TEST_F(MetadataReplay, CountsAclsAndHidesCredentials) {
   const std::string id(16, 'i');
   log.add_value(std::string{1, 18, 0} + id + std::string{2, 2, 't', 3, 2, 'u', 2, '*', 3, 3, 0});
-  EXPECT_TRUE(step().acls_changed);
+  EXPECT_EQ(step().security.acls.size(), 1U);
   EXPECT_EQ(image.acls.size(), 1U);
   log.add_value(std::string{1, 19, 0} + id + '\0');
   step();

@@ -69,7 +69,7 @@ KafkaError start_move(Broker& broker, const TopicPartition& name, const std::str
 void forward_request(Broker& broker, const RequestContext& context,
                      std::span<const std::byte> request, std::function<void(Encoded)> reply) {
   broker.cluster()->forwarder().forward(
-      request, context.client_host,
+      request, {context.principal, context.client_host},
       [caller = context.caller, reply = std::move(reply)](Result<Encoded> response) {
         if (response.ok()) return reply(std::move(*response));
         caller->hang_up(text("cannot forward the request: {}", response.error().message));

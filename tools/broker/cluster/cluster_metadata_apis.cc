@@ -101,13 +101,13 @@ MetadataResponse::Topic describe_cluster_topic(const ClusterMetadata& image,
 }
 
 /// The response still calls the topic unknown, as Kafka's does, and the client asks again.
-void start_creation(Broker& broker, const std::string& name) {
+void start_creation(Broker& broker, const RequestContext& context, const std::string& name) {
   if (is_internal(name)) {
     // The coordinators create their topics with settings of their own.
     broker.coordination().find(name == kOffsetsTopic ? KeyType::kGroup : KeyType::kTransaction,
                                name);
   } else if (name != kShareStateTopic && name != kMetadataTopic) {
-    broker.cluster()->auto_create(name);
+    broker.cluster()->auto_create(name, {context.principal, context.client_host});
   }
 }
 
@@ -150,7 +150,8 @@ void cluster_metadata(Broker& broker, const RequestContext& context, MetadataReq
   drop_repeated(request.ids);
   const bool creates = request.auto_create && broker.options().auto_create;
   for (const std::string& name : *request.topics) {
-    if (add(name) == KafkaError::kUnknownTopicOrPartition && creates) start_creation(broker, name);
+    if (add(name) == KafkaError::kUnknownTopicOrPartition && creates)
+      start_creation(broker, context, name);
   }
   for (const TopicId& id : request.ids) {
     if (const auto name = image.topic_names.find(id); name != image.topic_names.end()) {

@@ -44,7 +44,8 @@ struct ClusterOptions {
   ReplicationOptions replication = {};
   CoordinationOptions coordination = {};
 
-  std::shared_ptr<Network> network = nullptr;  ///< required
+  std::shared_ptr<Network> network = nullptr;             ///< required
+  std::shared_ptr<Network> controller_network = nullptr;  ///< null: `network`
   /// Determines the incarnation id. It must differ at each start.
   std::uint64_t seed = 0;
 };

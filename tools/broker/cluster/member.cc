@@ -12,17 +12,27 @@
 #include "tools/broker/event_log.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/replica_manager.h"
+#include "tools/broker/request.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
+
+/// The controllers derive the name from a certificate by their own rules, so it is a placeholder.
+std::string own_principal(const ListenerSecurity& listener) {
+  if (uses_sasl(listener.protocol)) return "User:" + listener.sasl.login.user;
+  const CertificateStore& keystore = listener.tls.keystore;
+  const bool has_certificate = !keystore.location.empty() || !keystore.certificates.empty();
+  return uses_tls(listener.protocol) && has_certificate ? "User:CERTIFICATE_SUBJECT" : kAnonymous;
+}
 
 QuorumOptions quorum_options_of(const Broker& broker, const ClusterOptions& options) {
   return {.cluster_id = broker.cluster_id(),
           .node = broker.options().node_id,
           .controllers = options.controllers,
           .listener_name = options.controller_listener,
-          .request_timeout_ms = options.quorum_request_timeout_ms};
+          .request_timeout_ms = options.quorum_request_timeout_ms,
+          .principal = own_principal(broker.options().security.of(options.controller_listener))};
 }
 
 LifecycleOptions lifecycle_options_of(const ClusterOptions& options) {
@@ -41,16 +51,6 @@ TopicId incarnation_of(std::uint64_t seed) {
   return id;
 }
 
-Status check_no_acls(const ClusterMetadata& image) {
-  if (image.acls.empty()) return {};
-  return make_error(
-      ErrorCode::kUnsupported,
-      text("the cluster has {} ACLs, which oncelog does not enforce; list them with "
-           "`kafka-acls.sh --list`, and delete them with `kafka-acls.sh --remove` if the cluster "
-           "needs no authorization",
-           image.acls.size()));
-}
-
 }  // namespace
 
 std::string_view name_of(ClusterMember::State state) {
@@ -63,7 +63,9 @@ std::string_view name_of(ClusterMember::State state) {
 ClusterMember::ClusterMember(Broker& broker, const ClusterOptions& options)
     : broker_(broker),
       options_(options),
-      quorum_(broker.loop(), *options.network, quorum_options_of(broker, options)),
+      quorum_(broker.loop(),
+              options.controller_network ? *options.controller_network : *options.network,
+              quorum_options_of(broker, options)),
       follower_(
           quorum_,
           [this](const ClusterMetadata&, const MetadataDelta& delta) { on_metadata(delta); },
@@ -102,7 +104,8 @@ void ClusterMember::warn_while_catching_up() {
 
 void ClusterMember::on_metadata(const MetadataDelta& delta) {
   if (has_ended()) return;
-  if (const Status allowed = check_no_acls(image()); !allowed.ok()) return fail(allowed.error());
+  if (const Status applied = apply_security(delta.security); !applied.ok())
+    return fail(applied.error());
   if (replicas_ && delta.brokers_changed) replicas_->brokers_changed(image());
   if (replicas_ && (delta.broker_configs_changed || !delta.reconfigured_topics.empty() ||
                     !delta.deleted_topics.empty())) {
@@ -114,6 +117,19 @@ void ClusterMember::on_metadata(const MetadataDelta& delta) {
     if (const Status opening = open_logs(); !opening.ok()) return fail(opening.error());
   }
   check_unfenced();
+}
+
+Status ClusterMember::apply_security(const SecurityChange& change) {
+  if (!image().acls.empty() && !broker_.security().has_authorizer()) {
+    return make_error(
+        ErrorCode::kUnsupported,
+        text("the cluster has {} ACLs, but this broker has no authorizer; set {}, and "
+             "super.users as on the other brokers",
+             image().acls.size(), kAuthorizerSetting));
+  }
+  broker_.security().apply(change);
+  unenforced_.check(image());
+  return {};
 }
 
 Status ClusterMember::open_logs() {
@@ -131,8 +147,10 @@ void ClusterMember::register_broker() {
   BrokerRegistrationRequest registration;
   registration.incarnation = incarnation_of(options_.seed);
   for (const Listener& listener : options_.listeners) {
+    const SecurityProtocol protocol = broker_.options().security.of(listener.name).protocol;
     registration.listeners.push_back({listener.name, listener.advertised.host,
-                                      static_cast<std::uint16_t>(listener.advertised.port)});
+                                      static_cast<std::uint16_t>(listener.advertised.port),
+                                      static_cast<std::int16_t>(protocol)});
   }
   registration.features = supported_features(mode_ == CoordinationMode::kFull);
   registration.rack = options_.rack;
@@ -182,13 +200,13 @@ std::optional<BrokerNode> ClusterMember::live_broker(std::int32_t node_id,
   return BrokerNode{node_id, endpoint->second.host, endpoint->second.port, broker->rack};
 }
 
-void ClusterMember::auto_create(const std::string& topic) {
+void ClusterMember::auto_create(const std::string& topic, const ForwardedClient& client) {
   CreateTopicsRequest::Topic wanted;
   wanted.name = topic;
   wanted.partitions = options_.partitions;
   wanted.replicas = static_cast<std::int16_t>(options_.replication_factor);
-  forwarder_.create_topic(
-      std::move(wanted), [this, topic](const CreateTopicsResponse::Topic& result) {
+  forwarder_.create_topic_for(
+      client, std::move(wanted), [this, topic](const CreateTopicsResponse::Topic& result) {
         if (result.error == KafkaError::kNone || result.error == KafkaError::kTopicAlreadyExists)
           return;
         // Clients ask again several times a second.

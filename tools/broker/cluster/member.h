@@ -25,6 +25,7 @@
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/messages/metadata.h"
+#include "tools/broker/security/unenforced_warnings.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
@@ -93,8 +94,8 @@ class ClusterMember {
   bool has_replicas() const { return replicas_ != nullptr; }
   ReplicaManager& replicas() { return *replicas_; }
   Forwarder& forwarder() { return forwarder_; }
-  /// Asks the controller for a topic with the default partition and replica counts.
-  void auto_create(const std::string& topic);
+  /// Asks the controller, as `client`, for a topic with the default partition and replica counts.
+  void auto_create(const std::string& topic, const ForwardedClient& client);
   /// Queues a move of a local log to another data directory. A failure is logged.
   void move_log(const TopicPartition& name, const std::string& data_dir);
 
@@ -105,6 +106,7 @@ class ClusterMember {
  private:
   bool has_ended() const { return state_ == State::kStopped || state_ == State::kFailed; }
   void on_metadata(const MetadataDelta& delta);
+  Status apply_security(const SecurityChange& change);
   Status open_logs();
   void register_broker();
   void start_replication();
@@ -122,6 +124,7 @@ class ClusterMember {
   std::function<void()> stopped_;
   std::vector<std::string> online_directories_;  // the ids that the controller takes for usable
   std::string last_creation_failure_;
+  UnenforcedWarnings unenforced_;
 
   ControllerQuorum quorum_;
   MetadataFollower follower_;

@@ -71,6 +71,14 @@ Result<std::vector<ControllerAddress>> parse_bootstrap_controllers(std::string_v
   return parse_addresses(value, false);
 }
 
+std::string missing_grant(const QuorumOptions& options, std::string_view operation) {
+  return text(
+      "the controller's authorizer denies this broker the {0} operation; add {1} to the "
+      "controllers' super.users, or run: kafka-acls.sh --add --allow-principal {1} --cluster "
+      "--operation {0}",
+      operation, options.principal);
+}
+
 ControllerQuorum::ControllerQuorum(Loop& loop, Network& network, QuorumOptions options)
     : loop_(loop), network_(network), options_(std::move(options)) {
   learn_controllers({});

@@ -47,7 +47,11 @@ struct QuorumOptions {
   std::string listener_name = "CONTROLLER";         ///< the first of controller.listener.names
   /// controller.quorum.request.timeout.ms: a controller that is silent for this long is skipped.
   std::int64_t request_timeout_ms = 2000;
+  std::string principal = "User:ANONYMOUS";  ///< of this broker at the controllers, for messages
 };
+
+/// Explains a denial by the controller, and how to grant `operation` on the cluster.
+std::string missing_grant(const QuorumOptions& options, std::string_view operation);
 
 /// Returns the broker's current epoch, or -1 before it has registered.
 using BrokerEpochSource = std::function<std::int64_t()>;

@@ -20,6 +20,12 @@
 
 namespace oncelog::tools::broker {
 
+/// The client for which the controller authorizes a request.
+struct ForwardedClient {
+  std::string principal;  ///< such as "User:alice"
+  std::string host;       ///< its numeric address
+};
+
 class Forwarder {
  public:
   using OnCreated = std::function<void(const CreateTopicsResponse::Topic&)>;
@@ -27,13 +33,13 @@ class Forwarder {
   /// `timeout_ms` limits each forwarded request, including its retries.
   explicit Forwarder(ControllerQuorum& quorum, std::int64_t timeout_ms = 60'000);
 
-  /// Sends `request`, a client's header and body without the length, as User:ANONYMOUS from the
-  /// numeric address `client_host`. Retries across failovers. `done` gets the whole response frame
-  /// for the client, and never runs inside this call. Errors:
+  /// Sends `request`, a client's header and body without the length. Retries across failovers.
+  /// `done` gets the whole response frame for the client, and never runs inside this call. Errors:
   /// - kIo: no controller responded in time. The request may have been executed.
-  /// - kUnsupported: the controller rejected the envelope, as for a version that it lacks.
+  /// - kUnsupported: the controller rejected the envelope, as for a version that it lacks, or
+  ///   because this broker is not authorized.
   /// - kBusy: too many requests are waiting for the controller.
-  void forward(std::span<const std::byte> request, const std::string& client_host,
+  void forward(std::span<const std::byte> request, const ForwardedClient& client,
                std::function<void(Result<Encoded>)> done);
 
   /// The versions of an API that the active controller accepts. None if it lacks the API, or until
@@ -45,6 +51,9 @@ class Forwarder {
   /// request. One attempt: kRequestTimedOut if the controller was not reached. The topic appears in
   /// the image later. `done` may be null, and never runs inside this call.
   void create_topic(CreateTopicsRequest::Topic topic, OnCreated done);
+  /// The same for a client, whom the controller must allow to create the topic.
+  void create_topic_for(const ForwardedClient& client, CreateTopicsRequest::Topic topic,
+                        OnCreated done);
 
  private:
   struct Forwarded {
@@ -57,9 +66,12 @@ class Forwarder {
   void send_next();
   void on_envelope(std::uint64_t number, const Result<Received<EnvelopeResponse>>& response);
   void finish(std::uint64_t number, Result<Encoded> response);
+  bool join_creation(const std::string& name, OnCreated done);
+  void finish_creation(const std::string& name, const Result<CreateTopicsResponse>& response);
   void ask_versions(std::int64_t delay_ms);
 
   Loop& loop_;
+  const QuorumOptions& options_;
   const std::int64_t timeout_ms_;
   const std::int64_t own_timeout_ms_;
   const std::int64_t retry_ms_;

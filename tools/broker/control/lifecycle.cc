@@ -35,7 +35,7 @@ std::string invalid_registration(const BrokerRegistrationRequest& request,
 
 /// Nothing if a later attempt may succeed.
 std::optional<Error> refusal_of(KafkaError error, const BrokerRegistrationRequest& request,
-                                const ClusterMetadata& image) {
+                                const ClusterMetadata& image, const QuorumOptions& options) {
   if (error == KafkaError::kInconsistentClusterId) {
     return make_error(ErrorCode::kInvalidArgument,
                       text("wrong cluster id: this broker belongs to cluster {}, but the "
@@ -49,17 +49,17 @@ std::optional<Error> refusal_of(KafkaError error, const BrokerRegistrationReques
   }
   if (error == KafkaError::kInvalidRegistration)
     return make_error(ErrorCode::kInvalidArgument, invalid_registration(request, image));
-  if (error == KafkaError::kClusterAuthorizationFailed) {
-    return make_error(ErrorCode::kUnsupported,
-                      "the controller's authorizer denied the registration; oncelog does not "
-                      "support clusters with ACLs");
-  }
+  if (error == KafkaError::kClusterAuthorizationFailed)
+    return make_error(ErrorCode::kUnsupported, missing_grant(options, "ClusterAction"));
   return std::nullopt;
 }
 
 template <class Response>
-std::string failure_of(const Result<Received<Response>>& response) {
-  return response.ok() ? error_name(response->body.error) : to_string(response.error());
+std::string failure_of(const Result<Received<Response>>& response, const QuorumOptions& options) {
+  if (!response.ok()) return to_string(response.error());
+  return response->body.error == KafkaError::kClusterAuthorizationFailed
+             ? missing_grant(options, "ClusterAction")
+             : error_name(response->body.error);
 }
 
 }  // namespace
@@ -124,11 +124,12 @@ void Lifecycle::on_registration(const Result<Received<BrokerRegistrationResponse
     send_heartbeat();
     return check_registration();
   }
-  if (std::optional<Error> refusal = refusal_of(error, registration_, follower_.image()))
+  if (std::optional<Error> refusal =
+          refusal_of(error, registration_, follower_.image(), quorum_.options()))
     return fail(std::move(*refusal));
   next_request_.start(options_.heartbeat_interval_ms / 8 + 1, [this] { send_registration(); });
   if (error == KafkaError::kDuplicateBrokerRegistration) return wait_for_duplicate();
-  log_failure("cannot register, and will retry: " + failure_of(response));
+  log_failure("cannot register, and will retry: " + failure_of(response, quorum_.options()));
 }
 
 void Lifecycle::wait_for_duplicate() {
@@ -223,7 +224,8 @@ void Lifecycle::on_heartbeat(const Result<Received<BrokerHeartbeatResponse>>& re
   std::int64_t delay_ms = options_.heartbeat_interval_ms / 20 + 1;
   if (!response.ok() || response->body.error != KafkaError::kNone) {
     // After STALE_BROKER_EPOCH, the image will show the reason to `check_registration`.
-    log_failure("a heartbeat failed, and will be repeated: " + failure_of(response));
+    log_failure("a heartbeat failed, and will be repeated: " +
+                failure_of(response, quorum_.options()));
   } else if (response->body.should_shut_down && on_stopped_) {
     return stop({});
   } else {

@@ -81,6 +81,7 @@ class MetadataFollower::Fetcher {
       return false;
     }
     warning_.cancel();
+    is_denied_ = false;
     contact_ms_ = quorum_.loop().now_ms();
     quorum_.confirm_candidate(body.leader);
     return true;
@@ -109,11 +110,16 @@ class MetadataFollower::Fetcher {
                                   where())));
     }
     const bool is_leader = error == KafkaError::kSnapshotNotFound;  // it has a newer snapshot
-    const std::string reason = text("{} returned {}", where(), error_name(error));
+    std::string reason = text("{} returned {}", where(), error_name(error));
+    if (error == KafkaError::kClusterAuthorizationFailed) {
+      reason = missing_grant(quorum_.options(), "ClusterAction");
+      if (!std::exchange(is_denied_, true))
+        log_event(Level::kError, "controller_denied", where(), reason + "; still trying");
+    }
     const LeaderEpoch earlier = quorum_.leader().epoch;
     if (!is_leader && !quorum_.follow_hint(leader, endpoints)) quorum_.skip_candidate();
     if (quorum_.leader().epoch > earlier) failures_ = 0;
-    retry(reason);
+    retry(std::move(reason));
   }
 
   void explain_wrong_cluster() {
@@ -221,6 +227,7 @@ class MetadataFollower::Fetcher {
   FetchedMetadata fetched_;
   Offset high_watermark_ = kNoOffset;  // as the candidate last reported it
   bool is_current_ = false;
+  bool is_denied_ = false;  // that was logged, and no request has succeeded since
   std::unique_ptr<Peer> peer_;
   std::int64_t failures_ = 0;  // in a row
   std::string last_failure_;

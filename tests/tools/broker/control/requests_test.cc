@@ -143,12 +143,14 @@ TEST_F(ControllerRequests, WrongDirectoriesAreAssignedInBatchesUntilEachIsSettle
 struct Forwarding : ControllerRequests {
   /// Records the response frame, or the message of the error.
   void forward(const std::string& request, const std::string& host) {
-    forwarder.forward(std::as_bytes(std::span(request)), host, [this](Result<Encoded> response) {
-      outcomes.push_back(response.ok()
-                             ? std::string(reinterpret_cast<const char*>(response->bytes.data()),
-                                           response->bytes.size())
-                             : response.error().message);
-    });
+    forwarder.forward(std::as_bytes(std::span(request)), {"User:ANONYMOUS", host},
+                      [this](Result<Encoded> response) {
+                        outcomes.push_back(
+                            response.ok()
+                                ? std::string(reinterpret_cast<const char*>(response->bytes.data()),
+                                              response->bytes.size())
+                                : response.error().message);
+                      });
   }
   Forwarder forwarder{quorum, 5000};
 };
