@@ -26,9 +26,8 @@ bool Access::allows_cluster(AclOperation operation) const {
   return allows(operation, ResourceType::kCluster, kClusterResource);
 }
 
-bool Access::would_allow(AclOperation, ResourceType, const std::string&) const {
-  const AuthorizerOptions& authorizer = broker_->options().security.authorizer;
-  return !authorizer.enabled || authorizer.super_users.contains(principal_);
+bool Access::would_allow(AclOperation operation, ResourceType type, const std::string& name) const {
+  return broker_->security().allows(principal_, host_, operation, type, name);
 }
 
 bool Access::would_allow_cluster(AclOperation operation) const {
@@ -36,7 +35,7 @@ bool Access::would_allow_cluster(AclOperation operation) const {
 }
 
 bool Access::allows_any(AclOperation operation, ResourceType type) const {
-  return would_allow(operation, type, "");
+  return broker_->security().allows_any(principal_, host_, operation, type);
 }
 
 std::int32_t Access::operations(ResourceType type, const std::string& name) const {
