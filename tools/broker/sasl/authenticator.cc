@@ -64,8 +64,8 @@ Encoded illegal_state_response(const RequestHeader& header) {
 }
 
 ScramServer start_scram(Broker& broker, SaslMechanism mechanism) {
-  const auto find_user = [](const std::string&) {
-    return static_cast<const ScramCredential*>(nullptr);
+  const auto find_user = [&broker, mechanism](const std::string& name) {
+    return broker.security().scram_credential(name, mechanism);
   };
   // The cluster id is the same on every broker and after a restart, as real salts are, and a SASL
   // listener reveals it only after a login.
