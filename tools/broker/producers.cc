@@ -75,9 +75,11 @@ void describe_producers(Broker& broker, const RequestContext&, DescribeProducers
   };
   const auto sources = std::make_shared<std::vector<Source>>();
   for (const ByTopic<std::int32_t>& topic : request.topics) {
+    const bool is_valid = check_name(topic.topic).ok();
     for (const std::int32_t partition : topic.partitions) {
       const std::shared_ptr<Partition> found = broker.topics().find(topic.topic, partition);
-      const KafkaError error = check_replica(found.get());  // find-hanging asks followers too
+      // find-hanging asks followers too.
+      const KafkaError error = is_valid ? check_replica(found.get()) : KafkaError::kInvalidTopic;
       sources->push_back({error == KafkaError::kNone ? found->log : nullptr, error});
     }
   }

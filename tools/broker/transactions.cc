@@ -84,6 +84,9 @@ void add_partitions(Broker& broker, const AddPartitionsToTxnRequest& request,
                              (transaction_version == 2 && topic == kOffsetsTopic);
         const bool exists = allowed && broker.topics().find(topic, partition) != nullptr;
         all_exist = all_exist && exists;
+        if (!allowed && transaction_version == 1)
+          return AddPartitionsToTxnResponse::Partition{partition,
+                                                       KafkaError::kTopicAuthorizationFailed};
         return AddPartitionsToTxnResponse::Partition{
             partition,
             exists ? KafkaError::kOperationNotAttempted : KafkaError::kUnknownTopicOrPartition};
@@ -151,8 +154,8 @@ void add_partitions_to_txn(Broker& broker, const RequestContext& context,
                            AddPartitionsToTxnRequest request,
                            Reply<AddPartitionsToTxnResponse> reply) {
   constexpr std::int16_t kFencedFrom = 2;
-  constexpr std::int16_t kBrokersFrom = 4;
-  if (context.version >= kBrokersFrom) return add_partitions_for_leader(broker, request, reply);
+  if (context.version >= AddPartitionsBatchRequest::kBrokersFrom)
+    return add_partitions_for_leader(broker, request, reply);
   add_partitions(broker, request, 1, [context, reply](AddPartitionsToTxnResponse response) {
     for (ByTopic<AddPartitionsToTxnResponse::Partition>& topic : response.topics) {
       for (AddPartitionsToTxnResponse::Partition& partition : topic.partitions)

@@ -16,6 +16,7 @@
 
 #include "tools/broker/control/peer.h"
 #include "tools/broker/coordination/lifetime.h"
+#include "tools/broker/event_log.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/net/network.h"
 #include "tools/common/text.h"
@@ -38,6 +39,8 @@ struct ChannelContext {
 ///   static constexpr ApiRange kApi;
 ///   static Request request_of(const std::vector<Item>&);
 ///   static void complete(const std::vector<Item>&, const Response&);
+///   static bool is_unauthorized(const Response&);   // this broker lacks ClusterAction
+///   static constexpr std::string_view kRefused;     // the API and the effect, for the log
 ///   void fail(const Error&) const;
 ///   Key key() const;                 // identifies the item's part of the response
 ///   bool joins(const Item&) const;   // whether items with one key may share a request
@@ -75,6 +78,7 @@ class BrokerChannel {
  private:
   static constexpr std::size_t kLanes = 4;
   static constexpr std::size_t kBatchItemsMax = 2000;
+  static constexpr std::int64_t kRefusalLogIntervalMs = 10'000;
 
   struct Lane {
     std::unique_ptr<Peer> peer;
@@ -85,6 +89,7 @@ class BrokerChannel {
     std::vector<Item> queue;
     std::array<Lane, kLanes> lanes;
     bool is_flush_posted = false;
+    std::optional<std::int64_t> refusal_logged_ms;
   };
 
   void flush_soon(std::int32_t node) {
@@ -130,11 +135,23 @@ class BrokerChannel {
     const auto done = [this, node, &lane](const Result<Received<Response>>& response) {
       const std::vector<Item> items = std::exchange(lane.sent, {});
       flush_soon(node);
+      if (response.ok() && Item::is_unauthorized(response->body)) report_refusal(node);
       if (response.ok()) return Item::complete(items, response->body);
       fail(items, text("request to broker {} failed: {}", node, response.error().message));
     };
     lane.peer->template call<Response>(Item::kApi, Item::request_of(lane.sent), context_.timeout_ms,
                                        done);
+  }
+
+  void report_refusal(std::int32_t node) {
+    const std::int64_t now_ms = context_.loop.now_ms();
+    std::optional<std::int64_t>& last_ms = destinations_[node].refusal_logged_ms;
+    if (last_ms && now_ms >= *last_ms && now_ms - *last_ms < kRefusalLogIntervalMs) return;
+    last_ms = now_ms;
+    log_event(Level::kError, "cluster_action_denied", text("broker-{}", node),
+              text("broker {} refused {}; grant this broker's principal ClusterAction on the "
+                   "cluster, or add it to super.users",
+                   node, Item::kRefused));
   }
 
   void abandon(std::int32_t node) {

@@ -40,6 +40,11 @@ CreateTopicsRequest::Topic definition_of(const Broker& broker, KeyType type) {
 
 std::string reason_for(KeyType type, const CreateTopicsResponse::Topic& refused) {
   std::string reason = refused.message.value_or(error_name(refused.error));
+  if (refused.error == KafkaError::kTopicAuthorizationFailed ||
+      refused.error == KafkaError::kClusterAuthorizationFailed) {
+    return reason +
+           " Grant this broker's principal Create on the cluster, or add it to super.users";
+  }
   if (refused.error != KafkaError::kInvalidReplicationFactor) return reason;
   return text("{} Start more brokers, or lower {}.replication.factor", reason,
               type == KeyType::kGroup ? "offsets.topic" : "transaction.state.log");

@@ -104,6 +104,17 @@ void OutgoingMarker::complete(const std::vector<OutgoingMarker>& items, const Re
   }
 }
 
+bool OutgoingMarker::is_unauthorized(const Response& response) {
+  for (const WriteTxnMarkersResponse::Marker& marker : response.markers) {
+    for (const auto& topic : marker.topics) {
+      for (const WriteTxnMarkersResponse::Partition& partition : topic.partitions) {
+        if (partition.error == KafkaError::kClusterAuthorizationFailed) return true;
+      }
+    }
+  }
+  return false;
+}
+
 void deliver_marker(Broker& broker, BrokerChannel<OutgoingMarker>& channel, OutgoingMarker item) {
   // Every partition of the transaction existed before this broker became its coordinator, or was
   // checked by it. So one that the metadata lacks has been deleted.

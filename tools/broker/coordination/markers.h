@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/coordinator_cluster.h"
@@ -24,9 +25,12 @@ void append_marker(Broker& broker, const TopicPartition& name, const Transaction
 struct OutgoingMarker {
   using Response = WriteTxnMarkersResponse;
   static constexpr ApiRange kApi{27, 1, 2, 1};
+  static constexpr std::string_view kRefused =
+      "WriteTxnMarkers, so transactions stay incomplete while their markers are retried";
 
   static WriteTxnMarkersRequest request_of(const std::vector<OutgoingMarker>& items);
   static void complete(const std::vector<OutgoingMarker>& items, const Response& response);
+  static bool is_unauthorized(const Response& response);
   void fail(const Error& error) const { done(error); }
   ProducerId key() const { return marker.producer.id; }
   bool joins(const OutgoingMarker& other) const;

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/result.h"
@@ -23,9 +24,14 @@ class Broker;
 struct OutgoingVerification {
   using Response = AddPartitionsBatchResponse;
   static constexpr ApiRange kApi{24, 4, 5, 3};
+  static constexpr std::string_view kRefused =
+      "AddPartitionsToTxn, so transactional writes fail with INVALID_TXN_STATE";
 
   static AddPartitionsBatchRequest request_of(const std::vector<OutgoingVerification>& items);
   static void complete(const std::vector<OutgoingVerification>& items, const Response& response);
+  static bool is_unauthorized(const Response& response) {
+    return response.error == KafkaError::kClusterAuthorizationFailed;
+  }
   void fail(const Error& error) const { done(error); }
   std::string key() const { return request.transactional_id; }
   static bool joins(const OutgoingVerification&) { return false; }

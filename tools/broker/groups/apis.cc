@@ -30,7 +30,7 @@ bool matches_group_filter(const std::vector<std::string>& filter, const std::str
 /// Removes the groups that this broker does not coordinate from `names`, and returns their
 /// responses.
 template <class Outcome>
-std::vector<Outcome> take_refused(Broker& broker, std::vector<std::string>& names) {
+std::vector<Outcome> take_uncoordinated(Broker& broker, std::vector<std::string>& names) {
   std::vector<Outcome> refused;
   std::erase_if(names, [&](const std::string& name) {
     const KafkaError error = broker.coordination().check(KeyType::kGroup, name);
@@ -73,6 +73,11 @@ FindCoordinatorResponse::Coordinator locate(Broker& broker, const RequestContext
 
 }  // namespace
 
+bool lacks_protocol(const SyncGroupRequest& request, std::int16_t version) {
+  constexpr std::int16_t kRequiredFrom = 5;
+  return version >= kRequiredFrom && (!request.protocol_type || !request.protocol);
+}
+
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
 void find_coordinator(Broker& broker, const RequestContext& context, FindCoordinatorRequest request,
@@ -94,6 +99,8 @@ void join_group(Broker& broker, const RequestContext& context, JoinGroupRequest 
 
 void sync_group(Broker& broker, const RequestContext& context, SyncGroupRequest request,
                 Reply<SyncGroupResponse> reply) {
+  if (lacks_protocol(request, context.version))
+    return reply({KafkaError::kInconsistentGroupProtocol, {}});
   context.caller->go_on(context.number);
   broker.groups().sync(request, reply);
 }
@@ -114,7 +121,7 @@ void leave_group(Broker& broker, const RequestContext& context, LeaveGroupReques
 void describe_groups(Broker& broker, const RequestContext& context, DescribeGroupsRequest request,
                      Reply<DescribeGroupsResponse> reply) {
   drop_repeated(request.groups);
-  const auto refused = take_refused<DescribeGroupsResponse::Group>(broker, request.groups);
+  const auto refused = take_uncoordinated<DescribeGroupsResponse::Group>(broker, request.groups);
   if (request.groups.empty()) return reply({refused});
   const auto described = [reply, refused, version = context.version,
                           operations = request.operations](DescribeGroupsResponse response) {
@@ -145,7 +152,8 @@ void list_groups(Broker& broker, const RequestContext&, ListGroupsRequest reques
 
 void delete_groups(Broker& broker, const RequestContext&, DeleteGroupsRequest request,
                    Reply<DeleteGroupsResponse> reply) {
-  const auto refused = take_refused<DeleteGroupsResponse::Group>(broker, request.groups);
+  drop_repeated(request.groups);
+  const auto refused = take_uncoordinated<DeleteGroupsResponse::Group>(broker, request.groups);
   if (request.groups.empty()) return reply({refused});
   broker.groups().remove(request.groups, [reply, refused](DeleteGroupsResponse response) {
     response.groups.insert(response.groups.end(), refused.begin(), refused.end());

@@ -1,6 +1,8 @@
 // The APIs of consumer groups, as the table of APIs takes them.
 #pragma once
 
+#include <cstdint>
+
 #include "tools/broker/protocol/messages/group_admin.h"
 #include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
@@ -9,6 +11,9 @@
 namespace oncelog::tools::broker {
 
 class Broker;
+
+/// From version 5, SyncGroup must name the protocol. Kafka checks this before anything else.
+bool lacks_protocol(const SyncGroupRequest& request, std::int16_t version);
 
 void find_coordinator(Broker& broker, const RequestContext& context, FindCoordinatorRequest request,
                       Reply<FindCoordinatorResponse> reply);

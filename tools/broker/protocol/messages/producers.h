@@ -76,8 +76,8 @@ struct DescribeTransactionsResponse {
     std::string transactional_id;
     std::string state;
     std::int32_t timeout_ms = 0;
-    TimestampMs start_ms = kNoTimestamp;
-    ProducerIdentity producer;
+    TimestampMs start_ms = 0;
+    ProducerIdentity producer = {0, 0};
     std::vector<ByTopic<std::int32_t>> topics;
   };
   std::vector<Transaction> transactions;

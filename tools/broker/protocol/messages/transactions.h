@@ -84,6 +84,8 @@ inline void describe(Wire& wire, AddPartitionsToTxnResponse& it) {
 
 /// AddPartitionsToTxn in any version. Before version 4 it has exactly one transaction.
 struct AddPartitionsBatchRequest {
+  static constexpr std::int16_t kBrokersFrom = 4;  ///< clients send only earlier versions
+
   std::vector<AddPartitionsToTxnRequest> transactions;
 };
 inline void describe(Wire& wire, AddPartitionsBatchRequest& it) {
