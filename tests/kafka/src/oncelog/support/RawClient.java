@@ -3,6 +3,7 @@ package oncelog.support;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -44,9 +45,14 @@ public final class RawClient implements AutoCloseable {
 
   /** Uses the TLS and SASL settings of a Java client. A refused login throws Kafka's exception. */
   public RawClient(int port, Map<String, Object> config) throws IOException {
+    this(port, config, InetAddress.getLoopbackAddress());
+  }
+
+  /** Connects from {@code source}, a loopback address. */
+  public RawClient(int port, Map<String, Object> config, InetAddress source) throws IOException {
     String protocol = (String) config.getOrDefault("security.protocol", "PLAINTEXT");
-    socket = protocol.endsWith("SSL") ? tls(config).createSocket("127.0.0.1", port)
-        : new Socket("127.0.0.1", port);
+    SocketFactory factory = protocol.endsWith("SSL") ? tls(config) : SocketFactory.getDefault();
+    socket = factory.createSocket("127.0.0.1", port, source, 0);
     socket.setTcpNoDelay(true);
     socket.setSoTimeout((int) Wait.LIMIT.toMillis());
     try {

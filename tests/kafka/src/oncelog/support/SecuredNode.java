@@ -1,6 +1,7 @@
 package oncelog.support;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
@@ -131,9 +132,14 @@ public final class SecuredNode implements Broker {
 
   /** A connection to the INTERNAL listener, authenticated as one of {@link #USERS}. */
   public RawClient connect(String user) throws IOException {
+    return connect(user, InetAddress.getLoopbackAddress());
+  }
+
+  /** The same from {@code source}, a loopback address. */
+  public RawClient connect(String user, InetAddress source) throws IOException {
     Map<String, Object> config = clients().config(new Login(Login.PLAIN, user).settings());
     config.put("security.protocol", "SASL_PLAINTEXT");
-    return box.own(new RawClient(port(Listener.INTERNAL), config));
+    return box.own(new RawClient(port(Listener.INTERNAL), config, source));
   }
 
   public Authority authority() {
