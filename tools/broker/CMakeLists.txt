@@ -42,6 +42,7 @@ add_library(oncelog_broker STATIC
   metadata.cc
   net/event_loop.cc
   net/output.cc
+  net/stream.cc
   no_coordinator.cc
   offsets.cc
   partition_reader.cc
@@ -61,7 +62,8 @@ add_library(oncelog_broker STATIC
   topic_startup.cc
   topic_storage.cc
   topics.cc
-  transactions.cc)
+  transactions.cc
+  unauthenticated_connections.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
   OpenSSL::SSL OpenSSL::Crypto)
@@ -73,3 +75,4 @@ add_subdirectory(coordination)
 add_subdirectory(replication)
 add_subdirectory(sasl)
 add_subdirectory(security)
+add_subdirectory(tls)

@@ -10,12 +10,17 @@
 #include "tools/broker/net/descriptor.h"
 #include "tools/broker/net/event_loop.h"
 #include "tools/broker/net/output.h"
+#include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/net/stream.h"
 #include "tools/broker/session.h"
 
 namespace oncelog::tools::broker {
 
+class TlsContext;
+
 /// Reads no further while the session is busy, memory is short, or the client does not take its
-/// answers: then the client's sends wait in the kernel.
+/// answers: then the client's sends wait in the kernel. Until the client has completed the TLS
+/// handshake and the SASL exchange of its listener, it has one deadline and only small requests.
 ///
 /// THREADS  the loop's.
 class Connection final : public Transport, public std::enable_shared_from_this<Connection> {
@@ -33,21 +38,26 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
     std::string host;
     std::int32_t port = 0;
     std::string listener = {};  ///< the name of the listener to which it connected
+    std::shared_ptr<const TlsContext> tls = nullptr;  ///< of that listener; null: plaintext
+  };
+  struct Callbacks {
+    std::function<void()> authenticated;  ///< at most once; inside `start` on a PLAINTEXT listener
+    std::function<void()> closed;         ///< once, and not inside another call
   };
 
-  /// `memory` outlives this.
-  Connection(EventLoop& loop, Descriptor socket, Peer peer, const Limits& limits,
+  /// `broker` and `memory` outlive this.
+  Connection(EventLoop& loop, Broker& broker, Descriptor socket, Peer peer, const Limits& limits,
              RequestMemory& memory);
   ~Connection() override = default;
 
-  /// `closed` is called once, and not inside another call.
-  Status start(Broker& broker, std::function<void()> closed);
+  Status start(Callbacks callbacks);
+  const Peer& peer() const { return peer_; }
   /// Closes when nothing has come or gone for too long.
   void check_time();
   /// Begins no further request.
   void finish() { finishing_ = true; }
   /// Every request that was begun is answered, and the answers are gone.
-  bool is_idle() const { return session_->is_idle() && output_.is_empty(); }
+  bool is_idle() const { return !session_ || (session_->is_idle() && output_.is_empty()); }
 
   void send(Encoded answer) override;
   void ready() override { run(); }
@@ -57,27 +67,32 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   void on_events(std::uint32_t events);
   void run();
   bool step();
+  bool establish();
+  void check_authenticated();
+  void refuse_length();
+  void fail(const Error& error);
+  void log_failure(const std::string& why);
   bool receive();
   void wait_for_memory();
   void flush();
-  bool is_abandoned() const;
+  bool is_abandoned();
   bool is_in_the_way() const;
 
   EventLoop& loop_;
-  Descriptor socket_;  // not open: closed
+  Broker& broker_;
   const Peer peer_;
+  std::unique_ptr<Stream> stream_;  // null: closed
   const Limits limits_;
   RequestMemory& memory_;
   FrameReader reader_;
   Output output_;
-  std::shared_ptr<Session> session_;
-  std::function<void()> closed_;
+  std::shared_ptr<Session> session_;  // null during the TLS handshake
+  Callbacks callbacks_;
+  ScopedTimer deadline_;       // for authentication
   std::int64_t active_ms_;     // when something came or went last
   std::int64_t begun_ms_ = 0;  // when the request under way began to come
-  bool readable_ = false;      // the socket may have bytes, or its end
-  bool hung_up_ = false;       // the client sends no more than what is there
-  bool ended_ = false;         // and all of that was read
-  bool running_ = false;       // in `run`
+  bool is_authenticated_ = false;
+  bool running_ = false;  // in `run`
   bool finishing_ = false;
   bool flush_posted_ = false;
   bool waits_for_memory_ = false;

@@ -10,6 +10,7 @@ namespace oncelog::tools::broker {
 namespace {
 
 constexpr std::size_t kInputBytes = 16 << 10;
+constexpr std::size_t kRestrictedInputBytes = 512;
 /// The smallest header: api, version, correlation, no client id.
 constexpr std::size_t kSizeMin = 10;
 
@@ -20,14 +21,33 @@ std::size_t length_of(std::span<const std::byte> bytes) {
   return length;
 }
 
+Frame allocate_frame(std::size_t size) {
+  return {std::make_shared<std::byte[]>(size), size};  // NOLINT(modernize-avoid-c-arrays)
+}
+
 }  // namespace
+
+std::size_t FrameReader::input_bytes() const {
+  return restricted_size_max_ ? kRestrictedInputBytes : kInputBytes;
+}
+
+std::size_t FrameReader::claimed_size() const {
+  return length_of(std::span(input_).subspan(begin_));
+}
+
+void FrameReader::shrink() {
+  if (waiting() > 0) return;
+  input_ = std::vector<std::byte>();
+  begin_ = end_ = 0;
+}
 
 FrameReader::Next FrameReader::next(Frame& frame) {
   if (!frame_.memory) {
     if (waiting() < kLengthBytes) return Next::kBytes;
-    const std::size_t size = length_of(std::span(input_).subspan(begin_));
-    if (size < kSizeMin || size > size_max_) return Next::kBad;
-    frame_ = memory_.take(size);
+    const std::size_t size = claimed_size();
+    // A raw SASL token has no header.
+    if (size < (restricted_size_max_ ? 1 : kSizeMin) || size > size_max()) return Next::kBad;
+    frame_ = restricted_size_max_ ? allocate_frame(size) : memory_.take(size);
     if (!frame_.memory) return Next::kMemory;
     begin_ += kLengthBytes;
     filled_ = 0;
@@ -37,8 +57,8 @@ FrameReader::Next FrameReader::next(Frame& frame) {
               frame_.bytes().begin() + static_cast<std::ptrdiff_t>(filled_));
   begin_ += moved;
   filled_ += moved;
-  if (begin_ == end_) {  // an idle connection keeps nothing
-    input_ = {};
+  if (begin_ == end_) {
+    input_.clear();
     begin_ = end_ = 0;
   }
   if (filled_ < frame_.size) return Next::kBytes;
@@ -47,17 +67,18 @@ FrameReader::Next FrameReader::next(Frame& frame) {
 }
 
 std::span<std::byte> FrameReader::room() {
-  if (frame_.memory && frame_.size - filled_ >= kInputBytes) return frame_.bytes().subspan(filled_);
+  if (frame_.memory && frame_.size - filled_ >= input_bytes())
+    return frame_.bytes().subspan(filled_);
   if (begin_ > 0) {
     input_.erase(input_.begin(), input_.begin() + static_cast<std::ptrdiff_t>(begin_));
     end_ -= std::exchange(begin_, 0);
   }
-  input_.resize(end_ + kInputBytes);
+  input_.resize(end_ + input_bytes());
   return std::span(input_).subspan(end_);
 }
 
 void FrameReader::received(std::size_t bytes) {
-  const bool in_place = frame_.memory && frame_.size - filled_ >= kInputBytes;
+  const bool in_place = frame_.memory && frame_.size - filled_ >= input_bytes();
   (in_place ? filled_ : end_) += bytes;
 }
 

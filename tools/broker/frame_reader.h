@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -12,7 +13,7 @@
 
 namespace oncelog::tools::broker {
 
-/// Holds no memory while nothing has come. THREADS  one.
+/// THREADS  one.
 class FrameReader {
  public:
   enum class Next : std::uint8_t {
@@ -25,7 +26,17 @@ class FrameReader {
   /// `memory` outlives this.
   FrameReader(RequestMemory& memory, std::size_t size_max) : memory_(memory), size_max_(size_max) {}
 
+  /// For a client that is not authenticated: requests are limited to `size_max`, are read through a
+  /// small buffer, and neither use nor wait for the request memory.
+  void restrict_to(std::size_t size_max) { restricted_size_max_ = size_max; }
+  void lift_restriction() { restricted_size_max_.reset(); }
+  std::size_t size_max() const { return restricted_size_max_.value_or(size_max_); }
+
   Next next(Frame& frame);
+  /// The length that the next request claims. REQUIRES: `next` has returned kBad.
+  std::size_t claimed_size() const;
+  /// Frees the read buffer if it is empty.
+  void shrink();
   /// Where the next bytes go: for most of a large request that is its own place.
   std::span<std::byte> room();
   /// How many were put there.
@@ -38,9 +49,11 @@ class FrameReader {
 
  private:
   std::size_t waiting() const { return end_ - begin_; }
+  std::size_t input_bytes() const;
 
   RequestMemory& memory_;
   const std::size_t size_max_;
+  std::optional<std::size_t> restricted_size_max_;
   std::vector<std::byte> input_;  // [begin_, end_) came and is not taken yet
   std::size_t begin_ = 0;
   std::size_t end_ = 0;

@@ -109,7 +109,18 @@ Server::Server(EventLoop& loop, Broker& broker, std::vector<Socket> sockets, con
 Status Server::start() {
   std::signal(SIGPIPE, SIG_IGN);  // sendfile has no MSG_NOSIGNAL
   loop_.after(kCheckMs, [this] { check_times(); });
-  for (const Socket& socket : sockets_) {
+  for (Socket& socket : sockets_) {
+    const std::optional<ClusterOptions>& cluster = broker_.options().cluster;
+    if (cluster && socket.listener.empty()) socket.listener = cluster->inter_broker_listener;
+    const bool needs_tls =
+        socket.tls || uses_tls(broker_.options().security.of(socket.listener).protocol);
+    if (needs_tls && !(socket.tls && socket.tls->has_certificate())) {
+      return make_error(
+          ErrorCode::kInvalidArgument,
+          text("listener {} uses TLS but has no certificate; set ssl.keystore.location",
+               socket.listener));
+    }
+    if (socket.tls) reloaders_.emplace_back(loop_, socket.tls);
     if (::listen(socket.descriptor.get(), kBacklog) != 0)
       return system_error("cannot listen").at(text("port {}", port_of(socket.descriptor)));
     ONCELOG_TRY(
@@ -134,10 +145,12 @@ bool Server::accept_from(const Socket& listening) {
     if (socket.is_open()) {
       Connection::Peer peer = peer_of(address);
       peer.listener = listening.listener;
+      peer.tls = listening.tls;
       admit(std::move(socket), std::move(peer));
       continue;
     }
     if (errno == EAGAIN) return true;
+    if (errno == EMFILE && evict_unauthenticated()) continue;
     if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
       loop_.cancel(accept_again_);
       accept_again_ = loop_.after(kAcceptAgainMs, [this] { accept_waiting(); });
@@ -148,22 +161,52 @@ bool Server::accept_from(const Socket& listening) {
 }
 
 void Server::admit(Descriptor socket, Connection::Peer peer) {
-  if (connections_.size() >= limits_.connections_max) {
+  if (connections_.size() >= limits_.connections_max && !evict_unauthenticated()) {
     log_event(Level::kWarn, "refused", text("{}:{}", peer.host, peer.port),
               "connection limit reached (see --connections)");
     return;
   }
   const int yes = 1;
   ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
-  auto connection = std::make_shared<Connection>(loop_, std::move(socket), std::move(peer),
-                                                 limits_.connection, *memory_);
-  const auto closed = [this, key = std::weak_ptr(connection)] { connections_.erase(key.lock()); };
-  if (connection->start(broker_, closed).ok()) connections_.insert(std::move(connection));
+  const std::uint64_t id = ++last_id_;
+  const auto connection = std::make_shared<Connection>(
+      loop_, broker_, std::move(socket), std::move(peer), limits_.connection, *memory_);
+  const std::string& host = connection->peer().host;
+  connections_.emplace(id, connection);
+  unauthenticated_.add(host, id);
+  const Status started =
+      connection->start({.authenticated = [this, id, host] { unauthenticated_.remove(host, id); },
+                         .closed = [this, id] { remove(id); }});
+  if (!started.ok()) remove(id);
+}
+
+/// Returns false if every connection is authenticated.
+bool Server::evict_unauthenticated() {
+  const std::optional<std::uint64_t> id = unauthenticated_.next_to_close();
+  if (!id) return false;
+  connections_.at(*id)->close(
+      "closed before authentication, because the connection limit was reached (see --connections)");
+  remove(*id);
+  return true;
+}
+
+void Server::remove(std::uint64_t id) {
+  const auto found = connections_.find(id);
+  if (found == connections_.end()) return;
+  unauthenticated_.remove(found->second->peer().host, id);
+  connections_.erase(found);
+}
+
+std::vector<std::shared_ptr<Connection>> Server::all_connections() const {
+  std::vector<std::shared_ptr<Connection>> all;
+  all.reserve(connections_.size());
+  for (const auto& [id, connection] : connections_)
+    all.push_back(connection);
+  return all;
 }
 
 void Server::check_times() {
-  const std::vector<std::shared_ptr<Connection>> all(connections_.begin(), connections_.end());
-  for (const std::shared_ptr<Connection>& connection : all)
+  for (const std::shared_ptr<Connection>& connection : all_connections())
     connection->check_time();
   loop_.after(kCheckMs, [this] { check_times(); });
 }
@@ -172,14 +215,15 @@ void Server::close(std::int64_t patience_ms, const std::function<void()>& closed
   for (const Socket& socket : sockets_)
     loop_.forget(socket.descriptor.get());
   sockets_.clear();
-  for (const std::shared_ptr<Connection>& connection : connections_)
+  reloaders_.clear();
+  for (const std::shared_ptr<Connection>& connection : all_connections())
     connection->finish();
   end_idle(loop_.now_ms() + patience_ms, closed);
 }
 
 void Server::end_idle(std::int64_t deadline_ms, const std::function<void()>& closed) {
   const bool late = loop_.now_ms() >= deadline_ms;
-  const std::vector<std::shared_ptr<Connection>> all(connections_.begin(), connections_.end());
+  const std::vector<std::shared_ptr<Connection>> all = all_connections();
   for (const std::shared_ptr<Connection>& connection : all) {
     if (late || connection->is_idle()) connection->close("");
   }

@@ -3,15 +3,18 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
-#include <unordered_set>
+#include <unordered_map>
 #include <vector>
 
 #include "tools/broker/broker.h"
 #include "tools/broker/connection.h"
 #include "tools/broker/net/descriptor.h"
 #include "tools/broker/net/event_loop.h"
+#include "tools/broker/tls/tls_reloader.h"
+#include "tools/broker/unauthenticated_connections.h"
 
 namespace oncelog::tools::broker {
 
@@ -22,6 +25,8 @@ Result<Descriptor> listen_on(const std::string& address, std::int32_t port);
 Result<Descriptor> bind_to(const std::string& address, std::int32_t port);
 std::int32_t port_of(const Descriptor& socket);
 
+/// At the connection limit, a new connection replaces one that has not authenticated yet.
+///
 /// THREADS  the loop's. LIFETIME  the loop has ended, or `close` has, before this goes.
 class Server {
  public:
@@ -32,7 +37,8 @@ class Server {
   };
   struct Socket {
     Descriptor descriptor;
-    std::string listener = {};  ///< its name; empty on a single node
+    std::string listener = {};                  ///< its name; empty on a single node
+    std::shared_ptr<TlsContext> tls = nullptr;  ///< for SSL and SASL_SSL
   };
   Server(EventLoop& loop, Broker& broker, Descriptor socket, const Limits& limits);
   /// The sockets share the limits.
@@ -41,7 +47,7 @@ class Server {
   Server& operator=(const Server&) = delete;
   ~Server() = default;
 
-  /// Accepts from now on.
+  /// Accepts from now on. kInvalidArgument: a listener uses TLS but has no certificate.
   Status start();
   /// Accepts no more; gives requests that are under way `patience_ms`, then ends all connections.
   void close(std::int64_t patience_ms, const std::function<void()>& closed);
@@ -51,6 +57,9 @@ class Server {
   void accept_waiting();
   bool accept_from(const Socket& listening);
   void admit(Descriptor socket, Connection::Peer peer);
+  bool evict_unauthenticated();
+  void remove(std::uint64_t id);
+  std::vector<std::shared_ptr<Connection>> all_connections() const;
   void check_times();
   void end_idle(std::int64_t deadline_ms, const std::function<void()>& closed);
 
@@ -59,7 +68,10 @@ class Server {
   std::vector<Socket> sockets_;  // empty after `close`
   const Limits limits_;
   const std::shared_ptr<RequestMemory> memory_;
-  std::unordered_set<std::shared_ptr<Connection>> connections_;
+  std::list<TlsReloader> reloaders_;
+  std::unordered_map<std::uint64_t, std::shared_ptr<Connection>> connections_;  // by id
+  UnauthenticatedConnections unauthenticated_;
+  std::uint64_t last_id_ = 0;
   Loop::Timer accept_again_ = 0;
 };
 

@@ -89,13 +89,13 @@ std::shared_ptr<File> file_of(std::size_t bytes) {
 TEST(Output, SendsQueuedSmallMessagesInOneSystemCall) {
   std::array<int, 2> ends{};
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends.data()), 0);
-  const Descriptor writer(ends[0]);
+  Stream writer{Descriptor(ends[0])};
   const Descriptor reader(ends[1]);
   Output output;
   for (const char* const hex : {"61", "62 63", "64"})
     output.add({from_hex(hex), {}});
 
-  ASSERT_TRUE(output.send_to(writer.get()).ok());
+  ASSERT_TRUE(output.send_to(writer).ok());
 
   std::array<char, 8> packet{};
   EXPECT_EQ(::recv(reader.get(), packet.data(), packet.size(), 0), 4);
@@ -105,7 +105,7 @@ TEST(Output, SendsQueuedSmallMessagesInOneSystemCall) {
 TEST(Output, SendsBytesAndFilesInTheirOrderToASlowReader) {
   std::array<int, 2> ends{};
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
-  const Descriptor writer(ends[0]);
+  Stream writer{Descriptor(ends[0])};
   const Descriptor reader(ends[1]);
   constexpr std::size_t kFileBytes = 3'000'000;
   Encoded message;
@@ -118,7 +118,7 @@ TEST(Output, SendsBytesAndFilesInTheirOrderToASlowReader) {
   std::string got;
   std::array<char, 100'000> chunk{};
   while (!output.is_empty()) {
-    ASSERT_TRUE(output.send_to(writer.get()).ok());
+    ASSERT_TRUE(output.send_to(writer).ok());
     for (ssize_t n = 0; (n = ::recv(reader.get(), chunk.data(), chunk.size(), 0)) > 0;)
       got.append(chunk.data(), static_cast<std::size_t>(n));
   }
@@ -129,9 +129,10 @@ TEST(Output, SendsBytesAndFilesInTheirOrderToASlowReader) {
 TEST(Output, CopiesFilesIfSendfileFails) {
   std::array<int, 2> ends{};
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
-  const Descriptor writer(ends[0]);
+  Stream writer{Descriptor(ends[0])};
   const Descriptor reader(ends[1]);
-  ASSERT_EQ(::fcntl(writer.get(), F_SETFL, O_NONBLOCK | O_APPEND), 0);  // sendfile gives EINVAL
+  ASSERT_EQ(::fcntl(writer.descriptor(), F_SETFL, O_NONBLOCK | O_APPEND),
+            0);  // sendfile gives EINVAL
   std::string records;
   while (records.size() < 1'000'000)
     records += std::to_string(records.size());
@@ -143,7 +144,7 @@ TEST(Output, CopiesFilesIfSendfileFails) {
   std::string got;
   std::array<char, 100'000> chunk{};
   while (!output.is_empty()) {
-    ASSERT_TRUE(output.send_to(writer.get()).ok());
+    ASSERT_TRUE(output.send_to(writer).ok());
     for (ssize_t n = 0; (n = ::recv(reader.get(), chunk.data(), chunk.size(), 0)) > 0;)
       got.append(chunk.data(), static_cast<std::size_t>(n));
   }
@@ -151,7 +152,7 @@ TEST(Output, CopiesFilesIfSendfileFails) {
   EXPECT_EQ(output.sendfile_error().value_or(Error()).sys_errno, EINVAL);
 
   output.add({{}, {{0, {file, std::ssize(records) - 1, 2}}}});
-  EXPECT_EQ(output.send_to(writer.get()).error().path, file->path());
+  EXPECT_EQ(output.send_to(writer).error().path, file->path());
 }
 
 }  // namespace

@@ -78,11 +78,13 @@ void EventLoop::block(Task work, Task done) {
 Status EventLoop::watch(int descriptor, std::uint32_t events, Ready ready) {
   epoll_event event{};
   event.events = events | EPOLLET;
-  event.data.fd = descriptor;
+  const std::uint64_t key =
+      std::uint64_t{++watch_count_} << 32 | static_cast<std::uint32_t>(descriptor);
+  event.data.u64 = key;
   if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, descriptor, &event) != 0) {
     return system_error("cannot watch a descriptor");
   }
-  watched_[descriptor] = std::make_shared<Ready>(std::move(ready));
+  watched_[descriptor] = {key, std::make_shared<Ready>(std::move(ready))};
   return {};
 }
 
@@ -94,7 +96,7 @@ void EventLoop::forget(int descriptor) {
 Status EventLoop::drive(int descriptor, Task poll) {
   epoll_event event{};
   event.events = EPOLLIN;
-  event.data.fd = descriptor;
+  event.data.u64 = static_cast<std::uint32_t>(descriptor);
   if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, descriptor, &event) != 0)
     return system_error("cannot watch a descriptor");
   poll_ = std::move(poll);
@@ -108,6 +110,7 @@ void EventLoop::run() {
     run_tasks();
     if (poll_) poll_();
   }
+  stopped_ = false;
 }
 
 /// Until the next timer, -1: without end. From here on a post wakes the loop.
@@ -131,9 +134,10 @@ void EventLoop::run_events(int timeout_ms) {
       ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), timeout_ms);
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events.at(static_cast<std::size_t>(i));
-    const auto found = watched_.find(event.data.fd);
-    if (found == watched_.end()) continue;  // forgotten by one before it
-    const std::shared_ptr<Ready> ready = found->second;
+    const auto found = watched_.find(static_cast<int>(event.data.u64 & UINT32_MAX));
+    // An earlier event may have closed the descriptor, and opened another with the same number.
+    if (found == watched_.end() || found->second.key != event.data.u64) continue;
+    const std::shared_ptr<Ready> ready = found->second.ready;
     (*ready)(event.events);
   }
 }

@@ -43,11 +43,16 @@ class EventLoop final : public Loop {
   /// thereby sees the work of all events and tasks of an iteration at once. For one descriptor.
   Status drive(int descriptor, Task poll);
 
-  /// Runs on this thread until `stop`.
+  /// Runs on this thread until `stop`. May be called again.
   void run();
   void stop() { stopped_ = true; }
 
  private:
+  struct Watch {
+    std::uint64_t key = 0;  // a serial number, and the descriptor in the low 32 bits
+    std::shared_ptr<Ready> ready;
+  };
+
   int timeout_ms();
   void run_events(int timeout_ms);
   void run_timers();
@@ -55,7 +60,8 @@ class EventLoop final : public Loop {
 
   const Descriptor epoll_;
   const Descriptor wake_;  // an eventfd
-  std::unordered_map<int, std::shared_ptr<Ready>> watched_;
+  std::unordered_map<int, Watch> watched_;
+  std::uint32_t watch_count_ = 0;
   TimerQueue timers_;  // by the monotonic clock, in ns
   Task poll_;
   bool stopped_ = false;

@@ -2,7 +2,6 @@
 #include "tools/broker/net/output.h"
 
 #include <sys/sendfile.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -15,27 +14,17 @@
 namespace oncelog::tools::broker {
 namespace {
 
-/// Returns the number of bytes that the socket took, which is 0 if it is full.
-Result<std::size_t> send_bytes(int socket, std::span<const std::byte> bytes, int flags) {
-  while (true) {
-    const ssize_t sent = ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL | flags);
-    if (sent >= 0) return static_cast<std::size_t>(sent);
-    if (errno == EAGAIN) return std::size_t{0};
-    if (errno != EINTR) return system_error("cannot send");
-  }
-}
-
 Error unexpected_end(const File& file) {
   return make_error(ErrorCode::kIo, "unexpected end of file").at(file.path());
 }
 
 /// Sends the start of a range through a buffer. Bytes that the socket does not take are read again.
-Result<std::size_t> send_copy(int socket, File& file, std::int64_t position, std::size_t bytes) {
-  constexpr std::size_t kPieceBytes = 64 << 10;
-  std::vector<std::byte> piece(std::min(bytes, kPieceBytes));
+Result<std::size_t> send_copy(Stream& stream, File& file, std::int64_t position,
+                              std::size_t bytes) {
+  std::vector<std::byte> piece(std::min(bytes, Stream::kPieceBytes));
   ONCELOG_TRY_ASSIGN(const std::size_t count, file.read_at(position, piece));
   if (count == 0) return unexpected_end(file);
-  return send_bytes(socket, std::span(piece).first(count), 0);
+  return stream.write(std::span(piece).first(count), false);
 }
 
 }  // namespace
@@ -51,49 +40,96 @@ void Output::add(Encoded message) {
   last.insert(last.end(), message.bytes.begin(), message.bytes.end());
 }
 
-Status Output::send_to(int socket) {
+bool Output::has_message() {
   while (!messages_.empty()) {
     const Encoded& message = messages_.front();
-    if (sent_ == message.bytes.size() && file_ == message.files.size()) {
-      messages_.pop_front();
-      sent_ = file_ = 0;
-      continue;
-    }
-    ONCELOG_TRY_ASSIGN(const std::size_t sent, send_some(socket));
+    if (sent_ < message.bytes.size() || file_ < message.files.size()) return true;
+    messages_.pop_front();
+    sent_ = file_ = 0;
+  }
+  return false;
+}
+
+std::span<const std::byte> Output::next_bytes() const {
+  const Encoded& message = messages_.front();
+  const bool has_file = file_ < message.files.size();
+  const std::size_t until = has_file ? message.files[file_].at : message.bytes.size();
+  return std::span(message.bytes).subspan(sent_, until - sent_);
+}
+
+void Output::advance_range(std::size_t bytes) {
+  FileRange& range = messages_.front().files[file_].range;
+  file_sent_ += static_cast<std::int64_t>(bytes);
+  if (file_sent_ < range.bytes) return;
+  range.file = nullptr;
+  ++file_;
+  file_sent_ = 0;
+  copies_range_ = false;
+}
+
+Status Output::send_to(Stream& stream) {
+  if (stream.is_encrypted()) return send_pieces(stream);
+  while (has_message()) {
+    ONCELOG_TRY_ASSIGN(const std::size_t sent, send_some(stream));
     if (sent == 0) return {};
   }
   return {};
 }
 
-Result<std::size_t> Output::send_some(int socket) {
-  Encoded& message = messages_.front();
-  const bool has_file = file_ < message.files.size();
-  const std::size_t until = has_file ? message.files[file_].at : message.bytes.size();
-  if (sent_ < until) {
+Status Output::send_pieces(Stream& stream) {
+  thread_local std::vector<std::byte> piece(Stream::kPieceBytes);
+  while (true) {
+    ONCELOG_TRY_ASSIGN(is_flushed_, stream.flush());
+    if (!is_flushed_ || !has_message()) return {};
+    ONCELOG_TRY_ASSIGN(const std::size_t size, gather(piece));
+    // A flushed stream takes the whole piece.
+    ONCELOG_TRY(stream.write(std::span(piece).first(size), has_message()));
+  }
+}
+
+Result<std::size_t> Output::gather(std::span<std::byte> piece) {
+  std::size_t size = 0;
+  while (size < piece.size() && has_message()) {
+    const std::span<std::byte> room = piece.subspan(size);
+    if (const std::span<const std::byte> bytes = next_bytes(); !bytes.empty()) {
+      const std::size_t count = std::min(bytes.size(), room.size());
+      std::copy_n(bytes.begin(), count, room.begin());
+      sent_ += count;
+      size += count;
+      continue;
+    }
+    const FileRange& range = messages_.front().files[file_].range;
+    const auto left = static_cast<std::size_t>(range.bytes - file_sent_);
+    ONCELOG_TRY_ASSIGN(
+        const std::size_t count,
+        range.file->read_at(range.position + file_sent_, room.first(std::min(left, room.size()))));
+    if (count == 0) return unexpected_end(*range.file);
+    advance_range(count);
+    size += count;
+  }
+  return size;
+}
+
+Result<std::size_t> Output::send_some(Stream& stream) {
+  const Encoded& message = messages_.front();
+  if (const std::span<const std::byte> bytes = next_bytes(); !bytes.empty()) {
     // What follows goes into the same packets.
-    const int more = has_file || messages_.size() > 1 ? MSG_MORE : 0;
-    const auto bytes = std::span(message.bytes).subspan(sent_, until - sent_);
-    ONCELOG_TRY_ASSIGN(const std::size_t sent, send_bytes(socket, bytes, more));
+    const bool has_more = file_ < message.files.size() || messages_.size() > 1;
+    ONCELOG_TRY_ASSIGN(const std::size_t sent, stream.write(bytes, has_more));
     sent_ += sent;
     return sent;
   }
-  FileRange& range = message.files[file_].range;
-  ONCELOG_TRY_ASSIGN(const std::size_t sent, send_range(socket, range));
-  file_sent_ += static_cast<std::int64_t>(sent);
-  if (file_sent_ == range.bytes) {
-    range.file = nullptr;
-    ++file_;
-    file_sent_ = 0;
-    copies_range_ = false;
-  }
+  ONCELOG_TRY_ASSIGN(const std::size_t sent, send_range(stream, message.files[file_].range));
+  advance_range(sent);
   return sent;
 }
 
-Result<std::size_t> Output::send_range(int socket, const FileRange& range) {
+Result<std::size_t> Output::send_range(Stream& stream, const FileRange& range) {
   const auto bytes = static_cast<std::size_t>(range.bytes - file_sent_);
   while (!copies_range_) {
     off_t position = range.position + file_sent_;
-    const ssize_t sent = ::sendfile(socket, range.file->native_handle(), &position, bytes);
+    const ssize_t sent =
+        ::sendfile(stream.descriptor(), range.file->native_handle(), &position, bytes);
     if (sent > 0) return static_cast<std::size_t>(sent);
     if (sent == 0) return unexpected_end(*range.file);
     const int error = errno;
@@ -103,7 +139,7 @@ Result<std::size_t> Output::send_range(int socket, const FileRange& range) {
     if (error == EINVAL || error == ENOSYS || error == EOPNOTSUPP || error == EPERM)
       sendfile_error_ = system_error("sendfile failed").at(range.file->path());
   }
-  return send_copy(socket, *range.file, range.position + file_sent_, bytes);
+  return send_copy(stream, *range.file, range.position + file_sent_, bytes);
 }
 
 }  // namespace oncelog::tools::broker

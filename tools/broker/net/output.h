@@ -4,34 +4,46 @@
 #include <cstddef>
 #include <deque>
 #include <optional>
+#include <span>
 
 #include "oncelog/result.h"
 
+#include "tools/broker/net/stream.h"
 #include "tools/broker/protocol/wire.h"
 
 namespace oncelog::tools::broker {
 
 /// Ranges of files go from the page cache to the socket by themselves: a reader that is slow holds
 /// files open, and only the memory of the newest batches. Where sendfile fails, they are read and
-/// sent in pieces, of which none is kept. THREADS  one.
+/// sent in pieces, of which none is kept. An encrypted stream also gets them in pieces, and keeps
+/// at most one. THREADS  one.
 class Output {
  public:
   /// Small messages are joined to the one before them and sent in the same system call.
   void add(Encoded message);
-  bool is_empty() const { return messages_.empty(); }
+  bool is_empty() const { return messages_.empty() && is_flushed_; }
   /// Sends what the socket takes now. Fails if the other end is gone, or with a path if a file
   /// cannot be read.
-  Status send_to(int socket);
+  Status send_to(Stream& stream);
   /// Set if sendfile was unsupported for a file.
   const std::optional<Error>& sendfile_error() const { return sendfile_error_; }
 
  private:
   /// What the socket took; 0: nothing now.
-  Result<std::size_t> send_some(int socket);
-  Result<std::size_t> send_range(int socket, const FileRange& range);
+  Result<std::size_t> send_some(Stream& stream);
+  Result<std::size_t> send_range(Stream& stream, const FileRange& range);
+  Status send_pieces(Stream& stream);
+  /// Moves the next bytes of the messages to `piece`, and returns their number.
+  Result<std::size_t> gather(std::span<std::byte> piece);
+  /// Drops the messages that are sent, and returns whether another one follows.
+  bool has_message();
+  /// The unsent bytes of the first message, up to its next range.
+  std::span<const std::byte> next_bytes() const;
+  void advance_range(std::size_t bytes);
 
   std::deque<Encoded> messages_;
   std::optional<Error> sendfile_error_;
+  bool is_flushed_ = true;  // the stream holds nothing back
   // How far the first one has gone.
   std::size_t sent_ = 0;        // of its bytes
   std::size_t file_ = 0;        // of its ranges

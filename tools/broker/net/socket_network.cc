@@ -14,10 +14,12 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
+#include "tools/broker/event_log.h"
 #include "tools/broker/net/descriptor.h"
 #include "tools/broker/net/output.h"
 #include "tools/broker/net/resolver.h"
 #include "tools/broker/net/scoped_timer.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -26,8 +28,10 @@ constexpr std::size_t kPrefixBytes = sizeof(std::int32_t);
 
 class SocketLink final : public Link {
  public:
-  SocketLink(EventLoop& loop, Endpoint endpoint, std::size_t response_bytes_max)
+  SocketLink(EventLoop& loop, SocketNetwork& network, Endpoint endpoint,
+             std::size_t response_bytes_max)
       : loop_(loop),
+        network_(network),
         endpoint_(std::move(endpoint)),
         response_bytes_max_(response_bytes_max),
         resolver_(loop),
@@ -42,21 +46,23 @@ class SocketLink final : public Link {
 
   void exchange(Encoded request, std::int64_t timeout_ms, Done done) override {
     const Loop::Timer timer = loop_.after(timeout_ms, [this, timeout_ms] {
-      fail(make_error(ErrorCode::kIo,
-                      (is_connected_ ? "no response within " : "no connection within ") +
-                          std::to_string(timeout_ms) + " ms"));
+      const char* const awaited = is_established_ ? "response"
+                                  : is_connected_ ? "TLS handshake"
+                                                  : "connection";
+      fail(make_error(ErrorCode::kIo, std::string("no ") + awaited + " within " +
+                                          std::to_string(timeout_ms) + " ms"));
     });
     pending_.push_back({std::move(done), timer});
     output_.add(std::move(request));
     // A failure is reported later, because callbacks must not run inside this call.
-    if (is_connected_) {
-      if (Status sent = output_.send_to(socket_.get()); !sent.ok())
+    if (is_established_) {
+      if (Status sent = output_.send_to(*stream_); !sent.ok())
         deferred_.start(0, [this, sent] { fail(sent.error()); });
-    } else if (!socket_.is_open() && !resolver_.is_busy()) {
+    } else if (!stream_ && !resolver_.is_busy()) {
       deferred_.start(0, [this] { resolve(); });
     }
   }
-  bool has_connection() const override { return socket_.is_open(); }
+  bool has_connection() const override { return stream_ != nullptr; }
 
  private:
   struct Pending {
@@ -98,33 +104,41 @@ class SocketLink final : public Link {
         (::connect(socket.get(), target, address.size) == 0 || errno == EINPROGRESS);
     if (!is_begun) return system_error("cannot connect");
     ONCELOG_TRY(loop_.watch(socket.get(), EPOLLIN | EPOLLOUT | EPOLLRDHUP,
-                            [this](std::uint32_t) { on_ready(); }));
-    socket_ = std::move(socket);
+                            [this](std::uint32_t events) { on_ready(events); }));
+    stream_ = network_.open_stream(std::move(socket), endpoint_);
     return {};
   }
 
-  /// Whether the connection is established. An event alone does not show that: it may be a late one
-  /// for an earlier descriptor with the same number.
+  /// Whether the socket is connected.
   Result<bool> finish_connect() const {
     int error = 0;
     socklen_t size = sizeof(error);
-    if (::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0 || error != 0) {
+    if (::getsockopt(stream_->descriptor(), SOL_SOCKET, SO_ERROR, &error, &size) != 0 ||
+        error != 0) {
       if (error != 0) errno = error;
       return system_error("cannot connect");
     }
     SocketAddress peer{{}, sizeof(sockaddr_storage)};
-    return ::getpeername(socket_.get(), reinterpret_cast<sockaddr*>(&peer.storage), &peer.size) ==
-           0;
+    return ::getpeername(stream_->descriptor(), reinterpret_cast<sockaddr*>(&peer.storage),
+                         &peer.size) == 0;
   }
 
-  void on_ready() {
+  void on_ready(std::uint32_t events) {
     if (!is_connected_) {
       const Result<bool> connected = finish_connect();
       if (!connected.ok()) return connect_next(connected.status());
       if (!*connected) return;
       is_connected_ = true;
     }
-    if (Status sent = output_.send_to(socket_.get()); !sent.ok()) return fail(sent.error());
+    stream_->notify(events);
+    if (!is_established_) {
+      const Result<bool> established = stream_->establish();
+      if (!established.ok()) return fail(established.error());
+      if (!*established) return;
+      is_established_ = true;
+      stream_->read_ahead();
+    }
+    if (Status sent = output_.send_to(*stream_); !sent.ok()) return fail(sent.error());
     const std::weak_ptr<void> alive = alive_;
     while (!alive.expired()) {
       Result<ResponseFrame> frame = receive();
@@ -141,14 +155,12 @@ class SocketLink final : public Link {
   Result<ResponseFrame> receive() {
     if (incoming_.empty()) incoming_.resize(kPrefixBytes);
     while (received_ < incoming_.size()) {
-      const std::span<std::byte> room = std::span(incoming_).subspan(received_);
-      const ssize_t count = ::recv(socket_.get(), room.data(), room.size(), 0);
-      if (count < 0 && errno == EINTR) continue;
-      if (count < 0 && errno == EAGAIN) return ResponseFrame();
-      if (count < 0) return system_error("cannot receive");
-      if (count == 0) return make_error(ErrorCode::kIo, "the peer closed the connection");
+      if (!stream_->is_readable()) return ResponseFrame();
+      ONCELOG_TRY_ASSIGN(const std::size_t count,
+                         stream_->read(std::span(incoming_).subspan(received_)));
+      if (count == 0) continue;
       if (pending_.empty()) return make_error(ErrorCode::kIo, "response without a request");
-      received_ += static_cast<std::size_t>(count);
+      received_ += count;
       if (received_ == kPrefixBytes) ONCELOG_TRY(make_room());
     }
     received_ = 0;
@@ -158,27 +170,33 @@ class SocketLink final : public Link {
   Status make_room() {
     std::int32_t length = 0;
     Wire(incoming_, {}).int32(length);
+    if (!stream_->is_encrypted() && looks_like_tls(static_cast<std::uint32_t>(length))) {
+      return make_error(ErrorCode::kPolicyViolation,
+                        "the peer's listener uses TLS, but this broker connects without it; check "
+                        "listener.security.protocol.map");
+    }
     if (length < 0 || static_cast<std::size_t>(length) > response_bytes_max_) {
       return make_error(ErrorCode::kIo, "response length " + std::to_string(length) +
                                             " is outside 0.." +
                                             std::to_string(response_bytes_max_) +
-                                            "; the listener must be a PLAINTEXT Kafka listener");
+                                            "; the peer must be a Kafka listener");
     }
     incoming_.resize(kPrefixBytes + static_cast<std::size_t>(length));
     return {};
   }
 
   void close_socket() {
-    if (socket_.is_open()) loop_.forget(socket_.get());
-    socket_ = Descriptor();
-    is_connected_ = false;
+    if (stream_) loop_.forget(stream_->descriptor());
+    stream_ = nullptr;
+    is_connected_ = is_established_ = false;
   }
 
   /// May destroy this link.
   void fail(Error error) {
-    error.code = ErrorCode::kIo;
     error.path = format_endpoint(endpoint_);
-    if (!is_connected_) ++failures_;
+    network_.report_failure(error);
+    error.code = ErrorCode::kIo;
+    if (!is_established_) ++failures_;
     close_socket();
     deferred_.cancel();
     output_ = {};
@@ -194,13 +212,15 @@ class SocketLink final : public Link {
   }
 
   EventLoop& loop_;
+  SocketNetwork& network_;
   const Endpoint endpoint_;
   const std::size_t response_bytes_max_;
   Resolver resolver_;
   SocketAddresses addresses_;  // not tried yet for this connection
   std::size_t failures_ = 0;   // to connect
-  Descriptor socket_;
+  std::unique_ptr<Stream> stream_;
   bool is_connected_ = false;
+  bool is_established_ = false;  // the handshake is complete too
   Output output_;
   std::deque<Pending> pending_;
   std::vector<std::byte> incoming_;  // the length, and then the whole frame
@@ -212,7 +232,32 @@ class SocketLink final : public Link {
 }  // namespace
 
 std::unique_ptr<Link> SocketNetwork::link(Endpoint endpoint) {
-  return std::make_unique<SocketLink>(loop_, std::move(endpoint), response_bytes_max_);
+  return std::make_unique<SocketLink>(loop_, *this, std::move(endpoint), response_bytes_max_);
+}
+
+std::unique_ptr<Stream> SocketNetwork::open_stream(Descriptor socket,
+                                                   const Endpoint& /*endpoint*/) {
+  return std::make_unique<Stream>(std::move(socket));
+}
+
+void SocketNetwork::report_failure(const Error& error) {
+  constexpr std::int64_t kWindowMs = 30'000;
+  constexpr std::size_t kLinesPerWindow = 20;
+  if (error.code != ErrorCode::kPolicyViolation) return;
+  const std::int64_t now_ms = loop_.now_ms();
+  if (now_ms < window_start_ms_ || now_ms - window_start_ms_ >= kWindowMs) {
+    window_start_ms_ = now_ms;
+    logged_.clear();
+  }
+  if (logged_.size() >= kLinesPerWindow || !logged_.insert(to_string(error)).second) {
+    ++suppressed_;
+    return;
+  }
+  std::string message = "cannot connect: " + error.message;
+  if (suppressed_ > 0)
+    message +=
+        text("; {} not logged", count_text(std::exchange(suppressed_, 0), "earlier failure"));
+  log_event(Level::kWarn, "tls_failed", error.path, message);
 }
 
 }  // namespace oncelog::tools::broker

@@ -2,15 +2,19 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <set>
+#include <string>
 
 #include "tools/broker/net/event_loop.h"
 #include "tools/broker/net/network.h"
+#include "tools/broker/net/stream.h"
 
 namespace oncelog::tools::broker {
 
 /// Host names are resolved off the loop, for each new connection, and every address is tried.
-class SocketNetwork final : public Network {
+class SocketNetwork : public Network {
  public:
   static constexpr std::size_t kResponseBytesMax = std::size_t{256} << 20;
 
@@ -20,9 +24,18 @@ class SocketNetwork final : public Network {
 
   std::unique_ptr<Link> link(Endpoint endpoint) override;
 
+  /// Links call this for each new socket, which may not be connected yet.
+  virtual std::unique_ptr<Stream> open_stream(Descriptor socket, const Endpoint& endpoint);
+  /// Links call this for each failed connection. Logs TLS failures, because most callers retry
+  /// without a message. The path of the error is the endpoint, and the code is that of `Stream`.
+  void report_failure(const Error& error);
+
  private:
   EventLoop& loop_;
   const std::size_t response_bytes_max_;
+  std::int64_t window_start_ms_ = 0;
+  std::set<std::string> logged_;  // in this window
+  std::int64_t suppressed_ = 0;
 };
 
 }  // namespace oncelog::tools::broker

@@ -1,8 +1,10 @@
 // The certificates and TLS settings of one listener, for accepted and for outgoing connections.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,7 +39,9 @@ class TlsContext {
   const std::string& listener() const { return listener_; }
   const PrincipalMapper& principals() const { return *principals_; }
   /// Whether there is a key store, which accepting connections requires.
-  bool has_certificate() const;
+  bool has_certificate() const { return expiry_s().has_value(); }
+  /// When the first of this broker's certificates expires, in seconds since the Unix epoch.
+  std::optional<std::int64_t> expiry_s() const;
 
   /// The handshake begins with `Stream::establish`.
   std::unique_ptr<Stream> accept(Descriptor socket) const;
@@ -46,13 +50,14 @@ class TlsContext {
 
   /// Reads the files again, which blocks, and uses changed ones for new connections. A store that
   /// cannot be used keeps its previous contents. Returns each change and each problem once.
-  /// `Server` and `SocketNetwork` call this periodically.
+  /// `Server` and `TlsNetwork` call this periodically.
   std::vector<Notice> reload();
 
  private:
   struct Loaded;
 
   std::shared_ptr<const Loaded> current() const;
+  Status install(Loaded loaded);
 
   const TlsOptions options_;
   const std::string listener_;

@@ -1,0 +1,35 @@
+// One reload at a time, on the loop's pool.
+#include "tools/broker/tls/tls_reloader.h"
+
+#include <utility>
+#include <vector>
+
+#include "tools/broker/event_log.h"
+
+namespace oncelog::tools::broker {
+
+TlsReloader::TlsReloader(Loop& loop, std::shared_ptr<TlsContext> context)
+    : loop_(loop), context_(std::move(context)) {
+  schedule();
+}
+
+void TlsReloader::schedule() {
+  loop_.after(kIntervalMs, [this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) reload();
+  });
+}
+
+void TlsReloader::reload() {
+  const auto notices = std::make_shared<std::vector<TlsContext::Notice>>();
+  const auto report = [this, notices, alive = std::weak_ptr(alive_)] {
+    if (alive.expired()) return;
+    for (const TlsContext::Notice& notice : *notices) {
+      log_event(notice.level, notice.level == Level::kInfo ? "tls_reloaded" : "tls_reload_failed",
+                context_->listener(), notice.message);
+    }
+    schedule();
+  };
+  loop_.block([context = context_, notices] { *notices = context->reload(); }, report);
+}
+
+}  // namespace oncelog::tools::broker
