@@ -40,6 +40,7 @@ int main(int argc, char** argv) {
   add_scrub(cli);
   add_move(cli);
   add_retire_dir(cli);
+  add_scram_user(cli);
   add_migrate(cli);
   add_view(cli);
   add_compact(cli);

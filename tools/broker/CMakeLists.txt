@@ -13,6 +13,9 @@ add_library(oncelog_broker STATIC
   ../metadata/metadata_layouts.cc
   ../metadata/metadata_record.cc
   ../metadata/metadata_replayer.cc
+  ../metadata/security_encoding.cc
+  ../metadata/security_file.cc
+  ../metadata/security_storage.cc
   ../metadata/stored_topic_config.cc
   ../metadata/topic_catalog.cc
   ../metadata/topic_copies.cc

@@ -16,6 +16,7 @@
 #include "tools/broker/no_coordinator.h"
 #include "tools/broker/protocol/messages/api_versions.h"
 #include "tools/broker/sasl/handlers.h"
+#include "tools/broker/security/handlers.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -132,6 +133,12 @@ constexpr std::array kApis{
         kServe<&write_txn_markers, &authorize_write_txn_markers>},
     Api{28, "TxnOffsetCommit",         0,  5,  3,
         kCoordinate<&txn_offset_commit, &authorize_txn_offset_commit>},
+    Api{29, "DescribeAcls",            1,  3,  2,
+        kServe<&describe_acls, &needs_cluster<AclOperation::kDescribe>>},
+    Api{30, "CreateAcls",              1,  3,  2,
+        kServe<&create_acls, &authorize_create_acls>},
+    Api{31, "DeleteAcls",              1,  3,  2,
+        kServe<&delete_acls, &authorize_delete_acls>},
     Api{32, "DescribeConfigs",         0,  4,  4,
         kServe<&describe_configs, &authorize_describe_configs>},
     Api{33, "AlterConfigs",            0,  2,  2,
@@ -150,6 +157,14 @@ constexpr std::array kApis{
         kServe<&list_reassignments, &needs_cluster<AclOperation::kDescribe>>},
     Api{47, "OffsetDelete",            0,  0,  kNotFlexible,
         kCoordinate<&offset_delete, &authorize_offset_delete>},
+    Api{48, "DescribeClientQuotas",    0,  1,  1,
+        kServe<&describe_quotas, &needs_cluster<AclOperation::kDescribeConfigs>>},
+    Api{49, "AlterClientQuotas",       0,  1,  1,
+        kServe<&alter_quotas, &authorize_alter_quotas>},
+    Api{50, "DescribeUserScramCredentials", 0, 0, 0,
+        kServe<&describe_scram, &authorize_describe_scram>},
+    Api{51, "AlterUserScramCredentials", 0, 0, 0,
+        kServe<&alter_scram, &authorize_alter_scram>},
     Api{60, "DescribeCluster",         0,  2,  0,
         kServe<&describe_cluster, &authorize_describe_cluster>},
     Api{61, "DescribeProducers",       0,  0,  0,
@@ -166,6 +181,8 @@ constexpr std::array kMemberApis{
         kServe<&cluster_metadata, &authorize_metadata>},
     Api{19, "CreateTopics",            2,  7,  5, kForwarded},
     Api{20, "DeleteTopics",            1,  6,  4, kForwarded},
+    Api{30, "CreateAcls",              1,  3,  2, kForwarded},
+    Api{31, "DeleteAcls",              1,  3,  2, kForwarded},
     Api{33, "AlterConfigs",            0,  2,  2, kForwarded},
     Api{34, "AlterReplicaLogDirs",     1,  2,  2,
         kServe<&alter_replica_log_dirs, &authorize_replica_moves>},
@@ -174,6 +191,7 @@ constexpr std::array kMemberApis{
     Api{44, "IncrementalAlterConfigs", 0,  1,  1, kForwarded},
     Api{45, "AlterPartitionReassignments", 0, 1, 0, kForwarded},
     Api{46, "ListPartitionReassignments", 0, 0, 0, kForwarded},
+    Api{51, "AlterUserScramCredentials", 0, 0, 0, kForwarded},
     Api{55, "DescribeQuorum",          0,  2,  0, kForwarded},
     Api{57, "UpdateFeatures",          0,  2,  0, kForwarded},
     Api{64, "UnregisterBroker",        0,  0,  0, kForwarded},

@@ -13,6 +13,7 @@
 #include "tools/broker/coordination/local_coordination.h"
 #include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
+#include "tools/broker/security/security_changes.h"
 #include "tools/broker/stray_partitions.h"
 #include "tools/broker/topic_changes.h"
 #include "tools/common/text.h"
@@ -195,6 +196,8 @@ Status Broker::start_single_node() {
   ONCELOG_TRY(open_store());
   topic_changes_ = std::make_unique<TopicChanges>(loop_, topics_, store_, topic_options(options_));
   ONCELOG_TRY(topic_changes_->load());
+  security_changes_ = std::make_shared<SecurityChanges>(loop_, security_, options_.io, store_);
+  ONCELOG_TRY(security_changes_->load(options_));
   // The store may remember a stray's name, which would prevent extending the topic. It finds no
   // directory to delete. A partition of the topic stays known, because it may be on another disk.
   for (const TopicPartition& name : strays) {

@@ -16,6 +16,7 @@
 #include "tools/common/text.h"
 #include "tools/metadata/expected_partitions.h"
 #include "tools/metadata/member_marker.h"
+#include "tools/metadata/security_file.h"
 #include "tools/metadata/topic_catalog.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/repair_advice.h"
@@ -85,6 +86,22 @@ Status require_no_pending_deletion(FileSystem& files, const std::string& partiti
       .at(destination);
 }
 
+/// A corrupt file is copied too, so that no broker starts on the copy without the ACLs.
+Status copy_security_file(FileSystem& files, const std::string& data_dir,
+                          const std::string& destination, bool& has_loss) {
+  const std::string path = text("{}/{}", data_dir, kSecurityFileName);
+  const Result<std::string> bytes = read_text(files, path);
+  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound &&
+      !has_security_marker(files, data_dir))
+    return {};
+  ONCELOG_TRY(bytes.status());
+  if (const Result<SecurityFile> contents = decode_security_file(*bytes, path); !contents.ok()) {
+    print_error(contents.error());
+    has_loss = true;
+  }
+  return save_security_file(files, destination, *bytes);
+}
+
 Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listing,
                                           const CheckpointArguments& arguments, bool& has_loss) {
   ONCELOG_TRY(print_source_notes(io.files(), listing));
@@ -117,6 +134,7 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
   ONCELOG_TRY_ASSIGN(
       DataDirectoryCopy copy,
       back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions));
+  ONCELOG_TRY(copy_security_file(io.files(), listing.data_dir, destination, has_loss));
   // The copy has the broker's identity, so it can take the original's place.
   if (is_member_directory(io.files(), listing.data_dir))
     ONCELOG_TRY(mark_member_directory(io.files(), destination));

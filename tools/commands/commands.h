@@ -18,6 +18,7 @@ void add_checkpoint(Cli& cli);
 void add_scrub(Cli& cli);
 void add_move(Cli& cli);
 void add_retire_dir(Cli& cli);
+void add_scram_user(Cli& cli);
 void add_migrate(Cli& cli);
 void add_view(Cli& cli);
 void add_compact(Cli& cli);

@@ -3,6 +3,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace oncelog::tools {
@@ -56,6 +57,17 @@ struct Acl {
   AclPermission permission = AclPermission::kUnknown;
 
   friend auto operator<=>(const Acl&, const Acl&) = default;
+};
+
+/// A string without a value matches any.
+struct AclFilter {
+  ResourceType resource_type = ResourceType::kAny;
+  std::optional<std::string> resource_name = {};
+  PatternType pattern_type = PatternType::kAny;  ///< kMatch: every pattern that covers the name
+  std::optional<std::string> principal = {};
+  std::optional<std::string> host = {};
+  AclOperation operation = AclOperation::kAny;
+  AclPermission permission = AclPermission::kAny;
 };
 
 }  // namespace oncelog::tools

@@ -26,10 +26,7 @@ bool includes(const TopicFile& newer, const TopicFile& older) {
     plain.history.clear();
     return plain == older;
   }
-  const TopicWrites& last = older.history.back();
-  return std::ranges::any_of(newer.history, [&last](const TopicWrites& one) {
-    return one.run == last.run && one.count >= last.count;
-  });
+  return includes_writes(newer.history, older.history.back());
 }
 
 std::string policy_of(const TopicConfig& config) {
@@ -131,6 +128,12 @@ Result<TopicCopies> load_topic_copies(FileSystem& files, const std::vector<std::
   }
   out.history = std::exchange(out.contents.history, {});
   return out;
+}
+
+bool includes_writes(const TopicHistory& history, const TopicWrites& last) {
+  return std::ranges::any_of(history, [&last](const TopicWrites& one) {
+    return one.run == last.run && one.count >= last.count;
+  });
 }
 
 void count_write(TopicHistory& history, const std::string& run) {

@@ -31,6 +31,8 @@ struct TopicCopies {
 Result<TopicCopies> load_topic_copies(FileSystem& files, const std::vector<std::string>& data_dirs,
                                       const std::vector<std::string>& offline = {});
 
+/// Whether a file with `history` descends from the one whose history ends with `last`.
+bool includes_writes(const TopicHistory& history, const TopicWrites& last);
 /// Records one more write of the file by the broker process `run`.
 void count_write(TopicHistory& history, const std::string& run);
 

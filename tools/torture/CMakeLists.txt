@@ -50,6 +50,7 @@ add_library(oncelog_torture STATIC
   sim/follow_up.cc
   sim/outage.cc
   sim/run.cc
+  sim/security_run.cc
   sim/seeds.cc
   sim/shrink.cc
   txn/commit_settings.cc

@@ -15,6 +15,7 @@
 #include "tools/broker/groups/apis.h"
 #include "tools/broker/handlers.h"
 #include "tools/broker/protocol/messages/api_versions.h"
+#include "tools/broker/security/handlers.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -54,6 +55,9 @@ const std::map<std::int16_t, Again> kRequests{
     {26, &written_again<EndTxnRequest>},
     {27, &written_again<WriteTxnMarkersRequest>},
     {28, &written_again<TxnOffsetCommitRequest>},
+    {29, &written_again<DescribeAclsRequest>},
+    {30, &written_again<CreateAclsRequest>},
+    {31, &written_again<DeleteAclsRequest>},
     {32, &written_again<DescribeConfigsRequest>},
     {33, &written_again<AlterConfigsRequest>},
     {35, &written_again<DescribeLogDirsRequest>},
@@ -62,6 +66,10 @@ const std::map<std::int16_t, Again> kRequests{
     {44, &written_again<ChangeConfigsRequest>},
     {46, &written_again<ListReassignmentsRequest>},
     {47, &written_again<OffsetDeleteRequest>},
+    {48, &written_again<DescribeQuotasRequest>},
+    {49, &written_again<AlterQuotasRequest>},
+    {50, &written_again<DescribeScramRequest>},
+    {51, &written_again<AlterScramRequest>},
     {60, &written_again<DescribeClusterRequest>},
     {61, &written_again<DescribeProducersRequest>},
     {65, &written_again<DescribeTransactionsRequest>},

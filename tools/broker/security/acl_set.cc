@@ -36,19 +36,21 @@ bool matches_pattern(const AclFilter& filter, const Acl& acl) {
                                            filter.resource_name->starts_with(acl.resource_name)));
 }
 
+bool matches_acl(const AclFilter& filter, const Acl& acl) {
+  return (filter.resource_type == ResourceType::kAny ||
+          filter.resource_type == acl.resource_type) &&
+         matches_pattern(filter, acl) &&
+         (!filter.principal || *filter.principal == acl.principal) &&
+         (!filter.host || *filter.host == acl.host) &&
+         (filter.operation == AclOperation::kAny || filter.operation == acl.operation) &&
+         (filter.permission == AclPermission::kAny || filter.permission == acl.permission);
+}
+
 std::string_view host_key(const Acl& acl) {
   return acl.host.find('/') == std::string::npos ? std::string_view(acl.host) : kRangeKey;
 }
 
 }  // namespace
-
-bool AclFilter::matches(const Acl& acl) const {
-  return (resource_type == ResourceType::kAny || resource_type == acl.resource_type) &&
-         matches_pattern(*this, acl) && (!principal || *principal == acl.principal) &&
-         (!host || *host == acl.host) &&
-         (operation == AclOperation::kAny || operation == acl.operation) &&
-         (permission == AclPermission::kAny || permission == acl.permission);
-}
 
 struct AclSet::Client {
   explicit Client(const AclQuery& asked)
@@ -107,7 +109,7 @@ std::vector<Acl> AclSet::find(const AclFilter& filter) const {
   }
   std::vector<Acl> found;
   for (; next != end; ++next) {
-    if (filter.matches(*next)) found.push_back(*next);
+    if (matches_acl(filter, *next)) found.push_back(*next);
   }
   return found;
 }

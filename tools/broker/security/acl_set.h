@@ -17,19 +17,6 @@
 
 namespace oncelog::tools::broker {
 
-/// A string without a value matches any.
-struct AclFilter {
-  ResourceType resource_type = ResourceType::kAny;
-  std::optional<std::string> resource_name = {};
-  PatternType pattern_type = PatternType::kAny;  ///< kMatch: every pattern that covers the name
-  std::optional<std::string> principal = {};
-  std::optional<std::string> host = {};
-  AclOperation operation = AclOperation::kAny;
-  AclPermission permission = AclPermission::kAny;
-
-  bool matches(const Acl& acl) const;
-};
-
 struct AclQuery {
   std::string_view principal;
   std::string_view host;  ///< the client's numeric address

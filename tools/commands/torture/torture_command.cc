@@ -40,8 +40,9 @@ Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name.empty()) return torture::Workloads::kBoth;
   if (name == "log") return torture::Workloads::kLog;
   if (name == "store") return torture::Workloads::kStore;
+  if (name == "security") return torture::Workloads::kSecurity;
   return make_error(ErrorCode::kInvalidArgument,
-                    "--workload must be log or store, got '" + name + "'");
+                    "--workload must be log, store or security, got '" + name + "'");
 }
 
 Status export_seed_history(const std::string& path, const torture::RunOptions& run) {
@@ -149,7 +150,8 @@ void add_torture(Cli& cli) {
               "stop after this many crash states instead of 60 seconds", 1)
       .text("--seeds", options->seeds, kSeedsHelp)
       .number("--threads", options->threads, "number of seeds to run concurrently", 1, 64)
-      .text("--workload", options->workload, "run only this workload of each seed: log or store")
+      .text("--workload", options->workload,
+            "run only this workload of each seed: log, store or security")
       .text("--history", options->history, kFailingHistoryHelp)
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")

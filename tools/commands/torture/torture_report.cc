@@ -52,6 +52,7 @@ Json coverage_json(const Tally& tally) {
        {"process_kill_percent", rounded(percent(tally.after_kill, tally.states))},
        {"shared_journal_percent", rounded(percent(tally.shared_journal, tally.states))},
        {"store_workload_percent", rounded(percent(tally.store_states, tally.states))},
+       {"security_crash_states", tally.security_states},
        {"operations_median", tally.operations_median()},
        {"fault_percent", faults}});
 }
@@ -131,6 +132,7 @@ void print_summary(const SeedsResult& result) {
              percent(tally.shared_journal, tally.states));
   print_line("workload:              store {:.1f} %, otherwise log",
              percent(tally.store_states, tally.states));
+  print_line("security workload:     {} further crash states", tally.security_states);
   print_line("operations before:     {} (median)", tally.operations_median());
   std::string faults;
   for (std::size_t kind = 0; kind < torture::kFaultKinds; ++kind) {

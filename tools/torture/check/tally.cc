@@ -21,6 +21,7 @@ std::string_view to_string(FaultKind kind) noexcept {
 void Tally::add(const Tally& other) {
   states += other.states;
   store_states += other.store_states;
+  security_states += other.security_states;
   for (const auto& [call, count] : other.calls)
     calls[call] += count;
   recoveries += other.recoveries;

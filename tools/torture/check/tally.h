@@ -42,6 +42,7 @@ struct Tally {
   std::uint64_t store_states = 0;  ///< of `states`, those of the store workload
   /// The store workload's successful calls of public functions. The keys are string literals.
   std::map<std::string_view, std::uint64_t> calls;
+  std::uint64_t security_states = 0;  ///< of the security workload; not part of `states`
 
   void add(const Tally& other);
   void fail(Failure failure);

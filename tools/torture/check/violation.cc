@@ -43,6 +43,7 @@ constexpr auto kGuaranteeTexts = std::to_array<GuaranteeText>({
     {"offset_regressed", "A group's committed offset does not return to an earlier value."},
     {"full_disk_wrong", "A full disk rejects appends but allows fetches, markers and deletion."},
     {"stays_full", "Appends resume when disk space is freed."},
+    {"access_reverted", "Changes of ACLs and users are atomic, and durable if acknowledged."},
 });
 static_assert(kGuaranteeTexts.size() == kInvariants);
 

@@ -47,8 +47,9 @@ enum class Invariant : std::uint8_t {
   kOffsetRegressed,
   kFullDiskWrong,
   kStaysFull,
+  kAccessReverted,
 };
-inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kStaysFull) + 1;
+inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kAccessReverted) + 1;
 /// "acknowledged_lost", ...: the name in reports.
 std::string_view to_string(Invariant invariant) noexcept;
 /// The guarantee as a sentence.

@@ -50,6 +50,10 @@ constexpr std::array kFaults{
                  Workloads::kStore},
     PlantedFault{"unacknowledged-shown", "followers read batches that can still be lost", true,
                  Workloads::kStore},
+    PlantedFault{"security-unsynced", "the file of ACLs is renamed before it is synced", false,
+                 Workloads::kSecurity},
+    PlantedFault{"security-name-unsynced", "no directory fsync after the file of ACLs is replaced",
+                 false, Workloads::kSecurity},
 };
 
 EngineSwitch& the_switch() {
@@ -87,6 +91,8 @@ WrapIo wrapper_of(std::string_view fault) {
   if (fault == "cleaned-unsynced") return lying_about("*.cleaned");
   if (fault == "snapshot-unsynced") return lying_about("oncelog.tmp.*.snapshot.part");
   if (fault == "settings-unsynced") return lying_about("*oncelog.settings*");
+  if (fault == "security-unsynced") return lying_about("oncelog.tmp.oncelog.security");
+  if (fault == "security-name-unsynced") return forgetting(ForgottenSync::kSyncAfterRename);
   if (fault == "create-unsynced") return forgetting(ForgottenSync::kSyncAfterCreate);
   if (fault == "rename-unsynced") return forgetting(ForgottenSync::kSyncAfterRename);
   return nullptr;

@@ -17,6 +17,7 @@
 #include "tools/torture/sim/describe.h"
 #include "tools/torture/sim/examine.h"
 #include "tools/torture/sim/outage.h"
+#include "tools/torture/sim/security_run.h"
 #include "tools/torture/store/store_run.h"
 
 namespace oncelog::torture {
@@ -515,6 +516,7 @@ std::vector<Operation> draw_operations(const Swarm& swarm) {
 RunResult run_seed(const RunOptions& options) {
   const RepeatableNumbers repeatable_ids;
   RunResult result;
+  if (options.workloads == Workloads::kSecurity) return {run_security_workload(options)};
   if (options.workloads != Workloads::kStore) result = Run(options).go();
   if (options.workloads == Workloads::kLog) return result;
   const store_level::StoreSwarm swarm = store_level::draw_store_swarm(options.seed);
@@ -522,6 +524,7 @@ RunResult run_seed(const RunOptions& options) {
       swarm, options.steps ? *options.steps : draw_steps(swarm), options.wrap_io, options.trace);
   result.tally.add(store.tally);
   result.trace_hash = sim::Random(result.trace_hash ^ store.trace_hash).next();
+  if (options.workloads == Workloads::kBoth) result.tally.add(run_security_workload(options));
   return result;
 }
 

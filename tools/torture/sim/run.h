@@ -1,4 +1,4 @@
-// One seed: the log workload and then the store workload (store/store_run.h).
+// One seed: the log workload, the store workload (store/store_run.h) and sim/security_run.h.
 //
 // A run of the log workload is its swarm configuration and a list of operations, both drawn from
 // the seed. At points of its I/O the disk is cloned, and each clone is made a crash state,
@@ -23,7 +23,8 @@
 
 namespace oncelog::torture {
 
-enum class Workloads : std::uint8_t { kBoth, kLog, kStore };
+/// kBoth runs all of them.
+enum class Workloads : std::uint8_t { kBoth, kLog, kStore, kSecurity };
 
 struct RunOptions {
   std::uint64_t seed = 1;

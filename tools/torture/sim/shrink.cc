@@ -45,12 +45,21 @@ std::optional<Shrunk> shrink_list(RunOptions run, std::optional<List> RunOptions
   }
 }
 
+/// The security workload has at most nine changes.
+std::optional<Shrunk> unshrunk_security_failure(RunOptions run) {
+  run.workloads = Workloads::kSecurity;
+  const std::optional<Failure> failure = failure_of(run, std::nullopt);
+  if (!failure) return std::nullopt;
+  return Shrunk{run, *failure, 0, 0, 1};
+}
+
 }  // namespace
 
 std::optional<Shrunk> shrink(const RunOptions& options,
                              const std::function<void(std::size_t)>& progress) {
   RunOptions run = options;
   run.trace = nullptr;
+  if (options.workloads == Workloads::kSecurity) return unshrunk_security_failure(run);
   if (options.workloads != Workloads::kStore) {
     run.workloads = Workloads::kLog;
     if (!run.operations) run.operations = draw_operations(draw_swarm(run.seed));
@@ -59,7 +68,9 @@ std::optional<Shrunk> shrink(const RunOptions& options,
   }
   run.workloads = Workloads::kStore;
   if (!run.steps) run.steps = draw_steps(store_level::draw_store_swarm(run.seed));
-  return shrink_list(run, &RunOptions::steps, progress);
+  std::optional<Shrunk> shrunk = shrink_list(run, &RunOptions::steps, progress);
+  if (shrunk || options.workloads == Workloads::kStore) return shrunk;
+  return unshrunk_security_failure(run);
 }
 
 }  // namespace oncelog::torture

@@ -122,7 +122,7 @@ TEST_F(Member, StopsServingWhenAnAclAppears) {
   const std::string record =
       std::string("\1\22\0", 3) + "0123456789abcdef" + "\2\2t\3\7User:u\2*\3\3" + '\0';
   cluster_.controller().append_record(record);
-  EXPECT_NE(await_failure().find("kafka-acls.sh"), std::string::npos) << await_failure();
+  EXPECT_NE(await_failure().find("authorizer.class.name="), std::string::npos) << await_failure();
 }
 
 TEST_F(Member, RefusesAnUnsupportedFeatureBeforeItRegisters) {

@@ -166,6 +166,25 @@ void ControllerModel::set_feature(const std::string& name, std::int16_t level) {
   append_record(feature_record(name, level));
 }
 
+void ControllerModel::add_acl(const Acl& acl) {
+  ++acls_created_;
+  const TopicId id{0xac, static_cast<std::uint8_t>(acls_created_ >> 8U),
+                   static_cast<std::uint8_t>(acls_created_)};
+  if (state_.acls.emplace(acl, id).second) append_record(acl_record(id, acl));
+}
+
+void ControllerModel::remove_acl(const Acl& acl) {
+  if (const auto removed = state_.acls.extract(acl))
+    append_record(acl_removal_record(removed.mapped()));
+}
+
+void ControllerModel::set_credential(const ScramUser& user,
+                                     const std::optional<ScramCredential>& credential) {
+  state_.credentials.erase(user);
+  if (credential) state_.credentials.emplace(user, *credential);
+  append_record(credential_record(user, credential));
+}
+
 void ControllerModel::append_record(RecordValue record) {
   pending_.push_back(std::move(record));
   commit();

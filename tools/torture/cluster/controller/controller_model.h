@@ -65,6 +65,11 @@ class ControllerModel {
   /// A clean election of `node`, as for a preferred leader. False if it is not electable.
   bool move_leader(const TopicPartition& name, NodeId node);
   void set_feature(const std::string& name, std::int16_t level);
+  /// The model stores ACLs and credentials for the brokers, but does not enforce them itself.
+  void add_acl(const Acl& acl);
+  void remove_acl(const Acl& acl);
+  /// No credential deletes it.
+  void set_credential(const ScramUser& user, const std::optional<ScramCredential>& credential);
   /// Appends a record that the model does not interpret.
   void append_record(RecordValue record);
   /// Deletes the log, so that brokers that lag or start need a snapshot.
@@ -93,6 +98,7 @@ class ControllerModel {
   std::vector<TopicPartition> changed_;  // by `pending_`
   std::vector<std::function<void(const std::vector<TopicPartition>&)>> listeners_;
   std::uint16_t topics_created_ = 0;
+  std::uint16_t acls_created_ = 0;
 };
 
 /// "leader 1 epoch 3.7 replicas [1,2,3] isr [1,2] ..."

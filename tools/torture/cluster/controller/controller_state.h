@@ -11,6 +11,8 @@
 #include "oncelog/types.h"
 
 #include "tools/broker/protocol/wire.h"
+#include "tools/metadata/acl.h"
+#include "tools/metadata/scram_credential.h"
 
 namespace oncelog::tools::broker::simulation {
 
@@ -74,6 +76,8 @@ struct ControllerState {
   std::map<NodeId, ModelBroker> brokers = {};
   std::map<std::string, ModelTopic> topics = {};
   ProducerId next_producer_id = 0;
+  std::map<Acl, TopicId> acls = {};  ///< with their ids
+  ScramCredentials credentials = {};
 };
 
 }  // namespace oncelog::tools::broker::simulation

@@ -15,10 +15,14 @@ enum class RecordKind : std::int8_t {
   kConfig = 4,
   kPartitionChange = 5,
   kRemoveTopic = 9,
+  kCredential = 11,
   kFeatureLevel = 12,
   kProducerIds = 15,
   kRegistrationChange = 17,
+  kAcl = 18,
+  kRemoveAcl = 19,
   kNoOp = 20,
+  kRemoveCredential = 22,
 };
 
 /// Writes the fields of a record. `Wire` takes non-const references, so these take copies.
@@ -153,6 +157,28 @@ RecordValue producer_ids_record(NodeId node, std::int64_t broker_epoch, Producer
   return end_record(begin_record(RecordKind::kProducerIds, 0, node, broker_epoch, next));
 }
 
+RecordValue acl_record(const TopicId& id, const Acl& acl) {
+  return end_record(begin_record(
+      RecordKind::kAcl, 0, id, static_cast<std::int8_t>(acl.resource_type), acl.resource_name,
+      static_cast<std::int8_t>(acl.pattern_type), acl.principal, acl.host,
+      static_cast<std::int8_t>(acl.operation), static_cast<std::int8_t>(acl.permission)));
+}
+
+RecordValue acl_removal_record(const TopicId& id) {
+  return end_record(begin_record(RecordKind::kRemoveAcl, 0, id));
+}
+
+RecordValue credential_record(const ScramUser& user,
+                              const std::optional<ScramCredential>& credential) {
+  const auto mechanism = static_cast<std::int8_t>(user.second);
+  if (!credential)
+    return end_record(begin_record(RecordKind::kRemoveCredential, 0, user.first, mechanism));
+  // Bytes and strings have the same compact encoding.
+  return end_record(begin_record(RecordKind::kCredential, 0, user.first, mechanism,
+                                 credential->salt, credential->stored_key, credential->server_key,
+                                 credential->iterations));
+}
+
 RecordValue no_op_record() {
   return end_record(begin_record(RecordKind::kNoOp, 0));
 }
@@ -178,6 +204,10 @@ std::vector<RecordValue> state_records(const ControllerState& state) {
     std::ranges::move(topic_records(name, topic), std::back_inserter(records));
   for (const auto& [key, value] : state.broker_defaults)
     records.push_back(config_record(ConfigOwner::kBroker, "", key, value));
+  for (const auto& [acl, id] : state.acls)
+    records.push_back(acl_record(id, acl));
+  for (const auto& [user, credential] : state.credentials)
+    records.push_back(credential_record(user, credential));
   if (state.next_producer_id > 0)
     records.push_back(producer_ids_record(kNoNode, -1, state.next_producer_id));
   return records;

@@ -28,6 +28,11 @@ RecordValue partition_record(const TopicId& topic, std::int32_t index,
 RecordValue partition_change_record(const TopicId& topic, std::int32_t index,
                                     const ModelPartition& before, const ModelPartition& after);
 RecordValue producer_ids_record(NodeId node, std::int64_t broker_epoch, ProducerId next);
+RecordValue acl_record(const TopicId& id, const Acl& acl);
+RecordValue acl_removal_record(const TopicId& id);
+/// No credential removes it.
+RecordValue credential_record(const ScramUser& user,
+                              const std::optional<ScramCredential>& credential);
 RecordValue no_op_record();
 
 /// The records that create a topic.

@@ -1,0 +1,126 @@
+// Loading the stored ACLs and credentials, and the queue of changes.
+#include "tools/broker/security/security_changes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "tools/broker/ask.h"
+#include "tools/broker/broker.h"
+#include "tools/broker/data_directories.h"
+#include "tools/broker/event_log.h"
+#include "tools/broker/sasl/scram.h"
+#include "tools/broker/security/unenforced_warnings.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+bool has_scram_listener(const SecurityOptions& security) {
+  return std::ranges::any_of(security.listeners, [](const auto& named) {
+    const ListenerSecurity& listener = named.second;
+    return uses_sasl(listener.protocol) &&
+           std::ranges::any_of(listener.sasl.mechanisms, [](SaslMechanism mechanism) {
+             return mechanism != SaslMechanism::kPlain;
+           });
+  });
+}
+
+Result<std::optional<ClusterMetadata>> read_kafka_security(const BrokerOptions& options,
+                                                           const DataDirectories& directories) {
+  if (options.metadata_dir.empty()) return std::optional<ClusterMetadata>();
+  Result<std::optional<ClusterMetadata>> kafka =
+      read_cluster_metadata(options.io->files(), options.metadata_dir);
+  if (!kafka.ok() && std::ranges::count(directories.offline, options.metadata_dir) > 0)
+    return std::optional<ClusterMetadata>();
+  return kafka;
+}
+
+SecurityChange everything_in(const SecurityFile& contents) {
+  SecurityChange change;
+  for (const Acl& acl : contents.acls)
+    change.acls.push_back({acl});
+  change.credentials.insert(contents.credentials.begin(), contents.credentials.end());
+  return change;
+}
+
+}  // namespace
+
+SecurityChanges::SecurityChanges(Loop& loop, SecurityState& state, std::shared_ptr<Io> io,
+                                 std::shared_ptr<Store> store)
+    : loop_(loop), state_(state), disk_([&] {
+        FileSystem& files = io->files();
+        return std::make_shared<Disk>(
+            Disk{std::move(io), std::move(store), {files, random_scram_text()}});
+      }()) {}
+
+Status SecurityChanges::load(const BrokerOptions& options) {
+  const DataDirectories directories = data_directories_of(*disk_->store);
+  ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> kafka,
+                     read_kafka_security(options, directories));
+  const bool is_enforced = state_.has_authorizer() || has_scram_listener(options.security);
+  SecurityStorage& storage = disk_->storage;
+  ONCELOG_TRY_ASSIGN(const std::vector<CatalogNote> notes,
+                     storage.load({directories.online, directories.offline,
+                                   kafka ? &*kafka : nullptr, is_enforced}));
+  if (options.is_trial) return {};
+  for (const CatalogNote& note : notes)
+    log_event(Level::kWarn, note.event, note.about, note.message);
+  if (const Status repaired = storage.repair(); !repaired.ok())
+    log_event(Level::kWarn, "security_not_saved", "broker", to_string(repaired.error()));
+  if (kafka) UnenforcedWarnings().check(*kafka);
+  const SecurityFile& contents = storage.contents();
+  state_.apply(everything_in(contents));
+  if (is_enforced) {
+    log_event(Level::kInfo, "security_loaded", "broker",
+              text("ACLs: {}, SCRAM credentials: {}", contents.acls.size(),
+                   contents.credentials.size()));
+  }
+  if (!contents.acls.empty() && !state_.has_authorizer()) {
+    log_event(Level::kWarn, "acls_ignored", "broker",
+              text("the data directory has {} ACLs, but every client is allowed everything; set {}",
+                   contents.acls.size(), kAuthorizerSetting));
+  }
+  return {};
+}
+
+void SecurityChanges::submit(Plan plan, Done done) {
+  pending_.push_back({std::move(plan), std::move(done)});
+  start_next();
+}
+
+void SecurityChanges::start_next() {
+  while (!is_busy_ && !pending_.empty()) {
+    std::optional<SecurityChange> planned = pending_.front().plan();
+    if (!planned) {
+      const Done done = std::move(pending_.front().done);
+      pending_.pop_front();
+      done({});
+      continue;
+    }
+    is_busy_ = true;
+    const auto change = std::make_shared<const SecurityChange>(std::move(*planned));
+    ask(
+        loop_,
+        [disk = disk_, change] {
+          return disk->storage.commit(*change, data_directories_of(*disk->store).offline);
+        },
+        [weak = weak_from_this(), change](const Status& outcome) {
+          if (const auto self = weak.lock()) self->finish(*change, outcome);
+        });
+  }
+}
+
+void SecurityChanges::finish(const SecurityChange& change, const Status& outcome) {
+  if (outcome.ok()) {
+    state_.apply(change);
+  } else {
+    log_event(Level::kError, "security_not_saved", "broker", to_string(outcome.error()));
+  }
+  const Done done = std::move(pending_.front().done);
+  pending_.pop_front();
+  is_busy_ = false;
+  done(outcome);
+  start_next();
+}
+
+}  // namespace oncelog::tools::broker
