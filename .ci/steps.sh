@@ -91,7 +91,7 @@ step_bench() {
 }
 
 step_dist() {
-  install_packages mandoc
+  install_packages mandoc openssl
   command -v go >/dev/null || install_packages golang-go ca-certificates
   ./package
   tests/install/packages.sh build/release/packages
@@ -225,7 +225,7 @@ step_current_gcc() {
     command -v micromamba >/dev/null || { echo "this step needs micromamba on PATH" >&2; return 1; }
     micromamba create --quiet --yes --prefix "$PWD/build/conda" --override-channels -c conda-forge \
       gxx 'sysroot_linux-64>=2.34' liburing xxhash lz4-c zstd zlib isa-l snappy fmt cli11 \
-      nlohmann_json librdkafka
+      nlohmann_json librdkafka openssl
   fi
   build/conda/bin/g++ --version | sed -n 1p
   # Always through the preset, whose environment hides the system's pkg-config files.

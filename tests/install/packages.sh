@@ -20,6 +20,9 @@ dpkg-deb --field oncelog_*.deb Depends |
   expect_none "an optional library is required" -E 'rdkafka|rocksdb|sqlite|-dev'
 dpkg-deb --field liboncelog-c1_*.deb Depends |
   expect_none "the runtime package needs a development package" -e -dev
+dpkg-deb --field oncelog_*.deb Depends | grep -o libssl3
+for package in liboncelog-*.deb; do dpkg-deb --field "$package" Depends; done |
+  expect_none "a library package needs OpenSSL" libssl
 dpkg-deb --field liboncelog-dev_*.deb Depends | grep -o 'liboncelog-c1 (= '
 dpkg-deb --contents liboncelog-c1_*.deb | grep -o 'liboncelog_c\.so\.1 -> '
 dpkg-deb --info liboncelog-c1_*.deb shlibs | grep '^liboncelog_c 1 liboncelog-c1 '
@@ -39,5 +42,6 @@ gunzip "$scratch"/share/man/man1/*
   expect_none "a man page is malformed" -v 'missing date'
 "$here/manual.sh" "$scratch"
 "$here/program.sh" "$scratch"
+"$here/tls.sh" "$scratch"
 # The tarball has its own CRC-32C code, and Apache Kafka wrote these files.
 "$scratch/bin/oncelog" verify --deep "$here/../golden/data/broker/data" >/dev/null

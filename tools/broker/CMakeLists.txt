@@ -42,6 +42,7 @@ add_library(oncelog_broker STATIC
   groups/groups.cc
   groups/offset_apis.cc
   leadership.cc
+  listener_settings.cc
   metadata.cc
   net/event_loop.cc
   net/output.cc
@@ -58,6 +59,7 @@ add_library(oncelog_broker STATIC
   request_memory.cc
   server.cc
   session.cc
+  settings_reader.cc
   stray_partitions.cc
   topic_admin.cc
   topic_changes.cc

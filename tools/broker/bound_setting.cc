@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "tools/broker/settings_reader.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -40,6 +41,15 @@ Status BoundSetting::assign(std::string_view given) const {
   const std::int64_t number = std::clamp(parsed, effective.min, effective.max);
   std::visit([number](auto* to) { *to = static_cast<std::decay_t<decltype(*to)>>(number); },
              member);
+  return {};
+}
+
+Status assign_settings(const std::vector<BoundSetting>& settings,
+                       const std::map<std::string, std::string>& given) {
+  for (const BoundSetting& setting : settings) {
+    const auto found = given.find(setting.name);
+    if (found != given.end()) ONCELOG_TRY(of_setting(setting.name, setting.assign(found->second)));
+  }
   return {};
 }
 

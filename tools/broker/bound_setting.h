@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "oncelog/result.h"
 
@@ -29,5 +31,9 @@ struct BoundSetting {
   /// Errors: kInvalidArgument, with the name and the accepted values.
   Status assign(std::string_view given) const;
 };
+
+/// Assigns those that `given` names. Errors: those of `assign`, as from `setting_error`.
+Status assign_settings(const std::vector<BoundSetting>& settings,
+                       const std::map<std::string, std::string>& given);
 
 }  // namespace oncelog::tools::broker

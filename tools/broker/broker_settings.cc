@@ -8,6 +8,9 @@
 
 #include "tools/broker/bound_setting.h"
 #include "tools/broker/cluster/cluster_settings.h"
+#include "tools/broker/listener_settings.h"
+#include "tools/broker/security/security_settings.h"
+#include "tools/broker/security/setting_names.h"
 #include "tools/broker/topic_config.h"
 #include "tools/common/text.h"
 #include "tools/metadata/broker_synonyms.h"
@@ -121,8 +124,7 @@ Result<std::vector<std::string>> split_directories(const char* name, const std::
     begin = end + 1;
   }
   if (!paths.empty()) return paths;
-  return make_error(ErrorCode::kInvalidArgument,
-                    text("{} must list at least one directory, got \"{}\"", name, list));
+  return setting_error(name, text("{} must list at least one directory, got \"{}\"", name, list));
 }
 
 /// Converts the forms in which Kafka prints its configuration to those that it reads.
@@ -131,8 +133,10 @@ BrokerSettings from_printed_form(const BrokerSettings& printed) {
   for (const auto& [name, given] : printed) {
     std::string_view value = trim_blanks(given);
     if (value == "null" || (name == "broker.id" && value == "-1")) continue;
+    const std::optional<SecuritySettingName> security = parse_security_name(name);
     const bool is_list = name == kLogDirs || name == kLogDir || name == "log.cleanup.policy" ||
-                         is_cluster_list(name);
+                         is_cluster_list(name) ||
+                         (security && security->setting->type == ConfigType::kList);
     if (is_list && value.starts_with('[') && value.ends_with(']'))
       value = value.substr(1, value.size() - 2);
     settings.emplace(name, value);
@@ -145,14 +149,59 @@ Status apply_topic_defaults(TopicConfig& defaults, const BrokerSettings& setting
   for (const BrokerSynonym& synonym : kBrokerSynonyms) {
     const auto given = settings.find(std::string(synonym.broker_name));
     if (given == settings.end()) continue;
-    if (synonym.factor != 1)
-      ONCELOG_TRY(check_value({synonym.broker_name, ConfigType::kInt}, given->second));
+    if (synonym.factor != 1) {
+      ONCELOG_TRY(
+          of_setting(given->first, check_value({given->first, ConfigType::kInt}, given->second)));
+    }
     if (synonym.topic_name == last_applied) continue;
     last_applied = synonym.topic_name;
     ONCELOG_TRY_ASSIGN(defaults[std::string(synonym.topic_name)],
-                       topic_default_of(synonym, given->second));
+                       of_setting(given->first, topic_default_of(synonym, given->second)));
   }
   return check_topic_config({}, {}, defaults);
+}
+
+/// Requires `options.cluster` to be set if this is a member.
+Status apply_listeners_and_security(BrokerOptions& options, SettingsReader& settings) {
+  ONCELOG_TRY_ASSIGN(ListenerLayout layout, options.cluster ? read_member_listeners(settings)
+                                                            : read_single_node_listeners(settings));
+  ONCELOG_TRY_ASSIGN(options.security, read_security(settings, layout));
+  options.security_settings = security_settings_without_secrets(settings);
+  if (options.cluster) {
+    options.cluster->listeners = std::move(layout.served);
+    options.cluster->inter_broker_listener = layout.inter_broker;
+    options.cluster->controller_listener = layout.controller;
+  } else {
+    options.listeners = std::move(layout.served);
+  }
+  return {};
+}
+
+DescribedConfig describe_security_setting(const std::string& name, const SecuritySetting& setting,
+                                          const BrokerSettings& given) {
+  DescribedConfig out = describe_setting({name, setting.type, setting.default_value}, {}, given);
+  if (out.synonyms.empty()) {
+    out.source = static_cast<std::int8_t>(ConfigSource::kDefault);
+    out.is_default = true;
+  }
+  out.sensitive = setting.type == ConfigType::kPassword;
+  if (!out.sensitive) return out;
+  out.value.reset();
+  for (DescribeConfigsResponse::Synonym& synonym : out.synonyms)
+    synonym.value.reset();
+  return out;
+}
+
+void describe_security(const BrokerSettings& given, std::vector<DescribedConfig>& out) {
+  for (const SecuritySetting& setting : security_settings()) {
+    if (setting.support == SettingSupport::kApplied)
+      out.push_back(describe_security_setting(std::string(setting.name), setting, given));
+  }
+  for (const auto& [name, value] : given) {
+    const std::optional<SecuritySettingName> parsed = parse_security_name(name);
+    if (parsed && !parsed->listener.empty())
+      out.push_back(describe_security_setting(name, *parsed->setting, given));
+  }
 }
 
 /// The static defaults of topic settings.
@@ -179,21 +228,24 @@ bool is_broker_setting(std::string_view name, bool in_cluster) {
          std::ranges::count(bind_settings(options), name, &BoundSetting::name) > 0;
 }
 
-Status apply_settings(BrokerOptions& options, const BrokerSettings& given) {
+Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
+                                                   const BrokerSettings& given,
+                                                   const std::set<std::string>& from_file) {
   const bool in_cluster = selects_cluster(given);
   for (const auto& [name, value] : given) {
-    if (!is_broker_setting(name, in_cluster))
-      return make_error(ErrorCode::kInvalidArgument, text("unsupported broker setting {}", name));
+    if (!is_broker_setting(name, in_cluster) && !is_security_name(name))
+      return make_error(ErrorCode::kInvalidArgument,
+                        text("unsupported broker setting {}", printable_setting_name(name)));
   }
-  const BrokerSettings settings = from_printed_form(given);
+  SettingsReader reader(from_printed_form(given), from_file);
+  ONCELOG_TRY(check_security_names(reader));
+  const BrokerSettings& settings = reader.values();
   if (settings.contains(kMetadataLogDir)) options.metadata_dir = settings.at(kMetadataLogDir);
   if (const char* const name = settings.contains(kLogDirs) ? kLogDirs : kLogDir;
       settings.contains(name)) {
     ONCELOG_TRY_ASSIGN(options.data_dirs, split_directories(name, settings.at(name)));
   }
-  for (const BoundSetting& setting : bind_settings(options)) {
-    if (settings.contains(setting.name)) ONCELOG_TRY(setting.assign(settings.at(setting.name)));
-  }
+  ONCELOG_TRY(assign_settings(bind_settings(options), settings));
   if (options.group.session_timeout_min_ms > options.group.session_timeout_max_ms) {
     return make_error(
         ErrorCode::kInvalidArgument,
@@ -201,11 +253,15 @@ Status apply_settings(BrokerOptions& options, const BrokerSettings& given) {
              options.group.session_timeout_min_ms, options.group.session_timeout_max_ms));
   }
   ONCELOG_TRY(apply_topic_defaults(options.topic_defaults, settings));
-  if (!in_cluster) return check_single_node_roles(settings);
-  ONCELOG_TRY_ASSIGN(ClusterOptions cluster, cluster_options_of(settings));
-  if (settings.contains("num.partitions")) cluster.partitions = options.partitions;
-  options.cluster = std::move(cluster);
-  return {};
+  if (in_cluster) {
+    ONCELOG_TRY_ASSIGN(ClusterOptions cluster, cluster_options_of(settings));
+    if (settings.contains("num.partitions")) cluster.partitions = options.partitions;
+    options.cluster = std::move(cluster);
+  } else {
+    ONCELOG_TRY(check_single_node_roles(settings));
+  }
+  ONCELOG_TRY(apply_listeners_and_security(options, reader));
+  return reader.warnings();
 }
 
 TopicConfig topic_defaults_of(const TopicConfig& broker_config) {
@@ -242,6 +298,11 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
     add("default.replication.factor", ConfigType::kInt, "1");
     add(kMinIsr, ConfigType::kInt, "1");
   }
+  for (const auto& [name, value] : describe_listeners(
+           options.cluster ? options.cluster->listeners : options.listeners, options.security)) {
+    add(name, ConfigType::kString, value);
+  }
+  describe_security(options.security_settings, out);
   std::string directories;
   for (const std::string& path : options.data_dirs)
     directories += text("{}{}", directories.empty() ? "" : ",", path);

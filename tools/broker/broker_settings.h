@@ -1,6 +1,7 @@
 // Broker settings under Kafka's names: applying them and describing their effect.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,18 +10,23 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/protocol/messages/configs.h"
+#include "tools/broker/settings_reader.h"
 
 namespace oncelog::tools::broker {
 
 /// Whether the settings are those of a member of a cluster: process.roles is exactly "broker".
 bool selects_cluster(const BrokerSettings& given);
+/// Leaves out listeners and security, for which there is `is_security_name`.
 bool is_broker_setting(std::string_view name, bool in_cluster = false);
 
 /// Sets the members of `options` that `given` names. Takes values as Kafka reads them, and as it
-/// prints them: "null" if unset, and lists in brackets. Errors:
+/// prints them: "null" if unset, and lists in brackets. `from_file` names the settings that the
+/// command line does not override. Errors, as from `setting_error` if one setting causes them:
 /// - kInvalidArgument: a name is unknown or a value is invalid.
-/// - those of `cluster_options_of`.
-Status apply_settings(BrokerOptions& options, const BrokerSettings& given);
+/// - those of `cluster_options_of` and `read_security`.
+Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
+                                                   const BrokerSettings& given,
+                                                   const std::set<std::string>& from_file = {});
 
 /// Converts dynamic broker settings to the topic settings for which they are the defaults. Invalid
 /// values are left out, because Kafka's controller stores them unchecked.

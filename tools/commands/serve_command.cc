@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 #include <cstdint>
 #include <functional>
@@ -18,16 +17,16 @@
 #include <vector>
 
 #include "tools/broker/broker.h"
-#include "tools/broker/broker_settings.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/net/event_loop.h"
-#include "tools/broker/net/socket_network.h"
 #include "tools/broker/server.h"
 #include "tools/broker/status/status_page.h"
-#include "tools/broker/topic_config.h"
 #include "tools/commands/commands.h"
-#include "tools/common/properties.h"
+#include "tools/commands/serve/given_settings.h"
+#include "tools/commands/serve/listener_report.h"
+#include "tools/commands/serve/listeners.h"
+#include "tools/commands/serve/serve_arguments.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/partition/partition.h"
@@ -45,23 +44,6 @@ constexpr std::int64_t kPatienceMs = 2'000;
 constexpr unsigned kCloseSecondsMax = 25;
 /// A member gets longer, because an unclean stop costs it its place among the eligible leaders.
 constexpr std::int64_t kLogsPerExtraSecond = 25;
-
-struct ServeArguments {
-  std::vector<std::string> data_dirs;
-  std::string address;
-  std::optional<std::int64_t> port;
-  std::string advertised;
-  std::optional<std::int64_t> status_port;
-  std::optional<std::int64_t> partitions;
-  std::string config_file;
-  std::vector<std::string> overrides;
-  std::int64_t connections_max = 10'000;
-  std::optional<std::int64_t> request_memory_mib;
-  std::string commit;
-  std::optional<std::int64_t> shards;
-  std::string durability;
-  bool no_auto_create = false;
-};
 
 /// A descriptor that is readable when the process is asked to stop. Threads that begin later do not
 /// take these signals either.
@@ -88,181 +70,6 @@ void limit_closing(std::int64_t extra_seconds) {
   ::alarm(kCloseSecondsMax + static_cast<unsigned>(extra_seconds));
 }
 
-struct HostAndPort {
-  std::string host;
-  std::optional<std::int32_t> port = {};
-};
-
-/// Parses HOST or HOST:PORT. An IPv6 address needs brackets if a port follows.
-Result<HostAndPort> parse_address(std::string_view flag, const std::string& address,
-                                  std::int64_t port_min) {
-  const std::size_t colon = address.rfind(':');
-  const bool has_port =
-      colon != std::string::npos && (address.find(':') == colon || address[colon - 1] == ']');
-  std::string_view host = std::string_view(address).substr(0, has_port ? colon : std::string::npos);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  const std::int64_t port =
-      has_port ? broker::parse_integer(address.substr(colon + 1)).value_or(-1) : port_min;
-  if (host.empty() || host.find_first_of("[]/") != std::string::npos || port < port_min ||
-      port > UINT16_MAX) {
-    return make_error(ErrorCode::kInvalidArgument,
-                      text("{} must be HOST or HOST:PORT, got \"{}\"", flag, address));
-  }
-  HostAndPort parsed{std::string(host)};
-  if (has_port) parsed.port = static_cast<std::int32_t>(port);
-  return parsed;
-}
-
-struct Listener {
-  HostAndPort bound;
-  HostAndPort advertised;
-};
-
-Result<Listener> listener_of(const ServeArguments& arguments) {
-  const std::string address = arguments.address.empty() ? "127.0.0.1" : arguments.address;
-  ONCELOG_TRY_ASSIGN(HostAndPort bound, parse_address("--listen", address, 0));
-  if (bound.port && arguments.port && *bound.port != *arguments.port) {
-    return make_error(ErrorCode::kInvalidArgument, text("--listen {} contradicts --port {}",
-                                                        arguments.address, *arguments.port));
-  }
-  if (arguments.port) bound.port = static_cast<std::int32_t>(*arguments.port);
-  HostAndPort advertised{bound.host};
-  if (!arguments.advertised.empty()) {
-    ONCELOG_TRY_ASSIGN(advertised, parse_address("--advertise", arguments.advertised, 1));
-  } else if (bound.host == "0.0.0.0" || bound.host == "::") {
-    return make_error(ErrorCode::kInvalidArgument,
-                      "--advertise is required when listening on a wildcard address");
-  }
-  return Listener{bound, advertised};
-}
-
-struct BoundSockets {
-  std::vector<broker::Server::Socket> sockets;
-  std::string address;  ///< of the first one
-};
-
-/// Clients that connect while logs are opened wait in the socket's queue.
-Result<BoundSockets> bind_single_node(const ServeArguments& arguments,
-                                      broker::BrokerOptions& options) {
-  ONCELOG_TRY_ASSIGN(const Listener listener, listener_of(arguments));
-  ONCELOG_TRY_ASSIGN(
-      broker::Descriptor socket,
-      broker::listen_on(listener.bound.host, listener.bound.port.value_or(options.port)));
-  const std::int32_t port = broker::port_of(socket);
-  options.host = listener.advertised.host;
-  options.port = listener.advertised.port.value_or(port);
-  BoundSockets bound{{}, text("{}:{}", listener.bound.host, port)};
-  bound.sockets.push_back({std::move(socket)});
-  return bound;
-}
-
-/// Clients that connect before the member serves are refused, and so turn to other brokers.
-Result<BoundSockets> bind_member(const ServeArguments& arguments, broker::ClusterOptions& cluster) {
-  if (!arguments.address.empty() || arguments.port || !arguments.advertised.empty()) {
-    return make_error(
-        ErrorCode::kInvalidArgument,
-        "--listen, --port and --advertise do not apply with process.roles=broker; set "
-        "listeners and advertised.listeners, or run a single node with --override process.roles=");
-  }
-  if (arguments.durability == "written") {
-    return make_error(ErrorCode::kInvalidArgument,
-                      "--durability written does not apply with process.roles=broker: replicas "
-                      "acknowledge only flushed records");
-  }
-  std::array<char, 256> machine{};
-  if (::gethostname(machine.data(), machine.size() - 1) != 0)
-    return broker::system_error("cannot read the host name");
-  BoundSockets bound;
-  for (broker::Listener& listener : cluster.listeners) {
-    ONCELOG_TRY_ASSIGN(broker::Descriptor socket,
-                       broker::bind_to(listener.bound.host, listener.bound.port));
-    listener.bound.port = broker::port_of(socket);
-    if (listener.advertised.port == 0) listener.advertised.port = listener.bound.port;
-    if (listener.advertised.host.empty()) listener.advertised.host = machine.data();
-    if (bound.address.empty()) bound.address = format_endpoint(listener.advertised);
-    bound.sockets.push_back({std::move(socket), listener.name});
-  }
-  return bound;
-}
-
-Result<PropertiesFile> read_settings_file(const std::string& path) {
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
-  ONCELOG_TRY_ASSIGN(const FileStat stat, io->files().stat(path));
-  if (stat.type != FileType::kRegular)
-    return make_error(ErrorCode::kInvalidArgument, "--config must be a regular file").at(path);
-  ONCELOG_TRY_ASSIGN(const std::string contents, read_text(io->files(), path));
-  Result<PropertiesFile> file = parse_properties(contents);
-  if (!file.ok()) return std::move(file).error().at(path);
-  for (const std::string& warning : file->warnings)
-    log_event(Level::kWarn, "config_syntax", path, warning);
-  return file;
-}
-
-/// Skips the file's unsupported names with a warning, so that Kafka's own file can be used.
-void skip_unsupported(Properties& settings, PropertiesFile& file, const std::string& path) {
-  const bool in_cluster = broker::selects_cluster(settings);
-  std::erase_if(file.values, [&](const auto& setting) {
-    if (broker::is_broker_setting(setting.first, in_cluster)) return false;
-    log_event(Level::kWarn, "setting_ignored", "broker",
-              text("{} in {} is not supported", setting.first, path));
-    settings.erase(setting.first);
-    return true;
-  });
-}
-
-/// Only a warning, because release 0.1.1 ran a single node with such a file.
-void warn_of_missing_roles(const Properties& settings) {
-  if (settings.contains("process.roles")) return;
-  const auto quorum = settings.lower_bound("controller.quorum.");
-  if (quorum == settings.end() || !quorum->first.starts_with("controller.quorum.")) return;
-  log_event(
-      Level::kWarn, "single_node", "broker",
-      text("{} is set but process.roles is not, so this is a single node that joins no cluster, "
-           "and its directory cannot join one later; to join, set process.roles=broker",
-           quorum->first));
-}
-
-/// Applies --config and --override. An error that one entry of the file causes names its line.
-Status apply_given_settings(broker::BrokerOptions& options, const ServeArguments& arguments) {
-  PropertiesFile file;
-  if (!arguments.config_file.empty()) {
-    ONCELOG_TRY_ASSIGN(file, read_settings_file(arguments.config_file));
-  }
-  Properties settings = file.values;
-  for (const std::string& setting : arguments.overrides) {
-    const auto parsed = parse_property(setting);
-    if (!parsed.ok()) {
-      return make_error(ErrorCode::kInvalidArgument,
-                        text("--override must be NAME=VALUE, got \"{}\"", setting));
-    }
-    settings[parsed->first] = parsed->second;
-    file.values.erase(parsed->first);
-  }
-  warn_of_missing_roles(settings);
-  skip_unsupported(settings, file, arguments.config_file);
-  Status applied = broker::apply_settings(options, settings);
-  if (applied.ok() && !options.cluster &&
-      settings["process.roles"].find(',') != std::string::npos) {
-    log_event(Level::kWarn, "setting_ignored", "broker",
-              "process.roles includes controller, so this is a single node that joins no cluster; "
-              "to join one, set process.roles=broker and run Kafka's controllers separately");
-  }
-  if (applied.ok()) return applied;
-  for (const auto& [name, value] : file.values) {
-    broker::BrokerOptions scratch;
-    Properties entry{{name, value}};
-    if (!broker::is_broker_setting(name)) entry.emplace("process.roles", "broker");
-    const Status alone = broker::apply_settings(scratch, entry);
-    if (alone.ok() || alone.error().message != applied.error().message) continue;
-    if (alone.error().message.starts_with("process.roles=broker requires"))
-      break;  // no line has it
-    return make_error(ErrorCode::kInvalidArgument,
-                      text("line {}: {}", file.lines.at(name), alone.error().message))
-        .at(arguments.config_file);
-  }
-  return applied;
-}
-
 /// Lets us open as many files as the system allows, and says how many that are: half for logs, a
 /// third for connections, and the rest for what both of them do.
 Result<std::int32_t> raise_file_limit() {
@@ -277,7 +84,16 @@ Result<std::int32_t> raise_file_limit() {
 
 Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments) {
   broker::BrokerOptions options;
-  ONCELOG_TRY(apply_given_settings(options, arguments));
+  ONCELOG_TRY_ASSIGN(const GivenSettings settings,
+                     GivenSettings::load(arguments.config_file, arguments.overrides));
+  ONCELOG_TRY(settings.apply(options));
+  if (const Status moved = apply_listener_flags(arguments, options); !moved.ok())
+    return settings.locate(moved.error());
+  if (options.cluster && arguments.durability == "written") {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--durability written does not apply with process.roles=broker: replicas "
+                      "acknowledge only flushed records");
+  }
   if (!arguments.data_dirs.empty()) {
     if (!options.data_dirs.empty() && options.data_dirs != arguments.data_dirs) {
       log_event(Level::kWarn, "setting_ignored", "broker",
@@ -328,10 +144,11 @@ Status try_start(broker::BrokerOptions options) {
 
 Result<std::unique_ptr<broker::HttpServer>> serve_status(broker::EventLoop& loop,
                                                          broker::Broker& node,
-                                                         broker::Descriptor socket) {
+                                                         broker::Descriptor socket,
+                                                         const broker::TlsContexts& tls) {
   const std::string address = text("127.0.0.1:{}", broker::port_of(socket));
-  auto server =
-      std::make_unique<broker::HttpServer>(loop, std::move(socket), broker::status_pages(node));
+  auto server = std::make_unique<broker::HttpServer>(loop, std::move(socket),
+                                                     broker::status_pages(node, tls));
   ONCELOG_TRY(server->start());
   log_event(Level::kInfo, "status_page", address, text("http://{}/", address));
   return server;
@@ -349,8 +166,13 @@ broker::Server::Limits server_limits(const ServeArguments& arguments,
   return limits;
 }
 
-void log_start(broker::Broker& node, const ServeArguments& arguments, const std::string& address) {
+void log_start(broker::Broker& node, const ServeArguments& arguments) {
   const broker::BrokerOptions& options = node.options();
+  const broker::Listener& first =
+      options.cluster ? options.cluster->listeners.front() : options.listeners.front();
+  const std::string address = options.cluster || first.bound.host.empty()
+                                  ? format_endpoint(first.advertised)
+                                  : text("{}:{}", first.bound.host, first.bound.port);
   std::string commit = "per-log: each partition syncs its own segment";
   if (options.commit == CommitStrategy::kSharedJournal) {
     commit = text("journal: each shard has a journal of {} bytes and {} bytes of memory",
@@ -400,11 +222,11 @@ Status run_broker(broker::EventLoop& loop, broker::Broker& node, broker::Server&
 
 Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const broker::Descriptor signals, catch_signals());
-  ONCELOG_TRY(listener_of(arguments).status());
   ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments));
   ONCELOG_TRY_ASSIGN(const std::int32_t files_max, raise_file_limit());
-  ONCELOG_TRY_ASSIGN(BoundSockets bound, options.cluster ? bind_member(arguments, *options.cluster)
-                                                         : bind_single_node(arguments, options));
+  ONCELOG_TRY_ASSIGN(const broker::TlsContexts tls, load_tls_contexts(options.security));
+  ONCELOG_TRY_ASSIGN(std::vector<broker::Server::Socket> sockets, bind_listeners(options, tls));
+  report_listeners(options, sockets);
   broker::Descriptor status_socket;
   if (arguments.status_port) {
     // The page has no authentication, so it is served only to this machine.
@@ -416,8 +238,11 @@ Status serve(const ServeArguments& arguments) {
   options.logs_max = files_max / 2;
   if (options.cluster) {
     std::random_device random;
-    options.cluster->seed = std::uint64_t{random()} << 32 | random();
-    options.cluster->network = std::make_shared<broker::SocketNetwork>(*loop);
+    broker::ClusterOptions& cluster = *options.cluster;
+    cluster.seed = std::uint64_t{random()} << 32 | random();
+    cluster.network = network_for(*loop, cluster.inter_broker_listener, options.security, tls);
+    cluster.controller_network =
+        network_for(*loop, cluster.controller_listener, options.security, tls);
   }
   ONCELOG_TRY(try_start(options));
   // The store then sees all appends of a loop iteration at once, and commits them together.
@@ -426,14 +251,13 @@ Status serve(const ServeArguments& arguments) {
                      broker::Broker::open(*loop, std::move(options)));
   ONCELOG_TRY(loop->drive(node->store().native_handle(), [&node] { node->store().poll(); }));
 
-  broker::Server server(*loop, *node, std::move(bound.sockets),
+  broker::Server server(*loop, *node, std::move(sockets),
                         server_limits(arguments, node->options(), files_max));
   std::unique_ptr<broker::HttpServer> status;
   if (arguments.status_port) {
-    ONCELOG_TRY_ASSIGN(status, serve_status(*loop, *node, std::move(status_socket)));
+    ONCELOG_TRY_ASSIGN(status, serve_status(*loop, *node, std::move(status_socket), tls));
   }
-  return run_broker(*loop, *node, server, signals,
-                    [&] { log_start(*node, arguments, bound.address); });
+  return run_broker(*loop, *node, server, signals, [&] { log_start(*node, arguments); });
 }
 
 }  // namespace
@@ -442,13 +266,15 @@ void add_serve(Cli& cli) {
   const auto arguments = std::make_shared<ServeArguments>();
   cli.add("serve",
           "Run a Kafka broker on one or more data directories, alone or in a cluster.\n"
-          "With process.roles=broker in --config it joins a KRaft cluster. No TLS, SASL or ACLs.\n"
+          "With process.roles=broker in --config it joins a KRaft cluster. TLS, SASL and ACLs\n"
+          "are off unless Kafka's settings (listeners, ssl.*, sasl.*, ...) turn them on.\n"
           "By default, records are synced to disk before they are acknowledged. Existing topics\n"
           "of unknown configuration get retention.ms=-1. SIGTERM shuts down cleanly.",
           "oncelog serve data & echo hello | kcat -b 127.0.0.1 -t greetings -P")
       .texts("DIR,--data", arguments->data_dirs,
              "data directories, one per disk; created if new (default: log.dirs)")
-      .text("--listen", arguments->address, "HOST or HOST:PORT to listen on (default 127.0.0.1)")
+      .text("--listen", arguments->address,
+            "HOST or HOST:PORT to listen on (default 127.0.0.1); moves the first of listeners")
       .number("--port", arguments->port, "port to listen on (default 9092); 0: any", 0, 65535)
       .text("--advertise", arguments->advertised,
             "HOST or HOST:PORT advertised to clients (default: the listen address)")

@@ -19,10 +19,18 @@ cmake --install "$build" --component sim --prefix "$scratch/library" >>"$scratch
 diff <(cd "$here/../../.." && find storage recovery txn -path '*/include/oncelog/*.h' -printf '%f\n' | sort) \
   <(find "$scratch/library/include/oncelog" -type f -printf '%f\n' | sort)
 
+# OpenSSL is a dependency of the program only.
+if grep -rlE 'OpenSSL|lib(ssl|crypto)|-l(ssl|crypto)' "$scratch/library"/{include,lib*} ||
+  nm --undefined-only "$(find "$scratch/library" -name liboncelog.a)" | grep -E ' (SSL|EVP|X509|RAND)_'; then
+  echo "the library depends on OpenSSL"
+  exit 1
+fi
+
 # A package that still pointed at where it was built or installed would pass by accident.
 mv "$scratch/library" "$scratch/prefix"
 
 cmake -S "$here" -B "$scratch/cmake" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/prefix" \
+  -DCMAKE_DISABLE_FIND_PACKAGE_OpenSSL=ON --no-warn-unused-cli \
   >"$scratch/configure.log" || { cat "$scratch/configure.log"; exit 1; }
 cmake --build "$scratch/cmake" -- --quiet
 "$scratch/cmake/consumer" "$scratch/data"

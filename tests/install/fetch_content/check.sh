@@ -11,7 +11,7 @@ cd "$scratch"
 cmake -S "$here" -B build -G Ninja --no-warn-unused-cli --log-level=WARNING \
   -DURL="file://$repository" -DCOMMIT="$(git -C "$repository" rev-parse HEAD)" \
   -DCMAKE_UNITY_BUILD=ON -DONCELOG_PRECOMPILE=ON \
-  -DCMAKE_DISABLE_FIND_PACKAGE_{CLI11,fmt,nlohmann_json,GTest}=ON
+  -DCMAKE_DISABLE_FIND_PACKAGE_{CLI11,fmt,nlohmann_json,OpenSSL,GTest}=ON
 cmake --build build -j "$(nproc)" -- --quiet
 build/consumer data
 

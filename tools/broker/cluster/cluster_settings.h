@@ -21,10 +21,9 @@ bool is_cluster_setting(std::string_view name);
 /// Whether Kafka prints the setting in brackets.
 bool is_cluster_list(std::string_view name);
 
-/// Leaves `network` and `seed` unset. An advertised host is empty where Kafka would use the name of
-/// the machine. Errors:
+/// Leaves the listeners, the networks and `seed` unset. Errors:
 /// - kInvalidArgument: a required setting is missing, or a value is invalid.
-/// - kUnsupported: the settings enable TLS, SASL, an authorizer or remote storage.
+/// - kUnsupported: the settings enable remote storage.
 Result<ClusterOptions> cluster_options_of(const BrokerSettings& settings);
 /// Accepts no roles, and "broker,controller" from the file of a combined Kafka node.
 /// Errors: kInvalidArgument.

@@ -5,10 +5,27 @@
 #include <utility>
 
 #include "tools/broker/event_log.h"
+#include "tools/broker/security/setting_names.h"
 #include "tools/broker/topic_config.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
+
+namespace {
+
+void warn_of_dynamic_security(const ClusterMetadata& image, const std::string& resource) {
+  const auto found = image.broker_configs.find(resource);
+  if (found == image.broker_configs.end()) return;
+  for (const auto& [name, value] : found->second) {
+    if (!parse_security_name(name)) continue;
+    log_event(Level::kWarn, "setting_ignored", "broker",
+              text("the dynamic setting {} has no effect; oncelog takes listeners and security "
+                   "only from --config and --override",
+                   name));
+  }
+}
+
+}  // namespace
 
 DynamicDefaults dynamic_defaults_of(const ClusterMetadata& image, std::int32_t node_id) {
   const auto defaults_of = [&image](const std::string& resource) {
@@ -19,6 +36,8 @@ DynamicDefaults dynamic_defaults_of(const ClusterMetadata& image, std::int32_t n
 }
 
 bool ReplicaConfig::update(const ClusterMetadata& image) {
+  warn_of_dynamic_security(image, std::to_string(options_.node_id));
+  warn_of_dynamic_security(image, "");
   const DynamicDefaults dynamic = dynamic_defaults_of(image, options_.node_id);
   TopicConfig defaults = dynamic.broker;
   defaults.insert(dynamic.cluster.begin(), dynamic.cluster.end());

@@ -92,6 +92,9 @@ std::string metrics_text(const BrokerStatus& status);
 Json to_json(const MemberStatus& member);
 Json to_json(const ReplicaStatus& replica);
 std::string member_metrics_text(const BrokerStatus& status, const MemberStatus& member);
+/// `name` lacks "oncelog_", and ends in "_total" for a counter.
+std::string metric_header(std::string_view name, std::string_view help);
+std::string scalar_metric(std::string_view name, std::string_view help, std::int64_t value);
 /// A label's value in quotes, with Prometheus' escapes.
 std::string quoted_label(std::string_view value);
 /// Writes the bytes of label values that are not UTF-8 as the text \xff. Prometheus rejects a whole

@@ -9,15 +9,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-std::string metric_header(std::string_view name, std::string_view help) {
-  return text("# HELP oncelog_{0} {1}\n# TYPE oncelog_{0} {2}\n", name, help,
-              name.ends_with("_total") ? "counter" : "gauge");
-}
-
-std::string scalar_metric(std::string_view name, std::string_view help, std::int64_t value) {
-  return metric_header(name, help) + text("oncelog_{} {}\n", name, value);
-}
-
 std::string partition_labels(const TopicPartition& name) {
   return text("topic={},partition=\"{}\"", quoted_label(name.topic), name.partition);
 }

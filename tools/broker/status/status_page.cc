@@ -7,6 +7,7 @@
 #include "tools/broker/broker.h"
 #include "tools/broker/status/broker_status.h"
 #include "tools/broker/status/page_source.h"
+#include "tools/broker/status/security_metrics.h"
 #include "tools/common/html/page.h"
 
 namespace oncelog::tools::broker {
@@ -30,11 +31,13 @@ std::string status_html() {
 }
 
 /// The store's own page takes a look at every log, so it is made apart from the loop.
-void answer_metrics(Broker& broker, const BrokerStatus& status, const HttpServer::Reply& reply) {
+void answer_metrics(Broker& broker, const TlsContexts& tls, const BrokerStatus& status,
+                    const HttpServer::Reply& reply) {
   const auto make_page = [store = broker.store().shared_from_this(),
-                          groups = metrics_text(status)]() -> Result<std::string> {
+                          own = metrics_text(status) +
+                                security_metrics_text(broker, tls)]() -> Result<std::string> {
     ONCELOG_TRY_ASSIGN(const std::string logs, store->metrics_text());
-    return with_valid_labels(logs + groups);
+    return with_valid_labels(logs + own);
   };
   ask(broker.loop(), make_page, [reply](const Result<std::string>& page) {
     if (!page.ok()) return reply({503, "text/plain", to_string(page.error()) + '\n'});
@@ -44,8 +47,8 @@ void answer_metrics(Broker& broker, const BrokerStatus& status, const HttpServer
 
 }  // namespace
 
-HttpServer::Handler status_pages(Broker& broker) {
-  return [&broker](const std::string& path, const HttpServer::Reply& reply) {
+HttpServer::Handler status_pages(Broker& broker, TlsContexts tls) {
+  return [&broker, tls = std::move(tls)](const std::string& path, const HttpServer::Reply& reply) {
     if (path == "/") {
       reply({200, "text/html; charset=utf-8", status_html()});
     } else if (path == "/status.json") {
@@ -53,8 +56,8 @@ HttpServer::Handler status_pages(Broker& broker) {
         reply({200, "application/json", to_text(to_json(status))});
       });
     } else if (path == "/metrics") {
-      collect_status(broker, [&broker, reply](const BrokerStatus& status) {
-        answer_metrics(broker, status, reply);
+      collect_status(broker, [&broker, tls, reply](const BrokerStatus& status) {
+        answer_metrics(broker, tls, status, reply);
       });
     } else {
       reply({404, "text/plain", "not found; try /, /status.json or /metrics\n"});

@@ -82,6 +82,15 @@ Json array_json(const Items& items, Convert convert) {
 
 }  // namespace
 
+std::string metric_header(std::string_view name, std::string_view help) {
+  return text("# HELP oncelog_{0} {1}\n# TYPE oncelog_{0} {2}\n", name, help,
+              name.ends_with("_total") ? "counter" : "gauge");
+}
+
+std::string scalar_metric(std::string_view name, std::string_view help, std::int64_t value) {
+  return metric_header(name, help) + text("oncelog_{} {}\n", name, value);
+}
+
 std::string quoted_label(std::string_view value) {
   std::string out = "\"";
   for (const char c : value) {

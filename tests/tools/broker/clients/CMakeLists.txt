@@ -14,8 +14,9 @@ if(ONCELOG_BUILD_TOOLS)
     other_clients_test.cc
     running_broker.cc
     serve_options_test.cc
+    serve_settings_test.cc
     ${rdkafka_sources})
-  target_link_libraries(oncelog_broker_clients_tests PRIVATE oncelog_test_support)
+  target_link_libraries(oncelog_broker_clients_tests PRIVATE oncelog_test_support GTest::gmock)
   target_compile_definitions(oncelog_broker_clients_tests PRIVATE
     ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")
   add_dependencies(oncelog_broker_clients_tests oncelog_program)

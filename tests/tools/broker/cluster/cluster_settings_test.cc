@@ -79,18 +79,14 @@ TEST(ClusterSettings, LeaveTheSizeOfNewTopicsToTheControllerUnlessSet) {
 
 TEST(ClusterSettings, NameTheCauseOfARefusal) {
   const std::vector<std::pair<BrokerSettings, std::string>> cases{
-      {{{"listeners", "PLAINTEXT://:1,SSL://:2"}}, "the listener SSL uses SSL"},
-      {{{"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_SSL"}},
-       "the listener CONTROLLER uses SASL_SSL"},
-      {{{"security.inter.broker.protocol", "SSL"}}, "is SSL, but oncelog supports no TLS"},
-      {{{"listeners", "OTHER://:1"}}, "add OTHER:PLAINTEXT to listener.security.protocol.map"},
+      {{{"security.inter.broker.protocol", "SSL"}}, "listener SSL is not in listeners"},
+      {{{"listeners", "OTHER://:1"}}, "add OTHER:PROTOCOL to listener.security.protocol.map"},
       {{{"listeners", "PLAINTEXT://:1,CONTROLLER://:2"}}, "the controller listener CONTROLLER"},
       {{{"listeners", "PLAINTEXT://:1,plaintext://:2"}}, "PLAINTEXT twice"},
       {{{"listeners", "localhost:9092"}}, "expected NAME://HOST:PORT"},
       {{{"listeners", "PLAINTEXT://host:65536"}}, "expected NAME://HOST:PORT"},
       {{{"listeners", "PLAINTEXT://0.0.0.0:1"}}, "advertised.listeners needs an address"},
       {{{"advertised.listeners", "OTHER://host:1"}}, "OTHER, which is not in listeners"},
-      {{{"authorizer.class.name", "StandardAuthorizer"}}, "enforces no ACLs"},
       {{{"remote.log.storage.system.enable", "true"}}, "kafka-reassign-partitions.sh"},
       {{{"node.id", "null"}}, "requires node.id"},
       {{{"controller.listener.names", ""}}, "requires controller.listener.names"},

@@ -1,0 +1,90 @@
+// How `serve` reports its listeners and problems with security settings.
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/tools/broker/clients/running_broker.h"
+
+namespace oncelog::tools {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class ServeSettings : public ::testing::Test {
+ protected:
+  /// A broker whose data directory is a file reports its listeners, but accepts no connection.
+  std::string attempt(const std::string& settings, const std::string& flags = "",
+                      const std::string& data = "file") {
+    std::ofstream(directory_.path("file")) << settings;
+    const Output run = run_shell("cd " + directory_.string() + " && chmod 644 file && " +
+                                 ONCELOG_PROGRAM + " serve " + data + " --config file " + flags);
+    EXPECT_EQ(run.exit_code, 2) << run.text;
+    EXPECT_THAT(run.text, Not(HasSubstr("hunter2")));
+    return run.text;
+  }
+
+  const test::TempDirectory directory_;
+};
+
+constexpr const char* kScramListener =
+    "listeners=SASL_PLAINTEXT://:0\nsasl.enabled.mechanisms=SCRAM-SHA-256\n";
+
+TEST_F(ServeSettings, KeepKafkasStockFileOnLoopback) {
+  std::ofstream(directory_.path("stock")) << "listeners=PLAINTEXT://:9092,CONTROLLER://:9093\n";
+  RunningBroker broker("--config " + directory_.path("stock"));
+  EXPECT_TRUE(broker.address().starts_with("127.0.0.1:")) << broker.address();
+  EXPECT_THAT(broker.log(), HasSubstr("event=listening about=" + broker.address()));
+  EXPECT_THAT(broker.log(), HasSubstr("stock: line 1: listeners is ignored"));
+  EXPECT_THAT(broker.log(), Not(HasSubstr("unsafe")));
+}
+
+TEST_F(ServeSettings, WarnOfPlaintextOutsideLoopback) {
+  EXPECT_THAT(
+      attempt("", "--listen 0.0.0.0:0 --advertise name"),
+      HasSubstr("uses PLAINTEXT outside loopback: records travel in plaintext, and anyone"));
+  EXPECT_THAT(attempt(kScramListener), HasSubstr("uses SASL_PLAINTEXT outside loopback"));
+}
+
+TEST_F(ServeSettings, MoveTheFirstListenerAndKeepItsProtocol) {
+  const std::string log = attempt(kScramListener, "--listen localhost --advertise name:7");
+  EXPECT_THAT(log, HasSubstr("about=localhost:"));
+  EXPECT_THAT(log, HasSubstr("SASL_PLAINTEXT, SCRAM-SHA-256; advertised as name:7"));
+  EXPECT_THAT(log, Not(HasSubstr("unsafe")));
+  EXPECT_THAT(attempt("", "--listen 0.0.0.0:0"), HasSubstr("--advertise is required"));
+}
+
+TEST_F(ServeSettings, NameTheLineAndNeverShowASecret) {
+  const std::vector<std::pair<std::string, std::string>> cases{
+      {"#\nssl.client.auht=required\n", "line 2: unknown security setting ssl.client.auht"},
+      {"ssl.keystore.passwordhunter2\n", "line 1: unknown security setting"},
+      {"num.partitions=1\\\nssl.key.password=hunter2\n",
+       "line 1: the value of num.partitions contains the setting ssl.key.password"},
+      {"ssl.keystore.key=-----BEGIN \\ \nMIIEhunter2/+\nhunter2==\nmy.hunter2\n",
+       "line 1: a backslash that is followed by blanks"},
+      {"authorizer.class.name=\n  org.apache.kafka.metadata.authorizer.StandardAuthorizer\n",
+       "line 2: the class must be on the line"},
+      {"ssl.key.password=hunter2\\u1\n", "line 1: \\u must be followed"},
+      {"\nssl.key.password=hunter2\n", "line 2: the file has secrets"},
+      {"\nlisteners=SSL://0.0.0.0:0\nssl.keystore.location=k\n", "line 2: advertised.listeners"}};
+  for (const auto& [settings, expected] : cases)
+    EXPECT_THAT(attempt(settings, "--port 0"), HasSubstr(expected));
+  for (const char* const argument : {"ssl.key.password:hunter2", "'ssl.key.password hunter2'",
+                                     "ssl.key.password:hunter2=", "hunter2", "hunter2=x"}) {
+    EXPECT_NE(attempt("", std::string("--port 0 --override ") + argument), "");
+  }
+}
+
+TEST_F(ServeSettings, CheckCertificatesBeforeTheDirectoryIsCreated) {
+  EXPECT_THAT(attempt("listeners=SSL://127.0.0.1:0\nssl.keystore.location=absent.pem\n", "", "new"),
+              HasSubstr("absent.pem"));
+  EXPECT_FALSE(std::filesystem::exists(directory_.path("new")));
+}
+
+}  // namespace
+}  // namespace oncelog::tools

@@ -1,0 +1,10 @@
+# The settings for listeners, TLS, SASL and the authorizer.
+if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_tests(oncelog_security_settings_tests unit
+    ../sim_broker.cc
+    jaas_test.cc
+    listener_settings_test.cc
+    security_settings_test.cc)
+  target_link_libraries(oncelog_security_settings_tests
+    PRIVATE oncelog_sim_cluster oncelog_test_support GTest::gmock)
+endif()

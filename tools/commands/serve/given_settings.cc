@@ -1,0 +1,176 @@
+// Reads the settings file, merges the overrides, and names the line of each problem.
+#include "tools/commands/serve/given_settings.h"
+
+#include <sys/stat.h>
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "tools/broker/broker_settings.h"
+#include "tools/broker/event_log.h"
+#include "tools/broker/security/setting_names.h"
+#include "tools/broker/settings_reader.h"
+#include "tools/broker/topic_config.h"
+#include "tools/common/system_files.h"
+#include "tools/common/text.h"
+#include "tools/metadata/topic_file.h"
+
+namespace oncelog::tools {
+namespace {
+
+/// The security setting that `value` seems to assign, or an empty view.
+std::string_view swallowed_setting(std::string_view value) {
+  for (const broker::SecuritySetting& setting : broker::security_settings()) {
+    const std::size_t at = value.find(setting.name);
+    if (at != std::string_view::npos &&
+        broker::trim_blanks(value.substr(at + setting.name.size())).starts_with('=')) {
+      return setting.name;
+    }
+  }
+  return {};
+}
+
+bool holds_secret(const std::string& name, const std::string& value) {
+  const std::optional<broker::SecuritySettingName> parsed = broker::parse_security_name(name);
+  if (!parsed || parsed->setting->type != broker::ConfigType::kPassword ||
+      name.find("certificate") != std::string::npos) {
+    return false;
+  }
+  if (name.ends_with("jaas.config")) return value.find('=') != std::string::npos;
+  return !value.empty() && value != "null" && value != "[hidden]";
+}
+
+}  // namespace
+
+Result<GivenSettings> GivenSettings::load(const std::string& path,
+                                          const std::vector<std::string>& overrides) {
+  GivenSettings given;
+  given.path_ = path;
+  if (!path.empty()) ONCELOG_TRY(given.read_file());
+  for (const std::string& argument : overrides)
+    ONCELOG_TRY(given.add_override(argument));
+  ONCELOG_TRY(given.check_entries());
+  given.warn_of_missing_roles();
+  given.skip_unsupported();
+  return given;
+}
+
+Status GivenSettings::read_file() {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
+  ONCELOG_TRY_ASSIGN(const FileStat stat, io->files().stat(path_));
+  if (stat.type != FileType::kRegular)
+    return make_error(ErrorCode::kInvalidArgument, "--config must be a regular file").at(path_);
+  ONCELOG_TRY_ASSIGN(const std::string contents, read_text(io->files(), path_));
+  Result<PropertiesFile> file = parse_properties(contents);
+  if (!file.ok()) return std::move(file).error().at(path_);
+  file_ = std::move(*file);
+  values_ = file_.values;
+  for (const std::string& warning : file_.warnings)
+    broker::log_event(broker::Level::kWarn, "config_syntax", path_, warning);
+  return {};
+}
+
+Status GivenSettings::add_override(const std::string& argument) {
+  const auto parsed = parse_property(argument);
+  if (!parsed.ok()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("--override must be NAME=VALUE in one argument, got {}",
+                           broker::printable_setting_name(argument)));
+  }
+  values_[parsed->first] = parsed->second;
+  file_.values.erase(parsed->first);
+  return {};
+}
+
+/// A backslash too many or too few would disable a security setting, or show it in a message.
+Status GivenSettings::check_entries() const {
+  for (const auto& [name, value] : values_) {
+    if (value.empty() && name.ends_with("Authorizer")) {
+      return locate(broker::setting_error(
+          name, "the class must be on the line of authorizer.class.name, after its '='"));
+    }
+    const std::string_view swallowed = swallowed_setting(value);
+    if (swallowed.empty()) continue;
+    return locate(broker::setting_error(
+        name, text("the value of {} contains the setting {}; give each setting its own entry, and "
+                   "check for a backslash at the end of a line",
+                   broker::printable_setting_name(name), swallowed)));
+  }
+  return {};
+}
+
+void GivenSettings::skip_unsupported() {
+  const bool in_cluster = broker::selects_cluster(values_);
+  std::erase_if(file_.values, [&](const auto& entry) {
+    const std::string& name = entry.first;
+    if (broker::is_broker_setting(name, in_cluster) || broker::is_security_name(name)) return false;
+    // A line without a value may be part of a password or a key.
+    warn("setting_ignored", name,
+         entry.second.empty() ? "the entry has no value and is not a supported setting"
+                              : broker::printable_setting_name(name) + " is not supported");
+    values_.erase(name);
+    return true;
+  });
+}
+
+/// Only a warning, because release 0.1.1 ran a single node with such a file.
+void GivenSettings::warn_of_missing_roles() const {
+  if (values_.contains("process.roles")) return;
+  const auto quorum = values_.lower_bound("controller.quorum.");
+  if (quorum == values_.end() || !quorum->first.starts_with("controller.quorum.")) return;
+  warn("single_node", "",
+       text("{} is set but process.roles is not, so this is a single node that joins no cluster, "
+            "and its directory cannot join one later; to join, set process.roles=broker",
+            quorum->first));
+}
+
+void GivenSettings::warn_of_exposed_secrets() const {
+  struct stat file {};
+  bool is_public = ::stat(path_.c_str(), &file) == 0 && (file.st_mode & S_IROTH) != 0;
+  for (const auto& [name, value] : values_) {
+    if (!holds_secret(name, value)) continue;
+    if (!file_.values.contains(name)) {
+      warn("unsafe_setting", name,
+           text("{} is on the command line, which other users can read; use --config", name));
+    } else if (std::exchange(is_public, false)) {
+      warn("unsafe_setting", name, "the file has secrets, and its mode lets every user read it");
+    }
+  }
+}
+
+Status GivenSettings::apply(broker::BrokerOptions& options) const {
+  std::set<std::string> from_file;
+  for (const auto& [name, value] : file_.values)
+    from_file.insert(name);
+  const auto warnings = broker::apply_settings(options, values_, from_file);
+  if (!warnings.ok()) return locate(warnings.error());
+  if (!options.cluster && value_of(values_, "process.roles").find(',') != std::string::npos) {
+    warn("setting_ignored", "process.roles",
+         "process.roles includes controller, so this is a single node that joins no cluster; "
+         "to join one, set process.roles=broker and run Kafka's controllers separately");
+  }
+  for (const broker::SettingWarning& warning : *warnings)
+    warn(warning.is_unsafe ? "unsafe_setting" : "setting_ignored", warning.name, warning.message);
+  warn_of_exposed_secrets();
+  return {};
+}
+
+Error GivenSettings::locate(Error error) const {
+  const std::string name = std::exchange(error.path, "");
+  if (!file_.values.contains(name)) return error;
+  error.message = text("line {}: {}", file_.lines.at(name), error.message);
+  return std::move(error).at(path_);
+}
+
+void GivenSettings::warn(const char* event, const std::string& name,
+                         const std::string& message) const {
+  const bool has_line = !name.empty() && file_.values.contains(name);
+  broker::log_event(
+      broker::Level::kWarn, event, "broker",
+      has_line ? text("{}: line {}: {}", path_, file_.lines.at(name), message) : message);
+}
+
+}  // namespace oncelog::tools

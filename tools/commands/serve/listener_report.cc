@@ -1,0 +1,119 @@
+// Describes each listener, and warns of those that the network reaches without protection.
+#include "tools/commands/serve/listener_report.h"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstring>
+#include <string>
+#include <string_view>
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+
+#include "tools/broker/event_log.h"
+#include "tools/broker/listener_settings.h"
+#include "tools/broker/request.h"
+#include "tools/broker/sasl/mechanism.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+namespace {
+
+/// Asks the socket, because a host name may resolve to any address.
+bool is_bound_to_loopback(const broker::Descriptor& socket) {
+  sockaddr_in6 address{};
+  socklen_t size = sizeof(address);
+  if (::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&address), &size) != 0) return false;
+  std::array<char, INET6_ADDRSTRLEN> printed{};
+  if (address.sin6_family == AF_INET6) {
+    ::inet_ntop(AF_INET6, &address.sin6_addr, printed.data(), printed.size());
+  } else {
+    sockaddr_in version4{};
+    std::memcpy(&version4, &address, sizeof(version4));
+    ::inet_ntop(AF_INET, &version4.sin_addr, printed.data(), printed.size());
+  }
+  const std::string_view host = printed.data();
+  return host == "::1" || host.starts_with("127.") || host.starts_with("::ffff:127.");
+}
+
+std::string describe_protection(const broker::ListenerSecurity& security) {
+  std::string out(broker::protocol_name(security.protocol));
+  for (const broker::SaslMechanism mechanism : security.sasl.mechanisms)
+    out += text(", {}", broker::mechanism_name(mechanism));
+  if (security.tls.client_auth == broker::ClientAuth::kRequired)
+    out += ", client certificates required";
+  if (security.tls.client_auth == broker::ClientAuth::kRequested)
+    out += ", client certificates requested";
+  return out;
+}
+
+/// What a client without credentials may do; empty if only ACLs can allow it anything.
+std::string_view anonymous_access(const broker::ListenerSecurity& security,
+                                  const broker::AuthorizerOptions& authorizer) {
+  if (broker::uses_sasl(security.protocol) ||
+      security.tls.client_auth == broker::ClientAuth::kRequired) {
+    return {};
+  }
+  if (!authorizer.enabled) return "can read, write and delete everything";
+  if (authorizer.super_users.contains(broker::kAnonymous)) return "is a super user";
+  return authorizer.allow_without_acls ? "can use every resource that has no ACL" : "";
+}
+
+void warn_of_exposure(const broker::Listener& listener, const broker::SecurityOptions& options) {
+  const broker::ListenerSecurity& security = options.of(listener.name);
+  std::string risks;
+  if (!broker::uses_tls(security.protocol)) {
+    const bool has_plain =
+        std::ranges::count(security.sasl.mechanisms, broker::SaslMechanism::kPlain) > 0;
+    risks = has_plain ? "records and passwords travel in plaintext" : "records travel in plaintext";
+  }
+  if (const std::string_view access = anonymous_access(security, options.authorizer);
+      !access.empty()) {
+    risks += text("{}anyone who connects {}", risks.empty() ? "" : ", and ", access);
+  }
+  if (risks.empty()) return;
+  broker::log_event(broker::Level::kWarn, "unsafe_listener", format_endpoint(listener.bound),
+                    text("the listener {} uses {} outside loopback: {}", listener.name,
+                         broker::protocol_name(security.protocol), risks));
+}
+
+void warn_of_combinations(const broker::BrokerOptions& options) {
+  const auto warn = [](std::string_view message) {
+    broker::log_event(broker::Level::kWarn, "unsafe_setting", "broker", message);
+  };
+  const broker::SecurityOptions& security = options.security;
+  const bool has_tls = std::ranges::any_of(
+      security.listeners, [](const auto& entry) { return uses_tls(entry.second.protocol); });
+  if (options.cluster) {
+    if (has_tls && !uses_tls(security.of(options.cluster->controller_listener).protocol)) {
+      warn("the controller listener has no TLS, so ACLs and SCRAM credentials travel in plaintext");
+    }
+  } else if (security.authorizer.enabled && security.authorizer.super_users.empty() &&
+             !security.authorizer.allow_without_acls) {
+    warn("super.users is empty, so only existing ACLs can allow anyone to create ACLs");
+  }
+}
+
+}  // namespace
+
+void report_listeners(const broker::BrokerOptions& options,
+                      const std::vector<broker::Server::Socket>& sockets) {
+  const std::vector<broker::Listener>& listeners =
+      options.cluster ? options.cluster->listeners : options.listeners;
+  for (std::size_t i = 0; i < listeners.size(); ++i) {
+    const broker::Listener& listener = listeners[i];
+    broker::log_event(broker::Level::kInfo, "listening", format_endpoint(listener.bound),
+                      text("{}: {}; advertised as {}; {}", listener.name,
+                           describe_protection(options.security.of(listener.name)),
+                           format_endpoint(listener.advertised),
+                           options.security.authorizer.enabled ? "ACLs apply" : "no authorizer"));
+    if (!is_bound_to_loopback(sockets.at(i).descriptor))
+      warn_of_exposure(listener, options.security);
+  }
+  warn_of_combinations(options);
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,16 @@
+// The startup lines about listeners and their protection.
+#pragma once
+
+#include <vector>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/server.h"
+
+namespace oncelog::tools {
+
+/// Logs a `listening` event for each one, and warns of unsafe combinations. `sockets` is the result
+/// of `bind_listeners`.
+void report_listeners(const broker::BrokerOptions& options,
+                      const std::vector<broker::Server::Socket>& sockets);
+
+}  // namespace oncelog::tools

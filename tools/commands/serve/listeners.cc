@@ -1,0 +1,146 @@
+// Turns the listeners of the settings and the flags into sockets.
+#include "tools/commands/serve/listeners.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "tools/broker/listener_settings.h"
+#include "tools/broker/net/socket_network.h"
+#include "tools/broker/sasl/sasl_network.h"
+#include "tools/broker/tls/tls_network.h"
+#include "tools/broker/topic_config.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+namespace {
+
+struct HostAndPort {
+  std::string host;
+  std::optional<std::int32_t> port = {};
+};
+
+/// Parses HOST or HOST:PORT. An IPv6 address needs brackets if a port follows.
+Result<HostAndPort> parse_address(std::string_view flag, const std::string& address,
+                                  std::int64_t port_min) {
+  const std::size_t colon = address.rfind(':');
+  const bool has_port =
+      colon != std::string::npos && (address.find(':') == colon || address[colon - 1] == ']');
+  std::string_view host = std::string_view(address).substr(0, has_port ? colon : std::string::npos);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const std::int64_t port =
+      has_port ? broker::parse_integer(address.substr(colon + 1)).value_or(-1) : port_min;
+  if (host.empty() || host.find_first_of("[]/") != std::string::npos || port < port_min ||
+      port > UINT16_MAX) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("{} must be HOST or HOST:PORT, got \"{}\"", flag, address));
+  }
+  HostAndPort parsed{std::string(host)};
+  if (has_port) parsed.port = static_cast<std::int32_t>(port);
+  return parsed;
+}
+
+Result<broker::Endpoint> bound_address_of(const ServeArguments& arguments,
+                                          const broker::Endpoint& configured) {
+  HostAndPort bound{configured.host};
+  if (!arguments.address.empty()) {
+    ONCELOG_TRY_ASSIGN(bound, parse_address("--listen", arguments.address, 0));
+  }
+  if (bound.port && arguments.port && *bound.port != *arguments.port) {
+    return make_error(ErrorCode::kInvalidArgument, text("--listen {} contradicts --port {}",
+                                                        arguments.address, *arguments.port));
+  }
+  if (arguments.port) bound.port = static_cast<std::int32_t>(*arguments.port);
+  return broker::Endpoint{bound.host, bound.port.value_or(configured.port)};
+}
+
+Status move_listener(const ServeArguments& arguments, broker::Listener& listener) {
+  ONCELOG_TRY_ASSIGN(const broker::Endpoint bound, bound_address_of(arguments, listener.bound));
+  // An advertised host or port that differs from the bound one is kept.
+  broker::Endpoint& advertised = listener.advertised;
+  if (advertised.host == listener.bound.host) advertised.host = bound.host;
+  if (advertised.port == listener.bound.port) advertised.port = bound.port;
+  listener.bound = bound;
+  if (!arguments.advertised.empty()) {
+    ONCELOG_TRY_ASSIGN(const HostAndPort given,
+                       parse_address("--advertise", arguments.advertised, 1));
+    advertised = {given.host, given.port.value_or(advertised.port)};
+  } else if (!arguments.address.empty() &&
+             (advertised.host == "0.0.0.0" || advertised.host == "::")) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--advertise is required when listening on a wildcard address");
+  }
+  return {};
+}
+
+std::shared_ptr<broker::TlsContext> tls_of(const broker::TlsContexts& tls,
+                                           const std::string& listener) {
+  const auto found = tls.find(listener);
+  return found == tls.end() ? nullptr : found->second;
+}
+
+}  // namespace
+
+Status apply_listener_flags(const ServeArguments& arguments, broker::BrokerOptions& options) {
+  if (!options.cluster) {
+    ONCELOG_TRY(move_listener(arguments, options.listeners.front()));
+    // Release 0.1.1 accepted any address with --advertise.
+    const auto unchecked = options.listeners.begin() + (arguments.advertised.empty() ? 0 : 1);
+    return broker::check_advertised({unchecked, options.listeners.end()});
+  }
+  if (arguments.address.empty() && !arguments.port && arguments.advertised.empty()) return {};
+  return make_error(
+      ErrorCode::kInvalidArgument,
+      "--listen, --port and --advertise do not apply with process.roles=broker; set "
+      "listeners and advertised.listeners, or run a single node with --override process.roles=");
+}
+
+Result<broker::TlsContexts> load_tls_contexts(const broker::SecurityOptions& security) {
+  broker::TlsContexts contexts;
+  for (const auto& [name, listener] : security.listeners) {
+    if (!broker::uses_tls(listener.protocol)) continue;
+    ONCELOG_TRY_ASSIGN(contexts[name], broker::TlsContext::load(listener.tls, name));
+  }
+  return contexts;
+}
+
+Result<std::vector<broker::Server::Socket>> bind_listeners(broker::BrokerOptions& options,
+                                                           const broker::TlsContexts& tls) {
+  std::array<char, 256> machine{};
+  if (::gethostname(machine.data(), machine.size() - 1) != 0)
+    return broker::system_error("cannot read the host name");
+  // A single node lets clients wait in the socket's queue while it opens its logs. A member refuses
+  // them until it serves, so that they turn to other brokers.
+  const auto open_socket = options.cluster ? &broker::bind_to : &broker::listen_on;
+  std::vector<broker::Server::Socket> sockets;
+  for (broker::Listener& listener :
+       options.cluster ? options.cluster->listeners : options.listeners) {
+    ONCELOG_TRY_ASSIGN(broker::Descriptor socket,
+                       open_socket(listener.bound.host, listener.bound.port));
+    listener.bound.port = broker::port_of(socket);
+    if (listener.advertised.port == 0) listener.advertised.port = listener.bound.port;
+    if (listener.advertised.host.empty()) listener.advertised.host = machine.data();
+    sockets.push_back({std::move(socket), listener.name, tls_of(tls, listener.name)});
+  }
+  return sockets;
+}
+
+std::shared_ptr<broker::Network> network_for(broker::EventLoop& loop, const std::string& listener,
+                                             const broker::SecurityOptions& security,
+                                             const broker::TlsContexts& tls) {
+  const broker::ListenerSecurity& peer = security.of(listener);
+  std::shared_ptr<broker::Network> sockets;
+  if (broker::uses_tls(peer.protocol)) {
+    sockets = std::make_shared<broker::TlsNetwork>(loop, tls.at(listener));
+  } else {
+    sockets = std::make_shared<broker::SocketNetwork>(loop);
+  }
+  if (!broker::uses_sasl(peer.protocol)) return sockets;
+  return std::make_shared<broker::SaslNetwork>(loop, std::move(sockets), peer.sasl.login);
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,34 @@
+// The sockets, certificates and outgoing networks of `oncelog serve`.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "oncelog/result.h"
+
+#include "tools/broker/broker.h"
+#include "tools/broker/net/event_loop.h"
+#include "tools/broker/server.h"
+#include "tools/broker/status/security_metrics.h"
+#include "tools/commands/serve/serve_arguments.h"
+
+namespace oncelog::tools {
+
+/// Applies --listen, --port and --advertise to a single node's first listener, and refuses them for
+/// a member. Errors: kInvalidArgument, as from `setting_error`.
+Status apply_listener_flags(const ServeArguments& arguments, broker::BrokerOptions& options);
+
+/// Errors: those of `TlsContext::load`.
+Result<broker::TlsContexts> load_tls_contexts(const broker::SecurityOptions& security);
+
+/// Returns the sockets in the order of the listeners, and completes their addresses in `options`.
+Result<std::vector<broker::Server::Socket>> bind_listeners(broker::BrokerOptions& options,
+                                                           const broker::TlsContexts& tls);
+
+/// The network for connections to that listener of other nodes.
+std::shared_ptr<broker::Network> network_for(broker::EventLoop& loop, const std::string& listener,
+                                             const broker::SecurityOptions& security,
+                                             const broker::TlsContexts& tls);
+
+}  // namespace oncelog::tools
