@@ -10,6 +10,7 @@ if(ONCELOG_BUILD_TOOLS)
     commands/move_command_test.cc
     commands/retire_dir_command_test.cc
     commands/repair_command_test.cc
+    commands/scram_user_command_test.cc
     commands/seed_range_test.cc
     commands/torture_command_test.cc
     commands/torture_html_test.cc

@@ -17,6 +17,7 @@
 #include "storage/base/endian.h"
 #include "tests/tools/torture/torture_world.h"
 #include "tools/torture/load/swarm.h"
+#include "tools/torture/mutants/planted_faults.h"
 #include "tools/torture/sim/ack_check.h"
 #include "tools/torture/sim/disk_damage.h"
 #include "tools/torture/sim/run.h"
@@ -217,6 +218,32 @@ TEST(SimShrink, ReducesAFailureOfTheStoreWorkload) {
   ASSERT_TRUE(shrunk.has_value());
   EXPECT_LT(shrunk->operations, shrunk->operations_before);
   EXPECT_GT(run_seed(shrunk->run).tally.violations, 0U);
+}
+
+Tally run_security_seeds(std::string_view planted_fault) {
+  Tally tally;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    tally.add(
+        run_seed(
+            {.seed = seed, .wrap_io = wrapper_of(planted_fault), .workloads = Workloads::kSecurity})
+            .tally);
+  }
+  return tally;
+}
+
+TEST(SecurityWorkload, PassesAndCountsItsStatesSeparately) {
+  const Tally tally = run_security_seeds("");
+  EXPECT_EQ(tally.violations, 0U) << tally.failures.front().violation.what;
+  EXPECT_GT(tally.security_states, 500U);
+  EXPECT_EQ(tally.states, 0U);
+}
+
+TEST(SecurityWorkload, FindsAMissingSync) {
+  for (const char* const fault : {"security-unsynced", "security-name-unsynced"}) {
+    const Tally tally = run_security_seeds(fault);
+    ASSERT_GT(tally.violations, 0U) << fault;
+    EXPECT_EQ(tally.failures.front().violation.invariant, Invariant::kAccessReverted);
+  }
 }
 
 TEST(SimShrink, SaysNothingOfARunThatPasses) {

@@ -205,9 +205,16 @@ class MetadataFollower::Fetcher {
 
   void warn_after(std::int64_t ms) {
     warning_.start(ms, [this] {
-      log_event(
-          Level::kWarn, "controller_unreachable", "quorum",
-          text("no active controller responds; still trying. Last failure: {}", last_failure_));
+      std::string message =
+          text("no active controller responds; still trying. Last failure: {}", last_failure_);
+      // A listener with another protocol only closes the connection.
+      if (!quorum_.active() && !is_denied_) {
+        message += text(
+            ". If the controllers are running, compare this broker's security protocol and "
+            "credentials for the listener {} with theirs",
+            quorum_.options().listener_name);
+      }
+      log_event(Level::kWarn, "controller_unreachable", "quorum", message);
       warn_after(timeout_ms_ * 15);
     });
   }

@@ -181,6 +181,20 @@ TEST_F(Forwarding, RetriesAcrossAFailoverInOrderAndReturnsTheResponseUnchanged) 
   EXPECT_FALSE(forwarder.accepted_versions(20));
 }
 
+TEST_F(Forwarding, CreatesATopicAsTheClient) {
+  elect(1);
+  CreateTopicsRequest::Topic topic;
+  topic.name = "t";
+  forwarder.create_topic_for({"User:CN=a:b", "10.0.0.1"}, topic,
+                             [this](const CreateTopicsResponse::Topic& it) {
+                               outcomes.push_back(it.message.value_or(""));
+                             });
+  SentRequest sent = network.next(kEnvelopeApi);
+  EXPECT_EQ(sent.read<EnvelopeRequest>().principal, std::string("\0\0\5User\7CN=a:b\0\0", 16));
+  sent.respond(EnvelopeResponse{"", KafkaError::kClusterAuthorizationFailed});
+  EXPECT_NE(outcomes.at(0).find("--cluster --operation ClusterAction"), std::string::npos);
+}
+
 TEST_F(Forwarding, LimitsTheQueueAndTheWait) {
   for (int i = 0; i < 1001; ++i)
     forward("request", "");

@@ -49,7 +49,8 @@ BrokerRegistrationResponse BrokerSessions::register_broker(
   broker.directories = request.directories;
   broker.listeners.clear();
   for (const BrokerRegistrationRequest::Listener& listener : request.listeners)
-    broker.listeners.push_back({listener.name, listener.host, listener.port});
+    broker.listeners.push_back(
+        {listener.name, listener.host, listener.port, listener.security_protocol});
   model_.put_broker(node, std::move(broker));
   const std::int64_t epoch = model_.state().brokers.at(node).epoch;
   model_.trace().line("controller: broker {} registered with epoch {}{}", node, epoch,

@@ -58,6 +58,7 @@ struct ModelBroker {
     std::string name;
     std::string host;
     std::int32_t port = 0;
+    std::int16_t security_protocol = 0;
   };
   std::int64_t epoch = -1;  ///< the offset of its registration
   TopicId incarnation = {};

@@ -96,13 +96,12 @@ RecordValue config_record(ConfigOwner type, const std::string& owner, const std:
 
 RecordValue registration_record(NodeId node, const ModelBroker& broker) {
   constexpr bool kIsMigrating = false;
-  constexpr std::int16_t kPlaintext = 0;
   Wire wire = begin_record(RecordKind::kRegisterBroker, 4, node, kIsMigrating, broker.incarnation,
                            broker.epoch);
   std::vector<ModelBroker::Listener> listeners = broker.listeners;
   wire.array(listeners, [&](Wire& item, const ModelBroker::Listener& listener) {
     put_fields(item, listener.name, listener.host, static_cast<std::int16_t>(listener.port),
-               kPlaintext);
+               listener.security_protocol);
     item.tags();
   });
   const NodeIds no_features;
