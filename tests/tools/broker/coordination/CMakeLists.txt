@@ -3,6 +3,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_coordination_tests unit
     cluster_groups_test.cc
     cluster_transactions_test.cc
-    mode_test.cc)
+    mode_test.cc
+    refused_peer_test.cc)
   target_link_libraries(oncelog_coordination_tests PRIVATE oncelog_sim_cluster)
 endif()

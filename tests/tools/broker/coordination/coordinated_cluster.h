@@ -26,6 +26,8 @@ inline const TopicPartition kOrders{"orders", 0};
 /// Requests go to the current leader unless they name a broker, and are sent once.
 class CoordinatedCluster : public ::testing::Test {
  protected:
+  explicit CoordinatedCluster(const SimClusterOptions& options = {}) : cluster_(options) {}
+
   void SetUp() override {
     ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
     const ConfigValues compacted{{"cleanup.policy", "compact"}};

@@ -67,10 +67,15 @@ final class SecurityRequests implements Requests {
         .setPrincipal(dice.oneIn(8)
             ? dice.any("User:admin", "User:Alice", "User:ali", "User:a*", "Group:alice", "Group:*")
             : dice.any("User:alice", "User:bob", "User:*"))
-        .setHost(dice.oneIn(3) ? dice.anyOf(Node.HOSTS) : "*")
+        .setHost(dice.oneIn(3) ? host() : "*")
         .setOperation(operation(type).code())
         .setPermissionType(
             (dice.oneIn(6) ? AclPermissionType.DENY : AclPermissionType.ALLOW).code());
+  }
+
+  private String host() {
+    return dice.oneIn(3) ? dice.any("127.0.0.0/8", "127.0.0.0/31", "127.0.0.2/32", "::/0")
+        : dice.anyOf(Node.HOSTS);
   }
 
   private AclOperation operation(ResourceType type) {
@@ -94,8 +99,8 @@ final class SecurityRequests implements Requests {
       case 5 -> acl.setResourceType(ResourceType.CLUSTER.code())
           .setResourceName(dice.any("*", "kafka-", "other"));
       case 6 -> acl.setPrincipal(dice.any("", "alice", "*", "User:", ":alice", "User:a:b"));
-      default -> acl.setHost(dice.any("", "localhost", "127.0.0.*", "::1", "127.0.0.0/8",
-          "127.0.0.2/31", "127.0.0.2/32", "127.0.0.1/33", "::/0", "a/b"));
+      default -> acl.setHost(dice.any("", "localhost", "127.0.0.*", "::1", "127.0.0.3/31",
+          "127.0.0.1/33", "127.0.0.1/", "::1/129", "::ffff:127.0.0.0/104", "/8"));
     };
   }
 
