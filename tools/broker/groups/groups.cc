@@ -223,7 +223,8 @@ void Groups::remove(const std::vector<std::string>& names,
   std::vector<std::pair<std::string, std::function<void(Status)>>> removals;
   for (const std::string& name : names) {
     const Group* const group = find(name);
-    const bool used = group != nullptr && !group->is_unused();
+    // A client that has only been given a member id does not count. It will ask for a new one.
+    const bool used = group != nullptr && group->state() != GroupState::kEmpty;
     response->groups.push_back({name, used ? KafkaError::kNonEmptyGroup : KafkaError::kNone});
     if (used) continue;
     ++*left;
@@ -254,7 +255,7 @@ void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& 
     outcome.error = KafkaError::kNotCoordinator;
   } else if (group == nullptr) {
     if (had_none) outcome.error = KafkaError::kGroupIdNotFound;
-  } else if (group->is_unused()) {  // a member may have joined meanwhile
+  } else if (group->state() == GroupState::kEmpty) {  // a member may have joined meanwhile
     forget(outcome.name);
   }
 }

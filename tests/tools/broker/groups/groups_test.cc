@@ -135,6 +135,23 @@ TEST_F(GroupsTest, AreRemovedWithTheirOffsetsWhenNobodyIsInThem) {
   EXPECT_TRUE(clients_.offsets().stored_groups()->empty());
 }
 
+TEST_F(GroupsTest, CanBeDeletedWhileAClientHasOnlyBeenGivenAMemberId) {
+  const JoinGroupRequest request{.group = "g",
+                                 .session_timeout_ms = 10'000,
+                                 .member = "",
+                                 .protocol_type = "consumer",
+                                 .protocols = {{"range", ""}}};
+  RequestContext context;
+  context.version = 4;
+  KafkaError error = KafkaError::kNone;
+  groups_->join(context, request, [&](const JoinGroupResponse& told) { error = told.error; });
+  settle();
+  ASSERT_EQ(error, KafkaError::kMemberIdRequired);
+
+  EXPECT_EQ(remove("g"), KafkaError::kNone);
+  EXPECT_EQ(state_of("g"), "Dead");
+}
+
 TEST_F(GroupsTest, KeepTheirOffsetsUntilTheyWereEmptyForLong) {
   const std::string member = join("g");
   commit("g");

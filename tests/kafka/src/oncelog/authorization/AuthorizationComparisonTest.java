@@ -160,7 +160,7 @@ class AuthorizationComparisonTest {
       if (onlyDecision ? !actual.refusals().isEmpty() : !expected.equals(actual)) {
         differences.computeIfAbsent(step.api(), api -> new ArrayList<>()).add(
             "%n  seed %d, step %d: %s%n    Kafka:   %s%n    oncelog: %s"
-                .formatted(seed, steps, step, expected.text(), actual.text()));
+                .formatted(seed, steps, step, expected.excerpt(actual), actual.excerpt(expected)));
       }
       if (!step.caller().user().equals(Node.Caller.ADMIN.user())) {
         count(step, expected);

@@ -49,7 +49,9 @@ final class Node {
 
   Node(Sandbox box, boolean isKafka, String... settings) throws Exception {
     this.isKafka = isKafka;
-    broker = new SecuredNode(box, Format.PEM, isKafka).set(SETTINGS).set(settings).start();
+    broker = new SecuredNode(box, Format.PEM, isKafka).set(SETTINGS).set(settings);
+    // This feature would add a dynamic default for min.insync.replicas.
+    broker.formatKafka("--feature", "eligible.leader.replicas.version=0").start();
     // Kafka creates its internal topics and loads its coordinators on first use.
     awaitSuccess(TopicRequests.create(List.of(BARRIER)), 7);
     awaitSuccess(new FindCoordinatorRequestData().setKey(BARRIER), 3);

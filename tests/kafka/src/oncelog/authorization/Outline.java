@@ -3,6 +3,7 @@ package oncelog.authorization;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
@@ -22,8 +23,8 @@ record Outline(String text, List<Errors> errors) {
       "errorMessage", "batchIndexErrorMessage", "documentation", "synonyms", "port", "clusterId",
       "logDir", "totalBytes", "usableBytes", "logAppendTimeMs", "lastTimestamp");
   /** Each broker chooses these itself, so only their presence is compared. */
-  private static final Set<String> CHOSEN =
-      Set.of("topicId", "producerId", "memberId", "leader", "transactionStartTimeMs");
+  private static final Set<String> CHOSEN = Set.of("topicId", "producerId", "producerEpoch",
+      "memberId", "leader", "transactionStartTimeMs");
   /** Results that belong to the request's elements by position. Other lists are sorted. */
   private static final Set<Class<?>> POSITIONAL =
       Set.of(AclCreationResult.class, DeleteAclsFilterResult.class);
@@ -41,6 +42,12 @@ record Outline(String text, List<Errors> errors) {
 
   List<Errors> refusals() {
     return errors.stream().filter(REFUSALS::contains).toList();
+  }
+
+  /** The text around the first difference from {@code other}. */
+  String excerpt(Outline other) {
+    int at = Arrays.mismatch(text.toCharArray(), other.text.toCharArray());
+    return text.substring(Math.max(at - 200, 0), Math.min(at + 200, text.length()));
   }
 
   private static String render(Object value, List<Errors> errors) throws IllegalAccessException {
@@ -72,7 +79,7 @@ record Outline(String text, List<Errors> errors) {
       errors.add(Errors.forCode((Short) value));
       return Errors.forCode((Short) value).name();
     }
-    if (CHOSEN.contains(name) && !List.of(Uuid.ZERO_UUID, -1L, "").contains(value)) {
+    if (CHOSEN.contains(name) && !List.of(Uuid.ZERO_UUID, -1L, (short) -1, "").contains(value)) {
       return "set";
     }
     return render(value, errors);

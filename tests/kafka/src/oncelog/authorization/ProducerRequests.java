@@ -93,7 +93,8 @@ final class ProducerRequests implements Requests {
     boolean isTransactional = dice.oneIn(3);
     var request = new ProduceRequestData().setTimeoutMs(60_000).setAcks((short) -1)
         .setTransactionalId(isTransactional != dice.oneIn(8) ? id : null);
-    for (String topic : dice.some(dice::topicOrInternal)) {
+    // Of two faults, Kafka reports a failed verification first, and oncelog the internal topic.
+    for (String topic : dice.some(isTransactional ? dice::topic : dice::topicOrInternal)) {
       var record = new SimpleRecord(1000, Utils.utf8("value " + dice.between(0, 99)));
       MemoryRecords batch = isTransactional
           ? MemoryRecords.withTransactionalRecords(Compression.NONE, producer(id).producerId,

@@ -8,7 +8,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
@@ -16,10 +19,12 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -121,7 +126,22 @@ final class Script {
     for (Requests source : sources) {
       source.observe(step.request(), response);
     }
+    omitKnownDifferences(step.request(), response);
     return Outline.of(response);
+  }
+
+  /** Fields that differ with or without an authorizer, as docs/broker.md says. */
+  private static void omitKnownDifferences(ApiMessage request, ApiMessage response) {
+    if (request instanceof CreateTopicsRequestData create && create.validateOnly()
+        && response instanceof CreateTopicsResponseData created) {
+      created.topics().forEach(topic -> topic.setTopicId(Uuid.ZERO_UUID));
+    } else if (response instanceof MetadataResponseData metadata) {
+      metadata.topics().stream().filter(topic -> topic.isInternal())
+          .forEach(topic -> topic.partitions().forEach(one -> one.setLeaderEpoch(-1)));
+    } else if (response instanceof FetchResponseData fetched) {
+      fetched.responses().stream().flatMap(topic -> topic.partitions().stream())
+          .filter(one -> one.errorCode() != 0).forEach(one -> one.setAbortedTransactions(null));
+    }
   }
 
   private static Step asAdmin(ApiMessage request, int version) {

@@ -82,6 +82,14 @@ public final class SecuredNode implements Broker {
     return this;
   }
 
+  /** Formats Kafka's directory with options of kafka-storage.sh. Has no effect on oncelog. */
+  public SecuredNode formatKafka(String... options) throws IOException {
+    if (isKafka) {
+      kafka.format(options);
+    }
+    return this;
+  }
+
   @Override
   public SecuredNode start() throws Exception {
     if (isKafka) {
