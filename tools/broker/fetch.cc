@@ -80,6 +80,9 @@ FetchSource FetchCall::find(const std::string* topic, const WantedPartition& ask
   const KafkaError error = needs_leader
                                ? check_leader(partition.get(), asked.current_leader_epoch)
                                : check_replica(partition.get(), asked.current_leader_epoch);
+  // Only a single node gets here with a follower's request, for which no topic needs Read.
+  if (error == KafkaError::kNone && request_.replica >= 0)
+    return {std::move(partition), KafkaError::kNotLeaderOrFollower};
   return {std::move(partition), error};
 }
 

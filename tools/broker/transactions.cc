@@ -131,7 +131,9 @@ void init_producer_id(Broker& broker, const RequestContext& context, InitProduce
   wanted.transactional_id = std::move(request.transactional_id);
   wanted.timeout_ms = request.timeout_ms;
   if (request.producer.id != kNoProducerId) wanted.expected = request.producer;
-  if (wanted.transactional_id && wanted.transactional_id->empty()) {
+  const bool is_half_given =
+      (request.producer.id == kNoProducerId) != (request.producer.epoch == kNoProducerEpoch);
+  if (is_half_given || (wanted.transactional_id && wanted.transactional_id->empty())) {
     return reply({KafkaError::kInvalidRequest, {}});
   }
   const auto respond = [&broker, context, reply](const Result<ProducerIdentity>& producer) {

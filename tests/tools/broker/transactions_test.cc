@@ -71,6 +71,13 @@ TEST_F(BrokerTransactions, ShowCommittedRecordsToWhoAsksForThem) {
   EXPECT_TRUE(committed.aborted->empty());
 }
 
+TEST_F(BrokerTransactions, RejectAProducerIdWithoutAnEpochAndTheReverse) {
+  const ProducerIdentity producer = init().producer;
+  EXPECT_EQ(init(4, {producer.id, kNoProducerEpoch}).error, KafkaError::kInvalidRequest);
+  EXPECT_EQ(init(4, {kNoProducerId, producer.epoch}).error, KafkaError::kInvalidRequest);
+  EXPECT_EQ(add(producer), KafkaError::kNone);
+}
+
 TEST_F(BrokerTransactions, VerifyAnOffsetsPartitionWithoutAddingIt) {
   constexpr std::int16_t kAddOffsetsKey = 25;
   const ProducerIdentity producer = init().producer;

@@ -68,10 +68,10 @@ class AuthorizationComparisonTest {
   @Test
   @Tag("long")
   void brokersWithoutAnAuthorizerGiveTheSameResponses() throws Exception {
-    start("authorizer.class.name=");
+    start(Node.NO_AUTHORIZER);
     runSeeds(Env.seed(1) + 3000, Env.number("ONCELOG_SEEDS", 10));
-    // Both refuse a transactional batch without a transactional id, and adding an internal topic.
-    assertEquals(Set.of(ApiKeys.PRODUCE, ApiKeys.ADD_PARTITIONS_TO_TXN), refused);
+    // Both refuse to let a client add an internal topic to a transaction.
+    assertEquals(Set.of(ApiKeys.ADD_PARTITIONS_TO_TXN), refused);
     assertEquals(servedApis(), allowed);
   }
 

@@ -27,6 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** A broker with a SASL listener, and a connection to it for each user and client address. */
 final class Node {
   static final List<String> HOSTS = List.of("127.0.0.1", "127.0.0.2");
+  static final String NO_AUTHORIZER = "authorizer.class.name=";
   static final int TRANSACTION_TIMEOUT_MS = 86_400_000;
 
   /** A user at a client address. */
@@ -44,11 +45,13 @@ final class Node {
 
   private final SecuredNode broker;
   private final boolean isKafka;
+  private final boolean hasAuthorizer;
   private final Map<Caller, RawClient> connections = new HashMap<>();
   private int barriers;
 
   Node(Sandbox box, boolean isKafka, String... settings) throws Exception {
     this.isKafka = isKafka;
+    hasAuthorizer = !List.of(settings).contains(NO_AUTHORIZER);
     broker = new SecuredNode(box, Format.PEM, isKafka).set(SETTINGS).set(settings);
     // This feature would add a dynamic default for min.insync.replicas.
     broker.formatKafka("--feature", "eligible.leader.replicas.version=0").start();
@@ -69,6 +72,10 @@ final class Node {
       connections.remove(caller).close();
       return null;
     }
+  }
+
+  boolean hasAuthorizer() {
+    return hasAuthorizer;
   }
 
   Uuid topicId(String name) throws IOException {

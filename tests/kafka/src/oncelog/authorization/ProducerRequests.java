@@ -35,12 +35,15 @@ import org.apache.kafka.common.utils.internals.ProducerIdAndEpoch;
 /** Random requests of plain, idempotent and transactional producers, and about their state. */
 final class ProducerRequests implements Requests {
   private static final ProducerIdAndEpoch UNKNOWN = new ProducerIdAndEpoch(999_999, (short) 0);
+  private static final long TIMESTAMP = System.currentTimeMillis();
 
   private final Dice dice;
+  private final boolean hasAuthorizer;
   private final Map<String, ProducerIdAndEpoch> producers = new HashMap<>();
 
-  ProducerRequests(Dice dice) {
+  ProducerRequests(Dice dice, boolean hasAuthorizer) {
     this.dice = dice;
+    this.hasAuthorizer = hasAuthorizer;
   }
 
   @Override
@@ -87,15 +90,16 @@ final class ProducerRequests implements Requests {
     return version >= 3 && dice.oneIn(8) ? request.setProducerId(UNKNOWN.producerId) : request;
   }
 
-  /** The transactional id and the batches' transactional flag do not always agree. */
+  /** Without an authorizer, only Kafka refuses a transactional batch that comes without an id. */
   private ApiMessage produce() {
     String id = dice.name();
     boolean isTransactional = dice.oneIn(3);
+    boolean hasId = isTransactional ? !(hasAuthorizer && dice.oneIn(8)) : dice.oneIn(8);
     var request = new ProduceRequestData().setTimeoutMs(60_000).setAcks((short) -1)
-        .setTransactionalId(isTransactional != dice.oneIn(8) ? id : null);
+        .setTransactionalId(hasId ? id : null);
     // Of two faults, Kafka reports a failed verification first, and oncelog the internal topic.
     for (String topic : dice.some(isTransactional ? dice::topic : dice::topicOrInternal)) {
-      var record = new SimpleRecord(1000, Utils.utf8("value " + dice.between(0, 99)));
+      var record = new SimpleRecord(TIMESTAMP, Utils.utf8("value " + dice.between(0, 99)));
       MemoryRecords batch = isTransactional
           ? MemoryRecords.withTransactionalRecords(Compression.NONE, producer(id).producerId,
               producer(id).epoch, 0, record)

@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -56,7 +57,8 @@ final class Script {
     dice = new Dice(seed);
     security = new SecurityRequests(dice);
     groups = new GroupRequests(dice);
-    sources = List.of(security, groups, new TopicRequests(dice, node), new ProducerRequests(dice));
+    sources = List.of(security, groups, new TopicRequests(dice, node),
+        new ProducerRequests(dice, node.hasAuthorizer()));
     sources.forEach(source -> makers.putAll(source.makers()));
   }
 
@@ -138,6 +140,8 @@ final class Script {
     } else if (response instanceof MetadataResponseData metadata) {
       metadata.topics().stream().filter(topic -> topic.isInternal())
           .forEach(topic -> topic.partitions().forEach(one -> one.setLeaderEpoch(-1)));
+    } else if (response instanceof DescribeGroupsResponseData described) {
+      described.groups().forEach(group -> group.members().forEach(one -> one.setClientHost("")));
     } else if (response instanceof FetchResponseData fetched) {
       fetched.responses().stream().flatMap(topic -> topic.partitions().stream())
           .filter(one -> one.errorCode() != 0).forEach(one -> one.setAbortedTransactions(null));
