@@ -1,11 +1,12 @@
 # One scenario per API, which ProtocolVersionsTest runs in every offered version.
 #
-#   api      the step's API, if it is shared between scenarios; other APIs use their latest version
-#   from     the first tested version to which the step applies
-#   differs  the reason why the control run on Kafka skips the step
-#   send     the fields of all versions; each version takes those that it has
-#   expect   response fields, checked in the versions that have them. Each element of a list must
-#            occur in the response. `=x` assigns a variable and `$x` reads it.
+#   api         the step's API, if it is shared between scenarios; other APIs use their latest version
+#   from        the first tested version to which the step applies
+#   authorizer  limits the step to the run with (true) or without (false) an authorizer
+#   differs     the reason why the control run on Kafka skips the step
+#   send        the fields of all versions; each version takes those that it has
+#   expect      response fields, checked in the versions that have them. Each element of a list
+#               must occur in the response. `=x` assigns a variable and `$x` reads it.
 #
 # $name is unique to each run. $batch has three records; the second has no key and is the newest.
 
@@ -488,3 +489,94 @@ WRITE_TXN_MARKERS:
         - {producer_id: 9, producer_epoch: 3, transaction_result: false, topics: *partitionZero,
            coordinator_epoch: 2, transaction_version: 2}
     expect: {markers: [{producer_id: 9, topics: [{name: $name, partitions: [{error_code: 47}]}]}]}
+
+# Security. SecuredBrokerTest has the SASL exchanges; this listener is PLAINTEXT.
+
+SASL_HANDSHAKE:
+  - {send: {mechanism: PLAIN}, expect: {error_code: 34, mechanisms: []}}
+
+SASL_AUTHENTICATE:
+  - send: {auth_bytes: "\0user\0password"}
+    expect: {error_code: 34, auth_bytes: "", session_lifetime_ms: 0}
+
+CREATE_ACLS:
+  - &createAcl
+    api: CREATE_ACLS
+    authorizer: true
+    send: &createAclRequest
+      creations:
+        - &acl {resource_type: 2, resource_name: $name, resource_pattern_type: 3,
+                principal: "User:a", host: "*", operation: 3, permission_type: 3}
+    expect: {results: [{error_code: 0}]}
+  - authorizer: true
+    send: {creations: [{<<: *acl, resource_type: 4}]}
+    expect: {results: [{error_code: 42}]}
+  - {authorizer: false, send: *createAclRequest, expect: {results: [{error_code: 54}]}}
+
+DESCRIBE_ACLS:
+  - *createAcl
+  - &describeAcl
+    api: DESCRIBE_ACLS
+    authorizer: true
+    send: &aclFilter
+      {resource_type_filter: 1, resource_name_filter: $name, pattern_type_filter: 3,
+       principal_filter: null, host_filter: null, operation: 1, permission_type: 1}
+    expect:
+      error_code: 0
+      resources:
+        - {resource_type: 2, resource_name: $name, pattern_type: 3,
+           acls: [{principal: "User:a", host: "*", operation: 3, permission_type: 3}]}
+  - {authorizer: false, send: *aclFilter, expect: {error_code: 54, resources: []}}
+
+DELETE_ACLS:
+  - *createAcl
+  - authorizer: true
+    send: {filters: [*aclFilter]}
+    expect:
+      filter_results:
+        - error_code: 0
+          matching_acls:
+            - {error_code: 0, resource_type: 2, resource_name: $name, pattern_type: 3,
+               principal: "User:a", host: "*", operation: 3, permission_type: 3}
+  - {<<: *describeAcl, expect: {error_code: 0, resources: []}}
+  - authorizer: false
+    send: {filters: [*aclFilter]}
+    expect: {filter_results: [{error_code: 54, matching_acls: []}]}
+
+ALTER_USER_SCRAM_CREDENTIALS:
+  - &createUser
+    api: ALTER_USER_SCRAM_CREDENTIALS
+    send:
+      deletions: []
+      upsertions:
+        - &credential {name: $name, mechanism: 1, iterations: 8192, salt: salt,
+                       salted_password: thirty-two-bytes-as-from-sha-256}
+    expect: {results: [{user: $name, error_code: 0}]}
+  - send: {deletions: [], upsertions: [{<<: *credential, iterations: 1}]}
+    expect: {results: [{user: $name, error_code: 93}]}
+  - send: {deletions: [{name: $name, mechanism: 2}], upsertions: []}
+    expect: {results: [{user: $name, error_code: 91}]}
+  - send: {deletions: [{name: $name, mechanism: 1}], upsertions: []}
+    expect: {results: [{user: $name, error_code: 0}]}
+
+DESCRIBE_USER_SCRAM_CREDENTIALS:
+  - *createUser
+  - send: {users: [{name: $name}, {name: nobody}]}
+    expect:
+      error_code: 0
+      results:
+        - {user: $name, error_code: 0, credential_infos: [{mechanism: 1, iterations: 8192}]}
+        - {user: nobody, error_code: 91, credential_infos: []}
+
+DESCRIBE_CLIENT_QUOTAS:
+  - send: {components: [{entity_type: user, match_type: 0, match: $name}], strict: false}
+    expect: {error_code: 0, entries: []}
+
+ALTER_CLIENT_QUOTAS:
+  - differs: oncelog has no quotas
+    send:
+      entries:
+        - entity: &quotaEntity [{entity_type: user, entity_name: $name}]
+          ops: [{key: producer_byte_rate, value: 1000.0, remove: false}]
+      validate_only: false
+    expect: {entries: [{error_code: 42, entity: *quotaEntity}]}

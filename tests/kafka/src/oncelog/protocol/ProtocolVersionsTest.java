@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import oncelog.support.Acls;
 import oncelog.support.Broker;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
@@ -26,10 +28,10 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 
@@ -56,14 +58,17 @@ class ProtocolVersionsTest {
   private Broker broker;
   private Connection connection;
 
-  @BeforeEach
-  void readScenariosAndOfferedVersions() throws Exception {
+  private void readScenariosAndOfferedVersions(boolean hasAuthorizer) throws Exception {
     LoaderOptions options = new LoaderOptions();
     options.setMaxAliasesForCollections(1000);
     try (InputStream text = getClass().getResourceAsStream("/protocol.yaml")) {
       scenarios = new Yaml(options).load(text);
     }
-    connect(new Serve(box, box.path("data")));
+    scenarios.values().forEach(steps ->
+        steps.removeIf(step -> step.get("authorizer") instanceof Boolean needed
+            && needed != hasAuthorizer));
+    connect(new Serve(box, box.path("data"), Stream.of(settings(hasAuthorizer))
+        .map(setting -> "--override=" + setting).toArray(String[]::new)));
     Map<?, ?> response = connection.call("API_VERSIONS", (short) 0, Map.of());
     for (Object entry : (List<?>) response.get("api_keys")) {
       Map<?, ?> api = (Map<?, ?>) entry;
@@ -72,8 +77,15 @@ class ProtocolVersionsTest {
     }
   }
 
-  @Test
-  void everyOfferedVersionAgreesWithKafkaClients() {
+  private static String[] settings(boolean hasAuthorizer) {
+    return hasAuthorizer
+        ? new String[] {Acls.AUTHORIZER, "super.users=User:ANONYMOUS"} : new String[0];
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void everyOfferedVersionAgreesWithKafkaClients(boolean hasAuthorizer) throws Exception {
+    readScenariosAndOfferedVersions(hasAuthorizer);
     assertAll(offered.keySet().stream().map(api -> () -> {
       fieldsReceived.clear();
       requests.reset();
@@ -83,7 +95,7 @@ class ProtocolVersionsTest {
           .forEach(step -> collectNames(step.get("expect"), unchecked));
       unchecked.removeAll(fieldsReceived);
       assertEquals(Set.of(), unchecked, "expected fields that no version of " + api + " returned");
-      if (Env.number("ONCELOG_WRITE_CORPUS", 0) == 1) {
+      if (hasAuthorizer && Env.number("ONCELOG_WRITE_CORPUS", 0) == 1) {
         if (api.equals("PRODUCE")) {
           addTransactionalSeeds();
         }
@@ -94,10 +106,12 @@ class ProtocolVersionsTest {
     assertEquals(scenarios.keySet(), offered.keySet());
   }
 
-  @Test
   @Tag("long")
-  void kafkaMeetsTheSameExpectations() throws Exception {
-    connect(new Kafka(box, box.path("kafka"), "log.retention.ms=-1"));
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void kafkaMeetsTheSameExpectations(boolean hasAuthorizer) throws Exception {
+    readScenariosAndOfferedVersions(hasAuthorizer);
+    connect(new Kafka(box, box.path("kafka"), "log.retention.ms=-1").set(settings(hasAuthorizer)));
     // Kafka creates its internal topics on first use.
     broker.clients().transactionalProducer("first");
     broker.clients().groupOffsets("first");
