@@ -1,6 +1,7 @@
-"""The program of ClientProgramsTest for aiokafka. The argument is the broker's address."""
+"""The program of ClientProgramsTest for aiokafka: ADDRESS [CA-FILE MECHANISM USER PASSWORD]."""
 
 import asyncio
+import ssl
 import sys
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
@@ -10,8 +11,8 @@ MANY = [f"many-{index}" for index in range(20)]
 PAIR = ["left", "right"]
 
 
-async def produce(address: str) -> None:
-    async with AIOKafkaProducer(bootstrap_servers=address) as producer:
+async def produce(config: dict) -> None:
+    async with AIOKafkaProducer(**config) as producer:
         sends = [
             await producer.send(topic, str(number).encode())
             for topic in MANY
@@ -20,10 +21,10 @@ async def produce(address: str) -> None:
         await asyncio.gather(*sends)
 
 
-async def consume(address: str, group: str, topics: list[str], count: int, isolation: str) -> None:
+async def consume(config: dict, group: str, topics: list[str], count: int, isolation: str) -> None:
     async with AIOKafkaConsumer(
         *topics,
-        bootstrap_servers=address,
+        **config,
         group_id=group,
         auto_offset_reset="earliest",
         isolation_level=isolation,
@@ -33,8 +34,8 @@ async def consume(address: str, group: str, topics: list[str], count: int, isola
             print(record.topic, record.value.decode())
 
 
-async def transact(address: str) -> None:
-    async with AIOKafkaProducer(bootstrap_servers=address, transactional_id="copy") as producer:
+async def transact(config: dict) -> None:
+    async with AIOKafkaProducer(**config, transactional_id="copy") as producer:
         for number in range(3):
             await producer.begin_transaction()
             for topic in PAIR:
@@ -47,12 +48,23 @@ async def transact(address: str) -> None:
                 await producer.commit_transaction()
 
 
-async def main(address: str) -> None:
-    await produce(address)
-    await consume(address, "readers", MANY, len(MANY) * RECORDS, "read_uncommitted")
-    await transact(address)
-    await consume(address, "auditors", PAIR, 4, "read_committed")
+def sasl_ssl(ca_file: str, mechanism: str, user: str, password: str) -> dict:
+    return {
+        "security_protocol": "SASL_SSL",
+        "ssl_context": ssl.create_default_context(cafile=ca_file),
+        "sasl_mechanism": mechanism,
+        "sasl_plain_username": user,
+        "sasl_plain_password": password,
+    }
+
+
+async def main(address: str, *login: str) -> None:
+    config = {"bootstrap_servers": address} | (sasl_ssl(*login) if login else {})
+    await produce(config)
+    await consume(config, "readers", MANY, len(MANY) * RECORDS, "read_uncommitted")
+    await transact(config)
+    await consume(config, "auditors", PAIR, 4, "read_committed")
 
 
 if __name__ == "__main__":
-    asyncio.run(main(sys.argv[1]))
+    asyncio.run(main(*sys.argv[1:]))

@@ -5,13 +5,25 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 type franzProgram struct {
 	address string
+	login   *saslSSL
 }
 
 func (p franzProgram) options(more ...kgo.Opt) []kgo.Opt {
+	if login := p.login; login != nil {
+		mechanisms := map[string]sasl.Mechanism{
+			"PLAIN":         plain.Auth{User: login.user, Pass: login.password}.AsMechanism(),
+			"SCRAM-SHA-256": scram.Auth{User: login.user, Pass: login.password}.AsSha256Mechanism(),
+			"SCRAM-SHA-512": scram.Auth{User: login.user, Pass: login.password}.AsSha512Mechanism(),
+		}
+		more = append(more, kgo.DialTLSConfig(login.tls), kgo.SASL(mechanisms[login.mechanism]))
+	}
 	return append(more, kgo.SeedBrokers(p.address), kgo.AllowAutoTopicCreation())
 }
 

@@ -2,6 +2,8 @@
 package main
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -19,6 +21,22 @@ type program interface {
 	transact(topics []string)
 }
 
+// saslSSL is nil for a plaintext listener.
+type saslSSL struct {
+	tls       *tls.Config
+	mechanism string
+	user      string
+	password  string
+}
+
+func trusting(caFile string) *tls.Config {
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(must(os.ReadFile(caFile))) {
+		log.Fatalf("no certificate in %s", caFile)
+	}
+	return &tls.Config{RootCAs: roots}
+}
+
 func check(err error) {
 	if err != nil {
 		log.Panic(err)
@@ -31,14 +49,17 @@ func must[T any](value T, err error) T {
 }
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("usage: clients franz-go|sarama[-KAFKA-VERSION] ADDRESS")
+	var login *saslSSL
+	if len(os.Args) == 7 {
+		login = &saslSSL{trusting(os.Args[3]), os.Args[4], os.Args[5], os.Args[6]}
+	} else if len(os.Args) != 3 {
+		log.Fatal("usage: clients franz-go|sarama[-VERSION] ADDRESS [CA-FILE MECHANISM USER PASSWORD]")
 	}
 	var client program
 	if name, version, _ := strings.Cut(os.Args[1], "-"); name == "sarama" {
-		client = saramaProgram{brokers: os.Args[2:], version: version}
+		client = saramaProgram{brokers: os.Args[2:3], version: version, login: login}
 	} else if os.Args[1] == "franz-go" {
-		client = franzProgram{address: os.Args[2]}
+		client = franzProgram{address: os.Args[2], login: login}
 	} else {
 		log.Fatalf("unknown client %q", os.Args[1])
 	}

@@ -11,6 +11,7 @@ import (
 type saramaProgram struct {
 	brokers []string
 	version string // empty for sarama's default
+	login   *saslSSL
 }
 
 func (p saramaProgram) config() *sarama.Config {
@@ -18,6 +19,11 @@ func (p saramaProgram) config() *sarama.Config {
 	config.Producer.Return.Successes = true // required by SyncProducer
 	if p.version != "" {
 		config.Version = must(sarama.ParseKafkaVersion(p.version))
+	}
+	if login := p.login; login != nil {
+		config.Net.TLS.Enable, config.Net.TLS.Config = true, login.tls
+		config.Net.SASL.Enable, config.Net.SASL.Mechanism = true, sarama.SASLMechanism(login.mechanism)
+		config.Net.SASL.User, config.Net.SASL.Password = login.user, login.password
 	}
 	return config
 }
@@ -34,7 +40,9 @@ func (p saramaProgram) produce(topics []string) {
 			messages = append(messages, message(topic, fmt.Sprint(number)))
 		}
 	}
-	check(producer.SendMessages(messages))
+	if err := producer.SendMessages(messages); err != nil {
+		check(err.(sarama.ProducerErrors)[0])
+	}
 	check(producer.Close())
 }
 

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import oncelog.support.Acls;
 import oncelog.support.Clients;
 import oncelog.support.Kafka;
 import oncelog.support.Outcome;
@@ -46,8 +47,7 @@ class RestrictedClusterTest {
   static void startKafka() throws Exception {
     kafka = new Kafka(BOX, BOX.path("kafka"), "broker.session.timeout.ms=60000",
         "log.retention.ms=-1", "transaction.max.timeout.ms=120000", "quota.window.num=2",
-        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "allow.everyone.if.no.acl.found=true").start();
+        Acls.AUTHORIZER, "allow.everyone.if.no.acl.found=true").start();
     cluster = kafka.clients();
     deny(ResourceType.CLUSTER, "kafka-cluster", AclOperation.DESCRIBE_CONFIGS);
   }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -49,6 +50,11 @@ public final class Child implements AutoCloseable {
     String line = Files.readAllLines(Path.of("/proc/" + pid(), "status")).stream()
         .filter(entry -> entry.startsWith("VmHWM:")).findFirst().orElseThrow();
     return Long.parseLong(line.replaceAll("\\D", "")) * 1024 / 1_000_000;
+  }
+
+  /** The user and system time of all threads so far. */
+  public Duration cpuTime() {
+    return process.info().totalCpuDuration().orElseThrow();
   }
 
   /** The standard output so far. */

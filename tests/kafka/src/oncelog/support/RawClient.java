@@ -126,7 +126,12 @@ public final class RawClient implements AutoCloseable {
   /** Waits for the first byte of the response, and leaves the rest unread. */
   public void sendWithoutReading(ApiMessage request, int version) throws Exception {
     send(request, version);
-    if (socket.getInputStream().read() < 0) {
+    skip(1);
+  }
+
+  /** Reads and discards the next bytes of a response. */
+  public void skip(int bytes) throws IOException {
+    if (socket.getInputStream().readNBytes(bytes).length < bytes) {
       throw new EOFException("the broker closed the connection");
     }
   }
