@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import oncelog.support.Sandbox;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -15,8 +17,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LogPeerTest {
   @RegisterExtension final Sandbox box = new Sandbox();
 
+  /** This workload also appends, to fill the log. */
+  @Test
+  void kafkasFetchIsMeasured() throws Exception {
+    kafkaIsMeasured("fetch");
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @ValueSource(strings = {"buffered-append", "fetch", "recovery"})
+  @ValueSource(strings = {"buffered-append", "recovery"})
   void kafkaIsMeasured(String workload) throws Exception {
     Path directory = Files.createDirectories(box.path("with space"));
 
