@@ -41,8 +41,9 @@ public final class Audit {
     List<Child> searches = new ArrayList<>();
     for (Node broker : cluster.brokers()) {
       searches.add(cluster.box().java("org.apache.kafka.tools.TransactionsCommand",
-          "--bootstrap-server", broker.address(), "find-hanging", "--broker-id", broker.id(),
-          "--max-transaction-timeout", 0));
+          "--bootstrap-server", broker.address(),
+          "--command-config", broker.clients().writeProperties(cluster.box()),
+          "find-hanging", "--broker-id", broker.id(), "--max-transaction-timeout", 0));
     }
     for (Child search : searches) {
       String table = search.await().ok().out();

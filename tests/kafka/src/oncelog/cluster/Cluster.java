@@ -43,7 +43,7 @@ public final class Cluster {
   // checks must tolerate.
   private static final String[] DEFAULTS = {
     "cluster.id=" + Kafka.CLUSTER_ID,
-    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,PEERS:PLAINTEXT",
+    "listener.security.protocol.map=CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT,PEERS:PLAINTEXT",
     "offsets.topic.num.partitions=" + INTERNAL_PARTITIONS,
     "offsets.topic.replication.factor=3",
     "transaction.state.log.num.partitions=" + INTERNAL_PARTITIONS,
@@ -73,9 +73,10 @@ public final class Cluster {
   private final Network network;
   private final List<Node> controllers = new ArrayList<>();
   private final List<Node> brokers = new ArrayList<>();
-  private final List<String> features = new ArrayList<>(List.of("share.version=0"));
+  private final List<String> formatOptions = new ArrayList<>(List.of("--feature=share.version=0"));
   private final String voters;
   private final Clients clients;
+  private String[] clientSettings = CLIENT_SETTINGS;
 
   /** A cluster with one controller, which is not yet started. */
   public Cluster(Sandbox box, Mode mode, Node.Kind... kinds) throws IOException {
@@ -110,8 +111,8 @@ public final class Cluster {
   /** A broker with this cluster's default settings, which the cluster does not start or watch. */
   Node newBroker(int id, Node.Kind kind) throws IOException {
     Node node = new Node(box, id, kind);
-    int peerPort = box.port();
-    String listeners = "listeners=PLAINTEXT://" + node.address() + ",PEERS://127.0.0.1:";
+    int peerPort = node.peerPort();
+    String listeners = "listeners=CLIENTS://" + node.address() + ",PEERS://127.0.0.1:";
     return node.set(DEFAULTS).set("process.roles=broker", voters, listeners + peerPort,
         "advertised." + listeners + network.expose(node, peerPort),
         "inter.broker.listener.name=PEERS");
@@ -127,8 +128,8 @@ public final class Cluster {
   public Cluster withoutProxies() {
     controllers.forEach(node -> node.set("advertised.listeners=CONTROLLER://" + node.address()));
     for (Node broker : brokers) {
-      String listeners = "listeners=PLAINTEXT://" + broker.address();
-      broker.set(listeners, "advertised." + listeners, "inter.broker.listener.name=PLAINTEXT");
+      String listeners = "listeners=CLIENTS://" + broker.address();
+      broker.set(listeners, "advertised." + listeners, "inter.broker.listener.name=CLIENTS");
     }
     return set("controller.quorum.voters=" + controllers.stream()
         .map(node -> node.id() + "@" + node.address()).collect(joining(",")));
@@ -136,15 +137,27 @@ public final class Cluster {
 
   /** Sets feature levels, such as {@code transaction.version=1}, before the first start. */
   public Cluster features(String... levels) {
-    features.addAll(List.of(levels));
+    return formatWith(Stream.of(levels).map(level -> "--feature=" + level).toArray(String[]::new));
+  }
+
+  /** Adds options of kafka-storage.sh for the controllers, before the first start. */
+  public Cluster formatWith(String... options) {
+    formatOptions.addAll(List.of(options));
+    return this;
+  }
+
+  /** Adds TLS or SASL settings to the clients of the cluster and its brokers, before the start. */
+  public Cluster connectWith(String... settings) {
+    clientSettings = Settings.join(clientSettings, settings);
+    clients.use(settings);
+    brokers.forEach(broker -> broker.clients().use(settings));
     return this;
   }
 
   /** Formats and starts all nodes, and has the internal topics created. */
   public Cluster start() throws Exception {
     for (Node controller : controllers) {
-      controller.format(features.stream().flatMap(level -> Stream.of("--feature", level))
-          .toArray(String[]::new));
+      controller.format(formatOptions.toArray(String[]::new));
     }
     if (mode == Mode.FULL) {
       startAll(nodes());
@@ -200,6 +213,11 @@ public final class Cluster {
   /** Clients that soon give up on a broker that does not respond. */
   public Clients clients() {
     return clients;
+  }
+
+  /** Further clients, such as those of another user. */
+  Clients newClients(String... settings) {
+    return box.own(new Clients(bootstrapServers(), clientSettings).use(settings));
   }
 
   Admin admin() {

@@ -24,6 +24,7 @@ public final class Node implements Broker {
 
   private final Sandbox box;
   private final int id;
+  private final int peerPort;
   private final Kafka kafka;
   private Kind kind;
   private List<String> jvm;
@@ -34,11 +35,17 @@ public final class Node implements Broker {
     this.box = box;
     this.id = id;
     this.kind = kind;
-    kafka = new Kafka(box, box.path("node-%d-%d".formatted(id, box.port())), "node.id=" + id);
+    peerPort = box.port();
+    kafka = new Kafka(box, box.path("node-%d-%d".formatted(id, peerPort)), "node.id=" + id);
   }
 
   public int id() {
     return id;
+  }
+
+  /** The port of a broker's inter-broker listener. */
+  int peerPort() {
+    return peerPort;
   }
 
   public Kind kind() {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import oncelog.cluster.Cluster.Mode;
+import oncelog.support.Acls;
 import oncelog.support.Clients;
 import oncelog.support.Kafka;
 import oncelog.support.Manual;
@@ -47,8 +48,8 @@ class RefusalsTest {
   @Test
   void wrongIdsAndUnsupportedSecurityAndStorageAreRefused() throws Exception {
     Cluster cluster = new Cluster(box, Mode.FULL, ONCELOG);
-    Node controller = cluster.controllers().get(0).set("super.users=User:ANONYMOUS",
-        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    String[] security = {Acls.AUTHORIZER, "super.users=User:ANONYMOUS"};
+    Node controller = cluster.controllers().get(0).set(security);
     controller.format("--feature", "share.version=0", "--feature", "group.version=0",
         "--feature", "streams.version=0").start();
     Node member = cluster.broker(1).start();
@@ -57,8 +58,9 @@ class RefusalsTest {
     refusal(attempt(cluster, 2, "cluster.id=" + otherId), otherId, Kafka.CLUSTER_ID);
     refusal(attempt(cluster, 1, "initial.broker.registration.timeout.ms=3000"), "node.id");
     refusal(attempt(cluster, 2, "remote.log.storage.system.enable=true"), "remote");
-    refusal(attempt(cluster, 2, "listener.security.protocol.map="
-        + "PLAINTEXT:PLAINTEXT,PEERS:PLAINTEXT,CONTROLLER:SASL_SSL"), "SASL_SSL");
+    refusal(attempt(cluster, 2, "sasl.mechanism.controller.protocol=OAUTHBEARER",
+        "listener.security.protocol.map=CLIENTS:PLAINTEXT,PEERS:PLAINTEXT,CONTROLLER:SASL_SSL"),
+        "OAUTHBEARER");
     assertTrue(member.isServing());
 
     var config = new Clients("").config("bootstrap.controllers=" + controller.address());
@@ -67,12 +69,13 @@ class RefusalsTest {
         new ResourcePattern(ResourceType.TOPIC, "secret", PatternType.LITERAL),
         new AccessControlEntry("User:alice", "*", AclOperation.READ, AclPermissionType.ALLOW))))
         .all().get();
-    refusal(member.awaitExit(), "ACL");
-    refusal(member.startAndAwaitExit(), "ACL");
+    refusal(member.awaitExit(), "ACL", "authorizer.class.name");
+    refusal(member.startAndAwaitExit(), "ACL", "authorizer.class.name");
+    assertTrue(member.set(security).start().isServing());
   }
 
-  private static Outcome attempt(Cluster cluster, int id, String setting) throws Exception {
-    return cluster.newBroker(id, ONCELOG).set(setting).startAndAwaitExit();
+  private static Outcome attempt(Cluster cluster, int id, String... settings) throws Exception {
+    return cluster.newBroker(id, ONCELOG).set(settings).startAndAwaitExit();
   }
 
   /** Returns the last line of the log, which must contain the causes. */
