@@ -108,7 +108,6 @@ Server::Server(EventLoop& loop, Broker& broker, std::vector<Socket> sockets, con
 
 Status Server::start() {
   std::signal(SIGPIPE, SIG_IGN);  // sendfile has no MSG_NOSIGNAL
-  loop_.after(kCheckMs, [this] { check_times(); });
   for (Socket& socket : sockets_) {
     const std::optional<ClusterOptions>& cluster = broker_.options().cluster;
     if (cluster && socket.listener.empty()) socket.listener = cluster->inter_broker_listener;
@@ -126,6 +125,7 @@ Status Server::start() {
     ONCELOG_TRY(
         loop_.watch(socket.descriptor.get(), EPOLLIN, [this](std::uint32_t) { accept_waiting(); }));
   }
+  loop_.after(kCheckMs, [this] { check_times(); });
   return {};
 }
 

@@ -25,6 +25,8 @@ namespace {
 
 /// The size of a read until the peer is authenticated.
 constexpr std::size_t kSmallReadBytes = 2 << 10;
+/// OpenSSL skips some messages, of which a peer could otherwise send any number.
+constexpr std::size_t kHandshakeBytesMax = 256 << 10;
 /// A piece, and room for the alerts with which OpenSSL answers a peer that does not read.
 constexpr std::size_t kUnsentBytesMax = Stream::kPieceBytes + (32 << 10);
 
@@ -81,7 +83,7 @@ class TlsStream final : public Stream {
   Status begin();
   bool expect_host();
   bool receive();
-  Status check_greeting(std::span<const std::byte> bytes);
+  Status check_handshake(std::span<const std::byte> bytes);
   Error explain_lost_connection(Error error) const;
   void stopped(int result);
   void transmit(bool has_more);
@@ -91,6 +93,7 @@ class TlsStream final : public Stream {
   const TlsRole role_;
   OpensslPtr<SSL, SSL_free> ssl_;  // of a server: null until the client sends something
   ClientHelloLimit hello_limit_;
+  std::size_t handshake_bytes_ = 0;  // received
   ByteBuffer input_;
   std::span<const std::byte> unread_;  // of input_
   ByteBuffer unsent_;
@@ -98,7 +101,6 @@ class TlsStream final : public Stream {
   Status send_failure_;       // of the socket
   std::string rejection_;     // of the peer's certificate
   bool may_decrypt_ = false;  // OpenSSL has not asked for more bytes since it last got some
-  bool has_received_ = false;
   bool is_established_ = false;
   bool has_decrypted_ = false;
   bool reads_ahead_ = false;
@@ -226,13 +228,16 @@ bool TlsStream::receive() {
     return false;
   }
   unread_ = std::span(input_).first(*count);
-  if (!is_established_ && !unread_.empty()) failure_ = check_greeting(unread_);
+  if (!is_established_ && !unread_.empty()) failure_ = check_handshake(unread_);
   may_decrypt_ = failure_.ok() && ssl_ != nullptr;
   return may_decrypt_;
 }
 
-Status TlsStream::check_greeting(std::span<const std::byte> bytes) {
-  const bool is_first = !std::exchange(has_received_, true);
+Status TlsStream::check_handshake(std::span<const std::byte> bytes) {
+  const bool is_first = handshake_bytes_ == 0;
+  handshake_bytes_ += bytes.size();
+  if (handshake_bytes_ > kHandshakeBytesMax)
+    return tls_failure(text("the TLS handshake is larger than {} bytes", kHandshakeBytesMax));
   const int record_type = std::to_integer<int>(bytes.front());
   if (role_.is_client) {
     if (!is_first || record_type == SSL3_RT_HANDSHAKE || record_type == SSL3_RT_ALERT) return {};
@@ -256,10 +261,10 @@ Status TlsStream::check_greeting(std::span<const std::byte> bytes) {
 
 Error TlsStream::explain_lost_connection(Error error) const {
   // A health check connects and sends nothing.
-  if (is_established_ || (!role_.is_client && !has_received_)) return error;
+  if (is_established_ || (!role_.is_client && handshake_bytes_ == 0)) return error;
   return tls_failure(text("the peer closed the connection during the TLS handshake; {}",
-                          has_received_ ? "it may not accept this broker's certificate"
-                                        : "check that its listener uses SSL or SASL_SSL"));
+                          handshake_bytes_ > 0 ? "it may not accept this broker's certificate"
+                                               : "check that its listener uses SSL or SASL_SSL"));
 }
 
 /// For a call of OpenSSL that did not succeed: it needs more bytes, or it has failed.

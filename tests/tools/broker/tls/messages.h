@@ -1,0 +1,23 @@
+// Assertions on the text of errors and log lines.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/result.h"
+
+namespace oncelog::tools::broker {
+
+inline ::testing::AssertionResult has_text(std::string_view whole, std::string_view part) {
+  if (whole.find(part) != std::string_view::npos) return ::testing::AssertionSuccess();
+  return ::testing::AssertionFailure() << '"' << whole << "\" lacks \"" << part << '"';
+}
+
+template <class StatusOrResult>
+std::string outcome_of(const StatusOrResult& result) {
+  return result.ok() ? "ok" : to_string(result.error());
+}
+
+}  // namespace oncelog::tools::broker
