@@ -52,14 +52,6 @@ void needs_cluster(const Access& access, Request request, Reply<Response> reply,
   reply(std::move(response));
 }
 
-/// Ends the connection of anybody but a super user.
-template <class Request, class Response>
-void super_users_only(const Access& access, Request request, Reply<Response> reply,
-                      Next<Request, Response> next) {
-  if (access.allows_cluster(AclOperation::kAll)) return next(std::move(request), std::move(reply));
-  next.context.caller->hang_up("the request is restricted to super users");
-}
-
 /// Removes the parts for which `is_allowed(part)` is false, and returns them. It decides once for
 /// each part, keeps the order, and does not allocate if all are allowed.
 template <class Part, class IsAllowed>

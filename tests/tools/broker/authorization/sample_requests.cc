@@ -10,6 +10,9 @@
 #include "tools/broker/cluster/handlers.h"
 #include "tools/broker/groups/apis.h"
 #include "tools/broker/handlers.h"
+#include "tools/broker/protocol/messages/acls.h"
+#include "tools/broker/protocol/messages/quotas.h"
+#include "tools/broker/protocol/messages/scram.h"
 #include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker::samples {
@@ -56,6 +59,8 @@ decltype(auto) results_of(const Message& it) {
     return (it.coordinators);
   } else if constexpr (requires { it.directories; }) {
     return (it.directories);
+  } else if constexpr (requires { it.resources; }) {
+    return (it.resources);
   }
 }
 
@@ -140,12 +145,14 @@ Samples record_samples() {
   const OffsetForLeaderEpochRequest epoch{-1, {{kTopic, {{0, kNoLeaderEpoch, 0}}}}};
   const Need as_broker =
       refused_with(KafkaError::kTopicAuthorizationFailed, on_cluster(Op::kClusterAction));
+  Sample follower_fetch = fetch_sample(Effect::kMayChange, as_broker, 2);
+  follower_fetch.needs_cluster = true;
   return {
       produce_sample({on_topic(Op::kWrite)}, false),
       from_version(3, produce_sample({on_transaction(Op::kWrite), on_topic(Op::kWrite)}, true)),
       fetch_sample(Effect::kReads, on_topic(Op::kRead), -1),
       fetch_sample(Effect::kReads, on_topic(Op::kRead), kDebuggingReplica),
-      fetch_sample(Effect::kMayChange, as_broker, 2),
+      follower_fetch,
       list_offsets_as(-1),
       list_offsets_as(kDebuggingReplica),
       list_offsets_as(2),
@@ -241,12 +248,12 @@ Samples group_samples() {
           }),
       sample<FindCoordinatorResponse>(10, Effect::kReads, {on_group(Op::kDescribe, kActiveGroup)},
                                       FindCoordinatorRequest{{kActiveGroup}, 0}),
-      sample<JoinGroupResponse>(11, Effect::kChanges, {is_member},
-                                [](const Ids& ids) {
-                                  return JoinGroupRequest{kActiveGroup,   60'000, 60'000,
-                                                          ids.member,     {},     "consumer",
-                                                          {{"other", ""}}};
-                                }),
+      sample<JoinGroupResponse>(
+          11, Effect::kChanges, {is_member},
+          [](const Ids& ids) {
+            return JoinGroupRequest{
+                kActiveGroup, 60'000, 60'000, ids.member, {}, "consumer", {{"range", "changed"}}};
+          }),
       sample<HeartbeatResponse>(12, Effect::kMayChange, {is_member},
                                 [](const Ids& ids) {
                                   return HeartbeatRequest{kActiveGroup, ids.generation, ids.member};
@@ -257,7 +264,9 @@ Samples group_samples() {
                                  }),
       sample<SyncGroupResponse>(14, Effect::kMayChange, {is_member},
                                 [](const Ids& ids) {
-                                  return SyncGroupRequest{kActiveGroup, ids.generation, ids.member};
+                                  return SyncGroupRequest{
+                                      kActiveGroup, ids.generation, ids.member, {},
+                                      {},           "consumer",     "range"};
                                 }),
       sample<DescribeGroupsResponse>(15, Effect::kReads, {on_group(Op::kDescribe, kActiveGroup)},
                                      DescribeGroupsRequest{{kActiveGroup}}),
@@ -328,6 +337,31 @@ Samples transaction_samples() {
       sample<TxnOffsetCommitResponse>(
           28, Effect::kChanges, {writes, on_group(Op::kRead, kIdleGroup), on_topic(Op::kRead)},
           commit_offset),
+  };
+}
+
+Samples security_samples() {
+  const Need alters = on_cluster(Op::kAlter);
+  const Need describes = on_cluster(Op::kDescribe);
+  const AclFilter filter{.principal = kAclPrincipal};
+  const Acl acl{ResourceType::kTopic, "*", PatternType::kLiteral, "User:nobody", "*", Op::kAll,
+                AclPermission::kAllow};
+  Sample set_quota = sample<AlterQuotasResponse>(
+      49, Effect::kMayChange, {on_cluster(Op::kAlterConfigs)},
+      AlterQuotasRequest{{{{{"user", kScramUser}}, {{"producer_byte_rate", 1000}}}}});
+  set_quota.granted = KafkaError::kInvalidRequest;  // quotas are not supported
+  const AlterScramRequest::Upsertion password{kScramUser, 1, 8192, "salt", std::string(32, 'p')};
+  return {
+      sample<DescribeAclsResponse>(29, Effect::kReads, {describes}, DescribeAclsRequest{}),
+      sample<CreateAclsResponse>(30, Effect::kChanges, {alters}, CreateAclsRequest{{acl}}),
+      sample<DeleteAclsResponse>(31, Effect::kChanges, {alters}, DeleteAclsRequest{{filter}}),
+      sample<DescribeQuotasResponse>(48, Effect::kReads, {on_cluster(Op::kDescribeConfigs)},
+                                     DescribeQuotasRequest{}),
+      set_quota,
+      sample<DescribeScramResponse>(50, Effect::kReads, {describes}, DescribeScramRequest{}),
+      sample<AlterScramResponse>(51, Effect::kChanges, {alters}, AlterScramRequest{{}, {password}}),
+      sample<AlterScramResponse>(51, Effect::kChanges, {alters},
+                                 AlterScramRequest{{{kScramUser, 1}}}),
   };
 }
 
@@ -437,17 +471,17 @@ KafkaError Sample::outcome(std::int16_t version, std::span<std::byte> response) 
 }
 
 const std::vector<Sample>& all() {
-  static const Samples kSamples = [] {
+  static const Samples table = [] {
     Samples samples;
     for (const auto part :
          {record_samples, metadata_samples, topic_samples, group_samples, producer_samples,
-          transaction_samples, controller_samples, open_samples}) {
+          transaction_samples, security_samples, controller_samples, open_samples}) {
       for (Sample& it : part())
         samples.push_back(std::move(it));
     }
     return samples;
   }();
-  return kSamples;
+  return table;
 }
 
 }  // namespace oncelog::tools::broker::samples

@@ -25,6 +25,8 @@ inline constexpr const char* kActiveGroup = "readers";
 inline constexpr const char* kIdleGroup = "archive";
 /// Has a SCRAM-SHA-256 credential.
 inline constexpr const char* kScramUser = "carol";
+/// Has an ACL.
+inline constexpr const char* kAclPrincipal = "User:dave";
 /// The outcome of a response that has no error but omits what the request is about.
 inline constexpr auto kHidden = static_cast<KafkaError>(-2);
 
@@ -57,6 +59,8 @@ struct Sample {
   std::function<KafkaError(Wire&)> read;
   std::int16_t lowest = 0;  ///< the versions that can express this request
   std::int16_t highest = INT16_MAX;
+  KafkaError granted = KafkaError::kNone;  ///< the outcome if all needs are met
+  bool needs_cluster = false;              ///< a single node rejects it even then
 
   bool has_version(std::int16_t version) const { return version >= lowest && version <= highest; }
   /// The request without its length.
