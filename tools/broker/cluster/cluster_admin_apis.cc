@@ -19,7 +19,7 @@ namespace {
 /// The metadata stores passwords and keys in plain text, also under names that only Java brokers
 /// know. Text under an unknown name is therefore treated as a secret.
 bool may_be_secret(const std::string& name, const std::string& value) {
-  for (const char* const part : {"password", "secret", "jaas", "ssl.keystore.key", "certificate"}) {
+  for (const char* const part : {"pass", "secret", "jaas", ".key", "certificate"}) {
     if (name.find(part) != std::string::npos) return true;
   }
   return !is_broker_setting(name, true) && !parse_integer(value) &&
