@@ -8,11 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import oncelog.cluster.Cluster.Mode;
+import oncelog.cluster.Faults.Fault;
 import oncelog.support.Acls;
 import oncelog.support.Authority;
 import oncelog.support.Certificate.Format;
 import oncelog.support.Clients;
+import oncelog.support.Env;
 import oncelog.support.Login;
 import oncelog.support.RawClient;
 import oncelog.support.Sandbox;
@@ -49,6 +52,7 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -215,6 +219,21 @@ class SecuredClusterTest {
     assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, fetch(client, "hidden", -1));
     assertNotEquals(Errors.TOPIC_AUTHORIZATION_FAILED, fetch(client, "allowed", -1));
     cluster.settle();
+  }
+
+  @Test
+  @Tag("long")
+  void transactionalLoadSurvivesFaults() throws Exception {
+    Random random = new Random(Env.seed(1));
+    Load load = new Load(cluster, random);
+    Faults faults = new Faults(cluster, random, load::progress);
+    faults.inject(Fault.KILL, cluster.broker(2));
+    faults.inject(Fault.PAUSE, cluster.broker(1));
+    faults.inject(Fault.SPLIT, cluster.broker(3));
+    faults.inject(Fault.WIPE, cluster.broker(3));
+    load.finish();
+    cluster.settle();
+    Audit.noHangingTransaction(cluster);
   }
 
   /** Creates ACLs for one user through broker 2, and waits until all brokers have them. */
