@@ -13,7 +13,8 @@
 namespace oncelog::tools::broker {
 
 /// In fuzz/corpus/fuzz_broker, sorted by name. <client>_<api>_<version>_<n> holds one request, and
-/// java_<api> holds requests in every version.
+/// java_<api> holds requests in every version. sasl_<case> holds a login with placeholders
+/// (sasl/fuzzed_login.h), which is not a client's capture.
 inline std::vector<std::filesystem::path> captured_files() {
   std::vector<std::filesystem::path> files;
   for (const auto& file : std::filesystem::directory_iterator(
@@ -31,6 +32,7 @@ inline std::string read_captured(const std::filesystem::path& path) {
 inline std::vector<std::string> captured_requests() {
   std::vector<std::string> requests;
   for (const std::filesystem::path& path : captured_files()) {
+    if (path.filename().string().starts_with("sasl_")) continue;
     const std::string frames = read_captured(path);
     for (std::size_t at = 0; at < frames.size(); at += requests.back().size()) {
       std::size_t length = 0;

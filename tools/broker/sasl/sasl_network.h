@@ -14,7 +14,7 @@ namespace oncelog::tools::broker {
 /// Its links log in on every new connection before they send a request. Each step of the login has
 /// the timeout of the first waiting request. A refused login fails the pending exchanges with kIo
 /// and is logged as `login_failed`. If the peer limits the session (connections.max.reauth.ms), the
-/// link replaces its connection before that time, between two requests.
+/// link replaces its connection after three quarters of that time, between two requests.
 ///
 /// THREADS  the loop's. LIFETIME  `loop` outlives it.
 class SaslNetwork final : public Network {

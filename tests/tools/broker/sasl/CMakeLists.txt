@@ -1,0 +1,12 @@
+# SASL: the mechanisms, the broker's side of a connection, and its logins to other nodes.
+if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_tests(oncelog_sasl_tests unit
+    ../authorization/sample_requests.cc
+    ../sim_broker.cc
+    authenticator_test.cc
+    fuzzer_seeds_test.cc
+    mechanisms_test.cc
+    sasl_network_test.cc
+    unauthenticated_test.cc)
+  target_link_libraries(oncelog_sasl_tests PRIVATE oncelog_sim_cluster oncelog_test_support)
+endif()
