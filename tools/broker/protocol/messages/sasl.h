@@ -40,7 +40,7 @@ inline void describe(Wire& wire, SaslAuthenticateRequest& it) {
 
 struct SaslAuthenticateResponse {
   KafkaError error = KafkaError::kNone;
-  std::optional<std::string> message = {};
+  std::optional<std::string> message = "";  ///< Kafka sends no null
   std::string token = {};
   std::int64_t session_lifetime_ms = 0;  ///< 0: unlimited
 };
