@@ -139,11 +139,8 @@ Status SecurityStorage::import(const SecuritySources& sources, std::vector<Catal
   contents_.kafka_acls = kafka->acls;
   contents_.kafka_credentials = kafka->scram_credentials;
   must_save_ = must_save_ || !change.empty();
-  if (differs_from_kafka(contents_)) {
-    notes.push_back({"security_differs", "broker",
-                     "ACLs or SCRAM credentials were changed under oncelog; Kafka does not see "
-                     "those changes, so repeat them if it serves this directory again"});
-  }
+  if (differs_from_kafka(contents_))
+    notes.push_back({"security_differs", "broker", kSecurityDiffers});
   return {};
 }
 

@@ -20,6 +20,11 @@
 
 namespace oncelog::tools {
 
+/// The message of the warning `security_differs`.
+inline constexpr const char* kSecurityDiffers =
+    "ACLs or SCRAM credentials were changed under oncelog; Kafka does not see those changes, so "
+    "repeat them if it serves this directory again";
+
 struct SecuritySources {
   std::vector<std::string> online;
   std::vector<std::string> offline = {};

@@ -39,12 +39,23 @@ HostAddress parse_ipv4(std::string_view host) {
   return address;
 }
 
+/// Java accepts any number of leading zeros in a group, and inet_pton only four digits.
+std::string without_leading_zeros(std::string_view host) {
+  std::string out;
+  for (std::size_t i = 0; i < host.size(); ++i) {
+    const bool starts_group = out.empty() || out.back() == ':';
+    const bool ends_group = i + 1 == host.size() || host[i + 1] == ':' || host[i + 1] == '.';
+    if (host[i] != '0' || !starts_group || ends_group) out += host[i];
+  }
+  return out;
+}
+
 }  // namespace
 
 HostAddress parse_host_address(std::string_view host) {
   if (host.find(':') == std::string_view::npos) return parse_ipv4(host);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  const std::string plain(host.substr(0, host.find('%')));
+  const std::string plain = without_leading_zeros(host.substr(0, host.find('%')));
   HostAddress address{{}, kIpv6Bytes};
   if (plain.find('\0') != std::string::npos ||
       ::inet_pton(AF_INET6, plain.c_str(), address.bytes.data()) != 1)
@@ -84,7 +95,7 @@ std::optional<AddressRange> parse_address_range(std::string_view host) {
   if (network.size != (is_ipv6 ? kIpv6Bytes : kIpv4Bytes)) return std::nullopt;
   // Kafka reads an IPv6 prefix length as any Java integer.
   std::string_view length = host.substr(slash + 1);
-  if (is_ipv6 && length.starts_with('+')) length.remove_prefix(1);
+  if (is_ipv6 && (length.starts_with('+') || length == "-0")) length.remove_prefix(1);
   const std::optional<std::size_t> bits =
       parse_decimal(length, is_ipv6 ? length.size() : 2, network.size * 8);
   if (!bits) return std::nullopt;

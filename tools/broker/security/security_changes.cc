@@ -67,13 +67,14 @@ Status SecurityChanges::load(const BrokerOptions& options) {
     log_event(Level::kWarn, note.event, note.about, note.message);
   if (const Status repaired = storage.repair(); !repaired.ok())
     log_event(Level::kWarn, "security_not_saved", "broker", to_string(repaired.error()));
+  must_warn_of_kafka_ = kafka.has_value();
   if (kafka) UnenforcedWarnings().check(*kafka);
   const SecurityFile& contents = storage.contents();
   state_.apply(everything_in(contents));
   if (is_enforced) {
-    log_event(Level::kInfo, "security_loaded", "broker",
-              text("ACLs: {}, SCRAM credentials: {}", contents.acls.size(),
-                   contents.credentials.size()));
+    log_event(
+        Level::kInfo, "security_loaded", "broker",
+        text("ACLs: {}, SCRAM credentials: {}", contents.acls.size(), contents.credentials.size()));
   }
   if (!contents.acls.empty() && !state_.has_authorizer()) {
     log_event(Level::kWarn, "acls_ignored", "broker",
@@ -113,6 +114,8 @@ void SecurityChanges::start_next() {
 void SecurityChanges::finish(const SecurityChange& change, const Status& outcome) {
   if (outcome.ok()) {
     state_.apply(change);
+    if (!change.empty() && std::exchange(must_warn_of_kafka_, false))
+      log_event(Level::kWarn, "security_differs", "broker", kSecurityDiffers);
   } else {
     log_event(Level::kError, "security_not_saved", "broker", to_string(outcome.error()));
   }

@@ -54,7 +54,8 @@ class SecurityChanges : public std::enable_shared_from_this<SecurityChanges> {
   SecurityState& state_;
   const std::shared_ptr<Disk> disk_;
   std::deque<Pending> pending_;
-  bool is_busy_ = false;  // with the first of `pending_`
+  bool must_warn_of_kafka_ = false;  // at the first change
+  bool is_busy_ = false;             // with the first of `pending_`
 };
 
 }  // namespace oncelog::tools::broker

@@ -99,6 +99,7 @@ TEST(AclDecisions, MatchHostsByTextOrRange) {
                                            {"0:0:0:0:0:0:0:1", "::1", true},
                                            {"::1", "::1", false},
                                            {"::1/128", "::1", true},
+                                           {"::000001/128", "::1", true},
                                            {"fd00::/8", "fdff::5", true},
                                            {"fd00::/8", "fe00::5", false},
                                            {"::/0", "10.0.0.1", false},

@@ -230,6 +230,10 @@ TEST_F(SecurityApis, HonourKafkasMetadataLog) {
   log.add_value(simulation::acl_removal_record({1}));
   sim_.restart();
   EXPECT_TRUE(stored().empty());
+
+  EXPECT_EQ(logged_.find("security_differs"), std::string::npos);
+  create({allow_on("t")});
+  EXPECT_NE(logged_.find("security_differs"), std::string::npos);
 }
 
 TEST_F(SecurityApis, RefuseToStartWithACorruptFile) {
