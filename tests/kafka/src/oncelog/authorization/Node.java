@@ -3,6 +3,7 @@ package oncelog.authorization;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.SocketTimeoutException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +72,9 @@ final class Node {
     } catch (EOFException closed) {
       connections.remove(caller).close();
       return null;
+    } catch (SocketTimeoutException silent) {
+      String name = isKafka ? "Kafka" : "oncelog";
+      throw new IOException(name + " did not respond to " + request + " of " + caller, silent);
     }
   }
 

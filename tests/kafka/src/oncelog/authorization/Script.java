@@ -89,7 +89,7 @@ final class Script {
   List<Step> closing() {
     List<Step> steps = new ArrayList<>();
     steps.add(asAdmin(new MetadataRequestData().setTopics(null), 12));
-    steps.add(asAdmin(new DescribeUserScramCredentialsRequestData(), 0));
+    steps.add(asAdmin(new DescribeUserScramCredentialsRequestData().setUsers(null), 0));
     steps.add(asAdmin(new DescribeTransactionsRequestData().setTransactionalIds(dice.all()), 0));
     steps.add(asAdmin(new DescribeGroupsRequestData().setGroups(dice.all()), 5));
     for (String name : dice.all()) {

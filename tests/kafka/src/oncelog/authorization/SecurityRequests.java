@@ -135,12 +135,13 @@ final class SecurityRequests implements Requests {
     return (byte) (dice.oneIn(10) ? dice.any(0, 3) : dice.between(1, 2));
   }
 
+  /** The list is never null: Kafka 4.4 does not respond when it refuses such a request. */
   private ApiMessage describeUsers() {
     var request = new DescribeUserScramCredentialsRequestData();
     while (!dice.oneIn(3)) {
       request.users().add(new UserName().setName(user()));
     }
-    return dice.oneIn(8) ? request.setUsers(null) : request;
+    return request;
   }
 
   private ApiMessage alterUsers() {
