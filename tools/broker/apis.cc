@@ -134,7 +134,7 @@ constexpr std::array kApis{
     Api{28, "TxnOffsetCommit",         0,  5,  3,
         kCoordinate<&txn_offset_commit, &authorize_txn_offset_commit>},
     Api{29, "DescribeAcls",            1,  3,  2,
-        kServe<&describe_acls, &needs_cluster<AclOperation::kDescribe>>},
+        kServe<&describe_acls, &authorize_describe_acls>},
     Api{30, "CreateAcls",              1,  3,  2,
         kServe<&create_acls, &authorize_create_acls>},
     Api{31, "DeleteAcls",              1,  3,  2,

@@ -39,6 +39,24 @@ bool has_unknown_code(const Fields& fields) {
          fields.operation == AclOperation::kUnknown || fields.permission == AclPermission::kUnknown;
 }
 
+bool has_unknown_acl_code(const DescribeAclsRequest& request) {
+  return has_unknown_code(request.filter);
+}
+bool has_unknown_acl_code(const CreateAclsRequest& request) {
+  return std::ranges::any_of(request.acls, &has_unknown_code<Acl>);
+}
+bool has_unknown_acl_code(const DeleteAclsRequest& request) {
+  return std::ranges::any_of(request.filters, &has_unknown_code<AclFilter>);
+}
+
+/// Ends the connection of a malformed request. Kafka does so before it authorizes the request.
+template <class Request>
+bool closes_as_malformed(const RequestContext& context, const Request& request) {
+  if (!has_unknown_acl_code(request)) return false;
+  context.caller->hang_up("an ACL or an ACL filter has the code UNKNOWN");
+  return true;
+}
+
 template <class Fields>
 Refusal check_codes(const Fields& fields) {
   const auto invalid = [](const char* name, auto code) {
@@ -114,8 +132,7 @@ std::optional<SecurityChange> plan_acl_deletion(const AclSet& acls,
 
 void describe_acls(Broker& broker, const RequestContext& context, DescribeAclsRequest request,
                    Reply<DescribeAclsResponse> reply) {
-  if (has_unknown_code(request.filter))
-    return context.caller->hang_up("a DescribeAcls filter has the code UNKNOWN");
+  if (closes_as_malformed(context, request)) return;
   DescribeAclsResponse response;
   if (!broker.security().has_authorizer()) {
     report(response, no_authorizer());
@@ -136,8 +153,7 @@ void describe_acls(Broker& broker, const RequestContext& context, DescribeAclsRe
 void create_acls(Broker& broker, const RequestContext& context, CreateAclsRequest request,
                  Reply<CreateAclsResponse> reply) {
   const std::size_t count = request.acls.size();
-  if (std::ranges::any_of(request.acls, &has_unknown_code<Acl>))
-    return context.caller->hang_up("an ACL of CreateAcls has the code UNKNOWN");
+  if (closes_as_malformed(context, request)) return;
   if (!broker.security().has_authorizer())
     return reply(all_refused<CreateAclsResponse>(count, no_authorizer()));
   if (std::ranges::any_of(request.acls, &has_filter_code)) {
@@ -170,8 +186,7 @@ void create_acls(Broker& broker, const RequestContext& context, CreateAclsReques
 
 void delete_acls(Broker& broker, const RequestContext& context, DeleteAclsRequest request,
                  Reply<DeleteAclsResponse> reply) {
-  if (std::ranges::any_of(request.filters, &has_unknown_code<AclFilter>))
-    return context.caller->hang_up("a DeleteAcls filter has the code UNKNOWN");
+  if (closes_as_malformed(context, request)) return;
   if (!broker.security().has_authorizer())
     return reply(all_refused<DeleteAclsResponse>(request.filters.size(), no_authorizer()));
   const auto response = std::make_shared<DeleteAclsResponse>();
@@ -189,9 +204,17 @@ void delete_acls(Broker& broker, const RequestContext& context, DeleteAclsReques
       });
 }
 
+void authorize_describe_acls(const Access& access, DescribeAclsRequest request,
+                             Reply<DescribeAclsResponse> reply,
+                             Next<DescribeAclsRequest, DescribeAclsResponse> next) {
+  if (closes_as_malformed(next.context, request)) return;
+  needs_cluster<AclOperation::kDescribe>(access, std::move(request), std::move(reply), next);
+}
+
 void authorize_create_acls(const Access& access, CreateAclsRequest request,
                            Reply<CreateAclsResponse> reply,
                            Next<CreateAclsRequest, CreateAclsResponse> next) {
+  if (closes_as_malformed(next.context, request)) return;
   if (access.allows_cluster(AclOperation::kAlter))
     return next(std::move(request), std::move(reply));
   reply(all_refused<CreateAclsResponse>(request.acls.size(), alter_denied()));
@@ -200,6 +223,7 @@ void authorize_create_acls(const Access& access, CreateAclsRequest request,
 void authorize_delete_acls(const Access& access, DeleteAclsRequest request,
                            Reply<DeleteAclsResponse> reply,
                            Next<DeleteAclsRequest, DeleteAclsResponse> next) {
+  if (closes_as_malformed(next.context, request)) return;
   if (access.allows_cluster(AclOperation::kAlter))
     return next(std::move(request), std::move(reply));
   reply(all_refused<DeleteAclsResponse>(request.filters.size(), alter_denied()));

@@ -17,6 +17,8 @@ void describe_acls(Broker&, const RequestContext&, DescribeAclsRequest,
                    Reply<DescribeAclsResponse>);
 void create_acls(Broker&, const RequestContext&, CreateAclsRequest, Reply<CreateAclsResponse>);
 void delete_acls(Broker&, const RequestContext&, DeleteAclsRequest, Reply<DeleteAclsResponse>);
+void authorize_describe_acls(const Access&, DescribeAclsRequest, Reply<DescribeAclsResponse>,
+                             Next<DescribeAclsRequest, DescribeAclsResponse>);
 void authorize_create_acls(const Access&, CreateAclsRequest, Reply<CreateAclsResponse>,
                            Next<CreateAclsRequest, CreateAclsResponse>);
 void authorize_delete_acls(const Access&, DeleteAclsRequest, Reply<DeleteAclsResponse>,

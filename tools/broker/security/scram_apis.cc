@@ -92,9 +92,9 @@ std::optional<SecurityChange> plan_scram_changes(const AlterScramRequest& reques
 DescribeScramResponse::Result describe_user(const ScramCredentials& stored, const std::string& user,
                                             bool is_repeated) {
   if (is_repeated) {
-    return {user, KafkaError::kDuplicateResource,
-            "Cannot describe SCRAM credentials for the same user twice in a single request: " +
-                user};
+    return {
+        user, KafkaError::kDuplicateResource,
+        "Cannot describe SCRAM credentials for the same user twice in a single request: " + user};
   }
   DescribeScramResponse::Result result{user};
   for (auto at = stored.lower_bound({user, ScramMechanism::kUnknown});
@@ -149,10 +149,8 @@ void authorize_describe_scram(const Access& access, DescribeScramRequest request
   if (access.allows_cluster(AclOperation::kDescribe))
     return next(std::move(request), std::move(reply));
   DescribeScramResponse response{KafkaError::kClusterAuthorizationFailed};
-  if (request.users) {
-    for (const DescribeScramRequest::User& user : *request.users)
-      response.results.push_back({user.name, response.error});
-  }
+  // Kafka returns one result without a name for each user.
+  if (request.users) response.results.assign(request.users->size(), {"", response.error});
   reply(std::move(response));
 }
 
