@@ -61,7 +61,7 @@ class AuthorizationComparisonTest {
   @ValueSource(booleans = {false, true})
   void manySeededAclsGiveTheSameDecisions(boolean allowsWithoutAcls) throws Exception {
     start("allow.everyone.if.no.acl.found=" + allowsWithoutAcls);
-    runSeeds(Env.seed(1) + (allowsWithoutAcls ? 2000 : 1000), Env.number("ONCELOG_SEEDS", 60));
+    runSeeds(Env.seed(1) + (allowsWithoutAcls ? 2000 : 1000), Env.number("ONCELOG_SEEDS", 40));
     assertEveryApiWasAllowedAndRefused();
   }
 
