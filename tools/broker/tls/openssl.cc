@@ -22,8 +22,8 @@ OSSL_LIB_CTX* store_cipher_library() {
     Provider legacy{OSSL_PROVIDER_load(context.get(), "legacy")};
   };
   // Never destroyed: OpenSSL's own exit handler may run first.
-  static const Library* const kLibrary = new Library;
-  return kLibrary->context.get();
+  static const Library* const library = new Library;
+  return library->context.get();
 }
 
 }  // namespace oncelog::tools::broker

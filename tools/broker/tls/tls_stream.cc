@@ -107,7 +107,7 @@ class TlsStream final : public Stream {
 };
 
 const BIO_METHOD* TlsStream::bio_method() {
-  static const BIO_METHOD* const kMethod = [] {
+  static const BIO_METHOD* const shared = [] {
     BIO_METHOD* const method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "stream");
     if (method == nullptr) return method;
     BIO_meth_set_read_ex(method, read_bio);
@@ -121,7 +121,7 @@ const BIO_METHOD* TlsStream::bio_method() {
         method, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
     return method;
   }();
-  return kMethod;
+  return shared;
 }
 
 int TlsStream::read_bio(BIO* bio, char* room, std::size_t size, std::size_t* count) {

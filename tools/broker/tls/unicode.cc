@@ -12,11 +12,11 @@ namespace oncelog::tools::broker {
 namespace {
 
 locale_t unicode_locale() {
-  static auto* const kLocale = [] {
+  static auto* const locale = [] {
     auto* const unicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
     return unicode != nullptr ? unicode : ::newlocale(LC_CTYPE_MASK, "C", nullptr);
   }();
-  return kLocale;
+  return locale;
 }
 
 bool has_letter_at(std::wstring_view characters, std::size_t index) {
