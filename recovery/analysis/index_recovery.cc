@@ -24,6 +24,20 @@ std::unique_ptr<TxnIndex> make_txn_index(Offset base, const std::vector<AbortedT
   return index;
 }
 
+/// The leading entries that agree with the checkpoint's largest timestamp, from which the index
+/// continues. Neither an index file nor a batch header is protected by a CRC when it is read.
+std::unique_ptr<TimeIndex> make_time_index(const SidecarSegment& checkpoint,
+                                           const std::vector<TimeIndexEntry>& entries,
+                                           const RecoverOptions& options) {
+  auto index = std::make_unique<TimeIndex>(checkpoint.base_offset, options.segment_index_bytes);
+  for (const TimeIndexEntry& entry : entries) {
+    if (entry.timestamp < 0 || entry.timestamp > checkpoint.largest_timestamp) break;
+    if (entry.offset > checkpoint.largest_timestamp_offset) break;
+    index->maybe_append(entry.timestamp, entry.offset, true);
+  }
+  return index;
+}
+
 }  // namespace
 
 void SegmentPass::add(const ScannedBatch& batch) {
@@ -106,18 +120,13 @@ Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
   segment.write_offset_index = offset_file && offset_file->fault();
   segment.write_time_index = time_file && time_file->fault();
   std::unique_ptr<OffsetIndex> offsets;
-  std::unique_ptr<TimeIndex> times;
+  std::vector<TimeIndexEntry> times;
   if (offset_file && time_file && !offset_file->fault() && !time_file->fault()) {
     offsets = std::make_unique<OffsetIndex>(base, plan_.options.segment_index_bytes);
-    times = std::make_unique<TimeIndex>(base, plan_.options.segment_index_bytes);
+    times = time_file->entries();
     for (const OffsetIndexEntry& entry : offset_file->entries()) {
       if (entry.position >= summary.size || entry.offset > summary.last_offset) break;
       if (!offsets->is_full()) offsets->append(entry.offset, entry.position);
-    }
-    for (const TimeIndexEntry& entry : time_file->entries()) {
-      if (entry.timestamp < 0 || entry.timestamp > summary.largest_timestamp) break;
-      if (entry.offset > summary.largest_timestamp_offset) break;
-      times->maybe_append(entry.timestamp, entry.offset, true);
     }
     const std::int64_t unindexed_bytes =
         offsets->bytes_since_last_entry(summary.last_batch_position);
@@ -132,10 +141,13 @@ Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
       rebuilt.add(*batch);
     }
     offsets = rebuilt.take_offset_index();
-    times = rebuilt.take_time_index();
+    times.clear();
+    for (std::size_t k = 0; k < rebuilt.time_index().size(); ++k)
+      times.push_back(rebuilt.time_index().entry(k));
   }
-  SegmentPass pass(
-      SegmentBuild(summary, std::move(offsets), std::move(times), build_options(plan_.options)));
+  SegmentPass pass(SegmentBuild(summary, std::move(offsets),
+                                make_time_index(summary, times, plan_.options),
+                                build_options(plan_.options)));
   pass.from_beginning = false;
   skipped_batches_ = true;
   return pass;

@@ -96,6 +96,30 @@ TEST(RecoveryTrap, AnOffsetTooHighBelowTheCheckpointIsNotIndexed) {
   EXPECT_EQ(log->segments[0].offset_index->last()->offset, 4);
 }
 
+TEST(RecoveryTrap, ACorruptTimestampBelowTheCheckpointLeavesTheTimeIndexInOrder) {
+  for (const TimestampMs corrupt : {5, 1'000'000}) {
+    LogImage image;
+    image.add({.value_bytes = 600, .timestamp = 1000});
+    const Placed largest = image.add({.value_bytes = 600, .timestamp = 3000});
+    image.add({.value_bytes = 600, .timestamp = 2000});
+    image.checkpoint(8192);
+    image.add({.value_bytes = 600, .timestamp = 2500});
+    image.add({.value_bytes = 600, .timestamp = 4000});
+    store_be<TimestampMs>(
+        std::span(image.log(0)).subspan(static_cast<std::size_t>(largest.position)),
+        batch_field::kMaxTimestamp.offset, corrupt);
+
+    const auto log = recover_on(image, root_at(0));
+
+    ASSERT_TRUE(log.ok()) << to_string(log.error());
+    ASSERT_NE(log->segments[0].time_index, nullptr);
+    const TimeIndex& times = *log->segments[0].time_index;
+    EXPECT_EQ(times.lookup(3500).timestamp, 3000) << corrupt;
+    EXPECT_EQ(times.lookup(3500).offset, 1) << corrupt;
+    EXPECT_EQ(times.last().timestamp, 4000) << corrupt;
+  }
+}
+
 // A crash left the index of a segment as it was at the checkpoint, though the log had rolled since,
 // and no aborted index. The first recovery had to read everything, found each entry of the index
 // true and kept it. The second one had the aborted index that the first had written, began at the
