@@ -82,10 +82,9 @@ Result<std::int32_t> raise_file_limit() {
   return static_cast<std::int32_t>(std::min<rlim_t>(limit.rlim_cur, INT32_MAX));
 }
 
-Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments) {
+Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments,
+                                             const GivenSettings& settings) {
   broker::BrokerOptions options;
-  ONCELOG_TRY_ASSIGN(const GivenSettings settings,
-                     GivenSettings::load(arguments.config_file, arguments.overrides));
   ONCELOG_TRY(settings.apply(options));
   if (const Status moved = apply_listener_flags(arguments, options); !moved.ok())
     return settings.locate(moved.error());
@@ -180,6 +179,7 @@ void log_start(broker::Broker& node, const ServeArguments& arguments) {
   } else if (arguments.commit == "auto") {
     commit += text(", because {} has Kafka's metadata log", options.metadata_dir);
   }
+  warn_of_missing_users(node);
   log_event(Level::kInfo, "commit_strategy", "broker", commit);
   std::string directories;
   for (const std::string& data_dir : options.data_dirs)
@@ -222,9 +222,11 @@ Status run_broker(broker::EventLoop& loop, broker::Broker& node, broker::Server&
 
 Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const broker::Descriptor signals, catch_signals());
-  ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments));
+  ONCELOG_TRY_ASSIGN(const GivenSettings settings,
+                     GivenSettings::load(arguments.config_file, arguments.overrides));
+  ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments, settings));
   ONCELOG_TRY_ASSIGN(const std::int32_t files_max, raise_file_limit());
-  ONCELOG_TRY_ASSIGN(const broker::TlsContexts tls, load_tls_contexts(options.security));
+  ONCELOG_TRY_ASSIGN(const broker::TlsContexts tls, load_tls_contexts(options, settings));
   ONCELOG_TRY_ASSIGN(std::vector<broker::Server::Socket> sockets, bind_listeners(options, tls));
   report_listeners(options, sockets);
   broker::Descriptor status_socket;

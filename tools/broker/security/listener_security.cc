@@ -126,7 +126,7 @@ Result<ClientAuth> read_client_auth(const ListenerScope& scope) {
     return invalid_setting_value(name, given, "required, requested or none");
   if (uses_sasl(scope.protocol()) && name != prefixed) {
     scope.settings().warn(
-        {name, text("{} does not apply to the SASL_SSL listener {}, as in Kafka; set {}={} there",
+        {name, text("{} does not apply to the listener {}, which uses SASL; as in Kafka, set {}={}",
                     name, scope.listener(), prefixed, value)});
     return ClientAuth::kNone;
   }

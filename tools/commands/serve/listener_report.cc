@@ -17,6 +17,7 @@
 #include "tools/broker/listener_settings.h"
 #include "tools/broker/request.h"
 #include "tools/broker/sasl/mechanism.h"
+#include "tools/broker/security/security_state.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -106,7 +107,7 @@ void report_listeners(const broker::BrokerOptions& options,
   for (std::size_t i = 0; i < listeners.size(); ++i) {
     const broker::Listener& listener = listeners[i];
     broker::log_event(broker::Level::kInfo, "listening", format_endpoint(listener.bound),
-                      text("{}: {}; advertised as {}; {}", listener.name,
+                      text("{} uses {}; advertised as {}; {}", listener.name,
                            describe_protection(options.security.of(listener.name)),
                            format_endpoint(listener.advertised),
                            options.security.authorizer.enabled ? "ACLs apply" : "no authorizer"));
@@ -114,6 +115,19 @@ void report_listeners(const broker::BrokerOptions& options,
       warn_of_exposure(listener, options.security);
   }
   warn_of_combinations(options);
+}
+
+void warn_of_missing_users(broker::Broker& node) {
+  const auto needs_scram = [](const auto& entry) {
+    return uses_sasl(entry.second.protocol) && entry.second.sasl.plain_users.empty();
+  };
+  if (node.cluster() != nullptr || !node.security().scram_credentials().empty() ||
+      !std::ranges::all_of(node.options().security.listeners, needs_scram)) {
+    return;
+  }
+  broker::log_event(broker::Level::kWarn, "no_users", "broker",
+                    "every listener needs a SCRAM user, and there is none; stop the broker and "
+                    "create one with oncelog scram-user");
 }
 
 }  // namespace oncelog::tools

@@ -13,4 +13,7 @@ namespace oncelog::tools {
 void report_listeners(const broker::BrokerOptions& options,
                       const std::vector<broker::Server::Socket>& sockets);
 
+/// Warns if a single node has only SCRAM listeners and no user. `node` is open.
+void warn_of_missing_users(broker::Broker& node);
+
 }  // namespace oncelog::tools

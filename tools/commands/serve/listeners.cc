@@ -12,6 +12,8 @@
 #include "tools/broker/listener_settings.h"
 #include "tools/broker/net/socket_network.h"
 #include "tools/broker/sasl/sasl_network.h"
+#include "tools/broker/security/setting_names.h"
+#include "tools/broker/settings_reader.h"
 #include "tools/broker/tls/tls_network.h"
 #include "tools/broker/topic_config.h"
 #include "tools/common/text.h"
@@ -83,6 +85,23 @@ std::shared_ptr<broker::TlsContext> tls_of(const broker::TlsContexts& tls,
   return found == tls.end() ? nullptr : found->second;
 }
 
+/// The listener's setting that the error names, or whose value is its file; empty if there is none.
+std::string setting_behind(const Error& error, const std::string& listener,
+                           const broker::BrokerSettings& given) {
+  const std::string description = to_string(error);
+  std::string of_file;
+  for (const broker::SecuritySetting& setting : broker::security_settings()) {
+    auto found =
+        given.find(text("listener.name.{}.{}", broker::lower_cased(listener), setting.name));
+    if (found == given.end()) found = given.find(std::string(setting.name));
+    if (found == given.end()) continue;
+    if (description.find(setting.name) != std::string::npos) return found->first;
+    if (of_file.empty() && !error.path.empty() && found->second == error.path)
+      of_file = found->first;
+  }
+  return of_file;
+}
+
 }  // namespace
 
 Status apply_listener_flags(const ServeArguments& arguments, broker::BrokerOptions& options) {
@@ -99,11 +118,18 @@ Status apply_listener_flags(const ServeArguments& arguments, broker::BrokerOptio
       "listeners and advertised.listeners, or run a single node with --override process.roles=");
 }
 
-Result<broker::TlsContexts> load_tls_contexts(const broker::SecurityOptions& security) {
+Result<broker::TlsContexts> load_tls_contexts(const broker::BrokerOptions& options,
+                                              const GivenSettings& settings) {
   broker::TlsContexts contexts;
-  for (const auto& [name, listener] : security.listeners) {
+  for (const auto& [name, listener] : options.security.listeners) {
     if (!broker::uses_tls(listener.protocol)) continue;
-    ONCELOG_TRY_ASSIGN(contexts[name], broker::TlsContext::load(listener.tls, name));
+    const auto context = broker::TlsContext::load(listener.tls, name);
+    if (!context.ok()) {
+      return settings.locate(
+          broker::setting_error(setting_behind(context.error(), name, options.security_settings),
+                                text("listener {}: {}", name, to_string(context.error()))));
+    }
+    contexts.emplace(name, *context);
   }
   return contexts;
 }

@@ -11,6 +11,7 @@
 #include "tools/broker/net/event_loop.h"
 #include "tools/broker/server.h"
 #include "tools/broker/status/security_metrics.h"
+#include "tools/commands/serve/given_settings.h"
 #include "tools/commands/serve/serve_arguments.h"
 
 namespace oncelog::tools {
@@ -19,8 +20,9 @@ namespace oncelog::tools {
 /// a member. Errors: kInvalidArgument, as from `setting_error`.
 Status apply_listener_flags(const ServeArguments& arguments, broker::BrokerOptions& options);
 
-/// Errors: those of `TlsContext::load`.
-Result<broker::TlsContexts> load_tls_contexts(const broker::SecurityOptions& security);
+/// Errors: those of `TlsContext::load`, with the line of the setting that causes them.
+Result<broker::TlsContexts> load_tls_contexts(const broker::BrokerOptions& options,
+                                              const GivenSettings& settings);
 
 /// Returns the sockets in the order of the listeners, and completes their addresses in `options`.
 Result<std::vector<broker::Server::Socket>> bind_listeners(broker::BrokerOptions& options,

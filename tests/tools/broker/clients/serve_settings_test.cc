@@ -59,6 +59,12 @@ TEST_F(ServeSettings, MoveTheFirstListenerAndKeepItsProtocol) {
   EXPECT_THAT(attempt("", "--listen 0.0.0.0:0"), HasSubstr("--advertise is required"));
 }
 
+TEST_F(ServeSettings, WarnIfNobodyCanLogIn) {
+  std::ofstream(directory_.path("scram")) << kScramListener;
+  RunningBroker broker("--listen 127.0.0.1 --config " + directory_.path("scram"));
+  EXPECT_THAT(broker.log(), HasSubstr("event=no_users"));
+}
+
 TEST_F(ServeSettings, NameTheLineAndNeverShowASecret) {
   const std::vector<std::pair<std::string, std::string>> cases{
       {"#\nssl.client.auht=required\n", "line 2: unknown security setting ssl.client.auht"},
@@ -82,7 +88,7 @@ TEST_F(ServeSettings, NameTheLineAndNeverShowASecret) {
 
 TEST_F(ServeSettings, CheckCertificatesBeforeTheDirectoryIsCreated) {
   EXPECT_THAT(attempt("listeners=SSL://127.0.0.1:0\nssl.keystore.location=absent.pem\n", "", "new"),
-              HasSubstr("absent.pem"));
+              HasSubstr("file: line 2: listener SSL: absent.pem"));
   EXPECT_FALSE(std::filesystem::exists(directory_.path("new")));
 }
 

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import oncelog.support.Child;
@@ -21,6 +24,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Runs the commands of docs/security.md. */
 class SecurityManualTest {
   private static final String CONNECT = "5. Connect";
+  private static final String EXPIRY = "oncelog_certificate_expiry_timestamp_seconds";
+  private static final String FAILURES = "oncelog_authentication_failures_total";
 
   @RegisterExtension final Sandbox box = new Sandbox();
 
@@ -34,25 +39,37 @@ class SecurityManualTest {
         "ADMIN_PASSWORD=hunter2admin", "ALICE_PASSWORD=hunter2alice", "CONTROLLER=" + address(),
         "CLUSTER_ID=" + Kafka.CLUSTER_ID);
     manual.addScript("kafka-acls.sh", Jvm.command(), "org.apache.kafka.tools.AclCommand");
-    manual.addScript("kafka-configs.sh", Jvm.command(), "kafka.admin.ConfigCommand");
+    manual.addScript("kafka-configs.sh", Jvm.command(), "org.apache.kafka.tools.ConfigCommand");
     manual.run("1. Create an authority");
     manual.run("2. Issue a certificate");
   }
 
   @Test
   void singleNodeAdmitsOnlyWhatItsAclsAllow() throws Exception {
-    Child broker = manual.start("3. Start the broker");
+    int statusPort = box.port();
+    Child broker = manual.shell(Manual.block("security.md", "3. Start the broker").strip()
+        + " --status-port " + statusPort);
     broker.awaitOutput("event=serving");
     assertFalse(broker.err().contains("level=warn"), broker.err());
     manual.run("4. Add a user and ACLs");
-    manual.run("2. Issue a certificate");
+    long expiry = metric(statusPort, EXPIRY);
+    assertEquals(365, (expiry - Instant.now().getEpochSecond()) / 86_400.0, 1);
+    manual.shell(Manual.block("security.md", "2. Issue a certificate").replace("365", "400"))
+        .await().ok();
     broker.awaitOutput("event=tls_reloaded");
+    assertTrue(metric(statusPort, EXPIRY) > expiry);
 
     assertEquals("1\n2\n3\n", manual.run(CONNECT).out());
     Outcome other = manual.shell(
         Manual.block("security.md", CONNECT).replace("-t orders", "-t other")).await();
     assertTrue(other.err().contains("Topic authorization failed"), other.err());
     assertTrue(broker.err().contains("event=access_denied"), broker.err());
+    assertTrue(metric(statusPort, "oncelog_authorization_denials_total") > 0);
+    assertEquals(0, metric(statusPort, FAILURES));
+    Child wrong = manual.start(CONNECT, "ALICE_PASSWORD=hunter2wrong");
+    broker.awaitOutput("event=authentication_failed");
+    wrong.kill();
+    assertTrue(metric(statusPort, FAILURES) > 0);
     assertFalse(broker.err().contains("hunter2"), broker.err());
   }
 
@@ -76,6 +93,14 @@ class SecurityManualTest {
         .await().out().matches("(?s).*isrs: .,.,..*"));
 
     assertEquals("1\n2\n3\n", manual.run(CONNECT).out());
+  }
+
+  private static long metric(int port, String name) throws Exception {
+    try (var page = URI.create("http://127.0.0.1:" + port + "/metrics").toURL().openStream()) {
+      String line = new String(page.readAllBytes(), StandardCharsets.UTF_8).lines()
+          .filter(one -> one.startsWith(name)).findFirst().orElseThrow();
+      return Long.parseLong(line.substring(line.lastIndexOf(' ') + 1));
+    }
   }
 
   private String address() throws Exception {
