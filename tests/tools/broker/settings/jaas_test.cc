@@ -15,7 +15,7 @@ std::string parsed_jaas(const std::string& config) {
   if (!entry.ok()) return entry.error().message;
   std::string out = entry->module;
   for (const auto& [name, value] : entry->options)
-    out += ' ' + name + '=' + value.reveal();
+    out.append(" ").append(name).append("=").append(value.reveal());
   return out;
 }
 
