@@ -94,9 +94,9 @@ struct SecurityOptions {
 
   /// A listener without an entry is PLAINTEXT.
   const ListenerSecurity& of(const std::string& listener) const {
-    static const ListenerSecurity kPlaintext;
+    static const ListenerSecurity plaintext;
     const auto found = listeners.find(listener);
-    return found == listeners.end() ? kPlaintext : found->second;
+    return found == listeners.end() ? plaintext : found->second;
   }
 };
 

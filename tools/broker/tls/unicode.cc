@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <cwctype>
 
-#include "storage/base/message_text.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
