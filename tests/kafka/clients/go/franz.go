@@ -30,6 +30,7 @@ func (p franzProgram) options(more ...kgo.Opt) []kgo.Opt {
 func (p franzProgram) produce(topics []string) {
 	client := must(kgo.NewClient(p.options()...))
 	defer client.Close()
+	check(client.Ping(context.Background())) // producing would retry a failed login without end
 	var records []*kgo.Record
 	for _, topic := range topics {
 		for number := range recordCount {

@@ -8,7 +8,7 @@ import static org.apache.kafka.common.resource.ResourceType.TOPIC;
 import static org.apache.kafka.common.resource.ResourceType.TRANSACTIONAL_ID;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,10 +19,10 @@ import java.util.stream.IntStream;
 import oncelog.support.Acls;
 import oncelog.support.Broker;
 import oncelog.support.Certificate.Format;
+import oncelog.support.Child;
 import oncelog.support.Clients;
 import oncelog.support.Env;
 import oncelog.support.Login;
-import oncelog.support.Outcome;
 import oncelog.support.Sandbox;
 import oncelog.support.SecuredNode;
 import oncelog.support.Serve;
@@ -96,8 +96,8 @@ class ClientProgramsTest {
     List<Object> command = List.of(LAUNCHER, client, broker.address(),
         broker.authority().certificate(), mechanism, login.user());
 
-    assertRefused(loginError, box.run(command, login.withWrongPassword().password()));
-    assertRefused(aclError, box.run(command, login.password()));
+    assertRefused(loginError, box.spawn(command, login.withWrongPassword().password()));
+    assertRefused(aclError, box.spawn(command, login.password()));
     assertEquals(Set.of(), broker.clients().admin().listTopics().names().get());
 
     Acls.create(broker.clients(), minimalAcls(login.user()));
@@ -115,8 +115,9 @@ class ClientProgramsTest {
     return acls;
   }
 
-  private static void assertRefused(String error, Outcome outcome) {
-    assertTrue(outcome.status() != 0 && outcome.err().contains(error), outcome::toString);
+  private static void assertRefused(String error, Child client) throws Exception {
+    client.awaitOutput(error);
+    assertNotEquals(0, client.await().status());
   }
 
   private static void verify(Broker broker, String output) throws Exception {
