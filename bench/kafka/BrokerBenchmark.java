@@ -1,17 +1,31 @@
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.LongSupplier;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import oncelog.support.Authority;
 import oncelog.support.Broker;
+import oncelog.support.Certificate.Format;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
+import oncelog.support.RawClient;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
+import oncelog.support.Settings;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
@@ -20,45 +34,83 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * <p>Records have 1,000 random bytes and go to the partitions in rotation. The producer has its
  * default settings, which include acks=all and idempotence. Runs are interleaved after a warm-up,
  * and ratios are those of the medians. The argument --short omits the flushing Kafka.
+ *
+ * <p>The argument --tls selects other workloads: produce and fetch with and without TLS, with each
+ * broker's CPU time, and then oncelog's memory with slow and stalled consumers.
  */
 public final class BrokerBenchmark {
-  private record Workload(String name, int partitions, boolean transactional, double target) {
-    String topic() {
-      return "partitions-" + partitions;
+  private enum Load { PRODUCE, TRANSACT, FETCH }
+
+  private record Workload(
+      String name, Load load, int partitions, boolean tls, double target, String topic) {
+    Workload(String name, Load load, int partitions, boolean tls, double target) {
+      this(name, load, partitions, tls, target, load + "-" + partitions + (tls ? "-tls" : ""));
+    }
+  }
+
+  /** The count is that of records or transactions. */
+  private record Run(long count, double seconds, double brokerCpuSeconds) {
+    double rate() {
+      return count / seconds;
+    }
+
+    double cpuSecondsPerGigabyte() {
+      return brokerCpuSeconds * 1e9 / (count * RECORD_BYTES);
     }
   }
 
   // The widest topic comes last, because deleting it would disturb the runs after it.
   private static final List<Workload> WORKLOADS = List.of(
-      new Workload("produce, 1 partition (records/s)", 1, false, 1.2),
-      new Workload("produce, 64 partitions (records/s)", 64, false, 1.2),
-      new Workload("four-partition transactions (transactions/s)", 4, true, 10),
-      new Workload("produce, 1,024 partitions (records/s)", 1024, false, 1.2));
+      new Workload("produce, 1 partition (records/s)", Load.PRODUCE, 1, false, 1.2),
+      new Workload("produce, 64 partitions (records/s)", Load.PRODUCE, 64, false, 1.2),
+      new Workload("four-partition transactions (transactions/s)", Load.TRANSACT, 4, false, 10),
+      new Workload("produce, 1,024 partitions (records/s)", Load.PRODUCE, 1024, false, 1.2));
+  private static final List<Workload> TLS_WORKLOADS = List.of(
+      new Workload("Produce, plaintext", Load.PRODUCE, 8, false, 0),
+      new Workload("Produce, TLS", Load.PRODUCE, 8, true, 0),
+      new Workload("Fetch, plaintext", Load.FETCH, 8, false, 0),
+      new Workload("Fetch, TLS", Load.FETCH, 8, true, 0));
+  private static final String CIPHER_SUITE = "TLS_AES_128_GCM_SHA256";
+  private static final int RECORD_BYTES = 1000;
+  private static final int FETCHED_RECORDS = 256_000;
+  private static final int SLOW_CONSUMERS = 500;
   private static final int MEMORY_TARGET_MB = 96;
 
   private final Sandbox box;
   private final Map<String, Object> overrides = new HashMap<>();
-  private final byte[] value = new byte[1000];
+  private final byte[] value = new byte[RECORD_BYTES];
   private final boolean isShort;
+  private final List<Workload> workloads;
   private final int rounds;
   private final long runNs;
+  private final Authority authority; // null without --tls
+  private final Map<Integer, Integer> tlsPorts = new HashMap<>(); // by plaintext port
   private volatile Exception failure;
 
-  private BrokerBenchmark(Sandbox box, String[] arguments) {
+  private BrokerBenchmark(Sandbox box, String[] arguments) throws Exception {
     this.box = box;
     new Random(1).nextBytes(value);
     isShort = List.of(arguments).contains("--short");
+    boolean tls = List.of(arguments).contains("--tls");
+    workloads = tls ? TLS_WORKLOADS : WORKLOADS;
+    authority = tls ? new Authority(box, "benchmark") : null;
     rounds = (int) Env.number("ONCELOG_ROUNDS", isShort ? 3 : 5);
-    runNs = Env.number("ONCELOG_RUN_MS", isShort ? 1500 : 2500) * 1_000_000;
+    runNs = Env.number("ONCELOG_RUN_MS", isShort || tls ? 1500 : 2500) * 1_000_000;
     if (rounds < 1 || runNs < 1) {
       throw new IllegalArgumentException("ONCELOG_ROUNDS and ONCELOG_RUN_MS must be positive");
+    }
+    if (tls) {
+      // Large requests, so that the cost per byte outweighs that per request.
+      overrides.putAll(
+          Settings.parse("batch.size=262144", "send.buffer.bytes=-1", "receive.buffer.bytes=-1"));
     }
     for (String argument : arguments) {
       String[] parts = argument.split("=", 2);
       if (parts.length == 2) {
         overrides.put(parts[0], parts[1]);
-      } else if (!argument.equals("--short")) {
-        throw new IllegalArgumentException("expected --short or NAME=VALUE, got " + argument);
+      } else if (!List.of("--short", "--tls").contains(argument)) {
+        throw new IllegalArgumentException(
+            "expected --short, --tls or NAME=VALUE, got " + argument);
       }
     }
   }
@@ -72,52 +124,73 @@ public final class BrokerBenchmark {
   private void compare() throws Exception {
     String options = System.getenv().getOrDefault("ONCELOG_OPTIONS", "").strip();
     List<Broker> brokers = new ArrayList<>();
-    brokers.add(new Serve(box, box.path("oncelog"),
-        options.isEmpty() ? new String[0] : options.split(" +")).start());
+    brokers.add(oncelog(options.isEmpty() ? new String[0] : options.split(" +")));
     brokers.add(kafka("default"));
     if (!isShort) {
       brokers.add(kafka("flushing", "log.flush.interval.messages=1"));
     }
     System.out.printf("Medians (ranges) of %d runs of %d ms; options of serve: %s%n%n", rounds,
         runNs / 1_000_000, options.isEmpty() ? "none" : options);
-    System.out.println("| Workload | oncelog | default Kafka | ratio "
-        + (isShort ? "" : "| Kafka, flush.messages=1 | ratio ") + "| target against default |");
-    System.out.println("|---".repeat(1 + 2 * brokers.size()) + "|");
-    for (Workload workload : WORKLOADS) {
+    String header = "| Workload | oncelog | default Kafka | ratio |"
+        + (isShort ? "" : " Kafka, flush.messages=1 | ratio |")
+        + (authority == null ? " target against default |" : "");
+    System.out.println(header + "\n" + header.replaceAll("[^|]+", "---"));
+    for (Workload workload : workloads) {
       report(workload, runInterleaved(brokers, workload));
     }
-    reportMemory(brokers);
+    if (authority == null) {
+      reportMemory(brokers);
+    } else {
+      reportSlowConsumers(brokers.get(0), workloads.get(workloads.size() - 1));
+    }
     Sandbox.discard(brokers);
   }
 
-  /** Returns the rates by broker and round. All runs of a broker append to one topic. */
-  private double[][] runInterleaved(List<Broker> brokers, Workload workload) throws Exception {
-    int position = WORKLOADS.indexOf(workload);
+  /** Returns the runs by broker and round. All runs of a broker use one topic. */
+  private Run[][] runInterleaved(List<Broker> brokers, Workload workload) throws Exception {
+    int position = workloads.indexOf(workload);
     for (Broker broker : brokers) {
       if (position > 0) {
-        String previous = WORKLOADS.get(position - 1).topic();
+        String previous = workloads.get(position - 1).topic();
         broker.clients().admin().deleteTopics(List.of(previous)).all().get();
       }
       var topic = new NewTopic(workload.topic(), workload.partitions(), (short) 1);
       broker.clients().admin().createTopics(List.of(topic)).all().get();
+      if (workload.load() == Load.FETCH) {
+        fill(broker, workload);
+      }
     }
     for (Broker broker : brokers) {
-      // The first warm-up also lets the JVMs compile the produce path.
-      measure(broker, workload, (position == 0 ? 6 : 2) * runNs);
+      // The JVMs must also compile each new path: produce, fetch, encryption and decryption.
+      measure(broker, workload, (position == 0 || authority != null ? 6 : 2) * runNs);
     }
-    double[][] rates = new double[brokers.size()][rounds];
+    Run[][] runs = new Run[brokers.size()][rounds];
     for (int round = 0; round < rounds; round++) {
       for (int turn = 0; turn < brokers.size(); turn++) {
         int index = (round + turn) % brokers.size();
-        rates[index][round] = measure(brokers.get(index), workload, runNs);
+        runs[index][round] = measure(brokers.get(index), workload, runNs);
       }
     }
-    return rates;
+    return runs;
+  }
+
+  private Broker oncelog(String... options) throws Exception {
+    int port = box.port();
+    List<String> all = new ArrayList<>(List.of(options));
+    for (String setting : tlsSettings(port, "listeners=PLAINTEXT://127.0.0.1:" + port)) {
+      all.addAll(List.of("--override", setting));
+    }
+    return new Serve(box, box.path("oncelog"), port, all.toArray(String[]::new)).start();
   }
 
   /** Restores the defaults that the tests lower, and uses the JVM options of Kafka's scripts. */
   private Broker kafka(String name, String... settings) throws Exception {
-    return new Kafka(box, box.path(name), settings)
+    Kafka kafka = new Kafka(box, box.path(name), settings);
+    if (authority != null) {
+      kafka.set("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT",
+          "socket.send.buffer.bytes=-1", "socket.receive.buffer.bytes=-1");
+    }
+    return kafka.set(tlsSettings(kafka.port(), "listeners=" + kafka.setting("listeners")))
         .set("num.network.threads=3", "num.io.threads=8", "background.threads=10",
             "broker.heartbeat.interval.ms=2000", "broker.session.timeout.ms=9000",
             "log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=0")
@@ -125,42 +198,108 @@ public final class BrokerBenchmark {
             "-XX:InitiatingHeapOccupancyPercent=35", "-cp", System.getProperty("java.class.path"));
   }
 
-  private double measure(Broker broker, Workload workload, long durationNs) throws Exception {
-    String topic = workload.topic();
-    Map<String, Object> config = new HashMap<>(overrides);
-    config.put("bootstrap.servers", broker.address());
-    if (workload.transactional()) {
-      config.put("transactional.id", topic);
+  /** With --tls, the settings that add an SSL listener to a broker. */
+  private String[] tlsSettings(int plaintextPort, String listeners) throws Exception {
+    if (authority == null) {
+      return new String[0];
     }
-    double rate;
-    try (var producer =
-        new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
-      if (workload.transactional()) {
+    tlsPorts.put(plaintextPort, box.port());
+    return Settings.join(authority.issue("/CN=broker").settings(Format.PEM),
+        listeners + ",SSL://127.0.0.1:" + tlsPorts.get(plaintextPort));
+  }
+
+  /** The client offers only one cipher suite, so all brokers use it. */
+  private Map<String, Object> clientConfig(Broker broker, boolean tls) throws Exception {
+    Map<String, Object> config = new HashMap<>(Map.of("bootstrap.servers", broker.address()));
+    if (tls) {
+      config.putAll(Settings.parse(Settings.join(authority.trust(Format.PEM),
+          "security.protocol=SSL", "ssl.cipher.suites=" + CIPHER_SUITE,
+          "bootstrap.servers=127.0.0.1:" + tlsPorts.get(broker.port()))));
+    }
+    config.putAll(overrides);
+    return config;
+  }
+
+  private KafkaProducer<byte[], byte[]> producer(Broker broker, Workload workload)
+      throws Exception {
+    Map<String, Object> config = clientConfig(broker, workload.tls());
+    if (workload.load() == Load.TRANSACT) {
+      config.put("transactional.id", workload.topic());
+    }
+    return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  private void fill(Broker broker, Workload workload) throws Exception {
+    try (var producer = producer(broker, workload)) {
+      // A new Kafka leader could accept the second batch after refusing the first.
+      long count = sendToEachPartition(producer, workload);
+      producer.flush();
+      while (count < FETCHED_RECORDS) {
+        count += sendToEachPartition(producer, workload);
+      }
+    }
+  }
+
+  private Run measure(Broker broker, Workload workload, long durationNs) throws Exception {
+    if (workload.load() == Load.FETCH) {
+      return measureFetch(broker, workload, durationNs);
+    }
+    try (var producer = producer(broker, workload)) {
+      if (workload.load() == Load.TRANSACT) {
         producer.initTransactions();
       }
-      sendToEachPartition(producer, topic, workload);
+      sendToEachPartition(producer, workload);
       producer.flush();
-      box.run("sync", "-f", ".").ok(); // Earlier runs must not leave writeback to this one.
-      long count = 0;
-      long start = System.nanoTime();
-      while (System.nanoTime() - start < durationNs) {
-        sendToEachPartition(producer, topic, workload);
-        count += workload.transactional() ? 1 : workload.partitions();
-      }
-      producer.flush();
-      rate = count * 1e9 / (System.nanoTime() - start);
+      return time(broker, durationNs, () -> sendToEachPartition(producer, workload),
+          producer::flush);
     }
+  }
+
+  /** Reads the cached topic repeatedly. */
+  private Run measureFetch(Broker broker, Workload workload, long durationNs) throws Exception {
+    List<TopicPartition> partitions = IntStream.range(0, workload.partitions())
+        .mapToObj(index -> new TopicPartition(workload.topic(), index)).toList();
+    try (var consumer = new KafkaConsumer<>(clientConfig(broker, workload.tls()),
+        new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+      consumer.assign(partitions);
+      partitions.forEach(partition -> consumer.seek(partition, 0));
+      Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
+      return time(broker, durationNs, () -> {
+        var records = consumer.poll(Duration.ofMillis(100));
+        for (TopicPartition partition : records.partitions()) {
+          if (consumer.position(partition) == ends.get(partition)) {
+            consumer.seek(partition, 0);
+          }
+        }
+        return records.count();
+      }, () -> { });
+    }
+  }
+
+  /** Repeats a step, which returns its count. The time includes that of {@code finish}. */
+  private Run time(Broker broker, long durationNs, LongSupplier step, Runnable finish)
+      throws Exception {
+    box.run("sync", "-f", ".").ok(); // Earlier runs must not leave writeback to this one.
+    long count = 0;
+    Duration cpu = broker.process().cpuTime();
+    long start = System.nanoTime();
+    while (count == 0 || System.nanoTime() - start < durationNs) {
+      count += step.getAsLong();
+    }
+    finish.run();
     if (failure != null) {
       throw failure;
     }
-    return rate;
+    return new Run(count, (System.nanoTime() - start) / 1e9,
+        broker.process().cpuTime().minus(cpu).toNanos() / 1e9);
   }
 
-  private void sendToEachPartition(
-      KafkaProducer<byte[], byte[]> producer, String topic, Workload workload) {
-    if (workload.transactional()) {
+  /** Returns the number of records, or 1 for a transaction. */
+  private long sendToEachPartition(KafkaProducer<byte[], byte[]> producer, Workload workload) {
+    if (workload.load() == Load.TRANSACT) {
       producer.beginTransaction();
     }
+    String topic = workload.topic();
     for (int partition = 0; partition < workload.partitions(); partition++) {
       producer.send(new ProducerRecord<>(topic, partition, null, value), (stored, error) -> {
         if (error != null) {
@@ -168,25 +307,68 @@ public final class BrokerBenchmark {
         }
       });
     }
-    if (workload.transactional()) {
+    if (workload.load() == Load.TRANSACT) {
       producer.commitTransaction();
+      return 1;
+    }
+    return workload.partitions();
+  }
+
+  private void report(Workload workload, Run[][] runs) {
+    if (authority == null) {
+      boolean met = printRow(workload.name(), "%,.0f", runs, Run::rate) >= workload.target();
+      System.out.printf(" %s%s |%n", workload.target(), met ? "" : ", missed");
+    } else {
+      printRow(workload.name() + ", MB/s", "%,.0f", runs, run -> run.rate() * RECORD_BYTES / 1e6);
+      System.out.println();
+      printRow("Broker CPU, s/GB", "%.2f", runs, Run::cpuSecondsPerGigabyte);
+      System.out.println();
     }
   }
 
-  private void report(Workload workload, double[][] rates) {
-    System.out.print("| " + workload.name());
-    double[] medians = new double[rates.length];
-    for (int index = 0; index < rates.length; index++) {
-      double[] runs = rates[index];
-      Arrays.sort(runs);
-      medians[index] = (runs[(rounds - 1) / 2] + runs[rounds / 2]) / 2;
-      System.out.printf(" | %,.0f (%,.0f-%,.0f)", medians[index], runs[0], runs[rounds - 1]);
+  /** Returns the ratio of oncelog's median to default Kafka's. */
+  private double printRow(String name, String format, Run[][] runs, ToDoubleFunction<Run> figure) {
+    System.out.print("| " + name + " |");
+    double[] medians = new double[runs.length];
+    for (int index = 0; index < runs.length; index++) {
+      double[] sorted = Arrays.stream(runs[index]).mapToDouble(figure).sorted().toArray();
+      medians[index] = (sorted[(rounds - 1) / 2] + sorted[rounds / 2]) / 2;
+      System.out.printf(" %1$s (%1$s-%1$s) |".formatted(format),
+          medians[index], sorted[0], sorted[rounds - 1]);
       if (index > 0) {
-        System.out.printf(" | %.2f", medians[0] / medians[index]);
+        System.out.printf(" %.2f |", medians[0] / medians[index]);
       }
     }
-    boolean met = medians[0] / medians[1] >= workload.target();
-    System.out.printf(" | %s%s |%n", workload.target(), met ? "" : ", missed");
+    return medians[0] / medians[1];
+  }
+
+  /** Each consumer requests 8 MB. Half of them stop reading, and half read 16 KiB per 100 ms. */
+  private void reportSlowConsumers(Broker oncelog, Workload filled) throws Exception {
+    oncelog.clients().close();
+    oncelog.stop(); // Memory that the earlier workloads have freed would hide the growth.
+    long idle = oncelog.start().process().peakMegabytes();
+    var topic = new FetchTopic().setTopic(filled.topic());
+    for (int index = 0; index < filled.partitions(); index++) {
+      topic.partitions()
+          .add(new FetchPartition().setPartition(index).setPartitionMaxBytes(1 << 20));
+    }
+    List<RawClient> consumers = new ArrayList<>();
+    while (consumers.size() < SLOW_CONSUMERS) {
+      var consumer =
+          box.own(new RawClient(tlsPorts.get(oncelog.port()), clientConfig(oncelog, true)));
+      consumer.sendWithoutReading(new FetchRequestData().setTopics(List.of(topic)), 12);
+      consumers.add(consumer);
+    }
+    for (int step = 0; step < 100; step++) {
+      for (RawClient consumer : consumers.subList(0, SLOW_CONSUMERS / 2)) {
+        consumer.skip(16 << 10);
+      }
+      Thread.sleep(100);
+    }
+    long peak = oncelog.process().peakMegabytes();
+    System.out.printf("%nPeak memory of oncelog: %d MB after a restart, and %d MB with %d slow or"
+        + " stalled TLS consumers (%d KB each)%n",
+        idle, peak, SLOW_CONSUMERS, (peak - idle) * 1000 / SLOW_CONSUMERS);
   }
 
   private static void reportMemory(List<Broker> brokers) throws Exception {
