@@ -136,6 +136,7 @@ void FetchCall::add_leader_hints(Look& look) {
       out.leader_epoch = hint.epoch;
     }
   }
+  if (request_.replica >= 0) look.response.leaders.clear();  // only consumers get endpoints
 }
 
 void FetchCall::judge(const std::shared_ptr<Look>& look) {

@@ -45,6 +45,7 @@ final class Script {
   /** These wait for markers, or fail while Kafka writes them. */
   private static final Set<ApiKeys> ENDING = Set.of(ApiKeys.END_TXN, ApiKeys.INIT_PRODUCER_ID);
 
+  private final long seed;
   private final Dice dice;
   private final Node node;
   private final SecurityRequests security;
@@ -53,6 +54,7 @@ final class Script {
   private final Map<ApiKeys, Requests.Maker> makers = new EnumMap<>(ApiKeys.class);
 
   Script(long seed, Node node) {
+    this.seed = seed;
     this.node = node;
     dice = new Dice(seed);
     security = new SecurityRequests(dice);
@@ -69,7 +71,7 @@ final class Script {
       steps.add(asAdmin(groups.commit(name, dice.existing()), 8));
       steps.add(asAdmin(ProducerRequests.init(name), 4));
     }
-    steps.add(asAdmin(security.aclSet(), 3));
+    steps.add(asAdmin(security.aclSet(seed % 4 == 0), 3));
     return steps;
   }
 

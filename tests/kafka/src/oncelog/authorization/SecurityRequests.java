@@ -48,10 +48,24 @@ final class SecurityRequests implements Requests {
         ApiKeys.ALTER_CLIENT_QUOTAS, version -> alterQuotas());
   }
 
-  /** From a few ACLs, where most resources have none, to many that overlap. */
-  CreateAclsRequestData aclSet() {
-    return new CreateAclsRequestData().setCreations(
-        Stream.generate(this::binding).limit(dice.any(6, 25, 50, 50, 90)).toList());
+  /**
+   * From a few ACLs, where most resources have none, to many that overlap. A generous set also
+   * allows whatever they do not deny, so that requests that need several permissions succeed.
+   */
+  CreateAclsRequestData aclSet(boolean isGenerous) {
+    var request = new CreateAclsRequestData();
+    Stream.generate(this::binding).limit(dice.any(6, 25, 50, 50, 90))
+        .forEach(request.creations()::add);
+    if (isGenerous) {
+      for (var type : List.of(ResourceType.TOPIC, ResourceType.GROUP, ResourceType.CLUSTER,
+          ResourceType.TRANSACTIONAL_ID)) {
+        request.creations().add(new AclCreation().setResourceType(type.code())
+            .setResourceName(type == ResourceType.CLUSTER ? Resource.CLUSTER_NAME : "*")
+            .setPrincipal("User:*").setHost("*").setOperation(AclOperation.ALL.code())
+            .setPermissionType(AclPermissionType.ALLOW.code()));
+      }
+    }
+    return request;
   }
 
   private AclCreation binding() {
