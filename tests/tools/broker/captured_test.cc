@@ -15,6 +15,7 @@
 #include "tools/broker/groups/apis.h"
 #include "tools/broker/handlers.h"
 #include "tools/broker/protocol/messages/api_versions.h"
+#include "tools/broker/protocol/messages/sasl.h"
 #include "tools/broker/security/handlers.h"
 
 namespace oncelog::tools::broker {
@@ -44,6 +45,7 @@ const std::map<std::int16_t, Again> kRequests{
     {14, &written_again<SyncGroupRequest>},
     {15, &written_again<DescribeGroupsRequest>},
     {16, &written_again<ListGroupsRequest>},
+    {17, &written_again<SaslHandshakeRequest>},
     {18, &written_again<ApiVersionsRequest>},
     {19, &written_again<CreateTopicsRequest>},
     {20, &written_again<DeleteTopicsRequest>},
@@ -61,6 +63,7 @@ const std::map<std::int16_t, Again> kRequests{
     {32, &written_again<DescribeConfigsRequest>},
     {33, &written_again<AlterConfigsRequest>},
     {35, &written_again<DescribeLogDirsRequest>},
+    {36, &written_again<SaslAuthenticateRequest>},
     {37, &written_again<CreatePartitionsRequest>},
     {42, &written_again<DeleteGroupsRequest>},
     {44, &written_again<ChangeConfigsRequest>},
