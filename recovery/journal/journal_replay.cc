@@ -113,7 +113,7 @@ bool JournalReplayer::is_wanted(const JournalEntry& entry) const {
 
 /// The last frame of a chunk is rewritten too, because only a later read shows whether more follow.
 Status JournalReplayer::make_frame_durable(const JournalReader& reader) {
-  if (!options_.rewrites_last_frame || reader.sequence() <= durable_sequence_) return {};
+  if (!options_.rewrites_last_writes || reader.sequence() <= durable_sequence_) return {};
   durable_sequence_ = reader.sequence();
   if (reader.is_followed()) return {};
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path_, OpenMode::kReadWrite));
@@ -239,7 +239,11 @@ Status JournalReplayer::replay(JournalNumber number) {
   // The last writes of a killed process may be only in the page cache. Without a sync, this replay
   // could obey a void entry that a power loss then removes before the next replay.
   const bool in_use = options_.sequence_end != std::numeric_limits<std::uint64_t>::max();
-  if (!in_use) ONCELOG_TRY((*file)->sync());
+  if (options_.rewrites_last_writes) {
+    ONCELOG_TRY(make_journal_header_durable(files_, path_));
+  } else if (!in_use) {
+    ONCELOG_TRY((*file)->sync());
+  }
   ONCELOG_TRY_ASSIGN(
       JournalReader reader,
       JournalReader::open(std::move(file).value(), options_.sequence_end, options_.from));

@@ -73,9 +73,10 @@ struct JournalReplayOptions {
   std::optional<JournalHeader> from = {};
   std::set<TopicPartition> skipped = {};      ///< logs whose entries are not replayed
   std::optional<JournalNumber> journal = {};  ///< one journal; none: all
-  /// Rewrites the last frame before its entries are used. If its sync failed, it may be only in the
-  /// page cache, and a power loss would leave some of its entries in segments and lose the others.
-  bool rewrites_last_frame = false;
+  /// Rewrites the header and the last frame before they are used. If the frame's sync failed, it
+  /// may be only in the page cache, and a power loss would leave some of its entries in segments
+  /// and lose the others.
+  bool rewrites_last_writes = false;
   /// Whether a log has no directory although it was not deleted, so that its entries are a loss.
   std::function<bool(const TopicPartition&)> has_vanished = {};
 };

@@ -136,6 +136,24 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
   return opened;
 }
 
+Status make_journal_header_durable(FileSystem& files, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
+  std::vector<std::byte> blocks(kJournalDataBegin);
+  ONCELOG_TRY_ASSIGN(const std::size_t size, file->read_at(0, blocks));
+  constexpr auto kBlockBytes = static_cast<std::size_t>(kJournalBlockBytes);
+  std::span<const std::byte> current;
+  std::uint64_t version = 0;
+  for (std::size_t at = 0; at + kBlockBytes <= size; at += kBlockBytes) {
+    const std::span<const std::byte> block = std::span(blocks).subspan(at, kBlockBytes);
+    const Result<JournalHeader> header = decode_journal_header(block);
+    if (!header.ok() || header->version < version) continue;
+    current = block;
+    version = header->version;
+  }
+  if (!current.empty()) ONCELOG_TRY(file->write_at(current.data() - blocks.data(), current));
+  return file->sync();
+}
+
 Status remove_journal_file(FileSystem& files, const std::string& directory, JournalNumber number) {
   // Kafka may have the segments from here on, even if a crash keeps the journal.
   ONCELOG_TRY(remove_journal_guard(files, directory, number));

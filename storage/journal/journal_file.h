@@ -42,6 +42,10 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
                                                   JournalNumber number = 0);
 /// Zero-fills [begin, end) and syncs the file. REQUIRES: both are multiples of the block size.
 Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end);
+/// Makes the current header of a killed process's journal durable, and syncs the file. Until then a
+/// power loss can restore the previous header, and with it entries that appear to be gone. The
+/// block is rewritten, because its sync may have failed.
+Status make_journal_header_durable(FileSystem& files, const std::string& path);
 /// Removes the journal and its guard durably. A missing file is not an error.
 Status remove_journal_file(FileSystem& files, const std::string& directory,
                            JournalNumber number = 0);

@@ -81,8 +81,9 @@ Result<std::optional<JournalNumber>> find_journal_with(FileSystem& files,
                                                        const TopicPartition& name) {
   ONCELOG_TRY_ASSIGN(const std::vector<JournalNumber> numbers, list_journals(files, directory));
   for (const JournalNumber number : numbers) {
-    ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
-                       files.open(journal_path(directory, number), OpenMode::kReadDirect));
+    const std::string path = journal_path(directory, number);
+    ONCELOG_TRY(make_journal_header_durable(files, path));
+    ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kReadDirect));
     ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(std::move(file)));
     for (;;) {
       ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());

@@ -28,7 +28,8 @@ Status filter_journal(FileSystem& files, const std::string& directory,
                       const std::set<TopicPartition>& kept, JournalNumber number,
                       const std::optional<DurableFrames>& frames = {});
 
-/// The first journal of `directory` that has an entry for `name`, under any topic id.
+/// The first journal of `directory` that has an entry for `name`, under any topic id. The others
+/// have none even after a power loss. REQUIRES: the directory is locked.
 Result<std::optional<JournalNumber>> find_journal_with(FileSystem& files,
                                                        const std::string& directory,
                                                        const TopicPartition& name);
