@@ -67,7 +67,8 @@ target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog
 # The copier behind backups, restores and moves.
 oncelog_add_tests(oncelog_copy_tests unit
   copy/directory_source_test.cc
-  copy/log_copy_test.cc)
+  copy/log_copy_test.cc
+  copy/unsynced_header_test.cc)
 target_link_libraries(oncelog_copy_tests PRIVATE oncelog_test_support oncelog_sim)
 
 # Stores with several shards.

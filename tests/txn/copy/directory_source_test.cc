@@ -163,38 +163,6 @@ TEST_F(DirectoryCopy, IncludesRecordsThatAreOnlyInAJournal) {
   EXPECT_FALSE(copied->corruption.has_value());
 }
 
-/// A kill between the write and the sync of the header that passes a deleted log's entries. The
-/// parameter is whether that sync was issued and failed.
-class RestoreAfterKill : public DirectoryCopy, public ::testing::WithParamInterface<bool> {
- protected:
-  void SetUp() override {
-    machine_.options().commit = CommitStrategy::kSharedJournal;
-    machine_.options().journal_logs_min = 1;
-    start_with_batches(2);
-    ASSERT_OK(copy());
-    must_append(*log_, make_batch({}));
-    ASSERT_OK(machine_.store().delete_log({"t", 0}));
-    machine_.kill();
-    if (!GetParam()) return;
-    ASSERT_OK(machine_.faults().add({.on = FaultPoint::kFsync, .file = "*.journal"}));
-    const auto journal = machine_.io().files().open("/a/oncelog.journal", OpenMode::kReadWrite);
-    EXPECT_ERROR(ErrorCode::kIo, journal.value()->sync());
-  }
-};
-
-TEST_P(RestoreAfterKill, APowerLossDoesNotReplayTheDeletedLog) {
-  ASSERT_OK(copy_partition_directory(machine_.io(), "/backup/t-0", "/a"));
-
-  machine_.lose_power();
-
-  ASSERT_OK(machine_.start({"/a"}));
-  const auto restored = machine_.store().open_log({"t", 0}, {});
-  ASSERT_OK(restored);
-  EXPECT_EQ(read_offsets(**restored, Isolation::kReadUncommitted), (Offsets{0, 1}));
-}
-
-INSTANTIATE_TEST_SUITE_P(SyncFailed, RestoreAfterKill, ::testing::Bool());
-
 TEST_F(DirectoryCopy, NeverCopiesTheObsoleteSourceOfAMove) {
   start_with_batches(2);
   ASSERT_OK(machine_.start({"/a", "/b"}));
