@@ -233,12 +233,16 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
                                                    const std::set<std::string>& from_file) {
   const bool in_cluster = selects_cluster(given);
   for (const auto& [name, value] : given) {
-    if (!is_broker_setting(name, in_cluster) && !is_security_name(name))
-      return make_error(ErrorCode::kInvalidArgument,
-                        text("unsupported broker setting {}", printable_setting_name(name)));
+    if (is_broker_setting(name, in_cluster) || is_security_name(name)) continue;
+    const std::string shown = printable_setting_name(name);
+    return make_error(
+        ErrorCode::kInvalidArgument,
+        shown.empty()
+            ? "unsupported broker setting; its name is not shown, because it may be a secret"
+            : "unsupported broker setting " + shown);
   }
   SettingsReader reader(from_printed_form(given), from_file);
-  ONCELOG_TRY(check_security_names(reader));
+  ONCELOG_TRY(check_security_names(reader, in_cluster));
   const BrokerSettings& settings = reader.values();
   if (settings.contains(kMetadataLogDir)) options.metadata_dir = settings.at(kMetadataLogDir);
   if (const char* const name = settings.contains(kLogDirs) ? kLogDirs : kLogDir;

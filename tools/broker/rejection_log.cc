@@ -22,9 +22,11 @@ void RejectionLog::report(std::int64_t now_ms, const RequestContext& client,
   }
   // Names come from the client, so they appear only in the message, which is escaped.
   constexpr std::size_t kNameBytesMax = 255;
-  std::string message = text("{}-{}: {} ({}, client '{}')",
-                             partition.topic.substr(0, kNameBytesMax), partition.partition, reason,
-                             error_name(error), client.client_id.substr(0, kNameBytesMax));
+  const std::string name(error_name(error));
+  std::string message =
+      text("{}-{}: {} ({}client '{}')", partition.topic.substr(0, kNameBytesMax),
+           partition.partition, reason, reason.ends_with(" " + name) ? "" : name + ", ",
+           client.client_id.substr(0, kNameBytesMax));
   if (suppressed_ > 0)
     message += text("; {} earlier rejections were not logged", std::exchange(suppressed_, 0));
   log_event(Level::kWarn, "batch_rejected", client.client_host, message);

@@ -29,7 +29,7 @@ Outcome of_setting(std::string_view name, Outcome outcome) {
 Error invalid_setting_value(std::string_view name, std::string_view value,
                             std::string_view expected);
 
-/// For a name that is not known. Leaves out what may be a secret that a syntax error joined to it.
+/// For an unknown name. Leaves out what may be part of a secret, so the result can be empty.
 std::string printable_setting_name(std::string_view name);
 
 std::string upper_cased(std::string_view word);

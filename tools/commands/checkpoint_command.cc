@@ -86,14 +86,19 @@ Status require_no_pending_deletion(FileSystem& files, const std::string& partiti
       .at(destination);
 }
 
-/// A corrupt file is copied too, so that no broker starts on the copy without the ACLs.
+/// A corrupt or lost file is so in the copy too, so that no broker starts on the copy without the
+/// ACLs.
 Status copy_security_file(FileSystem& files, const std::string& data_dir,
                           const std::string& destination, bool& has_loss) {
   const std::string path = text("{}/{}", data_dir, kSecurityFileName);
+  const bool is_expected = has_security_marker(files, data_dir);
   const Result<std::string> bytes = read_text(files, path);
-  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound &&
-      !has_security_marker(files, data_dir))
-    return {};
+  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) {
+    if (!is_expected) return {};
+    print_error(lost_security_file(data_dir));
+    has_loss = true;
+    return create_security_marker(files, destination);
+  }
   ONCELOG_TRY(bytes.status());
   if (const Result<SecurityFile> contents = decode_security_file(*bytes, path); !contents.ok()) {
     print_error(contents.error());

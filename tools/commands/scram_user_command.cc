@@ -11,6 +11,8 @@
 
 #include <termios.h>
 
+#include "oncelog/partition_directory.h"
+
 #include "tools/broker/data_directories.h"
 #include "tools/broker/sasl/mechanism.h"
 #include "tools/broker/sasl/scram.h"
@@ -70,6 +72,11 @@ Result<SecurityChange> requested_change(const ScramUserArguments& arguments) {
     return make_error(ErrorCode::kInvalidArgument,
                       "a SCRAM user's name must have 1 to 32767 ASCII characters");
   }
+  if (!arguments.deletes && arguments.user.starts_with("User:")) {
+    return make_error(
+        ErrorCode::kInvalidArgument,
+        "give the user's name without User:, which belongs only in ACLs and super.users");
+  }
   std::string password;
   if (!arguments.deletes) {
     ONCELOG_TRY_ASSIGN(password, read_password(arguments.password_file));
@@ -104,35 +111,93 @@ Status store_change(FileSystem& files, const Store& store, SecurityChange& chang
   return storage.commit(change, directories.offline);
 }
 
-Result<SecurityChange> change_user(const ScramUserArguments& arguments) {
-  ONCELOG_TRY_ASSIGN(const auto io, writer_io(false));
-  std::vector<std::string> data_dirs;
-  for (const std::string& path : arguments.data_dirs) {
-    data_dirs.push_back(absolute_path(path));
-    if (arguments.deletes) ONCELOG_TRY(io->files().stat(data_dirs.back()).status());
-    if (!is_member_directory(io->files(), data_dirs.back())) continue;
+enum class DirectoryState : std::uint8_t { kAbsent, kEmpty, kDataDirectory };
+
+Result<DirectoryState> state_of_directory(FileSystem& files, const std::string& path) {
+  if (is_member_directory(files, path)) {
     return make_error(ErrorCode::kPolicyViolation,
                       "the directory belongs to a broker of a cluster, whose users the controllers "
                       "store; use kafka-configs.sh, or kafka-storage.sh format --add-scram")
         .at(path);
   }
+  const Result<PartitionListing> listing = list_partitions(files, path);
+  if (listing.ok() && listing->is_data_dir) return DirectoryState::kDataDirectory;
+  if (!listing.ok() && listing.error().code == ErrorCode::kNotFound) return DirectoryState::kAbsent;
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(path));
+  const auto is_content = [](const DirEntry& entry) {
+    return entry.name != "lost+found" && entry.name != ".lock";
+  };
+  if (std::ranges::none_of(entries, is_content)) return DirectoryState::kEmpty;
+  return make_error(
+             ErrorCode::kInvalidArgument,
+             "not a data directory, and not empty; give the broker's data directory or a new one")
+      .at(path);
+}
+
+/// Those of `data_dirs` that are not data directories yet, and may become one.
+Result<std::vector<std::string>> directories_to_create(FileSystem& files,
+                                                       const std::vector<std::string>& data_dirs) {
+  std::vector<std::string> created;
+  std::string existing;
+  std::size_t absent_number = 0;
+  for (std::size_t i = 0; i < data_dirs.size(); ++i) {
+    ONCELOG_TRY_ASSIGN(const DirectoryState state, state_of_directory(files, data_dirs[i]));
+    if (state == DirectoryState::kAbsent) absent_number = i + 1;
+    if (state == DirectoryState::kDataDirectory) {
+      existing = data_dirs[i];
+    } else {
+      created.push_back(data_dirs[i]);
+    }
+  }
+  if (absent_number == 0 || existing.empty()) return created;
+  // The argument is not quoted, because it may be the password.
+  return make_error(ErrorCode::kInvalidArgument,
+                    text("DATA_DIR number {} does not exist, but {} is already a data directory; "
+                         "correct the path, or create the directory first. A password is read "
+                         "from stdin or --password-file, never from an argument",
+                         absent_number, existing));
+}
+
+void print_user_change(const SecurityChange& change, const std::vector<std::string>& data_dirs) {
+  std::string places;
+  for (const std::string& data_dir : data_dirs)
+    places += (places.empty() ? "" : ", ") + data_dir;
+  for (const auto& [user, credential] : change.credentials) {
+    print_line("{} the {} credential of {} in {}", credential ? "stored" : "deleted",
+               broker::mechanism_name(static_cast<broker::SaslMechanism>(user.second)), user.first,
+               places);
+  }
+}
+
+Status change_user(const ScramUserArguments& arguments) {
+  ONCELOG_TRY_ASSIGN(const auto io, writer_io(false));
+  std::vector<std::string> data_dirs = arguments.data_dirs;
+  for (std::string& path : data_dirs)
+    path = absolute_path(path);
+  ONCELOG_TRY_ASSIGN(const auto created, directories_to_create(io->files(), data_dirs));
+  if (arguments.deletes && created.size() == data_dirs.size())
+    return make_error(ErrorCode::kNotFound, "not a data directory").at(data_dirs.front());
   ONCELOG_TRY_ASSIGN(SecurityChange change, requested_change(arguments));
-  ONCELOG_TRY_ASSIGN(const auto store, open_store(data_dirs, io));
-  const Status stored = store_change(io->files(), *store, change);
-  const Status closed = store->close();
+  const Result<std::shared_ptr<Store>> store = open_store(data_dirs, io);
+  if (!store.ok()) {
+    Error error = store.error();
+    if (error.code == ErrorCode::kLocked)
+      error.message += "; stop the broker, or use kafka-configs.sh";
+    return error;
+  }
+  for (const std::string& path : created)
+    print_line("created the data directory {}", path);
+  const Status stored = store_change(io->files(), **store, change);
+  const Status closed = (*store)->close();
   ONCELOG_TRY(stored);
   ONCELOG_TRY(closed);
-  return change;
+  print_user_change(change, data_dirs);
+  return {};
 }
 
 int run_scram_user(const ScramUserArguments& arguments) {
-  const Result<SecurityChange> change = change_user(arguments);
-  if (!change.ok()) return fail(change.error());
-  for (const auto& [user, credential] : change->credentials) {
-    print_line("{} the {} credential of {}", credential ? "stored" : "deleted",
-               broker::mechanism_name(static_cast<broker::SaslMechanism>(user.second)), user.first);
-  }
-  return kExitFine;
+  const Status changed = change_user(arguments);
+  return changed.ok() ? kExitFine : fail(changed.error());
 }
 
 }  // namespace

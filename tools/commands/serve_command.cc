@@ -228,7 +228,7 @@ Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const std::int32_t files_max, raise_file_limit());
   ONCELOG_TRY_ASSIGN(const broker::TlsContexts tls, load_tls_contexts(options, settings));
   ONCELOG_TRY_ASSIGN(std::vector<broker::Server::Socket> sockets, bind_listeners(options, tls));
-  report_listeners(options, sockets);
+  warn_of_weak_security(options, sockets);
   broker::Descriptor status_socket;
   if (arguments.status_port) {
     // The page has no authentication, so it is served only to this machine.
@@ -259,6 +259,7 @@ Status serve(const ServeArguments& arguments) {
   if (arguments.status_port) {
     ONCELOG_TRY_ASSIGN(status, serve_status(*loop, *node, std::move(status_socket), tls));
   }
+  report_listeners(node->options());
   return run_broker(*loop, *node, server, signals, [&] { log_start(*node, arguments); });
 }
 

@@ -1,6 +1,7 @@
 // `oncelog verify`: checks partitions against themselves without changing anything.
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
 #include <cstdio>
 #include <future>
 #include <memory>
@@ -18,6 +19,7 @@
 #include "tools/common/document.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
+#include "tools/metadata/security_file.h"
 #include "tools/partition/each_partition.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/reader_io.h"
@@ -136,6 +138,7 @@ class Verification {
             "note: {}/{}: has a checkpoint entry but no directory; it was deleted, moved or lost",
             listing.data_dir, to_string(name));
     }
+    verify_security_file(files, listing.data_dir);
     const Result<std::vector<RecordedLoss>> losses = list_recorded_losses(files, listing.data_dir);
     if (!losses.ok()) return raise(fail(losses.error()));
     for (const RecordedLoss& loss : *losses) {
@@ -146,6 +149,22 @@ class Verification {
     if (meta.ok()) return;
     if (meta.error().code == ErrorCode::kDamaged) ++totals_.errors;
     raise(fail(meta.error()));
+  }
+
+  void verify_security_file(FileSystem& files, const std::string& data_dir) {
+    const bool is_expected = has_security_marker(files, data_dir);
+    const Result<std::optional<SecurityFile>> contents = load_security_file(files, data_dir);
+    if (contents.ok() && (contents->has_value() || !is_expected)) return;
+    Error error = contents.ok() ? lost_security_file(data_dir) : contents.error();
+    // Only its owner can read the file, and other users may still verify the partitions.
+    if (error.sys_errno == EACCES) {
+      ++totals_.notes;
+      if (!options_.json) print_line("note: not checked: {}", to_string(error));
+      return;
+    }
+    if (contents.ok()) error.code = ErrorCode::kDamaged;
+    if (error.code == ErrorCode::kDamaged) ++totals_.errors;
+    raise(fail(error));
   }
 
   static Result<VerifyReport> verify_with_settings(FileSystem& files, const std::string& path,

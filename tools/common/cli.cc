@@ -1,6 +1,7 @@
 // Command line parsing on top of CLI11.
 #include "tools/common/cli.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <cstdio>
@@ -51,6 +52,32 @@ CLI::Validator in_range(std::int64_t min, std::int64_t max) {
 /// CLI11 explains itself in several lines; scripts and people want the first.
 std::string first_line(std::string_view text) {
   return std::string(text.substr(0, text.find('\n')));
+}
+
+/// The position of the '=' after a name that suggests a secret, or npos.
+std::size_t find_secret_assignment(const std::string& argument) {
+  const std::string lower = CLI::detail::to_lower(argument);
+  std::size_t name = std::string::npos;
+  for (const char* const word : {"password", "secret", "jaas", "key"})
+    name = std::min(name, lower.find(word));
+  return lower.find('=', name);
+}
+
+/// Hides the secret values of those `arguments` that `message` quotes.
+std::string without_secret_values(std::string message, std::vector<std::string> arguments) {
+  // The longest first, because one argument may be the start of another.
+  std::sort(arguments.begin(), arguments.end(),
+            [](const auto& left, const auto& right) { return left.size() > right.size(); });
+  for (const std::string& argument : arguments) {
+    const std::size_t equals = find_secret_assignment(argument);
+    if (equals == std::string::npos || equals + 1 == argument.size()) continue;
+    const std::string hidden = argument.substr(0, equals) + "=[hidden]";
+    for (std::size_t at = message.find(argument); at != std::string::npos;
+         at = message.find(argument, at + hidden.size())) {
+      message.replace(at, argument.size(), hidden);
+    }
+  }
+  return message;
 }
 
 /// Lists each command with only the first line of its description.
@@ -290,7 +317,7 @@ int Cli::run(int argc, const char* const* argv) {
   const std::string first = argc > 1 ? argv[1] : "-";
   const auto is_first = [&](const CLI::App* app) { return app->get_name() == first; };
   if (!first.starts_with('-') && impl_->app.get_subcommands(is_first).empty()) {
-    print_error("no such command: " + first + " (see --help)");
+    print_error("no such command: " + without_secret_values(first, {first}) + " (see --help)");
     return kExitTrouble;
   }
   try {
@@ -300,7 +327,8 @@ int Cli::run(int argc, const char* const* argv) {
       impl_->app.exit(error);  // help or version
       return kExitFine;
     }
-    print_error(first_line(error.what()) + " (see --help)");
+    const std::vector<std::string> arguments(argv, argv + argc);
+    print_error(first_line(without_secret_values(error.what(), arguments)) + " (see --help)");
     return kExitTrouble;
   }
   for (auto command : impl_->commands) {

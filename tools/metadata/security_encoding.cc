@@ -162,10 +162,12 @@ std::string encode_security_file(const SecurityFile& contents) {
 Result<SecurityFile> decode_security_file(std::string_view bytes, const std::string& path) {
   std::int64_t position = 0;
   const auto corrupt = [&](std::string_view why) {
-    return make_error(ErrorCode::kDamaged, text("corrupt ACLs and SCRAM credentials: {}", why))
+    return make_error(ErrorCode::kDamaged,
+                      text("the file with the ACLs and SCRAM credentials is corrupt; {}. Cause: {}",
+                           kSecurityFileRemedy, why))
         .at(path, position);
   };
-  if (!bytes.starts_with(kSecurityMagic)) return corrupt("the file has a wrong magic number");
+  if (!bytes.starts_with(kSecurityMagic)) return corrupt("it has a wrong magic number");
   ByteReader file(span_of(bytes.substr(kSecurityMagic.size())));
   SecurityFile contents;
   std::uint32_t crc = 0;
@@ -174,7 +176,7 @@ Result<SecurityFile> decode_security_file(std::string_view bytes, const std::str
     const auto length = file.big_endian<std::uint32_t>();
     const auto stored_crc = file.big_endian<std::uint32_t>();
     ByteReader record(file.bytes(length));
-    if (!file.ok()) return corrupt("the file ends inside a record or before the last one");
+    if (!file.ok()) return corrupt("it ends inside a record or before the last one");
     crc = crc32c(record.rest(), crc);
     if (length == 0 || crc != stored_crc) return corrupt("a record has a wrong CRC");
     type = take_code<SecurityRecord>(record);

@@ -1,15 +1,15 @@
 // Reading and replacing oncelog.security.
 #include "tools/metadata/security_file.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <cerrno>
 #include <memory>
 #include <span>
 #include <system_error>
 #include <utility>
-
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "tools/common/text.h"
 
@@ -20,9 +20,9 @@ constexpr std::size_t kSecurityBytesMax = std::size_t{256} << 20;  // as much as
 
 Error private_file_error(const std::string& path) {
   const int code = errno;
-  Error error = make_error(code == ENOSPC || code == EDQUOT ? ErrorCode::kDiskFull : ErrorCode::kIo,
-                           text("cannot create a file with mode 0600: {}",
-                                std::generic_category().message(code)));
+  Error error = make_error(
+      code == ENOSPC || code == EDQUOT ? ErrorCode::kDiskFull : ErrorCode::kIo,
+      text("cannot create a file with mode 0600: {}", std::generic_category().message(code)));
   error.sys_errno = code;
   return std::move(error).at(path);
 }
@@ -87,13 +87,23 @@ Status save_security_file(FileSystem& files, const std::string& data_dir,
   ONCELOG_TRY(file->close());
   ONCELOG_TRY(files.rename(unfinished, text("{}/{}", data_dir, kSecurityFileName)));
   ONCELOG_TRY(files.sync_directory(data_dir));
-  if (has_security_marker(files, data_dir)) return {};
+  return has_security_marker(files, data_dir) ? Status() : create_security_marker(files, data_dir);
+}
+
+Status create_security_marker(FileSystem& files, const std::string& data_dir) {
   ONCELOG_TRY(files.open(text("{}/{}", data_dir, kSecurityMarkerName), OpenMode::kCreate).status());
   return files.sync_directory(data_dir);
 }
 
 bool has_security_marker(FileSystem& files, const std::string& data_dir) {
   return files.stat(text("{}/{}", data_dir, kSecurityMarkerName)).ok();
+}
+
+Error lost_security_file(const std::string& data_dir) {
+  return make_error(ErrorCode::kNotFound,
+                    text("the file with the ACLs and SCRAM credentials is missing; {}",
+                         kSecurityFileRemedy))
+      .at(text("{}/{}", data_dir, kSecurityFileName));
 }
 
 }  // namespace oncelog::tools

@@ -21,6 +21,10 @@ namespace oncelog::tools {
 inline constexpr std::string_view kSecurityFileName = "oncelog.security";
 /// An empty file that is created after the first `oncelog.security`, so that its loss is noticed.
 inline constexpr std::string_view kSecurityMarkerName = "oncelog.secured";
+/// Ends the errors about a corrupt or lost file.
+inline constexpr std::string_view kSecurityFileRemedy =
+    "restore it from another data directory or a backup, or delete oncelog.security and "
+    "oncelog.secured in every data directory to start over without ACLs and users";
 
 struct SecurityFile {
   std::set<Acl> acls = {};
@@ -48,5 +52,8 @@ Result<std::optional<SecurityFile>> load_security_file(FileSystem& files,
 /// After an error the file has the old or the new contents.
 Status save_security_file(FileSystem& files, const std::string& data_dir, std::string_view encoded);
 bool has_security_marker(FileSystem& files, const std::string& data_dir);
+Status create_security_marker(FileSystem& files, const std::string& data_dir);
+/// The kNotFound error for a directory that has the marker but not the file.
+Error lost_security_file(const std::string& data_dir);
 
 }  // namespace oncelog::tools

@@ -102,12 +102,7 @@ Status SecurityStorage::read_copies(const SecuritySources& sources,
 
 Status SecurityStorage::check_without_copy(const SecuritySources& sources) const {
   for (const std::string& data_dir : sources.online) {
-    if (!has_security_marker(files_, data_dir)) continue;
-    return make_error(ErrorCode::kNotFound,
-                      text("the file with the ACLs and SCRAM credentials is missing; restore it, "
-                           "or delete {} in every data directory to start without them",
-                           kSecurityMarkerName))
-        .at(text("{}/{}", data_dir, kSecurityFileName));
+    if (has_security_marker(files_, data_dir)) return lost_security_file(data_dir);
   }
   if (!sources.is_enforced || sources.offline.empty()) return {};
   return unavailable_in(sources.offline.front(), ErrorCode::kNotFound,

@@ -9,6 +9,7 @@ if(ONCELOG_BUILD_TOOLS)
     pipelining_test.cc
     produce_fetch_test.cc
     recent_versions_test.cc
+    rejection_log_test.cc
     server_test.cc
     session_test.cc
     sim_broker.cc

@@ -34,9 +34,8 @@ ErrorCode code_of(KafkaError error) {
 }
 
 Error refusal(KafkaError error) {
-  const ErrorCode code = code_of(error);
-  return make_error(code, text("the transaction coordinator did not verify the write: {} ({})",
-                               to_string(code), error_name(error)));
+  return make_error(code_of(error), text("the transaction coordinator did not verify the write: {}",
+                                         error_name(error)));
 }
 
 std::map<TopicPartition, KafkaError> errors_of(const AddPartitionsToTxnResponse& response) {

@@ -2,6 +2,7 @@
 #include "tools/broker/security/security_settings.h"
 
 #include <algorithm>
+#include <cctype>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -74,8 +75,33 @@ bool reaches_listener(const SecuritySettingName& name, const ListenerLayout& lay
   return name.listener.empty() || layout.protocols.contains(name.listener);
 }
 
+/// Release 0.1.1 served any file in this way, and only warned of the settings that it did not know.
+bool is_unsecured_single_node(const SettingsReader& settings, const ListenerLayout& layout) {
+  const auto authorizer = settings.values().find(kAuthorizerClass);
+  return layout.controller.empty() && !has_secure_listener(layout) &&
+         (authorizer == settings.values().end() || authorizer->second.empty());
+}
+
+bool is_always_refused(std::string_view feature) {
+  return feature == "Kerberos" || feature == "OAuth" || feature == "delegation tokens" ||
+         feature == "quotas";
+}
+
+std::string describe_unknown_name(const std::string& name, const std::string& similar) {
+  std::string shown = printable_setting_name(name);
+  const auto is_word_letter = [](char letter) {
+    return std::isalpha(static_cast<unsigned char>(letter)) != 0 || letter == '_' || letter == '-';
+  };
+  // A word that is so close to a known name is not a secret.
+  if (shown.empty() && !similar.empty() && std::ranges::all_of(name, is_word_letter)) shown = name;
+  return text("unknown security setting{}{}; {}", shown.empty() ? "" : " ", shown,
+              similar.empty() ? "check its name and prefix, or remove it"
+                              : text("did you mean {}?", similar));
+}
+
 /// A file may carry settings that only tune a feature, but the command line has no reason to.
 Status refuse_unsupported(const SettingsReader& settings, const ListenerLayout& layout) {
+  const bool is_unsecured = is_unsecured_single_node(settings, layout);
   for (const auto& [name, value] : settings.values()) {
     const std::optional<SecuritySettingName> parsed = parse_security_name(name);
     if (!parsed || value.empty()) continue;
@@ -87,7 +113,8 @@ Status refuse_unsupported(const SettingsReader& settings, const ListenerLayout& 
     }
     if (setting.feature.empty() || has_default_value(setting, value)) continue;
     const bool turns_on = setting.support == SettingSupport::kRefused && value != kHiddenValue &&
-                          reaches_listener(*parsed, layout);
+                          reaches_listener(*parsed, layout) &&
+                          (!is_unsecured || is_always_refused(setting.feature));
     if (!turns_on && !is_explicit) continue;
     return setting_error(
         name, text("{} is set, but oncelog does not support {}; remove it", name, setting.feature),
@@ -145,14 +172,21 @@ void warn_of_unused(SettingsReader& settings, const ListenerLayout& layout) {
 
 }  // namespace
 
-Status check_security_names(const SettingsReader& settings) {
+Status check_security_names(SettingsReader& settings, bool in_cluster) {
+  SettingsReader trial = settings;
+  const Result<ListenerLayout> layout = read_single_node_listeners(trial);
+  const bool is_unsecured =
+      !in_cluster && layout.ok() && is_unsecured_single_node(settings, *layout);
   for (const auto& [name, value] : settings.values()) {
     if (parse_security_name(name) || !is_security_name(name)) continue;
     if (value.empty() && !settings.is_from_file(name)) continue;
     const std::string similar = similar_security_name(name);
-    return setting_error(name, text("unknown security setting {}; {}", printable_setting_name(name),
-                                    similar.empty() ? "check its name and prefix, or remove it"
-                                                    : text("did you mean {}?", similar)));
+    const std::string message = describe_unknown_name(name, similar);
+    if (!is_unsecured || !settings.is_from_file(name) || similar == "listeners" ||
+        similar == kAuthorizerClass) {
+      return setting_error(name, message);
+    }
+    settings.warn({name, message});
   }
   return {};
 }

@@ -61,6 +61,22 @@ std::string alternative_names_of(const X509* certificate) {
   return joined;
 }
 
+bool covers_host(X509* certificate, std::string host) {
+  constexpr int kNotAnAddress = -2;
+  host = host.substr(0, host.find('%'));  // without an IPv6 zone
+  const int as_address = X509_check_ip_asc(certificate, host.c_str(), 0);
+  if (as_address != kNotAnAddress) return as_address == 1;
+  if (host.ends_with('.')) host.pop_back();
+  return X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1;
+}
+
+std::string wrong_name_problem(const X509* certificate, const std::string& host) {
+  const std::string names = alternative_names_of(certificate);
+  return text("is not valid for the host name or address {}: {}", quote_name(host),
+              names.empty() ? "it has no subject alternative name"
+                            : "its subject alternative names are " + quote_name(names));
+}
+
 std::int64_t expiry_of(const X509* certificate) {
   std::tm parts = calendar_time_of(X509_get0_notAfter(certificate));
   return ::timegm(&parts);

@@ -16,6 +16,10 @@ std::string quoted_subject(const X509* certificate);
 std::string quoted_issuer(const X509* certificate);
 /// The subject alternative names, as "DNS:a.example, IP:10.0.0.1". Empty if there are none.
 std::string alternative_names_of(const X509* certificate);
+/// Whether a client that connects to this name or address accepts the certificate's names.
+bool covers_host(X509* certificate, std::string host);
+/// "is not valid for the host name or address ...", with the certificate's names.
+std::string wrong_name_problem(const X509* certificate, const std::string& host);
 
 /// In seconds since the Unix epoch.
 std::int64_t expiry_of(const X509* certificate);

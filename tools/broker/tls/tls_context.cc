@@ -1,6 +1,8 @@
 // Builds an SSL_CTX from the stores, and replaces it when they change.
 #include "tools/broker/tls/tls_context.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -50,6 +52,12 @@ Result<std::string> update_trust_store(const TlsOptions& options, TlsStores& sto
   stores.trust_bytes = std::move(bytes);
   return text("trust store {}: {}", trust_store_name(options),
               count_text(stores.trusted.size(), "certificate"));
+}
+
+bool is_key_public(const std::string& path, const std::string& bytes) {
+  struct stat file {};
+  return ::stat(path.c_str(), &file) == 0 && (file.st_mode & S_IROTH) != 0 &&
+         decode_key_store(bytes, {.keystore = {.location = path}}).ok();  // without a password
 }
 
 /// OpenSSL keeps one entry for each type of key. That is the first one in the store.
@@ -177,6 +185,36 @@ std::unique_ptr<Stream> TlsContext::connect(Descriptor socket, const std::string
       {.is_client = true, .host = host, .verifies_host = options_.verify_host_names});
 }
 
+std::vector<TlsContext::Notice> TlsContext::check_key_store(std::string advertised_host) {
+  const std::lock_guard lock(reload_mutex_);
+  advertised_host_ = std::move(advertised_host);
+  std::vector<Notice> notices;
+  warn_of_key_store(notices);
+  return notices;
+}
+
+void TlsContext::warn_of_key_store(std::vector<Notice>& notices) const {
+  if (advertised_host_.empty()) return;
+  const std::shared_ptr<const Loaded> loaded = current();
+  for (const KeyEntry& entry : loaded->stores.keys) {
+    X509* const certificate = entry.certificate.get();
+    if (covers_host(certificate, advertised_host_)) continue;
+    notices.push_back(
+        {Level::kWarn, "certificate_mismatch",
+         text("{}: the certificate {} {}; the listener advertises that host, so clients "
+              "that verify host names will refuse it",
+              key_store_name(options_), quoted_subject(certificate),
+              wrong_name_problem(certificate, advertised_host_))});
+  }
+  if (is_key_public(options_.keystore.location, loaded->stores.key_bytes.value_or(""))) {
+    notices.push_back(
+        {Level::kWarn, "unsafe_setting",
+         text("{} has an unencrypted private key, and its mode lets every user read it",
+              options_.keystore.location)});
+  }
+  ERR_clear_error();
+}
+
 std::vector<TlsContext::Notice> TlsContext::reload() {
   const std::lock_guard lock(reload_mutex_);
   std::vector<Notice> notices;
@@ -188,12 +226,14 @@ std::vector<TlsContext::Notice> TlsContext::reload() {
     if (change.ok() && change->empty()) continue;
     const Status installed = change.ok() ? install(std::move(next)) : change.status();
     if (installed.ok()) {
-      notices.push_back({Level::kInfo, "reloaded " + *change});
+      notices.push_back({Level::kInfo, "tls_reloaded", "reloaded " + *change});
+      if (update == &update_key_store) warn_of_key_store(notices);
       continue;
     }
     const std::string problem = to_string(installed.error());
     if (std::find(reported.begin(), reported.end(), problem) == reported.end())
-      notices.push_back({Level::kWarn, "the previous certificates stay in use: " + problem});
+      notices.push_back(
+          {Level::kWarn, "tls_reload_failed", "the previous certificates stay in use: " + problem});
     problems_.push_back(problem);
   }
   return notices;

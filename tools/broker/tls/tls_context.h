@@ -26,6 +26,7 @@ class TlsContext {
  public:
   struct Notice {
     Level level = Level::kInfo;
+    const char* event = "";
     std::string message;
   };
 
@@ -42,6 +43,9 @@ class TlsContext {
   bool has_certificate() const { return expiry_s().has_value(); }
   /// When the first of this broker's certificates expires, in seconds since the Unix epoch.
   std::optional<std::int64_t> expiry_s() const;
+  /// Warns if a certificate does not cover `advertised_host`, or if every user can read the key.
+  /// `reload` repeats these checks for a new key store. Blocks.
+  std::vector<Notice> check_key_store(std::string advertised_host);
 
   /// The handshake begins with `Stream::establish`.
   std::unique_ptr<Stream> accept(Descriptor socket) const;
@@ -58,6 +62,7 @@ class TlsContext {
 
   std::shared_ptr<const Loaded> current() const;
   Status install(Loaded loaded);
+  void warn_of_key_store(std::vector<Notice>& notices) const;
 
   const TlsOptions options_;
   const std::string listener_;
@@ -66,6 +71,7 @@ class TlsContext {
   std::shared_ptr<const Loaded> loaded_;  // guarded by mutex_
   std::mutex reload_mutex_;
   std::vector<std::string> problems_;  // of the last reload; guarded by reload_mutex_
+  std::string advertised_host_;        // empty: no checks; guarded by reload_mutex_
 };
 
 }  // namespace oncelog::tools::broker

@@ -10,13 +10,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-std::string wrong_name_problem(const X509* certificate, const std::string& host) {
-  const std::string names = alternative_names_of(certificate);
-  return text("is not valid for the host name or address {}: {}", quote_name(host),
-              names.empty() ? "it has no subject alternative name"
-                            : "its subject alternative names are " + quote_name(names));
-}
-
 /// The predicate of a sentence about the certificate.
 std::string certificate_problem(int error, const X509* certificate, const std::string& host) {
   switch (error) {

@@ -23,10 +23,8 @@ void TlsReloader::reload() {
   const auto notices = std::make_shared<std::vector<TlsContext::Notice>>();
   const auto report = [this, notices, alive = std::weak_ptr(alive_)] {
     if (alive.expired()) return;
-    for (const TlsContext::Notice& notice : *notices) {
-      log_event(notice.level, notice.level == Level::kInfo ? "tls_reloaded" : "tls_reload_failed",
-                context_->listener(), notice.message);
-    }
+    for (const TlsContext::Notice& notice : *notices)
+      log_event(notice.level, notice.event, context_->listener(), notice.message);
     schedule();
   };
   loop_.block([context = context_, notices] { *notices = context->reload(); }, report);

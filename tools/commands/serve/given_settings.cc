@@ -33,6 +33,15 @@ std::string_view swallowed_setting(std::string_view value) {
   return {};
 }
 
+std::string describe_unsupported_entry(const std::string& name, const std::string& value) {
+  // A line without a value may be part of a password or a key.
+  if (value.empty()) return "the entry has no value and is not a supported setting";
+  const std::string shown = broker::printable_setting_name(name);
+  if (!shown.empty()) return shown + " is not supported";
+  return "the entry is not a supported setting; if it continues the previous line, end that line "
+         "with a backslash";
+}
+
 bool holds_secret(const std::string& name, const std::string& value) {
   const std::optional<broker::SecuritySettingName> parsed = broker::parse_security_name(name);
   if (!parsed || parsed->setting->type != broker::ConfigType::kPassword ||
@@ -76,9 +85,10 @@ Status GivenSettings::read_file() {
 Status GivenSettings::add_override(const std::string& argument) {
   const auto parsed = parse_property(argument);
   if (!parsed.ok()) {
+    const std::string shown = broker::printable_setting_name(argument);
     return make_error(ErrorCode::kInvalidArgument,
-                      text("--override must be NAME=VALUE in one argument, got {}",
-                           broker::printable_setting_name(argument)));
+                      text("--override must be NAME=VALUE in one argument{}{}",
+                           shown.empty() ? "" : ", got ", shown));
   }
   values_[parsed->first] = parsed->second;
   file_.values.erase(parsed->first);
@@ -94,10 +104,11 @@ Status GivenSettings::check_entries() const {
     }
     const std::string_view swallowed = swallowed_setting(value);
     if (swallowed.empty()) continue;
+    const std::string shown = broker::printable_setting_name(name);
     return locate(broker::setting_error(
         name, text("the value of {} contains the setting {}; give each setting its own entry, and "
                    "check for a backslash at the end of a line",
-                   broker::printable_setting_name(name), swallowed)));
+                   shown.empty() ? "an entry" : shown, swallowed)));
   }
   return {};
 }
@@ -107,10 +118,7 @@ void GivenSettings::skip_unsupported() {
   std::erase_if(file_.values, [&](const auto& entry) {
     const std::string& name = entry.first;
     if (broker::is_broker_setting(name, in_cluster) || broker::is_security_name(name)) return false;
-    // A line without a value may be part of a password or a key.
-    warn("setting_ignored", name,
-         entry.second.empty() ? "the entry has no value and is not a supported setting"
-                              : broker::printable_setting_name(name) + " is not supported");
+    warn("setting_ignored", name, describe_unsupported_entry(name, entry.second));
     values_.erase(name);
     return true;
   });

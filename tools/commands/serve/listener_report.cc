@@ -2,6 +2,7 @@
 #include "tools/commands/serve/listener_report.h"
 
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <array>
@@ -9,6 +10,7 @@
 #include <cstring>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -18,7 +20,9 @@
 #include "tools/broker/request.h"
 #include "tools/broker/sasl/mechanism.h"
 #include "tools/broker/security/security_state.h"
+#include "tools/broker/tls/tls_context.h"
 #include "tools/common/text.h"
+#include "tools/metadata/security_file.h"
 
 namespace oncelog::tools {
 namespace {
@@ -42,12 +46,13 @@ bool is_bound_to_loopback(const broker::Descriptor& socket) {
 
 std::string describe_protection(const broker::ListenerSecurity& security) {
   std::string out(broker::protocol_name(security.protocol));
+  const char* separator = " with ";
   for (const broker::SaslMechanism mechanism : security.sasl.mechanisms)
-    out += text(", {}", broker::mechanism_name(mechanism));
+    out += text("{}{}", std::exchange(separator, ", "), broker::mechanism_name(mechanism));
   if (security.tls.client_auth == broker::ClientAuth::kRequired)
-    out += ", client certificates required";
+    out += "; client certificates required";
   if (security.tls.client_auth == broker::ClientAuth::kRequested)
-    out += ", client certificates requested";
+    out += "; client certificates requested";
   return out;
 }
 
@@ -98,23 +103,47 @@ void warn_of_combinations(const broker::BrokerOptions& options) {
   }
 }
 
+void warn_of_public_credentials(const std::string& data_dir) {
+  const std::string path = text("{}/{}", data_dir, kSecurityFileName);
+  struct stat file {};
+  if (::stat(path.c_str(), &file) != 0 || (file.st_mode & S_IROTH) == 0) return;
+  broker::log_event(broker::Level::kWarn, "unsafe_setting", "broker",
+                    text("{} stores the SCRAM credentials, and its mode lets every user read it; "
+                         "set the mode to 0600",
+                         path));
+}
+
+const std::vector<broker::Listener>& served_listeners(const broker::BrokerOptions& options) {
+  return options.cluster ? options.cluster->listeners : options.listeners;
+}
+
 }  // namespace
 
-void report_listeners(const broker::BrokerOptions& options,
-                      const std::vector<broker::Server::Socket>& sockets) {
-  const std::vector<broker::Listener>& listeners =
-      options.cluster ? options.cluster->listeners : options.listeners;
+void warn_of_weak_security(const broker::BrokerOptions& options,
+                           const std::vector<broker::Server::Socket>& sockets) {
+  const std::vector<broker::Listener>& listeners = served_listeners(options);
   for (std::size_t i = 0; i < listeners.size(); ++i) {
     const broker::Listener& listener = listeners[i];
-    broker::log_event(broker::Level::kInfo, "listening", format_endpoint(listener.bound),
-                      text("{} uses {}; advertised as {}; {}", listener.name,
-                           describe_protection(options.security.of(listener.name)),
-                           format_endpoint(listener.advertised),
-                           options.security.authorizer.enabled ? "ACLs apply" : "no authorizer"));
-    if (!is_bound_to_loopback(sockets.at(i).descriptor))
-      warn_of_exposure(listener, options.security);
+    const broker::Server::Socket& socket = sockets.at(i);
+    if (!is_bound_to_loopback(socket.descriptor)) warn_of_exposure(listener, options.security);
+    if (!socket.tls) continue;
+    for (const auto& notice : socket.tls->check_key_store(listener.advertised.host))
+      broker::log_event(notice.level, notice.event, listener.name, notice.message);
   }
   warn_of_combinations(options);
+  for (const std::string& data_dir : options.data_dirs)
+    warn_of_public_credentials(data_dir);
+}
+
+void report_listeners(const broker::BrokerOptions& options) {
+  for (const broker::Listener& listener : served_listeners(options)) {
+    const broker::ListenerSecurity& security = options.security.of(listener.name);
+    const bool has_own_name = listener.name != broker::protocol_name(security.protocol);
+    broker::log_event(broker::Level::kInfo, "listening", format_endpoint(listener.bound),
+                      text("{}{}; advertised as {}; {}", has_own_name ? listener.name + ": " : "",
+                           describe_protection(security), format_endpoint(listener.advertised),
+                           options.security.authorizer.enabled ? "ACLs apply" : "no authorizer"));
+  }
 }
 
 void warn_of_missing_users(broker::Broker& node) {

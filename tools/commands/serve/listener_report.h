@@ -8,10 +8,13 @@
 
 namespace oncelog::tools {
 
-/// Logs a `listening` event for each one, and warns of unsafe combinations. `sockets` is the result
-/// of `bind_listeners`.
-void report_listeners(const broker::BrokerOptions& options,
-                      const std::vector<broker::Server::Socket>& sockets);
+/// Warns of unprotected listeners and files, and of certificates that clients would refuse.
+/// `sockets` is the result of `bind_listeners`.
+void warn_of_weak_security(const broker::BrokerOptions& options,
+                           const std::vector<broker::Server::Socket>& sockets);
+
+/// Logs a `listening` event for each one.
+void report_listeners(const broker::BrokerOptions& options);
 
 /// Warns if a single node has only SCRAM listeners and no user. `node` is open.
 void warn_of_missing_users(broker::Broker& node);

@@ -18,14 +18,15 @@ using ::testing::Not;
 
 class ServeSettings : public ::testing::Test {
  protected:
-  /// A broker whose data directory is a file reports its listeners, but accepts no connection.
+  /// A broker whose data directory is a file gives its warnings, but accepts no connection.
   std::string attempt(const std::string& settings, const std::string& flags = "",
-                      const std::string& data = "file") {
+                      const std::string& data = "file", int exit_code = 2) {
     std::ofstream(directory_.path("file")) << settings;
     const Output run = run_shell("cd " + directory_.string() + " && chmod 644 file && " +
                                  ONCELOG_PROGRAM + " serve " + data + " --config file " + flags);
-    EXPECT_EQ(run.exit_code, 2) << run.text;
+    EXPECT_EQ(run.exit_code, exit_code) << run.text;
     EXPECT_THAT(run.text, Not(HasSubstr("hunter2")));
+    EXPECT_THAT(run.text, Not(HasSubstr("event=listening")));
     return run.text;
   }
 
@@ -52,9 +53,12 @@ TEST_F(ServeSettings, WarnOfPlaintextOutsideLoopback) {
 }
 
 TEST_F(ServeSettings, MoveTheFirstListenerAndKeepItsProtocol) {
-  const std::string log = attempt(kScramListener, "--listen localhost --advertise name:7");
+  std::ofstream(directory_.path("scram")) << kScramListener;
+  const std::string log =
+      RunningBroker("--listen localhost --advertise name:7 --config " + directory_.path("scram"))
+          .log();
   EXPECT_THAT(log, HasSubstr("about=localhost:"));
-  EXPECT_THAT(log, HasSubstr("SASL_PLAINTEXT, SCRAM-SHA-256; advertised as name:7"));
+  EXPECT_THAT(log, HasSubstr("\"SASL_PLAINTEXT with SCRAM-SHA-256; advertised as name:7"));
   EXPECT_THAT(log, Not(HasSubstr("unsafe")));
   EXPECT_THAT(attempt("", "--listen 0.0.0.0:0"), HasSubstr("--advertise is required"));
 }
@@ -69,6 +73,8 @@ TEST_F(ServeSettings, NameTheLineAndNeverShowASecret) {
   const std::vector<std::pair<std::string, std::string>> cases{
       {"#\nssl.client.auht=required\n", "line 2: unknown security setting ssl.client.auht"},
       {"ssl.keystore.passwordhunter2\n", "line 1: unknown security setting"},
+      {"listners=SSL://:0\n", "unknown security setting listners; did you mean listeners?"},
+      {"\n  user_al=\"hunter2\";\n", "line 2: the entry is not a supported setting; if it"},
       {"num.partitions=1\\\nssl.key.password=hunter2\n",
        "line 1: the value of num.partitions contains the setting ssl.key.password"},
       {"ssl.keystore.key=-----BEGIN \\ \nMIIEhunter2/+\nhunter2==\nmy.hunter2\n",
@@ -84,6 +90,26 @@ TEST_F(ServeSettings, NameTheLineAndNeverShowASecret) {
                                      "ssl.key.password:hunter2=", "hunter2", "hunter2=x"}) {
     EXPECT_NE(attempt("", std::string("--port 0 --override ") + argument), "");
   }
+}
+
+TEST_F(ServeSettings, HideTheSecretOfAnUnexpectedArgument) {
+  EXPECT_THAT(attempt("", "--ssl.key.password=h --ssl.key.password=hhunter2"),
+              HasSubstr("--ssl.key.password=[hidden] --ssl.key.password=[hidden] (see"));
+  EXPECT_THAT(attempt("", "'--sasl.JAAS.config=a user_al=hunter2'"), HasSubstr("config=[hidden]"));
+  EXPECT_THAT(attempt("", "--prot=1"), HasSubstr("--prot=1"));
+}
+
+TEST_F(ServeSettings, WarnOfCredentialsThatEveryUserCanRead) {
+  using std::filesystem::perms;
+  const std::string path = directory_.path("data/oncelog.security");
+  std::filesystem::create_directory(directory_.path("data"));
+  std::ofstream(path) << "corrupt";
+  std::filesystem::permissions(path, perms::owner_read | perms::others_read);
+  EXPECT_THAT(attempt("", "--port 0", "data", 1), HasSubstr("its mode lets every user read it"));
+  std::filesystem::permissions(path, perms::owner_read);
+  const std::string log = attempt("", "--port 0", "data", 1);
+  EXPECT_THAT(log, Not(HasSubstr("unsafe_setting")));
+  EXPECT_THAT(log, HasSubstr("restore it from another data directory or a backup"));
 }
 
 TEST_F(ServeSettings, CheckCertificatesBeforeTheDirectoryIsCreated) {

@@ -364,6 +364,36 @@ TEST_F(TlsStreams, ATrustStoreIsReloadedEvenIfTheKeyStoreIsGone) {
   EXPECT_TRUE(has_text(server_error_, "'CN=client' is not trusted"));
 }
 
+TEST_F(TlsStreams, ACertificateThatLacksTheAdvertisedHostGivesAWarning) {
+  const test::TempDirectory directory;
+  const std::string path = write_store(directory.path("key.pem"), root_.issue({"first"}).pem());
+  std::filesystem::permissions(path, std::filesystem::perms::owner_all);
+  const auto context = TlsContext::load({.keystore = {path}}, "SSL").value();
+  EXPECT_TRUE(has_text(context->check_key_store("other").at(0).message,
+                       "'other': its subject alternative names are 'DNS:localhost, IP:127.0.0.1'"));
+  EXPECT_EQ(context->check_key_store("::1").size(), 1U);
+  EXPECT_TRUE(context->check_key_store("127.0.0.1").empty());
+  EXPECT_TRUE(context->check_key_store("localhost").empty());
+
+  write_store(path, root_.issue({"second", "DNS:other"}).pem());
+  EXPECT_STREQ(context->reload().at(1).event, "certificate_mismatch");
+  EXPECT_TRUE(context->reload().empty());
+}
+
+TEST_F(TlsStreams, AKeyThatEveryUserCanReadGivesAWarningUnlessItIsEncrypted) {
+  using std::filesystem::perms;
+  const test::TempDirectory directory;
+  const TestIdentity own = root_.issue({"server"});
+  const std::string path =
+      write_store(directory.path("key.pem"), own.key_pem("word") + own.certificate_pem());
+  std::filesystem::permissions(path, perms::owner_all | perms::others_read);
+  const auto context =
+      TlsContext::load({.keystore = {path}, .key_password = Secret("word")}, "SSL").value();
+  EXPECT_TRUE(context->check_key_store("localhost").empty());
+  write_store(path, own.pem());
+  EXPECT_STREQ(context->reload().at(1).event, "unsafe_setting");
+}
+
 TEST(ClientHelloLimit, FindsTheLengthHoweverTheRecordsAreCut) {
   const auto allows = [](const std::vector<int>& messages, std::size_t record_bytes) {
     ClientHelloLimit limit;
