@@ -1,4 +1,5 @@
 // The output and the guards of the torture commands.
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -23,8 +24,10 @@ TEST(TortureCommand, ReportsTheChecksOfEachGuarantee) {
     ASSERT_FALSE(guarantees.empty()) << mode;
     EXPECT_EQ(guarantees.front()["name"].as_string(), "acknowledged_lost");
     EXPECT_GT(guarantees.front()["checks"].as_integer(), 0) << mode;
-    EXPECT_EQ(guarantees.back()["name"].as_string(), "stays_full");
-    EXPECT_EQ(guarantees.back()["checks"].as_integer(-1), 0) << mode;
+    const auto unchecked = std::ranges::find_if(
+        guarantees, [](const Json& one) { return one["name"].as_string() == "stays_full"; });
+    ASSERT_NE(unchecked, guarantees.end());
+    EXPECT_EQ((*unchecked)["checks"].as_integer(-1), 0) << mode;
   }
 }
 

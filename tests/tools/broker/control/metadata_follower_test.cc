@@ -76,14 +76,12 @@ struct Follower : ScriptedControllers {
 };
 
 TEST_F(Follower, NamesTheMissingPermissionOnceAndKeepsTrying) {
-  std::vector<std::string> lines;
-  const CapturedEventLog captured([&lines](const std::string& line) { lines.push_back(line); });
   for (int i = 0; i < 2; ++i) {
     network.next(kMetadataFetchApi)
         .respond(MetadataFetchResponse{.error = KafkaError::kClusterAuthorizationFailed});
   }
-  ASSERT_EQ(lines.size(), 1U);
-  EXPECT_NE(lines[0].find("--allow-principal User:ANONYMOUS --cluster --operation ClusterAction"),
+  ASSERT_EQ(events.size(), 1U);
+  EXPECT_NE(events[0].find("--allow-principal User:ANONYMOUS --cluster --operation ClusterAction"),
             std::string::npos);
   serve(log.end);
   EXPECT_TRUE(follower->is_current());

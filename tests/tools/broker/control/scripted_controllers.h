@@ -128,7 +128,8 @@ class ScriptedNetwork final : public Network {
 
 /// Broker 7 of cluster "cluster", whose controllers 1 to 3 run on the hosts "a" to "c".
 struct ScriptedControllers : testing::Test {
-  MutedEventLog muted;
+  std::vector<std::string> events;
+  CapturedEventLog captured{[this](const std::string& line) { events.push_back(line); }};
   ManualLoop loop;
   ScriptedNetwork network{loop};
   ControllerQuorum quorum{
