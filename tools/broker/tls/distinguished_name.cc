@@ -113,8 +113,8 @@ std::string java_name_of(const X509_NAME* name) {
     previous_part = part;
   }
   std::string joined;
-  for (auto part = parts.rbegin(); part != parts.rend(); ++part)
-    joined += (joined.empty() ? "" : ",") + *part;
+  for (; !parts.empty(); parts.pop_back())
+    joined += (joined.empty() ? "" : ",") + parts.back();
   return joined;
 }
 

@@ -62,7 +62,8 @@ bool is_key_public(const std::string& path, const std::string& bytes) {
 
 /// OpenSSL keeps one entry for each type of key. That is the first one in the store.
 Status use_keys(SSL_CTX* context, const std::vector<KeyEntry>& keys) {
-  for (auto entry = keys.rbegin(); entry != keys.rend(); ++entry) {
+  for (std::size_t left = keys.size(); left > 0; --left) {
+    const KeyEntry* const entry = &keys[left - 1];
     bool is_used = SSL_CTX_use_cert_and_key(context, entry->certificate.get(), entry->key.get(),
                                             nullptr, 1) == 1;
     for (const Certificate& issuer : entry->issuers)
