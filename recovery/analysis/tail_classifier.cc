@@ -272,7 +272,10 @@ void TailClassifier::drop_empty_segments_after_gap() {
     const SegmentPlan& before = segments[plan_.segments_kept - 2];
     const bool empty = last.summary.last_batch_position < 0 && !last.has_hole;
     if (!empty || last.open.base_offset <= before.next_offset) return;
-    if (plan_.sidecar.covers && last.open.base_offset <= plan_.sidecar.sidecar->active.offset) {
+    // The sealed segments need not match: interrupted retention leaves unlisted ones.
+    const SidecarFindings& findings = plan_.sidecar;
+    if (findings.sidecar && findings.checkpoint == SidecarMatch::kEqual &&
+        last.open.base_offset <= findings.sidecar->active.offset) {
       return;
     }
     --plan_.segments_kept;

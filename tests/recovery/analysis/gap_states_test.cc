@@ -85,6 +85,32 @@ TEST(CrashState, AGapThatTheSidecarListsIsNone) {
   }
 }
 
+// Retention has removed segment 0 from the sidecar, but has failed to delete its file.
+TEST(CrashState, AListedEmptySegmentAfterAGapSurvivesInterruptedRetention) {
+  LogImage image;
+  image.add();
+  image.roll();
+  image.add();
+  Sidecar sidecar = image.sidecar(kWindow);
+  sidecar.log_start = 1;
+  sidecar.sealed = {sidecar.active.segment};
+  sidecar.active.segment = {};
+  sidecar.active.segment.base_offset = 5;
+  sidecar.active.offset = 5;
+  image.skip_to(5);
+  image.roll();
+  image.file(std::string(kSidecarFile)) = encode_sidecar(sidecar);
+  CheckpointedState checkpointed = root_at(5, true);
+  checkpointed.log_start = 1;
+
+  const auto log = recover_on(image, checkpointed);
+
+  ASSERT_TRUE(log.ok()) << to_string(log.error());
+  EXPECT_EQ(log->report.verdict, Verdict::kNone);
+  EXPECT_EQ(log->log_start, 1);
+  EXPECT_EQ(log->log_end, 5);
+}
+
 // Power went between the creation of a segment where the sidecar ends and the sidecar that was to
 // list it. The next opening writes that one before anything is appended.
 TEST(CrashState, AnEmptySegmentWhereTheSidecarEndsIsOursAndIsListedNext) {
