@@ -118,6 +118,7 @@ JournalHeader JournalWriter::replay_start_of(const JournalLog& log) const {
 
 /// Writes a header that starts at the oldest frame still needed. Unless `force` is set, does so
 /// only if that frees an eighth of the ring. Waiting void entries need a header that allows them.
+/// Growth is recorded before a frame uses the new space, so that replay detects any truncation.
 void JournalWriter::advance_start(bool force) {
   if (header_in_flight_ || frame_in_flight_) return;
   JournalHeader next = header_;
@@ -125,12 +126,13 @@ void JournalWriter::advance_start(bool force) {
   ONCELOG_ASSERT(next.start_sequence >= header_.start_sequence);
   next.has_no_voids = voids_waiting_.empty() && last_void_ < next.start_sequence;
   const bool announces_voids = header_.has_no_voids && !next.has_no_voids;
-  if (next.start_sequence == header_.start_sequence && !announces_voids) return;
+  next.file_bytes_min = ring_.ready_end();
+  const bool has_grown = next.file_bytes_min > header_.file_bytes_min;
+  if (next.start_sequence == header_.start_sequence && !announces_voids && !has_grown) return;
   next.start_position = position_of(next.start_sequence);
   const std::int64_t freed = ring_.distance(ring_.start(), next.start_position);
-  if (!force && freed < (file_bytes_max_ - kJournalDataBegin) / 8) return;
+  if (!force && !has_grown && freed < (file_bytes_max_ - kJournalDataBegin) / 8) return;
   ++next.version;
-  next.file_bytes_min = ring_.ready_end();
   header_in_flight_ = true;
   const auto block = static_cast<std::int64_t>(next.version % 2);
   const auto memory = std::make_shared<ReadMemory>(std::size_t{kJournalBlockBytes});  // aligned

@@ -370,6 +370,10 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
     data_dir.lower_cleaned_to(name, loaded.log_end);
     // A stale high watermark would expose the records that reuse the truncated offsets.
     if (data_dir.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(data_dir.write());
+    // Replay takes a log that has neither a directory nor a checkpoint entry for a deleted one.
+    const bool is_listed = data_dir.checkpointed_state_of(name).recovery_point.has_value();
+    if (!is_listed && options_.commit == CommitStrategy::kSharedJournal)
+      data_dir.set_recovery_point(name, 0);
   }
   data_dir.forget_replay(name);
   return loaded;

@@ -93,6 +93,59 @@ TEST_F(JournalLossTest, APartitionThatWasMovedAwayIsReportedAndTheJournalIsKept)
   EXPECT_TRUE(expect_reported(moved, ".orphaned") == journal_);
 }
 
+TEST(JournalLoss, ANewPartitionThatWasMovedAwayIsReported) {
+  JournalMachine machine;
+  machine.options().background = true;
+  machine.start();
+  machine.pass_ms(1'500);  // the checkpoint files are written once a second
+  append_records(machine.log(), 1);
+  machine.kill();
+  const std::vector<std::byte> journal = machine.disk().read_file(kJournalPath).value();
+  const std::shared_ptr<SimDisk> disk = machine.disk().clone();
+  ASSERT_OK(SimIo(disk).files().rename("data/t-0", "elsewhere"));
+  JournalMachine moved(0, disk);
+
+  EXPECT_TRUE(expect_reported(moved, ".orphaned") == journal);
+}
+
+TEST(JournalLoss, ATruncationOfSpaceThatTheJournalGainedIsReported) {
+  constexpr std::size_t kFirstBytes = 1 << 20;
+  JournalMachine machine;
+  machine.options().journal_bytes_max = 4 * kFirstBytes;
+  machine.start();
+  append_records(machine.log(), kFirstBytes / kFrameBytes + 10);
+  machine.kill();
+  std::vector<std::byte> journal = machine.disk().read_file(kJournalPath).value();
+  ASSERT_GT(journal.size(), kFirstBytes);
+  journal.resize(kFirstBytes);
+  ASSERT_OK(machine.disk().write_file(kJournalPath, journal));
+
+  EXPECT_TRUE(expect_reported(machine, ".corrupt") == journal);
+}
+
+TEST(JournalLoss, GrowthIsNoLossWhereverItIsInterrupted) {
+  constexpr std::size_t kPadding = 100'000;
+  JournalMachine machine;
+  machine.options().journal_bytes_max = 2 << 20;
+  machine.start();
+  append_records(machine.log(), 4, kPadding);
+  ASSERT_EQ(machine.disk().read_file(kJournalPath).value().size(), 1U << 20);
+  std::int64_t acknowledged = 4;
+  const auto append_past_half = [&] {
+    for (; acknowledged < 7; ++acknowledged)
+      append_records(machine.log(), 1, kPadding);
+  };
+
+  const auto moments = machine.record(append_past_half, [&] { return acknowledged; });
+
+  ASSERT_EQ(machine.disk().read_file(kJournalPath).value().size(), 2U << 20);
+  machine.for_each_crash(moments, [](JournalMachine& crashed, std::int64_t records) {
+    crashed.start();
+    EXPECT_FALSE(crashed.has_path(".corrupt"));
+    EXPECT_GE(crashed.log().offsets().log_end, records);
+  });
+}
+
 TEST_F(JournalLossTest, ADeletionIsNoLossWhereverItIsInterrupted) {
   machine_.start();
   append_records(machine_.log(), 1);
