@@ -11,6 +11,7 @@
 #include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/replication/replica_manager.h"
+#include "tools/broker/replication/rules/partition_state.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -20,10 +21,6 @@ namespace {
 /// early.
 constexpr std::size_t kBatchLogsMax = 256;
 constexpr std::int64_t kCreationRetryMs = 5'000;
-
-bool has_node(const std::vector<std::int32_t>& nodes, std::int32_t node) {
-  return std::ranges::find(nodes, node) != nodes.end();
-}
 
 /// REQUIRES: `queue` is not empty.
 template <class Queue>

@@ -10,10 +10,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-bool has_node(const std::vector<std::int32_t>& nodes, std::int32_t node) {
-  return std::ranges::find(nodes, node) != nodes.end();
-}
-
 std::int32_t node_of(const LeaderState::Follower& follower) {
   return follower.position.node;
 }

@@ -1,6 +1,7 @@
 // What the controller has recorded about a partition and the brokers: the input of the rules.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <vector>
@@ -10,6 +11,10 @@
 namespace oncelog::tools::broker {
 
 inline constexpr std::int64_t kUnknownBrokerEpoch = -1;
+
+inline bool has_node(const std::vector<std::int32_t>& nodes, std::int32_t node) {
+  return std::ranges::find(nodes, node) != nodes.end();
+}
 
 struct PartitionState {
   std::int32_t leader = -1;
