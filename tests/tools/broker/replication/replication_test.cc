@@ -205,6 +205,16 @@ TEST_F(Replication, DeletesRecordsOnAFollowerThatCannotAppend) {
   EXPECT_EQ(delete_before(1).log_start, 1);
 }
 
+TEST_F(Replication, DeletesRecordsOnAFollowerWithATailAndNoFreeByte) {
+  cluster_.run_for(5'000);  // until the reserve, which covers the tail, has been written
+  ASSERT_EQ(produce(1, {std::string(5'000, 't')}).error, KafkaError::kNone);
+  SimDisk& disk = cluster_.machine(3).disk();
+  disk.set_capacity(disk.used_bytes());
+  ASSERT_EQ(produce(1, {std::string(200'000, 'x')}).error, KafkaError::kNone);
+  ASSERT_EQ(state().isr, (NodeIds{1, 2}));
+  EXPECT_EQ(delete_before(2).log_start, 2);
+}
+
 TEST_F(Replication, ReadmitsAFollowerWhoseDiskWasFull) {
   SimDisk& disk = cluster_.machine(3).disk();
   disk.set_capacity(disk.used_bytes());
