@@ -45,6 +45,7 @@ add_library(oncelog_broker STATIC
   listener_settings.cc
   metadata.cc
   net/event_loop.cc
+  net/log_rate_limit.cc
   net/output.cc
   net/stream.cc
   no_coordinator.cc

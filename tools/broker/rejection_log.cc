@@ -12,23 +12,15 @@ namespace oncelog::tools::broker {
 void RejectionLog::report(std::int64_t now_ms, const RequestContext& client,
                           const TopicPartition& partition, KafkaError error,
                           std::string_view reason) {
-  if (now_ms < window_start_ms_ || now_ms - window_start_ms_ >= kWindowMs) {
-    window_start_ms_ = now_ms;
-    logged_.clear();
-  }
-  if (logged_.size() == kLinesPerWindow || !logged_.emplace(partition, error).second) {
-    ++suppressed_;
-    return;
-  }
   // Names come from the client, so they appear only in the message, which is escaped.
   constexpr std::size_t kNameBytesMax = 255;
   const std::string name(error_name(error));
-  std::string message =
-      text("{}-{}: {} ({}client '{}')", partition.topic.substr(0, kNameBytesMax),
-           partition.partition, reason, reason.ends_with(" " + name) ? "" : name + ", ",
-           client.client_id.substr(0, kNameBytesMax));
-  if (suppressed_ > 0)
-    message += text("; {} earlier rejections were not logged", std::exchange(suppressed_, 0));
+  const std::string where =
+      text("{}-{}", partition.topic.substr(0, kNameBytesMax), partition.partition);
+  if (!limit_.admit(now_ms, text("{} {}", where, name))) return;
+  const std::string message = text(
+      "{}: {} ({}client '{}'){}", where, reason, reason.ends_with(" " + name) ? "" : name + ", ",
+      client.client_id.substr(0, kNameBytesMax), limit_.take_suppressed_text("rejection"));
   log_event(Level::kWarn, "batch_rejected", client.client_host, message);
 }
 

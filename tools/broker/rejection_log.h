@@ -3,12 +3,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <set>
 #include <string_view>
-#include <utility>
 
 #include "oncelog/types.h"
 
+#include "tools/broker/net/log_rate_limit.h"
 #include "tools/broker/protocol/errors.h"
 #include "tools/broker/request.h"
 
@@ -27,9 +26,8 @@ class RejectionLog {
               KafkaError error, std::string_view reason);
 
  private:
-  std::int64_t window_start_ms_ = 0;
-  std::set<std::pair<TopicPartition, KafkaError>> logged_;  // in this window
-  std::int64_t suppressed_ = 0;
+  LogRateLimit limit_{
+      {.window_ms = kWindowMs, .lines_per_window = kLinesPerWindow, .lines_per_source = 1}};
 };
 
 }  // namespace oncelog::tools::broker

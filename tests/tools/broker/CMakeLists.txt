@@ -6,6 +6,7 @@ if(ONCELOG_BUILD_TOOLS)
     data_directories_test.cc
     excess_test.cc
     journal_test.cc
+    log_rate_limit_test.cc
     pipelining_test.cc
     produce_fetch_test.cc
     recent_versions_test.cc

@@ -2,7 +2,7 @@
 #include "tools/broker/authorization/denial_log.h"
 
 #include <array>
-#include <utility>
+#include <string>
 
 #include "tools/broker/event_log.h"
 #include "tools/common/text.h"
@@ -40,23 +40,11 @@ std::string describe_denial(const Denial& denial) {
 
 void DenialLog::report(std::int64_t now_ms, const Denial& denial) {
   ++count_;
-  if (now_ms < window_start_ms_ || now_ms - window_start_ms_ >= kWindowMs) {
-    window_start_ms_ = now_ms;
-    logged_.clear();
-    principals_.clear();
-  }
-  const bool has_room =
-      logged_.size() < kLinesPerWindow && principals_.count(denial.principal) < kLinesPerPrincipal;
   // Names come from the client, so they appear only in the message, which is escaped.
-  std::string message = has_room ? describe_denial(denial) : "";
-  if (!has_room || !logged_.insert(message).second) {
-    ++suppressed_;
-    return;
-  }
-  principals_.emplace(denial.principal);
-  if (suppressed_ > 0)
-    message += text("; {} earlier denials were not logged", std::exchange(suppressed_, 0));
-  log_event(Level::kWarn, "access_denied", denial.host, message);
+  const std::string message = describe_denial(denial);
+  if (!limit_.admit(now_ms, denial.principal, message)) return;
+  log_event(Level::kWarn, "access_denied", denial.host,
+            message + limit_.take_suppressed_text("denial"));
 }
 
 }  // namespace oncelog::tools::broker

@@ -3,10 +3,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <set>
-#include <string>
 #include <string_view>
 
+#include "tools/broker/net/log_rate_limit.h"
 #include "tools/metadata/acl.h"
 
 namespace oncelog::tools::broker {
@@ -34,10 +33,7 @@ class DenialLog {
   std::int64_t count() const { return count_; }
 
  private:
-  std::int64_t window_start_ms_ = 0;
-  std::set<std::string> logged_;                        // the messages of this window
-  std::multiset<std::string, std::less<>> principals_;  // one for each of them
-  std::int64_t suppressed_ = 0;
+  LogRateLimit limit_{{kWindowMs, kLinesPerWindow, kLinesPerPrincipal}};
   std::int64_t count_ = 0;
 };
 

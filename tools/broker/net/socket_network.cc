@@ -241,23 +241,11 @@ std::unique_ptr<Stream> SocketNetwork::open_stream(Descriptor socket,
 }
 
 void SocketNetwork::report_failure(const Error& error) {
-  constexpr std::int64_t kWindowMs = 30'000;
-  constexpr std::size_t kLinesPerWindow = 20;
   if (error.code != ErrorCode::kPolicyViolation) return;
-  const std::int64_t now_ms = loop_.now_ms();
-  if (now_ms < window_start_ms_ || now_ms - window_start_ms_ >= kWindowMs) {
-    window_start_ms_ = now_ms;
-    logged_.clear();
-  }
-  if (logged_.size() >= kLinesPerWindow || !logged_.insert(to_string(error)).second) {
-    ++suppressed_;
-    return;
-  }
-  std::string message = "cannot connect: " + error.message;
-  if (suppressed_ > 0)
-    message +=
-        text("; {} not logged", count_text(std::exchange(suppressed_, 0), "earlier failure"));
-  log_event(Level::kWarn, "tls_failed", error.path, message);
+  if (!failure_lines_.admit(loop_.now_ms(), to_string(error))) return;
+  log_event(
+      Level::kWarn, "tls_failed", error.path,
+      text("cannot connect: {}{}", error.message, failure_lines_.take_suppressed_text("failure")));
 }
 
 }  // namespace oncelog::tools::broker

@@ -2,12 +2,10 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
-#include <set>
-#include <string>
 
 #include "tools/broker/net/event_loop.h"
+#include "tools/broker/net/log_rate_limit.h"
 #include "tools/broker/net/network.h"
 #include "tools/broker/net/stream.h"
 
@@ -33,9 +31,7 @@ class SocketNetwork : public Network {
  private:
   EventLoop& loop_;
   const std::size_t response_bytes_max_;
-  std::int64_t window_start_ms_ = 0;
-  std::set<std::string> logged_;  // in this window
-  std::int64_t suppressed_ = 0;
+  LogRateLimit failure_lines_{{.window_ms = 30'000, .lines_per_window = 20, .lines_per_source = 1}};
 };
 
 }  // namespace oncelog::tools::broker

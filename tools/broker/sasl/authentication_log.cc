@@ -1,8 +1,6 @@
 // Rate-limited logging of authentication failures.
 #include "tools/broker/sasl/authentication_log.h"
 
-#include <utility>
-
 #include "tools/broker/event_log.h"
 #include "tools/common/text.h"
 
@@ -32,21 +30,11 @@ void AuthenticationLog::expired(std::int64_t now_ms, const std::string& host,
 
 void AuthenticationLog::write(std::int64_t now_ms, const std::string& host,
                               std::string_view reason) {
-  if (now_ms < window_start_ms_ || now_ms - window_start_ms_ >= kWindowMs) {
-    window_start_ms_ = now_ms;
-    lines_ = 0;
-    lines_by_host_.clear();
-  }
-  if (lines_ == kLinesPerWindow || ++lines_by_host_[host] > kLinesPerHost) {
-    ++suppressed_;
-    return;
-  }
-  ++lines_;
+  if (!limit_.admit(now_ms, host)) return;
   constexpr std::size_t kReasonBytesMax = 1024;
-  std::string message(reason.substr(0, kReasonBytesMax));
-  if (suppressed_ > 0)
-    message += text("; {} earlier failures were not logged", std::exchange(suppressed_, 0));
-  log_event(Level::kWarn, event_, host, message);
+  log_event(
+      Level::kWarn, event_, host,
+      text("{}{}", reason.substr(0, kReasonBytesMax), limit_.take_suppressed_text("failure")));
 }
 
 }  // namespace oncelog::tools::broker

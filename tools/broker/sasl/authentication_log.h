@@ -3,9 +3,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
+
+#include "tools/broker/net/log_rate_limit.h"
 
 namespace oncelog::tools::broker {
 
@@ -44,10 +45,7 @@ class AuthenticationLog {
 
   std::string_view event_;
   Counts counts_;
-  std::int64_t window_start_ms_ = 0;
-  std::size_t lines_ = 0;                             // in this window
-  std::map<std::string, std::size_t> lines_by_host_;  // in this window
-  std::int64_t suppressed_ = 0;
+  LogRateLimit limit_{{kWindowMs, kLinesPerWindow, kLinesPerHost}};
 };
 
 }  // namespace oncelog::tools::broker
