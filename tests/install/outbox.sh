@@ -53,6 +53,8 @@ expect_sequence() {
 # The last run takes a backup that is not interrupted.
 total=$((((acknowledged + 1) / 100 + 1) * 100))
 "$program" run "$total" >/dev/null
+# Retention skips a segment whose indexes are still being written. This run only trims the outbox.
+"$program" run "$total" >/dev/null
 
 "$program" list data | expect_sequence order "$total"
 awk '{ print $2, $3 }' delivered | expect_sequence ship "$total"
