@@ -189,7 +189,8 @@ void add_consume(Cli& cli) {
   cli.add("consume",
           "Print a partition's records, one per line.\n"
           "Reads the files without a lock, so a broker may be running. Stops at the\n"
-          "checkpointed high watermark, which can lag by a few seconds. Without a\n"
+          "checkpointed high watermark, which can lag by a few seconds, or longer if\n"
+          "Kafka left it and a single node now serves the directory. Without a\n"
           "checkpoint it reads to the log end, which may include unacknowledged records.\n"
           "--follow polls five times a second. --json adds base64 for bytes that are not\n"
           "UTF-8, and `produce --input-format json` reads it back.",
