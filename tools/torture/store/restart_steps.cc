@@ -28,6 +28,16 @@ StoreOptions options_of_store(const StoreWorld& world, sim::Random& random) {
   return options;
 }
 
+/// Only the other directories know that a disk was retired. If a fault takes them offline, the disk
+/// looks like the survivor of their failure, so its refusal must be tested in another start.
+bool hides_retirement(const StoreWorld& world, const Store& store) {
+  if (world.known.directories.retirement == Retirement::kNone || world.has_outage()) return false;
+  return world.machine.met_fault() &&
+         std::ranges::any_of(store.data_dirs(), [](const DataDirSummary& directory) {
+           return directory.state == DataDirSummary::State::kFailed;
+         });
+}
+
 /// Removes the causes of a refusal, one at a time, until the store opens.
 bool open_store(StoreWorld& world, sim::Random& random) {
   const Directories& directories = world.known.directories;
@@ -37,7 +47,7 @@ bool open_store(StoreWorld& world, sim::Random& random) {
     ++world.report.tally.recoveries;
     auto store = Store::open(options_of_store(world, random));
     world.attempted("Store::open", store.status());
-    if (store.ok()) {
+    if (store.ok() && !hides_retirement(world, **store)) {
       world.count_check(Invariant::kDoesNotOpen);
       world.session.backend.store = std::move(store).value();
       for (const std::string& note : world.session.backend.store->notes()) {
