@@ -50,6 +50,7 @@ DiskState::DiskState(const DiskState& other)
       last_sequence_(other.last_sequence_),
       names_(other.names_),
       files_(other.files_),
+      devices_(other.devices_),
       in_flight_(other.in_flight_),
       last_in_flight_(other.last_in_flight_),
       collect_at_file_count_(other.collect_at_file_count_) {}
@@ -128,6 +129,7 @@ int DiskState::create(const ResolvedPath& where, std::int64_t now_ms, InodeId& i
   auto node = std::make_shared<FileNode>();
   node->replace({}, now_ms);
   files_[inode] = std::move(node);
+  set_device(inode, device_of(where.directory));
   mutable_names().change({next_sequence(), {{where.directory, where.name, kNoInode, inode}}});
   return 0;
 }
@@ -137,6 +139,7 @@ int DiskState::make_directory(const ResolvedPath& where) {
   const InodeId inode = ++last_inode_;
   Names& names = mutable_names();
   names.add_directory(inode);
+  set_device(inode, device_of(where.directory));
   names.change({next_sequence(), {{where.directory, where.name, kNoInode, inode}}});
   return 0;
 }
@@ -161,6 +164,7 @@ int DiskState::link(const ResolvedPath& existing, const ResolvedPath& name) {
   if (existing.inode == kNoInode) return ENOENT;
   if (is_directory(existing.inode)) return EPERM;
   if (name.inode != kNoInode) return EEXIST;
+  if (device_of(existing.directory) != device_of(name.directory)) return EXDEV;
   mutable_names().change(
       {next_sequence(), {{name.directory, name.name, kNoInode, existing.inode}}});
   return 0;
@@ -169,6 +173,7 @@ int DiskState::link(const ResolvedPath& existing, const ResolvedPath& name) {
 int DiskState::rename(const ResolvedPath& from, const ResolvedPath& to) {
   if (from.inode == kNoInode) return ENOENT;
   if (from.inode == kRootInode || to.inode == kRootInode) return EBUSY;
+  if (device_of(from.directory) != device_of(to.directory)) return EXDEV;
   if (from.inode == to.inode) return 0;
   const bool of_directory = is_directory(from.inode);
   if (of_directory) {
@@ -204,11 +209,31 @@ void DiskState::sync_directory(InodeId directory) {
   if (last != kNoSequence) commit_journal(last);
 }
 
-void DiskState::sync_all() {
-  commit_journal(last_sequence_);
-  for (const auto& [inode, node] : files_) {
-    if (node->unsynced_changes() > 0) mutable_file(inode).sync(last_sequence_);
+void DiskState::sync_file_system(std::uint64_t device) {
+  if (metadata_ == MetadataMode::kJournalled) {
+    commit_journal(last_sequence_);
+  } else if (names_->unsynced_changes() > 0) {
+    mutable_names().persist([&](const NameChange& change) {
+      return device_of(change.edits.back().directory) == device;
+    });
   }
+  for (const auto& [inode, node] : files_) {
+    if (node->unsynced_changes() > 0 && device_of(inode) == device)
+      mutable_file(inode).sync(last_sequence_);
+  }
+}
+
+void DiskState::set_device(InodeId inode, std::uint64_t device) {
+  if (device == device_of(inode)) return;
+  devices_[inode] = device;
+  if (!is_directory(inode)) return;
+  for (const auto& [name, child] : names_->entries(inode))
+    set_device(child, device);
+}
+
+std::uint64_t DiskState::device_of(InodeId inode) const {
+  const std::uint64_t* const device = devices_.find(inode);
+  return device == nullptr ? 0 : *device;
 }
 
 int DiskState::write(InodeId inode, std::int64_t position, std::span<const std::byte> bytes,

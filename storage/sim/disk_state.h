@@ -86,7 +86,10 @@ class DiskState {
   int link(const ResolvedPath& existing, const ResolvedPath& name);
   int rename(const ResolvedPath& from, const ResolvedPath& to);
   void sync_directory(InodeId directory);
-  void sync_all();
+  void sync_file_system(std::uint64_t device);
+  /// Applies to the contents of a directory too.
+  void set_device(InodeId inode, std::uint64_t device);
+  std::uint64_t device_of(InodeId inode) const;
 
   // File operations. REQUIRES: `inode` has an open handle, and the range is valid.
   int write(InodeId inode, std::int64_t position, std::span<const std::byte> bytes,
@@ -145,6 +148,7 @@ class DiskState {
   std::uint64_t last_sequence_ = kNoSequence;
   std::shared_ptr<Names> names_ = std::make_shared<Names>();
   InodeMap<std::shared_ptr<FileNode>> files_;
+  InodeMap<std::uint64_t> devices_;  // only those other than 0
   std::map<std::uint64_t, InFlightWrite> in_flight_;
   std::uint64_t last_in_flight_ = 0;
   std::size_t collect_at_file_count_ = 64;

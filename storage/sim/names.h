@@ -65,6 +65,8 @@ class Names {
   /// Whether the current names of `inode` and of its ancestors would survive any power loss.
   bool is_durable(InodeId inode) const;
 
+  /// Makes the chosen changes durable, with the earlier ones that S4 requires.
+  void persist(const std::function<bool(const NameChange&)>& chosen);
   void persist_through(std::uint64_t sequence);
   /// sync_directory in MetadataMode::kStrict.
   void persist_directory(InodeId directory);
@@ -74,9 +76,6 @@ class Names {
   void drop_unreachable();
 
  private:
-  /// Makes the chosen changes durable, with the earlier ones that S4 requires.
-  void persist(const std::function<bool(const NameChange&)>& chosen);
-
   Tree live_;  // an entry for each directory
   Tree durable_;
   std::vector<NameChange> pending_;

@@ -216,6 +216,15 @@ Status SimDisk::remove_file(const std::string& path) {
   return {};
 }
 
+Status SimDisk::split_file_system(const std::string& directory) {
+  const sim::ResolvedPath found = state_->find(directory);
+  if (found.error != 0) return sim::errno_error(found.error, directory);
+  if (found.inode == sim::kNoInode) return sim::errno_error(ENOENT, directory);
+  if (!state_->is_directory(found.inode)) return sim::errno_error(ENOTDIR, directory);
+  state_->set_device(found.inode, found.inode);
+  return {};
+}
+
 std::vector<std::string> SimDisk::paths() const {
   std::vector<std::string> out;
   for (NamedInode& named : all_names(*state_))

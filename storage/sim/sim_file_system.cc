@@ -121,8 +121,8 @@ Status SimFileSystem::sync_directory(const std::string& path) {
 
 Status SimFileSystem::sync_file_system(const std::string& path) {
   ONCELOG_TRY(begin(SimOperationKind::kSyncFileSystem, path));
-  ONCELOG_TRY(find_existing(path).status());
-  process_->disk().sync_all();
+  ONCELOG_TRY_ASSIGN(const ResolvedPath found, find_existing(path));
+  process_->disk().sync_file_system(process_->disk().device_of(found.inode));
   return {};
 }
 

@@ -129,6 +129,11 @@ class SimDisk {
   /// Replaces or creates the file, and its directories.
   Status write_file(const std::string& path, std::span<const std::byte> bytes);
   Status remove_file(const std::string& path);
+  /// Puts a directory and its contents on a file system of their own, as if the directory were a
+  /// symbolic link to another disk. They get another FileStat::device, `sync_file_system` covers
+  /// only one side, and links and renames between the sides fail with EXDEV. Capacity, power losses
+  /// and the order of MetadataMode::kJournalled remain shared.
+  Status split_file_system(const std::string& directory);
   /// All live files and directories by path, sorted; directories end in '/'.
   std::vector<std::string> paths() const;
 
