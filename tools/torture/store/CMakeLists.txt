@@ -3,6 +3,7 @@ set(sources
   backup_steps.cc
   catalog_steps.cc
   directory_steps.cc
+  disk_steps.cc
   group_steps.cc
   log_steps.cc
   machine.cc

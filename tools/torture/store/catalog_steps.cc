@@ -23,13 +23,6 @@ void allow_creation(StoreWorld& world, std::size_t log, const std::string& topic
   if (!topic_id.empty()) name.candidates.back().topic_id = topic_id;
 }
 
-void open_or_create(StoreWorld& world, std::size_t log) {
-  allow_creation(world, log, "");
-  const auto opened =
-      world.session.backend.store->open_log(name_of_log(log), world.known.options[log]);
-  if (world.succeeded("Store::open_log", opened.status())) adopt_log(world, log, *opened);
-}
-
 void create_in_bulk(StoreWorld& world, const std::vector<std::size_t>& logs, sim::Random& random) {
   std::vector<NewLog> wanted;
   for (const std::size_t log : logs) {
@@ -83,6 +76,13 @@ void adopt_log(StoreWorld& world, std::size_t log, const std::shared_ptr<Log>& h
   world.session.logs[log] = handle;
 }
 
+void open_or_create(StoreWorld& world, std::size_t log) {
+  allow_creation(world, log, "");
+  const auto opened =
+      world.session.backend.store->open_log(name_of_log(log), world.known.options[log]);
+  if (world.succeeded("Store::open_log", opened.status())) adopt_log(world, log, *opened);
+}
+
 void create_logs(StoreWorld& world, sim::Random& random) {
   std::vector<std::size_t> logs;
   for (std::size_t log = 0; log < world.swarm.logs; ++log) {
@@ -127,12 +127,16 @@ void delete_logs(StoreWorld& world, std::size_t log, sim::Random& random) {
   if (random.percent(45) && world.is_running()) create_logs(world, random);
 }
 
-void reopen_log(StoreWorld& world, std::size_t log, sim::Random& random) {
+void close_log(StoreWorld& world, std::size_t log) {
   const std::shared_ptr<Log> handle = world.session.logs[log];
   world.release(log);
   if (world.succeeded("Log::close", handle->close()) && !world.is_disturbed())
     world.incarnation(log).sync();
   world.drain();
+}
+
+void reopen_log(StoreWorld& world, std::size_t log, sim::Random& random) {
+  close_log(world, log);
   if (random.percent(75) && world.is_running()) open_or_create(world, log);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/sim/disk_state.h"
 #include "tools/torture/load/fault_rules.h"
 
 namespace oncelog::torture::store_level {
@@ -15,6 +16,7 @@ void Machine::start_process(std::uint64_t seed, const std::string& unreadable) {
   earlier_hash_ = trace_hash();
   clock_->advance_ms(1000);
   hits_at_start_ = plan_->hits();
+  met_filled_disk_ = capacity_before_fill_.has_value();
   process_ = std::make_shared<SimIo>(disk_, SimOptions{seed, clock_});
   process_->on_operation([this](const SimOperation& operation) { before(operation); });
   if (crashed_) process_->kill();
@@ -52,7 +54,16 @@ void Machine::inject_any(sim::Random& random) {
   armed_.add(add_fault(*plan_, random, 40).kind);
 }
 
+void Machine::fill_disk(std::int64_t free_bytes) {
+  ONCELOG_ASSERT(!capacity_before_fill_);
+  capacity_before_fill_ = disk_->state().capacity();
+  disk_->set_capacity(disk_->used_bytes() + free_bytes);
+  met_filled_disk_ = true;
+  met_.add(FaultKind::kDiskFull);
+}
+
 void Machine::clear_faults() {
+  if (capacity_before_fill_) disk_->set_capacity(*std::exchange(capacity_before_fill_, {}));
   met_ = faults_met();
   armed_ = {};
   plan_->clear();

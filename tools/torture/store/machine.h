@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "oncelog/fault_io.h"
@@ -34,9 +35,11 @@ class Machine {
 
   void inject(const FaultRule& rule, FaultKind kind);
   void inject_any(sim::Random& random);
+  /// Leaves only `free_bytes` on the disk, until `clear_faults`.
+  void fill_disk(std::int64_t free_bytes);
   void clear_faults();
   /// Whether an injected fault has hit the current process.
-  bool met_fault() const { return plan_->hits() > hits_at_start_; }
+  bool met_fault() const { return plan_->hits() > hits_at_start_ || met_filled_disk_; }
   std::int64_t fault_hits() const { return plan_->hits(); }
   FaultSet faults_met() const;
 
@@ -59,6 +62,8 @@ class Machine {
   bool crashed_ = false;
   std::int64_t hits_at_start_ = 0;
   std::int64_t hits_at_injection_ = 0;
+  std::optional<std::int64_t> capacity_before_fill_;
+  bool met_filled_disk_ = false;
   FaultSet armed_;
   FaultSet met_;
   std::uint64_t earlier_hash_ = 0;

@@ -21,7 +21,7 @@ StoreOptions options_of_store(const StoreWorld& world, sim::Random& random) {
   options.cluster_id = world.swarm.cluster_id;
   options.node_id = 1;
   options.commit = world.swarm.commit;
-  options.journal_bytes_max = 64 << 10;
+  options.journal_bytes_max = world.swarm.journal_bytes_max;
   options.journal_memory_bytes = random.percent(50) ? 16 << 10 : 64 << 10;
   options.reserve_bytes = 64 << 10;
   options.shards_per_directory = 1 + random.below(world.swarm.shards_max);
@@ -51,7 +51,9 @@ bool open_store(StoreWorld& world, sim::Random& random) {
       world.count_check(Invariant::kDoesNotOpen);
       world.session.backend.store = std::move(store).value();
       for (const std::string& note : world.session.backend.store->notes()) {
-        if (note.find("oncelog-lost-journal-") != std::string::npos)  // no step loses a journal
+        // No step loses a journal, or changes a log that has entries in one.
+        if (note.find("oncelog-lost-journal-") != std::string::npos ||
+            note.find("no longer match the log") != std::string::npos)
           world.fail(Invariant::kUnexpectedError, 0, note);
       }
       return world.is_running();

@@ -115,6 +115,14 @@ void dispatch(StoreWorld& world, StepKind kind, sim::Random& random) {
       return work_offline(world, random);
     case StepKind::kChangeDirectories:
       return change_directories(world, random);
+    case StepKind::kBurst:
+      return append_burst(world, random);
+    case StepKind::kFillDisk:
+      return fill_disk(world, random);
+    case StepKind::kLastingFault:
+      return on_log(fail_through_close);
+    case StepKind::kLinkPartition:
+      return on_log(link_partition);
     case StepKind::kOutage:
       return begin_or_end_outage(world, random);
   }

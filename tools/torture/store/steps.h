@@ -30,6 +30,8 @@ void interfere_with_copy(StoreWorld& world, std::size_t log, const std::string& 
 // catalog_steps.cc
 /// Compares a log that was just opened with the model, and makes it available to other steps.
 void adopt_log(StoreWorld& world, std::size_t log, const std::shared_ptr<Log>& handle);
+void open_or_create(StoreWorld& world, std::size_t log);
+void close_log(StoreWorld& world, std::size_t log);
 void create_logs(StoreWorld& world, sim::Random& random);
 void delete_logs(StoreWorld& world, std::size_t log, sim::Random& random);
 void reopen_log(StoreWorld& world, std::size_t log, sim::Random& random);
@@ -66,6 +68,15 @@ void begin_or_end_outage(StoreWorld& world, sim::Random& random);
 void end_outage(StoreWorld& world);
 /// Removes the retired disk, so that its path becomes a new data directory.
 void discard_retired_disk(StoreWorld& world);
+
+// disk_steps.cc
+/// Appends to all logs in turn, so that the journal grows, wraps and shares segment syncs.
+void append_burst(StoreWorld& world, sim::Random& random);
+/// Performs other steps while another program has taken most of the free space.
+void fill_disk(StoreWorld& world, sim::Random& random);
+/// Changes a log under a fault that lasts until the log or the store is closed, and reopens it.
+void fail_through_close(StoreWorld& world, std::size_t log, sim::Random& random);
+void link_partition(StoreWorld& world, std::size_t log, sim::Random& random);
 
 // restart_steps.cc
 /// Kills the process or cuts the power.

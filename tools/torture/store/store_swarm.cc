@@ -13,15 +13,32 @@ struct StepOdds {
   std::uint32_t weight = 0;
 };
 
-constexpr std::array<StepOdds, kStepKinds> kStepOdds{
-    {{"append", 100, 22},      {"replicate", 55, 10},     {"roll", 50, 6},
-     {"truncate", 50, 7},      {"delete_records", 50, 8}, {"compact", 50, 7},
-     {"set_options", 55, 7},   {"maintain", 60, 7},       {"reopen_log", 40, 4},
-     {"create", 100, 5},       {"delete", 60, 7},         {"move", 65, 10},
-     {"backup", 60, 8},        {"transaction", 100, 18},  {"end_transactions", 50, 3},
-     {"group_offsets", 50, 5}, {"restart", 70, 4},        {"crash", 75, 6},
-     {"restore", 50, 4},       {"offline", 35, 3},        {"change_directories", 35, 3},
-     {"outage", 40, 6}}};
+constexpr std::array<StepOdds, kStepKinds> kStepOdds{{{"append", 100, 22},
+                                                      {"replicate", 55, 10},
+                                                      {"roll", 50, 6},
+                                                      {"truncate", 50, 7},
+                                                      {"delete_records", 50, 8},
+                                                      {"compact", 50, 7},
+                                                      {"set_options", 55, 7},
+                                                      {"maintain", 60, 7},
+                                                      {"reopen_log", 40, 4},
+                                                      {"create", 100, 5},
+                                                      {"delete", 60, 7},
+                                                      {"move", 65, 10},
+                                                      {"backup", 60, 8},
+                                                      {"transaction", 100, 18},
+                                                      {"end_transactions", 50, 3},
+                                                      {"group_offsets", 50, 5},
+                                                      {"burst", 10, 2},
+                                                      {"restart", 70, 4},
+                                                      {"crash", 75, 6},
+                                                      {"restore", 50, 4},
+                                                      {"offline", 35, 3},
+                                                      {"change_directories", 35, 3},
+                                                      {"outage", 40, 6},
+                                                      {"fill_disk", 25, 4},
+                                                      {"lasting_fault", 30, 6},
+                                                      {"link_partition", 15, 2}}};
 
 /// Nothing expires by age during a run.
 constexpr std::int64_t kForeverMs = std::int64_t{1} << 50;
@@ -73,6 +90,33 @@ void focus(StoreSwarm& swarm, sim::Random& random) {
   }
 }
 
+/// A run in which the journal changes its size, shares syncs or outlives a failed log.
+void focus_on_journal(StoreSwarm& swarm, sim::Random& random) {
+  using Kind = StepKind;
+  swarm.commit = CommitStrategy::kSharedJournal;
+  swarm.background = random.percent(60);
+  swarm.logs = swarm.directories = 1;
+  swarm.transactional_logs = 0;
+  swarm.large_segment_percent = 100;
+  swarm.fault_percent /= 4;
+  const std::uint64_t theme = random.below(5);
+  if (theme < 2) {  // a disk that is smaller than the journal's limit
+    enable_only(swarm, {Kind::kAppend, Kind::kBurst, Kind::kMaintain, Kind::kDeleteRecords,
+                        theme == 0 ? Kind::kTruncate : Kind::kFillDisk});
+    swarm.journal_bytes_max = 16 << 20;
+    swarm.disk_bytes = one_of<std::int64_t>(random, {6 << 20, 9 << 20, 16 << 20});
+  } else if (theme == 2) {  // enough logs for a syncfs
+    enable_only(swarm, {Kind::kAppend, Kind::kMaintain});
+    swarm.weights[static_cast<std::size_t>(Kind::kBurst)] = 3;
+    swarm.weights[static_cast<std::size_t>(Kind::kLinkPartition)] = 1;
+    swarm.logs = 14;
+    swarm.shards_max = 1;
+    swarm.journal_bytes_max = 256 << 10;
+  } else {
+    enable_only(swarm, {Kind::kAppend, Kind::kMaintain, Kind::kLastingFault, Kind::kRestart});
+  }
+}
+
 }  // namespace
 
 std::string_view to_string(StepKind kind) noexcept {
@@ -108,7 +152,11 @@ StoreSwarm draw_store_swarm(std::uint64_t seed) {
   if (random.percent(35)) swarm.commit = CommitStrategy::kSharedJournal;
   swarm.background = random.percent(25);
   swarm.journalled = random.percent(40);
-  if (random.percent(30)) focus(swarm, random);
+  if (random.percent(30)) {
+    focus(swarm, random);
+  } else if (random.percent(12)) {
+    focus_on_journal(swarm, random);
+  }
   return swarm;
 }
 
@@ -118,6 +166,8 @@ std::string describe(const StoreSwarm& swarm) {
          " with transactions, " + std::to_string(swarm.directories) + " data directories, up to " +
          std::to_string(swarm.shards_max) + " shards each" +
          (swarm.commit == CommitStrategy::kSharedJournal ? ", shared journal" : "") +
+         (swarm.disk_bytes < 0 ? ""
+                               : ", a disk of " + std::to_string(swarm.disk_bytes) + " bytes") +
          (swarm.background ? ", background work" : "") +
          (swarm.journalled ? ", journalled file system" : ", strict file system");
 }

@@ -31,15 +31,19 @@ enum class StepKind : std::uint8_t {
   kTransaction,
   kEndTransactions,  ///< by fencing, timeout or expiry
   kGroupOffsets,
-  // The remaining kinds restart the store.
+  kBurst,
+  // The remaining kinds may restart the store.
   kRestart,
   kCrash,  ///< in the middle of another step
   kRestore,
   kOffline,  ///< a backup, repair or removal of a partition while the store is stopped
   kChangeDirectories,
   kOutage,
+  kFillDisk,
+  kLastingFault,
+  kLinkPartition,  ///< to another file system
 };
-inline constexpr std::size_t kStepKinds = 22;
+inline constexpr std::size_t kStepKinds = 26;
 std::string_view to_string(StepKind kind) noexcept;
 
 /// Each step has its own seed, so removing one from a run does not change the others.
@@ -62,6 +66,8 @@ struct StoreSwarm {
   std::uint64_t large_segment_percent = 0;
   std::string cluster_id;  ///< empty: generated
   CommitStrategy commit = CommitStrategy::kPerLog;
+  std::int64_t journal_bytes_max = 64 << 10;
+  std::int64_t disk_bytes = -1;  ///< enough for the run's records; -1: unlimited
   bool background = false;
   bool journalled = false;  ///< the simulated file system keeps name changes in order
 };

@@ -14,6 +14,7 @@ StoreWorld::StoreWorld(const StoreSwarm& run_swarm, Report& run_report, Knowledg
                        Machine host)
     : swarm(run_swarm), report(run_report), known(std::move(knowledge)), machine(std::move(host)) {
   session.logs.resize(swarm.logs);
+  machine.disk().set_capacity(swarm.disk_bytes);
 }
 
 StoreWorld::~StoreWorld() {
