@@ -94,8 +94,10 @@ void TransactionEnder::sync_written_logs(const TxnMetadata& txn, const Then& the
   LogCores logs;
   for (const TopicPartition& partition : partitions_of(txn.record)) {
     std::shared_ptr<LogCore> log = context_.partitions.sole_log(partition);
-    if (log != nullptr && log->options().durability == Durability::kWritten)
-      logs.push_back(std::move(log));
+    if (log == nullptr) continue;
+    // The offsets decide, because the log's options may have changed since the appends.
+    const OffsetSnapshot offsets = log->view().offsets();
+    if (offsets.acknowledged_end > offsets.durable_end) logs.push_back(std::move(log));
   }
   if (logs.empty()) return then({});
   const auto left = std::make_shared<std::size_t>(logs.size());

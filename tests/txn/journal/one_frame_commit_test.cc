@@ -264,5 +264,31 @@ TEST(DeferredOffsets, AreResentInOrderAfterARestart) {
   EXPECT_EQ(count_commits(txn.machine), 2);
 }
 
+TEST(CommitOfRaisedLog, WaitsForTheBatchesThatWereOnlyWritten) {
+  for (const CommitStrategy commit : {CommitStrategy::kPerLog, CommitStrategy::kSharedJournal}) {
+    JournalMachine machine;
+    machine.options().commit = commit;
+    machine.log_options().durability = Durability::kWritten;
+    machine.start();
+    const auto coordinator = machine.open_backend().coordinator;
+    const TransactionalProducer producer{"tx", coordinator->init_producer({"tx"}).value()};
+    RecordBatchBuilder builder(
+        {.producer = producer.identity, .base_sequence = 0, .transactional = true});
+    builder.add({.timestamp_ms = kNow, .value = "0"});
+    ASSERT_OK(
+        machine.log().append(std::move(builder).finish(),
+                             {.guard = coordinator->begin_write(producer, {"t", 0}, 0).value()}));
+    ASSERT_OK(
+        machine.faults().add({.on = FaultPoint::kFsync, .file = "*/t-0/*.log", .delay_ms = 200}));
+    machine.log_options().durability = Durability::kDurable;
+    ASSERT_OK(machine.log().set_options(machine.log_options()));
+    ASSERT_EQ(machine.log().offsets().durable_end, 0);
+
+    ASSERT_OK(coordinator->end(producer));
+
+    EXPECT_GE(machine.log().offsets().durable_end, 1);
+  }
+}
+
 }  // namespace
 }  // namespace oncelog::testing
