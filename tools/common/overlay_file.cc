@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <iterator>
 #include <utility>
@@ -61,6 +62,12 @@ class OverlayFile final : public File {
   Status write_at(std::int64_t position, std::span<const std::byte> bytes) override {
     if (bytes.empty()) return {};
     const std::int64_t end = position + std::ssize(bytes);
+    // Journal replay rewrites mostly what is already there, which needs no storage.
+    if (end <= node_->base_bytes) {
+      std::vector<std::byte> old(bytes.size());
+      ONCELOG_TRY(read_at(position, old).status());
+      if (std::memcmp(old.data(), bytes.data(), old.size()) == 0) return {};
+    }
     node_->stat.size = std::max(node_->stat.size, end);
     if (node_->is_write_only) return {};
     ONCELOG_TRY_ASSIGN(const std::int64_t address, storage_->append(bytes));
@@ -128,6 +135,7 @@ OverlayStorage::~OverlayStorage() {
 Result<std::int64_t> OverlayStorage::append(std::span<const std::byte> bytes) {
   const std::int64_t address = size_;
   if (spill_fd_ < 0 && memory_.size() + bytes.size() <= memory_bytes_max_) {
+    memory_.reserve(memory_bytes_max_);  // growing would briefly hold two copies
     memory_.insert(memory_.end(), bytes.begin(), bytes.end());
     size_ += std::ssize(bytes);
     return address;
