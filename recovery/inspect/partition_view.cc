@@ -142,7 +142,8 @@ Result<PartitionView> PartitionView::open_for_segment(FileSystem& files,
 CheckpointedState PartitionView::checkpointed_state(const PartitionDirectory& partition) const {
   CheckpointedState checkpointed = checkpointed_state_of(partition);
   // A running store may truncate the log below that end at any time.
-  if (!partition.in_use) checkpointed.journal_end = journal_.durable_end;
+  if (!partition.in_use && journal_.durable_end)
+    add_journal_end(checkpointed, *journal_.durable_end);
   return checkpointed;
 }
 

@@ -10,6 +10,7 @@
 #include <array>
 #include <atomic>
 #include <cstring>
+#include <map>
 #include <memory>
 #include <optional>
 #include <unordered_map>
@@ -69,12 +70,15 @@ class JournalReplayer {
         data_dir_(data_dir),
         checkpointed_of_(checkpointed_of),
         options_(options),
-        files_to_hold_(options.unsynced_files_max) {}
+        files_to_hold_(static_cast<std::int64_t>(options.unsynced_files_max)) {}
 
   Status replay(JournalNumber number);
   Result<JournalReplay> finish();
 
  private:
+  /// The logs that have had one name, oldest first. They share a directory, and so a thread.
+  using Targets = std::vector<JournalTarget*>;
+
   bool is_wanted(const JournalEntry& entry) const;
   Status note_if_lost(JournalNumber number);
   void note_losses(const JournalReader& reader, JournalNumber number);
@@ -83,23 +87,20 @@ class JournalReplayer {
   Status apply(JournalReader& reader);
   Status take_entries(JournalReader& reader);
   Result<JournalTarget*> target_of(const JournalEntry& entry, bool has_no_voids);
+  std::vector<Targets> stage();
   Status sync_or_defer();
 
   FileSystem& files_;
   const std::string& data_dir_;
   const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_of_;
   const JournalReplayOptions& options_;
-  std::size_t files_to_hold_;
-  bool closed_by_other_ = false;
+  std::atomic<std::int64_t> files_to_hold_;
+  std::map<TopicPartition, Targets> partitions_;
   std::unordered_map<JournalLogName, LiveEntries, LogNameHash> logs_;
   std::vector<JournalTarget*> targets_;  // in the order of their first entries
   std::string path_;                     // of the journal that is being replayed
   std::uint64_t durable_sequence_ = 0;   // its last frame that is known to be durable
   std::set<TopicPartition> orphaned_;    // its vanished logs with live entries
-  bool at_end_ = false;
-  bool chunk_done_ = true;
-  std::optional<JournalEntry> entry_;  // the next entry, read but not yet accepted
-  JournalTarget* target_ = nullptr;    // its log; null if it is skipped
   JournalReplay out_;
 };
 
@@ -152,64 +153,62 @@ Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, boo
     ONCELOG_TRY(check_topic_name(name.topic));
     if (options_.has_vanished && options_.has_vanished(name)) orphaned_.insert(name);
     log.target = std::make_unique<JournalTarget>(files_, data_dir_, name, checkpointed_of_(name),
-                                                 closed_by_other_, files_to_hold_);
+                                                 files_to_hold_);
     targets_.push_back(log.target.get());
+    partitions_[name].push_back(log.target.get());
   }
   return log.target.get();
 }
 
-/// Processes entries up to the end of the current chunk, or up to one that must wait for a write.
-/// Concurrent writes use this chunk or the previous one, and the reader keeps both in memory.
+/// Queues the entries of the current chunk. Concurrent writes use the previous one, and the reader
+/// keeps both in memory.
 Status JournalReplayer::take_entries(JournalReader& reader) {
   for (;;) {
-    if (!entry_) {
-      ONCELOG_TRY_ASSIGN(entry_, reader.next_in_chunk());
-      chunk_done_ = !entry_;
-      if (chunk_done_) return {};
-      ONCELOG_TRY(make_frame_durable(reader));
-      ONCELOG_TRY_ASSIGN(target_, target_of(*entry_, reader.header().has_no_voids));
-    }
-    if (target_ != nullptr) {
-      ONCELOG_TRY_ASSIGN(const bool taken, target_->take(*entry_));
-      if (!taken) return {};
-    }
-    entry_.reset();
+    ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next_in_chunk());
+    if (!entry) return {};
+    ONCELOG_TRY(make_frame_durable(reader));
+    ONCELOG_TRY_ASSIGN(JournalTarget* const target,
+                       target_of(*entry, reader.header().has_no_voids));
+    if (target != nullptr) ONCELOG_TRY(target->take(*entry));
   }
-  return {};
+}
+
+std::vector<JournalReplayer::Targets> JournalReplayer::stage() {
+  std::vector<Targets> staged;
+  for (const auto& [name, targets] : partitions_) {
+    Targets with_entries;
+    for (JournalTarget* const target : targets) {
+      if (target->stage()) with_entries.push_back(target);
+    }
+    if (!with_entries.empty()) staged.push_back(std::move(with_entries));
+  }
+  return staged;
 }
 
 Status JournalReplayer::apply(JournalReader& reader) {
-  const Result<FileStat> marker = files_.stat(data_dir_ + '/' + std::string(kCleanShutdownFile));
-  if (!marker.ok() && marker.error().code != ErrorCode::kNotFound) return marker.error();
-  closed_by_other_ = marker.ok();
   for (auto& [key, log] : logs_)
     log.seen = 0;
-  std::vector<JournalTarget*> staged;
-  while (!at_end_ || !staged.empty()) {
-    if (!at_end_ && chunk_done_) {
-      ONCELOG_TRY_ASSIGN(const bool found, reader.next_chunk());
-      at_end_ = !found;
-    }
-    std::array<Status, 3> status;
+  std::vector<Targets> staged;
+  for (bool has_chunk = true; has_chunk; staged = stage()) {
+    ONCELOG_TRY_ASSIGN(has_chunk, reader.next_chunk());
     std::atomic<std::size_t> next{0};
-    const auto task = [&](std::size_t i) {
-      if (i == 0 && !at_end_) status[i] = take_entries(reader);
-      if (i == 1 && !at_end_) reader.read_ahead();
-      while (status.at(i).ok()) {
-        const std::size_t index = next++;
-        if (index >= staged.size()) return;
-        status.at(i) = staged[index]->write_staged();
+    const auto work = [&](std::size_t thread) -> Status {
+      if (thread == 0 && has_chunk) ONCELOG_TRY(take_entries(reader));
+      if (thread == 1 && has_chunk) reader.read_ahead();
+      for (std::size_t index = next++; index < staged.size(); index = next++) {
+        for (JournalTarget* const target : staged[index])
+          ONCELOG_TRY(target->write_staged());
       }
+      return {};
     };
+    std::array<Status, 3> status;
     if (options_.in_parallel && !staged.empty()) {
-      options_.in_parallel(status.size(), task);
+      options_.in_parallel(status.size(), [&](std::size_t i) { status.at(i) = work(i); });
     } else {
-      task(0);
+      status[0] = work(0);
     }
     for (Status& one : status)
       ONCELOG_TRY(std::move(one));
-    staged = targets_;
-    std::erase_if(staged, [](JournalTarget* target) { return !target->stage(); });
   }
   return {};
 }
@@ -244,12 +243,10 @@ Status JournalReplayer::replay(JournalNumber number) {
   } else if (!in_use) {
     ONCELOG_TRY((*file)->sync());
   }
-  ONCELOG_TRY_ASSIGN(
-      JournalReader reader,
-      JournalReader::open(std::move(file).value(), options_.sequence_end, options_.from));
+  ONCELOG_TRY_ASSIGN(JournalReader reader,
+                     JournalReader::open(*file, options_.sequence_end, options_.from));
   out_.found = true;
   out_.journals.push_back(number);
-  at_end_ = false;
   if (!reader.header().has_no_voids) {
     ONCELOG_TRY(find_voids(reader));
     reader.rewind();
@@ -299,6 +296,11 @@ Result<JournalReplay> JournalReplayer::finish() {
 }
 
 }  // namespace
+
+void add_journal_end(CheckpointedState& checkpointed, Offset durable_end) {
+  checkpointed.journal_end = durable_end;
+  if (durable_end > checkpointed.recovery_point.value_or(0)) checkpointed.clean = false;
+}
 
 Result<JournalReplay> replay_journal(
     FileSystem& files, const std::string& data_dir,

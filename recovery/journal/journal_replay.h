@@ -8,8 +8,8 @@
 // after a crash at any step; the caller removes it once everything is durable. See
 // docs/journal.md#failure-cases.
 //
-// A log that another writer has opened since is not modified, because that writer may have changed
-// its files legitimately.
+// Only the log's content decides whether an entry is written. A different valid batch is never
+// overwritten, whoever wrote it.
 #pragma once
 
 #include <cstddef>
@@ -39,9 +39,14 @@ struct ReplayedLog {
   /// All offsets below it were acknowledged or synced, so it raises the durable floor D.
   Offset durable_end = 0;
   std::string note;  ///< for the recovery report; may be empty
-  bool has_set_aside_entries =
-      false;  ///< some entries no longer fit the log and were saved in oncelog-damaged-*
+  /// The entries that do not fit the log and were saved in oncelog-damaged-*. The caller records
+  /// them as a loss.
+  std::optional<DamageFinding> set_aside;
 };
+
+/// Adds a log's `ReplayedLog::durable_end` to its checkpoints. A clean shutdown saves the log end
+/// as the recovery point, so a marker does not cover a log that the journal has taken further.
+void add_journal_end(CheckpointedState& checkpointed, Offset durable_end);
 
 struct JournalReplay {
   bool found = false;             ///< there was a journal
@@ -61,8 +66,8 @@ using InParallel =
     std::function<void(std::size_t count, const std::function<void(std::size_t)>& task)>;
 
 struct JournalReplayOptions {
-  /// The most files to leave unsynced; with 0, everything is durable on return. All are synced if a
-  /// log has changed since oncelog wrote it, because opening the log would erase the evidence.
+  /// The most files to leave unsynced; with 0, everything is durable on return. All are synced if
+  /// another replay could decide differently once the logs have been opened.
   std::size_t unsynced_files_max = 0;
   InParallel in_parallel = {};           ///< null: run sequentially
   const JournalLogName* only = nullptr;  ///< one log; null: all

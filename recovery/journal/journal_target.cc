@@ -1,7 +1,7 @@
-// Replays journal entries into one log: checks that the log is unchanged and that each entry
-// follows the previous batch, then writes the entry or sets it aside.
+// Replays journal entries into one log. An entry is written if it continues or equals what its
+// segment holds, and is set aside otherwise.
 //
-// THREADS  `write_staged` reads only constant members and `staged_`, which only `stage` changes.
+// THREADS  `take` changes only `queued_` and `last_crc_`, which `write_staged` does not use.
 #include "recovery/journal/journal_target.h"
 
 #include <algorithm>
@@ -12,23 +12,24 @@
 
 #include "index/derived_file.h"
 #include "index/text_files.h"
-#include "recovery/apply/truncate.h"
 #include "recovery/apply/writable_segment.h"
+#include "recovery/journal/entry_fit.h"
 #include "recovery/plan/sidecar_match.h"
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/file_names.h"
+#include "storage/segment/segment_scanner.h"
 
 namespace oncelog {
 namespace {
 
 constexpr std::int64_t kIdFileBytesMax = 1 << 16;
+/// Limits the memory for comparing a run with its segment.
+constexpr std::int64_t kRunBytesMax = 1 << 20;
 
-/// Includes the topic id, because a directory without one can get the entries of several logs.
-std::string aside_temp(const JournalEntry& entry) {
-  return temp_file_name("journal-" + to_string(Uuid{entry.topic_id}) + '-' +
-                        std::to_string(entry.segment_base));
+std::int64_t end_position_of(const JournalEntry& entry) {
+  return entry.position + std::ssize(entry.batches);
 }
 
 /// Generated ids never do.
@@ -51,6 +52,22 @@ Status check_entry(const JournalEntry& entry, const TopicPartition& name) {
                                              std::to_string(entry.segment_base));
 }
 
+/// Also checks that the entry consists of whole batches.
+Result<std::uint32_t> last_crc_of(const JournalEntry& entry, const TopicPartition& name) {
+  std::uint32_t crc = 0;
+  for (std::span<const std::byte> rest = entry.batches; !rest.empty();) {
+    const Result<BatchHeader> header = decode_header(rest);
+    if (!header.ok() || header->batch_length < kBatchLengthMin ||
+        header->size_bytes() > std::ssize(rest)) {
+      return make_error(ErrorCode::kDamaged,
+                        "invalid batch in a journal entry for " + to_string(name));
+    }
+    crc = header->crc;
+    rest = rest.subspan(static_cast<std::size_t>(header->size_bytes()));
+  }
+  return crc;
+}
+
 }  // namespace
 
 Result<std::optional<Uuid>> read_topic_id(FileSystem& files, const std::string& directory) {
@@ -67,13 +84,13 @@ Result<std::optional<Uuid>> read_topic_id(FileSystem& files, const std::string& 
 }
 
 JournalTarget::JournalTarget(FileSystem& files, const std::string& data_dir, TopicPartition name,
-                             CheckpointedState checkpointed, bool closed_by_other,
-                             std::size_t& files_to_hold)
+                             CheckpointedState checkpointed,
+                             std::atomic<std::int64_t>& files_to_hold)
     : files_(files),
       directory_(data_dir + '/' + to_string(name)),
       checkpointed_(std::move(checkpointed)),
-      closed_by_other_(closed_by_other),
-      files_to_hold_(files_to_hold) {
+      files_to_hold_(files_to_hold),
+      aside_(files, directory_) {
   result_.name = std::move(name);
 }
 
@@ -81,267 +98,206 @@ std::string JournalTarget::path_of(Offset base) const {
   return directory_ + '/' + file_name(FileKind::kLog, base);
 }
 
-/// Determines from the log's first entry whether the log still exists and who wrote to it last.
-Status JournalTarget::determine_owner(const JournalEntry& entry) {
-  owner_ = Owner::kDeleted;
-  ONCELOG_TRY_ASSIGN(const std::optional<Uuid> id, read_topic_id(files_, directory_));
-  ONCELOG_TRY_ASSIGN(const bool has_segments, find_segments());
-  if (!id) {
-    if (!has_segments) return {};  // no directory, or one whose creation was interrupted
-    identity_ = Identity::kUnproven;
-  } else if (id->bytes != entry.topic_id) {
-    // partition.metadata has no checksum, so corruption can turn it into another valid id.
-    ONCELOG_TRY_ASSIGN(const bool follows,
-                       entry.previous_position < 0 ? Result<bool>(false) : follows_file(entry));
-    if (!follows && !differ_in_one_character(*id, Uuid{entry.topic_id})) return {};
-    identity_ = Identity::kOtherId;
-    owner_ = Owner::kForeign;
-    return {};
-  }
-  owner_ = Owner::kOncelog;
-  // oncelog records its own truncations in the journal, so any other that lowered the recovery
-  // point was made by a Kafka broker.
-  const bool lowered =
-      checkpointed_.recovery_point && *checkpointed_.recovery_point < entry.recovery_point;
-  ONCELOG_TRY_ASSIGN(const bool opened, was_opened_by_other());
-  if (closed_by_other_ || lowered || opened) owner_ = Owner::kForeign;
+Status JournalTarget::take(const JournalEntry& entry) {
+  ONCELOG_TRY(check_entry(entry, result_.name));
+  const auto extends = [&](const Run& run) {
+    return entry.segment_base == run.back().segment_base &&
+           entry.position == end_position_of(run.back()) && entry.previous_crc == last_crc_ &&
+           entry.position - run.front().position < kRunBytesMax;
+  };
+  if (queued_.empty() || !extends(queued_.back())) queued_.emplace_back();
+  queued_.back().push_back(entry);
+  ONCELOG_TRY_ASSIGN(last_crc_, last_crc_of(entry, result_.name));
   return {};
 }
 
-/// Sets the first and last base offsets. Returns false if there is no segment or no directory.
-Result<bool> JournalTarget::find_segments() {
-  const Result<std::vector<DirEntry>> entries = files_.list(directory_);
-  if (!entries.ok()) {
-    if (entries.error().code == ErrorCode::kNotFound) return false;
-    return entries.error();
+bool JournalTarget::stage() {
+  staged_ = std::exchange(queued_, {});
+  return !staged_.empty();
+}
+
+Status JournalTarget::write_staged() {
+  for (std::span<const JournalEntry> run : staged_) {
+    if (identity_ == Identity::kUnknown) {
+      ONCELOG_TRY_ASSIGN(identity_, identify(run.front()));
+    }
+    if (identity_ == Identity::kDeleted) break;
+    if (run.front().kind == JournalEntry::Kind::kNewSegment)
+      ONCELOG_TRY(create_segment_of(run.front()));
+    while (!run.empty()) {
+      ONCELOG_TRY_ASSIGN(const std::size_t count, count_applicable(run));
+      ONCELOG_TRY(count > 0 ? write(run.first(count)) : set_aside(run.front()));
+      run = run.subspan(std::max<std::size_t>(count, 1));
+    }
   }
-  bool found = false;
+  return {};
+}
+
+/// Determines from the log's first entry whether the directory still holds that log.
+Result<JournalTarget::Identity> JournalTarget::identify(const JournalEntry& entry) {
+  ONCELOG_TRY_ASSIGN(const std::optional<Uuid> id, read_topic_id(files_, directory_));
+  ONCELOG_TRY(find_segments());
+  // Without segments there is no directory, or one whose creation was interrupted.
+  if (!id) return bases_.empty() ? Identity::kDeleted : Identity::kUnproven;
+  if (id->bytes == entry.topic_id) return Identity::kSameId;
+  // partition.metadata has no checksum, so corruption can turn it into another valid id.
+  if (differ_in_one_character(*id, Uuid{entry.topic_id})) return Identity::kOtherId;
+  if (entry.previous_position < 0) return Identity::kDeleted;
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open_to_read(entry.segment_base));
+  if (file == nullptr) return Identity::kDeleted;
+  ONCELOG_TRY_ASSIGN(const bool continues, continues_segment(entry, *file));
+  return continues ? Identity::kOtherId : Identity::kDeleted;
+}
+
+Status JournalTarget::find_segments() {
+  const Result<std::vector<DirEntry>> entries = files_.list(directory_);
+  if (!entries.ok())
+    return entries.error().code == ErrorCode::kNotFound ? Status{} : entries.status();
   for (const DirEntry& one : *entries) {
     const std::optional<PartitionFileName> name = parse_file_name(one.name);
-    if (!name || name->kind != FileKind::kLog || name->stage != FileStage::kLive) continue;
-    if (!std::exchange(found, true)) first_base_ = name->base_offset;
-    last_base_ = name->base_offset;
+    if (name && name->kind == FileKind::kLog && name->stage == FileStage::kLive)
+      bases_.insert(name->base_offset);
   }
-  return found;
+  return {};
+}
+
+Status JournalTarget::load_sidecar() {
+  if (sidecar_ != nullptr) return {};
+  ONCELOG_TRY_ASSIGN(SidecarFindings read, read_sidecar(files_, directory_));
+  sidecar_ = std::make_unique<Sidecar>();
+  if (!read.sidecar) return {};
+  sidecar_->log_start = read.sidecar->log_start;
+  sidecar_->sealed = std::move(read.sidecar->sealed);
+  return {};
 }
 
 /// Retention saves the log start before it deletes a segment. Closing the log can then remove it
 /// from the data directory's checkpoint, which leaves it only in the sidecar.
 Result<bool> JournalTarget::was_deleted_by_retention(const JournalEntry& entry) {
-  if (entry.segment_base >= first_base_) return false;
-  if (entry.end_offset <= checkpointed_.log_start.value_or(0)) return true;
-  if (!sidecar_log_start_) {
-    ONCELOG_TRY_ASSIGN(const SidecarFindings read, read_sidecar(files_, directory_));
-    sidecar_log_start_ = read.sidecar ? read.sidecar->log_start : 0;
-  }
-  return entry.end_offset <= *sidecar_log_start_;
+  if (bases_.empty() || entry.segment_base >= *bases_.begin()) return false;
+  ONCELOG_TRY(load_sidecar());
+  return entry.end_offset <= sidecar_->log_start;
 }
 
-/// Kafka preallocates the indexes of the active segment; oncelog never does.
-Result<bool> JournalTarget::was_opened_by_other() const {
-  for (const auto& [kind, entry_bytes] : {std::pair{FileKind::kOffsetIndex, kOffsetIndexEntryBytes},
-                                          std::pair{FileKind::kTimeIndex, kTimeIndexEntryBytes}}) {
-    const std::string path = directory_ + '/' + file_name(kind, last_base_);
-    Result<bool> preallocated = is_preallocated_index(files_, path, entry_bytes);
-    if (preallocated.ok() && *preallocated) return true;
-    if (!preallocated.ok() && preallocated.error().code != ErrorCode::kNotFound)
-      return preallocated;
-  }
-  return false;
+/// Whether the entry would overlap the next segment, or extend one that is complete without it.
+/// Compaction leaves such a segment if it removes the last batches.
+Result<bool> JournalTarget::is_past_sealed_end(const JournalEntry& entry, std::int64_t file_bytes) {
+  const auto next = bases_.upper_bound(entry.segment_base);
+  if (next == bases_.end() || end_position_of(entry) <= file_bytes) return false;
+  if (entry.end_offset > *next) return true;
+  ONCELOG_TRY(load_sidecar());
+  const auto listed =
+      std::ranges::find(sidecar_->sealed, entry.segment_base, &SidecarSegment::base_offset);
+  return listed != sidecar_->sealed.end() && listed->size == file_bytes;
 }
 
-/// Whether an entry, or the batch before it, overlaps the bytes being written. Called for entries
-/// that do not continue the pending write; in a journal that oncelog wrote, those never overlap.
-bool JournalTarget::overlaps_staged(const JournalEntry& entry) const {
-  return staged_.bytes > 0 && staged_.segment.base == entry.segment_base &&
-         entry.previous_position < staged_.end &&
-         entry.position + static_cast<std::int64_t>(entry.batches.size()) > staged_.begin();
-}
-
-Result<bool> JournalTarget::take(const JournalEntry& entry) {
-  ONCELOG_TRY(check_entry(entry, result_.name));
-  if (owner_ == Owner::kUnknown) ONCELOG_TRY(determine_owner(entry));
-  if (owner_ == Owner::kDeleted) return true;
-  if (entry.kind == JournalEntry::Kind::kNewSegment) has_new_segment_ = true;
-  ONCELOG_TRY_ASSIGN(const bool expired, was_deleted_by_retention(entry));
-  if (expired) return true;
-  // Batches below the log start may be missing. They are still replayed where possible, because
-  // later entries follow them.
-  const bool deleted = entry.end_offset <= checkpointed_.log_start.value_or(0);
-  if (owner_ == Owner::kForeign) {
-    ONCELOG_TRY_ASSIGN(const bool present, is_in_segment(entry));
-    if (!present && !deleted) ONCELOG_TRY(set_aside(entry));
-    return true;
-  }
-  if (identity_ != Identity::kSameId) {
-    ONCELOG_TRY(take_without_id(entry, deleted));
-    return true;
-  }
-  ONCELOG_TRY(create_segment_of(entry));
-  const auto bytes = static_cast<std::int64_t>(entry.batches.size());
-  const bool follows = entry.segment_base == pending_.segment.base &&
-                       entry.position == pending_.end && entry.previous_crc == last_crc_;
-  if (!follows && overlaps_staged(entry)) return false;
-  if (!deleted) result_.durable_end = std::max(result_.durable_end, entry.end_offset);
-  if (!follows) {
-    ONCELOG_TRY(write(pending_));
-    pending_.parts.clear();
-    pending_.bytes = 0;
-    ONCELOG_TRY_ASSIGN(const bool holds, follows_file(entry));
-    if (!holds) {
-      if (!deleted) ONCELOG_TRY(set_aside(entry));
-      return true;
-    }
-    ONCELOG_TRY_ASSIGN(pending_.segment, segment_of(entry.segment_base));
-  }
-  pending_.parts.push_back(entry.batches);
-  pending_.bytes += bytes;
-  pending_.end = entry.position + bytes;
-  bytes_written_ += bytes;
-  ONCELOG_TRY(note_last_batch(entry));
-  return true;
-}
-
-/// Completes a deferred roll, unless the previous segment may lack batches.
+/// Completes a deferred roll, unless the previous segment may lack batches or continues past it.
 Status JournalTarget::create_segment_of(const JournalEntry& entry) {
-  const bool is_missing =
-      entry.kind == JournalEntry::Kind::kNewSegment && entry.segment_base > last_base_;
-  if (!is_missing || aside_ || ONCELOG_MUTANT(kRolledSegmentLost)) return {};
+  has_new_segment_ = true;
+  const bool is_own = identity_ == Identity::kSameId || identity_ == Identity::kSameBatch;
+  const Offset last = bases_.empty() ? 0 : *bases_.rbegin();
+  if (!is_own || entry.segment_base <= last || !aside_.empty() ||
+      ONCELOG_MUTANT(kRolledSegmentLost))
+    return {};
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> previous, open_to_read(last));
+  if (previous != nullptr) {
+    SegmentScanner scanner(*previous, {.begin = written_.contains(last) ? written_.at(last).end : 0,
+                                       .segment_base = last,
+                                       .headers_only = true,
+                                       .chunk_bytes = 64 << 10});
+    for (;;) {
+      ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
+      if (!batch) break;
+    }
+    if (scanner.next_offset() > entry.segment_base) {
+      has_diverged_ = true;
+      return {};
+    }
+  }
   ONCELOG_TRY(files_.open(path_of(entry.segment_base), OpenMode::kCreate).status());
-  last_base_ = entry.segment_base;
+  bases_.insert(entry.segment_base);
   return files_.sync_directory(directory_);  // a later segment must not survive without this one
 }
 
-/// Restores an entry to a log that has no valid topic id, if the log's batches show that it belongs
-/// there, and saves it otherwise. A recreated log can start with the same batches, so this never
-/// overwrites different data, and writes at once so that the next check sees the result.
-Status JournalTarget::take_without_id(const JournalEntry& entry, bool deleted) {
-  if (identity_ == Identity::kSameBatch) ONCELOG_TRY(create_segment_of(entry));
-  ONCELOG_TRY_ASSIGN(const bool follows, follows_file(entry));
-  ONCELOG_TRY_ASSIGN(const std::vector<std::byte> stored, read_stored(entry));
-  if ((follows && entry.previous_position >= 0) || std::ranges::equal(stored, entry.batches))
-    identity_ = Identity::kSameBatch;
-  const bool overwrites_nothing =
-      std::equal(stored.begin(), stored.end(), entry.batches.begin(),
-                 [](std::byte old, std::byte next) { return old == next || old == std::byte{0}; });
-  if (identity_ != Identity::kSameBatch || !follows || !overwrites_nothing)
-    return deleted ? Status{} : set_aside(entry);
-  ONCELOG_TRY(note_last_batch(entry));
-  ONCELOG_TRY_ASSIGN(const Segment segment, segment_of(entry.segment_base));
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(segment));
-  ONCELOG_TRY(file->write_at(entry.position, entry.batches));
-  bytes_written_ += static_cast<std::int64_t>(entry.batches.size());
-  if (!deleted) result_.durable_end = std::max(result_.durable_end, entry.end_offset);
-  return {};
-}
-
-/// Records the CRC of the entry's last batch, which the next entry must have as `previous_crc`.
-Status JournalTarget::note_last_batch(const JournalEntry& entry) {
-  std::span<const std::byte> rest = entry.batches;
-  while (!rest.empty()) {
-    const Result<BatchHeader> header = decode_header(rest);
-    const bool whole = header.ok() && header->batch_length >= kBatchLengthMin &&
-                       header->size_bytes() <= static_cast<std::int64_t>(rest.size());
-    if (!whole) {
-      return make_error(ErrorCode::kDamaged,
-                        "invalid batch in a journal entry for " + to_string(result_.name));
+/// The number of leading entries that continue or equal what the segment holds. Without a topic id,
+/// the batches must show that they belong to this log, and even invalid bytes are not overwritten.
+Result<std::size_t> JournalTarget::count_applicable(std::span<const JournalEntry> run) {
+  std::size_t count = 0;
+  const JournalEntry& first = run.front();
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open_to_read(first.segment_base));
+  if (file == nullptr) return count;
+  ONCELOG_TRY_ASSIGN(const bool continues, continues_segment(first, *file));
+  if (!continues) return count;
+  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+  const std::int64_t end = std::clamp(stat.size, first.position, end_position_of(run.back()));
+  std::vector<std::byte> buffer(static_cast<std::size_t>(end - first.position));
+  if (!buffer.empty()) {
+    ONCELOG_TRY_ASSIGN(const std::size_t got, file->read_at(first.position, buffer));
+    buffer.resize(got);
+  }
+  for (std::span<const std::byte> rest = buffer; count < run.size(); ++count) {
+    const JournalEntry& entry = run[count];
+    const auto stored = rest.first(std::min(rest.size(), entry.batches.size()));
+    rest = rest.subspan(stored.size());
+    ONCELOG_TRY_ASSIGN(const EntryFit fit, fit_of(entry, stored, *file));
+    ONCELOG_TRY_ASSIGN(const bool is_past_end, is_past_sealed_end(entry, stat.size));
+    if (fit == EntryFit::kOtherBatch || is_past_end) {
+      has_diverged_ = true;
+      break;
     }
-    last_crc_ = header->crc;
-    rest = rest.subspan(static_cast<std::size_t>(header->size_bytes()));
+    if (identity_ == Identity::kUnproven && (fit == EntryFit::kEqual || entry.position > 0))
+      identity_ = Identity::kSameBatch;
+    const bool applies = fit == EntryFit::kEqual || identity_ == Identity::kSameId ||
+                         (fit == EntryFit::kIncomplete && identity_ == Identity::kSameBatch);
+    if (!applies) break;
   }
+  return count;
+}
+
+/// Null if the segment does not exist.
+Result<std::shared_ptr<File>> JournalTarget::open_to_read(Offset base) const {
+  const auto written = written_.find(base);
+  if (written != written_.end() && written->second.file != nullptr) return written->second.file;
+  Result<std::shared_ptr<File>> file = files_.open(path_of(base), OpenMode::kRead);
+  if (!file.ok() && file.error().code == ErrorCode::kNotFound) return std::shared_ptr<File>();
+  return file;
+}
+
+/// Batches below the log start are written too, because later entries follow them.
+Status JournalTarget::write(std::span<const JournalEntry> run) {
+  const auto [place, is_first] = written_.try_emplace(run.front().segment_base);
+  WrittenSegment& segment = place->second;
+  std::shared_ptr<File> file = segment.file;
+  if (file == nullptr) {
+    ONCELOG_TRY_ASSIGN(file, open_writable_segment(files_, path_of(place->first)));
+    if (is_first && files_to_hold_-- > 0) segment.file = file;
+  }
+  std::vector<std::span<const std::byte>> parts(run.size());
+  std::ranges::transform(run, parts.begin(), &JournalEntry::batches);
+  ONCELOG_TRY(file->write_parts_at(run.front().position, parts));
+  segment.end = end_position_of(run.back());
+  bytes_written_ += segment.end - run.front().position;
+  if (!is_below_log_start(run.back()))
+    result_.durable_end = std::max(result_.durable_end, run.back().end_offset);
   return {};
 }
 
-/// Whether the segment has the entry's preceding batch immediately before the entry's position.
-Result<bool> JournalTarget::follows_file(const JournalEntry& entry) const {
-  const auto file = files_.open(path_of(entry.segment_base), OpenMode::kRead);
-  if (!file.ok()) {
-    if (file.error().code == ErrorCode::kNotFound) return false;
-    return file.error();
-  }
-  if (entry.previous_position < 0) return entry.position == 0;
-  std::array<std::byte, kBatchHeaderBytes> bytes{};
-  ONCELOG_TRY_ASSIGN(const std::size_t got, (*file)->read_at(entry.previous_position, bytes));
-  if (got < bytes.size()) return false;
-  ONCELOG_TRY_ASSIGN(const BatchHeader header, decode_header(bytes));
-  return header.crc == entry.previous_crc &&
-         entry.previous_position + header.size_bytes() == entry.position;
-}
-
-/// The segment's bytes in the entry's range; fewer if the file is shorter or missing.
-Result<std::vector<std::byte>> JournalTarget::read_stored(const JournalEntry& entry) const {
-  const auto file = files_.open(path_of(entry.segment_base), OpenMode::kRead);
-  if (!file.ok()) {
-    if (file.error().code == ErrorCode::kNotFound) return std::vector<std::byte>();
-    return file.error();
-  }
-  std::vector<std::byte> bytes(entry.batches.size());
-  ONCELOG_TRY_ASSIGN(const std::size_t got, (*file)->read_at(entry.position, bytes));
-  bytes.resize(got);
-  return bytes;
-}
-
-Result<bool> JournalTarget::is_in_segment(const JournalEntry& entry) const {
-  ONCELOG_TRY_ASSIGN(const std::vector<std::byte> stored, read_stored(entry));
-  return std::ranges::equal(stored, entry.batches);
-}
-
-Result<std::shared_ptr<File>> JournalTarget::open(const Segment& segment) const {
-  if (segment.file) return segment.file;
-  return open_writable_segment(files_, path_of(segment.base));
-}
-
-/// Returns the segment, and on first use adds it to those that must be synced.
-Result<JournalTarget::Segment> JournalTarget::segment_of(Offset base) {
-  for (const Segment& segment : segments_) {
-    if (segment.base == base) return segment;
-  }
-  Segment segment{base, nullptr};
-  // Opened even if it is not held: a hard link must be broken before two threads write to it.
-  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, open(segment));
-  if (files_to_hold_ > 0) {
-    segment.file = std::move(file);
-    --files_to_hold_;
-  }
-  return segments_.emplace_back(std::move(segment));
-}
-
-bool JournalTarget::stage() {
-  staged_.segment = pending_.segment;
-  staged_.end = pending_.end;
-  staged_.bytes = std::exchange(pending_.bytes, 0);
-  staged_.parts.swap(pending_.parts);
-  pending_.parts.clear();
-  return staged_.bytes > 0;
-}
-
-Status JournalTarget::write(const WriteRun& run) const {
-  if (run.bytes == 0) return {};
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(run.segment));
-  return file->write_parts_at(run.begin(), run.parts);
+Status JournalTarget::set_aside(const JournalEntry& entry) {
+  if (is_below_log_start(entry)) return {};
+  ONCELOG_TRY_ASSIGN(const bool has_expired, was_deleted_by_retention(entry));
+  if (has_expired) return {};
+  // A log that has lost the batches before the entry must not open as if it ended there.
+  if (identity_ == Identity::kSameId && !has_diverged_)
+    result_.durable_end = std::max(result_.durable_end, entry.end_offset);
+  return aside_.add(entry);
 }
 
 std::vector<std::shared_ptr<File>> JournalTarget::take_unsynced() {
   std::vector<std::shared_ptr<File>> files;
-  for (Segment& segment : segments_) {
+  for (auto& [base, segment] : written_) {
     if (segment.file) files.push_back(std::move(segment.file));
   }
   return files;
-}
-
-/// Saves the batches of an entry that cannot be written to its segment.
-Status JournalTarget::set_aside(const JournalEntry& entry) {
-  pending_.segment.base = kNoOffset;  // the next entry cannot continue the pending write
-  if (!aside_) {
-    aside_name_ = aside_temp(entry);
-    aside_base_ = entry.segment_base;
-    aside_position_ = entry.position;
-    ONCELOG_TRY_ASSIGN(aside_, files_.open(directory_ + '/' + aside_name_, OpenMode::kCreate));
-    ONCELOG_TRY(aside_->truncate(0));
-  }
-  ONCELOG_TRY(aside_->write_at(aside_bytes_, entry.batches));
-  aside_bytes_ += static_cast<std::int64_t>(entry.batches.size());
-  return {};
 }
 
 void JournalTarget::add_note(const std::string& text) {
@@ -349,17 +305,16 @@ void JournalTarget::add_note(const std::string& text) {
 }
 
 Status JournalTarget::finish() {
-  ONCELOG_ASSERT(pending_.bytes == 0 && staged_.bytes == 0);
-  pending_ = {};
-  staged_ = {};
-  for (const Segment& segment : segments_) {
+  ONCELOG_ASSERT(queued_.empty() && staged_.empty());
+  for (const auto& [base, segment] : written_) {
     if (segment.file) continue;
-    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open(segment));
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
+                       open_writable_segment(files_, path_of(base)));
     ONCELOG_TRY(file->sync());
   }
   // Even if the segment existed: a killed process may not have synced its name.
   if (has_new_segment_) ONCELOG_TRY(files_.sync_directory(directory_));
-  if (identity_ != Identity::kSameId) {
+  if (has_doubtful_id()) {
     add_note(std::string(kPartitionMetadataFile) + (identity_ == Identity::kOtherId
                                                         ? " has another topic id than the journal"
                                                         : " is missing or invalid"));
@@ -368,14 +323,9 @@ Status JournalTarget::finish() {
     add_note(std::to_string(bytes_written_) + " bytes restored from the journal, up to offset " +
              std::to_string(result_.durable_end));
   }
-  if (!aside_) return {};
-  ONCELOG_TRY(aside_->sync());
-  ONCELOG_TRY(aside_->close());
-  ONCELOG_TRY_ASSIGN(const std::string kept,
-                     set_aside_file(files_, directory_, aside_name_, aside_base_, aside_position_));
-  result_.has_set_aside_entries = true;
-  add_note(std::to_string(aside_bytes_) +
-           " bytes of the journal no longer match the log and are kept in " + kept);
+  if (aside_.empty()) return {};
+  ONCELOG_TRY_ASSIGN(result_.set_aside, aside_.finish());
+  add_note(result_.set_aside->what);
   return {};
 }
 

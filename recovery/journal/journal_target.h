@@ -1,10 +1,13 @@
 // One log during journal replay: validates its entries and writes them to its segments.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -15,6 +18,7 @@
 
 #include "index/text_files.h"
 #include "recovery/journal/journal_replay.h"
+#include "recovery/journal/set_aside_entries.h"
 #include "recovery/plan/recover.h"
 #include "storage/journal/journal_format.h"
 
@@ -26,29 +30,24 @@ Result<std::optional<Uuid>> read_topic_id(FileSystem& files, const std::string& 
 
 class JournalTarget {
  public:
-  /// `closed_by_other`: the data directory has a clean-shutdown marker, which oncelog never leaves
-  /// together with a journal.
   /// `files_to_hold`: how many more files may stay open until the end; shared by all logs.
   JournalTarget(FileSystem& files, const std::string& data_dir, TopicPartition name,
-                CheckpointedState checkpointed, bool closed_by_other, std::size_t& files_to_hold);
+                CheckpointedState checkpointed, std::atomic<std::int64_t>& files_to_hold);
 
-  /// Adds the next live entry to the pending write. Its batches are not copied, and must stay valid
-  /// until they are written. Returns false if the entry overlaps the staged write; retry after
-  /// `write_staged`.
-  Result<bool> take(const JournalEntry& entry);
-  /// Stages the pending write; false if it is empty. REQUIRES: the previous staged write is done.
+  /// Queues the next live entry. Its batches are not copied, and must stay valid until they are
+  /// written. Does no I/O.
+  Status take(const JournalEntry& entry);
+  /// Stages the queued entries; false if there are none. REQUIRES: `write_staged` is not running.
   bool stage();
-  /// Performs the staged write. May run on another thread, concurrently with `take`.
-  Status write_staged() const { return write(staged_); }
+  /// Writes the staged entries or sets them aside. May run concurrently with `take`, but not with
+  /// that of another target in the same directory.
+  Status write_staged();
   /// Durably saves the entries that were set aside, and syncs the written files that are not held
-  /// open. REQUIRES: no write is pending or staged.
+  /// open. REQUIRES: no entry is queued or staged.
   Status finish();
 
   /// Whether another replay would make the same decisions after the log has been opened.
-  bool is_repeatable() const {
-    return owner_ != Owner::kForeign && identity_ == Identity::kSameId &&
-           !result_.has_set_aside_entries;
-  }
+  bool is_repeatable() const { return !has_doubtful_id() && aside_.empty(); }
   /// The files that were written but not synced. Each was opened before it was written, so its sync
   /// reports every failed write.
   std::vector<std::shared_ptr<File>> take_unsynced();
@@ -57,71 +56,56 @@ class JournalTarget {
   const ReplayedLog& result() const { return result_; }
 
  private:
-  enum class Owner : std::uint8_t {
-    kUnknown,
-    kOncelog,
-    kForeign,  ///< another writer has opened the log
-    kDeleted,  ///< deleted, and possibly recreated
-  };
   /// What shows that the entries belong to the log in the directory.
   enum class Identity : std::uint8_t {
+    kUnknown,
+    kDeleted,  ///< their log was deleted, and possibly recreated
     kSameId,
     kUnproven,   ///< the log has no valid topic id, and no entry has matched its batches yet
     kSameBatch,  ///< it has no valid topic id, but an entry has matched its batches
     kOtherId,    ///< the ids differ, probably by corruption
   };
-  struct Segment {
-    Offset base = kNoOffset;
+  /// Entries of one segment, each of which continues the previous one.
+  using Run = std::vector<JournalEntry>;
+  struct WrittenSegment {
     std::shared_ptr<File> file;  // null: reopened for each use
+    std::int64_t end = 0;        // of the last write
   };
-  /// Contiguous bytes to write to one segment.
-  struct WriteRun {
-    Segment segment;
-    std::int64_t end = 0;
-    std::int64_t bytes = 0;
-    std::vector<std::span<const std::byte>> parts;
-    std::int64_t begin() const { return end - bytes; }
-  };
-  Status determine_owner(const JournalEntry& entry);
-  Result<bool> find_segments();
-  Result<bool> was_opened_by_other() const;
+
+  bool has_doubtful_id() const { return identity_ > Identity::kSameId; }
+  bool is_below_log_start(const JournalEntry& entry) const {
+    return entry.end_offset <= checkpointed_.log_start.value_or(0);
+  }
+  Result<Identity> identify(const JournalEntry& entry);
+  Status find_segments();
+  Status load_sidecar();
   Result<bool> was_deleted_by_retention(const JournalEntry& entry);
+  Result<bool> is_past_sealed_end(const JournalEntry& entry, std::int64_t file_bytes);
   Status create_segment_of(const JournalEntry& entry);
-  Status take_without_id(const JournalEntry& entry, bool deleted);
-  Result<bool> follows_file(const JournalEntry& entry) const;
-  Result<Segment> segment_of(Offset base);
-  Result<std::vector<std::byte>> read_stored(const JournalEntry& entry) const;
-  Result<bool> is_in_segment(const JournalEntry& entry) const;
-  bool overlaps_staged(const JournalEntry& entry) const;
-  Result<std::shared_ptr<File>> open(const Segment& segment) const;
-  Status write(const WriteRun& run) const;
-  Status note_last_batch(const JournalEntry& entry);
+  Result<std::size_t> count_applicable(std::span<const JournalEntry> run);
+  Status write(std::span<const JournalEntry> run);
   Status set_aside(const JournalEntry& entry);
+  Result<std::shared_ptr<File>> open_to_read(Offset base) const;
   void add_note(const std::string& text);
   std::string path_of(Offset base) const;
 
   FileSystem& files_;
   const std::string directory_;
   const CheckpointedState checkpointed_;
-  const bool closed_by_other_;
-  Owner owner_ = Owner::kUnknown;
-  Identity identity_ = Identity::kSameId;
-  Offset first_base_ = 0;
-  Offset last_base_ = 0;
-  bool has_new_segment_ = false;
-  std::optional<Offset> sidecar_log_start_;  // read on first use
+  std::atomic<std::int64_t>& files_to_hold_;
 
-  WriteRun pending_;            // the next entry can continue it, unless its segment is kNoOffset
-  std::uint32_t last_crc_ = 0;  // of its last batch
-  WriteRun staged_;             // being written
-  std::vector<Segment> segments_;  // the segments written to
-  std::size_t& files_to_hold_;
-  std::shared_ptr<File> aside_;
-  std::string aside_name_;
-  Offset aside_base_ = 0;
-  std::int64_t aside_position_ = 0;
-  std::int64_t aside_bytes_ = 0;
+  std::vector<Run> queued_;
+  std::uint32_t last_crc_ = 0;  // of the last queued batch
+  std::vector<Run> staged_;
+
+  Identity identity_ = Identity::kUnknown;
+  std::set<Offset> bases_;            // of the log's segments
+  std::unique_ptr<Sidecar> sidecar_;  // read on first use; empty if the log has none
+  bool has_new_segment_ = false;
+  bool has_diverged_ = false;  // the log has another history than the journal
+  std::map<Offset, WrittenSegment> written_;
   std::int64_t bytes_written_ = 0;
+  SetAsideEntries aside_;
   ReplayedLog result_;
 };
 

@@ -21,6 +21,13 @@ namespace oncelog {
 /// Each shard of a data directory has its own journal. They are numbered from 0.
 using JournalNumber = std::uint32_t;
 
+/// The disk space that a running journal takes or will need.
+struct JournalUsage {
+  std::int64_t file_bytes = 0;
+  std::int64_t tail_bytes = 0;  ///< in memory
+  bool found_no_space = false;  ///< it could not grow within its last budget
+};
+
 /// `oncelog.journal` for 0, otherwise `oncelog.journal.shard.<number>`.
 std::string journal_file_name(JournalNumber number);
 std::string journal_path(const std::string& directory, JournalNumber number);

@@ -84,7 +84,7 @@ Result<std::optional<JournalNumber>> find_journal_with(FileSystem& files,
     const std::string path = journal_path(directory, number);
     ONCELOG_TRY(make_journal_header_durable(files, path));
     ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kReadDirect));
-    ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(std::move(file)));
+    ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::open(file));
     for (;;) {
       ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next());
       if (!entry) break;

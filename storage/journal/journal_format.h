@@ -80,7 +80,7 @@ struct JournalEntry {
   std::int64_t position = 0;            ///< of the first batch in the segment's file
   std::int64_t previous_position = -1;  ///< of the preceding batch in that file; -1 if none
   std::uint32_t previous_crc = 0;       ///< CRC of that preceding batch
-  Offset recovery_point = 0;            ///< lower bound on the checkpointed recovery point
+  Offset recovery_point = 0;            ///< 0; only releases up to 0.1.2 use it
   std::span<const std::byte> batches;
 };
 

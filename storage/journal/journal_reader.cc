@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::int64_t kFirstChunkBytes = kJournalFrameBytesMax;
 /// Replay splits a chunk into one write per log, so larger chunks mean larger and cheaper writes.
-constexpr std::int64_t kChunkBytesMax = std::int64_t{16} << 20;
+/// Three chunks are in memory, and a restart must not need much more than serving did.
+constexpr std::int64_t kChunkBytesMax = std::int64_t{4} << 20;
 /// How far to search past an invalid frame for a later one: several frames of the maximum size.
 constexpr std::int64_t kLookAheadBytes = 4 * kJournalFrameBytesMax;
 
@@ -21,8 +22,20 @@ JournalReader::JournalReader(std::shared_ptr<File> file, const JournalHeader& he
   rewind();
 }
 
-Result<JournalReader> JournalReader::open(std::shared_ptr<File> file, std::uint64_t sequence_end,
+Result<JournalReader> JournalReader::open(const std::shared_ptr<File>& file,
+                                          std::uint64_t sequence_end,
                                           const std::optional<JournalHeader>& from) {
+  // A concurrent writer may resize the file while the headers are read. It then writes new ones.
+  for (std::optional<std::uint64_t> version;;) {
+    ONCELOG_TRY_ASSIGN(JournalReader reader, read_headers(file, sequence_end, from));
+    if (!reader.is_truncated_ || version == reader.header_.version) return reader;
+    version = reader.header_.version;
+  }
+}
+
+Result<JournalReader> JournalReader::read_headers(std::shared_ptr<File> file,
+                                                  std::uint64_t sequence_end,
+                                                  const std::optional<JournalHeader>& from) {
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   JournalReader reader(std::move(file), {}, stat.size, sequence_end);
   ONCELOG_TRY(reader.load(reader.chunks_[0], 0, kJournalDataBegin));

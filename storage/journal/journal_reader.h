@@ -38,7 +38,7 @@ class JournalReader {
   /// Both are ignored if `filter_journal` has rewritten the file since `from` was taken.
   /// Returns kDamaged if neither header block is valid, or a read error.
   static Result<JournalReader> open(
-      std::shared_ptr<File> file,
+      const std::shared_ptr<File>& file,
       std::uint64_t sequence_end = std::numeric_limits<std::uint64_t>::max(),
       const std::optional<JournalHeader>& from = {});
 
@@ -85,6 +85,8 @@ class JournalReader {
  private:
   JournalReader(std::shared_ptr<File> file, const JournalHeader& header, std::int64_t size,
                 std::uint64_t sequence_end);
+  static Result<JournalReader> read_headers(std::shared_ptr<File> file, std::uint64_t sequence_end,
+                                            const std::optional<JournalHeader>& from);
   /// A range of the file. Its buffer starts with room for a frame that began in the previous chunk.
   struct Chunk {
     ReadMemory memory;

@@ -1,4 +1,4 @@
-// Allocates space for journal frames from a ring in a file that grows to its maximum size.
+// Allocates space for journal frames from a ring in a file that can grow and shrink.
 //
 // INVARIANTS
 //   Space from `start` to `end` is never reallocated. `start` advances only after the header on
@@ -7,6 +7,7 @@
 //   frame costs one write and one flush.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -39,6 +40,14 @@ class JournalRing {
     ONCELOG_ASSERT(ready_end >= ready_end_);
     ready_end_ = ready_end;
   }
+  /// Gives up free space at the end, down to `size`, but keeps `reserve` bytes after the last
+  /// frame. Does nothing while the frames wrap around, or if it would gain less than an eighth.
+  void shrink(std::int64_t size, std::int64_t reserve) {
+    size = std::max(size, end_ + reserve);
+    if (start_ <= end_ && size <= ready_end_ - ready_end_ / 8) ready_end_ = size;
+  }
+  /// Frees all space. The next frame is expected at `position`.
+  void restart_at(std::int64_t position) { start_ = end_ = position; }
 
   std::int64_t start() const { return start_; }
   std::int64_t end() const { return end_; }

@@ -38,7 +38,6 @@ void JournalRouter::add(const Group& group) {
   entry.position = group.position;
   entry.previous_position = binding_.last_batch_position;
   entry.previous_crc = binding_.last_batch_crc;
-  entry.recovery_point = binding_.recovery_point;
   JournalWriter& journal = *binding_.writer;
   journal.add(log(), entry, group.batches, group.end);
   journal.tails().on_added(log(), journal.next_sequence(), group.memory_bytes);

@@ -25,7 +25,6 @@ struct JournalBinding {
   Offset segment_base = 0;
   std::int64_t last_batch_position = -1;  ///< in that segment; -1 if it is empty
   std::uint32_t last_batch_crc = 0;
-  Offset recovery_point = 0;  ///< lower bound on the checkpointed recovery point
 };
 
 class JournalRouter {

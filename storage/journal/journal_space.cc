@@ -11,7 +11,6 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kJournalGrowBytes = std::int64_t{8} << 20;
 /// The most logs asked to sync at once. More would delay the next frame.
 constexpr std::size_t kConcurrentSyncsMax = 8;
 /// About a second. Older tails are written, and a journal that is idle for so long is emptied.
@@ -25,49 +24,20 @@ std::uint64_t JournalWriter::oldest_held_frame() const {
 
 void JournalWriter::reclaim_space() {
   if (state_ != State::kOpen || file_ == nullptr) return;  // null once its removal has begun
-  const std::int64_t ready = ring_.ready_end() - kJournalDataBegin;
-  if (needs_ring_space_ || ring_.used_bytes() > ready / 2) grow();
+  adjust_size();
   const std::uint64_t oldest = oldest_held_frame();
-  const std::int64_t capacity = can_grow() ? file_bytes_max_ - kJournalDataBegin : ready;
+  const std::int64_t capacity =
+      (can_grow() ? size_.budget_bytes : ring_.ready_end()) - kJournalDataBegin;
   const bool voids_lack_room = !voids_waiting_.empty() && !header_.has_no_voids;
-  const bool is_stuck = (needs_ring_space_ && !growing_) || voids_lack_room;
-  if (ring_.distance(position_of(oldest), ring_.end()) > capacity / 2 ||
-      (is_stuck && oldest == header_.start_sequence)) {
+  const bool is_stuck = (needs_ring_space_ && !can_grow()) || voids_lack_room;
+  if (is_oversized() && !held_.is_oldest_failed()) {
+    sync_segments(next_sequence_);
+  } else if (ring_.distance(position_of(oldest), ring_.end()) > capacity / 2 ||
+             (is_stuck && oldest == header_.start_sequence)) {
     sync_segments(oldest + (next_sequence_ - oldest + 1) / 2);
   }
   if (shared_sync_.goal != 0 && tails_.is_written_before(shared_sync_.goal)) start_shared_sync();
-  advance_start(needs_ring_space_ || !voids_waiting_.empty());
-}
-
-void JournalWriter::grow() {
-  if (growing_ || !can_grow()) return;
-  growing_ = true;
-  ++pending_operations_;
-  const std::int64_t begin = ring_.ready_end();
-  const std::int64_t end = std::min(begin + kJournalGrowBytes, file_bytes_max_);
-  driver_.background(
-      [&files = files_, path = file_->path(), begin, end]() -> Status {
-        // Use a separate descriptor. The kernel reports a writeback error once per open file, and
-        // the sync of a frame must still see it.
-        ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                           files.open(path, OpenMode::kReadWrite));
-        file->use_direct_io();
-        return write_journal_zeros(*file, begin, end);
-      },
-      [this, end](const Status& grown) {
-        --pending_operations_;
-        growing_ = false;
-        growth_failed_ = !grown.ok();
-        if (grown.ok()) {
-          ring_.grow(end);
-        } else if (is_shortage(grown.error())) {
-          if (state_ == State::kOpen) wants_retry_ = true;
-        } else if (grown.error().code != ErrorCode::kDiskFull) {
-          fail(grown.error());
-        }  // on a full disk the ring keeps its size
-        schedule_round_end();
-        maybe_remove_file();
-      });
+  advance_start(needs_ring_space_ || !voids_waiting_.empty() || is_oversized());
 }
 
 /// Works towards releasing the entries in the frames before `goal`.
@@ -127,11 +97,17 @@ void JournalWriter::advance_start(bool force) {
   next.has_no_voids = voids_waiting_.empty() && last_void_ < next.start_sequence;
   const bool announces_voids = header_.has_no_voids && !next.has_no_voids;
   next.file_bytes_min = ring_.ready_end();
-  const bool has_grown = next.file_bytes_min > header_.file_bytes_min;
-  if (next.start_sequence == header_.start_sequence && !announces_voids && !has_grown) return;
   next.start_position = position_of(next.start_sequence);
+  // An empty ring starts over, so that its end can be given up.
+  if (is_oversized() && next.start_sequence == next_sequence_)
+    next.start_position = kJournalDataBegin;
+  const bool is_resized =
+      next.file_bytes_min != header_.file_bytes_min || next.file_bytes_min < size_.in_older_header;
+  const bool moves = next.start_sequence != header_.start_sequence ||
+                     (frames_.empty() && next.start_position != header_.start_position);
+  if (!moves && !announces_voids && !is_resized) return;
   const std::int64_t freed = ring_.distance(ring_.start(), next.start_position);
-  if (!force && !has_grown && freed < (file_bytes_max_ - kJournalDataBegin) / 8) return;
+  if (!force && !is_resized && freed < (size_.budget_bytes - kJournalDataBegin) / 8) return;
   ++next.version;
   header_in_flight_ = true;
   const auto block = static_cast<std::int64_t>(next.version % 2);
@@ -152,8 +128,10 @@ void JournalWriter::finish_header(const JournalHeader& next, const Status& statu
       frames_.begin(),
       frames_.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(
                             frames_.size(), next.start_sequence - header_.start_sequence)));
+  size_.in_older_header = header_.file_bytes_min;
   header_ = next;
   ring_.free_up_to(next.start_position);
+  if (frames_.empty()) ring_.restart_at(next.start_position);
   start_voids();
   reclaim_space();
 }
@@ -169,6 +147,31 @@ void JournalWriter::void_entries(JournalLog& log, Offset end, std::function<void
   voids_waiting_.push_back({&log, end, std::move(done)});
   start_voids();
   maybe_remove_file();
+}
+
+/// A caller waits for all running voids, because a late one would cancel the entries of a new log
+/// with the same topic id.
+void JournalWriter::void_deleted(const TopicPartition& partition,
+                                 std::function<void(Status)> done) {
+  const auto finish_one = [this] {
+    if (--deleted_.voiding > 0) return;
+    for (const auto& [name, waiter] : std::exchange(deleted_.waiters, {}))
+      waiter(deleted_.unvoided.contains(name) ? deleted_.failure : Status());
+  };
+  deleted_.waiters.emplace_back(partition, std::move(done));
+  ++deleted_.voiding;  // for this function
+  if (!deleted_.unvoided.contains(partition)) return finish_one();
+  for (const auto& deleted : std::exchange(deleted_.unvoided, {})) {
+    ++deleted_.voiding;
+    void_entries(*deleted.second, kAllEntries, [this, deleted, finish_one](const Status& voided) {
+      if (!voided.ok()) {
+        deleted_.unvoided.insert(deleted);
+        deleted_.failure = voided;
+      }
+      finish_one();
+    });
+  }
+  finish_one();
 }
 
 /// Moves waiting void entries into the next frame, as far as they fit.
@@ -215,7 +218,11 @@ bool JournalWriter::is_pinned_by_failed_log() const {
 }
 
 void JournalWriter::tick() {
-  if (wants_retry_) resume();
+  const bool is_space_check_due = ++size_.ticks >= kAgeTicks;
+  if (wants_retry_ && (!lacks_space_ || is_space_check_due)) resume();
+  // Writes that bypass the journal can fill a small disk within a second.
+  const bool is_disk_small = size_.budget_bytes < options_.bytes_max;
+  if (is_space_check_due || is_disk_small || size_.failure || is_disk_full()) renew_budget();
   if (ticked_frame_ == next_sequence_) want_frame();
   ticked_frame_ = building_.frame.empty() ? 0 : next_sequence_;
   ticked_sequences_.push_back(next_sequence_);
@@ -250,8 +257,10 @@ void JournalWriter::maybe_remove_file() {
   file_.reset();
   shared_sync_ = {};
   driver_.background(
-      [&files = files_, options = options_] {
-        return remove_journal_file(files, options.directory, options.number);
+      [this, is_closing = on_closed_ != nullptr] {
+        Status removed = remove_journal_file(files_, options_.directory, options_.number);
+        if (removed.ok() && !is_closing) request_budget({});  // reports that it takes no space
+        return removed;
       },
       [this](const Status& removed) { finish_removal(removed); });
 }

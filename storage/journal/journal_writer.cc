@@ -11,8 +11,6 @@
 namespace oncelog {
 namespace {
 
-/// Ring space reserved for void entries, which must always fit.
-constexpr std::int64_t kReserveBytes = 4 * kJournalBlockBytes;
 constexpr std::int64_t kFirstFileBytes = std::int64_t{1} << 20;
 
 std::int64_t frame_limit(std::int64_t bytes_max) {
@@ -28,39 +26,50 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
       driver_(std::move(driver)),
       options_(options),
       frame_bytes_max_(frame_limit(options.bytes_max)),
-      file_bytes_max_(options.bytes_max),
       tails_(options.memory_bytes_max) {
   header_.generation = options.generation;
   header_.has_no_voids = true;
 }
 
 void JournalWriter::start() {
-  const std::int64_t size = std::min(kFirstFileBytes, options_.bytes_max);
-  header_.file_bytes_min = size;
+  if (is_disk_full())
+    return note_failure(
+        make_error(ErrorCode::kDiskFull, "the disk is full").at(options_.directory));
   struct Opened {
     std::shared_ptr<File> file;
     std::optional<SharedSync::Batch> batch;
+    JournalHeader header;
+    std::int64_t budget_bytes = 0;
   };
   const auto opened = std::make_shared<Opened>();
+  opened->header = header_;
   ++pending_operations_;
   driver_.background(
-      [&files = files_, options = options_, header = header_, size, opened]() -> Status {
-        ONCELOG_TRY_ASSIGN(opened->file, create_journal_file(files, options.directory, header, size,
-                                                             options.number));
+      [this, &files = files_, options = options_, opened]() -> Status {
+        opened->budget_bytes = request_budget({});
+        const std::int64_t size = std::min(kFirstFileBytes, opened->budget_bytes);
+        opened->header.file_bytes_min = size;
+        ONCELOG_TRY_ASSIGN(opened->file, create_journal_file(files, options.directory,
+                                                             opened->header, size, options.number));
         opened->file->use_direct_io();
         // Before the first tail is written, so that it sees every write-back error.
         if (options.shared_sync != nullptr)
           opened->batch = options.shared_sync->begin(options.directory, options.device);
         return {};
       },
-      [this, opened, size](const Status& created) {
+      [this, opened](const Status& created) {
         --pending_operations_;
         if (created.ok()) {
           file_ = std::move(opened->file);
           shared_sync_ = {};
           if (opened->batch)
             shared_sync_.batch = std::make_shared<SharedSync::Batch>(*std::move(opened->batch));
+          header_ = opened->header;
+          const std::int64_t size = header_.file_bytes_min;
+          size_ = {
+              .budget_bytes = opened->budget_bytes, .file_bytes = size, .in_older_header = size};
           ring_.grow(size);
+          lacks_space_ = false;
           state_ = State::kOpen;
         } else {
           note_failure(created.error());
@@ -85,6 +94,7 @@ void JournalWriter::leave(JournalLog& log, Offset acknowledged_end) {
 }
 
 void JournalWriter::on_log_failed(JournalLog& log) {
+  if (log.client_ != nullptr) renew_budget();  // it may have found the disk full
   tails_.remove(log);
   want_entries_of(log);
   if (!held_.empty() || !waiters_.empty() || !voids_waiting_.empty()) schedule_round_end();
@@ -97,17 +107,9 @@ JournalLog* JournalWriter::find_log(const TopicPartition& partition) {
 
 void JournalWriter::forget(JournalLog& log) {
   newest_.erase(log.name_.partition);
-  deleted_.emplace(log.name_.partition, &log);
+  deleted_.unvoided.emplace(log.name_.partition, &log);
   held_.release_all(log);
   reclaim_space();
-}
-
-JournalLog* JournalWriter::find_deleted(const JournalLogName& name) {
-  JournalLog* last = nullptr;
-  for (auto [entry, end] = deleted_.equal_range(name.partition); entry != end; ++entry) {
-    if (entry->second->name_ == name) last = entry->second;
-  }
-  return last;
 }
 
 void JournalWriter::want_turn(JournalLog& log) {
@@ -133,9 +135,6 @@ void JournalWriter::update_limits() {
   allowance_ = driver_.allowance ? driver_.allowance() : std::nullopt;
   const std::int64_t allowed = allowance_.value_or(std::numeric_limits<std::int64_t>::max());
   tails_.set_limit(std::min(options_.memory_bytes_max, allowed));
-  const bool is_full = driver_.is_disk_full && driver_.is_disk_full();
-  const std::int64_t file_bytes = is_full ? 0 : allowed / kJournalBlockBytes * kJournalBlockBytes;
-  file_bytes_max_ = std::clamp(file_bytes, ring_.ready_end(), options_.bytes_max);
 }
 
 /// Gives the waiting logs their turns, submits the frame that they filled, and starts the work that
@@ -175,7 +174,7 @@ JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int6
   const std::int64_t frame =
       journal_frame_bytes(building_.frame.content_bytes() + entry + batches_bytes);
   // NOLINTNEXTLINE(readability-suspicious-call-argument): `frame` is a size in bytes
-  const bool fits = frame <= frame_bytes_max_ && ring_.place(frame, kReserveBytes);
+  const bool fits = frame <= frame_bytes_max_ && ring_.place(frame, kVoidReserveBytes);
   if (!fits && building_.frame.empty()) return wait_for_ring();
   if (fits && tails_.has_memory()) return Room::kYes;
   want_frame();
@@ -244,6 +243,7 @@ void JournalWriter::submit_frame() {
   const std::optional<std::int64_t> position = ring_.place(bytes, 0);
   ONCELOG_ASSERT(position);  // `ask_for_room` and `start_voids` checked for space
   ring_.take(*position, bytes);
+  size_.written_bytes += bytes;
   frames_.push_back({next_sequence_, *position});
   std::swap(building_, in_flight_);
   frame_wanted_ = false;
@@ -304,8 +304,11 @@ void JournalWriter::write_durably(Buffer bytes, std::int64_t position,
 }
 
 void JournalWriter::note_failure(const Error& cause) {
-  wants_retry_ = is_shortage(cause);
-  if (!wants_retry_ && driver_.on_failure) driver_.on_failure(cause);
+  const bool lacked_space = std::exchange(lacks_space_, cause.code == ErrorCode::kDiskFull);
+  wants_retry_ = is_shortage(cause) || lacks_space_;
+  size_.ticks = 0;
+  if (is_shortage(cause) || (lacked_space && lacks_space_)) return;
+  if (driver_.on_failure) driver_.on_failure(cause);
 }
 
 /// A file with a failed write is never written again: it is removed, and a new one replaces it.
@@ -315,8 +318,6 @@ void JournalWriter::resume() {
     return;
   }
   wants_retry_ = false;
-  growth_failed_ = false;
-  if (state_ == State::kOpen) return;
   durable_sequence_ = next_sequence_ - 1;
   ++header_.generation;
   header_.start_position = kJournalDataBegin;

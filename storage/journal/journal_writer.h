@@ -61,13 +61,15 @@ class JournalWriter {
     Background background;
     /// Runs a function at the end of the current round.
     std::function<void(std::function<void()>)> at_round_end;
-    /// Optional. Reports that the journal is permanently unusable.
+    /// Optional. Reports that the journal is unusable: for kDiskFull until space returns, and
+    /// otherwise permanently.
     std::function<void(const Error&)> on_failure = nullptr;
-    /// Optional. The disk space that is held for tails, if the disk is short of space. It then
-    /// limits both the tails and the growth of the file.
+    /// Optional. The disk space that is held for tails, if the disk is short of space.
     std::function<std::optional<std::int64_t>()> allowance = nullptr;
     /// Optional. While true, the file does not grow into the space that is released for tails.
     std::function<bool()> is_disk_full = nullptr;
+    /// Optional. Measures the disk and returns the size that the file may have. Blocks.
+    std::function<std::int64_t(const JournalUsage&)> budget = nullptr;
   };
 
   JournalWriter(FileSystem& files, Driver driver, const Options& options);
@@ -86,8 +88,9 @@ class JournalWriter {
   void on_log_failed(JournalLog& log);
   /// Releases all entries of a deleted log.
   void forget(JournalLog& log);
-  /// The last deleted log with this name and topic id; null if there is none.
-  JournalLog* find_deleted(const JournalLogName& name);
+  /// Call before a partition's name is used again. Voids the entries of its deleted logs, and in
+  /// the same frame those of all other deleted logs.
+  void void_deleted(const TopicPartition& partition, std::function<void(Status)> done);
 
   /// Requests a call of the log's `take_turn` at the end of the round.
   void want_turn(JournalLog& log);
@@ -173,7 +176,29 @@ class JournalWriter {
     bool is_running = false;
   };
 
+  struct SizeState {
+    std::int64_t budget_bytes = 0;
+    std::int64_t file_bytes = 0;       // at least the ring's size
+    std::int64_t in_older_header = 0;  // its `file_bytes_min`
+    bool is_busy = false;              // the file is being resized, or the budget renewed
+    // Since the budget was renewed:
+    std::int64_t written_bytes = 0;
+    std::size_t ticks = 0;
+    std::optional<ErrorCode> failure = {};  // of a resize
+  };
+  /// Deleted logs whose entries may be live.
+  struct DeletedLogs {
+    std::multimap<TopicPartition, JournalLog*> unvoided;
+    std::size_t voiding = 0;
+    Status failure;  // the last one
+    std::vector<std::pair<TopicPartition, std::function<void(Status)>>> waiters;
+  };
+
+  /// Ring space reserved for void entries, which must always fit.
+  static constexpr std::int64_t kVoidReserveBytes = 4 * kJournalBlockBytes;
+
   // journal_writer.cc
+  bool is_disk_full() const { return driver_.is_disk_full && driver_.is_disk_full(); }
   void schedule_round_end();
   void end_round();
   void update_limits();
@@ -187,10 +212,16 @@ class JournalWriter {
   void stop_writing();
   void note_failure(const Error& cause);
   void resume();
+  // journal_size.cc
+  std::int64_t request_budget(const JournalUsage& usage) const;
+  void renew_budget();
+  void end_size_task();
+  bool can_grow() const;
+  bool is_oversized() const;
+  void adjust_size();
+  void resize_file(std::int64_t size);
   // journal_space.cc
   void reclaim_space();
-  bool can_grow() const { return ring_.ready_end() < file_bytes_max_ && !growth_failed_; }
-  void grow();
   void sync_segments(std::uint64_t goal);
   void start_shared_sync();
   std::uint64_t oldest_held_frame() const;
@@ -208,7 +239,7 @@ class JournalWriter {
   const Driver driver_;
   const Options options_;
   const std::int64_t frame_bytes_max_;
-  std::int64_t file_bytes_max_;            // `options_.bytes_max`, or less on a small or full disk
+  SizeState size_;
   std::optional<std::int64_t> allowance_;  // at the start of the round
   State state_ = State::kNone;
   std::shared_ptr<File> file_;
@@ -219,7 +250,7 @@ class JournalWriter {
   std::uint64_t durable_sequence_ = 0;
   std::deque<JournalLog> logs_;                   // keeps their addresses
   std::map<TopicPartition, JournalLog*> newest_;  // excludes deleted logs
-  std::multimap<TopicPartition, JournalLog*> deleted_;
+  DeletedLogs deleted_;
   FrameWaiters waiters_;
   TailScheduler tails_;
   HeldEntries held_;
@@ -236,11 +267,10 @@ class JournalWriter {
   bool frame_in_flight_ = false;
   bool header_in_flight_ = false;
   bool needs_ring_space_ = false;  // a log waits for it
-  bool growing_ = false;
-  bool growth_failed_ = false;
   bool removing_ = false;
-  bool wants_retry_ = false;            // after a shortage, or after a failed log filled the ring
-  std::size_t pending_operations_ = 0;  // I/O operations and background tasks
+  bool wants_retry_ = false;  // after a lack of resources, or of room in the ring
+  bool lacks_space_ = false;  // the last failure was kDiskFull, and no file has been created since
+  std::size_t pending_operations_ = 0;          // I/O operations and background tasks
   std::deque<std::uint64_t> ticked_sequences_;  // `next_sequence_` at the last ticks, oldest first
   std::uint64_t ticked_frame_ = 0;              // had entries and was not written at the last tick
   std::function<void(Status)> on_closed_;

@@ -20,6 +20,7 @@ class TailScheduler {
   explicit TailScheduler(std::int64_t memory_bytes_max) : memory_bytes_max_(memory_bytes_max) {}
 
   void set_limit(std::int64_t memory_bytes_max) { memory_bytes_max_ = memory_bytes_max; }
+  std::int64_t memory_bytes() const { return memory_bytes_; }
   bool has_memory() const { return memory_bytes_ < memory_bytes_max_; }
   /// The log has added an entry to `frame`, and its tail now takes `memory_bytes`.
   void on_added(JournalLog& log, std::uint64_t frame, std::int64_t memory_bytes);

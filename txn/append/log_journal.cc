@@ -5,24 +5,30 @@
 
 #include "recovery/journal/journal_replay.h"
 #include "storage/format/batch_header.h"
+#include "storage/segment/file_names.h"
 
 namespace oncelog {
 
-JournalBinding journal_binding(const DataDir& data_dir, JournalWriter* journal,
-                               const TopicPartition& name, const LoadedLog& loaded) {
-  if (journal == nullptr || !loaded.topic_id || loaded.read_only) return {};
+Result<JournalBinding> journal_binding(FileSystem& files, const DataDir& data_dir,
+                                       JournalWriter* journal, const TopicPartition& name,
+                                       const LoadedLog& loaded) {
+  if (journal == nullptr || !loaded.topic_id || loaded.read_only) return JournalBinding();
+  const std::string segment = file_name(FileKind::kLog, loaded.segments.back().summary.base_offset);
+  for (const std::string& path : {loaded.directory, loaded.directory + '/' + segment}) {
+    ONCELOG_TRY_ASSIGN(const FileStat stat, files.stat(path));
+    if (!data_dir.is_on_same_file_system(stat)) return JournalBinding();
+  }
   const SidecarSegment& active = loaded.segments.back().summary;
   JournalBinding binding;
   if (active.last_batch_position >= 0) {
     const Result<BatchHeader> last = decode_header(active.last_batch_header);
-    if (!last.ok() || last->magic != 2) return {};
+    if (!last.ok() || last->magic != 2) return binding;
     binding.last_batch_crc = last->crc;
   }
   binding.writer = journal;
   binding.log = {loaded.topic_id->bytes, name};
   binding.segment_base = active.base_offset;
   binding.last_batch_position = active.last_batch_position;
-  binding.recovery_point = data_dir.saved_recovery_point(name).value_or(0);
   return binding;
 }
 
@@ -57,7 +63,9 @@ void release_journal_entries(FileSystem& files, const DataDir& data_dir, Journal
         const auto checkpointed = [&data_dir](const TopicPartition& one) {
           return data_dir.checkpointed_state_of(one);
         };
-        return replay_journal(files, data_dir.path(), checkpointed, options).status();
+        ONCELOG_TRY_ASSIGN(const JournalReplay replay,
+                           replay_journal(files, data_dir.path(), checkpointed, options));
+        return record_set_aside_entries(files, data_dir.path(), replay);
       },
       void_all_entries);
 }

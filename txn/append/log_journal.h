@@ -14,9 +14,11 @@ namespace oncelog {
 
 /// The log's binding to the journal. Its `writer` is null if there is no journal, the log is
 /// read-only, it has no topic id to distinguish it from a later log of the same name, or its last
-/// batch has a legacy format, which journal entries cannot refer to.
-JournalBinding journal_binding(const DataDir& data_dir, JournalWriter* journal,
-                               const TopicPartition& name, const LoadedLog& loaded);
+/// batch has a legacy format, which journal entries cannot refer to. It is also null for a log that
+/// is linked to another file system, which neither the journal's syncfs nor the reserve covers.
+Result<JournalBinding> journal_binding(FileSystem& files, const DataDir& data_dir,
+                                       JournalWriter* journal, const TopicPartition& name,
+                                       const LoadedLog& loaded);
 
 /// Call before truncating or recovering a log's files while the store is open. Makes sure that they
 /// hold all acknowledged data, even after a failed sync, and voids the log's entries, so that a

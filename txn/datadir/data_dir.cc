@@ -100,6 +100,7 @@ Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options&
         .at(lock_path);
   }
   auto directory = std::make_unique<DataDir>(files, options, std::move(*lock));
+  directory->file_device_ = locked.device;
   directory->created_lock_file_ = is_missing;
   ONCELOG_TRY(directory->read(notes));
   return directory;
@@ -245,9 +246,11 @@ Status DataDir::replay_journal(const JournalReplayOptions& options,
     notes.push_back(options_.path + ": " + note);
   const std::lock_guard lock(mutex_);
   for (const ReplayedLog& log : replay.logs) {
-    replayed_[log.name] = log;
+    // A deleted log of the same name must not hide the result of the present one.
+    if (!log.note.empty()) replayed_[log.name] = log;
     // Reported now, because the journal may be removed before the log is ever opened.
-    if (log.has_set_aside_entries) {
+    if (log.set_aside) {
+      note_data_loss();
       notes.push_back(options_.path + '/' + std::string(kJournalFile) + ": " + to_string(log.name) +
                       ": " + log.note);
     }
@@ -274,7 +277,7 @@ CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) con
   checkpointed.high_watermark = find(high_watermarks_);
   checkpointed.protects_high_watermark = options_.maintenance;
   if (const auto replayed = replayed_.find(name); replayed != replayed_.end()) {
-    checkpointed.journal_end = replayed->second.durable_end;
+    add_journal_end(checkpointed, replayed->second.durable_end);
     checkpointed.journal_note = replayed->second.note;
   }
   return checkpointed;

@@ -59,6 +59,11 @@ class DataDir {
   const std::string& path() const { return options_.path; }
   /// FileStat::device of the directory.
   std::uint64_t device() const { return device_; }
+  /// Whether a file or directory is on the same file system. On overlayfs, files can report another
+  /// device than their directory.
+  bool is_on_same_file_system(const FileStat& stat) const {
+    return stat.device == device_ || stat.device == file_device_;
+  }
   /// Whether the clean-shutdown marker existed at startup.
   bool was_clean() const { return found_marker_.has_value(); }
   /// The broker epoch in that marker; -1 if there was none, or records have been lost since.
@@ -154,6 +159,7 @@ class DataDir {
   const Options options_;
   std::shared_ptr<File> lock_;
   std::uint64_t device_ = 0;
+  std::uint64_t file_device_ = 0;
   std::optional<std::string> found_marker_;
   OffsetCheckpoint found_ends_;  // each log reached at least this offset at startup
   std::atomic<bool> has_lost_data_{false};

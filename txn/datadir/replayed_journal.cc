@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "index/text_files.h"
+#include "recovery/inspect/recorded_loss.h"
 #include "storage/base/assert.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"
@@ -32,6 +32,15 @@ Error with_next_step(Error cause) {
 
 }  // namespace
 
+Status record_set_aside_entries(FileSystem& files, const std::string& data_dir,
+                                const JournalReplay& replay) {
+  for (const ReplayedLog& log : replay.logs) {
+    if (log.set_aside)
+      ONCELOG_TRY(record_losses(files, data_dir + '/' + to_string(log.name), {&*log.set_aside, 1}));
+  }
+  return {};
+}
+
 /// The log whose directory is, or contains, `path`.
 std::optional<TopicPartition> ReplayedJournal::owner_of(const std::string& path) const {
   std::string prefix = directory_ + '/';
@@ -46,14 +55,6 @@ std::optional<TopicPartition> ReplayedJournal::owner_of(const std::string& path)
   return name->partition;
 }
 
-bool ReplayedJournal::can_isolate(const Error& error) const {
-  if (error.code != ErrorCode::kIo || is_shortage(error)) return false;
-  // A clean-shutdown marker proves that Kafka has used the logs since the crash. Startup removes
-  // it, so a postponed replay could overwrite Kafka's data.
-  const Result<FileStat> marker = files_.stat(directory_ + '/' + std::string(kCleanShutdownFile));
-  return !marker.ok() && marker.error().code == ErrorCode::kNotFound;
-}
-
 Result<JournalReplay> ReplayedJournal::replay(
     const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_state_of,
     JournalReplayOptions options) {
@@ -63,7 +64,7 @@ Result<JournalReplay> ReplayedJournal::replay(
       replay_journal(files_, directory_, checkpointed_state_of, options);
   for (std::size_t i = 0; !replayed.ok() && i < kSkippedLogsMax; ++i) {
     const std::optional<TopicPartition> owner = owner_of(replayed.error().path);
-    if (!owner || !can_isolate(replayed.error())) break;
+    if (!owner || replayed.error().code != ErrorCode::kIo || is_shortage(replayed.error())) break;
     held[*owner] = restore_failure(replayed.error());
     options.skipped.insert(*owner);
     replayed = replay_journal(files_, directory_, checkpointed_state_of, options);
@@ -74,6 +75,7 @@ Result<JournalReplay> ReplayedJournal::replay(
     if (loss.cause == JournalLoss::Cause::kMissing)
       ONCELOG_TRY(remove_journal_guard(files_, directory_, loss.number));
   }
+  ONCELOG_TRY(record_set_aside_entries(files_, directory_, *replayed));
   if (!replayed->found) return replayed;
   for (const ReplayedLog& log : replayed->logs)
     held.try_emplace(log.name);
@@ -165,6 +167,14 @@ Status ReplayedJournal::sync_and_release_all() {
 void ReplayedJournal::forget(const TopicPartition& name) {
   const MutexLock lock(logs_mutex_);
   deleted_logs_ += held_.erase(name);
+}
+
+Status ReplayedJournal::release_deleted(const TopicPartition& name) {
+  {
+    const MutexLock lock(logs_mutex_);
+    if (deleted_logs_ == 0 && !held_.contains(name)) return {};
+  }
+  return sync_and_release_healthy_logs();
 }
 
 void ReplayedJournal::abandon() {

@@ -31,6 +31,10 @@
 
 namespace oncelog {
 
+/// Records them as losses of their partitions. Call it before the entries leave the journal.
+Status record_set_aside_entries(FileSystem& files, const std::string& data_dir,
+                                const JournalReplay& replay);
+
 class ReplayedJournal {
  public:
   ReplayedJournal(FileSystem& files, std::string directory)
@@ -57,12 +61,13 @@ class ReplayedJournal {
   Status sync_and_release_all();
   /// REQUIRES: the log has been durably deleted.
   void forget(const TopicPartition& name);
+  /// Succeeds when the journal no longer holds a deleted log of this name.
+  Status release_deleted(const TopicPartition& name);
   /// Stops syncing segments and keeps the journal for the next startup.
   void abandon();
 
  private:
   std::optional<TopicPartition> owner_of(const std::string& path) const;
-  bool can_isolate(const Error& error) const;
   void sync_segment(File& segment);
 
   FileSystem& files_;

@@ -12,6 +12,7 @@
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
+#include "txn/datadir/space_budget.h"
 
 namespace oncelog {
 namespace {
@@ -19,7 +20,8 @@ namespace {
 constexpr std::int64_t kPieces = 16;  // the reserve is released in this many steps
 constexpr std::int64_t kRefillBytesMax = 1 << 20;
 constexpr std::int64_t kPageBytes = 4096;
-constexpr std::int64_t kPartialBytesMin = 256 << 10;
+/// About a minute, on a disk that is short of space.
+constexpr std::int64_t kUnusableMeasurements = 1200;
 /// With this many times the reserve free, appends are unlikely to fill the disk before it is
 /// written.
 constexpr std::int64_t kLargeDiskFactor = 16;
@@ -61,56 +63,83 @@ Status Reserve::open() {
 
 Status Reserve::watch(std::int64_t bytes, std::int64_t tail_bytes) {
   ONCELOG_ASSERT(bytes >= 0 && tail_bytes >= 0);
-  bool was_full = false;
-  {
-    const std::lock_guard lock(mutex_);
-    without_tails_ = bytes;
-    whole_ = bytes + tail_bytes;
-    wanted_ = whole_.load();
-    most_held_ = std::min<std::int64_t>(held_, whole_);
-    may_be_partial_ = tail_bytes > 0;
-    is_watched_ = true;
-    was_full = existed_ && held_ < whole_;
-    if (whole_ == 0 && existed_) {
-      ONCELOG_TRY(remove_if_exists(files_, path_));
-      held_ = 0;
-    }
+  std::unique_lock lock(mutex_);
+  without_tails_ = bytes;
+  whole_ = bytes + tail_bytes;
+  wanted_ = whole_.load();
+  most_held_ = std::min<std::int64_t>(held_, whole_);
+  may_be_partial_ = tail_bytes > 0;
+  is_watched_ = true;
+  if (whole_ == 0 && existed_) {
+    ONCELOG_TRY(remove_if_exists(files_, path_));
+    held_ = 0;
   }
-  if (was_full) {
+  if (existed_ && held_ < whole_) {
     ONCELOG_TRY_ASSIGN(const bool has_space, measure_space());
     if (!has_space) is_full_ = true;
-  } else if (may_be_partial_ && !existed_) {
+  } else if (may_be_partial_ && !existed_ && measure_space().ok() && is_urgent()) {
+    lock.unlock();
     // On a small disk, the first appends need a piece. After an error, the periodic refill retries.
-    if (measure_space().ok() && is_urgent()) static_cast<void>(refill());
+    static_cast<void>(refill());
   }
   return {};
 }
 
-/// Adapts the target to the disk. Returns whether the missing part fits, plus a quarter of the
-/// target so that appends do not fill the disk again at once.
+/// Adapts the budget to the disk. Returns whether the missing part of the base fits, plus a quarter
+/// so that appends do not fill the disk again at once. REQUIRES: mutex_ is held.
 Result<bool> Reserve::measure_space() {
-  ONCELOG_TRY_ASSIGN(const std::int64_t free, files_.free_bytes(directory_));
-  if (may_be_partial_) {
-    const std::int64_t space = free + held_;
-    const std::int64_t half = std::max(kPartialBytesMin, space / 2 / kPageBytes * kPageBytes);
-    // Never less than was held, or appends would get the space that a full disk has released.
-    const std::int64_t partial =
-        std::max<std::int64_t>(most_held_, std::min<std::int64_t>(without_tails_, half));
-    wanted_ = space - whole_ / 4 >= whole_ ? whole_.load() : partial;
-    is_disk_large_ = free / kLargeDiskFactor >= whole_;
+  ONCELOG_TRY_ASSIGN(free_, files_.free_bytes(directory_));
+  if (--unusable_measurements_ <= 0) unusable_ = 0;
+  const std::int64_t usable = std::max<std::int64_t>(0, free_ - unusable_);
+  std::int64_t space = usable + (is_watched_ ? held_.load() : 0);
+  std::int64_t tail_bytes = 0;
+  for (const auto& [number, usage] : journals_) {
+    space += usage.file_bytes;
+    tail_bytes += usage.tail_bytes;
   }
-  return free >= wanted_ - held_ + wanted_ / 4;
+  const SpaceBudget budget = divide_space(space, without_tails_, whole_ - without_tails_);
+  journal_budget_ = budget.journal_bytes;
+  // Never less than was held, or appends would get the space that a full disk has released.
+  base_ = std::max(budget.base_bytes, std::min(most_held_.load(), without_tails_.load()));
+  if (may_be_partial_) {
+    wanted_ = base_ + budget.tail_bytes;
+    is_disk_large_ = usable / kLargeDiskFactor >= whole_;
+    // The tails in memory keep their room until they are written; see `journal_allowance`.
+    const std::int64_t needed = std::max<std::int64_t>(wanted_, 2 * tail_bytes);
+    if (held_ - needed > budget.tail_bytes / 4) {
+      ONCELOG_TRY(shrink_to(needed));
+      ONCELOG_TRY_ASSIGN(free_, files_.free_bytes(directory_));
+    }
+  }
+  return free_ >= std::max<std::int64_t>(0, base_ - held_) + base_ / 4;
+}
+
+/// A write within the budget found no space, so a quota applies. REQUIRES: mutex_ is held.
+void Reserve::distrust_free_space() {
+  const Result<std::int64_t> free = files_.free_bytes(directory_);
+  unusable_ = free.ok() ? *free : 0;
+  unusable_measurements_ = kUnusableMeasurements;
+}
+
+std::int64_t Reserve::journal_budget(JournalNumber number, const JournalUsage& usage) {
+  const std::lock_guard lock(mutex_);
+  journals_[number] = usage;
+  if (usage.found_no_space) distrust_free_space();
+  static_cast<void>(measure_space());
+  return journal_budget_;
 }
 
 /// The part that logs may not use.
 std::int64_t Reserve::kept_bytes() const {
-  return (may_be_partial_ ? most_held_ : wanted_) / 4;
+  return (may_be_partial_ ? std::min(most_held_.load(), wanted_.load()) : wanted_.load()) / 4;
 }
 
 std::optional<std::int64_t> Reserve::journal_allowance() const {
-  if (!may_be_partial_ || (!is_full() && (is_complete() || is_disk_large_))) return std::nullopt;
+  const std::int64_t covered = std::min(held_.load(), wanted_.load());
+  if (!may_be_partial_ || (!is_full() && (covered >= whole_ || is_disk_large_)))
+    return std::nullopt;
   // The remaining third is for the group that crosses the limit, for markers and for indexes.
-  return std::max<std::int64_t>(0, held_ - kept_bytes()) / 3 * 2;
+  return std::max<std::int64_t>(0, covered - kept_bytes()) / 3 * 2;
 }
 
 bool Reserve::release_piece(Use use) {
@@ -118,25 +147,35 @@ bool Reserve::release_piece(Use use) {
   const std::lock_guard lock(mutex_);
   const std::int64_t kept = use == Use::kDirectory ? 0 : kept_bytes();
   if (held_ <= kept) return false;
-  const std::int64_t left = std::max(kept, held_ - piece_of(wanted_));
-  const Result<std::shared_ptr<File>> file = files_.open(path_, OpenMode::kReadWrite);
-  if (!file.ok() || !(*file)->truncate(left).ok()) return false;
-  held_ = left;
+  return shrink_to(std::max(kept, held_ - piece_of(wanted_))).ok();
+}
+
+/// REQUIRES: mutex_ is held.
+Status Reserve::shrink_to(std::int64_t bytes) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path_, OpenMode::kReadWrite));
+  ONCELOG_TRY(file->truncate(bytes));
+  held_ = bytes;
   // The file system may not free the space until the truncation is durable. An error is ignored,
-  // because the caller's retry shows whether there is space.
-  static_cast<void>((*file)->sync());
-  return true;
+  // because the next write shows whether there is space.
+  static_cast<void>(file->sync());
+  return {};
 }
 
 Status Reserve::refill() {
+  const std::lock_guard lock(mutex_);
   ONCELOG_TRY_ASSIGN(const bool has_space, measure_space());
   if (!has_space) return {};
-  const std::lock_guard lock(mutex_);
-  if (held_ < wanted_) {
-    Status written = write_piece(std::min(kRefillBytesMax, wanted_ - held_));
-    if (!written.ok()) return written.error().code == ErrorCode::kDiskFull ? Status{} : written;
+  // The budget counts space that a journal may not have given back yet.
+  const std::int64_t target = wanted_ - held_ <= free_ - free_ / 4 ? wanted_.load() : base_;
+  if (held_ < target) {
+    Status written = write_piece(std::min(kRefillBytesMax, target - held_));
+    if (!written.ok()) {
+      if (written.error().code != ErrorCode::kDiskFull) return written;
+      if (may_be_partial_) distrust_free_space();
+      return {};
+    }
   }
-  if (held_ >= wanted_) is_full_ = false;
+  if (held_ >= base_) is_full_ = false;
   return {};
 }
 

@@ -3,20 +3,21 @@
 //
 // The directory becomes full when a write finds no space. Pieces are then released for transaction
 // markers, checkpoints and derived files, and other appends are rejected at once. It becomes usable
-// again when the whole reserve has been rewritten and some space remains. Only writing proves that
+// again when the reserve has been rewritten and some space remains. Only writing proves that
 // there is space, because the free space that a file system reports ignores quotas.
 //
 // The file may be deleted while the store is closed. After a crash on a full disk, startup uses the
 // rest of the file, and the directory starts as full if the missing part does not fit.
 //
-// A reserve that includes room for the journal's tails is partial while the disk is too small for
-// all of it. The journals then limit themselves to `journal_allowance`.
+// With a journal, the file also has room for tails. That room and the journal files follow one
+// budget (space_budget.h), and are given back as the disk fills. Appends do not wait for either.
 //
 // THREADS  any thread. All functions that access the file block.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -24,6 +25,8 @@
 
 #include "oncelog/io.h"
 #include "oncelog/result.h"
+
+#include "storage/journal/journal_file.h"
 
 namespace oncelog {
 
@@ -71,18 +74,29 @@ class Reserve {
   /// The bytes of tails that the file covers now, for all shards together. Empty if the configured
   /// limits apply: the whole reserve is held or will be soon, or it has no room for tails.
   std::optional<std::int64_t> journal_allowance() const;
+  /// Measures the disk, releases the room for tails that exceeds the budget, and returns the bytes
+  /// that all journal files may take. After an error, the previous budget applies.
+  std::int64_t journal_budget(JournalNumber number, const JournalUsage& usage);
   /// Whether the disk is too small to put off writing the file.
   bool is_urgent() const { return may_be_partial_ && !is_disk_large_; }
 
  private:
   Status write_piece(std::int64_t bytes);
+  Status shrink_to(std::int64_t bytes);
   Result<bool> measure_space();
+  void distrust_free_space();
   std::int64_t kept_bytes() const;
 
   FileSystem& files_;
   const std::string directory_;
   const std::string path_;
-  std::mutex mutex_;  // serialises changes to the file
+  std::mutex mutex_;  // serialises changes to the file, and guards the fields that are not atomic
+  std::map<JournalNumber, JournalUsage> journals_;
+  std::int64_t journal_budget_ = 0;
+  std::int64_t base_ = 0;                   // the part of `wanted_` that appends wait for
+  std::int64_t free_ = 0;                   // at the last measurement
+  std::int64_t unusable_ = 0;               // reported as free, but beyond a quota
+  std::int64_t unusable_measurements_ = 0;  // until it is tried again
   bool existed_ = false;
   std::atomic<std::int64_t> held_{0};
   std::atomic<std::int64_t> most_held_{0};

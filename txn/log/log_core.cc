@@ -66,7 +66,8 @@ Status LogCore::install(LoadedLog loaded) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                      loaded.read_only ? env_.files->open(path, OpenMode::kRead)
                                       : open_writable_segment(*env_.files, path));
-  JournalBinding journal = journal_binding(*env_.data_dir, env_.journal, name(), loaded);
+  ONCELOG_TRY_ASSIGN(JournalBinding journal,
+                     journal_binding(*env_.files, *env_.data_dir, env_.journal, name(), loaded));
   std::shared_ptr<TailFile> tail;
   if (journal.writer == nullptr) {
     segment->pin(file, indexes);

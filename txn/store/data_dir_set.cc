@@ -229,7 +229,6 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   // An earlier process may have created, renamed or deleted a log and died before syncing that. The
   // replay discards the entries of a deleted log, so a power loss must not bring the log back.
   ONCELOG_TRY(io_.files().sync_directory(data_dir.path()));
-  // The replay consults the clean-shutdown marker, which `begin` removes.
   ONCELOG_TRY(data_dir.replay_journal(replay, notes_));
   ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
                      list_recorded_losses(io_.files(), data_dir.path()));
@@ -359,8 +358,7 @@ Status DataDirSet::close(std::set<const DataDir*> unclean, std::int64_t broker_e
       unclean.insert(catalog_.find_directory(copy.directory));
   }
   Status first;
-  // Journals are closed first: a replay treats a journal next to a clean-shutdown marker as
-  // outdated.
+  // Journals are closed first: the clean-shutdown marker says that the segments are complete.
   for (const std::unique_ptr<DataShard>& shard : shards_)
     keep_first_error(first, shard->journal().close());
   stop_background_work();

@@ -85,7 +85,8 @@ void DirectoryJournal::on_replayed_journal_released(const Status& released) {
     for (const auto& [name, error] : data_dir_.replayed_journal().failures())
       events_.emit(StoreEvent::Kind::kFailed, name, "the log is offline: " + to_string(error));
   }
-  if (!released.ok() && is_shortage(released.error())) {
+  if (!released.ok() &&
+      (is_shortage(released.error()) || released.error().code == ErrorCode::kDiskFull)) {
     retry_at_ns_ = shard_.io().clock().monotonic_ns() + kReleaseRetryNs;
   } else if (!released.ok()) {
     report_failure(released.error());
@@ -98,10 +99,11 @@ void DirectoryJournal::on_replayed_journal_released(const Status& released) {
 
 void DirectoryJournal::report_failure(const Error& error) const {
   if (state_ == State::kStopped) return;
-  events_.emit(StoreEvent::Kind::kJournalFailed, {},
-               data_dir_.path() +
-                   ": the journal is disabled until the store is reopened, and each log " +
-                   "syncs its own segment: " + to_string(error));
+  events_.emit(
+      StoreEvent::Kind::kJournalFailed, {},
+      data_dir_.path() + ": the journal is disabled until " +
+          (error.code == ErrorCode::kDiskFull ? "space returns" : "the store is reopened") +
+          ", and each log syncs its own segment: " + to_string(error));
 }
 
 JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
@@ -118,6 +120,9 @@ JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
     return bytes;
   };
   driver.is_disk_full = [this] { return data_dir_.reserve().is_full(); };
+  driver.budget = [this, shards](const JournalUsage& usage) {
+    return data_dir_.reserve().journal_budget(number_, usage) / static_cast<std::int64_t>(shards);
+  };
   return driver;
 }
 
@@ -204,14 +209,10 @@ Status DirectoryJournal::forget(const TopicPartition& name) {
   });
 }
 
-Status DirectoryJournal::void_deleted(const JournalLogName& name) {
-  ONCELOG_TRY(data_dir_.replayed_journal().sync_and_release_healthy_logs());
+Status DirectoryJournal::void_deleted(const TopicPartition& name) {
+  ONCELOG_TRY(data_dir_.replayed_journal().release_deleted(name));
   if (writer_ == nullptr) return {};
-  return wait_for_status(shard_, [&](const Done& done) {
-    JournalLog* const log = writer_->find_deleted(name);
-    if (log == nullptr) return done({});
-    writer_->void_entries(*log, kAllEntries, done);
-  });
+  return wait_for_status(shard_, [&](const Done& done) { writer_->void_deleted(name, done); });
 }
 
 Status DirectoryJournal::close() {

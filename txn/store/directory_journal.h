@@ -46,9 +46,9 @@ class DirectoryJournal {
   /// Releases the entries of a log. REQUIRES: the log has been durably deleted.
   Status forget(const TopicPartition& name);
 
-  /// Call before creating a log with a topic id that a deleted log may have had. A replay would
-  /// write the entries of the deleted log to the new one.
-  Status void_deleted(const JournalLogName& name);
+  /// Call before creating a log. A replay would write the entries of a deleted log of that name to
+  /// the new one, or report them as lost.
+  Status void_deleted(const TopicPartition& name);
   /// Removes the journal unless a failed log needs it. REQUIRES: all logs are closed.
   Status close();
   /// Waits for queued and running journal I/O. REQUIRES: all logs are closed or abandoned.

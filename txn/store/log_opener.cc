@@ -214,7 +214,7 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
   if (found.ok()) return appeared_after_startup(path);
   if (found.error().code != ErrorCode::kNotFound) return found.error();
   DirectoryJournal& journal = directories_.shard_of(*data_dir, opening.name).journal();
-  if (opening.topic_id) ONCELOG_TRY(journal.void_deleted({opening.topic_id->bytes, opening.name}));
+  ONCELOG_TRY(journal.void_deleted(opening.name));
   ++log_counts[data_dir];
   opening.create_in = data_dir;
   return {};
@@ -261,6 +261,7 @@ Status LogOpener::create(Opening& opening) const {
   if (directories_.data_dirs().size() > 1) log_counts = registry_.count_by_directory();
   ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
                      directories_.choose_for_new_log(std::move(log_counts)));
+  ONCELOG_TRY(directories_.shard_of(*data_dir, opening.name).journal().void_deleted(opening.name));
   const LogLocation location{data_dir, partition_path(*data_dir, opening.name)};
   if (const Result<FileStat> found = environment_.files->stat(location.directory); !found.ok()) {
     if (found.error().code != ErrorCode::kNotFound) return found.error();
@@ -273,13 +274,7 @@ Status LogOpener::create(Opening& opening) const {
   ONCELOG_TRY(data_dir->forget(opening.name));
   ONCELOG_TRY_ASSIGN(const bool is_adopted,
                      has_partition_files(*environment_.files, location.directory));
-  if (is_adopted) {
-    opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
-    // It may be the backup of a log that was deleted here, whose entries are still in the journal.
-    ONCELOG_TRY_ASSIGN(const auto id, read_topic_id(*environment_.files, location.directory));
-    DirectoryJournal& journal = directories_.shard_of(*data_dir, opening.name).journal();
-    if (id) ONCELOG_TRY(journal.void_deleted({id->bytes, opening.name}));
-  }
+  if (is_adopted) opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
   Status initialised = is_adopted ? environment_.files->sync_directory(data_dir->path())
                                   : initialise_partition_directory(io_, location);
   if (initialised.ok()) opening.log.location = location;

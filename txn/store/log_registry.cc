@@ -201,8 +201,9 @@ std::set<const DataDir*> LogRegistry::unclean_directories() const {
     const RegisteredLog& log = entry.log;
     if (log.location.data_dir == nullptr) continue;
     // A log that was never opened for writing is as clean as its directory was at startup.
-    const bool is_clean = (log.core && log.core->closed_clean()) ||
-                          (!log.is_unclean && log.location.data_dir->was_clean());
+    const bool is_clean =
+        (log.core && log.core->closed_clean()) ||
+        (!log.is_unclean && log.location.data_dir->checkpointed_state_of(name).clean);
     if (!is_clean) unclean.insert(log.location.data_dir);
   }
   return unclean;

@@ -298,8 +298,7 @@ Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, D
   DataShard& destination = directories_.shard_of(to, name);
   // An earlier move away from `to` may have failed before it voided its entries.
   ONCELOG_TRY(destination.journal().void_entries(name));
-  if (const Result<Uuid> id = parse_uuid(log.core->topic_id()); id.ok())
-    ONCELOG_TRY(destination.journal().void_deleted({id->bytes, name}));
+  ONCELOG_TRY(destination.journal().void_deleted(name));
   LogMove move(*io_, catalog, *log.core, from, destination.placement());
   Status moved = move.run([this]() -> Status { return CallGate::Call(calls_).status(); });
   Status removed;

@@ -141,12 +141,10 @@ TEST_F(JournalReplayTest, SyncsWhatItMayNotLeave) {
   EXPECT_FALSE(log_bytes(*disk_, 1).empty());
 }
 
-// When we have had such a log open, nothing tells any more that a broker was there.
-TEST_F(JournalReplayTest, LeavesNothingUnsyncedWhenABrokerHasOpenedALog) {
+// Once the log has new batches, another replay could decide differently.
+TEST_F(JournalReplayTest, LeavesNothingUnsyncedWhenEntriesAreSetAside) {
   lose_power();
-  const std::vector<std::byte> preallocated(10 * kOffsetIndexEntryBytes);
-  ASSERT_TRUE(
-      disk_->write_file("data/t-0/" + file_name(FileKind::kOffsetIndex, 0), preallocated).ok());
+  ASSERT_TRUE(disk_->remove_file("data/t-0/" + file_name(FileKind::kLog, 0)).ok());
   JournalReplayOptions options;
   options.unsynced_files_max = 8;
   SimIo io(disk_);
@@ -217,7 +215,7 @@ TEST_F(JournalReplayTest, LeavesWhatWasReplacedSinceItWasWritten) {
   EXPECT_EQ(log_bytes(*disk_, 0), expected_);
 }
 
-TEST_F(JournalReplayTest, LeavesALogAloneThatABrokerHasOpened) {
+TEST_F(JournalReplayTest, ContinuesALogThatABrokerHasOpened) {
   logs_.reset();
   disk_->kill(1);
   std::vector<std::byte> changed = expected_;
@@ -230,23 +228,11 @@ TEST_F(JournalReplayTest, LeavesALogAloneThatABrokerHasOpened) {
   const auto replay = replay_on(disk_);
 
   ASSERT_TRUE(replay.ok()) << to_string(replay.error());
-  EXPECT_EQ(log_bytes(*disk_, 0), changed);
-  EXPECT_NE(replay->logs[0].note.find("oncelog-damaged-"), std::string::npos);
-  EXPECT_EQ(replay->logs[0].durable_end, 0);
+  EXPECT_EQ(log_bytes(*disk_, 0), expected_);
+  EXPECT_FALSE(replay->logs[0].set_aside);
 }
 
-TEST_F(JournalReplayTest, LeavesEverythingAloneBehindACleanMarker) {
-  logs_.reset();
-  disk_->kill(1);
-  ASSERT_TRUE(disk_->write_file("data/t-0/" + file_name(FileKind::kLog, 0), {}).ok());
-  ASSERT_TRUE(disk_->write_file("data/.kafka_cleanshutdown", {}).ok());
-
-  ASSERT_TRUE(replay_on(disk_).ok());
-
-  EXPECT_TRUE(log_bytes(*disk_, 0).empty());
-}
-
-TEST_F(JournalReplayTest, LeavesALogAloneWhoseRecoveryPointWasLowered) {
+TEST_F(JournalReplayTest, ContinuesALogWhoseRecoveryPointWasLowered) {
   // The entries were written with recovery point 0; nothing is below that.
   lose_power();
   CheckpointedState facts;
@@ -254,7 +240,7 @@ TEST_F(JournalReplayTest, LeavesALogAloneWhoseRecoveryPointWasLowered) {
 
   ASSERT_TRUE(replay_on(disk_, facts).ok());
 
-  EXPECT_TRUE(log_bytes(*disk_, 0).empty());
+  EXPECT_EQ(log_bytes(*disk_, 0), expected_);
 }
 
 TEST_F(JournalReplayTest, LeavesADeletedLogAndOneThatWasMadeAnew) {

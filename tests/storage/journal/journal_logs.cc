@@ -192,6 +192,8 @@ JournalledLogs::JournalledLogs(std::shared_ptr<SimDisk> disk, std::uint64_t seed
 
 JournalledLogs::~JournalledLogs() {
   io_->kill();
+  while (io_->executor().run_one()) {  // its tasks use the journal
+  }
   logs_.clear();
   queue_.reset();
 }

@@ -7,7 +7,9 @@ oncelog_add_tests(oncelog_write_behind_tests unit
   journal_flushes_test.cc
   journal_machine.cc
   one_frame_commit_test.cc
+  replay_content_test.cc
   small_disk_test.cc
+  space_budget_test.cc
   tail_fetch_test.cc
   tail_write_test.cc
   waiting_callers_test.cc)

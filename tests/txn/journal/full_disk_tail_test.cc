@@ -15,21 +15,22 @@ class FullDiskTail : public ::testing::Test {
  protected:
   void SetUp() override {
     machine_.options().background = true;
-    machine_.options().reserve_bytes = 64 << 10;
-    machine_.options().journal_memory_bytes = 96 << 10;
+    machine_.options().reserve_bytes = 128 << 10;
+    machine_.options().journal_bytes_max = 96 << 10;  // too small to shrink
     machine_.log_options().segment_bytes = 32 << 10;
     machine_.start();
     machine_.pass_ms(5'000);
-    ASSERT_EQ(directory().reserve_bytes, (64 + 128) << 10);
+    ASSERT_EQ(directory().reserve_bytes, (128 + 128) << 10);
   }
   DataDirSummary directory() { return machine_.store().data_dirs().front(); }
-  /// Acknowledges `kRecords` batches that are not written, and fills the disk. With
-  /// `takes_reserve`, another program also takes all that the reserve frees.
+  /// Acknowledges `kRecords` batches that are not written, and fills the disk. Another program
+  /// also takes the room for tails, or with `takes_reserve` all that the reserve frees.
   void fill(bool takes_reserve) {
+    const Offset written = machine_.log().file_end();
     append_records(machine_.log(), kRecords, 3000);
-    ASSERT_EQ(machine_.log().file_end(), 0);
+    ASSERT_EQ(machine_.log().file_end(), written);
     SimDisk& disk = machine_.disk();
-    disk.set_capacity(disk.used_bytes() - (takes_reserve ? directory().reserve_bytes : 0));
+    disk.set_capacity(disk.used_bytes() - (takes_reserve ? directory().reserve_bytes : 128 << 10));
   }
   void expect_to_resume_with_space() {
     machine_.disk().set_capacity(-1);
@@ -112,6 +113,7 @@ TEST_F(FullDiskTail, DoesNotPreventMarkersAndDeletions) {
   ASSERT_OK(producer->begin());
   ASSERT_OK(producer->send({"t", 0}, {.timestamp_ms = kNow, .value = "0"}));
   ASSERT_OK(producer->flush());
+  machine_.pass_ms(2'000);  // empties the journal
   fill(false);
   append_records(machine_.log(), 1, 3000);  // rolls
   machine_.pass_ms(2'000);
@@ -155,6 +157,7 @@ TEST(FullDiskAppend, IsStoredOnlyIfItIsAcknowledged) {
     SCOPED_TRACE(run);
     JournalMachine machine(static_cast<std::uint64_t>(run));
     machine.options().background = run % 2 == 0;
+    machine.options().journal_bytes_max = 96 << 10;
     machine.options().journal_memory_bytes = 16 << 10;
     machine.log_options().segment_bytes = run % 3 == 0 ? 8 << 10 : 1 << 20;
     machine.start();

@@ -74,10 +74,10 @@ TEST(SmallDisk, GetsTheWholeReserveWhenSpaceIsAdded) {
   machine.options().background = true;
   machine.options().reserve_bytes = kMiB;
   machine.options().journal_bytes_max = 3 * kMiB;
-  machine.disk().set_capacity(5 * kMiB);
+  machine.disk().set_capacity(3 * kMiB);
   ASSERT_NO_FATAL_FAILURE(machine.start());
   machine.pass_ms(3'000);
-  EXPECT_EQ(machine.store().data_dirs().front().reserve_bytes, kMiB);
+  EXPECT_LT(machine.store().data_dirs().front().reserve_bytes, 3 * kMiB / 2);
 
   machine.disk().set_capacity(-1);
   machine.pass_ms(12'000);

@@ -232,5 +232,26 @@ TEST(DerivedFilesWithJournal, NeverCoverBatchesThatAreNotSyncedInSegments) {
   EXPECT_EQ(covered_max, 40);
 }
 
+TEST(LinkedPartition, SurvivesAPowerLossAfterTheJournalsSharedSync) {
+  constexpr int kPartitions = 10;
+  JournalMachine machine;
+  machine.options().background = true;
+  machine.start(kPartitions);
+  ASSERT_OK(machine.store().close());
+  ASSERT_OK(machine.disk().split_file_system("data/t-0"));
+  machine.start(kPartitions);
+  machine.forget_operations();
+  for (const auto& log : machine.logs())
+    append_records(*log, 2);
+  machine.pass_ms(2'000);
+  ASSERT_GT(machine.count(SimOperationKind::kSyncFileSystem), 0);
+
+  machine.lose_power();
+  ASSERT_NO_FATAL_FAILURE(machine.start(kPartitions));
+
+  for (const auto& log : machine.logs())
+    EXPECT_EQ(numbers_in(*log), numbers_below(2));
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -63,7 +63,7 @@ Status leave_journal(const TargetOptions& options, const std::string& directory)
 Result<JournalReader> open_journal_reader(Io& io, const std::string& directory) {
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
                      io.files().open(directory + '/' + std::string(kJournalFile), OpenMode::kRead));
-  return JournalReader::open(std::move(file));
+  return JournalReader::open(file);
 }
 
 /// The size of the entries that replay must read. The store may have reclaimed the older ones.
