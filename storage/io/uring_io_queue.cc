@@ -47,6 +47,8 @@ constexpr std::size_t kSmallWriteBytesMax = std::size_t{128} << 10;
 
 /// Added to an operation's index in the entry of its linked sync.
 constexpr std::uint64_t kLinkedSync = std::uint64_t{1} << 63;
+/// Added in its place once that entry has become a no-op.
+constexpr std::uint64_t kDroppedSync = std::uint64_t{1} << 62;
 
 // These identify Linux 5.11. Before it, completions can be lost or iovecs must outlive the
 // submission.
@@ -84,8 +86,10 @@ Error refused(int number) {
 }  // namespace
 
 Result<std::unique_ptr<IoQueue>> UringIoQueue::create(std::uint32_t entries,
-                                                      std::uint32_t workers_max) {
+                                                      std::uint32_t workers_max,
+                                                      SubmitCall submit_call) {
   std::unique_ptr<UringIoQueue> queue(new UringIoQueue);
+  queue->submit_call_ = submit_call;
   // Closing a ring interrupts the system calls of the thread that created it, so use a temporary
   // one.
   Status started;
@@ -260,13 +264,27 @@ void UringIoQueue::prepare_write(Operation& operation, io_uring_sqe& entry) {
                        static_cast<unsigned>(operation.iovecs.size()), position);
 }
 
+int UringIoQueue::submit_entries() {
+  const int result = submit_call_(&ring_);
+  const unsigned left = io_uring_sq_ready(&ring_);
+  if (left == 0) return result;
+  // A kernel that is short of memory can stop between a write and its sync. The sync would then run
+  // concurrently with the write, and even if it ended last, it might not cover it.
+  io_uring_sqe& next = ring_.sq.sqes[(ring_.sq.sqe_tail - left) & ring_.sq.ring_mask];
+  if (const std::uint64_t token = next.user_data; (token & kLinkedSync) != 0) {
+    io_uring_prep_nop(&next);
+    io_uring_sqe_set_data64(&next, (token & ~kLinkedSync) | kDroppedSync);
+  }
+  return result;
+}
+
 void UringIoQueue::enter(const Deadline* wait_until) {
   fill_ring();
   while (!waiting_.empty() && in_kernel_ < in_kernel_max_) {  // only the submission ring is full
-    if (io_uring_submit(&ring_) <= 0) break;
+    if (submit_entries() <= 0) break;
     fill_ring();
   }
-  const int result = io_uring_sq_ready(&ring_) > 0 ? io_uring_submit(&ring_) : 0;
+  const int result = io_uring_sq_ready(&ring_) > 0 ? submit_entries() : 0;
   // After these errors the entries stay in the submission ring for the next call. Any other one
   // means that the ring is broken, and the kernel may still be using the buffers.
   ONCELOG_ASSERT(result >= 0 || result == -EINTR || result == -EAGAIN || result == -EBUSY ||
@@ -299,15 +317,14 @@ bool UringIoQueue::reap(std::vector<IoCompletion>& done) {
 
 void UringIoQueue::finish(std::uint64_t token, std::int64_t result,
                           std::vector<IoCompletion>& done) {
-  const std::size_t index = token & ~kLinkedSync;
+  const std::size_t index = token & ~(kLinkedSync | kDroppedSync);
   Operation& operation = operations_[index];
   take_over(&operation);
   ONCELOG_ASSERT(in_kernel_ > 0);
   --in_kernel_;
   if ((token & kLinkedSync) != 0) {
-    // A partial submission breaks the link, and a sync that ends first has not covered the write.
-    if (result < 0 || operation.entries_in_kernel == 1) operation.sync_result = result;
-  } else {
+    operation.sync_result = result;
+  } else if ((token & kDroppedSync) == 0) {
     operation.result = result;
   }
   if (--operation.entries_in_kernel > 0) return;

@@ -9,7 +9,8 @@
 // `may_block`, `poll` uses blocking calls for small writes (see small_writes.h) and for a single
 // operation that it would sleep for. Everything else runs concurrently in the ring.
 //
-// A write with `then_sync` is linked to its sync, so that the sync starts without the driver.
+// A write with `then_sync` is linked to its sync, so that the sync starts without the driver. A
+// link holds only within one submission, so the sync is dropped if the kernel takes just the write.
 //
 // A request that the ring fails to run (Transfer::is_ring_failure) is submitted once more, and then
 // executed by a blocking call, which needs no kernel thread.
@@ -47,9 +48,12 @@ namespace oncelog {
 
 class UringIoQueue final : public IoQueue {
  public:
+  using SubmitCall = int (*)(io_uring*);
+
   /// `entries` is the size of the submission ring, 1..4096. When the kernel refuses, the message of
-  /// the error names the cause (see uring_refusal.h).
-  static Result<std::unique_ptr<IoQueue>> create(std::uint32_t entries, std::uint32_t workers_max);
+  /// the error names the cause (see uring_refusal.h). Tests replace `submit_call`.
+  static Result<std::unique_ptr<IoQueue>> create(std::uint32_t entries, std::uint32_t workers_max,
+                                                 SubmitCall submit_call = &io_uring_submit);
   UringIoQueue(const UringIoQueue&) = delete;
   UringIoQueue& operator=(const UringIoQueue&) = delete;
   ~UringIoQueue() override;
@@ -81,6 +85,8 @@ class UringIoQueue final : public IoQueue {
   void prepare(Operation& operation, io_uring_sqe& entry);
   void link_sync(std::size_t index, io_uring_sqe& write);
   void prepare_write(Operation& operation, io_uring_sqe& entry);
+  /// Passes the submission ring to the kernel, and returns the result of io_uring_submit.
+  int submit_entries();
   /// Submits the waiting operations. With `wait_until`, also sleeps until one completes.
   void enter(const Deadline* wait_until);
   /// Takes all completions; returns whether `wake` was called.
@@ -94,6 +100,7 @@ class UringIoQueue final : public IoQueue {
   void release(std::size_t index, Status status, std::vector<IoCompletion>& done);
 
   io_uring ring_{};
+  SubmitCall submit_call_ = nullptr;
   bool ring_created_ = false;
   UniqueFd event_;
   UniqueFd handle_;                            // readable while the ring or the eventfd is
