@@ -17,21 +17,29 @@ inline constexpr std::size_t kHugePageBytes = std::size_t{2} << 20;
 void* allocate_memory(std::size_t bytes, std::size_t alignment);
 void release_memory(void* memory, std::size_t bytes, std::size_t alignment) noexcept;
 
-/// An uninitialized, page-aligned read buffer.
+/// An uninitialized buffer that shares no page with other data, which makes it safe for O_DIRECT
+/// during a fork: a store to such a page would copy it, and the device would fill the child's.
 class ReadMemory {
  public:
   ReadMemory() = default;
   explicit ReadMemory(std::size_t bytes)
-      : memory_(static_cast<std::byte*>(allocate_memory(bytes, kPageBytes)), Release{bytes}) {}
+      : memory_(static_cast<std::byte*>(allocate_memory(padded(bytes), kPageBytes)),
+                Release{bytes}) {}
   std::span<std::byte> bytes() const noexcept {
     return {memory_.get(), memory_.get_deleter().bytes};
   }
 
  private:
-  static constexpr std::size_t kPageBytes = 4096;
+  static constexpr std::size_t kPageBytes = std::size_t{64}
+                                            << 10;  // the largest, as on some ARM kernels
+  static constexpr std::size_t padded(std::size_t bytes) {
+    return (bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
+  }
   struct Release {
     std::size_t bytes;
-    void operator()(std::byte* memory) const noexcept { release_memory(memory, bytes, kPageBytes); }
+    void operator()(std::byte* memory) const noexcept {
+      release_memory(memory, padded(bytes), kPageBytes);
+    }
   };
   std::unique_ptr<std::byte, Release> memory_{nullptr, Release{0}};
 };

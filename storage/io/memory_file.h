@@ -9,7 +9,8 @@
 
 namespace oncelog {
 
-/// Creates an empty, sparse file without a name. `path` is only what `File::path` returns.
+/// Creates an empty, sparse file without a name. `File::path` returns `path`. If memfd_create is
+/// refused, the file is in /dev/shm, or else in the directory of `path`.
 Result<std::shared_ptr<File>> make_memory_file(const std::string& path);
 
 }  // namespace oncelog

@@ -10,4 +10,4 @@ oncelog_add_tests(oncelog_io_tests unit
   system_io_contract.cc
   system_io_test.cc
   transfer_test.cc)
-target_link_libraries(oncelog_io_tests PRIVATE oncelog_test_support)
+target_link_libraries(oncelog_io_tests PRIVATE oncelog_test_support oncelog::dependencies)

@@ -3,8 +3,11 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <cstddef>
 #include <cstdint>
@@ -15,9 +18,11 @@
 #include <vector>
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include "storage/io/huge_pages.h"
 #include "storage/io/memory_file.h"
+#include "storage/io/uring_io_queue.h"
 #include "tests/storage/io/io_contract.h"
 #include "tests/storage/io/sandbox.h"
 #include "tests/support/assert_ok.h"
@@ -76,6 +81,16 @@ TEST_P(SystemIoContract, DirectIoIsReportedTruthfullyAndKeepsTheContent) {
   EXPECT_OK(complete_on(*io_, linked_write(file, kBlock, Buffer(memory.bytes(), [] {}))).status);
   EXPECT_EQ(content(*open("a", OpenMode::kRead)),
             std::string(kBlock, 'o') + std::string(kBlock, 'n') + std::string(kBlock, 'o'));
+}
+
+TEST(ReadMemory, SharesNoPageEvenIfPagesHave64KiB) {
+  constexpr std::size_t kPage = std::size_t{64} << 10;
+  for (const std::size_t bytes : {std::size_t{4096}, kPage + 4096}) {
+    const ReadMemory memory(bytes);
+    EXPECT_EQ(memory.bytes().size(), bytes);
+    EXPECT_EQ(reinterpret_cast<std::uintptr_t>(memory.bytes().data()) % kPage, 0U);
+    EXPECT_GE(::malloc_usable_size(memory.bytes().data()), bytes - 4096 + kPage);
+  }
 }
 
 class LinkedSync : public ::testing::Test {
@@ -139,6 +154,52 @@ TEST_F(LinkedSync, DoesNotFollowAShortWrite) {
 
   EXPECT_EQ(code, 0);
   EXPECT_EQ(std::filesystem::file_size(directory_.path("a")), 10'000U);
+}
+
+/// Submits at most `kEntries`, as a kernel does that is short of memory, and waits for them.
+template <unsigned kEntries>
+int submit_partly(io_uring* ring) {
+  ring->sq.sqe_head = ring->sq.sqe_tail;
+  *ring->sq.ktail = ring->sq.sqe_tail;
+  const unsigned count = std::min(kEntries, io_uring_sq_ready(ring));
+  const long result =
+      ::syscall(SYS_io_uring_enter, ring->ring_fd, count, io_uring_cq_ready(ring) + count,
+                IORING_ENTER_GETEVENTS, nullptr, 0L);
+  return result < 0 ? -errno : static_cast<int>(result);
+}
+
+TEST_F(LinkedSync, CountsOnlyIfTheKernelTookItTogetherWithItsWrite) {
+  const std::shared_ptr<Io> io = make_ring().value();
+  const auto file = io->files().open(directory_.path("a"), OpenMode::kCreate).value();
+  const auto queue = UringIoQueue::create(8, 4, &submit_partly<3>).value();
+  for (int round = 0; round < 4; ++round) {  // the ring wraps around
+    for (std::int64_t position = 0; position < 3; ++position)
+      queue->submit(linked_write(file, position, buffer_of("x")));
+    std::vector<IoCompletion> done;
+    while (done.size() < 3)
+      queue->poll(done, -1);
+
+    for (const IoCompletion& completion : done) {
+      EXPECT_OK(completion.status);
+      EXPECT_EQ(completion.synced, completion.token != 1) << completion.token;
+    }
+  }
+}
+
+TEST(MemoryFile, NeedsNoMemfdCreate) {
+  const test::TempDirectory directory;
+  const int code = run_in_child([&] {
+    refuse_call(SYS_memfd_create, EPERM);
+    const Result<std::shared_ptr<File>> file = make_memory_file(directory.path("0.log"));
+    if (!file.ok()) return check(false, to_string(file.error()));
+    struct stat status {};
+    const bool is_written = (*file)->write_at(5, bytes_of("abc")).ok() &&
+                            ::fstat((*file)->native_handle(), &status) == 0;
+    return check(is_written && status.st_size == 8 && status.st_nlink == 0, "a nameless file");
+  });
+
+  if (code == kSandboxSkipped) GTEST_SKIP() << "no seccomp";
+  EXPECT_EQ(code, 0);
 }
 
 TEST(MemoryFile, IsSparseAndHasADescriptorThatProgramsDoNotInherit) {
