@@ -99,7 +99,7 @@ int main(int argc, char** argv) {
   // On an error, `value` prints it and aborts.
   const auto store =
       oncelog::Store::open({.data_dirs = {argv[1]}, .driver = oncelog::Driver::kCaller}).value();
-  const auto log = store->open_log({.topic = "lines", .partition = 0}, {}).value();
+  const auto log = store->open_log({.topic = "lines", .partition = 0}).value();
   LineWriter writer(*log);
   const bool finished = run_loop(::epoll_create1(EPOLL_CLOEXEC), *store, writer);
   if (!finished) std::perror("epoll");

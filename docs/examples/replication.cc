@@ -149,10 +149,10 @@ int main() {
   auto first = oncelog::Store::open({.data_dirs = {"one"}});
   auto second = oncelog::Store::open({.data_dirs = {"two"}});
   if (!first.ok() || !second.ok()) return 2;
-  oncelog::LogOptions options;
+  oncelog::OpenLogOptions options;
   options.visibility = oncelog::Visibility::kEmbedder;  // readers see what all replicas have
-  auto one = (*first)->open_log({"orders", 0}, options);
-  auto two = (*second)->open_log({"orders", 0}, options);
+  auto one = (*first)->open_log_with({"orders", 0}, options);
+  auto two = (*second)->open_log_with({"orders", 0}, options);
   if (!one.ok() || !two.ok()) return 2;
   const oncelog::Status done = run(**one, **two);
   if (!done.ok()) std::printf("%s\n", to_string(done.error()).c_str());

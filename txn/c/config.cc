@@ -130,6 +130,31 @@ Result<std::vector<TopicPartition>> parse_partitions(const char* name, std::stri
   return partitions;
 }
 
+/// `Options` is LogOptions or OpenLogOptions. The unused settings are those for `apply_config`.
+template <class Options>
+Status read_unstored_options(Settings& settings, Options& options) {
+  settings.choice("durability", options.durability,
+                  {{"durable", Durability::kDurable}, {"written", Durability::kWritten}});
+  settings.choice("visibility", options.visibility,
+                  {{"durable", Visibility::kDurable},
+                   {"written", Visibility::kWritten},
+                   {"embedder", Visibility::kEmbedder}});
+  settings.choice(
+      "on.damage", options.on_damage,
+      {{"fail", OnDamage::kFail}, {"read-only", OnDamage::kReadOnly}, {"cut", OnDamage::kCut}});
+  settings.choice("on.holed.tail", options.on_holed_tail,
+                  {{"cut", OnHoledTail::kCut}, {"fail", OnHoledTail::kFail}});
+  settings.flag("transaction.partition.verification.enable", options.txn_verification);
+  ONCELOG_TRY(settings.status());
+  // `apply_config` would ignore these, although they do take effect in the right place.
+  for (const char* const name :
+       {"log.retention.check.interval.ms", "producer.id.expiration.check.interval.ms",
+        "transaction.max.timeout.ms"}) {
+    if (settings.unused().contains(name)) return invalid(name, "is not a setting of a log");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<StoreOptions> store_options(const oncelog_config* config) {
@@ -178,24 +203,7 @@ Result<ReadOnlyOptions> read_only_options(const oncelog_config* config) {
 
 Result<LogOptions> log_options(const oncelog_config* config, LogOptions options) {
   Settings settings(config);
-  settings.choice("durability", options.durability,
-                  {{"durable", Durability::kDurable}, {"written", Durability::kWritten}});
-  settings.choice("visibility", options.visibility,
-                  {{"durable", Visibility::kDurable},
-                   {"written", Visibility::kWritten},
-                   {"embedder", Visibility::kEmbedder}});
-  settings.choice(
-      "on.damage", options.on_damage,
-      {{"fail", OnDamage::kFail}, {"read-only", OnDamage::kReadOnly}, {"cut", OnDamage::kCut}});
-  settings.choice("on.holed.tail", options.on_holed_tail,
-                  {{"cut", OnHoledTail::kCut}, {"fail", OnHoledTail::kFail}});
-  ONCELOG_TRY(settings.status());
-  // `apply_config` would ignore these, although they do take effect in the right place.
-  for (const char* const name :
-       {"log.retention.check.interval.ms", "producer.id.expiration.check.interval.ms",
-        "transaction.max.timeout.ms"}) {
-    if (settings.unused().contains(name)) return invalid(name, "is not a setting of a log");
-  }
+  ONCELOG_TRY(read_unstored_options(settings, options));
   ONCELOG_TRY(apply_config(options, settings.unused()));
   return options;
 }
@@ -214,7 +222,10 @@ Result<OpenRequest> open_request(const oncelog_config* config) {
   settings.flag("must.exist", request.must_exist);
   settings.flag("use.stored.settings", request.uses_stored);
   ONCELOG_TRY(settings.status());
-  request.changes.values = settings.unused();
+  const oncelog_config of_log{settings.unused()};
+  ONCELOG_TRY_ASSIGN(request.replacement, log_options(&of_log, {}));
+  ONCELOG_TRY(read_unstored_options(settings, request.changes));
+  request.changes.config = settings.unused();
   return request;
 }
 

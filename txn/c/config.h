@@ -29,12 +29,10 @@ Status visit_settings(const Result<LogOptions>& options, oncelog_setting_visitor
 
 /// The configuration for opening a log, which has two more settings than the log itself.
 struct OpenRequest {
-  /// Whether the log is opened with just its stored settings.
-  bool is_plain() const { return uses_stored && changes.values.empty(); }
-
   bool must_exist = false;
   bool uses_stored = true;
-  oncelog_config changes;
+  OpenLogOptions changes;  ///< with `uses_stored`
+  LogOptions replacement;  ///< without it
 };
 Result<OpenRequest> open_request(const oncelog_config* config);
 

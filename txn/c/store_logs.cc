@@ -1,5 +1,4 @@
 // C functions that open, list, move and delete the logs of a store.
-#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -40,37 +39,16 @@ class Outcomes {
   Status first_failure_;
 };
 
-Result<LogOptions> options_to_open(Store& store, const TopicPartition& name,
-                                   const OpenRequest& request) {
-  if (!request.uses_stored) return log_options(&request.changes, {});
-  ONCELOG_TRY_ASSIGN(const LogOptions stored, store.stored_options(name));
-  return log_options(&request.changes, stored);
-}
-
 Result<std::shared_ptr<Log>> open_one(Store& store, const TopicPartition& name,
                                       const OpenRequest& request) {
   const IfMissing if_missing = request.must_exist ? IfMissing::kFail : IfMissing::kCreate;
-  if (request.is_plain()) return store.open_log(name, if_missing);
-  ONCELOG_TRY_ASSIGN(const LogOptions options, options_to_open(store, name, request));
-  return store.open_log(name, options, if_missing);
+  if (request.uses_stored) return store.open_log_with(name, request.changes, if_missing);
+  return store.open_log(name, request.replacement, if_missing);
 }
 
 std::vector<OpenOutcome> open_all(Store& store, const OpenRequest& request) {
-  if (request.is_plain()) return store.open_logs(nullptr);
-  // `open_logs` has no way to skip a log. One whose settings are unusable gets options that the
-  // store rejects, so it stays closed and keeps those settings.
-  std::map<TopicPartition, Error> failures;
-  std::vector<OpenOutcome> outcomes = store.open_logs([&](const TopicPartition& name) {
-    const Result<LogOptions> options = options_to_open(store, name, request);
-    if (options.ok()) return *options;
-    failures.emplace(name, options.error());
-    return LogOptions{.segment_bytes = 0};
-  });
-  for (OpenOutcome& outcome : outcomes) {
-    const auto failure = failures.find(outcome.name);
-    if (failure != failures.end()) outcome.log = failure->second;
-  }
-  return outcomes;
+  if (request.uses_stored) return store.open_logs_with(request.changes);
+  return store.open_logs([&](const TopicPartition&) { return request.replacement; });
 }
 
 Result<NewLog> import_new_log(const oncelog_new_log& given) {
@@ -146,7 +124,6 @@ oncelog_error* oncelog_store_open_logs(oncelog_store* store, const oncelog_confi
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(store);
     ONCELOG_TRY_ASSIGN(const OpenRequest request, open_request(config));
-    ONCELOG_TRY(log_options(&request.changes, {}));  // an invalid setting is no log's failure
     return Outcomes(visit, context).add_all(open_all(*store->owner->store, request));
   });
 }

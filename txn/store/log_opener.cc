@@ -21,6 +21,7 @@
 #include "txn/store/log_deletion.h"
 #include "txn/store/loss_report.h"
 #include "txn/store/parallel_for.h"
+#include "txn/store/settings_warnings.h"
 
 namespace oncelog {
 namespace {
@@ -55,6 +56,16 @@ Result<bool> has_partition_files(FileSystem& files, const std::string& directory
       entries, [](const DirEntry& entry) { return !entry.name.starts_with(kTempPrefix); });
 }
 
+Result<LogOptions> changed_options(LogOptions options, const OpenLogOptions& changes) {
+  options.durability = changes.durability;
+  options.visibility = changes.visibility;
+  options.on_damage = changes.on_damage;
+  options.on_holed_tail = changes.on_holed_tail;
+  options.txn_verification = changes.txn_verification;
+  ONCELOG_TRY(apply_config(options, changes.config));
+  return options;
+}
+
 }  // namespace
 
 /// A log whose name is claimed, from `begin` to `finish`.
@@ -63,8 +74,8 @@ struct LogOpener::Opening {
   LogOptions options;
   RegisteredLog log;
   std::optional<Uuid> topic_id;
-  bool uses_stored_settings = false;
-  bool has_new_settings = false;  // they differ from the stored ones, and replace them
+  const OpenLogOptions* changes = nullptr;  // to the stored settings; null: `options` replace them
+  bool has_new_settings = false;            // they differ from the stored ones, and replace them
   DataDir* create_in = nullptr;
   bool defers_syncs = false;
   bool was_clean = false;                              // the clean-shutdown marker covers it
@@ -142,7 +153,9 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& w
 }
 
 Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) const {
-  const LogOptions options = wanted.options.value_or(LogOptions());
+  ONCELOG_TRY_ASSIGN(const LogOptions options, wanted.options
+                                                   ? Result<LogOptions>(*wanted.options)
+                                                   : changed_options({}, wanted.changes));
   ONCELOG_TRY(validate(options));
   ONCELOG_TRY(check_log_name(wanted.name));
   std::optional<Uuid> topic_id;
@@ -158,7 +171,8 @@ Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) co
   }
   ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_open(wanted.name, mode == Mode::kCreate));
   log.is_damaged = false;
-  return Opening{wanted.name, options, std::move(log), topic_id, !wanted.options};
+  return Opening{wanted.name, options, std::move(log), topic_id,
+                 wanted.options ? nullptr : &wanted.changes};
 }
 
 /// Completes or cleans up a failed deletion, creation or move of this name.
@@ -281,25 +295,23 @@ Status LogOpener::create(Opening& opening) const {
   return initialised;
 }
 
-/// Takes the stored settings, or finds out whether the given ones differ from them.
+/// Combines the stored settings with the given ones, and finds out whether they have changed.
 Status LogOpener::read_settings(Opening& opening) const {
-  if (!opening.uses_stored_settings && options_.maintenance) return {};
+  const bool keeps_stored = opening.changes != nullptr;
+  if (!keeps_stored && options_.maintenance) return {};
   const Result<std::optional<LogOptions>> read =
       load_settings(*environment_.files, opening.log.location.directory);
-  const bool is_replaced =
-      !read.ok() && read.error().code == ErrorCode::kDamaged && !opening.uses_stored_settings;
+  const bool is_replaced = !read.ok() && read.error().code == ErrorCode::kDamaged && !keeps_stored;
   if (!is_replaced) ONCELOG_TRY(read.status());
   const std::optional<LogOptions> stored = read.ok() ? *read : std::nullopt;
-  if (opening.uses_stored_settings) {
-    opening.options = stored.value_or(LogOptions());
-    return {};
+  if (keeps_stored) {
+    ONCELOG_TRY_ASSIGN(opening.options,
+                       changed_options(stored.value_or(LogOptions()), *opening.changes));
+    if (opening.changes->config.empty() || options_.maintenance) return {};
+  } else if (stored) {
+    warn_of_shorter_retention(events_, opening.name, *stored, opening.options);
   }
   opening.has_new_settings = !stored || stored_config(*stored) != stored_config(opening.options);
-  if (stored && !stored->cleanup_delete && opening.options.cleanup_delete) {
-    events_.emit(StoreEvent::Kind::kWarning, opening.name,
-                 "the given options replace the stored cleanup.policy=compact, so retention can "
-                 "delete this log's records; open it without options to keep the stored settings");
-  }
   // An earlier attempt may have renamed the file without making that durable.
   opening.has_new_settings = opening.has_new_settings || opening.log.has_unsynced_settings;
   return {};

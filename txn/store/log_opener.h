@@ -37,8 +37,9 @@ class LogOpener {
   enum class Mode : std::uint8_t { kOpen, kOpenOrCreate, kCreate };
   struct Request {
     TopicPartition name;
-    std::optional<LogOptions> options = {};  ///< empty: the stored settings
+    std::optional<LogOptions> options = {};  ///< empty: the stored settings, with `changes`
     std::string topic_id = {};
+    OpenLogOptions changes = {};
   };
 
   /// Borrows the references. Each log gets a copy of `environment` with its own placement.

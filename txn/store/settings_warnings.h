@@ -1,4 +1,4 @@
-// Warns of cleanup settings that a store does not act on by itself.
+// Warns of cleanup settings that a store does not act on by itself, or that replace safer ones.
 //
 // THREADS  any thread.
 #pragma once
@@ -12,6 +12,10 @@
 #include "txn/store/event_sink.h"
 
 namespace oncelog {
+
+/// Warns if `given` lets retention or compaction remove records that `stored` keeps.
+void warn_of_shorter_retention(const EventSink& events, const TopicPartition& name,
+                               const LogOptions& stored, const LogOptions& given);
 
 class SettingsWarnings {
  public:

@@ -32,13 +32,26 @@ Result<std::shared_ptr<Log>> Store::open_log(const TopicPartition& name, const L
   return core_->open_log({name, options}, if_missing);
 }
 
+Result<std::shared_ptr<Log>> Store::open_log_with(const TopicPartition& name,
+                                                  const OpenLogOptions& options,
+                                                  IfMissing if_missing) {
+  return core_->open_log({.name = name, .changes = options}, if_missing);
+}
+
 Result<LogOptions> Store::stored_options(const TopicPartition& name) {
   return core_->stored_options(name);
 }
 
 std::vector<OpenOutcome> Store::open_logs(
     const std::function<LogOptions(const TopicPartition&)>& options_of) {
-  return core_->open_logs(options_of);
+  return core_->open_logs(core_->closed_logs(), options_of, LogOpener::Mode::kOpen);
+}
+
+std::vector<OpenOutcome> Store::open_logs_with(const OpenLogOptions& options) {
+  std::vector<LogOpener::Request> wanted;
+  for (const TopicPartition& name : core_->closed_logs())
+    wanted.push_back({.name = name, .changes = options});
+  return core_->open_batch(wanted, LogOpener::Mode::kOpen);
 }
 
 std::vector<OpenOutcome> Store::create_logs(const std::vector<NewLog>& new_logs) {

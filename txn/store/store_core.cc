@@ -236,12 +236,12 @@ StoreCore::Presence StoreCore::find_unborrowed(const TopicPartition& name) const
   return registry_.find(name);
 }
 
-std::vector<OpenOutcome> StoreCore::open_logs(const LogOpener::OptionsOf& options_of) {
+std::vector<TopicPartition> StoreCore::closed_logs() {
   std::vector<TopicPartition> names;
   for (const LogSummary& summary : logs()) {
     if (!summary.open || !find_unborrowed(summary.name).open) names.push_back(summary.name);
   }
-  return open_logs(names, options_of, LogOpener::Mode::kOpen);
+  return names;
 }
 
 std::vector<OpenOutcome> StoreCore::open_logs(const std::vector<TopicPartition>& names,

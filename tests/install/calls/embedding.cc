@@ -45,7 +45,9 @@ Status create() {
   ONCELOG_TRY_ASSIGN(const auto store,
                      Store::open({.data_dirs = {"embedded"}, .listener = listener}));
   ONCELOG_CHECK(is_not_found(store->open_log(orders(), IfMissing::kFail)));
-  ONCELOG_TRY_ASSIGN(const auto log, store->open_log(orders(), LogOptions{.retention_ms = 77}));
+  ONCELOG_TRY_ASSIGN(const auto log,
+                     store->open_log_with(orders(), {.config = {{"retention.ms", "77"}}}));
+  ONCELOG_CHECK(store->open_logs_with({}).empty());
   ONCELOG_TRY(append(*log));
   ONCELOG_TRY(store->close());
   ONCELOG_CHECK(warnings == 1);  // this store never runs retention

@@ -31,7 +31,7 @@ Names changing_functions() {
   return names_in(R"(
     Store::open Store::open_log Store::open_logs Store::create_logs Store::move_log
     Store::delete_log Store::delete_logs Store::poll Store::checkpoint Store::close
-    Store::retire_data_dir
+    Store::retire_data_dir Store::open_log_with Store::open_logs_with
 
     Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
     Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention

@@ -119,6 +119,74 @@ TEST_F(StoredSettings, ExplicitOptionsReplaceThemAndWarnIfCompactionIsDropped) {
   EXPECT_FALSE(machine_.store().stored_options(kTable).value().cleanup_compact);
 }
 
+TEST_F(StoredSettings, ExplicitOptionsWarnOfEachShorterRetention) {
+  ASSERT_OK(machine_.store().open_log(kTable, {.retention_ms = -1,
+                                               .retention_bytes = 900,
+                                               .cleanup_compact = true,
+                                               .min_compaction_lag_ms = 7,
+                                               .delete_retention_ms = 99'000'000}));
+  restart();
+  ASSERT_OK(machine_.store().open_log(kTable, {.retention_bytes = 800, .cleanup_compact = true}));
+  for (const char* const part :
+       {"retention.ms=-1 with 604800000", "retention.bytes=900 with 800",
+        "min.compaction.lag.ms=7 with 0", "delete.retention.ms=99000000 with 86400000"}) {
+    EXPECT_EQ(warnings_with(part), 1) << part;
+  }
+}
+
+TEST_F(StoredSettings, ExplicitOptionsThatKeepMoreDoNotWarn) {
+  ASSERT_OK(machine_.store().open_log(kTable, {.retention_ms = 5, .retention_bytes = 900}));
+  restart();
+  ASSERT_OK(machine_.store().open_log(kTable, LogOptions{}));
+  EXPECT_EQ(warnings_with("replace the stored"), 0);
+}
+
+TEST_F(StoredSettings, SurviveAnOpenWithOptionsThatAreNotStored) {
+  create();
+  restart();
+  const OpenLogOptions given{Durability::kWritten, Visibility::kEmbedder, OnDamage::kReadOnly,
+                             OnHoledTail::kFail, true};
+
+  const LogOptions found = machine_.store().open_log_with(kTable, given).value()->options();
+
+  EXPECT_EQ(stored_config(found), stored_config(table_options()));
+  EXPECT_EQ(found.durability, given.durability);
+  EXPECT_EQ(found.visibility, given.visibility);
+  EXPECT_EQ(found.on_damage, given.on_damage);
+  EXPECT_EQ(found.on_holed_tail, given.on_holed_tail);
+  EXPECT_TRUE(found.txn_verification);
+}
+
+TEST_F(StoredSettings, ChangeDurablyAndOnlyWhereTheyAreNamed) {
+  create();
+  ASSERT_OK(machine_.store().open_log_with({"ledger", 0}, {.config = {{"retention.ms", "-1"}}}));
+  restart();
+  EXPECT_EQ(machine_.store().open_logs_with({.config = {{"segment.bytes", "999"}}}).size(), 2U);
+  restart();
+  EXPECT_EQ(stored_config(machine_.store().stored_options(kTable).value()),
+            stored_config(table_options(999)));
+  EXPECT_EQ(stored_config(machine_.store().stored_options({"ledger", 0}).value()),
+            stored_config({.segment_bytes = 999, .retention_ms = -1}));
+}
+
+TEST_F(StoredSettings, AnInvalidChangeCreatesAndStoresNothing) {
+  Store& store = machine_.store();
+  EXPECT_ERROR(ErrorCode::kInvalidArgument,
+               store.open_log_with(kTable, {.config = {{"retention.ms", "730d"}}}));
+  EXPECT_ERROR(ErrorCode::kNotFound, store.open_log_with(kTable, {}, IfMissing::kFail));
+  ASSERT_OK(store.open_log(kTable, {.min_compaction_lag_ms = 9}).value()->close());
+  EXPECT_ERROR(ErrorCode::kInvalidArgument,
+               store.open_log_with(kTable, {.config = {{"max.compaction.lag.ms", "8"}}}));
+  EXPECT_EQ(store.open_log(kTable).value()->options().max_compaction_lag_ms, kUnlimited);
+}
+
+TEST_F(StoredSettings, AChangeDoesNotReplaceACorruptFileWithTheDefaults) {
+  ASSERT_OK(create()->close());
+  ASSERT_OK(machine_.disk().write_file(kTableSettings, {}));
+  EXPECT_ERROR(ErrorCode::kDamaged,
+               machine_.store().open_log_with(kTable, {.config = {{"segment.ms", "8"}}}));
+}
+
 TEST_F(StoredSettings, ABulkOpenStoresThemDurably) {
   for (std::int32_t partition = 0; partition < 20; ++partition)
     ASSERT_OK(machine_.store().open_log({"table", partition}));

@@ -78,9 +78,16 @@ void adopt_log(StoreWorld& world, std::size_t log, const std::shared_ptr<Log>& h
 
 void open_or_create(StoreWorld& world, std::size_t log) {
   allow_creation(world, log, "");
+  Store& store = *world.session.backend.store;
+  const LogOptions& options = world.known.options[log];
+  const bool replaces = log % 2 == 0;
   const auto opened =
-      world.session.backend.store->open_log(name_of_log(log), world.known.options[log]);
-  if (world.succeeded("Store::open_log", opened.status())) adopt_log(world, log, *opened);
+      replaces ? store.open_log(name_of_log(log), options)
+               : store.open_log_with(name_of_log(log), {.durability = options.durability,
+                                                        .visibility = options.visibility,
+                                                        .config = stored_config(options)});
+  if (world.succeeded(replaces ? "Store::open_log" : "Store::open_log_with", opened.status()))
+    adopt_log(world, log, *opened);
 }
 
 void create_logs(StoreWorld& world, sim::Random& random) {

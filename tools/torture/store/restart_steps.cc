@@ -92,6 +92,7 @@ std::vector<OpenOutcome> open_listed_logs(StoreWorld& world, sim::Random& random
     if (name.topic == "t") return world.known.options[static_cast<std::size_t>(name.partition)];
     return LogOptions{.cleanup_delete = false, .cleanup_compact = true};
   };
+  bool keeps_stored = world.swarm.seed % 2 == 0;  // if that gives each log its options
   for (const LogSummary& log : store.logs()) {
     if (log.name.topic != "t") continue;
     const auto number = static_cast<std::size_t>(log.name.partition);
@@ -99,16 +100,20 @@ std::vector<OpenOutcome> open_listed_logs(StoreWorld& world, sim::Random& random
     world.attempted("Store::stored_options", stored.status());
     if (!world.machine.has_crashed())
       world.accept(number, check_settings(world.known.names[number], stored));
+    const LogOptions& wanted = world.known.options[number];
+    keeps_stored = keeps_stored && stored.ok() && stored_config(*stored) == stored_config(wanted) &&
+                   wanted.durability == Durability::kDurable && !wanted.visibility;
   }
   std::vector<OpenOutcome> outcomes;
   const bool together = random.percent(40);
-  if (together) outcomes = store.open_logs(options_of);
+  if (together) outcomes = keeps_stored ? store.open_logs_with({}) : store.open_logs(options_of);
+  const char* const bulk_call = keeps_stored ? "Store::open_logs_with" : "Store::open_logs";
   for (const LogSummary& log : together ? std::vector<LogSummary>() : store.logs()) {
     if (log.name.topic == "t")
       outcomes.push_back({log.name, store.open_log(log.name, options_of(log.name))});
   }
   for (const OpenOutcome& outcome : outcomes)
-    world.attempted(together ? "Store::open_logs" : "Store::open_log", outcome.log.status());
+    world.attempted(together ? bulk_call : "Store::open_log", outcome.log.status());
   return outcomes;
 }
 

@@ -7,7 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -56,7 +58,7 @@ struct StoreEvent {
     /// syncs its own segment instead.
     kJournalFailed,
     kCompacted,  ///< compaction removed records; the message gives their number and offset range
-    kWarning,    ///< a setting has no effect in this store, or could not be stored
+    kWarning,    ///< a setting has no effect, could not be stored, or shortens retention
   };
   Kind kind = Kind::kRecovered;
   TopicPartition log;  ///< the topic is empty for a data directory, which the message names
@@ -125,6 +127,18 @@ struct StoreOptions {
 
 /// What opening a log does if the log does not exist.
 enum class IfMissing : std::uint8_t { kCreate, kFail };
+
+/// Options for `Store::open_log_with`. All but `config` are the members of `LogOptions` that are
+/// never stored.
+struct OpenLogOptions {
+  Durability durability = Durability::kDurable;
+  std::optional<Visibility> visibility = {};  ///< nullopt: follows `durability`
+  OnDamage on_damage = OnDamage::kFail;
+  OnHoledTail on_holed_tail = OnHoledTail::kCut;
+  bool txn_verification = false;
+  /// The settings to change and store, by the names of `apply_config`.
+  std::map<std::string, std::string> config = {};
+};
 
 struct LogSummary {
   TopicPartition name;
@@ -231,11 +245,21 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotOpen: the store is closed.
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name,
                                         IfMissing if_missing = IfMissing::kCreate);
-  /// As above with exactly these options, which replace the stored settings.
+  /// As above with exactly these options, which replace all stored settings, also those left at
+  /// their default. A kWarning event reports if that shortens retention. Prefer `open_log_with`.
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options,
                                         IfMissing if_missing = IfMissing::kCreate);
+  /// As `open_log(name)` with options. The log keeps every stored setting that `options.config`
+  /// does not name.
+  ///
+  /// Errors:
+  /// - those of `open_log`.
+  /// - kInvalidArgument: `options.config` conflicts with a stored setting.
+  Result<std::shared_ptr<Log>> open_log_with(const TopicPartition& name,
+                                             const OpenLogOptions& options,
+                                             IfMissing if_missing = IfMissing::kCreate);
   /// The options that `open_log(name)` would use: the defaults, changed by the log's stored
-  /// settings if it has any. To change one setting, change it in the result and open with that.
+  /// settings if it has any.
   ///
   /// Errors:
   /// - kDamaged: the stored settings are corrupt.
@@ -243,13 +267,15 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotOpen: the store is closed.
   Result<LogOptions> stored_options(const TopicPartition& name);
   /// Concurrently opens all logs that exist and are not open. A null `options_of` selects the
-  /// stored settings of each.
+  /// stored settings of each; otherwise its result replaces them.
   ///
   /// Errors, for each log:
   /// - those of `open_log`.
   /// - kNotFound: the log was deleted concurrently.
   std::vector<OpenOutcome> open_logs(
       const std::function<LogOptions(const TopicPartition&)>& options_of);
+  /// As `open_logs`, but opens each log as `open_log_with` does.
+  std::vector<OpenOutcome> open_logs_with(const OpenLogOptions& options);
   /// Creates and opens logs, which share their flushes. Returns one outcome per log, in order. Each
   /// appears atomically with its topic id, but a crash can leave any subset of them.
   ///
