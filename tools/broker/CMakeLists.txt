@@ -28,6 +28,7 @@ add_library(oncelog_broker STATIC
   broker.cc
   broker_settings.cc
   client.cc
+  config_changes.cc
   configs.cc
   connection.cc
   data_directories.cc
@@ -65,6 +66,7 @@ add_library(oncelog_broker STATIC
   topic_admin.cc
   topic_changes.cc
   topic_config.cc
+  topic_log_options.cc
   topic_startup.cc
   topic_storage.cc
   topics.cc

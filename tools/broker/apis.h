@@ -53,7 +53,7 @@ struct Api {
   WireFormat format(std::int16_t version) const { return {version, version >= flexible_from}; }
 };
 
-/// The `serve` of an API whose requests a member of a cluster passes to the controller unread.
+/// The `serve` of an API whose requests a member of a cluster passes to the controller.
 /// The controller authorizes them for the client's principal.
 inline constexpr Api::Serve kForwarded = nullptr;
 

@@ -127,23 +127,6 @@ Result<std::vector<std::string>> split_directories(const char* name, const std::
   return setting_error(name, text("{} must list at least one directory, got \"{}\"", name, list));
 }
 
-/// Converts the forms in which Kafka prints its configuration to those that it reads.
-BrokerSettings from_printed_form(const BrokerSettings& printed) {
-  BrokerSettings settings;
-  for (const auto& [name, given] : printed) {
-    std::string_view value = trim_blanks(given);
-    if (value == "null" || (name == "broker.id" && value == "-1")) continue;
-    const std::optional<SecuritySettingName> security = parse_security_name(name);
-    const bool is_list = name == kLogDirs || name == kLogDir || name == "log.cleanup.policy" ||
-                         is_cluster_list(name) ||
-                         (security && security->setting->type == ConfigType::kList);
-    if (is_list && value.starts_with('[') && value.ends_with(']'))
-      value = value.substr(1, value.size() - 2);
-    settings.emplace(name, value);
-  }
-  return settings;
-}
-
 Status apply_topic_defaults(TopicConfig& defaults, const BrokerSettings& settings) {
   std::string_view last_applied;
   for (const BrokerSynonym& synonym : kBrokerSynonyms) {
@@ -214,6 +197,22 @@ TopicConfig static_defaults(const BrokerOptions& options) {
 
 }  // namespace
 
+BrokerSettings from_printed_form(const BrokerSettings& printed) {
+  BrokerSettings settings;
+  for (const auto& [name, given] : printed) {
+    std::string_view value = trim_blanks(given);
+    if (value == "null" || (name == "broker.id" && value == "-1")) continue;
+    const std::optional<SecuritySettingName> security = parse_security_name(name);
+    const bool is_list = name == kLogDirs || name == kLogDir || name == "log.cleanup.policy" ||
+                         is_cluster_list(name) ||
+                         (security && security->setting->type == ConfigType::kList);
+    if (is_list && value.starts_with('[') && value.ends_with(']'))
+      value = value.substr(1, value.size() - 2);
+    settings.emplace(name, value);
+  }
+  return settings;
+}
+
 bool selects_cluster(const BrokerSettings& given) {
   const BrokerSettings settings = from_printed_form(given);
   const auto roles = settings.find(kProcessRoles);
@@ -268,19 +267,23 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
   return reader.warnings();
 }
 
-TopicConfig topic_defaults_of(const TopicConfig& broker_config) {
-  TopicConfig defaults;
-  for (const BrokerSynonym& synonym : kBrokerSynonyms) {
+TopicDefaults topic_defaults_of(const TopicConfig& broker_config) {
+  TopicDefaults defaults;
+  const auto add = [&](const BrokerSynonym& synonym) {
     const auto given = broker_config.find(std::string(synonym.broker_name));
-    if (given == broker_config.end() || synonym.factor != 1) continue;
-    const Result<std::string> value = topic_default_of(synonym, given->second);
-    if (value.ok()) defaults.emplace(synonym.topic_name, *value);
-  }
-  for (const char* const name : {kMinIsr, "unclean.leader.election.enable"}) {
-    const auto given = broker_config.find(name);
-    if (given != broker_config.end() && check_topic_config({*given}, {}, {}).ok())
-      defaults.insert(*given);
-  }
+    const std::string name(synonym.topic_name);
+    if (given == broker_config.end() || defaults.values.contains(name)) return;
+    if (synonym.factor != 1) {
+      defaults.invalid.emplace(name, text("{} cannot be updated dynamically", given->first));
+    } else if (const auto value = topic_default_of(synonym, given->second); value.ok()) {
+      defaults.values.emplace(name, *value);
+    } else {
+      defaults.invalid.emplace(name, value.error().message);
+    }
+  };
+  std::ranges::for_each(kBrokerSynonyms, add);
+  for (const char* const name : {kMinIsr, "unclean.leader.election.enable"})
+    add({name, name});
   return defaults;
 }
 

@@ -11,8 +11,12 @@
 #include "tools/broker/broker.h"
 #include "tools/broker/protocol/messages/configs.h"
 #include "tools/broker/settings_reader.h"
+#include "tools/broker/topic_log_options.h"
 
 namespace oncelog::tools::broker {
+
+/// Converts the forms in which Kafka prints its configuration to those that it reads.
+BrokerSettings from_printed_form(const BrokerSettings& printed);
 
 /// Whether the settings are those of a member of a cluster: process.roles is exactly "broker".
 bool selects_cluster(const BrokerSettings& given);
@@ -28,9 +32,9 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
                                                    const BrokerSettings& given,
                                                    const std::set<std::string>& from_file = {});
 
-/// Converts dynamic broker settings to the topic settings for which they are the defaults. Invalid
-/// values are left out, because Kafka's controller stores them unchecked.
-TopicConfig topic_defaults_of(const TopicConfig& broker_config);
+/// Converts dynamic broker settings to the topic settings for which they are the defaults. Values
+/// can be invalid, because Kafka's controller stores them unchecked.
+TopicDefaults topic_defaults_of(const TopicConfig& broker_config);
 
 /// The defaults in a cluster's metadata, by the names of topic settings.
 struct DynamicDefaults {

@@ -10,6 +10,7 @@
 #include "tools/broker/cluster/handlers.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/cluster/replica_config.h"
+#include "tools/broker/config_changes.h"
 #include "tools/broker/handlers.h"
 #include "tools/broker/refusal.h"
 #include "tools/broker/repeated.h"
@@ -87,15 +88,6 @@ Status change_value(TopicConfig& config, const ChangeConfigsRequest::Change& cha
 }
 
 Refusal check_resource(const ChangeConfigsRequest::Resource& resource) {
-  if (!repeated_keys(resource.changes, [](const auto& change) { return change.name; }).empty())
-    return {KafkaError::kInvalidRequest, "duplicate config name"};
-  for (const ChangeConfigsRequest::Change& change : resource.changes) {
-    const auto operation = static_cast<ConfigOperation>(change.operation);
-    if (operation < ConfigOperation::kSet || operation > ConfigOperation::kSubtract)
-      return {KafkaError::kInvalidRequest, text("unknown operation {}", int{change.operation})};
-    if (!change.value && operation != ConfigOperation::kDelete)
-      return {KafkaError::kInvalidRequest, text("null value for {}", change.name)};
-  }
   if (static_cast<ConfigResource>(resource.type) != ConfigResource::kTopic)
     return {KafkaError::kInvalidRequest, "only the configuration of a topic can be altered"};
   for (const ChangeConfigsRequest::Change& change : resource.changes) {
@@ -118,15 +110,11 @@ void alter_resources(Broker& broker, const ChangeConfigsRequest& request, bool r
   const auto finish_one = [pending, reply] {
     if (--pending->left == 0) reply(std::move(pending->response));
   };
-  const auto repeated = repeated_keys(request.resources, kResourceKey);
-  pending->response.results.reserve(request.resources.size());
-  for (const ChangeConfigsRequest::Resource& resource : request.resources) {
-    AlterConfigsResponse::Result& result = pending->response.results.emplace_back();
-    result.type = resource.type;
-    result.name = resource.name;
-    report(result, repeated.contains(kResourceKey(resource))
-                       ? Refusal{KafkaError::kInvalidRequest, "duplicate resource"}
-                       : check_resource(resource));
+  pending->response = check_request_form(request);
+  for (std::size_t i = 0; i < request.resources.size(); ++i) {
+    const ChangeConfigsRequest::Resource& resource = request.resources[i];
+    AlterConfigsResponse::Result& result = pending->response.results[i];
+    if (result.error == KafkaError::kNone) report(result, check_resource(resource));
     if (result.error != KafkaError::kNone) continue;
     const auto respond = [&result, finish_one](const Status& status) {
       report(result, refusal_of(status, KafkaError::kInvalidConfig));
@@ -172,16 +160,7 @@ void describe_configs(Broker& broker, const RequestContext&, DescribeConfigsRequ
 
 void alter_configs(Broker& broker, const RequestContext&, AlterConfigsRequest request,
                    Reply<AlterConfigsResponse> reply) {
-  ChangeConfigsRequest sets{{}, request.validate_only};
-  for (AlterConfigsRequest::Resource& resource : request.resources) {
-    sets.resources.push_back({resource.type, std::move(resource.name), {}});
-    for (NamedValue& one : resource.configs) {
-      sets.resources.back().changes.push_back({std::move(one.name),
-                                               static_cast<std::int8_t>(ConfigOperation::kSet),
-                                               std::move(one.value)});
-    }
-  }
-  alter_resources(broker, sets, true, reply);
+  alter_resources(broker, as_incremental(std::move(request)), true, reply);
 }
 
 void change_configs(Broker& broker, const RequestContext&, ChangeConfigsRequest request,

@@ -72,7 +72,7 @@ void Session::begin(const Frame& frame) {
     if (session) session->answer(number, std::move(answer));
   };
   if (api->serve == kForwarded)
-    return forward_request(broker_, context, frame.bytes(), std::move(reply));
+    return forward_request(broker_, context, *api, frame.bytes(), std::move(reply));
   const bool read = api->serve(broker_, context, in, begin_answer(*api, header), std::move(reply));
   if (!read) hang_up(text("{} version {}: {}", api->name, header.version, in.fault()));
 }

@@ -8,7 +8,7 @@
 
 #include "tools/broker/data_directories.h"
 #include "tools/broker/event_log.h"
-#include "tools/broker/topic_config.h"
+#include "tools/broker/topic_log_options.h"
 #include "tools/broker/topic_startup.h"
 #include "tools/common/text.h"
 
@@ -122,18 +122,7 @@ void TopicStorage::attach(std::shared_ptr<OffsetStore> offsets) {
 }
 
 LogOptions TopicStorage::options_of(const std::string& name, const TopicConfig& config) const {
-  const Result<LogOptions> configured = log_options_of(options_.log, config, options_.defaults);
-  if (options_.internal.contains(name))
-    return for_internal_topic(configured.ok() ? *configured : options_.log);
-  if (configured.ok()) return *configured;
-  log_event(
-      Level::kWarn, "retention_disabled", name,
-      text("invalid stored configuration, keeping all records: {}", configured.error().message));
-  LogOptions options = options_.log;
-  options.retention_ms = -1;
-  options.retention_bytes = -1;
-  options.cleanup_compact = false;
-  return options;
+  return topic_log_options(name, options_.log, config, {options_.defaults});
 }
 
 /// Runs `step` in every online directory, and succeeds if it does in one. The result is kDiskFull

@@ -23,17 +23,26 @@ namespace {
 /// From this number on, a suffix without a predecessor is more likely a date than a partition.
 constexpr std::int32_t kLonePartitionEnd = 1000;
 
-/// Kafka's dynamic defaults for one node, under their topic-level names.
-TopicConfig dynamic_defaults(const ClusterMetadata& cluster, const std::string& node) {
+/// Kafka's dynamic defaults for one node, under their topic-level names. Adds notes to `catalog`.
+TopicConfig dynamic_defaults(const ClusterMetadata& cluster, const std::string& node,
+                             TopicCatalog& catalog) {
   TopicConfig defaults;
   for (const std::string& resource : {node, std::string()}) {
     const auto config = cluster.broker_configs.find(resource);
     if (config == cluster.broker_configs.end()) continue;
     for (const BrokerSynonym& synonym : kBrokerSynonyms) {
       const auto value = config->second.find(std::string(synonym.broker_name));
-      // The synonyms in minutes and hours cannot be set dynamically.
-      if (value != config->second.end() && synonym.factor == 1)
-        defaults.emplace(synonym.topic_name, value->second);
+      if (value == config->second.end()) continue;
+      // Kafka's brokers reject a dynamic value in minutes or hours, and a retention time of 0.
+      const bool is_zero = value->second.find_first_not_of("+-0 \t\r\n\f") == std::string::npos;
+      if (synonym.topic_name != "retention.ms" || (synonym.factor == 1 && !is_zero)) {
+        if (synonym.factor == 1) defaults.emplace(synonym.topic_name, value->second);
+      } else if (defaults.emplace(synonym.topic_name, "-1").second) {
+        catalog.notes.push_back({"retention_disabled", "broker",
+                                 text("the dynamic default {}={} is invalid; topics that depend on "
+                                      "it get retention.ms=-1",
+                                      value->first, value->second)});
+      }
     }
   }
   return defaults;
@@ -189,8 +198,8 @@ class CatalogBuilder {
       remember_deleted(catalog_, {name, stored.second.id});
       return true;
     });
-    const TopicConfig defaults =
-        dynamic_defaults(cluster, read_meta_property(files_, data_dirs_.front(), "node.id"));
+    const TopicConfig defaults = dynamic_defaults(
+        cluster, read_meta_property(files_, data_dirs_.front(), "node.id"), catalog_);
     for (const auto& [name, topic] : cluster.topics) {
       if (topic.partitions.empty()) continue;
       ONCELOG_TRY_ASSIGN(const bool is_other, has_other_id(name, topic.id));

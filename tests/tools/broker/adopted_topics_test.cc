@@ -4,6 +4,7 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -67,6 +68,25 @@ TEST(AdoptedTopics, KeepEverythingUntilRetentionIsConfigured) {
 TEST(AdoptedTopics, KeepEverythingIfTheStoredConfigurationIsInvalid) {
   SimBroker sim({}, disk_with_old_topic(R"({"cleanup.policy":"compact","segment.ms":"x"})"));
   EXPECT_TRUE(survives_retention(sim));
+}
+
+TEST(AdoptedTopics, AreNotCompactedUntilAnInvalidSettingIsDeleted) {
+  SimBroker sim(
+      {}, disk_with_old_topic(R"({"cleanup.policy":"compact","min.compaction.lag.ms":"1y"})"));
+  Log& log = *sim.broker().topics().find("old", 0)->log;
+  RecordBatchBuilder batch;
+  batch.add({.timestamp_ms = 2, .key = "k", .value = "newer"});
+  ASSERT_TRUE(log.append(std::move(batch).finish()).ok() && log.roll().ok());
+  const auto first_offset = [&] {
+    sim.run_for(60'000);
+    FetchBuffer buffer;
+    std::vector<Records> storage;
+    const FetchPage page = log.fetch({}, buffer).value();
+    return visible_records(page, 0, Isolation::kReadUncommitted, storage)->at(0).record.offset;
+  };
+  EXPECT_EQ(first_offset(), 0);
+  alter_old_topic(sim, {"min.compaction.lag.ms", 1, {}});
+  EXPECT_EQ(first_offset(), 1);
 }
 
 TEST(AdoptedTopics, KeepThePartitionCountOfInternalTopics) {

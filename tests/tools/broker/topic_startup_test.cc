@@ -71,6 +71,19 @@ TEST(TopicStartup, PrefersThisNodesDynamicDefaultToTheClusters) {
   EXPECT_EQ(options_in_force(sim, "t").retention_ms, 8);
 }
 
+TEST(TopicStartup, KeepsRecordsUnderAnInvalidDynamicDefaultAndAppliesTheOtherSettings) {
+  for (const auto& [name, value] : {std::pair{"log.retention.ms", "730d"},
+                                    {"log.retention.ms", "0"},
+                                    {"log.retention.hours", "8760"}}) {
+    MetadataLog log = kafka_topic({{"max.message.bytes", "5000"}});
+    log.configure("", "log.retention.ms", "7", 4);
+    log.configure("0", name, value, 4);
+    SimBroker sim({}, log.disk);
+    EXPECT_EQ(options_in_force(sim, "t").retention_ms, -1) << value;
+    EXPECT_EQ(options_in_force(sim, "t").message_bytes_max, 5000) << value;
+  }
+}
+
 TEST(TopicStartup, KeepsRecordsIfOtherFilesContradictTheMetadataLog) {
   for (const auto& [file, contents] : TopicConfig{
            {"cleaner-offset-checkpoint", "0\n1\nt 0 0\n"},

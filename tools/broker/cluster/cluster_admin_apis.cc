@@ -1,4 +1,4 @@
-// Forwarded requests, features, dynamic broker settings and moves between data directories.
+// Features, dynamic broker settings and moves between data directories.
 #include <algorithm>
 #include <filesystem>
 #include <memory>
@@ -11,7 +11,6 @@
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/control/features.h"
 #include "tools/broker/topic_config.h"
-#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -65,16 +64,6 @@ KafkaError start_move(Broker& broker, const TopicPartition& name, const std::str
 }
 
 }  // namespace
-
-void forward_request(Broker& broker, const RequestContext& context,
-                     std::span<const std::byte> request, std::function<void(Encoded)> reply) {
-  broker.cluster()->forwarder().forward(
-      request, {context.principal, context.client_host},
-      [caller = context.caller, reply = std::move(reply)](Result<Encoded> response) {
-        if (response.ok()) return reply(std::move(*response));
-        caller->hang_up(text("cannot forward the request: {}", response.error().message));
-      });
-}
 
 void describe_features(Broker& broker, std::int16_t version, ApiVersionsResponse& response) {
   // Older Java clients fail on a supported range that starts at 0.

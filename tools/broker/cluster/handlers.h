@@ -17,6 +17,7 @@
 namespace oncelog::tools::broker {
 
 class Broker;
+struct Api;
 
 // cluster_metadata_apis.cc
 void cluster_metadata(Broker&, const RequestContext&, MetadataRequest, Reply<MetadataResponse>);
@@ -26,10 +27,13 @@ void describe_topic_partitions(Broker&, const RequestContext&, DescribeTopicPart
 void describe_brokers(Broker& broker, const std::string& listener, bool include_fenced,
                       DescribeClusterResponse& response);
 
+// forwarded_requests.cc
+/// Passes a whole request to the active controller, except for invalid configuration changes, which
+/// it refuses. Ends the connection if forwarding fails.
+void forward_request(Broker& broker, const RequestContext& context, const Api& api,
+                     std::span<std::byte> request, std::function<void(Encoded)> reply);
+
 // cluster_admin_apis.cc
-/// Passes a whole request to the active controller. Ends the connection if that fails.
-void forward_request(Broker& broker, const RequestContext& context,
-                     std::span<const std::byte> request, std::function<void(Encoded)> reply);
 void describe_features(Broker& broker, std::int16_t version, ApiVersionsResponse& response);
 /// The dynamic settings of a broker, or of all brokers if `resource` is empty, on top of `configs`.
 void add_dynamic_configs(Broker& broker, const std::string& resource,

@@ -25,25 +25,26 @@ void warn_of_dynamic_security(const ClusterMetadata& image, const std::string& r
   }
 }
 
+TopicDefaults stored_defaults(const ClusterMetadata& image, const std::string& resource) {
+  const auto found = image.broker_configs.find(resource);
+  return found == image.broker_configs.end() ? TopicDefaults() : topic_defaults_of(found->second);
+}
+
 }  // namespace
 
 DynamicDefaults dynamic_defaults_of(const ClusterMetadata& image, std::int32_t node_id) {
-  const auto defaults_of = [&image](const std::string& resource) {
-    const auto found = image.broker_configs.find(resource);
-    return found == image.broker_configs.end() ? TopicConfig() : topic_defaults_of(found->second);
-  };
-  return {defaults_of(std::to_string(node_id)), defaults_of("")};
+  return {stored_defaults(image, std::to_string(node_id)).values,
+          stored_defaults(image, "").values};
 }
 
 bool ReplicaConfig::update(const ClusterMetadata& image) {
   warn_of_dynamic_security(image, std::to_string(options_.node_id));
   warn_of_dynamic_security(image, "");
-  const DynamicDefaults dynamic = dynamic_defaults_of(image, options_.node_id);
-  TopicConfig defaults = dynamic.broker;
-  defaults.insert(dynamic.cluster.begin(), dynamic.cluster.end());
-  defaults.insert(options_.topic_defaults.begin(), options_.topic_defaults.end());
+  TopicDefaults defaults = stored_defaults(image, std::to_string(options_.node_id));
+  defaults.add_fallback(stored_defaults(image, ""));
+  defaults.add_fallback({options_.topic_defaults});
   if (options_.cluster)
-    defaults.emplace("min.insync.replicas", std::to_string(options_.cluster->min_isr));
+    defaults.values.emplace("min.insync.replicas", std::to_string(options_.cluster->min_isr));
   return std::exchange(defaults_, defaults) != defaults;
 }
 
@@ -52,22 +53,11 @@ LogOptions ReplicaConfig::log_options(const std::string& name, const ClusterTopi
   options.durability = Durability::kDurable;
   options.visibility = Visibility::kEmbedder;
   options.txn_verification = true;
-  const Result<LogOptions> configured = log_options_of(options, topic.config, defaults_);
-  if (configured.ok()) {
-    options = *configured;
-  } else {
-    log_event(
-        Level::kWarn, "retention_disabled", name,
-        text("unsupported configuration, keeping all records: {}", configured.error().message));
-    options.retention_ms = -1;
-    options.retention_bytes = -1;
-    options.cleanup_compact = false;
-  }
-  return is_internal(name) ? for_internal_topic(options) : options;
+  return topic_log_options(name, options, topic.config, defaults_);
 }
 
 std::int32_t ReplicaConfig::min_isr(const ClusterTopic& topic) const {
-  for (const TopicConfig* const config : {&topic.config, &defaults_}) {
+  for (const TopicConfig* const config : {&topic.config, &defaults_.values}) {
     const auto found = config->find("min.insync.replicas");
     if (found == config->end()) continue;
     if (const auto count = parse_integer(found->second))

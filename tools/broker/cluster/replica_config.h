@@ -24,14 +24,14 @@ class ReplicaConfig {
   /// Reads the dynamic defaults, and returns whether any default changed.
   bool update(const ClusterMetadata& image);
 
-  /// If oncelog cannot apply the configuration, the result keeps all records.
+  /// See `topic_log_options`.
   LogOptions log_options(const std::string& name, const ClusterTopic& topic) const;
   std::int32_t min_isr(const ClusterTopic& topic) const;
   static bool has_remote_storage(const ClusterTopic& topic);
 
  private:
   const BrokerOptions& options_;
-  TopicConfig defaults_;
+  TopicDefaults defaults_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "tools/broker/broker_settings.h"
+#include "tools/broker/cluster/other_voters.h"
 #include "tools/broker/event_log.h"
 #include "tools/broker/security/setting_names.h"
 #include "tools/broker/settings_reader.h"
@@ -63,6 +64,7 @@ Result<GivenSettings> GivenSettings::load(const std::string& path,
     ONCELOG_TRY(given.add_override(argument));
   ONCELOG_TRY(given.check_entries());
   given.warn_of_missing_roles();
+  ONCELOG_TRY(given.check_voters());
   given.skip_unsupported();
   return given;
 }
@@ -111,6 +113,15 @@ Status GivenSettings::check_entries() const {
                    shown.empty() ? "an entry" : shown, swallowed)));
   }
   return {};
+}
+
+Status GivenSettings::check_voters() const {
+  const auto roles = values_.find("process.roles");
+  const bool asks_for_single_node =
+      roles != values_.end() && roles->second.empty() && !file_.values.contains(roles->first);
+  if (asks_for_single_node || broker::selects_cluster(values_)) return {};
+  const Status alone = broker::check_no_other_voters(values_);
+  return alone.ok() ? alone : locate(alone.error());
 }
 
 void GivenSettings::skip_unsupported() {

@@ -27,6 +27,7 @@ class GivenSettings {
   Status read_file();
   Status add_override(const std::string& argument);
   Status check_entries() const;
+  Status check_voters() const;
   void skip_unsupported();
   void warn_of_missing_roles() const;
   void warn_of_exposed_secrets() const;

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/authorization/authorized_node.h"
+#include "tools/broker/protocol/messages/configs.h"
 #include "tools/broker/protocol/messages/envelope.h"
 #include "tools/common/text.h"
 
@@ -179,6 +180,16 @@ void capture_envelopes(simulation::SimCluster& cluster, std::vector<EnvelopeRequ
     packet.frame = simulation::encode_frame(simulation::describe_request_start, header, envelope);
     return simulation::Fate::kDelivered;
   });
+}
+
+TEST(ForwardedApis, ValidateBrokerSettingsOnlyForAnAuthorizedClient) {
+  AuthorizedNode node(NodeKind::kMember);
+  const auto error_for = [&node](const std::string& principal) {
+    const ChangeConfigsRequest request{{{4, "", {{"log.retention.ms", 0, "730d"}}}}};
+    return node.call<AlterConfigsResponse>(principal, 44, 1, request).results.at(0).error;
+  };
+  EXPECT_EQ(error_for("User:nobody"), KafkaError::kClusterAuthorizationFailed);
+  EXPECT_EQ(error_for(kSuperUser), KafkaError::kInvalidRequest);
 }
 
 TEST(ForwardedApis, ReachTheControllerUnchangedWithTheClientsPrincipalAndAddress) {

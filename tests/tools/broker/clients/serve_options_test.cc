@@ -58,6 +58,19 @@ TEST(ServeOptions, NameTheLineOfAnInvalidSetting) {
   EXPECT_TRUE(has_text(run.text, "line 3: invalid value \"1 day\" for log.retention.hours"));
 }
 
+TEST(ServeOptions, WithOtherVotersNeedTheCommandLineToAskForASingleNode) {
+  const test::TempDirectory directory;
+  const std::string file = directory.path("server.properties");
+  for (const char* const roles : {"", "process.roles=", "process.roles=broker,controller"}) {
+    std::ofstream(file) << "node.id=0\ncontroller.quorum.voters=0@a:1,1@b:1,2@c:1\n" << roles;
+    const Output run = run_shell(std::string(ONCELOG_PROGRAM) + " serve --config " + file);
+    EXPECT_EQ(run.exit_code, 2);
+    EXPECT_TRUE(has_text(run.text, "line 2: controller.quorum.voters names other")) << run.text;
+  }
+  RunningBroker asked("--config " + file + " --override process.roles=");
+  EXPECT_EQ(asked.stop(), 0);
+}
+
 TEST(ServeStartup, LogsAReplayAndIgnoredDirectoriesButNoPlacement) {
   const test::TempDirectory second;
   RunningBroker broker(second.string() + " --override journal.bytes.max=1048576");

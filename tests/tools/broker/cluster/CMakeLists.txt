@@ -3,6 +3,8 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_member_tests unit
     cluster_settings_test.cc
     cluster_topics_test.cc
-    member_test.cc)
+    dynamic_settings_test.cc
+    member_test.cc
+    replica_config_test.cc)
   target_link_libraries(oncelog_member_tests PRIVATE oncelog_sim_cluster oncelog_test_support)
 endif()

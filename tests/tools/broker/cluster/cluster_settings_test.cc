@@ -9,6 +9,7 @@
 #include "tests/support/sim_machine.h"
 #include "tools/broker/broker_settings.h"
 #include "tools/broker/cluster/member_directories.h"
+#include "tools/broker/cluster/other_voters.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -112,12 +113,29 @@ TEST(ClusterSettings, LeaveACombinedNodeSingleAndRefuseAController) {
   EXPECT_ERROR(ErrorCode::kInvalidArgument, apply_settings(options, {{"broker.rack", "east"}}));
 }
 
-TEST(ClusterSettings, IgnoreInvalidDynamicDefaults) {
-  EXPECT_EQ(topic_defaults_of({{"log.retention.ms", "5000"},
-                               {"log.segment.bytes", "many"},
-                               {"min.insync.replicas", "2"},
-                               {"num.io.threads", "8"}}),
-            (TopicConfig{{"min.insync.replicas", "2"}, {"retention.ms", "5000"}}));
+TEST(OtherVoters, AreRecognizedByTheirIds) {
+  const auto check = [](const char* voters) {
+    return check_no_other_voters({{"node.id", "1"}, {"controller.quorum.voters", voters}});
+  };
+  for (const char* const voters : {"", "[]", "null", "1@a:1", "[1@a:1]"})
+    EXPECT_TRUE(check(voters).ok()) << voters;
+  for (const char* const voters : {"2@a:1", "1@a:1,2@b:1", "[1@a:1, 2@b:1]", "a"})
+    EXPECT_FALSE(check(voters).ok()) << voters;
+}
+
+TEST(OtherVoters, AreRecognizedByTheirAddresses) {
+  const auto is_alone = [](const char* servers, const char* advertised) {
+    return check_no_other_voters({{"listeners", "PLAINTEXT://:9092,CONTROLLER://:9093"},
+                                  {"advertised.listeners", advertised},
+                                  {"controller.quorum.bootstrap.servers", servers}})
+        .ok();
+  };
+  EXPECT_TRUE(is_alone("a:9093", ""));
+  EXPECT_TRUE(is_alone("a:9093", "CONTROLLER://a:9093"));
+  EXPECT_TRUE(is_alone("localhost:9093", "CONTROLLER://a:9093"));
+  EXPECT_FALSE(is_alone("b:9093", "CONTROLLER://a:9093"));
+  EXPECT_FALSE(is_alone("localhost:9094", ""));
+  EXPECT_FALSE(is_alone("a:9093,b:9093", "CONTROLLER://a:9093"));
 }
 
 TEST(MemberDirectories, NeedAClusterIdOrFormatting) {
