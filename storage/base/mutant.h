@@ -30,6 +30,7 @@ enum class Mutant : std::uint8_t {
   kDeletionUnsynced,     ///< delete_log does not sync its rename
   kMoveIncomplete,       ///< a move omits its final pass
   kCopyUnsynced,         ///< a copy returns before its name is durable
+  kRewriteUnnoticed,     ///< a reader continues in a segment that was truncated or replaced
   kHardLinkKept,         ///< appends reach a segment that a backup shares
   kWriteUnsplit,         ///< a write exceeds unsynced_bytes_max
   kMissingLogsDropped,   ///< the logs of a missing disk count as deleted

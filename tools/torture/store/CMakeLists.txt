@@ -7,6 +7,7 @@ set(sources
   group_steps.cc
   log_steps.cc
   machine.cc
+  reader_steps.cc
   records.cc
   restart_steps.cc
   step_dispatch.cc
@@ -14,5 +15,6 @@ set(sources
   store_run.cc
   store_swarm.cc
   store_world.cc
+  timeline.cc
   transaction_steps.cc)
 target_sources(oncelog_torture PRIVATE ${sources})

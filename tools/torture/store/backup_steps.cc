@@ -164,11 +164,8 @@ void back_up(StoreWorld& world, std::size_t log, sim::Random& random) {
   NameModel& copy = backup.logs[log] = {{copy_of(world, world.incarnation(log))}, true};
   world.trace("  " + handle.directory() + " to " + backup.path);
   if (random.percent(25)) {
-    interfere_with_copy(world, log, backup.path, random, [&] {
-      // A copy of the earlier state may lack the segments that were deleted meanwhile.
-      copy.candidates.front().allow_removal_below(world.incarnation(log).start_min);
-      copy.candidates.push_back(copy_of(world, world.incarnation(log)));
-    });
+    interfere_with_copy(world, log, backup.path, random,
+                        [&] { copy.candidates.push_back(copy_of(world, world.incarnation(log))); });
   }
   const bool by_log = random.percent(45);
   const Result<Offset> end = [&]() -> Result<Offset> {
@@ -182,6 +179,10 @@ void back_up(StoreWorld& world, std::size_t log, sim::Random& random) {
   if (!world.succeeded(by_log ? "Log::checkpoint_to" : "copy_partition_directory", end.status(),
                        {ErrorCode::kBusy}))
     return;
+  // A copy with the earlier end must hold the earlier state.
+  if (*end == offsets.log_end && *end != handle.offsets().log_end && by_log &&
+      log >= world.swarm.transactional_logs && !world.is_disturbed())
+    copy.candidates.resize(1);
   promise_end(copy, *end);
   if (is_decided && !world.is_disturbed()) backup.restorable.push_back(log);
   complete_backup(world, backup, random);

@@ -16,12 +16,10 @@ Status add_records(const RecordBatchView& batch, BatchVerdict verdict, ObservedL
   ONCELOG_TRY_ASSIGN(const Records decoded, read_records(batch));
   for (const RecordView& record : decoded.records) {
     if (record.offset < observed.start) continue;
-    const std::span<const std::byte> value = record.value.value_or(std::span<const std::byte>());
-    RecordId id = 0;
-    if (value.size() > sizeof id) std::memcpy(&id, value.data(), sizeof id);
-    if (id == 0 || std::to_integer<char>(value.back()) != filler_of(id))
+    ObservedRecord& seen = observed.records.emplace_back(observe(record));
+    seen.verdict = verdict;
+    if (seen.id == 0)
       return make_error(ErrorCode::kDamaged, "unknown value").with_offset(record.offset);
-    observed.records.push_back({id, value.size(), record.offset, verdict});
   }
   return {};
 }
@@ -46,6 +44,14 @@ Buffer batch_of(const ModelRecord& record, const RecordBatchOptions& options, Ti
 
 std::string data_directory_of(const Log& log) {
   return log.directory().substr(0, log.directory().rfind('/'));
+}
+
+ObservedRecord observe(const RecordView& record) {
+  const std::span<const std::byte> value = record.value.value_or(std::span<const std::byte>());
+  RecordId id = 0;
+  if (value.size() > sizeof id) std::memcpy(&id, value.data(), sizeof id);
+  if (id != 0 && std::to_integer<char>(value.back()) != filler_of(id)) id = 0;
+  return {id, value.size(), record.offset};
 }
 
 Result<ObservedLog> observe_as_follower(const Log& log, Offset from) {

@@ -104,6 +104,8 @@ void dispatch(StoreWorld& world, StepKind kind, sim::Random& random) {
       return end_transactions(world, random);
     case StepKind::kGroupOffsets:
       return change_group(world, random);
+    case StepKind::kRead:
+      return read_concurrently(world, random);
     case StepKind::kRestart:
       stop_store(world, random);
       return start_store(world, random, random.percent(60));

@@ -61,6 +61,9 @@ void check_backups_unchanged(StoreWorld& world);
 /// Opens a backup on a clone of the disk after a power loss, and compares it with its model.
 void check_backup_opens(StoreWorld& world, const Backup& backup, sim::Random& random);
 
+// reader_steps.cc
+void read_concurrently(StoreWorld& world, sim::Random& random);
+
 // directory_steps.cc
 void change_directories(StoreWorld& world, sim::Random& random);
 void begin_or_end_outage(StoreWorld& world, sim::Random& random);

@@ -32,6 +32,7 @@ enum class StepKind : std::uint8_t {
   kEndTransactions,  ///< by fencing, timeout or expiry
   kGroupOffsets,
   kBurst,
+  kRead,  ///< another process reads, verifies or copies a log while it changes
   // The remaining kinds may restart the store.
   kRestart,
   kCrash,  ///< in the middle of another step
@@ -43,7 +44,7 @@ enum class StepKind : std::uint8_t {
   kLastingFault,
   kLinkPartition,  ///< to another file system
 };
-inline constexpr std::size_t kStepKinds = 26;
+inline constexpr std::size_t kStepKinds = 27;
 std::string_view to_string(StepKind kind) noexcept;
 
 /// Each step has its own seed, so removing one from a run does not change the others.
