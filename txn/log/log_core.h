@@ -171,6 +171,11 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogGauges gauges() const;
 
   // ---- the data directory
+  /// Passes the high watermark to its next checkpoint. A reload sets that entry itself.
+  void record_high_watermark() {
+    if (lifecycle_.is_open() && !lifecycle_.read_only())
+      checkpoint_scheduler_.record_high_watermark();
+  }
   /// The data directory became full, or has space again.
   void on_space_changed();
   /// The data directory failed: takes the log offline. No effect during a reload, so call again.

@@ -88,12 +88,17 @@ std::int64_t CheckpointScheduler::checkpoint_high_watermark(std::int64_t now_ns)
   const std::int64_t due_ns = last_high_watermark_save_ns_ + kHighWatermarkNs;
   if (now_ns < due_ns) return due_ns;
   last_high_watermark_save_ns_ = now_ns;
+  record_high_watermark();
+  return kNoDeadline;
+}
+
+void CheckpointScheduler::record_high_watermark() {
+  if (!segments_.embedder_sets_high_watermark()) return;
   // A durable log that ends below this checkpoint is reported as having lost records.
   Offset checkpointed = stored_high_watermark(segments_);
   if (metadata_.options().durability == Durability::kDurable)
     checkpointed = std::min(checkpointed, tail_.ends().durable_end());
   env_.data_dir->set_high_watermark(metadata_.name(), checkpointed);
-  return kNoDeadline;
 }
 
 void CheckpointScheduler::save_sidecar(Done done) {

@@ -28,6 +28,9 @@ class CheckpointScheduler {
   /// Starts the periodic work that is due, and returns the next deadline.
   /// REQUIRES: the log is open and writable.
   std::int64_t tick(std::int64_t last_append_ns);
+  /// Passes the high watermark to the data directory's next checkpoint.
+  /// REQUIRES: the log is open and writable.
+  void record_high_watermark();
   /// Saves a sidecar of everything accepted so far, once that is durable. Starts the sync if
   /// `done` is set; a periodic save waits for the next one.
   void save_sidecar(Done done);

@@ -352,6 +352,13 @@ StoreIdentity StoreCore::identity() const {
 Status StoreCore::checkpoint() {
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
+  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
+  const auto record = [](LogCore& log, std::size_t) { log.record_high_watermark(); };
+  const auto start = [&](Shard::Waiter& waiter) {
+    visit_logs(control_, cores, record, [&waiter] { waiter.finish(); });
+  };
+  // A callback cannot wait for the shards, so it writes the high watermarks of their last tick.
+  if (!Shard::in_callback()) ONCELOG_TRY(control_.run_blocking(start));
   return directories_.write_checkpoints();
 }
 
