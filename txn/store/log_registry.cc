@@ -64,6 +64,9 @@ Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name, bool m
   std::shared_ptr<LogCore> closed;  // destroyed after the lock is released
   const MutexLock lock(mutex_);
   Entry& entry = entries_[name];
+  // A failed directory refuses the deletion that would have closed the log.
+  if (!must_be_new && entry.log.is_open() && entry.log.location.data_dir->has_failed())
+    return entry.log.location.data_dir->failure().error();
   if (entry.claim != Claim::kNone || entry.log.is_open()) {
     return make_error(ErrorCode::kAlreadyExists, entry.claim == Claim::kNone
                                                      ? "the log is already open"

@@ -54,7 +54,7 @@ class LogRegistry {
   void clear();
 
   /// Also claims a name without a log. kAlreadyExists if the log is open or claimed, or if it
-  /// exists and `must_be_new`.
+  /// exists and `must_be_new`. An open log in a failed data directory gives that failure instead.
   Result<RegisteredLog> begin_open(const TopicPartition& name, bool must_be_new);
   void end_open(const TopicPartition& name, const RegisteredLog& log);
   /// kNotFound, kBusy, kNotOpen. The log remains visible to `find`.

@@ -336,6 +336,18 @@ TEST(FailedDisk, ADirectoryTakesOnlyItsLogsDownAndSaysSo) {
   EXPECT_FALSE(store.disk().read_file("bad/.kafka_cleanshutdown").ok());
 }
 
+TEST(FailedDisk, ALogThatItKeptFromBeingDeletedIsOfflineAndNotAlreadyOpen) {
+  TimedStore store({"bad", "good"});
+  const std::shared_ptr<Log> log = store.open_log({}, "a");
+  ASSERT_TRUE(store.faults().add({.on = FaultPoint::kChange, .file = "bad/*", .times = -1}).ok());
+  EXPECT_EQ(refusal(*log, make_batch({})), ErrorCode::kIo);
+  store.pass_ms(10'000);
+
+  EXPECT_EQ(store.store().delete_logs({log->name()}).front().error().code, ErrorCode::kIo);
+
+  EXPECT_EQ(store.store().open_log(log->name()).error().code, ErrorCode::kIo);
+}
+
 TEST(FailedDisk, AStoreOpensWithoutADirectoryThatCannotBeRead) {
   TimedStore store({"bad", "good"});
   for (const std::string topic : {"a", "b"})
