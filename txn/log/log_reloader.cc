@@ -240,6 +240,8 @@ void LogReloader::recover() {
   checkpointed.log_start = segments_.log_start();
   TruncationOptions truncation;
   truncation.offset = end;
+  // After a roll here, the recovery point covers the segment before its indexes are saved again.
+  truncation.keeps_indexes = derived_files_.recovery_point() >= end;
   truncation.readers = segments_.readers_from(truncation.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(

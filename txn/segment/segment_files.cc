@@ -69,6 +69,7 @@ Status truncate_file(FileSystem& files, const std::string& directory, Offset bas
     // the shard.
     ONCELOG_TRY(open_writable_segment(files, path).status());
   }
+  if (options.keeps_indexes) return {};
   // The indexes may point past the new end, so recovery rebuilds them from the log.
   for (const FileKind kind : {FileKind::kOffsetIndex, FileKind::kTimeIndex, FileKind::kTxnIndex}) {
     ONCELOG_TRY(remove_if_exists(files, directory + '/' + file_name(kind, base_offset)));

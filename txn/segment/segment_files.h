@@ -36,6 +36,7 @@ Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::
 struct TruncationOptions {
   Offset offset = 0;  ///< first offset to remove; a batch that contains it is removed entirely
   TailReaders readers = TailReaders::kNone;
+  bool keeps_indexes = false;  ///< the index files are known to end at `offset`
 };
 /// Removes all batches at or above `offset`, newest segment first, and the snapshots above it. The
 /// segment that contains `offset` is kept, even if it becomes empty, and has no other hard link
