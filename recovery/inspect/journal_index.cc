@@ -40,7 +40,7 @@ Result<IndexedPartition> JournalIndex::find(const TopicPartition& name) {
     const auto found = journal.entries.find(name);
     if (found == journal.entries.end()) continue;
     for (const auto& [topic_id, entries] : found->second)
-      out.logs.push_back({journal.file, entries});
+      out.logs.push_back({journal.file, entries, topic_id});
   }
   return out;
 }

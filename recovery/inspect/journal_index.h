@@ -48,6 +48,7 @@ struct IndexedEntry {
 struct IndexedLog {
   std::shared_ptr<File> journal;  ///< open for direct reads
   std::vector<IndexedEntry> entries;
+  std::array<std::uint8_t, 16> topic_id{};
 };
 
 struct IndexedPartition {

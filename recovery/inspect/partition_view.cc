@@ -8,6 +8,8 @@
 
 #include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/journal_excerpt.h"
+#include "recovery/journal/journal_target.h"
+#include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -43,11 +45,24 @@ bool is_still_live(const IndexedLog& log, const IndexedPartition& now) {
   });
 }
 
+/// A replay must suspect a corrupt topic id if entries with another one fit the log. They belong to
+/// a deleted log if the journal knows the directory's id too, or a running store has accepted it.
+Status drop_deleted_logs(FileSystem& files, const PartitionDirectory& partition,
+                         std::vector<IndexedLog>& logs) {
+  if (logs.empty()) return {};
+  ONCELOG_TRY_ASSIGN(const std::optional<Uuid> id, read_topic_id(files, partition.path));
+  const auto has_other_id = [&](const IndexedLog& log) { return id && log.topic_id != id->bytes; };
+  if (partition.in_use || !std::ranges::all_of(logs, has_other_id))
+    std::erase_if(logs, has_other_id);
+  return {};
+}
+
 /// Returns false if the store interfered.
 Result<bool> try_patching(FileSystem& files, JournalIndex& index,
                           const PartitionDirectory& partition, PatchedFileSystem& view,
                           JournalFindings& findings) {
-  ONCELOG_TRY_ASSIGN(const IndexedPartition found, index.find(*partition.name));
+  ONCELOG_TRY_ASSIGN(IndexedPartition found, index.find(*partition.name));
+  ONCELOG_TRY(drop_deleted_logs(files, partition, found.logs));
   for (const IndexedLog& log : found.logs) {
     ONCELOG_TRY_ASSIGN(const bool is_read,
                        replay_indexed_log(files, partition.path, log, view, findings));
@@ -89,7 +104,7 @@ std::string describe_journal_corruption(const Error& corruption) {
 
 Result<JournalFindings> patch_partition(FileSystem& files, JournalIndex& index,
                                         const PartitionDirectory& partition,
-                                        PatchedFileSystem& view) {
+                                        PatchedFileSystem& view, SegmentWatch* watch) {
   constexpr int kAttemptsMax = 100;
   // Deleting a segment or a log needs no void entry, and can make an entry look misplaced once.
   int sightings_left = partition.in_use ? 5 : 1;
@@ -100,25 +115,30 @@ Result<JournalFindings> patch_partition(FileSystem& files, JournalIndex& index,
     if (is_valid.ok() && *is_valid && (findings.corruption.ok() || --sightings_left == 0))
       return findings;
     view.discard(partition.path);
+    if (watch != nullptr) watch->reset();
   }
   return make_error(ErrorCode::kBusy, "the log or its journal changed during each of " +
                                           std::to_string(kAttemptsMax) + " attempts to read them")
       .at(partition.path);
 }
 
+PartitionView::PartitionView(FileSystem& files, const std::string& directory)
+    : watch_(std::make_shared<SegmentWatch>(files, directory)), files_(watch_.get()) {}
+
 Result<PartitionView> PartitionView::open(FileSystem& files, const PartitionDirectory& partition) {
-  if (!may_have_entries(partition)) return PartitionView(files);
+  if (!may_have_entries(partition)) return PartitionView(files, partition.path);
   return open(files, partition,
               *JournalCache::index_of(files, partition.data_dir, *partition.name));
 }
 
 Result<PartitionView> PartitionView::open(FileSystem& files, const PartitionDirectory& partition,
                                           JournalIndex& index) {
-  const auto patched =
-      std::make_shared<PatchedFileSystem>(files, partition.data_dir, partition.in_use);
-  PartitionView view(*patched);
-  view.patched_ = patched;
-  ONCELOG_TRY_ASSIGN(view.journal_, patch_partition(files, index, partition, *patched));
+  PartitionView view(files, partition.path);
+  SegmentWatch& watch = *view.watch_;
+  view.patched_ = std::make_shared<PatchedFileSystem>(watch, partition.data_dir, partition.in_use);
+  view.files_ = view.patched_.get();
+  ONCELOG_TRY_ASSIGN(view.journal_,
+                     patch_partition(watch, index, partition, *view.patched_, &watch));
   return view;
 }
 
@@ -137,6 +157,21 @@ Result<PartitionView> PartitionView::open_for_segment(FileSystem& files,
     if (lacks) return open(files, partition, *index);
   }
   return PartitionView(files);
+}
+
+Result<bool> PartitionView::has_only_grown(const PartitionDirectory& partition, int attempt) const {
+  ONCELOG_ASSERT(watch_ != nullptr);
+  Status same = watch_->confirm(attempt > kExactAttemptsMax);
+  if (same.ok() && patched_) same = patched_->confirm();
+  if (!same.ok() && same.error().code == ErrorCode::kNotFound) return false;
+  ONCELOG_TRY(same);
+  if (!partition.name) return true;
+  std::vector<std::string> notes;
+  const CheckpointedState now =
+      read_checkpointed_state(watch_->base(), partition.data_dir, *partition.name, notes);
+  const PartitionCheckpoints& before = partition.checkpoints;
+  return now.log_start >= before.log_start && now.high_watermark >= before.high_watermark &&
+         now.recovery_point >= before.recovery_point && (now.clean || !before.clean_shutdown);
 }
 
 CheckpointedState PartitionView::checkpointed_state(const PartitionDirectory& partition) const {

@@ -9,7 +9,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <type_traits>
 
 #include "oncelog/file_system.h"
 #include "oncelog/partition_directory.h"
@@ -18,8 +17,14 @@
 #include "recovery/inspect/journal_index.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/patched_file_system.h"
+#include "recovery/inspect/segment_watch.h"
 
 namespace oncelog {
+
+/// A full truncation can look like retention, so a reader starts again after either. After this
+/// many attempts it ignores the deletion of the oldest segments, so that retention cannot starve
+/// it.
+inline constexpr int kExactAttemptsMax = 4;
 
 /// What the journals have for one partition.
 struct JournalFindings {
@@ -33,17 +38,17 @@ struct JournalFindings {
 std::string describe_journal_corruption(const Error& corruption);
 
 /// Replays one partition's entries into `view`, and retries if a store changes them meanwhile.
-/// Errors: I/O errors; kBusy if every attempt was interrupted.
+/// Each retry resets `watch`. Errors: I/O errors; kBusy if every attempt was interrupted.
 Result<JournalFindings> patch_partition(FileSystem& files, JournalIndex& index,
                                         const PartitionDirectory& partition,
-                                        PatchedFileSystem& view);
+                                        PatchedFileSystem& view, SegmentWatch* watch = nullptr);
 
 /// LIFETIME  the file system must outlive it. Copies share the patches.
 class PartitionView {
  public:
   /// The files as they are.
   explicit PartitionView(FileSystem& files) : files_(&files) {}
-  /// Errors: those of `patch_partition`.
+  /// Its segments are read through a SegmentWatch. Errors: those of `patch_partition`.
   static Result<PartitionView> open(FileSystem& files, const PartitionDirectory& partition);
   /// For reading only one segment. Does less work if that segment is sealed and complete.
   static Result<PartitionView> open_for_segment(FileSystem& files,
@@ -54,26 +59,19 @@ class PartitionView {
   bool is_patched(const std::string& path) const { return patched_ && patched_->is_patched(path); }
   /// The partition's checkpoints, with the durable floor that a journal left by a crash proves.
   CheckpointedState checkpointed_state(const PartitionDirectory& partition) const;
+  /// Whether all that was read so far, including the checkpoints in `partition`, belongs to one
+  /// state of the log. `attempt` counts the caller's views from 1. REQUIRES: created by `open`.
+  Result<bool> has_only_grown(const PartitionDirectory& partition, int attempt) const;
 
  private:
+  PartitionView(FileSystem& files, const std::string& directory);
   static Result<PartitionView> open(FileSystem& files, const PartitionDirectory& partition,
                                     JournalIndex& index);
 
+  std::shared_ptr<SegmentWatch> watch_;
   FileSystem* files_;
   std::shared_ptr<PatchedFileSystem> patched_;
   JournalFindings journal_;
 };
-
-/// Like `read_with_retries`, and passes `read` a new view for each attempt.
-template <class Read>
-std::invoke_result_t<const Read&, const PartitionDirectory&, const PartitionView&>
-read_with_journal(FileSystem& files, const std::string& path, const Read& read) {
-  using Outcome =
-      std::invoke_result_t<const Read&, const PartitionDirectory&, const PartitionView&>;
-  return read_with_retries(files, path, [&](const PartitionDirectory& partition) -> Outcome {
-    ONCELOG_TRY_ASSIGN(const PartitionView view, PartitionView::open(files, partition));
-    return read(partition, view);
-  });
-}
 
 }  // namespace oncelog

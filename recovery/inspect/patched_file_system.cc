@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "recovery/inspect/segment_watch.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -63,6 +64,12 @@ bool PatchedFileSystem::has_patches(const std::string& directory) const {
   return first != patches_.end() && first->first.starts_with(prefix);
 }
 
+Status PatchedFileSystem::confirm() {
+  for (const auto& [path, patch] : patches_)
+    ONCELOG_TRY(open(path, OpenMode::kRead));
+  return {};
+}
+
 bool PatchedFileSystem::is_hidden(const std::string& path) const {
   if (!path.starts_with(data_dir_ + '/')) return false;
   const std::string_view name = std::string_view(path).substr(data_dir_.size() + 1);
@@ -93,8 +100,7 @@ Result<std::shared_ptr<File>> PatchedFileSystem::open(const std::string& path, O
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> base, open_base(path, patch->creates_file()));
   if (base != nullptr && journal_ == nullptr) {
     ONCELOG_TRY_ASSIGN(const bool fits, patch->still_fits(*base));
-    if (!fits)
-      return make_error(ErrorCode::kNotFound, "the segment was truncated or replaced").at(path);
+    if (!fits) return segment_changed(path);
   }
   return make_patched_file(path, std::move(base), patch, false);
 }

@@ -32,6 +32,8 @@ class PatchedFileSystem final : public FileSystem {
   void discard(const std::string& directory);
   bool has_patches(const std::string& directory) const;
   bool is_patched(const std::string& path) const { return patches_.contains(path); }
+  /// kNotFound if a patch no longer fits its segment.
+  Status confirm();
 
   /// Fails with kNotFound if a patched segment has since been truncated or replaced.
   Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override;

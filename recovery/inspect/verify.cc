@@ -64,8 +64,9 @@ class Verifier {
   Status check_metadata_snapshots(const RecoveryPlan& plan);
   void add(VerifyFinding finding) { recorder_.add(std::move(finding)); }
   /// Whether a clean shutdown or the recovery point covers the derived files up to `end`, so that a
-  /// crash cannot explain an error in them.
+  /// crash cannot explain an error in them. Retention removes a segment's files in any order.
   bool is_checkpointed(Offset end, bool sealed) const {
+    if (sealed && end <= checkpointed_.log_start.value_or(0)) return false;
     return checkpointed_.clean || (sealed && end <= checkpointed_.recovery_point.value_or(0));
   }
 

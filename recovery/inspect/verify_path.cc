@@ -6,7 +6,7 @@
 #include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
-#include "recovery/inspect/partition_view.h"
+#include "recovery/inspect/stable_read.h"
 #include "recovery/inspect/verify.h"
 
 namespace oncelog {
@@ -19,34 +19,30 @@ void add_journal_finding(const Status& corruption, VerifyReport& report) {
 
 Result<VerifyReport> verify_partition(FileSystem& files, const std::string& path,
                                       const VerifyOptions& options) {
-  constexpr int kPassesMax = 6;
   if (options.index_interval_bytes < 0 || options.segment_index_bytes < 4) {
     return make_error(ErrorCode::kInvalidArgument,
                       "index_interval_bytes must be >= 0 and segment_index_bytes >= 4, not " +
                           std::to_string(options.index_interval_bytes) + " and " +
                           std::to_string(options.segment_index_bytes));
   }
-  bool has_live_entries = false;
+  VerifyReport report;
   const auto verify = [&](const PartitionDirectory& directory,
-                          const PartitionView& view) -> Result<VerifyReport> {
-    has_live_entries = directory.in_use && view.journal().durable_end.has_value();
+                          const PartitionView& view) -> Result<FaultPlaces> {
     ONCELOG_TRY(require_checkpoints(directory));
-    ONCELOG_TRY_ASSIGN(VerifyReport report,
-                       verify_partition(view.files(), directory.path,
-                                        view.checkpointed_state(directory), options));
+    ONCELOG_TRY_ASSIGN(report, verify_partition(view.files(), directory.path,
+                                                view.checkpointed_state(directory), options));
     report.directory = directory;
     add_journal_finding(view.journal().corruption, report);
-    return report;
+    FaultPlaces faults;
+    for (const VerifyFinding& finding : report.findings) {
+      if (finding.severity == Severity::kError)
+        faults.emplace(finding.file, finding.position, finding.offset);
+    }
+    if (faults.empty() && report.has_errors()) faults.emplace();  // beyond the limit of findings
+    return faults;
   };
-  for (int pass = 1;; ++pass) {
-    ONCELOG_TRY_ASSIGN(VerifyReport report, read_with_journal(files, path, verify));
-    if (!report.has_errors() || pass == kPassesMax) return report;
-    // A truncation during the pass makes the log disagree with the earlier journal entries.
-    if (has_live_entries && pass < kPassesMax / 2) continue;
-    // A writer that started during the pass makes the log disagree with the earlier checkpoints.
-    const auto now = find_partition(files, path);
-    if (!now.ok() || now->checkpoints == report.directory.checkpoints) return report;
-  }
+  ONCELOG_TRY(read_until_stable(files, path, ReadGoal::kFaults, verify));
+  return report;
 }
 
 std::vector<TopicPartition> find_absent_partitions(FileSystem& files, const std::string& data_dir) {

@@ -41,9 +41,8 @@ Status print_source_notes(FileSystem& files, const PartitionListing& listing) {
   return {};
 }
 
-/// Reports missing or corrupt data in a partition that has checkpoints. The copy's checkpoints stop
-/// at its own log end, so verifying the copy would not reveal the loss. The inspector reads the
-/// checkpoints before the segments, which makes this safe during appends.
+/// Reports missing or corrupt data in a partition that has checkpoints. This is safe during
+/// appends, because the inspector reads the checkpoints before the segments.
 bool report_source_loss(FileSystem& files, const std::string& path) {
   const auto log = PartitionInspector::open(files, path);
   if (!log.ok()) {

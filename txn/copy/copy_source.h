@@ -62,6 +62,9 @@ struct SourceLog {
   LeaderEpochCache epochs;               ///< may be incomplete
   RecoverOptions options;
   Status known_corruption;  ///< shown by files that are not copied, such as the sidecar
+  std::vector<DamageFinding> known_losses;  ///< the offsets that those files show to be missing
+  /// Unless a sidecar accounts for the segments: offsets below it that the copy lacks are lost.
+  std::optional<Offset> committed_end;
 };
 
 /// A log that may change while it is copied.

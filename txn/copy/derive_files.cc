@@ -5,7 +5,11 @@
 #include <memory>
 #include <utility>
 
+#include "oncelog/log_options.h"
+
 #include "index/producer_snapshot.h"
+#include "recovery/inspect/committed_loss.h"
+#include "recovery/inspect/recorded_loss.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
@@ -48,6 +52,19 @@ Status require_intact(const RecoveryPlan& plan, const SourceFiles& source) {
   return {};
 }
 
+/// Records a loss in the copy, whose own checkpoints and sidecar would not show it.
+Status require_committed_records(FileSystem& files, const RecoveryPlan& plan,
+                                 const SourceLog& source) {
+  const ReadableLog log{source.files.directory, source.log_start, source.log_end};
+  const std::vector<DamageFinding> losses =
+      find_committed_losses(*source.files.file_system, log, plan.report, source.committed_end);
+  if (losses.empty()) return {};
+  ONCELOG_TRY(record_losses(files, plan.directory, losses));
+  return make_error(ErrorCode::kDamaged, losses.front().what)
+      .at(source.files.directory)
+      .with_offset(losses.front().first_offset);
+}
+
 /// Kafka takes a segment's largest timestamp from the last entry of its time index.
 std::shared_ptr<SegmentIndexes> take_closed_indexes(LoadedSegment& segment) {
   auto indexes = std::make_shared<SegmentIndexes>();
@@ -88,6 +105,8 @@ Sidecar sidecar_of_copy(const LoadedLog& log) {
   sidecar.active.last_stable_offset =
       log.producers.txns().first_unstable(log.log_start).value_or(log.log_end);
   sidecar.active.recovery_point = log.log_end;
+  // An unlimited window would excuse records that the copy lacks as an unsynced tail.
+  sidecar.active.unsynced_bytes_max = LogOptions().unsynced_bytes_max;
   sidecar.producers = list_producers(log.producers);
   sidecar.snapshots = log.snapshots;
   return sidecar;
@@ -98,12 +117,14 @@ Sidecar sidecar_of_copy(const LoadedLog& log) {
 Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& directory,
                                       const SourceLog& source) {
   ONCELOG_ASSERT(!source.files.segments.empty() && source.log_start <= source.log_end);
+  ONCELOG_TRY(record_losses(files, directory, source.known_losses));
   ONCELOG_TRY(source.known_corruption);
   RecoverOptions options = source.options;
   options.on_damage = OnDamage::kFail;
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(files, directory, checkpoints_of_copy(source), options));
   ONCELOG_TRY(require_intact(*plan, source.files));
+  ONCELOG_TRY(require_committed_records(files, *plan, source));
   ONCELOG_TRY_ASSIGN(LoadedLog log, apply(files, std::move(plan)));
   if (source.is_end_certain && log.log_end < source.log_end)
     ONCELOG_TRY(roll_to_source_end(files, log, source));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "index/derived_file.h"
+#include "recovery/inspect/partition_view.h"
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/verify.h"
 #include "storage/base/assert.h"
@@ -98,11 +99,6 @@ class LogBackup {
     ONCELOG_TRY_ASSIGN(SourceLog log, copy_consistently());
     PartitionCopy copy{data_dir_ + '/' + to_string(name_)};
     ONCELOG_TRY(finish(log, copy));
-    if (copy.corruption && log.files.segments.front().base_offset < source_first_base_) {
-      // Segments that the source has deleted since may have been rewritten while they were read.
-      ONCELOG_TRY(drop_segments_below(source_first_base_, log));
-      ONCELOG_TRY(finish(log, copy));
-    }
     ONCELOG_TRY(uphold_clean_marker(log, copy));
     ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(staging_));
     copy.segments = std::ranges::count_if(entries, [](const DirEntry& entry) {
@@ -119,7 +115,7 @@ class LogBackup {
       Result<SourceLog> log = source_.describe();
       if (log.ok()) {
         if (destination_ == nullptr) ONCELOG_TRY(open_destination());
-        const Status copied = copy_once(*log);
+        const Status copied = copy_once(*log, attempt > kExactAttemptsMax);
         if (copied.ok()) return log;
         log = copied.error();
       }
@@ -127,7 +123,7 @@ class LogBackup {
       if (code != ErrorCode::kBusy && code != ErrorCode::kNotFound) return log;
       if (attempt == kBackupAttemptsMax) {
         if (unexplained_count_ == attempt) return *unexplained_;
-        return log;
+        return log.error().path.ends_with(".log") ? source_changed(log.error().path) : log.error();
       }
       ONCELOG_TRY(pause(io_, kBackupRetryNs));
     }
@@ -141,26 +137,28 @@ class LogBackup {
     return files_.make_directory(staging_);
   }
 
-  /// Removes from `log` the segments that retention deleted before they could be copied.
-  Status copy_once(SourceLog& log) {
+  /// With `may_shorten`, removes from `log` the segments that the source has deleted meanwhile.
+  /// Otherwise they cost another pass, which copies only the new segments.
+  Status copy_once(SourceLog& log, bool may_shorten) {
     ONCELOG_TRY_ASSIGN(const CopyPass pass, copier_.copy(log.files));
-    ONCELOG_TRY_ASSIGN(source_first_base_, source_.confirm(log.files));
-    if (!pass.skipped) return {};
-    const Offset skipped = pass.skipped->base_offset;
-    if (skipped >= source_first_base_ || skipped == log.files.segments.back().base_offset) {
+    ONCELOG_TRY_ASSIGN(const Offset first_base, source_.confirm(log.files));
+    if (pass.skipped && pass.skipped->base_offset >= first_base) {
       // A segment is briefly unreadable while it is renamed, and permanently if it is corrupt.
       unexplained_ = pass.skipped->reason;
       ++unexplained_count_;
       return source_changed(unexplained_->path);
     }
-    return drop_segments_below(skipped + 1, log);
+    if (first_base <= log.files.segments.front().base_offset) return {};
+    if (!may_shorten) return source_changed(log.files.directory);
+    return pass.skipped ? drop_segments_below(pass.skipped->base_offset + 1, log) : Status{};
   }
 
-  /// Keeps at least the last segment. REQUIRES: all that remain have been copied.
-  Status drop_segments_below(Offset offset, SourceLog& log) {
+  /// kBusy if no record remains. REQUIRES: all segments that remain have been copied.
+  Status drop_segments_below(Offset first, SourceLog& log) {
     std::vector<SourceSegment>& segments = log.files.segments;
-    const Offset first = std::min(offset, segments.back().base_offset);
     std::erase_if(segments, [first](const SourceSegment& one) { return one.base_offset < first; });
+    if (segments.empty() || segments.front().base_offset >= log.log_end)
+      return source_changed(log.files.directory);
     log.log_start = std::max(log.log_start, segments.front().base_offset);
     ONCELOG_TRY_ASSIGN(const CopyPass trimmed, copier_.copy(log.files));
     ONCELOG_ASSERT(!trimmed.skipped && trimmed.segment_bytes == 0);
@@ -244,7 +242,6 @@ class LogBackup {
   const std::string staging_;
   LogCopier copier_;
   std::unique_ptr<DataDir> destination_;  // opened once the source is known to be readable
-  Offset source_first_base_ = 0;          // when the last pass was confirmed
   std::optional<Error> unexplained_;      // why an unchanged segment could not be copied
   int unexplained_count_ = 0;             // attempts that ended that way
   bool has_only_checkpoints_ = false;     // the destination lists the copy, which has no name yet

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "recovery/inspect/segment_watch.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
 #include "storage/io/clone_file.h"
@@ -184,7 +185,10 @@ Result<std::optional<Error>> LogCopier::copy_segment(const SourceFiles& source,
     ONCELOG_TRY(from.status());
     ONCELOG_TRY_ASSIGN(bool is_whole, link_segment(source, segment));
     if (!is_whole) {
-      ONCELOG_TRY_ASSIGN(is_whole, copy_batches(**from, segment, is_wanted));
+      Result<bool> copied = copy_batches(**from, segment, is_wanted);
+      if (!copied.ok() && is_segment_change(copied.error()))
+        return std::optional(source_changed((*from)->path()));
+      ONCELOG_TRY_ASSIGN(is_whole, std::move(copied));
     }
     if (!is_whole) {
       const std::string expected = std::to_string(segment.bytes);

@@ -64,6 +64,7 @@ SourceFiles describe_running_log(FileSystem& files, const LogCore& log) {
 }
 
 Result<SourceLog> OpenLogSource::describe() {
+  loads_ = log_.loads();
   // After a roll, the earlier segments are complete files. A roll also waits for a truncation or a
   // move that is in progress.
   ONCELOG_TRY_ASSIGN(const Offset end,
@@ -78,7 +79,8 @@ Result<SourceLog> OpenLogSource::describe() {
 Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   const OffsetSnapshot offsets = log_.view().offsets();
   const std::shared_ptr<const SegmentList> list = log_.view().segments();
-  if (!offsets.open || offsets.reloading || list->segments.back()->base_offset() < end)
+  if (list->segments.back()->base_offset() < end) return source_changed(log_.directory());
+  if (!offsets.open || offsets.reloading || log_.loads() != loads_ || offsets.log_start > end)
     return source_changed(log_.directory());
   SourceLog log;
   log.files = describe_running_log(files_, log_);
@@ -89,7 +91,7 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   }
   if (log.durable_end > end) return source_changed(log_.directory());  // compaction merged past it
   segments.emplace_back().base_offset = end;
-  log.log_start = std::min(offsets.log_start, end);
+  log.log_start = offsets.log_start;
   log.log_end = end;
   log.is_end_certain = true;
   // Kafka trusts the indexes below the recovery point, and the copy has those of all its batches.
@@ -108,6 +110,9 @@ Result<Offset> OpenLogSource::confirm(const SourceFiles& described) {
     if (!offsets.open || offsets.reloading) return source_changed(described.directory);
     const std::shared_ptr<const SegmentList> list = log_.view().segments();
     const Offset first_base = list->segments.front()->base_offset();
+    // Retention does not reload the log, but a full truncation does.
+    if (first_base > described.segments.front().base_offset && log_.loads() != loads_)
+      return source_changed(described.directory);
     for (const SourceSegment& segment : described.segments) {
       if (segment.object == nullptr || segment.base_offset < first_base) continue;
       const SidecarSegment& now = list->segments.at(list->floor(segment.base_offset))->summary();

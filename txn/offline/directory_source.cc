@@ -2,6 +2,7 @@
 #include "txn/offline/directory_source.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <set>
 #include <span>
 
@@ -63,23 +64,50 @@ Result<bool> has_only_valid_batches(File& copy, Offset base_offset) {
   }
 }
 
+/// The checkpoints of a copy end where it does, so only the source's show that its end is lost.
+void check_against_checkpoints(const PartitionCheckpoints& checkpoints, SourceLog& log) {
+  const Offset end =
+      std::max(checkpoints.recovery_point.value_or(0), checkpoints.high_watermark.value_or(0));
+  Offset first = std::max(log.log_end, checkpoints.log_start.value_or(0));
+  for (const DamageFinding& loss : log.known_losses)
+    first = std::max(first, loss.last_offset + 1);
+  if (first >= end) return;
+  const std::string what = "the log ends below the checkpointed offset " + std::to_string(end);
+  log.known_losses.push_back({DamageFinding::Kind::kShort, {}, -1, first, end - 1, what});
+  if (!log.known_corruption.ok()) return;
+  log.known_corruption =
+      make_error(ErrorCode::kDamaged, what).at(log.files.directory).with_offset(first);
+}
+
 }  // namespace
 
 Result<SourceLog> DirectorySource::describe() {
+  ++descriptions_;
   // The checkpoints are read first, so that they cannot be ahead of the segments.
   ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files_, directory_));
   ONCELOG_TRY(require_checkpoints(partition));
   ONCELOG_TRY(require_not_obsolete(files_, partition));
   ONCELOG_TRY_ASSIGN(view_, PartitionView::open(files_, partition));
   const Offset recovery_point = partition.checkpoints.recovery_point.value_or(0);
-  ONCELOG_TRY_ASSIGN(const std::vector<Offset> bases, list_base_offsets());
+  Result<std::vector<Offset>> listed = list_base_offsets();
+  // A full truncation removes all segments before it creates one.
+  if (!listed.ok() && listed.error().code == ErrorCode::kNotFound && partition.in_use)
+    return make_error(ErrorCode::kBusy, listed.error().message + "; a truncation may be unfinished")
+        .at(directory_);
+  ONCELOG_TRY_ASSIGN(const std::vector<Offset> bases, std::move(listed));
   ONCELOG_TRY_ASSIGN(active_, view_.files().open(segment_path(bases.back()), OpenMode::kRead));
+  active_base_ = bases.back();
   SourceLog log;
+  log.committed_end = partition.checkpoints.high_watermark;
   log.files.file_system = &files_;
   log.files.directory = directory_;
   ONCELOG_TRY(add_sealed_segments(bases, recovery_point, log));
   Status checked = add_active_segment(bases.back(), recovery_point, log);
   if (checked.ok()) checked = check_against_sidecar(partition, log);
+  if (checked.ok()) check_against_checkpoints(partition.checkpoints, log);
+  log.epochs = read_source_epochs(files_, directory_);
+  ONCELOG_TRY_ASSIGN(const bool is_current, view_.has_only_grown(partition, descriptions_));
+  if (!is_current) return source_changed(directory_);
   if (const Status& fault = checked.ok() ? log.known_corruption : checked; fault.ok()) {
     fault_sightings_ = 0;
   } else if (fault.error().sys_errno == 0 && !is_persistent(fault.error(), partition.in_use)) {
@@ -87,12 +115,15 @@ Result<SourceLog> DirectorySource::describe() {
   }
   ONCELOG_TRY(checked);
   ONCELOG_TRY_ASSIGN(log.files.other_files, list_backup_files(files_, directory_, log.log_end));
-  log.files.other_files_version = ++descriptions_;
-  log.log_start = std::min(partition.checkpoints.log_start.value_or(0), log.log_end);
+  log.files.other_files_version = static_cast<std::uint64_t>(descriptions_);
+  log.log_start = partition.checkpoints.log_start.value_or(0);
+  if (log.log_end < log.log_start) {  // recovery restarts such a log at its start offset
+    log.log_end = log.log_start;
+    log.files.segments.emplace_back().base_offset = log.log_start;
+  }
   log.recovery_point = std::min(recovery_point, bases.back());
   log.durable_end = log.recovery_point;
   log.high_watermark = partition.checkpoints.high_watermark;
-  log.epochs = read_source_epochs(files_, directory_);
   ONCELOG_TRY(read_known_end(log));
   if (log.known_corruption.ok()) log.known_corruption = view_.journal().corruption;
   return log;
@@ -106,11 +137,11 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
   if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.status();
   if (!stat.ok() && !view_.journal().durable_end) return {};
   const Result<LoadedLog> loaded =
-      read_with_retries(files_, directory_, [this](const PartitionDirectory& now) {
-        return load_read_only(view_.files(), directory_, view_.checkpointed_state(now), {});
-      });
+      load_read_only(view_.files(), directory_, view_.checkpointed_state(partition), {});
+  if (!loaded.ok() && loaded.error().code == ErrorCode::kNotFound) return loaded.status();
   // Checking the copy reports segments that overlap or must be split.
   if (!loaded.ok()) return loaded.error().sys_errno != 0 ? loaded.status() : Status{};
+  if (loaded->sidecar_covers) log.committed_end.reset();
   for (const DamageFinding& finding : loaded->report.damage) {
     // Written since the description.
     if (partition.in_use && finding.first_offset > log.log_end) continue;
@@ -119,6 +150,12 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
                             .with_offset(finding.first_offset);
     if (finding.kind == DamageFinding::Kind::kBad && error.path == active_->path()) return error;
     if (log.known_corruption.ok()) log.known_corruption = error;
+    // An invalid batch is copied, and so remains evident.
+    const Result<FileStat> file = view_.files().stat(error.path);
+    const bool is_missing = finding.kind == DamageFinding::Kind::kShort ||
+                            (file.ok() && finding.position >= file->size);
+    if (is_missing && finding.last_offset >= finding.first_offset)
+      log.known_losses.push_back(finding);
   }
   return {};
 }
@@ -138,7 +175,7 @@ Result<Offset> DirectorySource::confirm(const SourceFiles& described) {
   ONCELOG_ASSERT(active_ != nullptr && !described.segments.empty());
   ONCELOG_TRY_ASSIGN(std::vector<Offset> bases, list_base_offsets());
   const Offset first_base = bases.front();
-  const Offset active_base = described.segments.back().base_offset;
+  const Offset active_base = active_base_;
   ONCELOG_TRY_ASSIGN(const bool is_unchanged, is_active_unchanged(active_base, first_base));
   if (!is_unchanged) {
     ++truncations_;
@@ -147,13 +184,13 @@ Result<Offset> DirectorySource::confirm(const SourceFiles& described) {
   std::erase_if(bases, [active_base](Offset base) { return base > active_base; });
   std::vector<Offset> expected;
   for (const SourceSegment& segment : described.segments) {
-    if (segment.base_offset < first_base) continue;
+    if (segment.base_offset < first_base || segment.base_offset > active_base) continue;
     expected.push_back(segment.base_offset);
     if (segment.base_offset == active_base) continue;
-    const Result<FileStat> stat = view_.files().stat(segment_path(segment.base_offset));
-    if (!stat.ok() && stat.error().code == ErrorCode::kNotFound) continue;  // since the listing
-    ONCELOG_TRY(stat.status());
-    if (stat->size != segment.bytes || fingerprint_of(*stat) != segment.fingerprint)
+    const Result<SourceSegment> now = describe_sealed(segment.base_offset);
+    if (!now.ok() && now.error().sys_errno == ENOENT) continue;  // since the listing
+    ONCELOG_TRY(now.status());
+    if (now->bytes != segment.bytes || now->fingerprint != segment.fingerprint)
       return source_changed(segment_path(segment.base_offset));
   }
   if (bases != expected) return source_changed(directory_);
@@ -192,27 +229,18 @@ Status DirectorySource::add_sealed_segments(const std::vector<Offset>& bases, Of
                                             SourceLog& log) const {
   for (std::size_t i = 0; i + 1 < bases.size(); ++i) {
     const std::string path = segment_path(bases[i]);
-    const Result<FileStat> listed = view_.files().stat(path);
-    if (!listed.ok() && listed.error().code == ErrorCode::kNotFound) {
+    Result<SourceSegment> listed = describe_sealed(bases[i]);
+    if (!listed.ok() && listed.error().sys_errno == ENOENT) {
       log.files.segments.clear();  // `confirm` fails unless retention has deleted these too
       continue;
     }
     ONCELOG_TRY(listed.status());
-    SourceSegment& segment = log.files.segments.emplace_back();
-    segment.base_offset = bases[i];
-    segment.bytes = listed->size;
-    segment.fingerprint = fingerprint_of(*listed);
+    SourceSegment& segment = log.files.segments.emplace_back(std::move(listed).value());
     const bool is_durable = bases[i + 1] <= recovery_point;
     // After a failed sync the bytes may be only in the page cache, and another sync succeeds
     // without writing them.
     segment.may_hard_link = options_.hard_links && is_durable && !view_.is_patched(path);
     segment.has_index_files = is_durable;
-    segment.open = [view = view_, path, before = *listed]() -> Result<std::shared_ptr<File>> {
-      ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, view.files().open(path, OpenMode::kRead));
-      ONCELOG_TRY_ASSIGN(const FileStat now, file->stat());
-      if (now.size == before.size && now.modified_ms == before.modified_ms) return file;
-      return make_error(ErrorCode::kNotFound, "the segment was replaced").at(path);
-    };
   }
   return {};
 }
@@ -280,12 +308,32 @@ Result<bool> DirectorySource::is_active_unchanged(Offset base_offset, Offset fir
   ONCELOG_TRY(file.status());
   std::vector<std::byte> header(last_batch_.header.size());
   if (header.empty()) return true;
-  ONCELOG_TRY_ASSIGN(const std::size_t read, (*file)->read_at(last_batch_.position, header));
-  return read == header.size() && header == last_batch_.header;
+  const Result<std::size_t> read = (*file)->read_at(last_batch_.position, header);
+  if (!read.ok())
+    return read.error().code == ErrorCode::kNotFound ? Result<bool>(false) : read.error();
+  return *read == header.size() && header == last_batch_.header;
 }
 
-Hash128 DirectorySource::fingerprint_of(const FileStat& stat) const {
-  return {truncations_, static_cast<std::uint64_t>(stat.modified_ms)};
+/// Size and time alone would miss a rewrite within one tick of the file system's clock.
+Result<SourceSegment> DirectorySource::describe_sealed(Offset base_offset) const {
+  constexpr std::int64_t kTailBytes = 4096;
+  const std::string path = segment_path(base_offset);
+  ONCELOG_TRY_ASSIGN(const auto opened, view_.files().open(path, OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const FileStat stat, opened->stat());
+  std::vector<std::byte> tail(static_cast<std::size_t>(std::min(stat.size, kTailBytes)));
+  ONCELOG_TRY(opened->read_at(stat.size - std::ssize(tail), tail));
+  SourceSegment segment;
+  segment.base_offset = base_offset;
+  segment.bytes = stat.size;
+  segment.fingerprint = {xxh3_64(tail) + truncations_,
+                         static_cast<std::uint64_t>(stat.modified_ms)};
+  segment.open = [view = view_, path, stat]() -> Result<std::shared_ptr<File>> {
+    ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, view.files().open(path, OpenMode::kRead));
+    ONCELOG_TRY_ASSIGN(const FileStat now, file->stat());
+    if (now.size == stat.size && now.modified_ms == stat.modified_ms) return file;
+    return segment_changed(path);
+  };
+  return segment;
 }
 
 std::string DirectorySource::segment_path(Offset base_offset) const {

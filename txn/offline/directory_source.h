@@ -46,7 +46,7 @@ class DirectorySource final : public CopySource {
   bool is_persistent(const Error& fault, bool in_use);
   Status read_known_end(SourceLog& log) const;
   Result<bool> is_active_unchanged(Offset base_offset, Offset first_base) const;
-  Hash128 fingerprint_of(const FileStat& stat) const;
+  Result<SourceSegment> describe_sealed(Offset base_offset) const;
   std::string segment_path(Offset base_offset) const;
 
   FileSystem& files_;
@@ -54,8 +54,9 @@ class DirectorySource final : public CopySource {
   const std::string directory_;
   const CopyOptions options_;
   std::shared_ptr<File> active_;  // held open, so that it stays readable after retention
+  Offset active_base_ = 0;
   LastBatch last_batch_;
-  std::uint64_t descriptions_ = 0;
+  int descriptions_ = 0;
   std::uint64_t truncations_ = 0;  // suspected; each one invalidates all fingerprints
   Error last_fault_;
   int fault_sightings_ = 0;  // consecutive descriptions that found `last_fault_`

@@ -2,11 +2,13 @@
 #include "oncelog/inspect.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/explain_lso.h"
 #include "recovery/inspect/partition_directory.h"
+#include "recovery/inspect/stable_read.h"
 #include "recovery/plan/sidecar_match.h"
 #include "txn/offline/offline_reader.h"
 #include "txn/offline/offline_state.h"
@@ -71,18 +73,26 @@ PartitionInspector::PartitionInspector(FileSystem& files, std::shared_ptr<const 
 
 Result<PartitionInspector> PartitionInspector::open(FileSystem& files, const std::string& path,
                                                     const InspectOptions& options) {
-  const auto load = [&](const PartitionDirectory& now, const PartitionView& view) {
-    return load_offline(view, now, options);
+  std::shared_ptr<const OfflineLog> loaded;
+  const auto load = [&](const PartitionDirectory& now,
+                        const PartitionView& view) -> Result<FaultPlaces> {
+    ONCELOG_TRY_ASSIGN(OfflineLog log, load_offline(view, now, options));
+    loaded = std::make_shared<const OfflineLog>(std::move(log));
+    for (const LoadedSegment& segment : loaded->log.segments) {
+      const Status same = confirm_segment(view.files(), *loaded, segment);
+      // The view decides whether a deleted segment matters.
+      if (!same.ok() && same.error().sys_errno != ENOENT) return same.error();
+    }
+    FaultPlaces faults;
+    for (const DamageFinding& finding : loaded->log.report.damage) {
+      // A corrupt journal is reported at the log end, which moves.
+      faults.emplace(finding.file, finding.position,
+                     finding.file.empty() ? finding.last_offset : finding.first_offset);
+    }
+    return faults;
   };
-  constexpr int kAttemptsMax = 3;
-  for (int attempt = 1;; ++attempt) {
-    ONCELOG_TRY_ASSIGN(OfflineLog loaded, read_with_journal(files, path, load));
-    // A concurrent truncation makes the log end below checkpoints that were read before it.
-    if (loaded.directory.in_use && !loaded.log.report.damage.empty() && attempt < kAttemptsMax)
-      continue;
-    FileSystem& viewed = loaded.view.files();
-    return PartitionInspector(viewed, std::make_shared<const OfflineLog>(std::move(loaded)));
-  }
+  ONCELOG_TRY(read_until_stable(files, path, ReadGoal::kState, load));
+  return PartitionInspector(loaded->view.files(), loaded);
 }
 
 const PartitionDirectory& PartitionInspector::directory() const {

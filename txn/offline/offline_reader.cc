@@ -15,7 +15,7 @@ namespace {
 /// The position of a batch at or before the one that holds `offset`. It comes from the offset index
 /// if that is valid, and is 0 otherwise.
 std::int64_t batch_position_before(FileSystem& files, const std::string& directory,
-                                   const LoadedSegment& segment, Offset offset) {
+                                   const LoadedSegment& segment, File& file, Offset offset) {
   const Offset base = segment.summary.base_offset;
   // The index next to a .log.swap file belongs to the segment that it replaces.
   if (offset <= base || segment.log_file != file_name(FileKind::kLog, base)) return 0;
@@ -23,8 +23,17 @@ std::int64_t batch_position_before(FileSystem& files, const std::string& directo
       files, directory + "/" + file_name(FileKind::kOffsetIndex, base), kSegmentBytesMax);
   if (!bytes.ok()) return 0;
   const auto index = OffsetIndex::decode(*bytes, base, kSegmentBytesMax, segment.summary.size);
+  if (!index.ok()) return 0;
   // An entry names the last offset of its batch, so the one at or below `offset` - 1 is safe.
-  return index.ok() ? (*index)->lookup(offset - 1).position : 0;
+  const std::int64_t position = (*index)->lookup(offset - 1).position;
+  // The index may be that of a segment which has replaced `file`.
+  SegmentScanner scanner(file, {.begin = position,
+                                .end = segment.summary.size,
+                                .segment_base = base,
+                                .headers_only = true,
+                                .chunk_bytes = kBatchHeaderBytes});
+  const auto batch = scanner.next();
+  return batch.ok() && *batch && (*batch)->header.base_offset <= offset ? position : 0;
 }
 
 /// A log that is not open has no appends in flight, so its acknowledged end is its log end.
@@ -114,7 +123,7 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
   ONCELOG_TRY_ASSIGN(const auto file, files_.open(path, OpenMode::kRead));
   ScanOptions options;
   options.segment_base = segment.summary.base_offset;
-  options.begin = batch_position_before(files_, directory, segment, next);
+  options.begin = batch_position_before(files_, directory, segment, *file, next);
   options.end = segment.summary.size;
   SegmentScanner scanner(*file, options);
   while (true) {
@@ -126,6 +135,8 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
     ONCELOG_TRY_ASSIGN(const bool more, read_batch(*batch, next, visit));
     if (!more) return Stop::kVisitor;
   }
+  // It was truncated, even if the same batches have been appended again.
+  if (scanner.end() < segment.summary.size) return segment_changed(path);
   if (const auto& invalid = scanner.invalid_batch(); invalid && invalid->expected_offset < bound_)
     return make_error(ErrorCode::kDamaged, invalid->what)
         .at(path, invalid->position)

@@ -104,7 +104,41 @@ Status replay_segment(FileSystem& files, const OfflineLog& loaded, const LoadedS
   }
 }
 
+/// A file that a compaction or truncation has replaced would let aborted records pass as committed.
+Result<std::unique_ptr<TxnIndex>> read_txn_index_of(FileSystem& files, const OfflineLog& loaded,
+                                                    const LoadedSegment& segment) {
+  const SidecarSegment& summary = segment.summary;
+  const std::string path =
+      loaded.directory.path + "/" + file_name(FileKind::kTxnIndex, summary.base_offset);
+  ONCELOG_TRY_ASSIGN(const auto bytes, read_whole_file(files, path, kSegmentBytesMax));
+  ONCELOG_TRY(confirm_segment(files, loaded, segment));
+  auto index = TxnIndex::decode(bytes, summary.base_offset);
+  if (!index.ok()) {
+    Error error = std::move(index).error();
+    error.path = path;
+    return error;
+  }
+  if ((*index)->size() != summary.aborted_count ||
+      (*index)->entry(summary.aborted_count - 1).last_offset > summary.last_offset) {
+    return make_error(ErrorCode::kNotFound, "the transaction index no longer matches its segment")
+        .at(path);
+  }
+  return index;
+}
+
 }  // namespace
+
+Status confirm_segment(FileSystem& files, const OfflineLog& loaded, const LoadedSegment& segment) {
+  const SidecarSegment& summary = segment.summary;
+  if (summary.last_batch_position < 0) return {};
+  const std::string path = loaded.directory.path + "/" + segment.log_file;
+  ONCELOG_TRY_ASSIGN(const auto file, files.open(path, OpenMode::kRead));
+  BatchHeaderBytes header{};  // an entry of magic 0 or 1 may be shorter
+  const auto bytes = static_cast<std::size_t>(summary.size - summary.last_batch_position);
+  ONCELOG_TRY(file->read_at(summary.last_batch_position,
+                            std::span(header).first(std::min(bytes, header.size()))));
+  return header == summary.last_batch_header ? Status{} : segment_changed(path);
+}
 
 ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entry) {
   ProducerInfo out;
@@ -129,18 +163,8 @@ Result<std::vector<AbortedTxnInfo>> aborted_transactions(FileSystem& files,
     std::unique_ptr<TxnIndex> decoded;
     const TxnIndex* index = segment.txn_index.get();
     if (index == nullptr) {
-      const std::string path =
-          loaded.directory.path + "/" + file_name(FileKind::kTxnIndex, segment.summary.base_offset);
-      const auto bytes = read_whole_file(files, path, kSegmentBytesMax);
-      if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) continue;
-      if (!bytes.ok()) return bytes.error();
-      auto read = TxnIndex::decode(*bytes, segment.summary.base_offset);
-      if (!read.ok()) {
-        Error error = std::move(read).error();
-        error.path = path;
-        return error;
-      }
-      decoded = std::move(read).value();
+      if (segment.summary.aborted_count == 0) continue;
+      ONCELOG_TRY_ASSIGN(decoded, read_txn_index_of(files, loaded, segment));
       index = decoded.get();
     }
     for (std::size_t i = 0; i < index->size(); ++i)
@@ -165,6 +189,11 @@ Result<LogState> offline_state_at(FileSystem& files, const OfflineLog& loaded, O
     if (segment.next_offset <= from || segment.summary.base_offset >= at) continue;
     ONCELOG_TRY(replay_segment(files, loaded, segment, from, at, producers));
   }
+  // The snapshot may have been written after a truncation.
+  const auto below = std::find_if(
+      loaded.log.segments.rbegin(), loaded.log.segments.rend(),
+      [from](const LoadedSegment& segment) { return segment.summary.base_offset < from; });
+  if (below != loaded.log.segments.rend()) ONCELOG_TRY(confirm_segment(files, loaded, *below));
   LogState state = without_producers(loaded, at);
   add_producers(state, producers);
   ONCELOG_TRY_ASSIGN(state.aborted_txns, aborted_transactions(files, loaded));

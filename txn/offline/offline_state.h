@@ -22,6 +22,10 @@ struct OfflineLog {
 
 ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entry);
 
+/// kNotFound unless the segment still has its last batch header. The view then checks that header
+/// with every read.
+Status confirm_segment(FileSystem& files, const OfflineLog& loaded, const LoadedSegment& segment);
+
 /// The aborted transactions of the segments that end after `from`, in marker order.
 Result<std::vector<AbortedTxnInfo>> aborted_transactions(FileSystem& files,
                                                          const OfflineLog& loaded, Offset from = 0);

@@ -13,6 +13,7 @@
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
+#include "storage/journal/journal_loss.h"
 #include "storage/segment/file_names.h"
 #include "txn/copy/log_backup.h"
 #include "txn/copy/log_copier.h"
@@ -50,7 +51,8 @@ Status copy_directory_metadata(FileSystem& files, const std::string& from, const
     if (name == "__cluster_metadata-0") {
       ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
     } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
-               name == "oncelog.topics" || name == "oncelog.producer-ids") {
+               name == "oncelog.topics" || name == "oncelog.producer-ids" ||
+               parse_journal_loss(name)) {
       ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
     }
   }

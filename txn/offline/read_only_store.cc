@@ -3,13 +3,14 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <set>
 #include <utility>
 
 #include "oncelog/journal_view.h"
 
+#include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/startup_scan.h"
+#include "txn/offline/log_locator.h"
 
 namespace oncelog {
 namespace {
@@ -21,6 +22,37 @@ constexpr int kViewAttemptsMax = 8;
 bool may_be_outdated(const Error& error) {
   return error.code == ErrorCode::kNotFound || error.code == ErrorCode::kDamaged ||
          error.code == ErrorCode::kBusy;
+}
+
+/// Identifies a record among those that its offset has had.
+struct VisitedRecord {
+  explicit VisitedRecord(const RecordView& record)
+      : offset(record.offset),
+        timestamp(record.timestamp),
+        key_hash(record.key ? xxh3_64(*record.key) : 0),
+        value_hash(record.value ? xxh3_64(*record.value) : 0) {}
+  friend bool operator==(const VisitedRecord&, const VisitedRecord&) = default;
+
+  Offset offset;
+  TimestampMs timestamp;
+  std::uint64_t key_hash;
+  std::uint64_t value_hash;
+};
+
+/// A read must not continue in a view that has another record in place of the last visited one.
+Status check_not_replaced(const PartitionInspector& view, const VisitedRecord& last) {
+  if (last.offset < view.offsets().log_start) return {};
+  bool is_replaced = false;
+  ONCELOG_TRY(view.read({last.offset, Isolation::kLogEnd}, [&](const RecordView& record) {
+    is_replaced = record.offset == last.offset && VisitedRecord(record) != last;
+    return false;
+  }));
+  if (!is_replaced) return {};
+  return make_error(ErrorCode::kOffsetOutOfRange,
+                    "the log was truncated or recreated during the read, and has another record "
+                    "at a visited offset")
+      .at(view.directory().path)
+      .with_offset(last.offset);
 }
 
 }  // namespace
@@ -40,7 +72,7 @@ class ReadOnlyDirectories {
     InspectOptions inspect;
     if (!options_.checkpointed_high_watermark) inspect.high_watermark = kUnlimited;
     const auto open = [&]() -> Result<PartitionInspector> {
-      ONCELOG_TRY_ASSIGN(const std::string path, locate(name));
+      ONCELOG_TRY_ASSIGN(const std::string path, locate_log(files(), paths(), name));
       ONCELOG_TRY_ASSIGN(PartitionInspector found,
                          PartitionInspector::open(files(), path, inspect));
       if (found.offsets().high_watermark_source != HighWatermarkSource::kLogEnd) return found;
@@ -57,31 +89,10 @@ class ReadOnlyDirectories {
   void pause(int attempt) const { io_->clock().sleep_ns(std::int64_t{500'000} << attempt); }
 
  private:
-  Result<std::string> locate(const TopicPartition& name) const;
-
   const ReadOnlyOptions options_;
   const std::shared_ptr<Io> io_;
   const std::shared_ptr<FileSystem> files_;
 };
-
-/// A move leaves a log in two directories for a moment, and a crash can leave it so.
-Result<std::string> ReadOnlyDirectories::locate(const TopicPartition& name) const {
-  std::string found;
-  for (const std::string& data_dir : paths()) {
-    std::string path = data_dir + '/' + to_string(name);
-    const Result<FileStat> stat = files().stat(path);
-    if (!stat.ok() && stat.error().code == ErrorCode::kNotFound) continue;
-    ONCELOG_TRY(stat.status());
-    if (!found.empty()) {
-      return make_error(ErrorCode::kBusy, "the log is also in " + found +
-                                              "; retry, or open the store to finish its move")
-          .at(path);
-    }
-    found = std::move(path);
-  }
-  if (found.empty()) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
-  return found;
-}
 
 ReadOnlyLog::ReadOnlyLog(std::shared_ptr<const ReadOnlyDirectories> directories,
                          TopicPartition name, PartitionInspector view)
@@ -107,14 +118,18 @@ Result<Offset> ReadOnlyLog::read(const RecordReadOptions& options,
                                  const PartitionInspector::RecordVisitor& visit) {
   if (!visit) return view_.read(options, visit);
   RecordReadOptions rest = options;
+  std::optional<VisitedRecord> last;
   const auto visit_once = [&](const RecordView& record) {
     rest.from = record.offset + 1;
+    last.emplace(record);
     return visit(record);
   };
   for (;;) {  // only attempts that visit nothing count against the limit
     const std::optional<Offset> before = rest.from;
-    Result<Offset> next =
-        refreshing<Offset>([&] { return view_.read(RecordReadOptions(rest), visit_once); });
+    Result<Offset> next = refreshing<Offset>([&]() -> Result<Offset> {
+      if (last) ONCELOG_TRY(check_not_replaced(view_, *last));
+      return view_.read(RecordReadOptions(rest), visit_once);
+    });
     if (next.ok() || !may_be_outdated(next.error()) || rest.from == before) return next;
   }
 }
@@ -153,16 +168,7 @@ Result<std::shared_ptr<ReadOnlyStore>> ReadOnlyStore::open(const ReadOnlyOptions
 }
 
 Result<std::vector<TopicPartition>> ReadOnlyStore::logs() const {
-  std::set<TopicPartition> names;
-  for (const std::string& data_dir : directories_->paths()) {
-    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, directories_->files().list(data_dir));
-    for (const DirEntry& entry : entries) {
-      if (entry.type != FileType::kDirectory || is_broker_directory(entry.name)) continue;
-      if (std::optional<TopicPartition> name = parse_partition_name(entry.name))
-        names.insert(*std::move(name));
-    }
-  }
-  return std::vector<TopicPartition>(names.begin(), names.end());
+  return list_logs(directories_->files(), directories_->paths());
 }
 
 Result<std::unique_ptr<ReadOnlyLog>> ReadOnlyStore::open_log(const TopicPartition& name) const {

@@ -10,7 +10,10 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/partition_copy.h"
+#include "oncelog/recorded_loss.h"
 
+#include "index/derived_file.h"
+#include "storage/journal/journal_loss.h"
 #include "tests/support/sim_machine.h"
 #include "tests/txn/log_support.h"
 
@@ -45,6 +48,17 @@ class DirectoryCopy : public ::testing::Test {
   Result<PartitionCopy> copy(const std::string& data_dir = "/backup") {
     return copy_partition_directory(machine_.io(), "/a/t-0", data_dir);
   }
+  void set_checkpoint(const std::string& path, Offset offset) {
+    const std::string text = "0\n1\nt 0 " + std::to_string(offset) + '\n';
+    ASSERT_OK(write_file(machine_.io().files(), path, std::as_bytes(std::span(text))));
+  }
+  std::string losses_in(const std::string& directory) {
+    const auto losses = list_recorded_losses(machine_.io().files(), directory).value();
+    std::string names;
+    for (const RecordedLoss& loss : losses)
+      names += loss.file;
+    return names;
+  }
 
   std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
   SimMachine machine_{disk_};
@@ -58,6 +72,57 @@ TEST_F(DirectoryCopy, FailsIfValidBatchesFollowAnInvalidOne) {
   EXPECT_ERROR(ErrorCode::kDamaged, copy("/running"));
   machine_.kill();
   EXPECT_ERROR(ErrorCode::kDamaged, copy("/killed"));
+}
+
+TEST_F(DirectoryCopy, AnOldCopyUnderANewerHighWatermarkIsALoss) {
+  start_with_batches(3);
+  ASSERT_OK(copy());
+  set_checkpoint("/backup/replication-offset-checkpoint", 6);
+
+  ASSERT_OK(machine_.start({"/backup"}));
+  ASSERT_OK(machine_.store().open_log({"t", 0}));
+
+  EXPECT_EQ(losses_in("/backup/t-0"), "oncelog-lost-3-5");
+}
+
+TEST_F(DirectoryCopy, RecordsThatTheSourceEndsBelowItsHighWatermark) {
+  start_with_batches(3);
+  set_checkpoint("/a/replication-offset-checkpoint", 6);
+
+  EXPECT_TRUE(copy().value().corruption);
+  EXPECT_EQ(losses_in("/backup/t-0"), "oncelog-lost-3-5");
+}
+
+TEST_F(DirectoryCopy, RecordsALostSegmentWithOrWithoutASidecar) {
+  start_with_batches(3, {.segment_bytes = batch_bytes()});
+  ASSERT_OK(machine_.store().close());
+  ASSERT_OK(disk_->remove_file("/a/t-0/00000000000000000001.log"));
+  ASSERT_OK(copy("/with"));
+  ASSERT_OK(disk_->remove_file("/a/t-0/oncelog.sidecar"));
+  set_checkpoint("/a/replication-offset-checkpoint", 3);
+  ASSERT_OK(copy("/without"));
+
+  EXPECT_EQ(losses_in("/with/t-0"), "oncelog-lost-1-1");
+  EXPECT_EQ(losses_in("/without/t-0"), "oncelog-lost-1-1");
+}
+
+TEST_F(DirectoryCopy, KeepsTheRecordOfALostJournal) {
+  start_with_batches(1);
+  ASSERT_OK(record_journal_loss(machine_.io().files(), "/a", {JournalLoss::Cause::kMissing}));
+
+  ASSERT_OK(copy_data_directory(machine_.io(), "/a", "/backup"));
+
+  EXPECT_TRUE(losses_in("/backup").starts_with("oncelog-lost-journal-"));
+}
+
+TEST_F(DirectoryCopy, ALogThatEndsBelowItsStartKeepsThatStart) {
+  start_with_batches(3);
+  set_checkpoint("/a/log-start-offset-checkpoint", 9);
+  ASSERT_OK(copy());
+
+  ASSERT_OK(machine_.start({"/backup"}));
+
+  EXPECT_EQ(must_append(*machine_.store().open_log({"t", 0}).value(), make_batch({})), 9);
 }
 
 TEST_F(DirectoryCopy, FailsIfValidBatchesFollowZeros) {

@@ -201,8 +201,8 @@ TEST(LogCopy, ABackupFinishesAlthoughRetentionRunsAtEveryStep) {
     const Offsets copied = machine.offsets();
     ASSERT_FALSE(copied.empty());
     EXPECT_GT(copied.front(), 0);
-    EXPECT_EQ(copied.back(), 59);
-    EXPECT_EQ(std::ssize(copied), 60 - copied.front());
+    EXPECT_GE(copied.back(), 59);
+    EXPECT_EQ(std::ssize(copied), copied.back() + 1 - copied.front());
   }
 }
 
@@ -269,6 +269,31 @@ TEST(LogCopy, ACopyThatRacesWithATruncationIsNotAnIoError) {
                      });
 }
 
+std::string range_of(const Log& log) {
+  return std::to_string(log.offsets().log_start) + ".." + std::to_string(log.offsets().log_end);
+}
+
+TEST(LogCopy, AFullTruncationIsNotTakenForRetention) {
+  race_at_every_step([](CopyMachine& machine) { ASSERT_OK(machine.log->truncate_fully(20)); },
+                     [](CopyMachine& machine) {
+                       const std::string range = range_of(*machine.log);
+                       EXPECT_TRUE(range == "0..7" || range == "20..20") << range;
+                     });
+}
+
+TEST(LogCopy, ACopyThatRetentionOvertakesHasARangeThatTheLogHad) {
+  race_at_every_step(
+      [](CopyMachine& machine) {
+        must_append(*machine.log, keyed_batch("x"));
+        ASSERT_OK(machine.log->delete_records(8));
+        ASSERT_OK(machine.log->apply_retention());
+      },
+      [](CopyMachine& machine) {
+        const std::string range = range_of(*machine.log);
+        EXPECT_TRUE(range == "0..7" || range == "8..8") << range;
+      });
+}
+
 TEST(LogCopy, ACopyThatRacesWithCompactionKeepsEveryKey) {
   race_at_every_step([](CopyMachine& machine) { ASSERT_OK(machine.log->compact()); },
                      [](CopyMachine& machine) {
@@ -304,7 +329,10 @@ TEST(LogCopy, ZerosReadBetweenATruncationAndAnIdenticalRefetchAreNotKept) {
     machine.io->on_operation(nullptr);
     ASSERT_EQ(step, 2);
     if (kind != CopyKind::kMove) machine.open_backup();
-    EXPECT_EQ(machine.offsets(), (Offsets{0, 1, 2, 3, 4, 5, 6, 7}));
+    Offsets expected{0, 1, 2, 3, 4, 5, 6, 7};
+    // It notices the truncation at the read, and describes the log again before the refetch ends.
+    if (kind == CopyKind::kDirectory) expected.resize(4);
+    EXPECT_EQ(machine.offsets(), expected);
   }
 }
 

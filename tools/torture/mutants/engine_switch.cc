@@ -33,6 +33,7 @@ constexpr Named kMutants[] = {
     {"deletion-unsynced", Mutant::kDeletionUnsynced},
     {"move-incomplete", Mutant::kMoveIncomplete},
     {"copy-unsynced", Mutant::kCopyUnsynced},
+    {"rewrite-unnoticed", Mutant::kRewriteUnnoticed},
     {"hard-link-kept", Mutant::kHardLinkKept},
     {"write-unsplit", Mutant::kWriteUnsplit},
     {"missing-logs-dropped", Mutant::kMissingLogsDropped},

@@ -37,6 +37,8 @@ constexpr std::array kFaults{
     PlantedFault{"move-incomplete", "a move omits its final pass", true, Workloads::kStore},
     PlantedFault{"copy-unsynced", "a copy returns before its name is durable", true,
                  Workloads::kStore},
+    PlantedFault{"rewrite-unnoticed", "a reader continues in a truncated or replaced segment", true,
+                 Workloads::kStore},
     PlantedFault{"hard-link-kept", "appends reach a segment that a backup shares", true,
                  Workloads::kStore},
     PlantedFault{"write-unsplit", "a write exceeds unsynced_bytes_max", true, Workloads::kStore},

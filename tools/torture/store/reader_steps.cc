@@ -174,10 +174,9 @@ class ReaderProcess {
     const auto made =
         copy_partition_directory(*io_, path_, "/copy-" + std::to_string(random_.next()));
     changes_left_ = 0;
-    const bool is_full = !made.ok() && made.error().code == ErrorCode::kDiskFull;
     // The store may stand still in the middle of a compaction.
     const bool is_busy = !made.ok() && made.error().code == ErrorCode::kBusy;
-    if (!succeeded(kCall, made.status(), may_have_moved_ || is_busy || is_full)) return;
+    if (!succeeded(kCall, made.status(), may_have_moved_ || is_busy)) return;
     if (made->corruption)
       return fail(Invariant::kUnexpectedError, kCall, to_string(*made->corruption));
     const auto view =

@@ -64,7 +64,8 @@ Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
 /// even if only a journal holds it. For later appends, open a new inspector.
 ///
 /// Calls that return a Result read files. Besides the errors listed, they can fail with kIo, or
-/// with kNotFound if a concurrent writer deleted a file; open a new inspector to continue.
+/// with kNotFound if a concurrent writer deleted, truncated or replaced a file; open a new
+/// inspector to continue.
 ///
 /// LIFETIME  the file system must outlive it. THREADS  immutable, and cheap to copy. Calls block.
 class PartitionInspector {
@@ -72,6 +73,7 @@ class PartitionInspector {
   /// Corrupt batches do not fail the call: see `recovery_report()`. Errors:
   /// - those of `find_partition`.
   /// - kDamaged: segments overlap.
+  /// - kBusy: a truncation or compaction interrupted every attempt.
   /// - kUnsupportedFormat: a segment's offsets overflow its index; a repair splits it.
   static Result<PartitionInspector> open(FileSystem& files, const std::string& path,
                                          const InspectOptions& options = {});

@@ -32,7 +32,8 @@ struct ReadOnlyOptions {
 };
 
 /// A view of a log that has every record acknowledged before it was opened or refreshed. A call
-/// refreshes the view by itself if the writer has deleted, replaced or moved the files it needs.
+/// refreshes the view by itself if the writer has deleted, truncated, replaced or moved the files
+/// it needs.
 ///
 /// THREADS  one at a time. Calls block. LIFETIME  may outlive its store.
 class ReadOnlyLog {
@@ -46,7 +47,8 @@ class ReadOnlyLog {
   /// Errors, after which the view is unchanged: those of `ReadOnlyStore::open_log`.
   Status refresh();
 
-  /// As `PartitionInspector::read`. No record is visited twice.
+  /// As `PartitionInspector::read`. No record is visited twice. It also fails with
+  /// kOffsetOutOfRange if it has to refresh, and another record has replaced the last visited one.
   Result<Offset> read(const RecordReadOptions& options,
                       const PartitionInspector::RecordVisitor& visit);
   /// The first record whose timestamp is at least `timestamp`, if any. Errors: those of `read`.
@@ -74,10 +76,13 @@ class ReadOnlyStore {
   static Result<std::shared_ptr<ReadOnlyStore>> open(const ReadOnlyOptions& options);
   explicit ReadOnlyStore(std::shared_ptr<const ReadOnlyDirectories> directories);
 
-  /// The logs that exist now, sorted.
+  /// The logs that exist now, sorted. Errors: kIo if the disk of a data directory is missing;
+  /// kDamaged if the catalog is corrupt.
   Result<std::vector<TopicPartition>> logs() const;
   /// Errors:
   /// - kNotFound: the log does not exist.
+  /// - kIo: it is, or may be, in a data directory that is missing.
+  /// - kDamaged: the catalog is corrupt.
   /// - Those of `PartitionInspector::open`.
   Result<std::unique_ptr<ReadOnlyLog>> open_log(const TopicPartition& name) const;
 

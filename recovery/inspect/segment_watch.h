@@ -1,0 +1,57 @@
+// A file system that notices when a segment read through it is truncated or replaced.
+//
+// A segment only grows, and a truncation or compaction changes everything after some position. So
+// the watch keeps a hash of the furthest bytes and of the furthest batch header that were read from
+// each segment. It reads them again after every read, which fails with kNotFound if they differ.
+// Inodes, sizes and times cannot distinguish a truncation in place from an append.
+//
+// THREADS  any.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+
+#include "recovery/inspect/forwarding_file_system.h"
+#include "storage/base/thread_annotations.h"
+
+namespace oncelog {
+
+class SegmentSamples;
+
+/// The kNotFound error that tells a reader to start again.
+Error segment_changed(const std::string& path);
+/// Distinguishes that error from a missing file.
+inline bool is_segment_change(const Error& error) {
+  return error.code == ErrorCode::kNotFound && error.sys_errno == 0;
+}
+
+class SegmentWatch final : public ForwardingFileSystem {
+ public:
+  /// Watches the partition at `directory`.
+  SegmentWatch(FileSystem& files, std::string directory)
+      : ForwardingFileSystem(files), directory_(std::move(directory)) {}
+
+  Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override;
+  Result<std::vector<DirEntry>> list(const std::string& directory) override;
+
+  /// kNotFound unless the log has only grown since it was listed and read. With `allows_retention`,
+  /// its oldest segments may be gone.
+  Status confirm(bool allows_retention);
+  /// Forgets everything that was read.
+  void reset();
+
+ private:
+  const std::string directory_;
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<SegmentSamples>> segments_ ONCELOG_GUARDED_BY(mutex_);
+  /// The segment names of the first and the latest listing.
+  std::vector<std::vector<std::string>> listings_ ONCELOG_GUARDED_BY(mutex_);
+};
+
+}  // namespace oncelog
