@@ -118,6 +118,14 @@ void focus_on_journal(StoreSwarm& swarm, sim::Random& random) {
   }
 }
 
+/// A run in which readers often meet a segment that was truncated or compacted.
+void focus_on_readers(StoreSwarm& swarm) {
+  enable_only(swarm, {StepKind::kRead});
+  swarm.logs = 1;
+  swarm.transactional_logs = 0;
+  swarm.compacted_percent = 100;
+}
+
 }  // namespace
 
 std::string_view to_string(StepKind kind) noexcept {
@@ -157,6 +165,8 @@ StoreSwarm draw_store_swarm(std::uint64_t seed) {
     focus(swarm, random);
   } else if (random.percent(12)) {
     focus_on_journal(swarm, random);
+  } else if (random.percent(8)) {
+    focus_on_readers(swarm);
   }
   return swarm;
 }
