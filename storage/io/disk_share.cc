@@ -70,12 +70,20 @@ Status remove_throttled(FileSystem& files, const std::string& path) {
 Result<bool> evict_page(File& file, std::int64_t position) {
   const int descriptor = file.native_handle();
   if (descriptor < 0) return true;  // `sendfile` needs a descriptor
-  ONCELOG_TRY(file.sync());         // dirty pages are not evicted
+  // A file system that keeps its pages elsewhere reports even one that was just read as uncached.
+  std::byte probe{};
+  ONCELOG_TRY(file.read_at(position, {&probe, 1}).status());
+  ONCELOG_TRY_ASSIGN(const bool is_reported, file.is_cached(position, 1));
+  if (!is_reported) return false;
   const std::int64_t piece = removal_piece_bytes();
-  static_cast<void>(
-      ::posix_fadvise(descriptor, position / piece * piece, piece, POSIX_FADV_DONTNEED));
-  ONCELOG_TRY_ASSIGN(const bool is_cached, file.is_cached(position, 1));
-  return !is_cached;
+  for (const bool syncs : {false, true}) {
+    if (syncs) ONCELOG_TRY(file.sync());  // dirty pages are not evicted
+    static_cast<void>(
+        ::posix_fadvise(descriptor, position / piece * piece, piece, POSIX_FADV_DONTNEED));
+    ONCELOG_TRY_ASSIGN(const bool is_cached, file.is_cached(position, 1));
+    if (!is_cached) return true;
+  }
+  return false;
 }
 
 Status wait_for_writeback(const File& file, std::int64_t position, std::int64_t bytes) {

@@ -33,8 +33,8 @@ Result<RemovedPiece> remove_piece(FileSystem& files, const std::string& path);
 /// Calls `remove_piece` until the file is unlinked.
 Status remove_throttled(FileSystem& files, const std::string& path);
 
-/// Syncs the file and tries to evict the page at `position` from the page cache. True proves that a
-/// truncation there cannot change a page that was lent to a socket or pipe.
+/// Tries to evict the page at `position` from the page cache, with a sync if needed. True proves
+/// that a truncation there cannot change a page that was lent to a socket or pipe.
 Result<bool> evict_page(File& file, std::int64_t position);
 
 /// Waits for the writes that `File::start_writeback` began for the range; they are durable only

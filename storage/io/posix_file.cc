@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,8 @@
 #include <cerrno>
 #include <limits>
 #include <utility>
+
+#include <linux/magic.h>
 
 #include "storage/base/assert.h"
 #include "storage/io/file_lock.h"
@@ -235,7 +238,12 @@ Result<bool> PosixFile::is_cached(std::int64_t position, std::int64_t bytes) {
   const std::array<std::uint64_t, 2> range{static_cast<std::uint64_t>(position),
                                            static_cast<std::uint64_t>(bytes)};
   std::array<std::uint64_t, 5> pages{};  // cached, dirty, writeback, evicted, recently evicted
-  if (::syscall(kCachestat, fd_.get(), range.data(), pages.data(), 0U) == 0) return pages[0] > 0;
+  if (::syscall(kCachestat, fd_.get(), range.data(), pages.data(), 0U) == 0) {
+    // The pages of an overlayfs file belong to the file below it, and are not counted.
+    struct statfs mount {};
+    return pages[0] > 0 || ::fstatfs(fd_.get(), &mount) != 0 ||
+           mount.f_type == OVERLAYFS_SUPER_MAGIC;
+  }
   return closed_ ? Result<bool>(not_open()) : Result<bool>(true);
 }
 
