@@ -42,6 +42,23 @@ Error offset_below_log_end(Offset first, Offset log_end) {
       .with_offset(first);
 }
 
+/// Rejects a fetch response that a newer epoch has overtaken. Older batches that are fetched in a
+/// later epoch are accepted, because a follower's latest epoch may be one that never had a batch.
+Status check_replica_epoch(const AppendOp& op, LeaderEpoch current, bool is_leader) {
+  const auto check = [current](LeaderEpoch epoch) -> Status {
+    if (epoch < 0 || epoch >= current) return {};
+    return make_error(ErrorCode::kFencedLeaderEpoch,
+                      "the replica append has leader epoch " + std::to_string(epoch) +
+                          ", but the current epoch is " + std::to_string(current));
+  };
+  const LeaderEpoch fetched_in = op.options.leader_epoch.value_or(current);
+  ONCELOG_TRY(check(fetched_in));
+  if (!is_leader || fetched_in > current) return {};
+  for (const BatchHeader& header : op.input.batches)
+    ONCELOG_TRY(check(header.leader_epoch));
+  return {};
+}
+
 /// Indexes the batches of a written append, and adds them to their segment's summary.
 void add_written(const AppendOp& op, SegmentIndexes& indexes, SidecarSegment& summary) {
   const std::size_t* indexed = op.indexed.begin();
@@ -122,7 +139,8 @@ Result<ValidatedAppend> Appender::validate(Buffer bytes, const AppendOptions& ap
   ValidationRules rules;
   rules.origin = append.origin;
   rules.message_bytes_max = log.message_bytes_max;
-  rules.segment_bytes_max = log.segment_bytes;
+  // The leader may have accepted a batch before segment.bytes was lowered.
+  if (append.origin != AppendOrigin::kReplica) rules.segment_bytes_max = log.segment_bytes;
   rules.compacted = log.cleanup_compact;
   rules.target_codec = log.compression;
   rules.compression_level = log.compression_level;
@@ -186,6 +204,8 @@ Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
                       "the append has leader epoch " + std::to_string(*op.options.leader_epoch) +
                           ", but the current epoch is " + std::to_string(current));
   }
+  if (is_replica_append)
+    ONCELOG_TRY(check_replica_epoch(op, current, leadership_.has_led_since(current)));
   if (is_replica_append && !op.input.batches.empty() &&
       op.input.batches.back().last_offset() - op.input.batches.front().base_offset >
           kRelativeOffsetMax) {
