@@ -4,17 +4,21 @@
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
+#include "storage/io/clone_file.h"
 #include "storage/io/disk_share.h"
 #include "storage/segment/copy_bytes.h"
 
 namespace oncelog {
 namespace {
 
-Status write_copy(FileSystem& files, File& source, std::int64_t size, const std::string& path) {
+Status write_copy(FileSystem& files, File& source, std::int64_t size, bool is_synced,
+                  const std::string& path) {
   ONCELOG_TRY_ASSIGN(const FileStat stat, source.stat());
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> copy,
                      files.open(path, OpenMode::kCreateExclusive));
-  ONCELOG_TRY(copy_bytes(source, 0, size, *copy));
+  // A clone shares the blocks on disk, but a failed sync may have left other bytes in the cache.
+  const bool is_clone = is_synced && clone_file(source, *copy);
+  ONCELOG_TRY(is_clone ? copy->truncate(size) : copy_bytes(source, 0, size, *copy));
   // Only the file's owner may do this. A newer time can delay retention but never hasten it.
   if (size == stat.size) static_cast<void>(copy->set_modified_ms(stat.modified_ms));
   ONCELOG_TRY(copy->sync());
@@ -27,7 +31,7 @@ Status write_copy(FileSystem& files, File& source, std::int64_t size, const std:
 /// is killed in between thus leaves a hard-linked file, which the next process copies again.
 /// Otherwise that process could write to an inode that a power loss removes from the directory.
 Status replace_with_copy(FileSystem& files, const std::string& path, File& source,
-                         std::int64_t size) {
+                         std::int64_t size, bool is_synced) {
   const std::size_t slash = path.rfind('/');
   ONCELOG_ASSERT(slash != std::string::npos);
   const std::string directory = path.substr(0, slash);
@@ -39,7 +43,7 @@ Status replace_with_copy(FileSystem& files, const std::string& path, File& sourc
   ONCELOG_TRY(remove_if_exists(files, copy));
 
   ONCELOG_TRY_ASSIGN(const FileStat stat, source.stat());
-  Status status = write_copy(files, source, size, copy);
+  Status status = write_copy(files, source, size, is_synced, copy);
   if (status.ok() && stat.link_count > 1) status = files.link(copy, second_name);
   if (status.ok()) status = files.rename(copy, path);
   if (!status.ok()) {
@@ -57,7 +61,7 @@ Result<std::shared_ptr<File>> open_writable_segment(FileSystem& files, const std
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   if (stat.link_count <= 1 || ONCELOG_MUTANT(kHardLinkKept)) return file;
-  ONCELOG_TRY(replace_with_copy(files, path, *file, stat.size));
+  ONCELOG_TRY(replace_with_copy(files, path, *file, stat.size, false));
   return files.open(path, OpenMode::kReadWrite);
 }
 
@@ -66,17 +70,16 @@ Status truncate_segment(FileSystem& files, const std::string& path,
   ONCELOG_ASSERT(truncation.size >= 0);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  if (stat.link_count > 1 || truncation.readers == TailReaders::kFileRanges)
-    return replace_with_copy(files, path, *file, truncation.size);
-  if (truncation.readers == TailReaders::kSockets) {
-    Status copied = replace_with_copy(files, path, *file, truncation.size);
-    if (copied.ok() || copied.error().code != ErrorCode::kDiskFull) return copied;
-    // Waiting for space could take forever. A page that the kernel can evict is not in use by a
-    // socket.
+  const bool shrinks = truncation.size < stat.size;
+  bool is_shared =
+      stat.link_count > 1 || (shrinks && truncation.readers == TailReaders::kFileRanges);
+  if (!is_shared && shrinks && truncation.readers == TailReaders::kSockets) {
+    // A page that the kernel can evict is not in use by a socket.
     ONCELOG_TRY_ASSIGN(const bool evicted, evict_page(*file, truncation.size));
-    if (!evicted) return copied;
-    return truncate_segment(files, path, {truncation.size, TailReaders::kNone, truncation.sync});
+    is_shared = !evicted;
   }
+  if (is_shared)
+    return replace_with_copy(files, path, *file, truncation.size, truncation.is_synced);
   ONCELOG_TRY(file->truncate(truncation.size));
   return truncation.sync ? file->sync() : Status{};
 }

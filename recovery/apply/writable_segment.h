@@ -32,7 +32,8 @@ enum class TailReaders : std::uint8_t {
 struct SegmentTruncation {
   std::int64_t size = 0;
   TailReaders readers = TailReaders::kNone;
-  bool sync = true;  ///< false: the caller syncs a file that was truncated in place
+  bool sync = true;        ///< false: the caller syncs a file that was truncated in place
+  bool is_synced = false;  ///< the kept bytes are durable, so a copy may be a reflink
 };
 
 /// Truncates a segment. kDiskFull if it must be copied and there is no space; nothing has changed.

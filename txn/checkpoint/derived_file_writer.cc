@@ -22,6 +22,11 @@ std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentInde
   return changes;
 }
 
+FileChange epoch_file_change(const std::string& text) {
+  const auto bytes = std::as_bytes(std::span(text));
+  return {std::string(kLeaderEpochFile), std::vector<std::byte>(bytes.begin(), bytes.end())};
+}
+
 Status write_index_files(FileSystem& files, const std::string& directory, Offset base_offset,
                          const SegmentIndexes& indexes) {
   return apply_update(files, {directory, {index_file_changes(base_offset, indexes)}});
@@ -171,9 +176,8 @@ void DerivedFileWriter::run_coalesced(CoalescedWrite& write,
 
 void DerivedFileWriter::write_offset_checkpoints(Done done) {
   if (done) offset_checkpoints_.waiting.push_back(std::move(done));
-  run_coalesced(offset_checkpoints_, [this](Done ended) {
-    tasks_.run_retrying([data_dir = env_.data_dir] { return data_dir->write(); }, std::move(ended));
-  });
+  run_coalesced(offset_checkpoints_,
+                [this](Done ended) { tasks_.write_offset_checkpoints(std::move(ended)); });
 }
 
 void DerivedFileWriter::save_log_start(Offset current, Offset start, Done done) {
@@ -212,10 +216,9 @@ void DerivedFileWriter::retry_after_shortage() {
 void DerivedFileWriter::write_epochs(Done done) {
   if (done) epochs_.waiting.push_back(std::move(done));
   run_coalesced(epochs_, [this](Done ended) {
-    tasks_.run_retrying(
-        [&files = *env_.files, directory = metadata_.directory(), text = epochs_text_] {
-          return replace_file(files, directory, std::string(kLeaderEpochFile),
-                              std::as_bytes(std::span(text)));
+    tasks_.save(
+        [directory = metadata_.directory(), text = epochs_text_] {
+          return FileUpdate{directory, {{epoch_file_change(text)}}};
         },
         std::move(ended));
   });

@@ -159,6 +159,9 @@ class DerivedFileWriter {
 /// The contents of a segment's .index, .timeindex and .txnindex.
 std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentIndexes& indexes);
 
+/// `text` is an encoded LeaderEpochCache.
+FileChange epoch_file_change(const std::string& text);
+
 /// Writes one segment's .index, .timeindex and .txnindex and syncs the directory. Blocks.
 Status write_index_files(FileSystem& files, const std::string& directory, Offset base_offset,
                          const SegmentIndexes& indexes);

@@ -40,9 +40,7 @@ FileUpdate FinalFiles::plan(const std::string& directory) const {
   FileUpdate update{directory};
   std::vector<FileChange>& changes = update.stages.emplace_back();
   if (snapshot) changes.push_back({file_name(FileKind::kSnapshot, end), snapshot});
-  const auto text = std::as_bytes(std::span(epochs));
-  changes.push_back(
-      {std::string(kLeaderEpochFile), std::vector<std::byte>(text.begin(), text.end())});
+  changes.push_back(epoch_file_change(epochs));
   changes.push_back({std::string(kSidecarFile), sidecar});
   for (FileChange& change : index_file_changes(active_base, *indexes))
     changes.push_back(std::move(change));

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "txn/state/settings_file.h"
 
 namespace oncelog {
@@ -28,14 +27,15 @@ void SettingsWriter::start_next() {
     return finish(open);
   // A move waits for running tasks, and then changes the directory.
   if (lifecycle_.is(LogPhase::kReloading)) return lifecycle_.defer([this] { start_next(); });
-  tasks_.run_retrying(
+  tasks_.save(
       [&files = *env_.files, directory = metadata_.directory(),
        bytes = encode_settings(requests_.front().options), may_skip = !has_failed_]() mutable {
         if (std::exchange(may_skip, false)) {
           const Result<std::optional<LogOptions>> stored = load_settings(files, directory);
-          if (stored.ok() && *stored && encode_settings(**stored) == bytes) return Status{};
+          if (stored.ok() && *stored && encode_settings(**stored) == bytes)
+            return FileUpdate{directory};
         }
-        return replace_file(files, directory, std::string(kSettingsFile), bytes);
+        return FileUpdate{directory, {{FileChange{std::string(kSettingsFile), bytes}}}};
       },
       [this](const Status& status) {
         has_failed_ = !status.ok();

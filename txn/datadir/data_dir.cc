@@ -34,6 +34,11 @@ std::span<const std::byte> bytes_of(const std::string& text) {
   return std::as_bytes(std::span(text));
 }
 
+Offset offset_in(const OffsetCheckpoint& offsets, const TopicPartition& name) {
+  const auto entry = offsets.find(name);
+  return entry == offsets.end() ? 0 : entry->second;
+}
+
 /// Whether a sync error shows that the directory is not writable, so oncelog did not change it.
 bool is_unwritable(const Error& error) {
   return error.sys_errno == EACCES || error.sys_errno == EPERM || error.sys_errno == EINVAL ||
@@ -370,6 +375,19 @@ bool DataDir::dirty() const {
   return false;
 }
 
+Status DataDir::reconcile(const TopicPartition& name) {
+  std::unique_lock lock(mutex_);
+  // The other offsets may lag on disk, but a served log start offset must be durable.
+  bool differs = offset_in(log_starts_.saved, name) < offset_in(log_starts_.offsets, name);
+  for (const Checkpoint* file :
+       {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_to_}) {
+    const Offset stored = std::max(offset_in(file->saved, name), offset_in(file->attempted, name));
+    differs = differs || stored > offset_in(file->offsets, name);
+  }
+  lock.unlock();
+  return differs ? write() : Status{};
+}
+
 Status DataDir::write() {
   const std::lock_guard writing(write_mutex_);
   ONCELOG_TRY(failure());
@@ -420,8 +438,15 @@ Status DataDir::write(Checkpoint& checkpoint) {
     checkpoint.invalid.clear();
   }
   const std::string text = encode_offset_checkpoint(offsets);
-  ONCELOG_TRY(replace_file(files_, options_.path, std::string(checkpoint.file), bytes_of(text)));
+  Status written =
+      replace_file(files_, options_.path, std::string(checkpoint.file), bytes_of(text));
   const std::lock_guard lock(mutex_);
+  if (!written.ok()) {
+    for (const auto& [name, offset] : offsets)
+      checkpoint.attempted[name] = std::max(offset, offset_in(checkpoint.attempted, name));
+    return written;
+  }
+  checkpoint.attempted.clear();
   ONCELOG_ASSERT(checkpoint.saved_version < version);
   checkpoint.saved_version = version;
   checkpoint.saved = std::move(offsets);

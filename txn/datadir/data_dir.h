@@ -110,6 +110,9 @@ class DataDir {
   /// Durably writes the checkpoint files that have changed. Uses the reserve if the disk is full.
   Status write();
   bool dirty() const;
+  /// Calls `write` if a failed truncation or deletion may have left offsets of this log in the
+  /// files that contradict those in memory. Call it before the log is opened with the latter.
+  Status reconcile(const TopicPartition& name);
   Reserve& reserve() { return reserve_; }
   const Reserve& reserve() const { return reserve_; }
   /// Tests the disk by writing a checkpoint file, even if it is unchanged.
@@ -145,6 +148,8 @@ class DataDir {
     std::uint64_t version = 0;            // incremented by every change
     std::uint64_t saved_version = 0;      // of `saved`
     std::vector<std::byte> invalid = {};  // unparsable contents, to save before the next write
+    /// The highest offsets of the failed writes since `saved`, which may have reached the file.
+    OffsetCheckpoint attempted = {};
   };
   void set(Checkpoint& checkpoint, const TopicPartition& name, Offset offset);
   Status read(std::vector<std::string>& notes);

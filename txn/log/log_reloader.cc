@@ -4,15 +4,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
-#include <span>
 #include <utility>
 #include <vector>
 
 #include "oncelog/log_options.h"
 
-#include "index/derived_file.h"
 #include "storage/base/assert.h"
-#include "storage/base/mutant.h"
 #include "storage/io/shortage.h"
 #include "txn/append/log_journal.h"
 #include "txn/segment/segment_files.h"
@@ -51,60 +48,6 @@ std::shared_ptr<SegmentList> list_below(Offset offset, const SegmentList& all, S
   segments.push_back(
       std::make_shared<LogSegment>(cache, directory + '/' + file_stem(offset), empty, 0));
   return list;
-}
-
-/// Returns an offset below which a truncation to `offset` is certain to keep all batches. A batch
-/// that spans `offset` is removed entirely, so no batch of that segment is certain to be kept.
-/// After compaction, the preceding segment may be empty or end below that segment's base offset.
-Offset retained_end(const SegmentList& list, Offset offset) {
-  std::size_t i = list.floor(offset);
-  ONCELOG_ASSERT(i < list.segments.size());
-  while (i > 0 && list.segments[i - 1]->size() == 0)
-    --i;
-  const Offset base = list.segments[i]->base_offset();
-  return i == 0 ? base : std::min(base, list.segments[i - 1]->next_offset());
-}
-
-Status remove_sidecar(FileSystem& files, const std::string& directory) {
-  ONCELOG_TRY(remove_if_exists(files, directory + '/' + std::string(kSidecarFile)));
-  return files.sync_directory(directory);
-}
-
-struct TruncationRequest {
-  TopicPartition name;
-  std::string directory;
-  TruncationOptions truncation;
-  bool restart = false;  // delete all segments and start an empty one
-  CheckpointedState checkpointed;
-  RecoverOptions options;
-};
-
-/// The part of a truncation that runs on the executor.
-Result<LoadedLog> truncate_and_recover(FileSystem& files, DataDir& data_dir,
-                                       const TruncationRequest& request) {
-  const auto& [name, directory, truncation, restart, checkpointed, options] = request;
-  // The log may end below the requested offset, which must not look like a loss.
-  const Offset high_watermark = data_dir.checkpointed_state_of(name).high_watermark.value_or(0);
-  const bool may_exceed_end = !restart && high_watermark > *checkpointed.recovery_point;
-  if (may_exceed_end) data_dir.set_high_watermark(name, *checkpointed.recovery_point);
-  ONCELOG_TRY(data_dir.write());
-  ONCELOG_TRY(remove_sidecar(files, directory));
-  if (restart) {
-    const std::string no_epochs = LeaderEpochCache().encode();
-    ONCELOG_TRY(replace_file(files, directory, std::string(kLeaderEpochFile),
-                             std::as_bytes(std::span(no_epochs))));
-    ONCELOG_TRY(restart_segment_files(files, directory, truncation.offset));
-  } else {
-    ONCELOG_TRY(truncate_segment_files(files, directory, truncation));
-  }
-  data_dir.set_log_start(name, *checkpointed.log_start);
-  ONCELOG_TRY(data_dir.write());
-  ONCELOG_TRY_ASSIGN(LoadedLog loaded, recover_log(files, directory, checkpointed, options));
-  if (may_exceed_end) {
-    data_dir.set_high_watermark(name, std::min(high_watermark, loaded.log_end));
-    ONCELOG_TRY(data_dir.write());
-  }
-  return loaded;
 }
 
 }  // namespace
@@ -149,7 +92,6 @@ void LogReloader::truncate(Offset offset, bool fully, Done done) {
     return;
   }
   lifecycle_.transition(LogPhase::kReloading);
-  tasks_.expedite_saves();
   // Truncation removes the sidecar, which is needed to detect batches lost in a power loss, so sync
   // first.
   tail_.start_sync();
@@ -180,40 +122,68 @@ void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& don
         });
     return;
   }
-  unfinished_truncation_ = [this, offset, fully] {
-    truncate_and_reload(offset, fully, [](const Status&) {});
-  };
-  const bool restart = fully || offset < segments_.all().front()->base_offset();
-  derived_files_.drop_seals();
-  segments_.limit_reads(restart ? segments_.log_start() : std::max(offset, segments_.log_start()));
-  hide_segments_from(restart ? segments_.log_start() : offset);
+  Truncation::Request request;
+  request.name = metadata_.name();
+  request.directory = metadata_.directory();
+  request.offset = offset;
+  request.restarts = fully || offset < segments_.all().front()->base_offset();
+  request.state = checkpoint_scheduler_.make_sidecar();
+  request.state.active.recovery_point = derived_files_.recovery_point();
+  // A compaction swap is complete or has not changed a file, but the sidecar may anticipate it.
+  request.state.sealed.clear();
+  for (std::size_t i = 0; i + 1 < segments_.all().size(); ++i)
+    request.state.sealed.push_back(segments_.all()[i]->summary());
+  request.indexes = segments_.active()->pinned_indexes();
+  request.epochs = metadata_.epochs();
+  request.gaps = segments_.list()->gaps;
+  request.high_watermark = request.restarts ? segments_.log_start() : segments_.high_watermark();
+  request.options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
+  unfinished_truncation_ = std::make_shared<Truncation>(std::move(request));
+  continue_truncation(done);
+}
 
-  CheckpointedState checkpointed;
-  // Never raise the recovery point here: until the truncation, it applies to the old files.
-  checkpointed.recovery_point = std::min(
-      derived_files_.recovery_point(), restart ? offset : retained_end(*segments_.list(), offset));
-  checkpointed.log_start = restart ? offset : std::min(segments_.log_start(), offset);
-  if (!ONCELOG_MUTANT(kFloorNotLowered)) {
-    env_.data_dir->set_recovery_point(metadata_.name(), *checkpointed.recovery_point);
-  }
-  // Lower the log start only after the files are truncated, or a crash would restore deleted
-  // records. Raise it now, so that the log may end anywhere below it after a crash.
-  if (restart)
-    env_.data_dir->set_log_start(metadata_.name(), std::max(segments_.log_start(), offset));
-  env_.data_dir->lower_high_watermark(metadata_.name(),
-                                      std::min(segments_.high_watermark(), offset));
-  env_.data_dir->lower_cleaned_to(metadata_.name(), offset);
-  TruncationOptions truncation;
-  truncation.offset = offset;
-  truncation.readers = segments_.readers_from(truncation.offset);
-  const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
-  reload(
-      [&files = *env_.files, data_dir = env_.data_dir,
-       request = TruncationRequest{metadata_.name(), metadata_.directory(), truncation, restart,
-                                   checkpointed, options}] {
-        return truncate_and_recover(files, *data_dir, request);
-      },
-      offset, done);
+/// The checkpoint writes and the file update are shared with other logs that wait for them.
+void LogReloader::continue_truncation(const Done& done) {
+  const std::shared_ptr<Truncation> truncation = unfinished_truncation_;
+  const Offset offset = truncation->offset();
+  const Offset hidden = truncation->restarts() ? segments_.log_start() : offset;
+  derived_files_.drop_seals();
+  segments_.limit_reads(std::max(hidden, segments_.log_start()));
+  hide_segments_from(hidden);
+
+  const Step plan = [this, truncation](Done next) {
+    tasks_.run_retrying([&files = *env_.files, truncation] { return truncation->plan(files); },
+                        std::move(next));
+  };
+  const Step prepare_checkpoints = [this, truncation](Done next) {
+    truncation->prepare_checkpoints(*env_.data_dir);
+    derived_files_.write_offset_checkpoints(std::move(next));
+  };
+  const Step change_files = [this, truncation, offset](Done next) {
+    const TailReaders readers = segments_.readers_from(offset);
+    tasks_.save([truncation, readers] { return truncation->file_update(readers); },
+                std::move(next));
+  };
+  const Step lower_log_start = [this, truncation](Done next) {
+    if (!truncation->lower_log_start(*env_.data_dir)) return next({});
+    derived_files_.write_offset_checkpoints(std::move(next));
+  };
+  const auto load = [&files = *env_.files, device = env_.data_dir->device(), truncation] {
+    return truncation->load(files, device);
+  };
+  reload(load, offset, done, {plan, prepare_checkpoints, change_files, lower_log_start});
+}
+
+/// Stops at the first failure.
+void LogReloader::run_steps(std::vector<Step> steps, const Done& done) {
+  if (steps.empty()) return done({});
+  // If the log was abandoned, its files may now belong to another log.
+  if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
+  const Step first = std::move(steps.front());
+  steps.erase(steps.begin());
+  first([this, rest = std::move(steps), done](const Status& status) {
+    status.ok() ? run_steps(rest, done) : done(status);
+  });
 }
 
 bool LogReloader::waits_for_resources() const {
@@ -230,7 +200,7 @@ void LogReloader::recover() {
   lifecycle_.transition(LogPhase::kReloading);
   if (tasks_.busy()) return tasks_.when_idle([this] { recover(); });
   // An interrupted truncation cannot be undone, because some files may already be truncated.
-  if (const std::function<void()> truncation = unfinished_truncation_) return truncation();
+  if (unfinished_truncation_) return continue_truncation([](const Status&) {});
   const Offset end = tail_.retained_end();
   is_recovering_ = true;
   segments_.limit_reads(end);
@@ -317,8 +287,8 @@ void LogReloader::move_when_idle(const LogDestination& move, FinalFiles final_fi
       });
 }
 
-void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end,
-                         const Done& done) {
+void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done,
+                         std::vector<Step> before_load) {
   // The cache may hold files and indexes of the segments that will be truncated.
   for (const std::shared_ptr<LogSegment>& segment : segments_.all())
     env_.cache->forget(*segment);
@@ -337,17 +307,17 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
       });
     });
   };
-  const auto load_files = [this, background, finish, loaded,
-                           load = std::move(load)](const Status& synced) {
-    // If the log was abandoned, its files may now belong to another log.
-    const Status status = synced.ok() ? lifecycle_.check_open() : synced;
-    if (!status.ok()) return finish(status);
+  std::vector<Step> steps = std::move(before_load);
+  steps.emplace_back([background, loaded, load = std::move(load)](Done next) {
     background(
         [load, loaded] {
           *loaded = load();
           return (*loaded)->status();
         },
-        finish);
+        std::move(next));
+  });
+  const auto load_files = [this, steps = std::move(steps), finish](const Status& synced) {
+    synced.ok() ? run_steps(steps, finish) : finish(synced);
   };
   const auto sync_journal = [this, background, load_files](const Status& saved) {
     if (!saved.ok() || lifecycle_.is(LogPhase::kClosed)) return load_files(saved);

@@ -1,8 +1,7 @@
 // Reloads an open log from its files: for a truncation, a move, or after a recoverable write error.
 //
 // The files are changed first. Recovery then rebuilds the state, as it does on open, while appends
-// wait. A truncation first lowers the recovery point durably and removes the sidecar, so that after
-// a crash neither refers to data that was removed.
+// wait.
 //
 // INVARIANTS
 //   An interrupted truncation is completed before the log resumes.
@@ -15,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -25,6 +25,7 @@
 #include "txn/checkpoint/derived_file_writer.h"
 #include "txn/checkpoint/final_files.h"
 #include "txn/log/log_destination.h"
+#include "txn/log/truncation.h"
 #include "txn/maintenance/checkpoint_scheduler.h"
 #include "txn/segment/segment_set.h"
 #include "txn/state/log_context.h"
@@ -64,9 +65,15 @@ class LogReloader {
     bool is_committed = false;  // set by the executor before the load ends
   };
 
+  /// Starts work that keeps the log busy until it calls its argument.
+  using Step = std::function<void(Done)>;
+
   void truncate_and_reload(Offset offset, bool fully, const Done& done);
+  void continue_truncation(const Done& done);
+  void run_steps(std::vector<Step> steps, const Done& done);
   void move_when_idle(const LogDestination& move, FinalFiles final_files, const Done& done);
-  void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done);
+  void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done,
+              std::vector<Step> before_load = {});
   void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
   bool restore_assigned_epoch(LoadedLog& loaded) const;
   void switch_shard(const std::function<void()>& then);
@@ -84,9 +91,9 @@ class LogReloader {
   CheckpointScheduler& checkpoint_scheduler_;
 
   const Install install_;
-  std::function<void()> unfinished_truncation_;  // an interrupted truncation
-  std::shared_ptr<MoveTarget> move_target_;      // during a move
-  std::function<Status()> confirm_move_;         // see LogDestination::confirm
+  std::shared_ptr<Truncation> unfinished_truncation_;  // running or interrupted
+  std::shared_ptr<MoveTarget> move_target_;            // during a move
+  std::function<Status()> confirm_move_;               // see LogDestination::confirm
   bool is_recovering_ = false;
   std::atomic<std::uint64_t> recoveries_{0};
   std::int64_t retry_at_ns_ = 0;

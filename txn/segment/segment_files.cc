@@ -150,20 +150,4 @@ Status remove_cleaned_files(FileSystem& files, const std::string& directory, Off
   return {};
 }
 
-Status restart_segment_files(FileSystem& files, const std::string& directory, Offset offset) {
-  ONCELOG_TRY_ASSIGN(const LiveFiles live, list_live(files, directory));
-  for (const PartitionFileName& name : live.files) {
-    if (name.kind != FileKind::kSnapshot) continue;
-    ONCELOG_TRY(remove_if_exists(files, directory + '/' + file_name(name.kind, name.base_offset)));
-  }
-  const std::vector<Offset> newest_first(live.bases.rbegin(), live.bases.rend());
-  for (const Offset base : newest_first) {
-    ONCELOG_TRY(remove_segment(files, directory, base));
-    ONCELOG_TRY(files.sync_directory(directory));
-  }
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                     create_segment_file(files, directory, offset));
-  return file->close();
-}
-
 }  // namespace oncelog

@@ -52,7 +52,4 @@ Status mark_deleted(FileSystem& files, const std::string& directory, Offset base
 /// Removes the ".cleaned" files with this base offset, if there are any.
 Status remove_cleaned_files(FileSystem& files, const std::string& directory, Offset base_offset);
 
-/// Removes all segments and snapshots and creates an empty segment at `offset`.
-Status restart_segment_files(FileSystem& files, const std::string& directory, Offset offset);
-
 }  // namespace oncelog

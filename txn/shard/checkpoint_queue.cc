@@ -18,6 +18,12 @@ void CheckpointQueue::add(const std::string& data_dir, std::uint64_t device, Job
   schedule(directory);
 }
 
+void CheckpointQueue::add_offset_write(const std::string& data_dir, OffsetWrite write) {
+  Directory& directory = directories_[data_dir];
+  directory.offset_writes.push_back(std::move(write));
+  schedule(directory);
+}
+
 void CheckpointQueue::expedite(const void* owner) {
   std::list<Job> taken;
   const auto take_from = [&](std::list<Job>& jobs) {
@@ -43,6 +49,7 @@ void CheckpointQueue::schedule(Directory& directory) {
 void CheckpointQueue::dispatch(Directory& directory) {
   constexpr std::size_t kAloneMax = 4;
   directory.is_scheduled = false;
+  write_offsets(directory);
   if (directory.batch.empty() && SharedSync::is_worthwhile(directory.waiting.size())) {
     directory.batch.swap(directory.waiting);
     shard_.background([this, &directory] { write_batch(directory); },
@@ -60,6 +67,19 @@ void CheckpointQueue::dispatch(Directory& directory) {
       schedule(directory);
     });
   }
+}
+
+void CheckpointQueue::write_offsets(Directory& directory) {
+  if (directory.offset_writes.empty() || std::exchange(directory.is_writing_offsets, true)) return;
+  const OffsetWrite first = std::move(directory.offset_writes.front());
+  directory.offset_writes.pop_front();
+  first.run([this, &directory,
+             others = std::exchange(directory.offset_writes, {})](const Status& status) {
+    directory.is_writing_offsets = false;
+    if (!directory.offset_writes.empty()) schedule(directory);
+    for (const OffsetWrite& other : others)
+      status.ok() ? other.on_written() : other.run([](const Status&) {});
+  });
 }
 
 void CheckpointQueue::write_batch(Directory& directory) const {

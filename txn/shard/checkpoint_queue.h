@@ -36,6 +36,12 @@ class CheckpointQueue {
     std::optional<Status> batch_result;  ///< used by the queue
   };
 
+  /// A request to write the offset checkpoints. Exactly one of its functions is called.
+  struct OffsetWrite {
+    std::function<void(std::function<void(const Status&)> ended)> run;
+    std::function<void()> on_written;  ///< by another request's `run`
+  };
+
   /// Borrows all arguments.
   CheckpointQueue(Shard& shard, MaintenanceQueue& maintenance, SharedSync& shared)
       : shard_(shard), maintenance_(maintenance), shared_(shared) {}
@@ -44,6 +50,9 @@ class CheckpointQueue {
   void add(const std::string& data_dir, std::uint64_t device, Job job);
   /// Starts the owner's waiting jobs now.
   void expedite(const void* owner);
+  /// One write runs at a time, and serves the requests made before it began. These complete in one
+  /// round, so their next jobs form one batch.
+  void add_offset_write(const std::string& data_dir, OffsetWrite write);
 
  private:
   struct Directory {
@@ -54,10 +63,13 @@ class CheckpointQueue {
     std::list<Job> to_repeat;  // failed in a batch; each runs again alone
     std::size_t running_alone = 0;
     bool is_scheduled = false;
+    std::list<OffsetWrite> offset_writes;
+    bool is_writing_offsets = false;
   };
 
   void schedule(Directory& directory);
   void dispatch(Directory& directory);
+  void write_offsets(Directory& directory);
   void write_batch(Directory& directory) const;
   void end_batch(Directory& directory);
 

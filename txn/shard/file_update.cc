@@ -13,7 +13,8 @@ namespace {
 struct StagedFile {
   std::string name;
   std::size_t stage = 0;
-  bool is_removal = false;
+  bool has_contents = false;
+  std::optional<SegmentTruncation> truncation;
 };
 
 /// An update whose contents are in temporary files, so that a large batch needs little memory.
@@ -33,12 +34,16 @@ struct StagedUpdate {
 StagedUpdate stage_update(FileSystem& files, std::uint64_t device, const FileUpdate& update) {
   StagedUpdate out{update.directory};
   if (update.stages.empty()) return out;
-  const Result<FileStat> directory = files.stat(update.directory);
-  out.ok = directory.ok() && directory->device == device;
+  const auto is_on_device = [&](const std::string& path) {
+    const Result<FileStat> stat = files.stat(path);
+    return stat.ok() && stat->device == device;
+  };
+  out.ok = is_on_device(update.directory);
   for (std::size_t stage = 0; stage < update.stages.size(); ++stage) {
     for (const FileChange& change : update.stages[stage]) {
       if (!out.ok) return out;
-      out.staged.push_back({change.name, stage, !change.bytes});
+      out.staged.push_back({change.name, stage, change.bytes.has_value(), change.truncation});
+      if (change.truncation) out.ok = is_on_device(update.directory + '/' + change.name);
       if (!change.bytes) continue;
       out.ok = prepare_file(files, update.directory, change.name, *change.bytes).ok();
     }
@@ -49,11 +54,15 @@ StagedUpdate stage_update(FileSystem& files, std::uint64_t device, const FileUpd
 Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t stage) {
   for (const StagedFile& file : update.staged) {
     if (file.stage != stage) continue;
-    if (file.is_removal) {
-      ONCELOG_TRY(remove_if_exists(files, update.directory + '/' + file.name));
+    const std::string path = update.directory + '/' + file.name;
+    if (file.truncation) {
+      SegmentTruncation unsynced = *file.truncation;
+      unsynced.sync = false;
+      ONCELOG_TRY(truncate_segment(files, path, unsynced));
       continue;
     }
-    ONCELOG_TRY(place_file(files, update.directory, file.name));
+    ONCELOG_TRY(file.has_contents ? place_file(files, update.directory, file.name)
+                                  : remove_if_exists(files, path));
   }
   return {};
 }
@@ -63,6 +72,11 @@ Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t st
 Status apply_update(FileSystem& files, const FileUpdate& update) {
   for (const std::vector<FileChange>& stage : update.stages) {
     for (const FileChange& change : stage) {
+      if (change.truncation) {
+        ONCELOG_TRY(
+            truncate_segment(files, update.directory + '/' + change.name, *change.truncation));
+        continue;
+      }
       ONCELOG_TRY(change.bytes
                       ? replace_file(files, update.directory, change.name, *change.bytes, false)
                       : remove_if_exists(files, update.directory + '/' + change.name));

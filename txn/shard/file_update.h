@@ -1,4 +1,4 @@
-// Replaces derived files of one log, or of many logs with shared flushes.
+// Replaces, removes and truncates files of one log, or of many logs with shared flushes.
 //
 // INVARIANTS  I8: a file gets its name only after its contents are durable.
 // THREADS  any thread; all functions block.
@@ -14,6 +14,7 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
+#include "recovery/apply/writable_segment.h"
 #include "storage/io/shared_sync.h"
 
 namespace oncelog {
@@ -21,11 +22,13 @@ namespace oncelog {
 struct FileChange {
   std::string name;
   std::optional<std::vector<std::byte>> bytes;  ///< none: the file is removed if it exists
+  /// If set instead of `bytes`, the file is a segment that is truncated, not removed.
+  std::optional<SegmentTruncation> truncation = {};
 };
 
 struct FileUpdate {
   std::string directory;
-  /// Each stage is durable before the next one becomes visible. A name occurs at most once.
+  /// Each stage is durable before the next one becomes visible. A name is written at most once.
   std::vector<std::vector<FileChange>> stages = {};
 };
 

@@ -65,6 +65,25 @@ void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish) 
   env_.checkpoints->add(env_.data_dir->path(), env_.data_dir->device(), std::move(job));
 }
 
+void LogTasks::write_offset_checkpoints(Done done) {
+  ++running_;
+  const Done end = [this, self = keep_alive(), then = std::move(done)](const Status& status) {
+    --running_;
+    then(status);
+    check_idle();
+  };
+  CheckpointQueue::OffsetWrite write;
+  write.on_written = [end] { end({}); };
+  write.run = [this, end](std::function<void(const Status&)> ended) {
+    run_retrying([data_dir = env_.data_dir] { return data_dir->write(); },
+                 [ended = std::move(ended), end](const Status& status) {
+                   ended(status);
+                   end(status);
+                 });
+  };
+  env_.checkpoints->add_offset_write(env_.data_dir->path(), std::move(write));
+}
+
 void LogTasks::attempt(const std::shared_ptr<RetriedTask>& task) {
   // The executor borrows the task, so that `done` is destroyed on the driver.
   run([&work = task->work] { return work(); },

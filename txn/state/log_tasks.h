@@ -41,9 +41,11 @@ class LogTasks {
   /// As `run`, and repeats `work` for a third of a second while descriptors or memory are short.
   /// The log is busy between attempts, but other tasks may overtake this one.
   void run_retrying(std::function<Status()> work, Done done, Executor* executor = nullptr);
-  /// Replaces derived files through the CheckpointQueue, with the retries of `run_retrying`.
+  /// Changes files through the CheckpointQueue, with the retries of `run_retrying`.
   /// `finish` runs on the executor once they are durable.
   void save(PlanUpdate plan, Done done, std::function<Status()> finish = nullptr);
+  /// Writes the data directory's offset checkpoints, together with the shard's other logs.
+  void write_offset_checkpoints(Done done);
   /// Appends are waiting: starts the queued saves of this log ahead of those of other logs.
   void expedite_saves() { env_.checkpoints->expedite(this); }
   /// Whether a task has ever failed, which may have left a rename that is not durable.

@@ -346,6 +346,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   RecoverOptions options = recover_options_of(opening.options);
   options.now_ms = environment_.clock->wall_ms();
   options.clock = environment_.clock;
+  ONCELOG_TRY(data_dir.reconcile(name));
   CheckpointedState checkpointed = data_dir.checkpointed_state_of(name);
   checkpointed.clean = checkpointed.clean && !log.is_modified;
   opening.was_clean = checkpointed.clean;
@@ -367,7 +368,17 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
     return data_dir.write();
   };
   if (opening.defers_syncs) effects.synced_later = data_dir.device();
+  // Recovery drops a leader epoch without batches, as every idle partition of a leader has.
+  const bool defers_epochs =
+      opening.defers_syncs && !plan->read_only && std::exchange(plan->write_epochs, false);
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));
+  if (defers_epochs) {
+    const FileChange epochs = epoch_file_change(loaded.epochs.encode());
+    ONCELOG_TRY(loaded.unsynced
+                    ? prepare_file(files, loaded.directory, epochs.name, *epochs.bytes)
+                    : replace_file(files, loaded.directory, epochs.name, *epochs.bytes));
+    if (loaded.unsynced) opening.temporary_files.push_back(kLeaderEpochFile);
+  }
   log.is_damaged = loaded.read_only;  // otherwise the corruption has been truncated
   if (loaded.read_only) {             // nothing was modified, so its clean-shutdown state is kept
     log.is_modified = was_modified;
@@ -421,7 +432,7 @@ Status LogOpener::load(Opening& opening) const {
 
   const std::vector<std::byte> sidecar = encode_sidecar(core.make_sidecar());
   const std::string file(kSidecarFile);
-  if (opening.is_unsynced) opening.temporary_files = {kSidecarFile};
+  if (opening.is_unsynced) opening.temporary_files.push_back(kSidecarFile);
   return opening.is_unsynced ? prepare_file(*environment_.files, directory, file, sidecar)
                              : replace_file(*environment_.files, directory, file, sidecar);
 }

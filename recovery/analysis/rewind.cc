@@ -1,0 +1,277 @@
+// Replays the end of a log up to a truncation offset.
+#include "recovery/analysis/rewind.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "index/producer_snapshot.h"
+#include "recovery/analysis/replay.h"
+#include "recovery/analysis/segment_build.h"
+#include "recovery/plan/sidecar_match.h"
+#include "storage/base/assert.h"
+#include "storage/segment/file_names.h"
+#include "storage/segment/segment_scanner.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::size_t kHeaderScanChunkBytes = 4096;
+
+Offset summary_end(const SidecarSegment& segment) {
+  return segment.last_offset == kNoOffset ? segment.base_offset : segment.last_offset + 1;
+}
+
+/// Whether the snapshot at `offset` has every producer that is known to have written below it. A
+/// Kafka broker that lost its snapshots writes empty ones.
+bool has_all_producers(ProducerList snapshot, Offset offset, const ProducerList& current) {
+  constexpr auto kId = &ProducerList::value_type::first;
+  std::ranges::sort(snapshot, {}, kId);
+  return std::ranges::all_of(current, [&](const ProducerList::value_type& producer) {
+    const ProducerEntry& entry = producer.second;
+    const bool is_older = (entry.has_open_txn() && entry.txn_first_offset < offset) ||
+                          (entry.batch_count > 0 && entry.cached().front().last_offset < offset);
+    return !is_older || std::ranges::binary_search(snapshot, producer.first, {}, kId);
+  });
+}
+
+/// Restores the cached batches that are older than the snapshot, which holds one per producer.
+void restore_duplicate_windows(const ProducerList& current, ProducerState& replayed) {
+  for (const auto& [id, before] : current) {
+    const std::optional<ProducerEntry> entry = replayed.find(id);
+    if (!entry || entry->epoch != before.epoch || entry->batch_count == 0) continue;
+    ProducerEntry longer = *entry;
+    longer.batch_count = 0;
+    for (const ProducerBatch& batch : before.cached()) {
+      if (batch.last_offset <= entry->cached().back().last_offset) longer.add(batch);
+    }
+    const bool is_longer = longer.batch_count > entry->batch_count &&
+                           longer.cached().back().last_offset == entry->cached().back().last_offset;
+    if (is_longer) replayed.replace_batches(id, longer);
+  }
+}
+
+/// Rewinds a log to an offset in or after the last of `segments`.
+class Rewinder {
+ public:
+  Rewinder(FileSystem& files, const RewindSource& source, std::span<const SidecarSegment> segments,
+           Offset offset, const RecoverOptions& options)
+      : files_(files), source_(source), segments_(segments), offset_(offset), options_(options) {}
+
+  Result<RewoundLog> run();
+
+ private:
+  /// Continues `build_` and `replay_` through a segment. False: the result cannot be trusted.
+  using Scan = Result<bool> (Rewinder::*)(const SidecarSegment&);
+
+  Result<bool> replay_from_checkpoint();
+  Result<bool> replay_from_snapshot(Scan scan);
+  Result<bool> scan_headers(const SidecarSegment& segment);
+  Result<bool> scan_batches(const SidecarSegment& segment);
+  Status add(const ScannedBatch& batch);
+  Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
+  Status adopt_snapshots_up_to(Offset offset);
+  RewoundLog finish();
+  SegmentBuildOptions index_options() const {
+    return {options_.index_interval_bytes, options_.segment_index_bytes};
+  }
+  std::string path_of(FileKind kind, Offset offset) const {
+    return source_.directory + '/' + file_name(kind, offset);
+  }
+
+  FileSystem& files_;
+  const RewindSource& source_;
+  const std::span<const SidecarSegment> segments_;
+  const Offset offset_;
+  const RecoverOptions& options_;
+  std::span<const Offset> snapshots_;  // those still to be adopted
+  std::optional<Replay> replay_;
+  std::optional<SegmentBuild> build_;  // of the segment being scanned
+  std::vector<AbortedTxn> aborted_;    // likewise
+};
+
+Result<RewoundLog> Rewinder::run() {
+  ONCELOG_TRY_ASSIGN(const bool has_checkpoint, replay_from_checkpoint());
+  if (has_checkpoint) return finish();
+  ONCELOG_TRY_ASSIGN(const bool headers_match, replay_from_snapshot(&Rewinder::scan_headers));
+  if (!headers_match) ONCELOG_TRY(replay_from_snapshot(&Rewinder::scan_batches).status());
+  return finish();
+}
+
+/// Possible only in the active segment, whose index entries below the checkpoint are in memory.
+Result<bool> Rewinder::replay_from_checkpoint() {
+  const Offset base = segments_.back().base_offset;
+  if (base != source_.state.active.segment.base_offset) return false;
+  ONCELOG_TRY_ASSIGN(const SidecarFindings stored, read_sidecar(files_, source_.directory));
+  if (!stored.sidecar) return false;
+  const SidecarCheckpoint& at = stored.sidecar->active;
+  if (at.segment.base_offset != base || at.offset > offset_) return false;
+  replay_.emplace(ReplayOptions{options_.producers, 0, offset_});
+  replay_->adopt(stored.sidecar->producers, at.offset, true);
+  build_.emplace(at.segment, source_.offset_index.copy_below(at.offset),
+                 source_.time_index.copy_below(at.offset), index_options());
+  const TxnIndex& txns = source_.txn_index;
+  for (std::size_t i = 0; i < txns.size() && txns.entry(i).last_offset < at.offset; ++i)
+    aborted_.push_back(txns.entry(i));
+  return scan_headers(segments_.back());
+}
+
+Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
+  const std::vector<Offset>& all = source_.state.snapshots;
+  std::size_t first = segments_.size() - 1;
+  for (; first > 0; --first) {
+    const Offset base = segments_[first].base_offset;
+    if (!std::ranges::binary_search(all, base)) continue;
+    ONCELOG_TRY_ASSIGN(auto snapshot, load_snapshot(base));
+    if (snapshot && has_all_producers(std::move(*snapshot), base, source_.state.producers)) break;
+  }
+  snapshots_ = {std::ranges::lower_bound(all, segments_[first].base_offset), all.end()};
+  replay_.emplace(ReplayOptions{options_.producers, options_.now_ms, offset_});
+  for (std::size_t i = first; i < segments_.size(); ++i) {
+    const Offset base = segments_[i].base_offset;
+    // A crash brought deleted segments back, without the markers that followed them.
+    if (i > first && base > summary_end(segments_[i - 1]) && base <= source_.state.log_start)
+      replay_->forget();
+    build_.emplace(base, index_options());
+    aborted_.clear();
+    if (base == offset_) break;
+    ONCELOG_TRY_ASSIGN(const bool is_trusted, (this->*scan)(segments_[i]));
+    if (!is_trusted) return false;
+  }
+  ONCELOG_TRY(adopt_snapshots_up_to(build_->next_offset()));
+  return true;
+}
+
+/// Continues past the truncation offset, because the header chain is known only for the end.
+Result<bool> Rewinder::scan_headers(const SidecarSegment& segment) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
+                     files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead));
+  SegmentScanner scanner(*file, {.begin = build_->summary().size,
+                                 .end = segment.size,
+                                 .segment_base = segment.base_offset,
+                                 .expected_offset = build_->next_offset(),
+                                 .headers_only = true,
+                                 .chunk_bytes = kHeaderScanChunkBytes});
+  std::optional<Hash128> chain;  // once a batch is not kept
+  while (true) {
+    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+    if (!batch) return chain.value_or(build_->summary().headers_hash) == segment.headers_hash;
+    if (batch->header.last_offset() >= offset_) {
+      BatchHeaderBytes header{};  // an entry of magic 0 or 1 may be shorter
+      std::copy_n(batch->bytes.begin(), std::min(batch->bytes.size(), header.size()),
+                  header.begin());
+      chain = chain_header(chain.value_or(build_->summary().headers_hash), header);
+    } else if (batch->header.is_control()) {
+      SegmentScanner whole(*file, {.begin = batch->position,
+                                   .end = batch->end(),
+                                   .segment_base = segment.base_offset,
+                                   .chunk_bytes = kHeaderScanChunkBytes});
+      ONCELOG_TRY_ASSIGN(const auto marker, whole.next());
+      if (!marker) return false;
+      ONCELOG_TRY(add(*marker));
+    } else {
+      ONCELOG_TRY(add(*batch));
+    }
+  }
+}
+
+/// Succeeds if the corruption is only in the batches that are removed.
+Result<bool> Rewinder::scan_batches(const SidecarSegment& segment) {
+  const std::string path = path_of(FileKind::kLog, segment.base_offset);
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path, OpenMode::kRead));
+  SegmentScanner scanner(*file, {.end = segment.size, .segment_base = segment.base_offset});
+  const auto corrupt = [&](const std::string& what) {
+    return make_error(ErrorCode::kDamaged, "cannot truncate to offset " + std::to_string(offset_) +
+                                               ", because an earlier batch is corrupt: " + what)
+        .at(path, build_->summary().size)
+        .with_offset(build_->next_offset());
+  };
+  while (build_->next_offset() < offset_ && scanner.position() < segment.size) {
+    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
+    if (!batch) return corrupt(scanner.invalid_batch() ? scanner.invalid_batch()->what : "missing");
+    if (batch->header.last_offset() < offset_) {
+      ONCELOG_TRY(add(*batch));
+      continue;
+    }
+    // The CRC does not cover the base offset, so this batch may really be below the truncation.
+    if (batch->header.base_offset == build_->next_offset()) break;
+    return corrupt("base offset " + std::to_string(batch->header.base_offset) +
+                   " cannot be confirmed");
+  }
+  return true;
+}
+
+Status Rewinder::add(const ScannedBatch& batch) {
+  ONCELOG_TRY(adopt_snapshots_up_to(batch.header.base_offset));
+  build_->add(batch);
+  replay_->add(batch, aborted_);
+  return {};
+}
+
+/// Returns nothing if the snapshot is missing or corrupt.
+Result<std::optional<ProducerList>> Rewinder::load_snapshot(Offset offset) const {
+  Result<ProducerList> list =
+      load_producer_snapshot(files_, path_of(FileKind::kSnapshot, offset), offset);
+  if (list.ok()) return std::optional<ProducerList>(std::move(list).value());
+  const ErrorCode code = list.error().code;
+  if (code != ErrorCode::kDamaged && code != ErrorCode::kNotFound) return list.error();
+  return std::optional<ProducerList>();
+}
+
+Status Rewinder::adopt_snapshots_up_to(Offset offset) {
+  for (; !snapshots_.empty() && snapshots_.front() <= offset; snapshots_ = snapshots_.subspan(1)) {
+    ONCELOG_TRY_ASSIGN(const auto snapshot, load_snapshot(snapshots_.front()));
+    if (snapshot) replay_->adopt(*snapshot, snapshots_.front(), false);
+  }
+  return {};
+}
+
+RewoundLog Rewinder::finish() {
+  const Offset end = build_->next_offset();
+  RewoundLog out;
+  out.offset_index = build_->take_offset_index();
+  out.time_index = build_->take_time_index();
+  out.txn_index = std::make_unique<TxnIndex>(segments_.back().base_offset);
+  for (const AbortedTxn& txn : aborted_)
+    out.txn_index->append(txn);
+  ProducerState producers = replay_->take_state();
+  restore_duplicate_windows(source_.state.producers, producers);
+
+  Sidecar& state = out.state;
+  state.log_start = source_.state.log_start;
+  state.sealed.assign(segments_.begin(), segments_.end() - 1);
+  state.active = source_.state.active;
+  state.active.segment = build_->summary();
+  state.active.segment.aborted_count = static_cast<std::uint32_t>(aborted_.size());
+  state.active.segment.aborted_from = out.txn_index->smallest_first_offset();
+  state.active.offset = end;
+  state.active.last_stable_offset =
+      std::min(end, producers.txns().first_unstable(state.log_start).value_or(end));
+  state.producers = list_producers(producers);
+  state.snapshots = source_.state.snapshots;
+  std::erase_if(state.snapshots, [end](Offset snapshot) { return snapshot > end; });
+  return out;
+}
+
+}  // namespace
+
+Result<RewoundLog> rewind_log(FileSystem& files, const RewindSource& source, Offset offset,
+                              const RecoverOptions& options) {
+  std::vector<SidecarSegment> kept = source.state.sealed;
+  kept.push_back(source.state.active.segment);
+  std::erase_if(kept, [offset](const SidecarSegment& one) { return one.base_offset > offset; });
+  ONCELOG_ASSERT(!kept.empty());
+  while (true) {
+    ONCELOG_TRY_ASSIGN(RewoundLog log, Rewinder(files, source, kept, offset, options).run());
+    kept.pop_back();
+    // Recovery without a sidecar drops an empty segment after a gap, so the log cannot end in one.
+    const SidecarSegment& last = log.state.active.segment;
+    if (last.size > 0 || kept.empty() || last.base_offset <= summary_end(kept.back())) return log;
+  }
+}
+
+}  // namespace oncelog

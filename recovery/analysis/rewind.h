@@ -1,0 +1,46 @@
+// Derives the state that an open log has after a truncation, without changing a file.
+//
+// Batch headers are replayed from the nearest checkpoint or producer snapshot, and checked against
+// their segment's header chain. Records are read only if that check fails.
+//
+// THREADS  any; the call blocks, and the log must be idle.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/offset_index.h"
+#include "index/sidecar.h"
+#include "index/time_index.h"
+#include "index/txn_index.h"
+#include "recovery/plan/recover.h"
+
+namespace oncelog {
+
+/// A log as it is in memory. The indexes are those of its active segment.
+struct RewindSource {
+  const std::string& directory;
+  const Sidecar& state;
+  const OffsetIndex& offset_index;
+  const TimeIndex& time_index;
+  const TxnIndex& txn_index;
+};
+
+struct RewoundLog {
+  Sidecar state;  ///< with the source's log start offset, recovery point and window
+  std::unique_ptr<OffsetIndex> offset_index;
+  std::unique_ptr<TimeIndex> time_index;
+  std::unique_ptr<TxnIndex> txn_index;
+};
+
+/// Returns the log without the batches that end at or after `offset`. Errors: I/O errors; kDamaged
+/// if a corrupt batch below `offset` prevents the replay.
+/// REQUIRES: `offset` is not below the first segment's base offset.
+Result<RewoundLog> rewind_log(FileSystem& files, const RewindSource& source, Offset offset,
+                              const RecoverOptions& options);
+
+}  // namespace oncelog
