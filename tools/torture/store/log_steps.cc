@@ -1,5 +1,6 @@
 // Steps that change the contents or options of one log.
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -119,6 +120,55 @@ void truncate_fully(StoreWorld& world, std::size_t log, Offset offset) {
   model.start_min = offset;
 }
 
+/// As in a failover: all logs are truncated at once, and then all start an epoch.
+void fail_over(StoreWorld& world, sim::Random& random) {
+  using Call = std::function<void(std::size_t, std::function<void(Status)>)>;
+  std::map<std::size_t, Offset> ends;
+  LeaderEpoch& epoch = world.session.leader_epoch;
+  for (std::size_t log = world.swarm.transactional_logs; log < world.swarm.logs; ++log) {
+    if (world.session.logs[log] == nullptr) continue;
+    const LogOffsets offsets = world.session.logs[log]->offsets();
+    ends[log] = draw_offset(offsets.log_start, offsets.log_end - 1, random);
+    world.trace("  " + to_string(name_of_log(log)) + " to " + std::to_string(ends[log]));
+    world.incarnation(log).begin_truncation(ends[log]);
+    epoch = std::max(epoch, world.session.logs[log]->leader_epoch());
+  }
+  ++epoch;
+  const auto on_all = [&](const Call& call) {
+    return world.await([&](const std::function<void(Status)>& done) {
+      const auto left = std::make_shared<std::size_t>(ends.size());
+      const auto outcome = std::make_shared<Status>();
+      for (const auto& entry : ends) {
+        call(entry.first, [left, outcome, done](const Status& status) {
+          if (!status.ok()) *outcome = status;
+          if (--*left == 0) done(*outcome);
+        });
+      }
+    });
+  };
+  const Call truncate = [&](std::size_t log, const auto& done) {
+    world.session.logs[log]->truncate(ends[log], done);
+  };
+  if (!world.succeeded("Log::truncate", on_all(truncate))) {
+    world.session.needs_restart = true;
+    return;
+  }
+  for (const auto& [log, end] : ends)
+    world.incarnation(log).end_truncation(end);
+  const Call assign = [&](std::size_t log, const auto& done) {
+    world.session.logs[log]->assign_leader_epoch(epoch, done);
+  };
+  world.succeeded("Log::assign_leader_epoch", on_all(assign));
+}
+
+/// Gives every log a tail that a failover can remove.
+void append_to_all(StoreWorld& world, sim::Random& random) {
+  for (std::size_t log = world.swarm.transactional_logs; log < world.swarm.logs; ++log) {
+    if (world.is_running() && world.session.logs[log] != nullptr) append_to(world, log, random);
+  }
+  world.drain();
+}
+
 void pass_idle_time(StoreWorld& world, sim::Random& random) {
   world.machine.clock().advance_ms(one_of<std::int64_t>(random, {60, 1100, 11'000}));
   for (int i = 0; i < 30 && world.is_running(); ++i) {
@@ -203,6 +253,12 @@ void roll_log(StoreWorld& world, std::size_t log, sim::Random& /*random*/) {
 
 void truncate_log(StoreWorld& world, std::size_t log, sim::Random& random) {
   world.drain();
+  const std::size_t logs = world.swarm.logs - world.swarm.transactional_logs;
+  if (logs > 1 && !world.interference && random.percent(logs > 3 ? 70 : 20)) {
+    append_to_all(world, random);
+    if (world.is_running()) fail_over(world, random);
+    return;
+  }
   const LogOffsets offsets = world.session.logs[log]->offsets();
   const bool fully = random.percent(10);
   Offset offset = fully ? draw_offset(0, offsets.log_end + 5, random)

@@ -126,6 +126,16 @@ void focus_on_readers(StoreSwarm& swarm) {
   swarm.compacted_percent = 100;
 }
 
+/// Enough logs for their truncations and epoch changes to share flushes.
+void focus_on_failover(StoreSwarm& swarm) {
+  enable_only(swarm, {StepKind::kTruncate, StepKind::kCreate, StepKind::kReplicate,
+                      StepKind::kDeleteRecords, StepKind::kCrash});
+  swarm.weights[static_cast<std::size_t>(StepKind::kCreate)] = 10;
+  swarm.logs = 14;
+  swarm.transactional_logs = 0;
+  swarm.directories = swarm.shards_max = 1;
+}
+
 }  // namespace
 
 std::string_view to_string(StepKind kind) noexcept {
@@ -167,6 +177,8 @@ StoreSwarm draw_store_swarm(std::uint64_t seed) {
     focus_on_journal(swarm, random);
   } else if (random.percent(8)) {
     focus_on_readers(swarm);
+  } else if (random.percent(3)) {
+    focus_on_failover(swarm);
   }
   return swarm;
 }
