@@ -32,6 +32,12 @@ void SimMachine::kill() {
   store_.reset();
   clock_->advance_ms(1000);
   io_ = std::make_shared<SimIo>(disk_, SimOptions{seed_, clock_});
+  io_->on_operation(hook_);
+}
+
+void SimMachine::on_operation(std::function<void(const SimOperation&)> hook) {
+  hook_ = std::move(hook);
+  io_->on_operation(hook_);
 }
 
 void SimMachine::lose_power(PowerCut mode, std::uint64_t seed) {
@@ -49,7 +55,7 @@ void SimMachine::for_each_crash_state(const std::function<void()>& action,
   std::vector<std::shared_ptr<SimDisk>> disks;
   io_->on_operation([&](const SimOperation&) { disks.push_back(disk_->clone()); });
   action();
-  io_->on_operation(nullptr);
+  io_->on_operation(hook_);
   disks.push_back(disk_->clone());
   const std::vector<std::optional<PowerCut>> modes{std::nullopt, PowerCut::kNoneKept,
                                                    PowerCut::kSubset, PowerCut::kPrefix};

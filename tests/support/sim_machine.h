@@ -29,6 +29,8 @@ class SimMachine {
   /// Ends the process and keeps the page cache.
   void kill();
   void lose_power(PowerCut mode = PowerCut::kNoneKept, std::uint64_t seed = 1);
+  /// As `SimIo::on_operation`, for this and all later processes.
+  void on_operation(std::function<void(const SimOperation&)> hook);
   /// Runs the work that is ready.
   void run_until_idle();
   /// Runs `action`, then calls `check` with a stopped copy of the machine for a kill and for
@@ -58,6 +60,7 @@ class SimMachine {
   std::uint64_t seed_ = 0;
   StoreOptions options_{.driver = Driver::kCaller, .background = false};
   std::vector<StoreEvent> events_;
+  std::function<void(const SimOperation&)> hook_;
   std::shared_ptr<SimIo> io_;
   std::shared_ptr<Store> store_;
 };

@@ -50,8 +50,15 @@ oncelog_add_tests(oncelog_txn_tests unit
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)
 
+# The bytes and syncs that each public call costs.
+oncelog_add_tests(oncelog_cost_tests unit
+  cost/cost_test.cc
+  cost/cost_world.cc)
+target_link_libraries(oncelog_cost_tests PRIVATE oncelog_test_support oncelog_sim)
+
 # The calls of a broker that replicates.
 oncelog_add_tests(oncelog_log_replication_tests unit
+  log/failover_test.cc
   log/log_replication_test.cc
   store/store_identity_test.cc)
 target_link_libraries(oncelog_log_replication_tests PRIVATE oncelog_test_support oncelog_sim)

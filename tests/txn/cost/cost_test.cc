@@ -1,0 +1,492 @@
+// The I/O of each public call, at a base size and with ten times the bytes, segments and logs.
+// docs/costs.md describes the results; `--gtest_output=json` records the counts.
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/consumer.h"
+#include "oncelog/producer.h"
+#include "oncelog/read_only_store.h"
+
+#include "tests/txn/cost/cost_world.h"
+
+namespace oncelog::testing {
+namespace {
+
+/// For the base size, and for ten times the bytes per segment, the segments and the logs.
+using Limits = std::array<std::int64_t, 4>;
+
+struct CostRow {
+  const char* name = "";
+  Limits read_kb{};
+  Limits written_kb{};
+  Limits syncs{};
+  void (*call)(CostWorld&) = nullptr;
+};
+
+Buffer small_batch() {
+  RecordBatchBuilder builder(RecordBatchOptions{});
+  builder.add({.timestamp_ms = SimClock::kStartMs, .key = "k", .value = "v"});
+  return std::move(builder).finish();
+}
+
+LogOptions other_options(const Log& log) {
+  LogOptions options = log.options();
+  ++options.retention_ms;
+  return options;
+}
+
+void run_transaction(CostWorld& w, bool commits) {
+  const Backend backend = w.open_backend();
+  const auto producer = Producer::open(backend, {.transactional_id = "p"}).value();
+  w.restart_count();
+  ASSERT_OK(producer->begin());
+  ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
+  ASSERT_OK(producer->send_offsets("g", {{{"t", 0}, 1}}));
+  ASSERT_OK(producer->flush());
+  ASSERT_OK(commits ? producer->commit() : producer->abort());
+}
+
+constexpr std::array kLogReads{
+    CostRow{"LogGetters",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().state());
+              ASSERT_OK(w.log().end_offset_for_epoch(0));
+              ASSERT_OK(w.log().wait(0, Isolation::kLogEnd, 0));
+              ASSERT_OK(w.log().set_high_watermark(w.end()));
+              ASSERT_OK(w.log().start_verification(9, 0, 0));
+              ASSERT_OK(w.log().expire_producers());
+              ASSERT_OK(w.log().resign_leadership());
+            }},
+    CostRow{"Fetch",
+            {100, 100, 100, 100},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              FetchBuffer buffer;
+              ASSERT_OK(w.log().fetch({.offset = w.end() / 2 - 1, .bytes_max = 70'000}, buffer));
+            }},
+    CostRow{"FetchCommittedRanges",
+            {15, 20, 15, 15},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              FetchBuffer buffer;
+              ASSERT_OK(w.log().fetch({.offset = w.end() / 2 - 1,
+                                       .bytes_max = 70'000,
+                                       .isolation = Isolation::kReadCommitted,
+                                       .file_ranges_only = true},
+                                      buffer));
+            }},
+    CostRow{"OffsetForTimestamp",
+            {150, 150, 150, 150},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().offset_for_timestamp(SimClock::kStartMs + w.end() / 2 + 1,
+                                                     Isolation::kLogEnd));
+            }},
+    CostRow{"OffsetOfMaxTimestamp",
+            {150, 150, 150, 150},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().offset_for_timestamp(kMaxTimestamp, Isolation::kLogEnd));
+            }},
+    CostRow{"Scrub",
+            {1000, 10000, 15000, 1000},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) { ASSERT_OK(w.log().scrub()); }},
+    CostRow{"CheckpointTo",
+            {3000, 30000, 30000, 3000},
+            {1500, 15000, 15000, 1500},
+            {41, 41, 185, 41},
+            [](CostWorld& w) { ASSERT_OK(w.log().checkpoint_to("/backup")); }},
+};
+
+constexpr std::array kLogChanges{
+    CostRow{"AppendAndFlush",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().append(small_batch()));
+              ASSERT_OK(w.log().flush());
+            }},
+    CostRow{"Roll",
+            {0, 0, 0, 0},
+            {2, 3, 10, 2},
+            {6, 6, 6, 6},
+            [](CostWorld& w) { ASSERT_OK(w.log().roll()); }},
+    CostRow{"AssignLeaderEpoch",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {2, 2, 2, 2},
+            [](CostWorld& w) { ASSERT_OK(w.log().assign_leader_epoch(1)); }},
+    CostRow{"SetOptions",
+            {2, 2, 2, 2},
+            {2, 2, 2, 2},
+            {2, 2, 2, 2},
+            [](CostWorld& w) { ASSERT_OK(w.log().set_options(other_options(w.log()))); }},
+    CostRow{"DeleteRecords",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {4, 4, 4, 4},
+            [](CostWorld& w) { ASSERT_OK(w.log().delete_records(-1)); }},
+    CostRow{"ApplyRetention",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().delete_records(-1));
+              w.restart_count();
+              EXPECT_GT(w.log().apply_retention().value(), 0U);
+            }},
+    CostRow{"Compact",
+            {2000, 20000, 30000, 2000},
+            {500, 5000, 7000, 500},
+            {14, 14, 14, 14},
+            [](CostWorld& w) { ASSERT_OK(w.log().compact()); }},
+    CostRow{"CloseLog",
+            {0, 0, 0, 0},
+            {2, 3, 10, 3},
+            {8, 8, 8, 8},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().append(small_batch()));
+              w.restart_count();
+              ASSERT_OK(w.log().close());
+            }},
+};
+
+constexpr std::array kTruncations{
+    CostRow{"TruncateNothing",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) { ASSERT_OK(w.log().truncate(w.end())); }},
+    CostRow{"TruncateAfterCheckpoint",
+            {100, 100, 100, 100},
+            {2, 3, 10, 3},
+            {13, 13, 13, 13},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().append(small_batch()));
+              w.restart_count();
+              ASSERT_OK(w.log().truncate(w.end() - 1));
+            }},
+    CostRow{"TruncateBeforeCheckpoint",
+            {100, 300, 150, 100},
+            {2, 2, 10, 3},
+            {13, 13, 13, 13},
+            [](CostWorld& w) { ASSERT_OK(w.log().truncate(w.end() - 1)); }},
+    CostRow{"TruncateSealedSegment",
+            {100, 300, 150, 100},
+            {2, 2, 10, 3},
+            {14, 14, 14, 14},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().roll());
+              w.restart_count();
+              ASSERT_OK(w.log().truncate(w.end() - 1));
+            }},
+    CostRow{
+        "TruncateFetchedRanges",
+        {100, 300, 150, 100},
+        {2, 2, 10, 3},
+        {13, 13, 13, 13},
+        [](CostWorld& w) {
+          FetchBuffer buffer;
+          ASSERT_OK(w.log().fetch(
+              {.offset = w.end() - 1, .isolation = Isolation::kLogEnd, .file_ranges_only = true},
+              buffer));
+          w.restart_count();
+          ASSERT_OK(w.log().truncate(w.end() - 1));
+        }},
+    CostRow{"TruncateFullyForwards",
+            {1, 1, 1, 1},
+            {1, 1, 1, 2},
+            {12, 12, 12, 12},
+            [](CostWorld& w) { ASSERT_OK(w.log().truncate_fully(w.end() + 5)); }},
+    CostRow{"TruncateFullyBackwards",
+            {1, 1, 1, 1},
+            {1, 1, 1, 3},
+            {17, 17, 53, 17},
+            [](CostWorld& w) { ASSERT_OK(w.log().truncate_fully(0)); }},
+};
+
+constexpr std::array kCallsOnAllLogs{
+    CostRow{"AppendToAll",
+            {0, 0, 0, 0},
+            {2, 2, 2, 15},
+            {16, 16, 16, 160},
+            [](CostWorld& w) {
+              w.on_all([](Log& log, const auto& done) { log.append(small_batch(), {}, done); });
+            }},
+    CostRow{"AssignLeaderEpochOfAll",
+            {0, 0, 0, 0},
+            {1, 1, 1, 3},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              w.on_all([](Log& log, const auto& done) { log.assign_leader_epoch(1, done); });
+            }},
+    CostRow{"TruncateAll",
+            {150, 300, 150, 300},
+            {10, 10, 15, 300},
+            {100, 100, 100, 100},
+            [](CostWorld& w) {
+              w.on_all([](Log& log, const auto& done) {
+                log.truncate(log.offsets().log_end - 1, done);
+              });
+            }},
+    CostRow{"TruncateAllFully",
+            {5, 5, 5, 50},
+            {7, 7, 7, 300},
+            {100, 100, 100, 100},
+            [](CostWorld& w) {
+              w.on_all([](Log& log, const auto& done) { log.truncate_fully(1000, done); });
+            }},
+    CostRow{"DeleteRecordsOfAll",
+            {0, 0, 0, 0},
+            {1, 1, 1, 3},
+            {4, 4, 4, 4},
+            [](CostWorld& w) {
+              w.on_all([](Log& log, const auto& done) { log.delete_records(2, done); });
+            }},
+    CostRow{"SetOptionsOfAll",
+            {20, 20, 20, 200},
+            {20, 20, 20, 200},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              w.on_all(
+                  [](Log& log, const auto& done) { log.set_options(other_options(log), done); });
+            }},
+    CostRow{"CreateLogs",
+            {20, 20, 20, 200},
+            {30, 30, 30, 300},
+            {9, 9, 9, 9},
+            [](CostWorld& w) {
+              std::vector<NewLog> logs;
+              for (const TopicPartition& name : w.names())
+                logs.push_back({{"new", name.partition}});
+              ASSERT_OK(w.store().create_logs(logs).back().log);
+            }},
+    CostRow{"DeleteLogs",
+            {0, 0, 0, 0},
+            {2, 2, 2, 10},
+            {9, 9, 9, 9},
+            [](CostWorld& w) { ASSERT_OK(w.store().delete_logs(w.names()).back()); }},
+};
+
+constexpr std::array kStoreCalls{
+    CostRow{"StoreGetters",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              EXPECT_EQ(w.store().logs().size(), w.names().size());
+              EXPECT_EQ(w.store().identity().directory_ids.size(), w.store().data_dirs().size());
+              ASSERT_OK(w.store().find_log({"t", 0}));
+              ASSERT_OK(w.store().metrics_text());
+              ASSERT_OK(w.store().checkpoint());
+            }},
+    CostRow{"StoredOptions",
+            {2, 2, 2, 2},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().stored_options({"t", 0}));
+            }},
+    CostRow{"CreateLog",
+            {2, 2, 2, 2},
+            {4, 4, 4, 30},
+            {13, 13, 13, 13},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().open_log({"new", 0}));
+            }},
+    CostRow{"OpenLog",
+            {100, 100, 100, 100},
+            {0, 0, 0, 0},
+            {3, 3, 3, 3},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().close());
+              w.restart_count();
+              ASSERT_OK(w.store().open_log({"t", 0}));
+            }},
+    CostRow{"DeleteLog",
+            {0, 0, 0, 0},
+            {3, 3, 3, 30},
+            {9, 9, 9, 9},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().delete_log({"t", 0}));
+            }},
+    CostRow{"MoveLog",
+            {1500, 15000, 15000, 1500},
+            {1500, 15000, 15000, 1500},
+            {47, 48, 192, 47},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().move_log({"t", 0}, "/b"));
+            }},
+    CostRow{"CloseStore",
+            {0, 0, 0, 0},
+            {10, 10, 20, 100},
+            {8, 8, 8, 8},
+            [](CostWorld& w) {
+              w.on_all([](Log& log, const auto& done) { log.append(small_batch(), {}, done); });
+              w.restart_count();
+              ASSERT_OK(w.store().close());
+            }},
+    CostRow{"OpenAfterClose",
+            {150, 150, 150, 400},
+            {0, 0, 0, 0},
+            {5, 5, 5, 5},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().close());
+              w.restart_count();
+              w.start();
+            }},
+    CostRow{"OpenAfterKill",
+            {150, 150, 150, 400},
+            {0, 0, 0, 0},
+            {5, 5, 5, 5},
+            [](CostWorld& w) {
+              w.on_all([](Log& log, const auto& done) { log.append(small_batch(), {}, done); });
+              w.restart_count();
+              w.start();
+            }},
+    CostRow{"OpenAfterTakeoverAndKill",
+            {150, 150, 150, 400},
+            {1, 1, 1, 2},
+            {6, 6, 6, 6},
+            [](CostWorld& w) {
+              w.on_all([](Log& log, const auto& done) { log.assign_leader_epoch(1, done); });
+              w.restart_count();
+              w.start();
+            }},
+};
+
+constexpr std::array kClientCalls{
+    CostRow{"OpenBackend",
+            {3, 3, 3, 3},
+            {10, 10, 10, 50},
+            {20, 20, 20, 20},
+            [](CostWorld& w) { w.open_backend(); }},
+    CostRow{"InitProducer",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              w.restart_count();
+              ASSERT_OK(backend.coordinator->init_producer({.transactional_id = "p"}));
+              ASSERT_OK(backend.coordinator->describe("p"));
+              ASSERT_OK(backend.coordinator->list());
+              ASSERT_OK(backend.coordinator->abort_timed_out());
+              ASSERT_OK(backend.coordinator->expire_idle());
+            }},
+    CostRow{"CommitTransaction",
+            {0, 0, 0, 0},
+            {2, 2, 2, 2},
+            {6, 6, 6, 6},
+            [](CostWorld& w) { run_transaction(w, true); }},
+    CostRow{"AbortTransaction",
+            {0, 0, 0, 0},
+            {2, 2, 2, 2},
+            {6, 6, 6, 6},
+            [](CostWorld& w) { run_transaction(w, false); }},
+    CostRow{"CommitAndRemoveOffsets",
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              w.restart_count();
+              ASSERT_OK(backend.offsets->commit("g", {{{"t", 0}, 1}}));
+              ASSERT_OK(backend.offsets->offsets("g"));
+              ASSERT_OK(backend.offsets->groups());
+              ASSERT_OK(backend.offsets->expire());
+              ASSERT_OK(backend.offsets->remove("g"));
+            }},
+    CostRow{"ConsumerPoll",
+            {100, 100, 100, 100},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              const auto consumer =
+                  Consumer::open({w.machine().shared_store()}, {{"t", 0}}, {.bytes_max = 70'000})
+                      .value();
+              ASSERT_OK(consumer->seek({"t", 0}, w.end() / 2));
+              EXPECT_FALSE(consumer->poll().value().empty());
+            }},
+    CostRow{"OpenReadOnly",
+            {100, 100, 100, 150},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              const std::shared_ptr<Io> io(&w.machine().io(), [](Io*) {});
+              const auto store = ReadOnlyStore::open({.data_dirs = {"/a", "/b"}, .io = io}).value();
+              ASSERT_OK(store->open_log({"t", 0}));
+            }},
+    CostRow{"ReadOnlyTail",
+            {300, 300, 300, 300},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              const std::shared_ptr<Io> io(&w.machine().io(), [](Io*) {});
+              const auto store = ReadOnlyStore::open({.data_dirs = {"/a", "/b"}, .io = io}).value();
+              const auto log = store->open_log({"t", 0}).value();
+              w.restart_count();
+              ASSERT_OK(log->refresh());
+              ASSERT_OK(log->read({.from = w.end() - 1}, [](const RecordView&) { return true; }));
+            }},
+};
+
+std::vector<CostRow> all_rows() {
+  std::vector<CostRow> rows;
+  const auto add = [&rows](const auto&... tables) {
+    (rows.insert(rows.end(), tables.begin(), tables.end()), ...);
+  };
+  add(kLogReads, kLogChanges, kTruncations, kCallsOnAllLogs, kStoreCalls, kClientCalls);
+  return rows;
+}
+
+void check_limits(std::size_t column, const StoreSize& size) {
+  const std::shared_ptr<SimDisk> disk = CostWorld::make_disk(size);
+  for (const CostRow& row : all_rows()) {
+    SCOPED_TRACE(row.name);
+
+    const IoCost cost = CostWorld(*disk).measure(row.call);
+
+    EXPECT_LE(cost.read_bytes, row.read_kb[column] * 1000);
+    EXPECT_LE(cost.written_bytes, row.written_kb[column] * 1000);
+    EXPECT_LE(cost.syncs, row.syncs[column]);
+    ::testing::Test::RecordProperty(
+        row.name, std::to_string(cost.read_bytes) + " read, " + std::to_string(cost.written_bytes) +
+                      " written, " + std::to_string(cost.syncs) + " syncs");
+  }
+}
+
+TEST(Cost, IsWithinLimitsAtTheBaseSize) {
+  check_limits(0, {});
+}
+
+TEST(Cost, IsWithinLimitsWithTenTimesTheBytes) {
+  check_limits(1, {.batches_per_segment = 40});
+}
+
+TEST(Cost, IsWithinLimitsWithTenTimesTheSegments) {
+  check_limits(2, {.segments = 40});
+}
+
+TEST(Cost, IsWithinLimitsWithTenTimesTheLogs) {
+  check_limits(3, {.logs = 160});
+}
+
+}  // namespace
+}  // namespace oncelog::testing
