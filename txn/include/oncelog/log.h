@@ -81,13 +81,14 @@ class Log {
   /// - kUnsupportedFormat, kUnsupportedCompression: unsupported magic or codec.
   /// - kInvalidTimestamp: a timestamp is outside the configured range.
   /// - kMessageTooLarge: the batch exceeds max.message.bytes or a decoding limit.
-  /// - kRecordListTooLarge: the append exceeds segment.bytes.
+  /// - kRecordListTooLarge: the append exceeds segment.bytes, and the origin is not kReplica.
   /// - kOutOfOrderSequence: the batch is neither the producer's next one nor a duplicate.
   /// - kInvalidProducerEpoch, kCoordinatorFenced: the producer or coordinator epoch is stale.
   /// - kInvalidTxnState: the guard is missing, or a non-transactional batch is inside a
   ///   transaction.
   /// - kConcurrentTransactions: the producer's previous transaction has no marker yet.
   /// - kFencedLeaderEpoch, kUnknownLeaderEpoch: `leader_epoch` is older or newer than the log's.
+  ///   A replica's may be newer. Unless it is, a leader also rejects batches of older epochs.
   /// - kNotLeader: the log has resigned, and the origin is not kReplica.
   /// - kOffsetsOutOfOrder: a replica's offsets do not increase.
   /// - kInvalidArgument: a replica's batches span more offsets than a segment can hold.
@@ -179,6 +180,8 @@ class Log {
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is negative.
+  /// - kDamaged: a corrupt batch below `offset` hides the new end. No batch is removed, and the
+  ///   log is offline until it is reopened.
   Status truncate(Offset offset);
   void truncate(Offset offset, std::function<void(Status)> done);
   /// Durably removes all records and restarts the log at `offset`.
