@@ -39,6 +39,7 @@ enum class Mutant : std::uint8_t {
   kRolledSegmentLost,    ///< replay does not create a segment that only the journal names
   kFenceIgnored,         ///< after a journal failure, logs sync in any order
   kUnacknowledgedShown,  ///< the acknowledged end is the written end
+  kJournalShrunkEarly,   ///< a journal shrinks before its second header records the new size
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

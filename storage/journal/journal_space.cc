@@ -128,7 +128,7 @@ void JournalWriter::finish_header(const JournalHeader& next, const Status& statu
       frames_.begin(),
       frames_.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(
                             frames_.size(), next.start_sequence - header_.start_sequence)));
-  size_.in_older_header = header_.file_bytes_min;
+  size_.in_older_header = ONCELOG_MUTANT(kJournalShrunkEarly) ? 0 : header_.file_bytes_min;
   header_ = next;
   ring_.free_up_to(next.start_position);
   if (frames_.empty()) ring_.restart_at(next.start_position);

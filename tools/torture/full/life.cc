@@ -160,8 +160,10 @@ class Life {
     // It takes a new store some seconds. Without a reserve nothing is promised.
     const auto is_ready = [this] {
       const DataDirSummary disk = store_->data_dirs().front();
+      // The room for tails takes only a part of the free space.
+      const std::int64_t share = std::max<std::int64_t>(0, disk.free_bytes - kReserveBytes) / 4;
       return disk.state != DataDirSummary::State::kUsable ||
-             disk.reserve_bytes >= whole_reserve_bytes(settings_);
+             disk.reserve_bytes >= std::min(whole_reserve_bytes(settings_), kReserveBytes + share);
     };
     if (!comes_true(is_ready)) return broken("the reserve was not allocated despite free space");
     begin_transaction();

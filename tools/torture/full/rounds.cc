@@ -218,7 +218,19 @@ class Rounds {
     constexpr std::array kNames{"load", "check_full_disk", "check_free_space", "close"};
     remember(kNames.at(static_cast<std::size_t>(step)));
     board_->wanted = step;
-    return comes_true([&] { return board_->reached == step; });
+    // The journal gives space back, which may suffice for all that retention keeps.
+    constexpr auto kRefillAfter = std::chrono::seconds(3);
+    auto refill_at = Clock::now() + kRefillAfter;
+    std::int64_t refused = tally().refused;
+    return comes_true([&] {
+      if (step == Step::kFull && Clock::now() >= refill_at) {
+        const std::int64_t before = std::exchange(refused, tally().refused);
+        if (const Status filled = before == refused ? fill() : Status(); !filled.ok())
+          board_->complain(to_string(filled.error()));
+        refill_at = Clock::now() + kRefillAfter;
+      }
+      return board_->reached == step;
+    });
   }
 
   /// False when the writer complains, ends by itself or does not get there.

@@ -41,6 +41,7 @@ constexpr Named kMutants[] = {
     {"tail-early", Mutant::kTailWrittenEarly},
     {"rolled-segment-lost", Mutant::kRolledSegmentLost},
     {"fence-ignored", Mutant::kFenceIgnored},
+    {"journal-shrunk-early", Mutant::kJournalShrunkEarly},
     {"unacknowledged-shown", Mutant::kUnacknowledgedShown},
 };
 

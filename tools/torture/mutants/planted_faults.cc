@@ -50,6 +50,8 @@ constexpr std::array kFaults{
     PlantedFault{"rolled-segment-lost", "replay creates no segment for a deferred roll", true},
     PlantedFault{"fence-ignored", "after a journal failure, logs sync in any order", true,
                  Workloads::kStore},
+    PlantedFault{"journal-shrunk-early", "a journal shrinks before both headers record it", true,
+                 Workloads::kStore},
     PlantedFault{"unacknowledged-shown", "followers read batches that can still be lost", true,
                  Workloads::kStore},
     PlantedFault{"security-unsynced", "the file of ACLs is renamed before it is synced", false,
