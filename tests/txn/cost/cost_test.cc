@@ -10,8 +10,10 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/consumer.h"
+#include "oncelog/partition_copy.h"
 #include "oncelog/producer.h"
 #include "oncelog/read_only_store.h"
+#include "oncelog/repair.h"
 
 #include "tests/txn/cost/cost_world.h"
 
@@ -447,12 +449,139 @@ constexpr std::array kClientCalls{
             }},
 };
 
+constexpr std::array kCoordinatorCalls{
+    CostRow{"BeginWriteAndEnd",
+            {0, 0, 0, 0},
+            {2, 2, 2, 2},
+            {4, 4, 4, 4},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              const TransactionalProducer producer{
+                  "p", backend.coordinator->init_producer({"p"}).value()};
+              w.restart_count();
+              ASSERT_OK(backend.coordinator->begin_write(producer, {"t", 0}, 0));
+              ASSERT_OK(backend.coordinator->verify(producer, {{"t", 0}}));
+              ASSERT_OK(backend.coordinator->end(producer, {.until_complete = true}));
+            }},
+    CostRow{"AddAndForceAbort",
+            {1, 1, 1, 1},
+            {2, 2, 2, 2},
+            {6, 6, 6, 6},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              const TransactionalProducer producer{
+                  "p", backend.coordinator->init_producer({"p"}).value()};
+              w.restart_count();
+              ASSERT_OK(backend.coordinator->add_partitions(producer, {{"t", 0}}));
+              ASSERT_OK(backend.coordinator->add_offsets(producer, "g"));
+              ASSERT_OK(backend.coordinator->force_abort("p"));
+              backend.coordinator->forget_absent("t");
+              ASSERT_OK(backend.coordinator->close());
+            }},
+    CostRow{"StoreAndForgetGroup",
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              w.restart_count();
+              ASSERT_OK(backend.offsets->store_group({"g"}));
+              ASSERT_OK(backend.offsets->stored_groups());
+              ASSERT_OK(backend.offsets->group_type("g"));
+              ASSERT_OK(backend.offsets->other_groups(0));
+              ASSERT_OK(backend.offsets->forget_group("g"));
+            }},
+    CostRow{"ConsumerCommitAndRemoveTopic",
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              w.restart_count();
+              const auto consumer = Consumer::open(backend, {{"t", 0}}, {.group = "g"}).value();
+              ASSERT_OK(consumer->seek({"t", 0}, 1));
+              ASSERT_OK(consumer->commit());
+              ASSERT_OK(backend.offsets->stable_offsets("g"));
+              EXPECT_EQ(backend.offsets->remove_topic("t").value(), 1U);
+            }},
+};
+
+constexpr std::array kOperatorCalls{
+    CostRow{"OpenLogWith",
+            {100, 100, 100, 100},
+            {2, 2, 2, 2},
+            {5, 5, 5, 5},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().close());
+              w.restart_count();
+              ASSERT_OK(w.store().open_log_with({"t", 0}, {.visibility = Visibility::kEmbedder,
+                                                           .config = {{"retention.ms", "-1"}}}));
+            }},
+    CostRow{"OpenLogsWith",
+            {150, 150, 150, 400},
+            {0, 0, 0, 0},
+            {5, 5, 5, 5},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().close());
+              w.restart_count();
+              ASSERT_OK(w.machine().start({"/a", "/b"}));
+              ASSERT_OK(w.store().open_logs_with({.visibility = Visibility::kEmbedder}).back().log);
+            }},
+    CostRow{"RetireDataDir",
+            {2, 2, 2, 15},
+            {2, 2, 2, 15},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().close());
+              ASSERT_OK(w.machine().start({"/a"}));
+              w.restart_count();
+              ASSERT_OK(w.store().retire_data_dir("/b"));
+            }},
+    CostRow{"Inspect",
+            {100, 100, 100, 150},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().close());
+              w.restart_count();
+              ASSERT_OK(PartitionInspector::open(w.machine().io().files(), "/a/t-0"));
+            }},
+    CostRow{"Verify",
+            {3000, 30000, 30000, 3000},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().close());
+              w.restart_count();
+              ASSERT_OK(verify_partition(w.machine().io().files(), "/a/t-0"));
+            }},
+    CostRow{"RepairNothing",
+            {3000, 30000, 30000, 3000},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().close());
+              w.restart_count();
+              ASSERT_OK(repair_partitions(w.machine().io().files(), "/a/t-0"));
+            }},
+    CostRow{"CopyPartition",
+            {3000, 30000, 30000, 3000},
+            {1500, 15000, 15000, 1500},
+            {41, 41, 185, 41},
+            [](CostWorld& w) {
+              ASSERT_OK(w.store().close());
+              w.restart_count();
+              ASSERT_OK(copy_partition_directory(w.machine().io(), "/a/t-0", "/backup"));
+            }},
+};
+
 std::vector<CostRow> all_rows() {
   std::vector<CostRow> rows;
   const auto add = [&rows](const auto&... tables) {
     (rows.insert(rows.end(), tables.begin(), tables.end()), ...);
   };
-  add(kLogReads, kLogChanges, kTruncations, kCallsOnAllLogs, kStoreCalls, kClientCalls);
+  add(kLogReads, kLogChanges, kTruncations, kCallsOnAllLogs, kStoreCalls, kClientCalls,
+      kCoordinatorCalls, kOperatorCalls);
   return rows;
 }
 
