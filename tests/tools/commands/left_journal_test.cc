@@ -3,9 +3,12 @@
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
+
+#include "oncelog/record_batch.h"
 
 #include "index/text_files.h"
 #include "storage/journal/journal_frame.h"
@@ -36,7 +39,9 @@ class LeftJournal : public ::testing::Test {
     entry.position = 5000;
     entry.previous_position = 4900;
     std::vector<Buffer> batches;
-    batches.push_back(Buffer::copy_of(std::vector<std::byte>(100, std::byte{1})));
+    RecordBatchBuilder batch({.base_offset = 99});
+    batch.add({.timestamp_ms = 1, .value = std::string(32, 'v')});  // 100 bytes
+    batches.push_back(std::move(batch).finish());
     JournalFrame frame;
     frame.add(entry, batches);
     std::ofstream file(at("data/oncelog.journal"), std::ios::binary);
@@ -94,6 +99,7 @@ TEST_F(LeftJournal, WhatDoesNotBelongToItsLogIsToldOfByWhoAppliesIt) {
 
 TEST_F(LeftJournal, RecoverUnblocksARestoreIntoADirectoryWithoutPartitions) {
   ASSERT_EQ(run_program("checkpoint " + at("data/t-0") + " " + at("backup")).exit_code, 1);
+  ASSERT_EQ(run_program("recover --accept-loss " + at("backup")).exit_code, 0);
   std::filesystem::remove_all(at("data/t-0"));
   std::filesystem::remove_all(at("data/other-0"));
   const std::string restore = "checkpoint " + at("backup/t-0") + " " + at("data");

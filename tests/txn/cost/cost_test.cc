@@ -463,10 +463,10 @@ constexpr std::array kCoordinatorCalls{
               ASSERT_OK(backend.coordinator->verify(producer, {{"t", 0}}));
               ASSERT_OK(backend.coordinator->end(producer, {.until_complete = true}));
             }},
-    CostRow{"AddAndForceAbort",
+    CostRow{"AddForceAbortAndClose",
             {1, 1, 1, 1},
             {2, 2, 2, 2},
-            {6, 6, 6, 6},
+            {13, 13, 13, 13},
             [](CostWorld& w) {
               const Backend backend = w.open_backend();
               const TransactionalProducer producer{
