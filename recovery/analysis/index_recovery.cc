@@ -334,7 +334,7 @@ Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebui
     if (same && entry == *same) continue;
     pass.txn_fault = "entry " + std::to_string(i);
     pass.txn_fault_position = static_cast<std::int64_t>(i * kTxnIndexEntryBytes);
-    if (!same && pass.from_beginning) {
+    if (!same) {  // then it is in the scanned range, or past the log end
       const std::pair<Offset, ProducerId> marker{entry.last_offset, entry.producer_id};
       if (!std::ranges::binary_search(pass.abort_markers, marker)) return false;
     }
