@@ -36,6 +36,8 @@ Status Truncation::plan(FileSystem& files) {
   // It is never raised, because it first applies to the old files. It stays below the end, or a
   // roll there would put the segment below it before its indexes are saved.
   result_->active.recovery_point = std::min(before.active.recovery_point, std::max(base, end - 1));
+  // The epoch file is emptied before the segments are removed, so none of them may stay covered.
+  if (restarts()) result_->active.recovery_point = 0;
 
   for (const DirEntry& entry : entries) {
     const std::optional<PartitionFileName> name = parse_file_name(entry.name);
