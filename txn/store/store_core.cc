@@ -236,7 +236,7 @@ StoreCore::Presence StoreCore::find_unborrowed(const TopicPartition& name) const
   return registry_.find(name);
 }
 
-std::vector<TopicPartition> StoreCore::closed_logs() {
+std::vector<TopicPartition> StoreCore::closed_logs() const {
   std::vector<TopicPartition> names;
   for (const LogSummary& summary : logs()) {
     if (!summary.open || !find_unborrowed(summary.name).open) names.push_back(summary.name);

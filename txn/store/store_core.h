@@ -49,7 +49,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   // The functions of Store.
   Result<std::shared_ptr<Log>> open_log(const LogOpener::Request& wanted, IfMissing if_missing);
   Result<LogOptions> stored_options(const TopicPartition& name);
-  std::vector<TopicPartition> closed_logs();
+  std::vector<TopicPartition> closed_logs() const;
   std::vector<LogSummary> logs() const { return registry_.summaries(); }
   /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
   bool has_unavailable_directory() const { return !directories_.unavailable().empty(); }

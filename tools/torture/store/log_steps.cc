@@ -120,6 +120,15 @@ void truncate_fully(StoreWorld& world, std::size_t log, Offset offset) {
   model.start_min = offset;
 }
 
+/// Returns a callback whose last of `count` calls reports to `done` whether all succeeded.
+std::function<void(Status)> after_all(std::size_t count, const std::function<void(Status)>& done) {
+  return [left = std::make_shared<std::size_t>(count), outcome = std::make_shared<Status>(),
+          done](const Status& status) {
+    if (!status.ok()) *outcome = status;
+    if (--*left == 0) done(*outcome);
+  };
+}
+
 /// As in a failover: all logs are truncated at once, and then all start an epoch.
 void fail_over(StoreWorld& world, sim::Random& random) {
   using Call = std::function<void(std::size_t, std::function<void(Status)>)>;
@@ -136,14 +145,9 @@ void fail_over(StoreWorld& world, sim::Random& random) {
   ++epoch;
   const auto on_all = [&](const Call& call) {
     return world.await([&](const std::function<void(Status)>& done) {
-      const auto left = std::make_shared<std::size_t>(ends.size());
-      const auto outcome = std::make_shared<Status>();
-      for (const auto& entry : ends) {
-        call(entry.first, [left, outcome, done](const Status& status) {
-          if (!status.ok()) *outcome = status;
-          if (--*left == 0) done(*outcome);
-        });
-      }
+      const auto finish_one = after_all(ends.size(), done);
+      for (const auto& entry : ends)
+        call(entry.first, finish_one);
     });
   };
   const Call truncate = [&](std::size_t log, const auto& done) {
