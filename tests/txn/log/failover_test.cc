@@ -9,7 +9,10 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/verify.h"
+
 #include "index/producer_snapshot.h"
+#include "index/txn_index.h"
 #include "storage/segment/file_names.h"
 #include "tests/support/sim_machine.h"
 #include "tests/txn/log_support.h"
@@ -280,6 +283,33 @@ TEST_F(Failover, SegmentBytesLimitsClientsButNotReplicas) {
 
   lose_power();
   EXPECT_EQ(read_offsets(*log_, Isolation::kLogEnd), (Offsets{3, 4, 9}));
+}
+
+TEST_F(Failover, AnInterruptedFullTruncationIsNotCorruption) {
+  append_history(*log_, kHistoryEnd);
+  reopen();
+
+  machine_.for_each_crash_state(
+      [&] { ASSERT_OK(log_->truncate_fully(10)); },
+      [](SimMachine& crashed) {
+        SimIo io(crashed.disk().clone());
+        const Result<VerifyReport> report = verify_partition(io.files(), "/d/t-0");
+        ASSERT_OK(report);
+        for (const VerifyFinding& finding : report->findings)
+          EXPECT_NE(finding.severity, Severity::kError) << to_string(finding);
+      });
+}
+
+TEST_F(Failover, RecoveryDropsAnAbortedTransactionPastTheLogEnd) {
+  append_plain(2);
+  ASSERT_OK(log_->close());
+  TxnIndex stale(0);
+  stale.append({7, 5, 6, 7});
+  ASSERT_OK(machine_.disk().write_file(path(FileKind::kTxnIndex, 0), stale.encode()));
+
+  lose_power();
+
+  EXPECT_TRUE(log_->state().value().aborted_txns.empty());
 }
 
 }  // namespace
