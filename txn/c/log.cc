@@ -7,7 +7,7 @@
 #include "txn/c/config.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
-#include "txn/shard/shard.h"
+#include "txn/engine/shard/shard.h"
 
 namespace oncelog::c {
 namespace {

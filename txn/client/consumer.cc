@@ -9,8 +9,8 @@
 #include <set>
 #include <utility>
 
-#include "txn/log/decode_limits.h"
-#include "txn/store/store_core.h"
+#include "txn/engine/log/decode_limits.h"
+#include "txn/engine/store/store_core.h"
 
 namespace oncelog {
 

@@ -23,8 +23,8 @@
 
 #include "txn/client/unsynced_batches.h"
 #include "txn/coordinator/coordinator_core.h"
+#include "txn/engine/store/store_core.h"
 #include "txn/offsets/deferred_commit.h"
-#include "txn/store/store_core.h"
 
 namespace oncelog {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "txn/log/leader_log.h"
+#include "txn/engine/log/leader_log.h"
 
 namespace oncelog {
 

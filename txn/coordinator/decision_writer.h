@@ -10,7 +10,7 @@
 #include "oncelog/types.h"
 
 #include "txn/coordinator/marker_writer.h"
-#include "txn/log/journal_order.h"
+#include "txn/engine/log/journal_order.h"
 
 namespace oncelog {
 

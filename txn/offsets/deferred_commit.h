@@ -8,7 +8,7 @@
 
 #include "oncelog/offset_store.h"
 
-#include "txn/log/log_core.h"
+#include "txn/engine/log/log_core.h"
 
 namespace oncelog {
 

@@ -7,11 +7,11 @@
 
 #include "storage/format/batch_header.h"
 #include "tests/txn/compaction/compaction_support.h"
-#include "txn/compaction/batch_filter.h"
-#include "txn/compaction/cleanable.h"
-#include "txn/compaction/cleaned_txns.h"
-#include "txn/compaction/offset_map.h"
-#include "txn/compaction/segment_groups.h"
+#include "txn/engine/compaction/batch_filter.h"
+#include "txn/engine/compaction/cleanable.h"
+#include "txn/engine/compaction/cleaned_txns.h"
+#include "txn/engine/compaction/offset_map.h"
+#include "txn/engine/compaction/segment_groups.h"
 
 namespace oncelog::testing {
 namespace {

@@ -10,8 +10,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/compaction/compaction_support.h"
-#include "txn/shard/shard_calls.h"
-#include "txn/store/store_core.h"
+#include "txn/engine/shard/shard_calls.h"
+#include "txn/engine/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

@@ -1,5 +1,5 @@
 // Giving space back without being felt: files go piece by piece, on the real machine, and in turns.
-#include "txn/datadir/file_removal.h"
+#include "txn/engine/datadir/file_removal.h"
 
 #include <sys/resource.h>
 
@@ -19,8 +19,8 @@
 #include "storage/io/thread_executor.h"
 #include "tests/support/golden.h"
 #include "tests/txn/log_support.h"
-#include "txn/shard/maintenance_queue.h"
-#include "txn/store/store_core.h"
+#include "txn/engine/shard/maintenance_queue.h"
+#include "txn/engine/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

@@ -1,5 +1,5 @@
 // The conflict table of segment claims, and a log's work under it.
-#include "txn/segment/segment_claims.h"
+#include "txn/engine/segment/segment_claims.h"
 
 #include <array>
 #include <functional>
@@ -13,7 +13,7 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
-#include "txn/store/store_core.h"
+#include "txn/engine/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

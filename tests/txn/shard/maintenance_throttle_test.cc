@@ -1,5 +1,5 @@
 // How much upkeep leaves to appends.
-#include "txn/shard/maintenance_throttle.h"
+#include "txn/engine/shard/maintenance_throttle.h"
 
 #include <atomic>
 #include <memory>

@@ -12,7 +12,7 @@
 #include "tools/torture/load/fault_rules.h"
 #include "tools/torture/sim/disk_damage.h"
 #include "tools/torture/sim/outage.h"
-#include "txn/datadir/reserve.h"
+#include "txn/engine/datadir/reserve.h"
 
 namespace oncelog::torture {
 namespace {

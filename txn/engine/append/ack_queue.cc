@@ -1,0 +1,82 @@
+// Completes waiting appends and flushes as the log advances.
+#include "txn/engine/append/ack_queue.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/base/mutant.h"
+
+namespace oncelog {
+namespace {
+
+bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
+  const bool durable = append.durable && !ONCELOG_MUTANT(kAckBeforeSync);
+  if (durable) return append.end <= watermarks.durable_end();
+  const bool may_be_staged = append.defer_sync || ONCELOG_MUTANT(kAckBeforeSync);
+  return append.end <= (may_be_staged ? watermarks.staged_end() : watermarks.written_end());
+}
+
+}  // namespace
+
+void AckQueue::restart(Offset acked_end) {
+  ONCELOG_ASSERT(appends_.empty() && duplicates_.empty() && flushes_.empty());
+  acked_end_ = acked_end;
+}
+
+void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start) {
+  acked_end_ = std::max(acked_end_, append.end);
+  append.result.durable = append.end <= watermarks.durable_end() || ONCELOG_MUTANT(kAckBeforeSync);
+  append.result.log_start = log_start;
+  append.complete(append.result);
+}
+
+Offset AckQueue::due_end(const Watermarks& watermarks) const {
+  Offset end = acked_end_;
+  for (std::size_t i = 0; i < appends_.size() && satisfied(*appends_[i], watermarks); ++i)
+    end = std::max(end, appends_[i]->end);
+  return end;
+}
+
+void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offsets) {
+  while (!appends_.empty() && satisfied(*appends_.front(), watermarks)) {
+    AppendOp& append = *appends_.front();
+    appends_.pop_front();
+    acknowledge(append, watermarks, offsets.log_start);
+  }
+  for (auto entry = duplicates_.begin();
+       entry != duplicates_.end() && entry->first <= watermarks.staged_end();) {
+    AppendOp& duplicate = *entry->second;
+    if (!satisfied(duplicate, watermarks)) {
+      ++entry;
+      continue;
+    }
+    entry = duplicates_.erase(entry);
+    acknowledge(duplicate, watermarks, offsets.log_start);
+  }
+  // A callback may add to these lists, so remove each entry before calling it.
+  for (std::size_t i = 0; i < flushes_.size();) {
+    const bool needs_files = flushes_[i].kind == FlushKind::kSegments;
+    if (flushes_[i].end > (needs_files ? watermarks.synced_end() : watermarks.durable_end())) {
+      ++i;
+      continue;
+    }
+    const Done done = std::move(flushes_[i].done);
+    flushes_.erase(flushes_.begin() + static_cast<std::ptrdiff_t>(i));
+    done({});
+  }
+}
+
+void AckQueue::fail(const Error& error) {
+  RingQueue<AppendOp*> appends = std::exchange(appends_, {});
+  const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
+  const std::vector<Flush> flushes = std::exchange(flushes_, {});
+  for (; !appends.empty(); appends.pop_front())
+    appends.front()->complete(error);
+  for (const auto& [end, duplicate] : duplicates)
+    duplicate->complete(error);
+  for (const Flush& flush : flushes)
+    flush.done(error);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,71 @@
+// The calls that wait on a log: appends for their durability, retries for their original append,
+// and flushes for a sync.
+//
+// INVARIANTS  I6: an acknowledged batch has the requested durability. Appends succeed in offset
+//   order.
+// THREADS  the shard's driver, which also runs the completions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "oncelog/append.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "storage/base/ring_queue.h"
+#include "storage/segment/watermarks.h"
+#include "txn/engine/append/append_op.h"
+#include "txn/engine/segment/read_view.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+enum class FlushKind : std::uint8_t {
+  kSegments,  ///< synced in the segment files
+  kDurable,   ///< synced there or in the journal
+};
+
+class AckQueue {
+ public:
+  explicit AckQueue(Offset acked_end) : acked_end_(acked_end) {}
+
+  /// Adds an append that has been written or staged. Call in offset order.
+  void add_append(AppendOp& append) { appends_.push_back(&append); }
+  /// Adds a retry of an earlier append.
+  void add_duplicate(AppendOp& duplicate) { duplicates_.emplace(duplicate.end, &duplicate); }
+  void add_flush(Offset end, Done done, FlushKind kind = FlushKind::kSegments) {
+    flushes_.push_back({end, kind, std::move(done)});
+  }
+
+  /// Completes every call that `watermarks` and `offsets` satisfy.
+  void advance(const Watermarks& watermarks, const OffsetSnapshot& offsets);
+  /// Fails all appends, retries and flushes.
+  void fail(const Error& error);
+
+  /// Continues at the end of a reloaded log. REQUIRES: no append, retry or flush is waiting.
+  void restart(Offset acked_end);
+  /// All lower offsets were acknowledged, or existed when the log was loaded.
+  Offset acked_end() const { return acked_end_; }
+  /// The same, counting the appends that `advance` would now acknowledge.
+  Offset due_end(const Watermarks& watermarks) const;
+
+ private:
+  struct Flush {
+    Offset end;
+    FlushKind kind;
+    Done done;
+  };
+  void acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start);
+
+  Offset acked_end_;
+  RingQueue<AppendOp*> appends_;
+  std::multimap<Offset, AppendOp*> duplicates_;
+  std::vector<Flush> flushes_;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,46 @@
+// The state of one append from its call to its completion. Every step uses this one object, so the
+// shard allocates only for an append of several batches, or for a duplicate.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "oncelog/append.h"
+
+#include "index/producer_state.h"
+#include "storage/base/short_vector.h"
+#include "storage/format/batch_validator.h"
+#include "txn/engine/shard/metrics_recorder.h"
+
+namespace oncelog {
+
+/// LIFETIME  the caller creates and owns it. The log keeps a pointer to it from `LogCore::append`
+/// until it completes.
+class AppendOp {
+ public:
+  AppendOp() = default;
+  AppendOp(const AppendOp&) = delete;
+  AppendOp& operator=(const AppendOp&) = delete;
+  virtual ~AppendOp() = default;
+
+  /// Completes the append, and may destroy this object. Called exactly once.
+  virtual void complete(Result<AppendResult> outcome) = 0;
+
+  // Set by the calling thread.
+  ValidatedAppend input;
+  AppendOptions options;
+  bool may_wait = false;  ///< the caller blocks: wait for room instead of kBusy
+  /// Acknowledge once written or staged, even on a durable log. The caller makes it durable later.
+  bool defer_sync = false;
+
+  // Set by the log when it accepts the append.
+  ShortVector<ProducerInput> batches;  ///< with their final offsets
+  ShortVector<std::size_t> indexed;  ///< positions in `batches` that get an index entry, ascending
+  std::uint32_t aborted = 0;         ///< number of transaction index entries that it added
+  Offset end = 0;                    ///< exclusive; for a retry, the end of the original
+  bool durable = false;              ///< acknowledged after the sync instead of the write
+  AppendResult result;
+  StepTimer timer;
+};
+
+}  // namespace oncelog

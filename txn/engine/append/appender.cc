@@ -1,0 +1,545 @@
+// The append path. The steps are those of docs/architecture.md#append:
+//
+//   1 validate     structure, CRC, records, recompression   validate, on the caller's thread
+//   2 assign       offsets and leader epoch                 assign_offsets
+//   3 check        producer epoch, sequence, transaction    ProducerState::check
+//   4 enqueue      roll if needed, queue the bytes          store_accepted
+//   5 apply        producer state, for the next append      ProducerState::apply
+//   6 write        one write or journal entry per group     SegmentWriter::start_write
+//   7 index        offset and time index, header chain      on_writes_done
+//   8 sync         the segment, or the journal              SegmentWriter::start_sync
+//   9 acknowledge  in offset order                          AckQueue::advance
+//
+// Step 5 runs inside step 4, before the bytes are queued. Indexing follows the write, so that an
+// index never points past the readable bytes (I4). Producer state changes before the write and has
+// no rollback: a failed write takes the log offline or reloads it.
+#include "txn/engine/append/appender.h"
+
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "oncelog/log_options.h"
+
+#include "storage/base/assert.h"
+#include "storage/format/batch_header.h"
+#include "storage/io/shortage.h"
+
+namespace oncelog {
+namespace {
+
+Error offset_below_log_end(Offset first, Offset log_end) {
+  return make_error(
+             ErrorCode::kOffsetsOutOfOrder,
+             "the batch's base offset is below the log end offset " + std::to_string(log_end))
+      .with_offset(first);
+}
+
+/// Rejects a fetch response that a newer epoch has overtaken. Older batches that are fetched in a
+/// later epoch are accepted, because a follower's latest epoch may be one that never had a batch.
+Status check_replica_epoch(const AppendOp& op, LeaderEpoch current, bool is_leader) {
+  const auto check = [current](LeaderEpoch epoch) -> Status {
+    if (epoch < 0 || epoch >= current) return {};
+    return make_error(ErrorCode::kFencedLeaderEpoch,
+                      "the replica append has leader epoch " + std::to_string(epoch) +
+                          ", but the current epoch is " + std::to_string(current));
+  };
+  const LeaderEpoch fetched_in = op.options.leader_epoch.value_or(current);
+  ONCELOG_TRY(check(fetched_in));
+  if (!is_leader || fetched_in > current) return {};
+  for (const BatchHeader& header : op.input.batches)
+    ONCELOG_TRY(check(header.leader_epoch));
+  return {};
+}
+
+/// Indexes the batches of a written append, and adds them to their segment's summary.
+void add_written(const AppendOp& op, SegmentIndexes& indexes, SidecarSegment& summary) {
+  const std::size_t* indexed = op.indexed.begin();
+  for (std::size_t i = 0; i < op.batches.size(); ++i) {
+    const BatchHeader& header = op.batches[i].header;
+    if (summary.size == 0) summary.first_batch_timestamp = header.max_timestamp;
+    if (header.max_timestamp > summary.largest_timestamp) {
+      summary.largest_timestamp = header.max_timestamp;
+      summary.largest_timestamp_offset = header.last_offset();
+    }
+    if (indexed != op.indexed.end() && *indexed == i) {
+      ++indexed;
+      indexes.offset->append(header.last_offset(), summary.size);
+      indexes.time->maybe_append(summary.largest_timestamp, summary.largest_timestamp_offset);
+    }
+    encode_header(header, summary.last_batch_header);
+    summary.headers_hash = chain_header(summary.headers_hash, summary.last_batch_header);
+    summary.last_batch_position = summary.size;
+    summary.last_offset = header.last_offset();
+    summary.size += header.size_bytes();
+  }
+  for (std::uint32_t i = 0; i < op.aborted; ++i) {
+    const Offset first = indexes.txn->entry(summary.aborted_count).first_offset;
+    summary.aborted_from =
+        summary.aborted_count == 0 ? first : std::min(summary.aborted_from, first);
+    ++summary.aborted_count;
+  }
+}
+
+}  // namespace
+
+Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
+                   LogTail& tail, SegmentRoller& roller)
+    : env_(log.env),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      derived_files_(derived_files),
+      sidecar_(sidecar),
+      tail_(tail),
+      roller_(roller) {}
+
+void Appender::load(SegmentWriter::End end, JournalBinding journal, std::shared_ptr<TailFile> tail,
+                    ProducerState producers) {
+  const auto submit = [this](IoRequest request, Shard::IoDone done) {
+    const bool has_markers_only = request.kind == IoRequest::Kind::kWrite && unwritten_data_ == 0;
+    if (has_markers_only) return write_markers(std::move(request), done);
+    env_.shard->submit(std::move(request), tasks_.keep_alive(), std::move(done));
+  };
+  const auto run_in_background = [this](std::function<void()> work, std::function<void()> then) {
+    env_.shard->background(
+        std::move(work), [self = tasks_.keep_alive(), then = std::move(then)] { then(); },
+        &env_.maintenance->flush_executor());
+  };
+  auto writer = std::make_unique<SegmentWriter>(*this, submit, run_in_background, writer_options(),
+                                                std::move(end));
+  tail_.load(std::move(writer), std::move(producers));
+  tail_.writer().use_journal(std::move(journal), std::move(tail));
+  roller_.load();
+  reload_requested_ = false;
+}
+
+SegmentWriter::Options Appender::writer_options() const {
+  SegmentWriter::Options options;
+  options.unsynced_bytes_max = metadata_.options().unsynced_bytes_max;
+  options.group_bytes_max = std::min<std::int64_t>(1 << 20, metadata_.options().unsynced_bytes_max);
+  options.sync_before_roll = metadata_.options().durability == Durability::kDurable;
+  // Zeros would take the space that markers need.
+  const bool is_full = env_.data_dir->reserve().is_full();
+  options.zeros.commits_before = is_full ? kUnlimited : metadata_.options().zero_ahead_commits;
+  options.zeros.file_bytes_max = metadata_.options().segment_bytes;
+  return options;
+}
+
+Result<ValidatedAppend> Appender::validate(Buffer bytes, const AppendOptions& append) const {
+  const LogOptions log = metadata_.copy_options();
+  ValidationRules rules;
+  rules.origin = append.origin;
+  rules.message_bytes_max = log.message_bytes_max;
+  // The leader may have accepted a batch before segment.bytes was lowered.
+  if (append.origin != AppendOrigin::kReplica) rules.segment_bytes_max = log.segment_bytes;
+  rules.compacted = log.cleanup_compact;
+  rules.target_codec = log.compression;
+  rules.compression_level = log.compression_level;
+  rules.timestamp_type = log.timestamp_type;
+  rules.now_ms = env_.clock->wall_ms();
+  rules.timestamp_before_max_ms = log.timestamp_before_max_ms;
+  rules.timestamp_after_max_ms = log.timestamp_after_max_ms;
+  rules.limits.batch_bytes_max = log.decompressed_bytes_max;
+  return validate_append(std::move(bytes), rules);
+}
+
+void Appender::append(AppendOp& op) {
+  if (const Status open = lifecycle_.check_writable(); !open.ok()) {
+    op.complete(open.error());
+    return;
+  }
+  if (refuse_on_full_disk(op)) return;
+  const bool is_deferred =
+      lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended);
+  const auto bytes = static_cast<std::int64_t>(op.input.bytes.size());
+  const std::int64_t queued = is_deferred ? deferred_bytes_ : tail_.writer().queued_bytes();
+  const bool full = queued > 0 && queued + bytes > metadata_.options().queue_bytes_max;
+  if (full && !op.may_wait) {
+    op.complete(
+        make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued) +
+                                         " bytes queued, queue.bytes.max is " +
+                                         std::to_string(metadata_.options().queue_bytes_max))
+            .at(metadata_.directory()));
+  } else if (is_deferred) {
+    deferred_bytes_ += bytes;
+    lifecycle_.defer([this, &op, bytes] {
+      deferred_bytes_ -= bytes;
+      append(op);
+    });
+  } else if (op.may_wait && (full || !waiting_.empty())) {
+    waiting_.push_back(&op);  // keeps blocked callers in order
+  } else {
+    accept(op);
+  }
+}
+
+bool Appender::refuse_on_full_disk(AppendOp& op) const {
+  const bool is_coordinator = op.options.origin == AppendOrigin::kCoordinator;
+  if (is_coordinator || !env_.data_dir->reserve().is_full()) return false;
+  op.complete(
+      make_error(ErrorCode::kDiskFull, "the disk is full: appends resume when space is available")
+          .at(env_.data_dir->path()));
+  return true;
+}
+
+/// Assigns offsets and leader epochs to the batches. Returns the number of bytes to store.
+Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
+  const Offset log_end = tail_.ends().accepted_end();
+  const std::optional<EpochEntry> latest = metadata_.epochs().latest();
+  const LeaderEpoch current = latest ? latest->epoch : kNoLeaderEpoch;
+  const bool is_replica_append = op.options.origin == AppendOrigin::kReplica;
+  if (!is_replica_append && leadership_.has_resigned()) return resigned_error();
+  if (!is_replica_append && op.options.leader_epoch && *op.options.leader_epoch != current) {
+    const bool older = *op.options.leader_epoch < current;
+    return make_error(older ? ErrorCode::kFencedLeaderEpoch : ErrorCode::kUnknownLeaderEpoch,
+                      "the append has leader epoch " + std::to_string(*op.options.leader_epoch) +
+                          ", but the current epoch is " + std::to_string(current));
+  }
+  if (is_replica_append)
+    ONCELOG_TRY(check_replica_epoch(op, current, leadership_.has_led_since(current)));
+  if (is_replica_append && !op.input.batches.empty() &&
+      op.input.batches.back().last_offset() - op.input.batches.front().base_offset >
+          kRelativeOffsetMax) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "the batches of one append span more offsets than a segment can hold")
+        .with_offset(op.input.batches.front().base_offset);
+  }
+  std::int64_t bytes = 0;
+  Offset next = log_end;
+  for (std::size_t i = 0; i < op.input.batches.size(); ++i) {
+    BatchHeader header = op.input.batches[i];
+    if (is_replica_append) {
+      // As in Kafka, a follower silently drops batches newer than its fetch's leader epoch.
+      if (op.options.leader_epoch && header.leader_epoch > *op.options.leader_epoch) break;
+      if (header.base_offset < next) return offset_below_log_end(header.base_offset, next);
+    } else {
+      if (next >= std::numeric_limits<Offset>::max() - header.last_offset_delta) {
+        return make_error(ErrorCode::kOffsetOutOfRange,
+                          "the batch would exceed the largest possible offset")
+            .with_offset(next);
+      }
+      header.base_offset = next;
+      header.leader_epoch = current;
+    }
+    next = header.next_offset();
+    bytes += header.size_bytes();
+    op.batches.push_back({header, op.input.markers[i]});
+  }
+  return bytes;
+}
+
+void Appender::accept(AppendOp& op) {
+  const Result<std::int64_t> bytes = assign_offsets(op);
+  if (!bytes.ok()) {
+    op.complete(bytes.error());
+    return;
+  }
+  if (op.batches.empty()) {  // the input was empty, or its first batch has too new a leader epoch
+    AppendResult nothing;
+    nothing.log_start = segments_.log_start();
+    op.complete(nothing);
+    return;
+  }
+  CheckContext context;
+  context.origin = op.options.origin;
+  context.guard = op.options.guard;
+  context.transaction_version = op.options.transaction_version;
+  Result<ProducerDecision> decision = tail_.producers().check(op.batches, context);
+  if (!decision.ok()) {
+    op.complete(std::move(decision).error());
+    return;
+  }
+  op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
+                                  op.options.durability == Durability::kDurable);
+  if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
+    accept_duplicate(op, *duplicate);
+    return;
+  }
+  tail_.producers().consume_guards(op.batches);
+  // If the queue is not empty, the writer reaches this append without another `pump`.
+  if (tail_.writer().nothing_queued() && !tail_.writer().request_turn()) {
+    env_.shard->at_round_end(tasks_.keep_alive(), [this] { tail_.writer().pump(); });
+  }
+  store_accepted(op, *bytes, std::get<ProducerUpdate>(*decision));
+}
+
+void Appender::accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
+  op.end = duplicate.last_offset + 1;
+  op.result.first_offset = duplicate.first_offset;
+  op.result.last_offset = duplicate.last_offset;
+  op.result.duplicate = true;
+  if (metadata_.options().timestamp_type == TimestampType::kLogAppendTime) {
+    op.result.log_append_time = duplicate.timestamp;
+  }
+  if (op.durable && op.end > tail_.ends().durable_end()) tail_.writer().request_durable();
+  tail_.acks().add_duplicate(op);
+  tail_.publish();
+  tail_.writer().pump();
+}
+
+/// Records the leader epochs that begin with these batches.
+void Appender::add_epochs(const AppendOp& op) {
+  const std::optional<EpochEntry> latest = metadata_.epochs().latest();
+  const auto is_known = [&](const ProducerInput& batch) {
+    const LeaderEpoch epoch = batch.header.leader_epoch;
+    return epoch < 0 || (latest && latest->epoch == epoch);
+  };
+  if (std::all_of(op.batches.begin(), op.batches.end(), is_known)) return;
+  LeaderEpochCache epochs = metadata_.epochs();
+  for (const ProducerInput& batch : op.batches) {
+    if (batch.header.leader_epoch < 0) continue;
+    epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
+  }
+  metadata_.set_epochs(epochs);
+  derived_files_.save_epochs(epochs);
+}
+
+void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
+  Status open = lifecycle_.check_open();
+  if (open.ok() && !lifecycle_.is_open()) {
+    lifecycle_.defer([this, epoch, done = std::move(done)] { assign_leader_epoch(epoch, done); });
+    return;
+  }
+  if (open.ok() && epoch < 0) {
+    open = make_error(ErrorCode::kInvalidArgument,
+                      "leader epoch " + std::to_string(epoch) + " is negative");
+  }
+  const std::optional<EpochEntry> latest = metadata_.epochs().latest();
+  if (open.ok() && latest && epoch < latest->epoch) {
+    open = make_error(ErrorCode::kFencedLeaderEpoch, "leader epoch " + std::to_string(epoch) +
+                                                         " is older than the current epoch " +
+                                                         std::to_string(latest->epoch));
+  }
+  if (open.ok() && leadership_.has_resigned() && epoch <= leadership_.assigned_epoch()) {
+    open =
+        make_error(ErrorCode::kFencedLeaderEpoch, "cannot lead in epoch " + std::to_string(epoch) +
+                                                      " after resigning from epoch " +
+                                                      std::to_string(leadership_.assigned_epoch()));
+  }
+  if (!open.ok()) {
+    done(open);
+    return;
+  }
+  leadership_.assign(epoch);
+  const Offset start = tail_.ends().accepted_end();
+  // If an earlier append fails, the reload moves the start of the epoch.
+  Done settle = [this, self = tasks_.keep_alive(), start,
+                 done = std::move(done)](const Status& saved) {
+    if (!saved.ok()) return done(saved);
+    tail_.when_settled(start, done);
+  };
+  LeaderEpochCache epochs = metadata_.epochs();
+  if (!epochs.assign(epoch, start)) {
+    derived_files_.ensure_epochs_saved(std::move(settle));
+    return;
+  }
+  metadata_.set_epochs(epochs);
+  derived_files_.save_epochs(epochs, std::move(settle));
+}
+
+Error Appender::resigned_error() const {
+  return make_error(ErrorCode::kNotLeader,
+                    "the log has resigned its leadership, and no new leader epoch is assigned")
+      .at(metadata_.directory());
+}
+
+void Appender::resign_leadership(const Done& done) {
+  leadership_.resign();
+  tail_.polls().fail_leader_polls(resigned_error());
+  if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
+  // An earlier `assign_leader_epoch` may be waiting for the reload too.
+  if (!lifecycle_.is_open()) return lifecycle_.defer([this, done] { resign_leadership(done); });
+  tail_.when_settled(tail_.ends().accepted_end(), done);
+}
+
+void Appender::when_replicated(LongPoll poll, LeaderEpoch epoch) {
+  if (lifecycle_.check_open().ok() && !leadership_.has_led_since(epoch)) {
+    poll.done(make_error(ErrorCode::kNotLeader,
+                         "the log has not been the leader since epoch " + std::to_string(epoch))
+                  .at(metadata_.directory()));
+    return;
+  }
+  poll.needs_leadership = true;
+  tail_.when(std::move(poll));
+}
+
+void Appender::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update) {
+  ONCELOG_ASSERT(!op.batches.empty());
+  roller_.roll_for(op, bytes);
+  add_epochs(op);
+  op.input.bytes.shrink(static_cast<std::size_t>(bytes));
+  std::span<std::byte> rest = op.input.bytes.mutable_bytes();
+  for (std::size_t i = 0; i < op.batches.size(); ++i) {
+    const BatchHeader& header = op.batches[i].header;
+    set_base_offset(rest, header.base_offset);
+    set_leader_epoch(rest, header.leader_epoch);
+    rest = rest.subspan(static_cast<std::size_t>(header.size_bytes()));
+    if (roller_.place(header)) op.indexed.push_back(i);
+  }
+  const Offset first = op.batches.front().header.base_offset;
+  op.end = op.batches.back().header.next_offset();
+  op.result.first_offset = first;
+  op.result.last_offset = op.end - 1;
+  op.result.log_append_time = op.input.log_append_time;
+  for (const ProducerState::Applied::Aborted& aborted : tail_.producers().apply(update).aborted) {
+    // Added before the last stable offset advances, because readers load that offset first.
+    roller_.add_aborted({aborted.txn.producer_id, aborted.txn.first_offset, aborted.txn.last_offset,
+                         aborted.last_stable_offset});
+    ++op.aborted;
+  }
+  const bool flush = op.end - tail_.ends().durable_end() >= metadata_.options().flush_messages;
+  tail_.writer().enqueue_write(std::move(op.input.bytes), op.end, op.durable || flush);
+  unwritten_.push_back(&op);
+  if (op.options.origin != AppendOrigin::kCoordinator) ++unwritten_data_;
+  env_.shard->metrics().count_append(bytes);
+}
+
+/// Writes transaction markers. If the disk is full, releases reserved space and retries.
+void Appender::write_markers(IoRequest request, const Shard::IoDone& done) {
+  const std::shared_ptr<void> self = tasks_.keep_alive();
+  const auto again = [this, file = request.file, position = request.position,
+                      done](std::vector<Buffer> buffers) {
+    IoRequest same;
+    same.file = file;
+    same.position = position;
+    same.buffers = std::move(buffers);
+    write_markers(std::move(same), done);
+  };
+  env_.shard->submit(std::move(request), self, [this, self, again, done](IoCompletion&& ended) {
+    if (ended.status.ok() || ended.status.error().code != ErrorCode::kDiskFull) {
+      done(std::move(ended));
+      return;
+    }
+    const auto failed = std::make_shared<IoCompletion>(std::move(ended));
+    const auto has_space = std::make_shared<bool>(false);
+    env_.shard->background(
+        [data_dir = env_.data_dir, has_space] {
+          *has_space = data_dir->reserve().release_piece(Reserve::Use::kLog);
+        },
+        [self, again, done, failed, has_space] {
+          if (*has_space) {
+            again(std::move(failed->buffers));
+          } else {
+            done(std::move(*failed));
+          }
+        });
+  });
+}
+
+/// All `count` appends are in the active segment, which changes only when the writer rolls.
+void Appender::on_writes_done(std::size_t count, bool staged) {
+  MetricsRecorder& metrics = env_.shard->metrics();
+  const std::int64_t begin_ns = metrics.now_ns();
+  last_append_ns_ = begin_ns;
+  LogSegment& segment = *segments_.active();
+  SidecarSegment summary = segment.summary();
+  const std::int64_t bytes_before = summary.size;
+  for (std::size_t i = 0; i < count; ++i) {
+    AppendOp& op = *unwritten_.front();
+    unwritten_.pop_front();
+    if (op.options.origin != AppendOrigin::kCoordinator) --unwritten_data_;
+    op.timer.end(metrics.queue, staged ? begin_ns : metrics.io_begun_ns());
+    add_written(op, *segment.pinned_indexes(), summary);
+    tail_.acks().add_append(op);
+  }
+  sidecar_.on_written(summary.size - bytes_before);
+  segment.grow(summary);
+  metrics.index.record(metrics.now_ns() - begin_ns);
+}
+
+void Appender::on_progress() {
+  if (!lifecycle_.is(LogPhase::kFailed) && !tail_.writer().failed()) {
+    tail_.update_high_watermark();
+    tail_.publish();
+    derived_files_.on_durable(tail_.ends().synced_end());
+    resume();
+  }
+  if (tail_.writer().is_gathering()) {
+    // Posted as a message, so that the shard has work for its next round, after the callbacks.
+    env_.route->post([this, self = tasks_.keep_alive()] {
+      env_.shard->at_round_end(self, [this] { tail_.writer().pump(); });
+    });
+  }
+  const bool is_journaled = tail_.ends().file_end() < tail_.ends().staged_end();
+  tasks_.check_idle(is_journaled ? last_append_ns_ + kJournalTickNs : kNextTick);
+}
+
+void Appender::resume() {
+  while (!waiting_.empty() && lifecycle_.is_open() &&
+         tail_.writer().queued_bytes() < metadata_.options().queue_bytes_max) {
+    AppendOp& op = *waiting_.front();
+    waiting_.pop_front();
+    if (!refuse_on_full_disk(op)) accept(op);
+  }
+}
+
+/// Fails the appends that wait for room in the queue.
+void Appender::fail_waiting(const Error& why) {
+  RingQueue<AppendOp*> waiting = std::exchange(waiting_, {});
+  for (; !waiting.empty(); waiting.pop_front())
+    waiting.front()->complete(why);
+}
+
+void Appender::on_writer_failed(const Error& error) {
+  if (lifecycle_.is(LogPhase::kFailed) || lifecycle_.is(LogPhase::kClosed)) return;
+  Error reason = error;
+  if (reason.path.empty()) reason.path = metadata_.directory();
+  RingQueue<AppendOp*> unwritten = std::exchange(unwritten_, {});
+  RingQueue<SegmentRoller::RolledSegment> rolled = roller_.take_pending();
+  derived_files_.drop_seals();  // cancels the pending index writes of rolled segments
+  const bool is_full = error.code == ErrorCode::kDiskFull;
+  const bool reloads = (is_full || is_shortage(error)) &&
+                       (lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading));
+  unwritten_data_ = 0;
+  if (reloads) {
+    lifecycle_.transition(LogPhase::kReloading);
+    if (is_full) {
+      env_.data_dir->reserve().set_full();
+      env_.notify(StoreEvent::Kind::kDiskFull, metadata_.name(), to_string(reason));
+    }
+  } else if (reason.code == ErrorCode::kNotOpen || is_shortage(reason)) {
+    // The log is abandoned or closing, and the disk is not at fault.
+    lifecycle_.fail(reason);
+  } else {
+    Error failure = reason;
+    if (failure.code != ErrorCode::kDiskFull) failure.code = ErrorCode::kIo;
+    lifecycle_.fail(failure);
+    lifecycle_.latch_failure();
+    env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(reason));
+  }
+  tail_.acks().fail(reason);
+  for (; !unwritten.empty(); unwritten.pop_front())
+    unwritten.front()->complete(reason);
+  fail_waiting(reason);
+  for (; !rolled.empty(); rolled.pop_front()) {
+    if (rolled.front().done) rolled.front().done(reason);
+  }
+  if (reloads) {
+    // A roll and a compaction swap may both fail before the reload starts.
+    if (std::exchange(reload_requested_, true)) return;
+    tasks_.when_idle([this] { lifecycle_.request_reload(); });
+  } else {
+    tail_.polls().fail(reason);
+    lifecycle_.run_deferred();
+    tasks_.check_idle();  // the failure may have made the log idle
+  }
+}
+
+void Appender::stop(const Error& why) {
+  const bool can_reload = lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading);
+  if (can_reload && tail_.writer().fail_after_frames(why))
+    return lifecycle_.transition(LogPhase::kReloading);
+  tail_.writer().abandon(why);
+  on_writer_failed(why);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,105 @@
+// Admits appends to a log and follows them until they are written.
+//
+// INVARIANTS
+//   I4  an index entry's position is the start of a batch below the staged end.
+//   I7  after a failed write or sync nothing is acknowledged until the log is reloaded.
+// THREADS  the shard's driver; `validate` from any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/producer_state.h"
+#include "storage/base/ring_queue.h"
+#include "storage/writer/segment_writer.h"
+#include "txn/engine/append/append_op.h"
+#include "txn/engine/append/leadership.h"
+#include "txn/engine/append/log_tail.h"
+#include "txn/engine/append/segment_roller.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/checkpoint/sidecar_builder.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_context.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_lifecycle.h"
+#include "txn/engine/state/log_metadata.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+class Appender final : public SegmentWriter::Owner {
+ public:
+  Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
+           LogTail& tail, SegmentRoller& roller);
+
+  /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
+  void load(SegmentWriter::End end, JournalBinding journal, std::shared_ptr<TailFile> tail,
+            ProducerState producers);
+  /// Call when the log's options change, or the disk becomes full or has space again.
+  void update_writer_options() { tail_.writer().set_options(writer_options()); }
+
+  Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const;
+  /// Keeps a pointer to `op` until it completes.
+  void append(AppendOp& op);
+  void assign_leader_epoch(LeaderEpoch epoch, Done done);
+  void resign_leadership(const Done& done);
+  /// Adds a long poll that fails unless the log remains the leader that it was in `epoch`.
+  void when_replicated(LongPoll poll, LeaderEpoch epoch);
+  const Leadership& leadership() const { return leadership_; }
+  std::int64_t last_append_ns() const { return last_append_ns_; }
+
+  bool has_waiting() const { return !waiting_.empty(); }
+  /// Accepts blocked appends while the queue has room.
+  void resume();
+  void fail_waiting(const Error& why);
+  /// Stops the writer as if a write had failed with `why`.
+  void stop(const Error& why);
+
+  void on_writes_done(std::size_t count, bool staged) override;
+  void on_progress() override;
+  void on_roll_needed(Offset base) override { roller_.on_roll_needed(base); }
+  std::shared_ptr<TailFile> on_roll_staged(Offset base) override {
+    return roller_.on_roll_staged(base);
+  }
+  void write_behind(std::function<Status()> write, Done done) override {
+    tasks_.run_retrying(std::move(write), std::move(done), &env_.maintenance->flush_executor());
+  }
+  void on_writer_failed(const Error& error) override;
+
+ private:
+  SegmentWriter::Options writer_options() const;
+  Error resigned_error() const;
+  bool refuse_on_full_disk(AppendOp& op) const;
+  Result<std::int64_t> assign_offsets(AppendOp& op) const;
+  void accept(AppendOp& op);
+  void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
+  void add_epochs(const AppendOp& op);
+  void store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update);
+  void write_markers(IoRequest request, const Shard::IoDone& done);
+
+  const LogEnvironment& env_;
+  LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  const SegmentSet& segments_;
+  DerivedFileWriter& derived_files_;
+  SidecarBuilder& sidecar_;
+  LogTail& tail_;
+  SegmentRoller& roller_;
+
+  RingQueue<AppendOp*> unwritten_;   // accepted, in order
+  std::size_t unwritten_data_ = 0;   // of these, how many are not a coordinator's
+  RingQueue<AppendOp*> waiting_;     // blocked callers, in order
+  std::int64_t deferred_bytes_ = 0;  // of appends that wait for a reload
+  std::int64_t last_append_ns_ = 0;
+  Leadership leadership_;
+  bool reload_requested_ = false;  // for the current writer
+};
+
+}  // namespace oncelog

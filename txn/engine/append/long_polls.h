@@ -1,0 +1,59 @@
+// The long polls of a log: each waits for an offset to become readable, and may have a deadline.
+//
+// THREADS  the shard's driver, which also runs the completions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+
+#include "oncelog/log.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "txn/engine/segment/read_view.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+struct LongPoll {
+  Offset offset = 0;
+  Isolation isolation = Isolation::kReadUncommitted;
+  std::function<void(Result<WaitOutcome>)> done = nullptr;
+  WaitId id = 0;  ///< 0: it cannot be cancelled
+  std::int64_t deadline_ns = kNoDeadline;
+  bool needs_leadership = false;
+};
+
+class LongPolls {
+ public:
+  /// Beyond this, the oldest fails with kBusy.
+  static constexpr std::size_t kPollsMax = 10'000;
+
+  LongPolls(const LogEnvironment& env, const LogTasks& tasks) : env_(env), tasks_(tasks) {}
+
+  void add(LongPoll poll);
+  /// Completes the polls that `offsets` satisfies.
+  void advance(const OffsetSnapshot& offsets);
+  /// Cancels the polls whose ids are in `first`..`last`. REQUIRES: `first` > 0.
+  void cancel(WaitId first, WaitId last);
+  void fail(const Error& error);
+  /// Fails the polls that need leadership.
+  void fail_leader_polls(const Error& error);
+
+ private:
+  template <class Predicate>
+  void complete_if(const Predicate& is_due, const Result<WaitOutcome>& outcome);
+  void set_alarm(std::int64_t at_ns);
+  void expire();
+
+  const LogEnvironment& env_;
+  const LogTasks& tasks_;
+  std::deque<LongPoll> polls_;
+  // A shard's timers cannot be cancelled, so only the earliest deadline has one.
+  std::int64_t alarm_ns_ = kNoDeadline;
+};
+
+}  // namespace oncelog

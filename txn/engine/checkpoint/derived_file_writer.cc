@@ -1,0 +1,259 @@
+// Writes the files of sealed segments, the epoch file, the sidecar and the offset checkpoints.
+#include "txn/engine/checkpoint/derived_file_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "index/derived_file.h"
+#include "storage/base/assert.h"
+#include "storage/base/mutant.h"
+#include "storage/io/shortage.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog {
+
+std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentIndexes& indexes) {
+  std::vector<FileChange> changes;
+  changes.push_back({file_name(FileKind::kOffsetIndex, base_offset), indexes.offset->encode()});
+  changes.push_back({file_name(FileKind::kTimeIndex, base_offset), indexes.time->encode()});
+  changes.push_back({file_name(FileKind::kTxnIndex, base_offset), std::nullopt});
+  if (!indexes.txn->empty() && !ONCELOG_MUTANT(kAbortedIndexLost))
+    changes.back().bytes = indexes.txn->encode();
+  return changes;
+}
+
+FileChange epoch_file_change(const std::string& text) {
+  const auto bytes = std::as_bytes(std::span(text));
+  return {std::string(kLeaderEpochFile), std::vector<std::byte>(bytes.begin(), bytes.end())};
+}
+
+Status write_index_files(FileSystem& files, const std::string& directory, Offset base_offset,
+                         const SegmentIndexes& indexes) {
+  return apply_update(files, {directory, {index_file_changes(base_offset, indexes)}});
+}
+
+namespace {
+
+/// With fewer entries, scanning the batch headers is as fast as loading the index.
+constexpr std::size_t kIndexEntriesWorthSaving = 256;
+
+/// Adds the active segment's index entries below `end`, if they are worth saving.
+void add_indexes_below(FileUpdate& update, Offset base, Offset end, const SegmentIndexes& indexes) {
+  SegmentIndexes below;
+  below.offset = indexes.offset->copy_below(end);
+  below.time = indexes.time->copy_below(end);
+  below.txn = indexes.txn->copy_below(end);
+  const bool worth_it = below.offset->size() >= kIndexEntriesWorthSaving || !below.txn->empty();
+  if (worth_it) update.stages.push_back(index_file_changes(base, below));
+}
+
+}  // namespace
+
+DerivedFileWriter::DerivedFileWriter(const LogContext& log)
+    : env_(log.env), metadata_(log.metadata), tasks_(log.tasks), claims_(log.claims) {}
+
+void DerivedFileWriter::load(const LoadedLog& loaded) {
+  ONCELOG_ASSERT(!tasks_.busy());
+  seals_.clear();
+  sealed_base_ = kNoOffset;
+  snapshots_ = loaded.snapshots;
+  last_snapshot_ = snapshots_.empty() ? loaded.log_start : snapshots_.back();
+  recovery_point_ = loaded.recovery_point;
+  durable_end_ = loaded.log_end;
+  const SidecarSegment& active = loaded.segments.back().summary;
+  loaded_data_end_ = active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
+  loaded_end_ = loaded.log_end;
+  last_error_.reset();
+  epochs_.last = {};
+}
+
+void DerivedFileWriter::add_seal(Seal seal) {
+  ONCELOG_ASSERT(seal.segment != nullptr && seal.indexes != nullptr);
+  sealed_base_ = seal.segment->base_offset();
+  seal.claim = claims_.acquire(SegmentUse::kIndexWrite, {sealed_base_, sealed_base_});
+  seals_.push_back(std::move(seal));
+}
+
+void DerivedFileWriter::on_durable(Offset durable_end) {
+  const bool advanced = durable_end > std::exchange(durable_end_, durable_end);
+  if (advanced && !epochs_.last.ok() && !epochs_.running) write_epochs({});
+  if (ONCELOG_MUTANT(kRecoveryPointEarly) && advance_recovery_point(durable_end))
+    write_offset_checkpoints();
+  start_seal();
+}
+
+/// Whether the segment is sealed and the write of its derived files has not started.
+bool DerivedFileWriter::is_seal_queued(Offset base) const {
+  const auto waiting = seals_.begin() + (sealing_ && !seals_.empty() ? 1 : 0);
+  return std::any_of(waiting, seals_.end(),
+                     [base](const Seal& seal) { return seal.segment->base_offset() == base; });
+}
+
+void DerivedFileWriter::start_seal() {
+  if (sealing_ || seals_.empty() || seals_.front().end > durable_end_) return;
+  if (!seals_.front().has_successor) return;  // retention could delete the only segment file
+  if (sidecar_.running) return;  // it may write the same index files, and calls this when done
+  sealing_ = true;
+  const Seal& seal = seals_.front();
+  tasks_.save(
+      [directory = metadata_.directory(), base = seal.segment->base_offset(),
+       indexes = seal.indexes, end = seal.end, snapshot = seal.snapshot] {
+        FileUpdate update{directory};
+        std::vector<FileChange>& changes =
+            update.stages.emplace_back(index_file_changes(base, *indexes));
+        if (snapshot)
+          changes.insert(changes.begin(), {file_name(FileKind::kSnapshot, end), snapshot});
+        return update;
+      },
+      [this](const Status& status) { finish_seal(status); });
+}
+
+void DerivedFileWriter::drop_seals() {
+  seals_.clear();
+  notify_seal_waiters();
+}
+
+void DerivedFileWriter::when_sealed(std::function<void()> then) {
+  seal_waiters_.push_back(std::move(then));
+  start_seal();
+  if (seals_.empty()) notify_seal_waiters();
+}
+
+void DerivedFileWriter::notify_seal_waiters() {
+  for (const std::function<void()>& then : std::exchange(seal_waiters_, {}))
+    then();
+}
+
+void DerivedFileWriter::finish_seal(const Status& status) {
+  sealing_ = false;
+  if (seals_.empty()) return;  // `drop_seals` ran during the write
+  if (!status.ok()) {
+    last_error_ = status.error();
+    if (!failed_by_shortage(status)) {
+      env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
+                  "cannot save indexes: " + to_string(status.error()));
+    }
+    notify_seal_waiters();
+    return;  // retried by the next `on_durable`, and on close
+  }
+  last_error_.reset();
+  const Seal& seal = seals_.front();
+  const Offset end = seal.end;
+  if (seal.snapshot) snapshots_.push_back(end);
+  seal.segment->unpin();
+  seals_.pop_front();
+  if (advance_recovery_point(end)) write_offset_checkpoints();
+  start_seal();
+  if (seals_.empty()) notify_seal_waiters();
+}
+
+bool DerivedFileWriter::advance_recovery_point(Offset durable_end) {
+  const bool saved = seals_.empty() || ONCELOG_MUTANT(kRecoveryPointEarly);
+  const Offset bound = saved ? durable_end : seals_.front().segment->base_offset();
+  Offset point = std::min(durable_end, bound);
+  if (point <= loaded_end_) point = std::min(point, loaded_data_end_);
+  if (point <= recovery_point_) return false;
+  recovery_point_ = point;
+  env_.data_dir->set_recovery_point(metadata_.name(), point);
+  return true;
+}
+
+void DerivedFileWriter::run_coalesced(CoalescedWrite& write,
+                                      const std::function<void(Done)>& start) {
+  write.wanted = true;
+  if (write.running) return;
+  write.running = true;
+  write.wanted = false;
+  std::vector<Done> waiting = std::exchange(write.waiting, {});
+  start([this, &write, start, waiting = std::move(waiting)](const Status& status) {
+    write.running = false;
+    write.last = status;
+    if (write.wanted) run_coalesced(write, start);
+    for (const Done& one : waiting)
+      one(status);
+  });
+}
+
+void DerivedFileWriter::write_offset_checkpoints(Done done) {
+  if (done) offset_checkpoints_.waiting.push_back(std::move(done));
+  run_coalesced(offset_checkpoints_,
+                [this](Done ended) { tasks_.write_offset_checkpoints(std::move(ended)); });
+}
+
+void DerivedFileWriter::save_log_start(Offset current, Offset start, Done done) {
+  if (log_start_saves_ == 0) log_start_saved_ = log_start_wanted_ = current;
+  log_start_wanted_ = std::max(log_start_wanted_, start);
+  env_.data_dir->set_log_start(metadata_.name(), log_start_wanted_);
+  ++log_start_saves_;
+  write_offset_checkpoints([this, start, done = std::move(done)](const Status& status) {
+    ONCELOG_ASSERT(log_start_saves_ > 0);
+    --log_start_saves_;
+    if (status.ok()) log_start_saved_ = std::max(log_start_saved_, start);
+    // A log start offset whose save failed must not appear in a later checkpoint.
+    if (!status.ok() && log_start_saves_ == 0)
+      env_.data_dir->set_log_start(metadata_.name(), log_start_saved_);
+    done(status);
+  });
+}
+
+void DerivedFileWriter::save_epochs(const LeaderEpochCache& epochs, Done done) {
+  epochs_text_ = epochs.encode();
+  write_epochs(std::move(done));
+}
+
+void DerivedFileWriter::ensure_epochs_saved(Done done) {
+  if (epochs_.last.ok() && !epochs_.running) return done({});
+  write_epochs(std::move(done));
+}
+
+void DerivedFileWriter::retry_after_shortage() {
+  if (tasks_.busy()) return;  // overlapping retries would never let the log become idle
+  if (last_error_ && is_shortage(*last_error_)) start_seal();
+  if (failed_by_shortage(epochs_.last)) write_epochs({});
+  if (failed_by_shortage(offset_checkpoints_.last)) write_offset_checkpoints();
+}
+
+void DerivedFileWriter::write_epochs(Done done) {
+  if (done) epochs_.waiting.push_back(std::move(done));
+  run_coalesced(epochs_, [this](Done ended) {
+    tasks_.save(
+        [directory = metadata_.directory(), text = epochs_text_] {
+          return FileUpdate{directory, {{epoch_file_change(text)}}};
+        },
+        std::move(ended));
+  });
+}
+
+void DerivedFileWriter::save_sidecar(const Sidecar& sidecar,
+                                     std::shared_ptr<SegmentIndexes> indexes, Done done) {
+  checkpoint_ = {encode_sidecar(sidecar), std::move(indexes), sidecar.active.segment.base_offset,
+                 sidecar.active.offset};
+  sidecar_.waiting.emplace_back([this, done = std::move(done)](const Status& saved) {
+    done(saved);
+    start_seal();
+  });
+  run_coalesced(sidecar_, [this](Done ended) {
+    Checkpoint now = std::exchange(checkpoint_, {});
+    if (now.base <= sealed_base_ && !is_seal_queued(now.base))
+      now.indexes = nullptr;  // the seal saves them
+    tasks_.save([directory = metadata_.directory(),
+                 taken = std::move(now)] { return taken.plan(directory); },
+                std::move(ended));
+    if (std::exchange(is_sidecar_urgent_, false)) tasks_.expedite_saves();
+  });
+}
+
+void DerivedFileWriter::expedite_sidecar() {
+  is_sidecar_urgent_ = sidecar_.wanted;
+  tasks_.expedite_saves();
+}
+
+/// The indexes come first, because the next open trusts them up to the sidecar's checkpoint.
+FileUpdate DerivedFileWriter::Checkpoint::plan(const std::string& directory) const {
+  FileUpdate update{directory};
+  if (indexes) add_indexes_below(update, base, end, *indexes);
+  update.stages.emplace_back().push_back({std::string(kSidecarFile), sidecar});
+  return update;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,45 @@
+// Stores the settings of an open log, one change at a time and in call order.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <list>
+#include <string>
+
+#include "oncelog/log_options.h"
+#include "oncelog/result.h"
+
+#include "txn/engine/state/log_context.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+/// The warning for settings that take effect although they could not be stored.
+std::string describe_unstored_settings(const Error& cause);
+
+class SettingsWriter {
+ public:
+  explicit SettingsWriter(const LogContext& log);
+
+  /// Calls `done` when the settings are durable. On a full disk it warns and succeeds, because a
+  /// shorter retention is how space is freed. A read-only log stores nothing.
+  void save(const LogOptions& options, Done done);
+
+ private:
+  struct Request {
+    LogOptions options;
+    Done done;
+  };
+  void start_next();
+  void finish(const Status& status);
+
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+
+  std::list<Request> requests_;  // the first is in progress
+  bool has_failed_ = false;      // the file may be renamed but not durable
+};
+
+}  // namespace oncelog

@@ -1,0 +1,74 @@
+// Builds the sidecar of a log, and tracks how far the stored one lags behind.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <optional>
+#include <vector>
+
+#include "oncelog/types.h"
+
+#include "index/sidecar.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_context.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_metadata.h"
+
+namespace oncelog {
+
+class SidecarBuilder {
+ public:
+  SidecarBuilder(const LogContext& log, const DerivedFileWriter& derived_files);
+
+  /// The sidecar of the written segments, without producer state.
+  Sidecar build() const;
+
+  /// The bound on unsynced bytes that later sidecars record.
+  void set_unsynced_bytes_max(std::int64_t bytes) { unsynced_bytes_max_ = bytes; }
+  /// Never lowers the bound, because a concurrent change of options may rely on the higher one.
+  void raise_unsynced_bytes_max(std::int64_t bytes) {
+    if (unsynced_bytes_max_ == kUnsyncedUnlimited) return;
+    if (bytes == kUnsyncedUnlimited || bytes > unsynced_bytes_max_) unsynced_bytes_max_ = bytes;
+  }
+  /// Where the newest sidecar ends.
+  Offset end_offset() const { return end_offset_; }
+  void set_end_offset(Offset offset) { end_offset_ = offset; }
+
+  bool is_stale() const { return is_stale_; }
+  void mark_stale() { is_stale_ = true; }
+  std::int64_t bytes_since_save() const { return bytes_since_save_; }
+  void on_written(std::int64_t bytes) { bytes_since_save_ += bytes; }
+  void on_save_started(Offset end);
+
+  /// Until its swap ends, sidecars list both a compacted segment and those that it replaces.
+  /// Swaps begin and end in offset order.
+  void begin_swap(std::vector<SidecarSegment> replaced, const SidecarSegment& cleaned);
+  /// The compacted segment of the first swap is in the log's segment list now.
+  void on_swap_visible();
+  void end_first_swap();
+  void end_all_swaps() { swaps_.clear(); }
+
+ private:
+  struct Swap {
+    std::vector<SidecarSegment> replaced;
+    std::optional<SidecarSegment> cleaned;  // until it is in the segment list
+  };
+
+  void list_replaced(Sidecar& sidecar) const;
+
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  const SegmentSet& segments_;
+  const DerivedFileWriter& derived_files_;
+
+  std::int64_t unsynced_bytes_max_ = kUnsyncedUnlimited;
+  Offset end_offset_ = 0;
+  bool is_stale_ = false;
+  std::int64_t bytes_since_save_ = 0;
+  std::list<Swap> swaps_;
+};
+
+}  // namespace oncelog

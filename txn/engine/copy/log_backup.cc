@@ -1,0 +1,258 @@
+// Repeats passes of the copier until one is consistent, then names the copy.
+#include "txn/engine/copy/log_backup.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "index/derived_file.h"
+#include "recovery/inspect/partition_view.h"
+#include "recovery/inspect/recorded_loss.h"
+#include "recovery/inspect/verify.h"
+#include "storage/base/assert.h"
+#include "storage/base/mutant.h"
+#include "storage/io/pause.h"
+#include "storage/journal/journal_filter.h"
+#include "storage/segment/file_names.h"
+#include "txn/engine/copy/derive_files.h"
+#include "txn/engine/copy/log_copier.h"
+#include "txn/engine/datadir/catalog_file.h"
+#include "txn/engine/datadir/data_dir.h"
+#include "txn/engine/datadir/partition_directory.h"
+
+namespace oncelog {
+namespace {
+
+constexpr int kBackupAttemptsMax = 20;
+constexpr std::int64_t kBackupRetryNs = 10'000'000;
+
+/// Refuses a destination in which an earlier log of this name could replace or change the copy.
+Status require_unused_name(FileSystem& files, const std::string& data_dir,
+                           const TopicPartition& name) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(data_dir));
+  for (const DirEntry& entry : entries) {
+    const auto parsed = parse_directory_name(entry.name);
+    if (!parsed || parsed->partition != name) continue;
+    const std::string path = data_dir + '/' + entry.name;
+    if (parsed->state == DirectoryState::kLive) {
+      return make_error(ErrorCode::kAlreadyExists, "the partition directory already exists")
+          .at(path);
+    }
+    if (parsed->state != DirectoryState::kFuture) continue;
+    return make_error(ErrorCode::kAlreadyExists,
+                      "an unfinished move of an earlier " + to_string(name) +
+                          " could replace the copy; finish the move or remove this directory")
+        .at(path);
+  }
+  // The next startup would take the copy for the obsolete directory, and set it aside.
+  ONCELOG_TRY_ASSIGN(const std::optional<CatalogFile> catalog, load_catalog(files, data_dir));
+  if (catalog && catalog->contents.entries.contains(name) &&
+      catalog->contents.entries.at(name).obsolete_in(catalog->self) != nullptr) {
+    return make_error(ErrorCode::kAlreadyExists,
+                      "the move or deletion of an earlier " + to_string(name) +
+                          " is unfinished; open the store with all its data directories, close it "
+                          "and retry")
+        .at(data_dir + '/' + std::string(kCatalogFile));
+  }
+  // A copy keeps its topic id, so a replay would write a deleted original's records into it.
+  ONCELOG_TRY_ASSIGN(const auto journal, find_journal_with(files, data_dir, name));
+  if (!journal) return {};
+  return make_error(ErrorCode::kAlreadyExists,
+                    "a journal left by a crash has records of an earlier " + to_string(name) +
+                        "; run `oncelog recover` on the data directory, then retry")
+      .at(journal_path(data_dir, *journal));
+}
+
+class LogBackup {
+ public:
+  LogBackup(Io& io, CopySource& source, const TopicPartition& name, const std::string& data_dir)
+      : io_(io),
+        files_(io.files()),
+        source_(source),
+        name_(name),
+        data_dir_(data_dir),
+        staging_(staging_path(io, name, data_dir)),
+        copier_(files_, staging_) {}
+
+  Result<PartitionCopy> run() {
+    Result<PartitionCopy> copy = build_and_install();
+    if (destination_ == nullptr) return copy;
+    // Best effort, because the next open removes the checkpoints and the directory too.
+    if (!copy.ok() && (!has_only_checkpoints_ || destination_->forget(name_).ok()))
+      static_cast<void>(remove_partition_directory(files_, staging_));
+    static_cast<void>(destination_->remove_borrowed_lock_file());
+    const Status unlocked = destination_->unlock();
+    if (copy.ok()) ONCELOG_TRY(unlocked);
+    return copy;
+  }
+
+ private:
+  static std::string staging_path(Io& io, const TopicPartition& name, const std::string& data_dir) {
+    const Uuid id = make_uuid(data_dir, io.clock().wall_ms(), io.clock().monotonic_ns());
+    return data_dir + '/' + marked_directory_name(name, DirectoryState::kDeleting, hex_of(id));
+  }
+
+  Result<PartitionCopy> build_and_install() {
+    ONCELOG_TRY_ASSIGN(SourceLog log, copy_consistently());
+    PartitionCopy copy{data_dir_ + '/' + to_string(name_)};
+    ONCELOG_TRY(finish(log, copy));
+    ONCELOG_TRY(uphold_clean_marker(log, copy));
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(staging_));
+    copy.segments = std::ranges::count_if(entries, [](const DirEntry& entry) {
+      const auto name = parse_file_name(entry.name);
+      return name && name->kind == FileKind::kLog;
+    });
+    ONCELOG_TRY(install(log, copy));
+    return copy;
+  }
+
+  /// Returns the state of the source that the staging directory holds.
+  Result<SourceLog> copy_consistently() {
+    for (int attempt = 1;; ++attempt) {
+      Result<SourceLog> log = source_.describe();
+      if (log.ok()) {
+        if (destination_ == nullptr) ONCELOG_TRY(open_destination());
+        const Status copied = copy_once(*log, attempt > kExactAttemptsMax);
+        if (copied.ok()) return log;
+        log = copied.error();
+      }
+      const ErrorCode code = log.error().code;
+      if (code != ErrorCode::kBusy && code != ErrorCode::kNotFound) return log;
+      if (attempt == kBackupAttemptsMax) {
+        if (unexplained_count_ == attempt) return *unexplained_;
+        return log.error().path.ends_with(".log") ? source_changed(log.error().path) : log.error();
+      }
+      ONCELOG_TRY(pause(io_, kBackupRetryNs));
+    }
+  }
+
+  Status open_destination() {
+    std::vector<std::string> notes;
+    ONCELOG_TRY_ASSIGN(destination_,
+                       DataDir::open(files_, {.path = data_dir_, .maintenance = true}, notes));
+    ONCELOG_TRY(require_unused_name(files_, data_dir_, name_));
+    return files_.make_directory(staging_);
+  }
+
+  /// With `may_shorten`, removes from `log` the segments that the source has deleted meanwhile.
+  /// Otherwise they cost another pass, which copies only the new segments.
+  Status copy_once(SourceLog& log, bool may_shorten) {
+    ONCELOG_TRY_ASSIGN(const CopyPass pass, copier_.copy(log.files));
+    ONCELOG_TRY_ASSIGN(const Offset first_base, source_.confirm(log.files));
+    if (pass.skipped && pass.skipped->base_offset >= first_base) {
+      // A segment is briefly unreadable while it is renamed, and permanently if it is corrupt.
+      unexplained_ = pass.skipped->reason;
+      ++unexplained_count_;
+      return source_changed(unexplained_->path);
+    }
+    if (first_base <= log.files.segments.front().base_offset) return {};
+    if (!may_shorten) return source_changed(log.files.directory);
+    return pass.skipped ? drop_segments_below(pass.skipped->base_offset + 1, log) : Status{};
+  }
+
+  /// kBusy if no record remains. REQUIRES: all segments that remain have been copied.
+  Status drop_segments_below(Offset first, SourceLog& log) {
+    std::vector<SourceSegment>& segments = log.files.segments;
+    std::erase_if(segments, [first](const SourceSegment& one) { return one.base_offset < first; });
+    if (segments.empty() || segments.front().base_offset >= log.log_end)
+      return source_changed(log.files.directory);
+    log.log_start = std::max(log.log_start, segments.front().base_offset);
+    ONCELOG_TRY_ASSIGN(const CopyPass trimmed, copier_.copy(log.files));
+    ONCELOG_ASSERT(!trimmed.skipped && trimmed.segment_bytes == 0);
+    return {};
+  }
+
+  Status finish(const SourceLog& log, PartitionCopy& copy) {
+    copy = {copy.path, log.log_start, log.log_end};
+    LeaderEpochCache epochs = log.epochs;
+    epochs.truncate_from_end(log.log_end);
+    // An empty file would contradict the batches, whereas a missing one is rebuilt from them.
+    if (!epochs.entries().empty()) {
+      const std::string text = epochs.encode();
+      ONCELOG_TRY(write_file(files_, staging_ + '/' + std::string(kLeaderEpochFile),
+                             std::as_bytes(std::span(text))));
+    }
+    const Result<FinalFiles> last = derive_final_files(files_, staging_, log);
+    if (last.ok()) {
+      copy.log_end = last->end;
+      return copier_.finish(*last, log.options);
+    }
+    if (last.error().code != ErrorCode::kDamaged) return last.error();
+    copy.corruption = last.error();
+    if (std::string& path = copy.corruption->path; path.starts_with(staging_))
+      path.replace(0, staging_.size(), copy.path);
+    return files_.sync_directory(staging_);
+  }
+
+  /// A clean-shutdown marker makes Kafka trust the derived files of every log. It is kept, so that
+  /// the broker need not recover its other logs, if the copy passes `verify`.
+  Status uphold_clean_marker(const SourceLog& log, PartitionCopy& copy) {
+    const std::string marker = data_dir_ + '/' + std::string(kCleanShutdownFile);
+    if (const auto stat = files_.stat(marker); !stat.ok())
+      return stat.error().code == ErrorCode::kNotFound ? Status{} : stat.status();
+    if (!copy.corruption) {
+      CheckpointedState checkpoints;
+      checkpoints.clean = true;
+      checkpoints.log_start = log.log_start;
+      checkpoints.recovery_point = copy.log_end;
+      ONCELOG_TRY_ASSIGN(const auto report, verify_partition(files_, staging_, checkpoints));
+      const auto error = std::ranges::find_if(report.findings, [](const VerifyFinding& finding) {
+        return finding.severity == Severity::kError && !parse_loss_file_name(finding.file);
+      });
+      if (error == report.findings.end()) return {};
+      copy.corruption = make_error(ErrorCode::kDamaged, error->what)
+                            .at(copy.path + '/' + error->file, error->position);
+      ONCELOG_TRY(files_.unlink(staging_ + '/' + std::string(kSidecarFile)));
+      ONCELOG_TRY(files_.sync_directory(staging_));
+    }
+    ONCELOG_TRY(files_.unlink(marker));
+    return files_.sync_directory(data_dir_);
+  }
+
+  /// Writes the checkpoints before the rename, so that deleted records cannot reappear.
+  Status install(const SourceLog& log, const PartitionCopy& copy) {
+    // A killed deletion may have freed the name without syncing. That log must not come back under
+    // the copy's checkpoints.
+    ONCELOG_TRY(files_.sync_directory(data_dir_));
+    DataDir& destination = *destination_;
+    ONCELOG_TRY(destination.forget(name_));
+    has_only_checkpoints_ = true;
+    const Offset first_base = log.files.segments.front().base_offset;
+    destination.set_log_start(name_, log.log_start > first_base ? log.log_start : kNoOffset);
+    destination.set_recovery_point(
+        name_, copy.corruption ? std::min(log.recovery_point, copy.log_end) : copy.log_end);
+    if (log.high_watermark) {
+      const Offset high_watermark = std::max(*log.high_watermark, log.log_start);
+      destination.set_high_watermark(name_, std::min(high_watermark, copy.log_end));
+    }
+    ONCELOG_TRY(destination.write());
+    ONCELOG_TRY(files_.rename(staging_, copy.path));
+    has_only_checkpoints_ = false;
+    return ONCELOG_MUTANT(kCopyUnsynced) ? Status{} : files_.sync_directory(data_dir_);
+  }
+
+  Io& io_;
+  FileSystem& files_;
+  CopySource& source_;
+  const TopicPartition& name_;
+  const std::string& data_dir_;
+  const std::string staging_;
+  LogCopier copier_;
+  std::unique_ptr<DataDir> destination_;  // opened once the source is known to be readable
+  std::optional<Error> unexplained_;      // why an unchanged segment could not be copied
+  int unexplained_count_ = 0;             // attempts that ended that way
+  bool has_only_checkpoints_ = false;     // the destination lists the copy, which has no name yet
+};
+
+}  // namespace
+
+Result<PartitionCopy> back_up_log(Io& io, CopySource& source, const TopicPartition& name,
+                                  const std::string& data_dir) {
+  if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
+  return LogBackup(io, source, name, data_dir).run();
+}
+
+}  // namespace oncelog

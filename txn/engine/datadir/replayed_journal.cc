@@ -1,0 +1,186 @@
+// Replays a journal left by a crash, then syncs the segments one at a time.
+#include "txn/engine/datadir/replayed_journal.h"
+
+#include <cstddef>
+
+#include "recovery/inspect/recorded_loss.h"
+#include "storage/base/assert.h"
+#include "storage/io/shortage.h"
+#include "storage/journal/journal_file.h"
+#include "storage/journal/journal_filter.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog {
+namespace {
+
+/// Each skipped log restarts the replay. More failures than this count as a failed disk.
+constexpr std::size_t kSkippedLogsMax = 8;
+
+Error restore_failure(Error cause) {
+  cause.message +=
+      "; the log's records are kept in the journal: open the store again to restore them";
+  return cause;
+}
+
+Error with_next_step(Error cause) {
+  if (cause.code == ErrorCode::kDamaged && cause.path.find(kJournalFile) != std::string::npos) {
+    cause.message +=
+        "; to give up the records that only this journal has, move it out of the data directory";
+  }
+  return cause;
+}
+
+}  // namespace
+
+Status record_set_aside_entries(FileSystem& files, const std::string& data_dir,
+                                const JournalReplay& replay) {
+  for (const ReplayedLog& log : replay.logs) {
+    if (log.set_aside)
+      ONCELOG_TRY(record_losses(files, data_dir + '/' + to_string(log.name), {&*log.set_aside, 1}));
+  }
+  return {};
+}
+
+/// The log whose directory is, or contains, `path`.
+std::optional<TopicPartition> ReplayedJournal::owner_of(const std::string& path) const {
+  std::string prefix = directory_ + '/';
+  if (!path.starts_with(prefix)) {
+    const Result<std::string> absolute = files_.absolute_path(prefix);
+    if (!absolute.ok() || !path.starts_with(*absolute)) return std::nullopt;
+    prefix = *absolute;
+  }
+  const std::string rest = path.substr(prefix.size());
+  const auto name = parse_directory_name(rest.substr(0, rest.find('/')));
+  if (!name) return std::nullopt;
+  return name->partition;
+}
+
+Result<JournalReplay> ReplayedJournal::replay(
+    const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_state_of,
+    JournalReplayOptions options) {
+  ONCELOG_ASSERT(!exists_);
+  std::map<TopicPartition, Status> held;
+  Result<JournalReplay> replayed =
+      replay_journal(files_, directory_, checkpointed_state_of, options);
+  for (std::size_t i = 0; !replayed.ok() && i < kSkippedLogsMax; ++i) {
+    const std::optional<TopicPartition> owner = owner_of(replayed.error().path);
+    if (!owner || replayed.error().code != ErrorCode::kIo || is_shortage(replayed.error())) break;
+    held[*owner] = restore_failure(replayed.error());
+    options.skipped.insert(*owner);
+    replayed = replay_journal(files_, directory_, checkpointed_state_of, options);
+  }
+  if (!replayed.ok()) return with_next_step(std::move(replayed).error());
+  for (const JournalLoss& loss : replayed->losses) {
+    ONCELOG_TRY(record_journal_loss(files_, directory_, loss));
+    if (loss.cause == JournalLoss::Cause::kMissing)
+      ONCELOG_TRY(remove_journal_guard(files_, directory_, loss.number));
+  }
+  ONCELOG_TRY(record_set_aside_entries(files_, directory_, *replayed));
+  if (!replayed->found) return replayed;
+  for (const ReplayedLog& log : replayed->logs)
+    held.try_emplace(log.name);
+  const bool is_durable = replayed->unsynced.empty();
+  {
+    const MutexLock io_lock(io_mutex_);
+    const MutexLock lock(logs_mutex_);
+    unsynced_.swap(replayed->unsynced);
+    journals_ = replayed->journals;
+    held_ = std::move(held);
+    exists_ = true;
+  }
+  // A replay that must not be repeated has synced everything, and its entries are removed now.
+  if (is_durable) ONCELOG_TRY(sync_and_release_healthy_logs());
+  return replayed;
+}
+
+bool ReplayedJournal::holds(const TopicPartition& name) const {
+  const MutexLock lock(logs_mutex_);
+  return held_.contains(name);
+}
+
+std::map<TopicPartition, Error> ReplayedJournal::failures() const {
+  std::map<TopicPartition, Error> failed;
+  const MutexLock lock(logs_mutex_);
+  for (const auto& [name, status] : held_) {
+    if (!status.ok()) failed.emplace(name, status.error());
+  }
+  return failed;
+}
+
+Status ReplayedJournal::failure(const TopicPartition& name) const {
+  if (!exists_) return {};
+  const MutexLock lock(logs_mutex_);
+  const auto found = held_.find(name);
+  return found == held_.end() ? Status{} : found->second;
+}
+
+void ReplayedJournal::sync_segment(File& segment) {
+  const Status synced = segment.sync();
+  if (synced.ok()) return;
+  const std::optional<TopicPartition> owner = owner_of(segment.path());
+  const MutexLock lock(logs_mutex_);
+  for (auto& [name, status] : held_) {
+    if (!owner || name == *owner) status = restore_failure(synced.error());
+  }
+}
+
+Status ReplayedJournal::sync_and_release_healthy_logs() {
+  const MutexLock io_lock(io_mutex_);
+  if (!exists_) return {};
+  for (; !unsynced_.empty() && !is_abandoned_; unsynced_.pop_back())
+    sync_segment(*unsynced_.back());
+  if (is_abandoned_) return make_error(ErrorCode::kNotOpen, "the store is closed").at(directory_);
+  std::set<TopicPartition> failed;
+  std::size_t deleted = 0;
+  {
+    const MutexLock lock(logs_mutex_);
+    for (const auto& [name, status] : held_) {
+      if (!status.ok()) failed.insert(name);
+    }
+    deleted = deleted_logs_;
+    if (!failed.empty() && failed.size() == held_.size() && deleted == 0) return {};
+  }
+  for (const JournalNumber number : journals_) {
+    ONCELOG_TRY(failed.empty() ? remove_journal_file(files_, directory_, number)
+                               : filter_journal(files_, directory_, failed, number));
+  }
+  const MutexLock lock(logs_mutex_);
+  ONCELOG_ASSERT(deleted <= deleted_logs_);
+  deleted_logs_ -= deleted;
+  std::erase_if(held_, [](const auto& log) { return log.second.ok(); });
+  exists_ = !failed.empty();
+  return {};
+}
+
+Status ReplayedJournal::sync_and_release(const TopicPartition& name) {
+  if (!holds(name)) return {};
+  ONCELOG_TRY(sync_and_release_healthy_logs());
+  return failure(name);
+}
+
+Status ReplayedJournal::sync_and_release_all() {
+  ONCELOG_TRY(sync_and_release_healthy_logs());
+  const MutexLock lock(logs_mutex_);
+  return held_.empty() ? Status{} : held_.begin()->second;
+}
+
+void ReplayedJournal::forget(const TopicPartition& name) {
+  const MutexLock lock(logs_mutex_);
+  deleted_logs_ += held_.erase(name);
+}
+
+Status ReplayedJournal::release_deleted(const TopicPartition& name) {
+  {
+    const MutexLock lock(logs_mutex_);
+    if (deleted_logs_ == 0 && !held_.contains(name)) return {};
+  }
+  return sync_and_release_healthy_logs();
+}
+
+void ReplayedJournal::abandon() {
+  is_abandoned_ = true;
+  const MutexLock io_lock(io_mutex_);
+  unsynced_.clear();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,99 @@
+// Classifies the names in data directories.
+#include "txn/engine/datadir/startup_scan.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "index/derived_file.h"
+#include "storage/journal/journal_format.h"
+#include "storage/segment/file_names.h"
+#include "txn/engine/datadir/catalog_file.h"
+#include "txn/engine/datadir/legacy_move_markers.h"
+
+namespace oncelog {
+
+bool is_blank_listing(const std::vector<DirEntry>& entries) {
+  return std::ranges::none_of(entries, [](const DirEntry& entry) {
+    return entry.name == kMetaPropertiesFile || entry.name == kCatalogFile ||
+           parse_directory_name(entry.name).has_value();
+  });
+}
+
+Status check_store_exists(FileSystem& files, const std::vector<std::string>& data_dirs) {
+  Status unreadable;
+  for (const std::string& path : data_dirs) {
+    const Result<std::vector<DirEntry>> entries = files.list(path);
+    if (entries.ok() && !is_blank_listing(*entries)) return {};
+    if (!entries.ok() && entries.error().code != ErrorCode::kNotFound)
+      unreadable = entries.status();
+  }
+  ONCELOG_TRY(unreadable);
+  return make_error(ErrorCode::kNotFound, "there is no store in this directory")
+      .at(data_dirs.at(0));
+}
+
+void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
+  ++data_dirs_;
+  for (const DirEntry& entry : entries) {
+    const std::string path = data_dir.path() + '/' + entry.name;
+    if (entry.type == FileType::kRegular && entry.name.starts_with(kTempPrefix)) {
+      temporary_files_.push_back({&data_dir, path});
+    }
+    if (entry.type != FileType::kDirectory || entry.name.starts_with(kJournalGuard)) continue;
+    const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
+    if (name) names_[&data_dir].insert(name->partition);
+    if (!name || is_broker_directory(entry.name)) {
+      notes_.push_back(path + ": not a partition directory; ignored");
+    } else if (name->state == DirectoryState::kLive) {
+      partitions_[name->partition].push_back(&data_dir);
+    } else if (data_dir.is_maintenance() && name->state == DirectoryState::kDeleting) {
+      notes_.push_back(path + ": marked for deletion; ignored");
+    } else if (is_leftover(name->state, path)) {
+      directories_.push_back({&data_dir, path, name->partition});
+    } else {
+      notes_.push_back(path + ": stray or future replica; ignored");
+    }
+  }
+}
+
+bool StartupScan::has_directory(const DataDir& data_dir, const TopicPartition& name) const {
+  const auto found = names_.find(&data_dir);
+  return found != names_.end() && found->second.contains(name);
+}
+
+/// A `-future` directory without oncelog's marker belongs to Kafka and is kept.
+bool StartupScan::is_leftover(DirectoryState state, const std::string& directory) const {
+  if (state != DirectoryState::kFuture) return state == DirectoryState::kDeleting;
+  const Result<bool> is_copy = is_legacy_move_destination(io_.files(), directory);
+  return is_copy.ok() && *is_copy;
+}
+
+void StartupScan::remove_leftovers() {
+  const auto warn = [this](const Status& removed) {
+    if (!removed.ok()) notes_.push_back(to_string(removed.error()));
+  };
+  std::erase_if(directories_, [this](const Leftover& directory) {
+    // An incomplete copy is left to the tool that repeats the move, with both directories.
+    const DataDir& data_dir = *directory.data_dir;
+    return data_dir.has_failed() || (data_dir.is_maintenance() && data_dirs_ == 1);
+  });
+  // Once the directory is gone, checkpoints that remained would suggest a lost partition.
+  for (const auto& [data_dir, path, name] : directories_) {
+    const auto live = partitions_.find(name);
+    if (live == partitions_.end() || std::ranges::count(live->second, data_dir) == 0)
+      data_dir->erase(name);
+  }
+  std::set<const DataDir*> written;
+  for (const auto& [data_dir, path, name] : directories_) {
+    if (written.insert(data_dir).second && data_dir->dirty()) warn(data_dir->write());
+    // So would entries in the journal, until the catalog has recorded the deletion.
+    const Status released = data_dir->replayed_journal().sync_and_release(name);
+    warn(released.ok() ? remove_partition_directory(io_.files(), path) : released);
+  }
+  for (const Leftover& file : temporary_files_) {
+    if (!file.data_dir->has_failed()) warn(remove_if_exists(io_.files(), file.path));
+  }
+}
+
+}  // namespace oncelog

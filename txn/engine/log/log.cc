@@ -1,0 +1,458 @@
+// The public Log API. Reads run on the calling thread; other calls are passed to the log's shard.
+#include "oncelog/log.h"
+
+#include <algorithm>
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "storage/io/background_thread.h"
+#include "storage/io/pause.h"
+#include "txn/engine/copy/log_backup.h"
+#include "txn/engine/log/log_core.h"
+#include "txn/engine/log/open_log_source.h"
+#include "txn/engine/maintenance/log_scrub.h"
+#include "txn/engine/shard/maintenance_throttle.h"
+#include "txn/engine/shard/shard_calls.h"
+
+namespace oncelog {
+namespace {
+
+/// A blocking append. It lives on the caller's stack.
+class BlockingAppend final : public AppendOp {
+ public:
+  Result<AppendResult> run(LogCore& log) {
+    ONCELOG_TRY(log.route().run_blocking([&](Shard::Waiter& waiter) {
+      waiter_ = &waiter;
+      log.append(*this);
+    }));
+    timer.end(log.shard().metrics().wake_up);
+    return std::move(*result_);
+  }
+  void complete(Result<AppendResult> outcome) override {
+    timer.skip();
+    result_ = std::move(outcome);
+    waiter_->finish();
+  }
+
+ private:
+  Shard::Waiter* waiter_ = nullptr;
+  std::optional<Result<AppendResult>> result_;
+};
+
+/// An append with a callback. On completion it is queued as a callback and destroyed after it has
+/// run: the callback may own the last reference to the store, which a shard's driver must not
+/// destroy.
+class CallbackAppend final : public AppendOp, public Shard::Callback {
+ public:
+  CallbackAppend(std::shared_ptr<LogCore> log, AppendCallback done)
+      : shard_(log->shard()), log_(std::move(log)), done_(std::move(done)) {}
+
+  static void post(std::unique_ptr<CallbackAppend> append) {
+    ShardRoute& route = append->log_->route();
+    route.post([op = append.release()] {
+      const std::shared_ptr<LogCore> log = std::move(op->log_);
+      log->append(*op);
+    });
+  }
+  void complete(Result<AppendResult> outcome) override {
+    timer.skip();
+    result_ = std::move(outcome);
+    shard_.call_back(std::unique_ptr<Shard::Callback>(this));
+  }
+  void run() override {
+    timer.end(shard_.metrics().wake_up);
+    if (done_) done_(std::move(*result_));  // the callback is optional
+  }
+
+ private:
+  Shard& shard_;
+  std::shared_ptr<LogCore> log_;  // held until the log receives the append
+  AppendCallback done_;
+  std::optional<Result<AppendResult>> result_;
+};
+
+Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
+  const LogOptions log = core.options();
+  const ScrubbedLog scrubbed{
+      core.shard().io().files(),
+      core.directory(),
+      {log.index_interval_bytes, log.segment_index_bytes},
+      [&] { return core.view().offsets().generation; },
+      [&](const SealedSegment& sealed, const std::shared_ptr<SegmentIndexes>& indexes) {
+        return wait_for_status(
+            core.route(), [&](Done done) { core.save_indexes(sealed, indexes, std::move(done)); });
+      }};
+  ScrubReport report;
+  report.next_offset = options.from;
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(const std::vector<SealedSegment> segments,
+                       run_and_wait<std::vector<SealedSegment>>(
+                           core.route(), [&] { return core.sealed_segments(); }));
+    ONCELOG_TRY_ASSIGN(const bool done, scrub_segments(scrubbed, segments, options, report));
+    if (done) return report;
+  }
+}
+
+/// Forwards calls of `ScrubOptions::on_read` from the scrub thread to the thread that called
+/// `scrub`.
+class ProgressRelay {
+ public:
+  bool forward(std::int64_t bytes) {
+    std::unique_lock lock(mutex_);
+    bytes_ = bytes;
+    changed_.notify_all();
+    changed_.wait(lock, [this] { return !bytes_; });
+    return should_continue_;
+  }
+  void end() {
+    const std::lock_guard lock(mutex_);
+    ended_ = true;
+    changed_.notify_all();
+  }
+  /// Runs `on_read` for each forwarded call, until `end` is called.
+  void serve(const std::function<bool(std::int64_t)>& on_read) {
+    std::unique_lock lock(mutex_);
+    for (;;) {
+      changed_.wait(lock, [this] { return bytes_ || ended_; });
+      if (!bytes_) return;
+      should_continue_ = on_read(*bytes_);
+      bytes_.reset();
+      changed_.notify_all();
+    }
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::optional<std::int64_t> bytes_;  // the argument of the pending call
+  bool should_continue_ = true;
+  bool ended_ = false;
+};
+
+/// Scrubs on a throttled, idle-priority thread, so that computing checksums does not take the CPU
+/// from appends.
+Result<ScrubReport> scrub_in_background(LogCore& core, const ScrubOptions& options) {
+  ProgressRelay relay;
+  ScrubOptions relayed = options;
+  MaintenanceThrottle throttle(core.shard().metrics());
+  relayed.on_read = [&](std::int64_t bytes) {
+    throttle.pause(bytes);
+    return !options.on_read || relay.forward(bytes);
+  };
+  std::optional<Result<ScrubReport>> report;
+  Result<std::thread> thread = start_background_thread(
+      "oncelog-scrub",
+      [&] {
+        report.emplace(scrub_on_this_thread(core, relayed));
+        relay.end();
+      },
+      ThreadPriority::kIdle);
+  if (!thread.ok()) return scrub_on_this_thread(core, options);
+  relay.serve(options.on_read);
+  thread->join();
+  return *std::move(report);
+}
+
+std::int64_t poll_deadline_ns(const LogCore& core, std::int64_t timeout_ms) {
+  constexpr std::int64_t kMillisecondNs = 1'000'000;
+  const std::int64_t now_ns = core.shard().io().clock().monotonic_ns();
+  const bool ends = timeout_ms >= 0 && timeout_ms < (kNoDeadline - now_ns) / kMillisecondNs;
+  return ends ? now_ns + timeout_ms * kMillisecondNs : kNoDeadline;
+}
+
+/// Runs `start(log, reply)` on the log's shard. `reply` queues the callback `done`.
+template <class Outcome, class Start>
+void post_call(const std::shared_ptr<LogCore>& log, std::function<void(Outcome)> done,
+               Start start) {
+  log->route().post(
+      [log, start, reply = make_reply(log->shard(), std::move(done))] { start(*log, reply); });
+}
+
+}  // namespace
+
+Log::Log(std::shared_ptr<LogCore> core, std::shared_ptr<StoreCore> store)
+    : store_(std::move(store)), core_(std::move(core)) {}
+
+Log::~Log() = default;
+
+void Log::append(Buffer bytes, const AppendOptions& options, AppendCallback done) {
+  auto append = std::make_unique<CallbackAppend>(core_, std::move(done));
+  append->timer.start(core_->shard().metrics());
+  Result<ValidatedAppend> input = core_->validate(std::move(bytes), options);
+  if (!input.ok()) {
+    append.release()->complete(std::move(input).error());
+    return;
+  }
+  append->timer.end(core_->shard().metrics().validate);
+  append->input = std::move(input).value();
+  append->options = options;
+  CallbackAppend::post(std::move(append));
+}
+
+Result<AppendResult> Log::append(Buffer bytes, const AppendOptions& options) {
+  BlockingAppend append;
+  append.timer.start(core_->shard().metrics());
+  ONCELOG_TRY_ASSIGN(append.input, core_->validate(std::move(bytes), options));
+  append.timer.end(core_->shard().metrics().validate);
+  append.options = options;
+  append.may_wait = true;
+  return append.run(*core_);
+}
+
+Result<FetchPage> Log::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+  return core_->fetch(request, buffer);
+}
+
+Result<TimestampOffset> Log::offset_for_timestamp(TimestampMs timestamp,
+                                                  Isolation isolation) const {
+  return core_->offset_for_timestamp(timestamp, isolation);
+}
+
+void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> ready) {
+  const auto done = [reply = make_reply<Status>(core_->shard(), std::move(ready))](
+                        const Result<WaitOutcome>& outcome) { reply(outcome.status()); };
+  core_->route().post(
+      [core = core_, poll = LongPoll{offset, isolation, done}] { core->when(poll); });
+}
+
+WaitId Log::when(Offset offset, Isolation isolation, std::int64_t timeout_ms,
+                 std::function<void(Result<WaitOutcome>)> done) {
+  const LongPoll poll{offset, isolation, make_reply(core_->shard(), std::move(done)),
+                      core_->next_wait_id(), poll_deadline_ns(*core_, timeout_ms)};
+  core_->route().post([core = core_, poll] { core->when(poll); });
+  return poll.id;
+}
+
+Result<WaitOutcome> Log::wait(Offset offset, Isolation isolation, std::int64_t timeout_ms) {
+  const std::int64_t deadline_ns = poll_deadline_ns(*core_, timeout_ms);
+  return wait_for<WaitOutcome>(core_->route(), [&](std::function<void(Result<WaitOutcome>)> done) {
+    core_->when({offset, isolation, std::move(done), core_->next_wait_id(), deadline_ns});
+  });
+}
+
+WaitId Log::when_replicated(Offset offset, LeaderEpoch epoch, std::int64_t timeout_ms,
+                            std::function<void(Result<WaitOutcome>)> done) {
+  const LongPoll poll{offset, Isolation::kReadUncommitted,
+                      make_reply(core_->shard(), std::move(done)), core_->next_wait_id(),
+                      poll_deadline_ns(*core_, timeout_ms)};
+  core_->route().post([core = core_, poll, epoch] { core->when_replicated(poll, epoch); });
+  return poll.id;
+}
+
+void Log::cancel_wait(WaitId id) {
+  if (id != 0) core_->route().post([core = core_, id] { core->cancel_waits(id, id); });
+}
+
+void Log::cancel_waits() {
+  core_->route().post([core = core_] { core->cancel_waits(1, UINT64_MAX); });
+}
+
+LogOffsets Log::offsets() const {
+  const OffsetSnapshot offsets = core_->view().offsets();
+  return {offsets.log_start,   offsets.last_stable, offsets.high_watermark,
+          offsets.durable_end, offsets.written_end, offsets.acknowledged_end};
+}
+
+Result<Offset> Log::set_high_watermark(Offset offset) {
+  return run_and_wait<Offset>(core_->route(), [&] { return core_->set_high_watermark(offset); });
+}
+
+void Log::set_high_watermark(Offset offset, std::function<void(Result<Offset>)> done) {
+  Shard& shard = core_->shard();
+  core_->route().post([core = core_, offset, reply = make_reply(shard, std::move(done))] {
+    reply(core->set_high_watermark(offset));
+  });
+}
+
+Status Log::assign_leader_epoch(LeaderEpoch epoch) {
+  return wait_for_status(core_->route(),
+                         [&](Done done) { core_->assign_leader_epoch(epoch, std::move(done)); });
+}
+
+void Log::assign_leader_epoch(LeaderEpoch epoch, std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [epoch](LogCore& log, const Done& reply) { log.assign_leader_epoch(epoch, reply); });
+}
+
+Status Log::resign_leadership() {
+  return wait_for_status(core_->route(), [&](const Done& done) { core_->resign_leadership(done); });
+}
+
+void Log::resign_leadership(std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [](LogCore& log, const Done& reply) { log.resign_leadership(reply); });
+}
+
+Offset Log::leader_epoch_start() const {
+  const std::optional<EpochEntry> latest = core_->epochs().latest();
+  return latest ? latest->start_offset : kNoOffset;
+}
+
+LeaderEpoch Log::leader_epoch() const {
+  const std::optional<EpochEntry> latest = core_->epochs().latest();
+  return latest ? latest->epoch : kNoLeaderEpoch;
+}
+
+Result<LeaderEpochEnd> Log::end_offset_for_epoch(LeaderEpoch epoch) const {
+  const OffsetSnapshot offsets = core_->view().offsets();
+  if (!offsets.open) return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
+  const EpochEnd end = core_->epochs().end_offset_for(epoch, offsets.written_end);
+  return LeaderEpochEnd{end.epoch, end.end_offset};
+}
+
+Result<Offset> Log::delete_records(Offset offset) {
+  return wait_for<Offset>(core_->route(), [&](std::function<void(Result<Offset>)> done) {
+    core_->delete_records(offset, std::move(done));
+  });
+}
+
+void Log::delete_records(Offset offset, std::function<void(Result<Offset>)> done) {
+  post_call(core_, std::move(done),
+            [offset](LogCore& log, const auto& reply) { log.delete_records(offset, reply); });
+}
+
+Status Log::truncate(Offset offset) {
+  return wait_for_status(core_->route(),
+                         [&](Done done) { core_->truncate(offset, false, std::move(done)); });
+}
+
+void Log::truncate(Offset offset, std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [offset](LogCore& log, const Done& reply) { log.truncate(offset, false, reply); });
+}
+
+Status Log::truncate_fully(Offset offset) {
+  return wait_for_status(core_->route(),
+                         [&](Done done) { core_->truncate(offset, true, std::move(done)); });
+}
+
+void Log::truncate_fully(Offset offset, std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [offset](LogCore& log, const Done& reply) { log.truncate(offset, true, reply); });
+}
+
+Result<Offset> Log::roll() {
+  return wait_for<Offset>(core_->route(), [&](std::function<void(Result<Offset>)> done) {
+    core_->roll(std::move(done));
+  });
+}
+
+Offset Log::file_end() const {
+  return core_->view().offsets().file_end;
+}
+
+Status Log::flush() {
+  return wait_for_status(core_->route(), [&](Done done) { core_->flush(std::move(done)); });
+}
+
+void Log::flush(std::function<void(Status)> done) {
+  post_call(core_, std::move(done), [](LogCore& log, const Done& reply) { log.flush(reply); });
+}
+
+Result<VerificationToken> Log::start_verification(ProducerId producer_id, ProducerEpoch epoch,
+                                                  Sequence sequence, int transaction_version) {
+  return run_and_wait<VerificationToken>(core_->route(), [&] {
+    return core_->start_verification(producer_id, epoch, sequence, transaction_version);
+  });
+}
+
+void Log::start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequence sequence,
+                             int transaction_version,
+                             std::function<void(Result<VerificationToken>)> done) {
+  Shard& shard = core_->shard();
+  core_->route().post([core = core_, producer_id, epoch, sequence, transaction_version,
+                       reply = make_reply(shard, std::move(done))] {
+    reply(core->start_verification(producer_id, epoch, sequence, transaction_version));
+  });
+}
+
+Result<std::size_t> Log::expire_producers() {
+  return run_and_wait<std::size_t>(core_->route(), [&] { return core_->expire_producers(); });
+}
+
+Result<std::size_t> Log::apply_retention() {
+  return wait_for<std::size_t>(core_->route(), [&](std::function<void(Result<std::size_t>)> done) {
+    core_->apply_retention(std::move(done));
+  });
+}
+
+Result<Offset> Log::checkpoint_to(const std::string& data_dir) {
+  Io& io = core_->shard().io();
+  OpenLogSource source(io.files(), *core_);
+  ONCELOG_TRY_ASSIGN(const PartitionCopy copy, back_up_log(io, source, name(), data_dir));
+  return copy.log_end;
+}
+
+Result<ScrubReport> Log::scrub(const ScrubOptions& options) {
+  const bool may_wait = core_->shard().io().has_threads() && !Shard::in_callback();
+  ONCELOG_TRY_ASSIGN(ScrubReport report, may_wait ? scrub_in_background(*core_, options)
+                                                  : scrub_on_this_thread(*core_, options));
+  for (const ScrubFinding& finding : report.findings) {
+    if (finding.repaired) continue;
+    const Error corruption = make_error(ErrorCode::kDamaged, finding.what)
+                                 .at(core_->directory() + '/' + finding.file, finding.position)
+                                 .with_offset(finding.offset);
+    core_->damage().on_read_error("scrub", corruption);
+  }
+  return report;
+}
+
+Result<CompactionResult> Log::compact(const CompactionOptions& options) {
+  constexpr std::int64_t kWaitMaxNs = 100'000'000;  // so that a close is noticed promptly
+  const auto run = std::make_shared<CompactionRun>(options);
+  while (true) {
+    ONCELOG_TRY_ASSIGN(
+        CompactionStep step,
+        wait_for<CompactionStep>(
+            core_->route(), [&](const CompactionStepDone& done) { core_->compact(run, done); }));
+    if (step.done) return std::move(step.result);
+    if (step.wait_ns > 0)
+      ONCELOG_TRY(pause(core_->shard().io(), std::min(step.wait_ns, kWaitMaxNs)));
+  }
+}
+
+Result<LogState> Log::state() const {
+  Result<LogState> state = run_and_wait<LogState>(core_->route(), [&] { return core_->state(); });
+  if (!state.ok()) core_->damage().on_read_error("state query", state.error());
+  return state;
+}
+
+const TopicPartition& Log::name() const {
+  return core_->name();
+}
+
+const std::string& Log::directory() const {
+  return core_->directory();
+}
+
+std::string Log::topic_id() const {
+  return core_->topic_id();
+}
+
+const RecoveryReport& Log::recovery_report() const {
+  return core_->report();
+}
+
+LogOptions Log::options() const {
+  return core_->options();
+}
+
+Status Log::set_options(const LogOptions& options) {
+  return wait_for_status(core_->route(),
+                         [&](Done done) { core_->set_options(options, std::move(done)); });
+}
+
+void Log::set_options(const LogOptions& options, std::function<void(Status)> done) {
+  post_call(core_, std::move(done),
+            [options](LogCore& log, const Done& reply) { log.set_options(options, reply); });
+}
+
+Status Log::close() {
+  return core_->close_and_wait();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,418 @@
+// Log core: construction, load, options and close.
+#include "txn/engine/log/log_core.h"
+
+#include <algorithm>
+
+#include "recovery/apply/writable_segment.h"
+#include "storage/base/assert.h"
+#include "txn/engine/append/log_journal.h"
+#include "txn/engine/log/log_description.h"
+#include "txn/engine/segment/segment_files.h"
+#include "txn/engine/shard/shard_calls.h"
+#include "txn/engine/state/recovery_options.h"
+
+namespace oncelog {
+
+LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
+                 const LogOptions& options)
+    : env_(std::move(env)),
+      route_(*env_.shard),
+      metadata_(std::move(name), std::move(directory), options),
+      lifecycle_(metadata_, [this] { reloader_.recover(); }),
+      timer_(env_, [this] { return tick(); }),
+      tasks_(env_, timer_, [this] { return tail_.drain(); }),
+      damage_([this](std::string message) {
+        env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(), std::move(message));
+      }),
+      reader_(segments_.view(), metadata_, damage_,
+              [this] {
+                return run_and_wait<std::vector<OngoingTxn>>(route_,
+                                                             [this] { return undecided_txns(); });
+              }),
+      derived_files_(context()),
+      sidecar_(context(), derived_files_),
+      settings_(context()),
+      tail_(context()),
+      roller_(context(), derived_files_, sidecar_, tail_),
+      appender_(context(), derived_files_, sidecar_, tail_, roller_),
+      checkpoint_scheduler_(context(), derived_files_, sidecar_, tail_),
+      reaper_(context()),
+      retention_(context(), derived_files_, sidecar_, tail_, roller_, reaper_),
+      swapper_(context(),
+               {derived_files_, sidecar_, tail_, appender_, checkpoint_scheduler_, reaper_}),
+      compactor_(context(), derived_files_, tail_, checkpoint_scheduler_, swapper_),
+      reloader_(context(), derived_files_, tail_, appender_, checkpoint_scheduler_,
+                [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
+  env_.route = &route_;
+}
+
+Status LogCore::install(LoadedLog loaded) {
+  ONCELOG_ASSERT(!loaded.segments.empty());
+  auto list = std::make_shared<SegmentList>();
+  list->damaged = loaded.damaged;
+  list->gaps = metadata_.options().cleanup_compact ? std::vector<GapFinding>{} : loaded.report.gaps;
+  for (LoadedSegment& segment : loaded.segments) {
+    const std::string stem = directory() + '/' + file_stem(segment.summary.base_offset);
+    list->segments.push_back(std::make_shared<LogSegment>(*env_.cache, stem, segment.summary,
+                                                          metadata_.options().segment_index_bytes));
+  }
+  LoadedSegment& active = loaded.segments.back();
+  auto indexes = std::make_shared<SegmentIndexes>();
+  indexes->offset = std::move(active.offset_index);
+  indexes->time = std::move(active.time_index);
+  indexes->txn = std::move(active.txn_index);
+  const std::shared_ptr<LogSegment>& segment = list->segments.back();
+  const std::string path = segment->path(".log");
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
+                     loaded.read_only ? env_.files->open(path, OpenMode::kRead)
+                                      : open_writable_segment(*env_.files, path));
+  ONCELOG_TRY_ASSIGN(JournalBinding journal,
+                     journal_binding(*env_.files, *env_.data_dir, env_.journal, name(), loaded));
+  std::shared_ptr<TailFile> tail;
+  if (journal.writer == nullptr) {
+    segment->pin(file, indexes);
+  } else {
+    tail = std::make_shared<TailFile>(file->path(), file);
+    segment->pin_tail(tail, indexes);
+  }
+
+  ++loads_;
+  Offset high_watermark = segments_.high_watermark();
+  if (segments_.list() == nullptr) {  // the first load
+    timer_.set_owner(weak_from_this());
+    tasks_.set_owner(weak_from_this());
+    metadata_.set_recovered(std::move(loaded.report), loaded.topic_id);
+    lifecycle_.transition(LogPhase::kOpen);
+    if (metadata_.options().effective_visibility() == Visibility::kEmbedder) {
+      segments_.enable_embedder_high_watermark();
+      high_watermark = env_.data_dir->checkpointed_state_of(name()).high_watermark.value_or(0);
+    }
+  }
+  if (!segments_.embedder_sets_high_watermark()) high_watermark = loaded.log_end;
+  reaper_.on_reload();
+  compactor_.on_reload();
+  derived_files_.load(loaded);
+  metadata_.set_epochs(loaded.epochs);
+  lifecycle_.set_read_only(loaded.read_only);
+  segments_.load(list, loaded.log_start,
+                 std::clamp(high_watermark, loaded.log_start, loaded.log_end));
+  appender_.load({file, active.summary.size, loaded.log_end}, std::move(journal), std::move(tail),
+                 std::move(loaded.producers));
+  sidecar_.mark_stale();
+  sidecar_.set_end_offset(segments_.data_end());
+  tail_.publish();
+  return {};
+}
+
+void LogCore::set_loaded_clean() {
+  loaded_clean_ = true;
+  sidecar_.on_save_started(sidecar_.end_offset());
+}
+
+std::int64_t LogCore::tick() {
+  reloader_.tick();
+  if (lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended)) return kNextTick;
+  if (!lifecycle_.is_open() || lifecycle_.read_only()) return kNoDeadline;
+  const std::int64_t checkpoint_ns = checkpoint_scheduler_.tick(appender_.last_append_ns());
+  return std::min({checkpoint_ns, retention_.tick(), reaper_.tick()});
+}
+
+Result<LogState> LogCore::state() const {
+  ONCELOG_TRY(lifecycle_.check_open());
+  return describe_log(metadata_, segments_, tail_, derived_files_);
+}
+
+LogGauges LogCore::gauges() const {
+  LogGauges gauges = measure_log(metadata_, lifecycle_, segments_, tail_, compactor_);
+  gauges.corrupt_reads = damage_.corrupt_reads();
+  gauges.lost_offsets = damage_.lost_offsets();
+  return gauges;
+}
+
+void LogCore::move_to(const LogDestination& move, const Done& done) {
+  reloader_.move_to(
+      move, [this] { return final_files(); }, done);
+}
+
+SegmentWriter* LogCore::stage_appends() {
+  const bool is_staged =
+      lifecycle_.is_open() && !appender_.has_waiting() && tail_.writer().stage_queued();
+  return is_staged ? &tail_.writer() : nullptr;
+}
+
+std::vector<OngoingTxn> LogCore::undecided_txns() const {
+  return tail_.producers().txns().undecided(segments_.view().offsets().written_end);
+}
+
+Result<VerificationToken> LogCore::start_verification(ProducerId producer_id, ProducerEpoch epoch,
+                                                      Sequence sequence, int transaction_version) {
+  ONCELOG_TRY(lifecycle_.check_open());
+  return tail_.producers().start_verification(producer_id, epoch, sequence, transaction_version,
+                                              env_.clock->wall_ms());
+}
+
+void LogCore::require_verification() {
+  metadata_.require_verification();
+  tail_.producers().set_options(producer_options_of(metadata_.options()));
+}
+
+Result<std::size_t> LogCore::expire_producers() {
+  ONCELOG_TRY(lifecycle_.check_open());
+  return tail_.producers().expire(env_.clock->wall_ms());
+}
+
+std::vector<SealedSegment> LogCore::sealed_segments() const {
+  std::vector<SealedSegment> out;
+  const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
+  out.reserve(segments.size());
+  for (std::size_t i = 0; i + 1 < segments.size() && segments[i] != roller_.unfinished_segment();
+       ++i)
+    out.push_back({segments[i], segments[i]->summary(), segments[i]->pinned_indexes() == nullptr});
+  return out;
+}
+
+void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
+                           Done done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open);
+    return;
+  }
+  const auto end = segments_.all().end() - 1;  // the active segment
+  const bool is_present = std::find(segments_.all().begin(), end, sealed.segment) != end;
+  const bool is_open = lifecycle_.is_open() && !lifecycle_.read_only();
+  const Offset base = sealed.summary.base_offset;
+  if (!is_present || !is_open || claims_.blocker(SegmentUse::kIndexRepair, {base, base})) {
+    done(make_error(ErrorCode::kBusy,
+                    "cannot rewrite indexes during a truncation, deletion, compaction or other "
+                    "repair; retry")
+             .at(directory()));
+    return;
+  }
+  const auto claim =
+      std::make_shared<SegmentClaim>(claims_.acquire(SegmentUse::kIndexRepair, {base, base}));
+  tasks_.run(
+      [&files = *env_.files, directory = directory(), base, indexes = std::move(indexes)] {
+        return write_index_files(files, directory, base, *indexes);
+      },
+      [this, claim, segment = sealed.segment, done = std::move(done)](const Status& status) {
+        const SegmentClaim held = std::move(*claim);
+        env_.cache->forget(*segment);  // readers may have loaded the old indexes
+        done(status);
+      });
+}
+
+void LogCore::set_options(const LogOptions& options, Done done) {
+  Status status = lifecycle_.check_open();
+  if (status.ok()) status = oncelog::validate(options);
+  if (status.ok() && options.segment_index_bytes != metadata_.options().segment_index_bytes) {
+    status = make_error(ErrorCode::kInvalidArgument,
+                        "segment.index.bytes cannot change while the log is open");
+  }
+  if (!status.ok()) {
+    done(status);
+    return;
+  }
+  settings_.save(options, [this, options, done = std::move(done)](const Status& saved) {
+    if (!saved.ok()) return done(saved);
+    env_.check_settings(name(), options);
+    reconfigure(options, done);
+  });
+}
+
+void LogCore::reconfigure(const LogOptions& options, Done done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open);
+    return;
+  }
+  const bool weaker = metadata_.options().durability == Durability::kDurable &&
+                      (options.durability == Durability::kWritten ||
+                       options.unsynced_bytes_max > metadata_.options().unsynced_bytes_max);
+  if (weaker && !lifecycle_.read_only() && !lifecycle_.is_open()) {
+    // A sidecar written now would describe data that is being truncated.
+    lifecycle_.defer([this, options, done = std::move(done)] { reconfigure(options, done); });
+    return;
+  }
+  if (!weaker || lifecycle_.read_only()) {
+    apply_options(options);
+    done({});
+    return;
+  }
+  // Record the larger limit on unsynced data before a crash can leave that much.
+  const bool unlimited = options.durability == Durability::kWritten;
+  sidecar_.raise_unsynced_bytes_max(unlimited ? kUnsyncedUnlimited : options.unsynced_bytes_max);
+  checkpoint_scheduler_.save_sidecar(
+      [this, self = tasks_.keep_alive(), options, done = std::move(done)](const Status& saved) {
+        if (saved.ok()) apply_options(options);
+        done(saved);
+      });
+}
+
+void LogCore::apply_options(const LogOptions& options) {
+  timer_.wake();
+  if (metadata_.options().effective_visibility() == Visibility::kEmbedder)
+    segments_
+        .disable_embedder_high_watermark();  // enabled again below if the new options also use it
+  metadata_.set_options(options);
+  // Gaps are normal in a compacted log. During a reload, `install` clears them instead.
+  if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&
+      lifecycle_.is_open()) {
+    auto list = std::make_shared<SegmentList>(*segments_.list());
+    list->gaps.clear();
+    segments_.replace(list);
+  }
+  if (metadata_.options().effective_visibility() == Visibility::kEmbedder)
+    segments_.enable_embedder_high_watermark();
+  appender_.update_writer_options();
+  tail_.producers().set_options(producer_options_of(metadata_.options()));
+  tail_.update_high_watermark();
+  tail_.publish();
+  if (metadata_.options().durability != Durability::kDurable || !lifecycle_.is_open()) return;
+  // A durable log must have a sync pending for all accepted data, because retried appends and
+  // sidecar saves wait for it.
+  tail_.start_sync();
+}
+
+void LogCore::on_space_changed() {
+  timer_.wake();
+  if (lifecycle_.is_open()) appender_.update_writer_options();
+  const bool is_full = env_.data_dir->reserve().is_full();
+  if (lifecycle_.is(LogPhase::kSuspended) && !is_full) reloader_.recover();
+}
+
+void LogCore::fail(const Error& why) {
+  if (!lifecycle_.is_open() && !lifecycle_.is(LogPhase::kSuspended)) return;
+  appender_.stop(why);
+}
+
+Status LogCore::close_and_wait() {
+  Status closed;
+  ONCELOG_TRY(route_.run_blocking([&](Shard::Waiter& waiter) {
+    close(
+        [&](const Status& status) {
+          closed = status;
+          waiter.finish();
+        },
+        std::make_shared<CloseGroup>());
+  }));
+  // No callback of the log runs after this call has returned.
+  const Status drained = shard().drain_callbacks();
+  return closed.ok() ? drained : closed;
+}
+
+void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
+  if (lifecycle_.is_closing()) {
+    lifecycle_.begin_close(std::move(done));
+    return;
+  }
+  if (lifecycle_.is(LogPhase::kClosed)) {
+    done({});
+    return;
+  }
+  // A suspended log gets one more reload, because its cause may have passed.
+  if (lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended)) {
+    lifecycle_.defer([this, group, done = std::move(done)] { close(done, group); });
+    return;
+  }
+  lifecycle_.begin_close(std::move(done));
+  if (lifecycle_.is(LogPhase::kFailed) || lifecycle_.read_only()) {
+    const Status why = lifecycle_.read_only() ? Status{} : Status(lifecycle_.failure());
+    tasks_.when_idle([this, why] { finish_close(why); });
+    return;
+  }
+  lifecycle_.transition(LogPhase::kClosing);
+  appender_.fail_waiting(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
+  tail_.writer().request_sync();
+  tail_.writer().request_trim();
+  tail_.writer().pump();
+  const auto join_group = [this, group] {
+    group->when_all_ready(
+        [this, self = tasks_.keep_alive()] { tasks_.when_idle([this] { write_final_files(); }); });
+  };
+  tasks_.when_idle([this, join_group] {
+    // First save the derived files of rolled segments. There is one attempt, and its error becomes
+    // the result of the close.
+    if (lifecycle_.is(LogPhase::kClosing)) derived_files_.on_durable(tail_.ends().synced_end());
+    tasks_.when_idle(join_group);
+  });
+}
+
+void LogCore::write_final_files() {
+  if (!lifecycle_.is(LogPhase::kClosing)) {  // failed or abandoned meanwhile
+    finish_close(lifecycle_.failure());
+    return;
+  }
+  if (derived_files_.has_seals()) {
+    finish_close(derived_files_.last_error().value_or(
+        make_error(ErrorCode::kIo, "cannot save the indexes of a sealed segment").at(directory())));
+    return;
+  }
+  segments_.stop_reads();  // so that a read of the closed file reports a closed log
+  tail_.publish();
+  const auto last = std::make_shared<const FinalFiles>(final_files());
+  // All data is synced. If a fetch page still uses the file, it is closed with that page, and the
+  // result is ignored.
+  const bool is_pinned = segments_.active()->pinned_by_page();
+  const std::shared_ptr<File> file = is_pinned ? nullptr : tail_.writer().file();
+  const auto close_file = [file] {
+    const Status closed = file ? file->close() : Status{};
+    // The data is synced, and the descriptor is released whatever close returns.
+    return failed_by_shortage(closed) ? Status{} : closed;
+  };
+  // Only the first attempt may skip the files: a later one could find them renamed but not durable.
+  tasks_.save(
+      [&files = *env_.files, directory = directory(), last,
+       may_skip = loaded_clean_ && !tasks_.any_failed()]() mutable {
+        const bool skips = std::exchange(may_skip, false) && last->are_stored(files, directory);
+        return skips ? FileUpdate{directory} : last->plan(directory);
+      },
+      [this, last](const Status& status) {
+        if (status.ok() && lifecycle_.is(LogPhase::kClosing)) {
+          derived_files_.advance_recovery_point(last->end);
+          last->record_offsets(*env_.data_dir, metadata_.name(),
+                               derived_files_.recovery_point());  // even if it is 0, as Kafka does
+          closed_clean_ = true;
+        }
+        finish_close(status);
+      },
+      close_file);
+}
+
+void LogCore::finish_close(const Status& status) {
+  tail_.polls().fail(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
+  lifecycle_.transition(LogPhase::kClosed);
+  tail_.publish();
+  for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
+    segment->unpin();
+    env_.cache->forget(*segment);
+  }
+  // The store keeps its closed logs, possibly thousands, so release their descriptors.
+  tail_.writer().release_files();
+  const Done finish = [this, status](const Status& removed) {
+    derived_files_.write_offset_checkpoints([this, status, removed](const Status& saved) {
+      if (!saved.ok()) closed_clean_ = false;
+      lifecycle_.end_close(!status.ok() ? status : !saved.ok() ? saved : removed);
+    });
+    lifecycle_.run_deferred();
+  };
+  reaper_.remove_last_files(compactor_.unfinished_files(), finish);
+}
+
+Status LogCore::abandon_and_wait(const std::string& reason) {
+  return route_.run_blocking([&](Shard::Waiter& waiter) {
+    abandon(make_error(ErrorCode::kNotOpen, reason).at(directory()));
+    tasks_.when_idle([&waiter] { waiter.finish(); });
+  });
+}
+
+void LogCore::abandon(const Error& why) {
+  if (lifecycle_.is(LogPhase::kClosed)) return;
+  const std::shared_ptr<void> self = tasks_.keep_alive();
+  tasks_.stop_retrying();
+  appender_.stop(why);
+  lifecycle_.transition(LogPhase::kClosed);
+  tail_.publish_generation();
+  tasks_.when_idle([this] { tail_.writer().release_files(); });
+  if (!lifecycle_.is_closing()) lifecycle_.end_close({});
+}
+
+}  // namespace oncelog

@@ -1,0 +1,230 @@
+// The internal implementation of a Log. Owns the parts of the log, routes calls to them, and
+// coordinates the operations that involve all of them: load, option changes and close.
+//
+// Each part holds references only to parts declared before it. It reaches a later part, or LogCore
+// itself, through a callback that the constructor passes to it.
+//
+// THREADS  the shard's driver, except where marked.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/log.h"
+#include "oncelog/log_options.h"
+#include "oncelog/log_state.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/producer_state.h"
+#include "index/sidecar.h"
+#include "recovery/plan/recover.h"
+#include "txn/engine/append/append_op.h"
+#include "txn/engine/append/appender.h"
+#include "txn/engine/append/log_tail.h"
+#include "txn/engine/append/segment_roller.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/checkpoint/final_files.h"
+#include "txn/engine/checkpoint/settings_writer.h"
+#include "txn/engine/checkpoint/sidecar_builder.h"
+#include "txn/engine/log/close_group.h"
+#include "txn/engine/log/log_destination.h"
+#include "txn/engine/log/log_gauges.h"
+#include "txn/engine/log/log_reloader.h"
+#include "txn/engine/maintenance/checkpoint_scheduler.h"
+#include "txn/engine/maintenance/compactor.h"
+#include "txn/engine/maintenance/file_reaper.h"
+#include "txn/engine/maintenance/log_scrub.h"
+#include "txn/engine/maintenance/retention.h"
+#include "txn/engine/maintenance/segment_swapper.h"
+#include "txn/engine/read/log_reader.h"
+#include "txn/engine/segment/read_view.h"
+#include "txn/engine/segment/segment_claims.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_context.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_lifecycle.h"
+#include "txn/engine/state/log_metadata.h"
+#include "txn/engine/state/log_tasks.h"
+#include "txn/engine/state/log_timer.h"
+#include "txn/engine/state/recovery_options.h"
+
+namespace oncelog {
+
+class LogCore final : public std::enable_shared_from_this<LogCore> {
+ public:
+  LogCore(LogEnvironment env, TopicPartition name, std::string directory,
+          const LogOptions& options);
+
+  // ---- any thread
+  const TopicPartition& name() const { return metadata_.name(); }
+  const std::string& directory() const { return metadata_.directory(); }
+  /// Sends calls to the log's shard. Use it for the functions that only the driver may call.
+  ShardRoute& route() const { return *env_.route; }
+  Shard& shard() const { return route_.shard(); }
+  const ReadView& view() const { return segments_.view(); }
+  LogOptions options() const { return metadata_.copy_options(); }
+  LeaderEpochCache epochs() const { return metadata_.copy_epochs(); }
+  const RecoveryReport& report() const { return metadata_.report(); }
+  std::string topic_id() const { return metadata_.topic_id(); }
+  /// Counts the reloads, in which appends that were not durable can be lost.
+  std::uint64_t loads() const { return loads_; }
+  std::uint64_t recoveries() const { return reloader_.recoveries(); }
+  WaitId next_wait_id() { return ++last_wait_id_; }
+  /// Makes the store compact this log whenever it has grown, whatever its compaction interval.
+  void keep_small() { is_kept_small_ = true; }
+  bool is_kept_small() const { return is_kept_small_; }
+  DamageMonitor& damage() { return damage_; }
+  Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const {
+    return appender_.validate(std::move(bytes), append);
+  }
+  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+    return reader_.fetch(request, buffer);
+  }
+  Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const {
+    return reader_.offset_for_timestamp(timestamp, isolation);
+  }
+  /// Closes the log, and returns once the callbacks queued so far have run.
+  Status close_and_wait();
+  /// Closes the log without writing anything, and waits for its running I/O.
+  Status abandon_and_wait(const std::string& reason);
+  /// The log is offline until it is reopened.
+  bool has_failed() const { return lifecycle_.has_failed(); }
+  bool is_closed() const { return lifecycle_.has_ended(); }  ///< or abandoned
+  bool closed_clean() const { return closed_clean_; }        ///< false until a close has ended
+
+  // ---- opening; the first call may come from any thread
+  /// Takes the recovered state and opens the active segment. An I/O error changes nothing.
+  Status install(LoadedLog loaded);
+  void set_recorded_unsynced_bytes(std::int64_t bytes) { sidecar_.set_unsynced_bytes_max(bytes); }
+  /// Records that the log was loaded after a clean shutdown, so its derived files are current and
+  /// durable.
+  void set_loaded_clean();
+  Sidecar make_sidecar() const { return checkpoint_scheduler_.make_sidecar(); }
+
+  // ---- appends and replication
+  void append(AppendOp& op) { appender_.append(op); }
+  void flush(Done done) { tail_.flush(std::move(done), FlushKind::kSegments); }
+  /// As `flush`, but the journal suffices.
+  void make_durable(Done done) { tail_.flush(std::move(done), FlushKind::kDurable); }
+  /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
+  /// null.
+  SegmentWriter* stage_appends();
+  void follow_journal() { tail_.writer().follow_journal(); }
+  void roll(std::function<void(Result<Offset>)> done) { roller_.roll(std::move(done)); }
+  void when(LongPoll poll) { tail_.when(std::move(poll)); }
+  void cancel_waits(WaitId first, WaitId last) { tail_.polls().cancel(first, last); }
+  Result<Offset> set_high_watermark(Offset offset) {
+    timer_.wake();
+    return tail_.set_high_watermark(offset);
+  }
+  void assign_leader_epoch(LeaderEpoch epoch, Done done) {
+    appender_.assign_leader_epoch(epoch, std::move(done));
+  }
+  void resign_leadership(const Done& done) { appender_.resign_leadership(done); }
+  void when_replicated(LongPoll poll, LeaderEpoch epoch) {
+    appender_.when_replicated(std::move(poll), epoch);
+  }
+  void truncate(Offset offset, bool fully, Done done) {
+    reloader_.truncate(offset, fully, std::move(done));
+  }
+
+  // ---- producers
+  const ProducerState& producers() const { return tail_.producers(); }
+  /// False until a reload has ended. Meanwhile `producers` may include appends that failed.
+  bool has_current_producers() const { return lifecycle_.is_open(); }
+  /// The transactions whose markers readers cannot see yet.
+  std::vector<OngoingTxn> undecided_txns() const;
+  Result<VerificationToken> start_verification(ProducerId producer_id, ProducerEpoch epoch,
+                                               Sequence sequence, int transaction_version);
+  /// Called if the store has a transaction coordinator. The opening thread may call it too.
+  void require_verification();
+  Result<std::size_t> expire_producers();
+
+  // ---- maintenance
+  /// Starts the periodic work, once the log is open.
+  void start_timer() { timer_.wake(); }
+  void delete_records(Offset offset, std::function<void(Result<Offset>)> done) {
+    retention_.delete_records(offset, std::move(done));
+  }
+  void apply_retention(Retention::SegmentsDone done) {
+    retention_.apply_retention(std::move(done));
+  }
+  void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
+    compactor_.compact(run, done);
+  }
+  double compaction_wanted() const { return compactor_.compaction_wanted(); }
+  bool has_outgrown_live_state() const { return compactor_.has_outgrown_live_state(); }
+  std::vector<SealedSegment> sealed_segments() const;
+  /// Rewrites a sealed segment's indexes. kBusy if the segment was removed or the log is being
+  /// changed.
+  void save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
+                    Done done);
+  void set_options(const LogOptions& options, Done done);
+  Result<LogState> state() const;
+  LogGauges gauges() const;
+
+  // ---- the data directory
+  /// Passes the high watermark to its next checkpoint. A reload sets that entry itself.
+  void record_high_watermark() {
+    if (lifecycle_.is_open() && !lifecycle_.read_only())
+      checkpoint_scheduler_.record_high_watermark();
+  }
+  /// The data directory became full, or has space again.
+  void on_space_changed();
+  /// The data directory failed: takes the log offline. No effect during a reload, so call again.
+  void fail(const Error& why);
+  /// Reloads the log from another directory. Appends wait; readers continue with the old files.
+  void move_to(const LogDestination& move, const Done& done);
+
+  // ---- closing
+  void close(Done done, const std::shared_ptr<CloseGroup>& group);
+  /// Closes the log without writing anything, because it is deleted or the store is destroyed.
+  void abandon(const Error& why);
+
+ private:
+  LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_, claims_}; }
+  FinalFiles final_files() { return checkpoint_scheduler_.final_files(retention_.left_deleted()); }
+  /// Returns the next deadline.
+  std::int64_t tick();
+  void reconfigure(const LogOptions& options, Done done);
+  void apply_options(const LogOptions& options);
+  void write_final_files();
+  void finish_close(const Status& status);
+
+  SegmentSet segments_;
+  SegmentClaims claims_;
+  LogEnvironment env_;  // constant except for the placement, which only the driver uses
+  ShardRoute route_;
+  LogMetadata metadata_;
+  LogLifecycle lifecycle_;
+  LogTimer timer_;
+  LogTasks tasks_;
+  DamageMonitor damage_;
+  LogReader reader_;
+  DerivedFileWriter derived_files_;
+  SidecarBuilder sidecar_;
+  SettingsWriter settings_;
+  LogTail tail_;
+  SegmentRoller roller_;
+  Appender appender_;
+  CheckpointScheduler checkpoint_scheduler_;
+  FileReaper reaper_;
+  Retention retention_;
+  SegmentSwapper swapper_;
+  Compactor compactor_;
+  LogReloader reloader_;
+  std::atomic<std::uint64_t> loads_{0};
+  std::atomic<WaitId> last_wait_id_{0};
+  std::atomic<bool> is_kept_small_{false};
+  bool loaded_clean_ = false;
+  bool closed_clean_ = false;
+};
+
+}  // namespace oncelog

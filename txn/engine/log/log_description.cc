@@ -1,0 +1,92 @@
+// The state and gauges of a log.
+#include "txn/engine/log/log_description.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "index/ongoing_txns.h"
+
+namespace oncelog {
+
+Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& segments,
+                              const LogTail& tail, const DerivedFileWriter& derived_files) {
+  LogState state;
+  for (const auto& [id, entry] : tail.producers().producers()) {
+    ProducerInfo info;
+    info.producer_id = id;
+    info.epoch = entry.epoch;
+    info.coordinator_epoch = entry.coordinator_epoch;
+    info.last_timestamp = entry.last_timestamp;
+    info.txn_first_offset = entry.txn_first_offset;
+    for (const ProducerBatch& batch : entry.cached()) {
+      info.batches.push_back({batch.first_sequence(), batch.last_sequence, batch.first_offset(),
+                              batch.last_offset, batch.timestamp});
+    }
+    state.producers.push_back(std::move(info));
+  }
+  std::sort(
+      state.producers.begin(), state.producers.end(),
+      [](const ProducerInfo& a, const ProducerInfo& b) { return a.producer_id < b.producer_id; });
+  for (const OngoingTxn& txn : tail.producers().txns().open()) {
+    state.open_txns.push_back({txn.producer_id, txn.first_offset});
+  }
+  for (const std::shared_ptr<LogSegment>& segment : segments.all()) {
+    state.segments.push_back(
+        {segment->base_offset(), segment->size(), segment->largest_timestamp()});
+    if (segment->aborted_count() == 0) continue;
+    const Result<std::shared_ptr<const SegmentIndexes>> indexes = segment->indexes();
+    if (!indexes.ok()) return busy_if_reloading(tail.current_offsets(), indexes.error());
+    for (std::size_t i = 0; i < (*indexes)->txn->size(); ++i) {
+      const AbortedTxn txn = (*indexes)->txn->entry(i);
+      state.aborted_txns.push_back(
+          {txn.producer_id, txn.first_offset, txn.last_offset, txn.last_stable_offset});
+    }
+  }
+  for (const EpochEntry& entry : metadata.epochs().entries()) {
+    state.leader_epochs.push_back({entry.epoch, entry.start_offset});
+  }
+  const OffsetSnapshot offsets = tail.current_offsets();
+  state.log_start = offsets.log_start;
+  state.log_end = tail.ends().written_end();
+  state.high_watermark = offsets.high_watermark;
+  state.last_stable_offset = offsets.last_stable;
+  state.first_unstable_offset =
+      tail.producers().txns().first_unstable(segments.log_start()).value_or(kNoOffset);
+  state.durable_end = offsets.durable_end;
+  state.recovery_point = derived_files.recovery_point();
+  return state;
+}
+
+LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle,
+                      const SegmentSet& segments, const LogTail& tail, const Compactor& compactor) {
+  LogGauges out;
+  out.name = metadata.name();
+  const OffsetSnapshot offsets = tail.current_offsets();
+  out.log_start = offsets.log_start;
+  out.last_stable = offsets.last_stable;
+  out.high_watermark = offsets.high_watermark;
+  out.durable_end = offsets.durable_end;
+  out.log_end = offsets.written_end;
+  for (const std::shared_ptr<LogSegment>& segment : segments.all())
+    out.bytes += segment->size();
+  out.segments = static_cast<std::int64_t>(segments.all().size());
+  out.producers = static_cast<std::int64_t>(tail.producers().producers().size());
+  out.producers_evicted = tail.producers().evicted_count();
+  const OngoingTxns& txns = tail.producers().txns();
+  out.open_txns = static_cast<std::int64_t>(txns.open_count());
+  if (const std::optional<OngoingTxn> oldest = txns.first_open()) {
+    if (const auto producer = tail.producers().find(oldest->producer_id))
+      out.oldest_txn_ms = producer->last_timestamp;
+  }
+  if (metadata.options().cleanup_compact)
+    out.compaction_debt_bytes = compactor.cleanable().dirty_bytes;
+  out.is_damaged = lifecycle.read_only();
+  out.is_failed = lifecycle.is(LogPhase::kFailed);
+  return out;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,25 @@
+// Describes an open log for `Log::state` and for metrics.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include "oncelog/log_state.h"
+#include "oncelog/result.h"
+
+#include "txn/engine/append/log_tail.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/log/log_gauges.h"
+#include "txn/engine/maintenance/compactor.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_lifecycle.h"
+#include "txn/engine/state/log_metadata.h"
+
+namespace oncelog {
+
+/// Reads the aborted transaction indexes, and returns their errors.
+Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& segments,
+                              const LogTail& tail, const DerivedFileWriter& derived_files);
+LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle,
+                      const SegmentSet& segments, const LogTail& tail, const Compactor& compactor);
+
+}  // namespace oncelog

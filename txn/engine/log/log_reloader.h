@@ -1,0 +1,102 @@
+// Reloads an open log from its files: for a truncation, a move, or after a recoverable write error.
+//
+// The files are changed first. Recovery then rebuilds the state, as it does on open, while appends
+// wait.
+//
+// INVARIANTS
+//   An interrupted truncation is completed before the log resumes.
+//   I11  the log resumes with a sidecar on disk.
+// THREADS  the shard's driver.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "recovery/plan/recover.h"
+#include "txn/engine/append/appender.h"
+#include "txn/engine/append/log_tail.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/checkpoint/final_files.h"
+#include "txn/engine/log/log_destination.h"
+#include "txn/engine/log/truncation.h"
+#include "txn/engine/maintenance/checkpoint_scheduler.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_context.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_lifecycle.h"
+#include "txn/engine/state/log_metadata.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+class LogReloader {
+ public:
+  /// Gives the recovered state to all parts of the log.
+  using Install = std::function<Status(LoadedLog)>;
+
+  LogReloader(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+              Appender& appender, CheckpointScheduler& checkpoint_scheduler, Install install);
+
+  void truncate(Offset offset, bool fully, Done done);
+  /// Completes an interrupted truncation, or else discards unacknowledged data, and reloads.
+  /// REQUIRES: the writer is idle.
+  void recover();
+  /// Whether the last reload failed for lack of descriptors or memory.
+  bool waits_for_resources() const;
+  /// Repeats such a reload periodically.
+  void tick();
+  /// Reloads from another directory. `final_files` is called once the log is idle.
+  void move_to(const LogDestination& move, const std::function<FinalFiles()>& final_files,
+               const Done& done);
+  /// Counts the finished reloads after a failure, which can drop deferred appends. Any thread.
+  std::uint64_t recoveries() const { return recoveries_; }
+
+ private:
+  struct MoveTarget {
+    LogPlacement placement;
+    std::string path;
+    bool is_committed = false;  // set by the executor before the load ends
+  };
+
+  /// Starts work that keeps the log busy until it calls its argument.
+  using Step = std::function<void(Done)>;
+
+  void truncate_and_reload(Offset offset, bool fully, const Done& done);
+  void continue_truncation(const Done& done);
+  void run_steps(std::vector<Step> steps, const Done& done);
+  void move_when_idle(const LogDestination& move, FinalFiles final_files, const Done& done);
+  void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done,
+              std::vector<Step> before_load = {});
+  void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
+  bool restore_assigned_epoch(LoadedLog& loaded) const;
+  void switch_shard(const std::function<void()>& then);
+  void end_reload(const Status& status, const Done& done);
+  void hide_segments_from(Offset offset);
+
+  LogEnvironment& env_;
+  LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  SegmentSet& segments_;
+  DerivedFileWriter& derived_files_;
+  LogTail& tail_;
+  Appender& appender_;
+  CheckpointScheduler& checkpoint_scheduler_;
+
+  const Install install_;
+  std::shared_ptr<Truncation> unfinished_truncation_;  // running or interrupted
+  std::shared_ptr<MoveTarget> move_target_;            // during a move
+  std::function<Status()> confirm_move_;               // see LogDestination::confirm
+  bool is_recovering_ = false;
+  std::atomic<std::uint64_t> recoveries_{0};
+  std::int64_t retry_at_ns_ = 0;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,142 @@
+// Plans a truncation as a FileUpdate, so that many logs can share its flushes.
+#include "txn/engine/log/truncation.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+
+#include "recovery/analysis/rewind.h"
+#include "storage/base/mutant.h"
+#include "storage/segment/file_names.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/segment/segment_files.h"
+
+namespace oncelog {
+
+Status Truncation::plan(FileSystem& files) {
+  if (result_) return {};
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(request_.directory));
+  const Sidecar& before = request_.state;
+  if (restarts()) {
+    result_ = Sidecar();
+    result_->active.unsynced_bytes_max = before.active.unsynced_bytes_max;
+    result_->active.segment.base_offset = result_->active.offset = offset();
+    result_->log_start = result_->active.last_stable_offset = offset();
+  } else {
+    const SegmentIndexes& active = *request_.indexes;
+    const RewindSource source{request_.directory, before, *active.offset, *active.time,
+                              *active.txn};
+    ONCELOG_TRY_ASSIGN(RewoundLog log, rewind_log(files, source, offset(), request_.options));
+    result_ = std::move(log.state);
+    result_->log_start = std::min(before.log_start, offset());
+    indexes_ = {std::move(log.offset_index), std::move(log.time_index), std::move(log.txn_index)};
+  }
+  const Offset base = result_->active.segment.base_offset;
+  const Offset end = result_->active.offset;
+  // It is never raised, because it first applies to the old files. It stays below the end, or a
+  // roll there would put the segment below it before its indexes are saved.
+  result_->active.recovery_point = std::min(before.active.recovery_point, std::max(base, end - 1));
+  // The epoch file is emptied before the segments are removed, so none of them may stay covered.
+  if (restarts()) result_->active.recovery_point = 0;
+
+  for (const DirEntry& entry : entries) {
+    const std::optional<PartitionFileName> name = parse_file_name(entry.name);
+    if (entry.type != FileType::kRegular || !name || name->stage != FileStage::kLive) continue;
+    if (name->kind == FileKind::kLog && (restarts() || name->base_offset > base))
+      removed_segments_.push_back(name->base_offset);
+    if (name->kind == FileKind::kSnapshot && (restarts() || name->base_offset > end))
+      removed_snapshots_.push_back(name->base_offset);
+  }
+  std::ranges::sort(removed_segments_, std::greater());
+  return {};
+}
+
+/// Raised first, so that the log may end anywhere below it after a crash. Lowered last, or a crash
+/// would restore deleted records.
+Offset Truncation::interim_log_start() const {
+  return std::max(request_.state.log_start, result_->log_start);
+}
+
+void Truncation::prepare_checkpoints(DataDir& data_dir) const {
+  const TopicPartition& name = request_.name;
+  if (!ONCELOG_MUTANT(kFloorNotLowered))
+    data_dir.set_recovery_point(name, result_->active.recovery_point);
+  if (!are_files_changed_) data_dir.set_log_start(name, interim_log_start());
+  // The log may end below the requested offset, which must not look like a loss.
+  data_dir.lower_high_watermark(name, std::min(request_.high_watermark, result_->active.offset));
+  data_dir.lower_cleaned_to(name, offset());
+}
+
+/// One at a time and newest first, so that a crash leaves no gap above the log start offset.
+void Truncation::add_segment_removals(FileUpdate& update) const {
+  Offset end = request_.state.active.offset;
+  bool needs_order = true;
+  for (const Offset base : removed_segments_) {
+    if (needs_order) update.stages.emplace_back();
+    for (const FileKind kind : kSegmentFileKinds)
+      update.stages.back().push_back({file_name(kind, base), std::nullopt});
+    needs_order = std::exchange(end, base) > interim_log_start();
+  }
+}
+
+FileChange Truncation::epoch_file() const {
+  LeaderEpochCache epochs = restarts() ? LeaderEpochCache() : request_.epochs;
+  // As in recovery: if all records were deleted, the entry that starts at the log end is kept.
+  const Offset end = result_->active.offset;
+  const bool keeps_last = !restarts() && end > 0 && end == result_->log_start;
+  epochs.truncate_from_end(keeps_last ? end + 1 : end);
+  return epoch_file_change(epochs.encode());
+}
+
+FileUpdate Truncation::file_update(TailReaders readers) const {
+  FileUpdate update{request_.directory};
+  if (are_files_changed_) return update;
+  std::vector<std::vector<FileChange>>& stages = update.stages;
+  const SidecarSegment& active = result_->active.segment;
+  const std::string log = file_name(FileKind::kLog, active.base_offset);
+
+  stages.emplace_back().push_back({std::string(kSidecarFile), std::nullopt});
+  for (const Offset snapshot : removed_snapshots_)
+    stages.back().push_back({file_name(FileKind::kSnapshot, snapshot), std::nullopt});
+  if (restarts()) stages.emplace_back().push_back(epoch_file());
+  add_segment_removals(update);
+  if (restarts()) {
+    stages.emplace_back().push_back({log, std::vector<std::byte>()});
+  } else {
+    const SegmentTruncation kept{.size = active.size, .readers = readers, .is_synced = true};
+    stages.emplace_back().push_back({log, std::nullopt, kept});
+    stages.emplace_back(index_file_changes(active.base_offset, indexes_)).push_back(epoch_file());
+  }
+  // Otherwise recovery restarts the log at its start offset.
+  if (result_->log_start <= result_->active.offset)
+    stages.emplace_back().push_back({std::string(kSidecarFile), encode_sidecar(*result_)});
+  return update;
+}
+
+bool Truncation::lower_log_start(DataDir& data_dir) const {
+  data_dir.set_log_start(request_.name, result_->log_start);
+  return result_->log_start < interim_log_start();
+}
+
+Result<LoadedLog> Truncation::load(FileSystem& files, std::uint64_t device) {
+  const bool is_repeated = std::exchange(are_files_changed_, true);
+  CheckpointedState checkpointed;
+  checkpointed.recovery_point = result_->active.recovery_point;
+  checkpointed.log_start = result_->log_start;
+  RecoverOptions options = request_.options;
+  options.now_ms = 0;  // `plan` has decided which producers expire
+  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr recovery,
+                     analyse(files, request_.directory, checkpointed, options));
+  // The update has synced everything that its sidecar covers.
+  const bool is_covered = report_of(*recovery).sidecar_used;
+  RecoveryEffects effects;
+  if (is_covered && !is_repeated) effects.synced_later = device;
+  ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(recovery), effects));
+  for (const GapFinding& gap : request_.gaps) {
+    if (is_covered && !restarts() && gap.last_offset < loaded.log_end)
+      loaded.report.gaps.push_back(gap);
+  }
+  return loaded;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,77 @@
+// The changes that one truncation makes to a log's files and offset checkpoints.
+//
+// The steps are declared in their order. Each can be repeated after a failure.
+//
+// INVARIANTS  The checkpoints are lowered and the sidecar is removed before any batch is, so that
+// after a crash neither refers to removed data. The new sidecar is written last.
+// THREADS  one at a time; the steps that take a FileSystem block.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/leader_epoch_cache.h"
+#include "index/sidecar.h"
+#include "recovery/apply/writable_segment.h"
+#include "recovery/plan/recover.h"
+#include "txn/engine/datadir/data_dir.h"
+#include "txn/engine/segment/log_segment.h"
+#include "txn/engine/shard/file_update.h"
+
+namespace oncelog {
+
+class Truncation {
+ public:
+  /// The request, and the state of the log, which is idle and synced.
+  struct Request {
+    TopicPartition name;
+    std::string directory;
+    Offset offset = 0;
+    bool restarts = false;  ///< delete all segments and start an empty one
+    Sidecar state;
+    std::shared_ptr<const SegmentIndexes> indexes;  ///< of the active segment
+    LeaderEpochCache epochs;
+    std::vector<GapFinding> gaps;
+    Offset high_watermark = 0;
+    RecoverOptions options;
+  };
+
+  explicit Truncation(Request request) : request_(std::move(request)) {}
+
+  Offset offset() const { return request_.offset; }
+  bool restarts() const { return request_.restarts; }
+
+  /// Only reads. Once it has succeeded it does nothing, because the files may have changed.
+  Status plan(FileSystem& files);
+  /// The caller then writes the checkpoints.
+  void prepare_checkpoints(DataDir& data_dir) const;
+  /// Empty once `load` has been called.
+  FileUpdate file_update(TailReaders readers) const;
+  /// Returns whether the caller has to write the checkpoints again.
+  bool lower_log_start(DataDir& data_dir) const;
+  /// `device` is that of the data directory.
+  Result<LoadedLog> load(FileSystem& files, std::uint64_t device);
+
+ private:
+  void add_segment_removals(FileUpdate& update) const;
+  FileChange epoch_file() const;
+  /// The log start offset while the files are changed.
+  Offset interim_log_start() const;
+
+  const Request request_;
+  std::optional<Sidecar> result_;  // this and the next three are set by `plan`
+  SegmentIndexes indexes_;
+  std::vector<Offset> removed_segments_;  // descending
+  std::vector<Offset> removed_snapshots_;
+  bool are_files_changed_ = false;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,172 @@
+// Periodic syncs and checkpoints, and the files written on close.
+#include "txn/engine/maintenance/checkpoint_scheduler.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/producer_snapshot.h"
+#include "storage/base/assert.h"
+#include "storage/segment/watermarks.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kMs = 1'000'000;
+constexpr std::int64_t kIdleNs = 100 * kMs;            // then sync, and advance the recovery point
+constexpr std::int64_t kTrimIdleNs = 1'000 * kMs;      // then trim the zero-fill
+constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then save a stale sidecar
+constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
+constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
+constexpr std::int64_t kProducerBytes = 200;  // approximate size of a producer in the sidecar
+
+/// After a truncation inside a batch, the high watermark can be above the last stored batch. The
+/// next open would take such a checkpoint for a loss.
+Offset stored_high_watermark(const SegmentSet& segments) {
+  return std::min(segments.high_watermark(), std::max(segments.data_end(), segments.log_start()));
+}
+
+}  // namespace
+
+CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWriter& derived_files,
+                                         SidecarBuilder& sidecar, LogTail& tail)
+    : env_(log.env),
+      metadata_(log.metadata),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      derived_files_(derived_files),
+      sidecar_(sidecar),
+      tail_(tail) {}
+
+std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
+  derived_files_.retry_after_shortage();
+  const std::int64_t now = env_.clock->monotonic_ns();
+  const Watermarks& ends = tail_.ends();
+  const std::int64_t idle_ns = now - last_append_ns;
+  if (ends.durable_end() == ends.accepted_end()) {
+    unsynced_since_ns_.reset();
+  } else {
+    // A write wakes the timer, so the first unsynced one came after the previous tick.
+    if (!unsynced_since_ns_) unsynced_since_ns_ = now - kTickMs * kMs;
+    if (idle_ns >= kIdleNs || (now - *unsynced_since_ns_) / kMs >= metadata_.options().flush_ms) {
+      unsynced_since_ns_ = now;
+      tail_.writer().request_durable();
+      tail_.writer().pump();
+    }
+  }
+  if (idle_ns >= kTrimIdleNs) {
+    tail_.writer().request_trim();
+    tail_.writer().pump();
+  }
+  // Keep the recovery point below the log end. If the log rolls there, the recovery point must not
+  // cover the sealed segment before its indexes are saved: Kafka would not notice a missing
+  // .txnindex.
+  const Offset below_end = std::max(segments_.active()->base_offset(),
+                                    std::min(ends.synced_end(), segments_.data_end()) - 1);
+  if (idle_ns >= kIdleNs && derived_files_.advance_recovery_point(below_end)) {
+    sidecar_.mark_stale();  // DirectoryWatch writes the recovery points of all logs together
+  }
+  const auto producers = static_cast<std::int64_t>(tail_.producers().producers().size());
+  const std::int64_t sidecar_bytes = std::max(kSidecarBytesMin, 8 * kProducerBytes * producers);
+  const bool is_due = sidecar_.bytes_since_save() >= sidecar_bytes;
+  if (is_due || (sidecar_.is_stale() && idle_ns >= kSidecarIdleNs)) save_sidecar({});
+
+  const std::int64_t next_ns = checkpoint_high_watermark(now);
+  if (idle_ns < kIdleNs && ends.file_end() < ends.staged_end())
+    return std::min(next_ns, last_append_ns + kJournalTickNs);
+  if (idle_ns < kIdleNs || unsynced_since_ns_) return kNextTick;
+  if (idle_ns < kTrimIdleNs) return std::min(next_ns, last_append_ns + kTrimIdleNs);
+  return sidecar_.is_stale() ? std::min(next_ns, last_append_ns + kSidecarIdleNs) : next_ns;
+}
+
+/// Returns the next deadline.
+std::int64_t CheckpointScheduler::checkpoint_high_watermark(std::int64_t now_ns) {
+  if (!segments_.embedder_sets_high_watermark()) return kNoDeadline;
+  const std::int64_t due_ns = last_high_watermark_save_ns_ + kHighWatermarkNs;
+  if (now_ns < due_ns) return due_ns;
+  last_high_watermark_save_ns_ = now_ns;
+  record_high_watermark();
+  return kNoDeadline;
+}
+
+void CheckpointScheduler::record_high_watermark() {
+  if (!segments_.embedder_sets_high_watermark()) return;
+  // A durable log that ends below this checkpoint is reported as having lost records.
+  Offset checkpointed = stored_high_watermark(segments_);
+  if (metadata_.options().durability == Durability::kDurable)
+    checkpointed = std::min(checkpointed, tail_.ends().durable_end());
+  env_.data_dir->set_high_watermark(metadata_.name(), checkpointed);
+}
+
+void CheckpointScheduler::save_sidecar(Done done) {
+  // A sidecar never gets ahead of the segment files, which a journal leaves unsynced for long.
+  if (done || tail_.ends().synced_end() < tail_.ends().durable_end()) tail_.writer().request_sync();
+  done = [this, then = std::move(done)](const Status& saved) {
+    if (failed_by_shortage(saved)) sidecar_.mark_stale();
+    if (then) then(saved);
+  };
+  // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
+  // once everything accepted so far is written. Save the sidecar once that data is durable.
+  auto producers = std::make_shared<Sidecar>();
+  tail_.fill_producers(*producers);
+  const Offset end = tail_.ends().accepted_end();
+  sidecar_.on_save_started(derived_files_.base_for(end));
+  tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), producers, end,
+                                  done = std::move(done)](const Status& written) mutable {
+    if (!written.ok()) {
+      done(written);
+      return;
+    }
+    auto sidecar = std::make_shared<Sidecar>(sidecar_.build());
+    const std::shared_ptr<SegmentIndexes> indexes = segments_.active()->pinned_indexes();
+    sidecar->producers = std::move(producers->producers);
+    sidecar->active.last_stable_offset = producers->active.last_stable_offset;
+    if (tail_.ends().file_end() < end) tail_.writer().request_sync();
+    tail_.acks().add_flush(
+        end, [this, self, sidecar, indexes, done = std::move(done)](const Status& durable) {
+          if (!durable.ok()) {
+            done(durable);
+            return;
+          }
+          derived_files_.save_sidecar(*sidecar, indexes, done);
+        });
+    tail_.publish();
+  });
+  tail_.writer().pump();
+}
+
+FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
+  FinalFiles out;
+  out.end = segments_.data_end();
+  const std::shared_ptr<LogSegment>& active = segments_.active();
+  out.active_base = active->base_offset();
+  out.indexes = active->pinned_indexes();
+  ONCELOG_ASSERT(out.indexes != nullptr);  // the active segment pins its indexes
+  out.indexes->time->maybe_append(active->summary().largest_timestamp,
+                                  active->summary().largest_timestamp_offset, true);
+  tail_.producers().set_map_end(out.end);
+  if (derived_files_.wants_snapshot(out.end)) {
+    out.snapshot = encode_producer_snapshot(tail_.producers());
+    derived_files_.take_snapshot(out.end);
+    derived_files_.add_snapshot_file(out.end);
+  }
+  out.epochs = metadata_.epochs().encode();
+  out.sidecar = encode_sidecar(make_sidecar());
+  const Offset first = segments_.all().front()->base_offset();
+  const bool is_known_by_files = segments_.log_start() <= first && !left_deleted;
+  if (!is_known_by_files) out.log_start = segments_.log_start();
+  if (segments_.embedder_sets_high_watermark())
+    out.high_watermark = stored_high_watermark(segments_);
+  return out;
+}
+
+Sidecar CheckpointScheduler::make_sidecar() const {
+  Sidecar sidecar = sidecar_.build();
+  tail_.fill_producers(sidecar);
+  return sidecar;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,58 @@
+// Decides when a log syncs and saves its recovery point, sidecar and high watermark. The files are
+// written in txn/engine/checkpoint.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "index/sidecar.h"
+#include "txn/engine/append/log_tail.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/checkpoint/final_files.h"
+#include "txn/engine/checkpoint/sidecar_builder.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_context.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_metadata.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+class CheckpointScheduler {
+ public:
+  CheckpointScheduler(const LogContext& log, DerivedFileWriter& derived_files,
+                      SidecarBuilder& sidecar, LogTail& tail);
+
+  /// Starts the periodic work that is due, and returns the next deadline.
+  /// REQUIRES: the log is open and writable.
+  std::int64_t tick(std::int64_t last_append_ns);
+  /// Passes the high watermark to the data directory's next checkpoint.
+  /// REQUIRES: the log is open and writable.
+  void record_high_watermark();
+  /// Saves a sidecar of everything accepted so far, once that is durable. Starts the sync if
+  /// `done` is set; a periodic save waits for the next one.
+  void save_sidecar(Done done);
+  /// REQUIRES: nothing is queued or in flight.
+  Sidecar make_sidecar() const;
+  /// The files that a close or a move writes. `left_deleted`: segments below the log start may
+  /// still be on disk. REQUIRES: nothing is queued or in flight.
+  FinalFiles final_files(bool left_deleted);
+
+ private:
+  std::int64_t checkpoint_high_watermark(std::int64_t now_ns);
+
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  LogTasks& tasks_;
+  const SegmentSet& segments_;
+  DerivedFileWriter& derived_files_;
+  SidecarBuilder& sidecar_;
+  LogTail& tail_;
+
+  std::optional<std::int64_t> unsynced_since_ns_;
+  std::int64_t last_high_watermark_save_ns_ = 0;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,119 @@
+// Delayed removal of deleted files.
+#include "txn/engine/maintenance/file_reaper.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "oncelog/log_options.h"
+
+namespace oncelog {
+namespace {
+
+/// The number of due files to queue for removal at a time.
+constexpr std::size_t kFilesTaken = 64;
+/// The most that a close removes, so that it delays commits no longer than a slow flush would.
+constexpr std::int64_t kClosingBytesMax = 8 << 20;
+
+}  // namespace
+
+FileReaper::FileReaper(const LogContext& log)
+    : env_(log.env), metadata_(log.metadata), lifecycle_(log.lifecycle), tasks_(log.tasks) {}
+
+void FileReaper::add_deleted(std::vector<std::string>& paths) {
+  const std::int64_t now_ms = env_.clock->wall_ms();
+  const std::int64_t due_ms =
+      now_ms + std::min(metadata_.options().file_delete_delay_ms, kUnlimited - now_ms);
+  for (std::string& path : paths)
+    deleted_.add(std::move(path), due_ms);
+  if (env_.deadlines != nullptr) due_ms_.insert(due_ms);
+}
+
+bool FileReaper::take_due_files() {
+  const bool is_full = env_.data_dir->reserve().is_full();
+  removal_.add(deleted_.take_due(is_full ? kUnlimited : env_.clock->wall_ms(), kFilesTaken));
+  return !removal_.empty();
+}
+
+std::int64_t FileReaper::tick() {
+  constexpr std::int64_t kWaitMaxMs = 1'000;  // the wall clock may jump
+  const std::int64_t now_ms = env_.clock->wall_ms();
+  if (!removing_) removal_.try_again();
+  begin_removal();
+  if (removing_) return kNextTick;
+  due_ms_.erase(due_ms_.begin(), due_ms_.upper_bound(now_ms));
+  if (due_ms_.empty()) return kNoDeadline;
+  return env_.clock->monotonic_ns() + std::min(*due_ms_.begin() - now_ms, kWaitMaxMs) * 1'000'000;
+}
+
+void FileReaper::begin_removal() {
+  if (removing_ || !take_due_files()) return;
+  removing_ = true;
+  request_removal_step();
+}
+
+void FileReaper::request_removal_step() {
+  env_.maintenance->request_turn([this, weak = std::weak_ptr<void>(tasks_.keep_alive())] {
+    const std::shared_ptr<void> self = weak.lock();
+    if (self == nullptr) return false;
+    if (env_.route->is_here()) return remove_some();
+    env_.route->post([this, self] { request_removal_step(); });  // the log has moved
+    return false;
+  });
+}
+
+/// Starts one removal step. Returns false if the log is not open.
+bool FileReaper::remove_some() {
+  if (!lifecycle_.is_open()) {
+    end_removal({});
+    return false;
+  }
+  struct Removed {
+    std::int64_t bytes = 0;
+    std::int64_t took_ns = 0;
+  };
+  auto removed = std::make_shared<Removed>();
+  tasks_.run(
+      [this, removed]() -> Status {
+        const std::int64_t begin_ns = env_.clock->monotonic_ns();
+        const Result<std::int64_t> freed = removal_.step();
+        removed->took_ns = env_.clock->monotonic_ns() - begin_ns;
+        removed->bytes = freed.ok() ? *freed : 0;
+        return freed.status();
+      },
+      [this, removed](const Status& status) {
+        const bool hurry = env_.data_dir->reserve().is_full();
+        env_.maintenance->end_turn(removed->bytes, removed->took_ns, hurry);
+        if (status.ok() && (!removal_.empty() || take_due_files())) {
+          request_removal_step();
+        } else {
+          end_removal(status);
+        }
+      });
+  return true;
+}
+
+void FileReaper::end_removal(const Status& status) {
+  removing_ = false;
+  for (const std::function<void(Status)>& waiter : std::exchange(removal_waiters_, {}))
+    waiter(status);
+}
+
+void FileReaper::remove_last_files(const std::vector<std::string>& others, Done done) {
+  std::vector<std::string> left = removal_.take_all();
+  for (std::string& path : deleted_.take_all())
+    left.push_back(std::move(path));
+  left.insert(left.end(), others.begin(), others.end());
+  end_removal({});
+  if (left.empty()) {
+    done({});
+    return;
+  }
+  tasks_.run([&files = *env_.files,
+              left = std::move(left)] { return remove_small_files(files, left, kClosingBytesMax); },
+             std::move(done));
+}
+
+}  // namespace oncelog

@@ -1,0 +1,44 @@
+// Implements `Log::scrub`: rereads sealed segments and checks their indexes.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "oncelog/io.h"
+#include "oncelog/result.h"
+#include "oncelog/scrub.h"
+
+#include "index/sidecar.h"
+#include "recovery/analysis/segment_build.h"
+#include "txn/engine/segment/log_segment.h"
+
+namespace oncelog {
+
+/// A sealed segment, with a copy of its state taken on the shard.
+struct SealedSegment {
+  std::shared_ptr<LogSegment> segment;
+  SidecarSegment summary;
+  bool is_saved = false;  ///< its derived files have been written
+};
+
+/// Access to the scrubbed log from outside its shard.
+struct ScrubbedLog {
+  FileSystem& files;
+  std::string directory;
+  SegmentBuildOptions build;
+  /// Changes with every removal. A finding across a change may be caused by a truncation.
+  std::function<std::uint64_t()> generation;
+  /// Writes a segment's indexes, unless the segment was removed.
+  std::function<Status(const SealedSegment&, std::shared_ptr<SegmentIndexes>)> save_indexes;
+};
+
+/// Scrubs the segments that end after `report.next_offset`, adds the findings to `report`, and
+/// advances that offset. Returns false after a concurrent removal: call again with the current
+/// segments. Errors: read errors.
+Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<SealedSegment>& segments,
+                            const ScrubOptions& options, ScrubReport& report);
+
+}  // namespace oncelog

@@ -1,0 +1,314 @@
+// Retention and delete_records of an open log.
+#include "txn/engine/maintenance/retention.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/base/mutant.h"
+#include "storage/segment/file_names.h"
+#include "txn/engine/maintenance/retention_rules.h"
+#include "txn/engine/segment/segment_files.h"
+
+namespace oncelog {
+namespace {
+
+/// Limits the renames of one background task, because other tasks wait for its thread.
+constexpr std::size_t kSegmentsPerTask = 64;
+/// A program that deletes records continuously causes at most one roll or deletion in this time.
+constexpr std::int64_t kFreeDelayNs = 1'000'000'000;
+/// The active segment is rolled once it holds about this many bytes of deleted records.
+constexpr double kDeletedActiveBytesMax = 1 << 20;
+
+std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& deleted, Offset end,
+                              Offset log_start, const LogOptions& options) {
+  ONCELOG_ASSERT(!deleted.empty());
+  std::int64_t bytes = 0;
+  for (const std::shared_ptr<LogSegment>& segment : deleted)
+    bytes += segment->size();
+  return "deleted " + std::to_string(deleted.size()) +
+         (deleted.size() == 1 ? " segment" : " segments") + " (offsets " +
+         std::to_string(deleted.front()->base_offset()) + " to " + std::to_string(end - 1) + ", " +
+         std::to_string(bytes) + " bytes); log start offset is " + std::to_string(log_start) +
+         ", retention.ms=" + std::to_string(options.retention_ms) +
+         ", retention.bytes=" + std::to_string(options.retention_bytes);
+}
+
+Status mark_segments_deleted(FileSystem& files, const std::string& directory,
+                             const std::vector<std::shared_ptr<LogSegment>>& deleted,
+                             std::vector<std::string>& renamed) {
+  constexpr std::array kSnapshotOnly{FileKind::kSnapshot};
+  for (const std::shared_ptr<LogSegment>& segment : deleted) {
+    segment->set_suffix(std::string(suffix_of(FileStage::kDeleted)));
+    const Offset base = segment->base_offset();
+    ONCELOG_TRY(mark_deleted(files, directory, base, kSegmentFileKinds, renamed));
+    ONCELOG_TRY(mark_deleted(files, directory, base, kSnapshotOnly, renamed));
+  }
+  return files.sync_directory(directory);
+}
+
+}  // namespace
+
+Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
+                     SidecarBuilder& sidecar, LogTail& tail, SegmentRoller& roller,
+                     FileReaper& reaper)
+    : env_(log.env),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      claims_(log.claims),
+      derived_files_(derived_files),
+      sidecar_(sidecar),
+      tail_(tail),
+      roller_(roller),
+      reaper_(reaper) {}
+
+bool Retention::is_expired(const LogSegment& segment, TimestampMs now_ms) const {
+  if (!metadata_.options().cleanup_delete || metadata_.options().retention_ms < 0) return false;
+  TimestampMs newest = segment.largest_timestamp();
+  if (newest < 0 || newest > now_ms) {
+    // No timestamp, or one in the future: use the file's modification time, so that the segment
+    // still expires.
+    env_.shard->metrics().count_untimed_segment();
+    const Result<FileStat> stat = env_.files->stat(segment.path(".log"));
+    if (!stat.ok()) return false;
+    newest = stat->modified_ms;
+  }
+  return now_ms - newest > metadata_.options().retention_ms;
+}
+
+/// Only segments that end at or below this offset may be deleted.
+Offset Retention::deletable_end() const {
+  return std::min(
+      derived_files_.recovery_point(),
+      claims_.available_end(SegmentUse::kDeletion, segments_.all().front()->base_offset()));
+}
+
+std::size_t Retention::deletable_segments() const {
+  const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
+  const TimestampMs now_ms = env_.clock->wall_ms();
+  std::vector<RetentionSegment> sealed;
+  for (std::size_t i = 0; i + 1 < segments.size(); ++i)
+    sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
+  RetentionLimits limits;
+  limits.log_start = segments_.log_start();
+  limits.safe_end = std::min(segments_.high_watermark(), deletable_end());
+  if (metadata_.options().cleanup_delete) limits.bytes_max = metadata_.options().retention_bytes;
+  return count_deletable(sealed, segments.back()->size(), limits,
+                         [&](std::size_t index) { return is_expired(*segments[index], now_ms); });
+}
+
+void Retention::apply_retention(SegmentsDone done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open.error());
+    return;
+  }
+  if (lifecycle_.is(LogPhase::kSuspended)) {  // reload first: deleting may free space
+    lifecycle_.defer([this, done = std::move(done)] { apply_retention(done); });
+    return;
+  }
+  if (!lifecycle_.is_open() || lifecycle_.read_only()) {
+    done(std::size_t{0});
+    return;
+  }
+  // A full disk refuses the appends that would retry it, and the segment could never be deleted.
+  derived_files_.retry_seal();
+  const TimestampMs now_ms = env_.clock->wall_ms();
+  reaper_.begin_removal();
+  if (reaper_.is_removing()) {
+    reaper_.when_removed([this, done](const Status& removed) {
+      if (removed.ok()) {
+        apply_retention(done);
+      } else {
+        done(Error(removed.error()));
+      }
+    });
+    return;
+  }
+  // If all segments have expired, roll first, so that the active one can be deleted too.
+  const std::size_t deletable = deletable_segments();
+  const LogSegment& active = *segments_.active();
+  const bool all_old =
+      deletable + 1 == segments_.all().size() && active.size() > 0 && tail_.writer().idle() &&
+      active.next_offset() <= segments_.high_watermark() && is_expired(active, now_ms);
+  if (!all_old) {
+    drop_segments(deletable, std::move(done));
+    return;
+  }
+  roller_.roll([this, self = tasks_.keep_alive(), done](const Result<Offset>& rolled) {
+    if (!rolled.ok()) {
+      done(rolled.error());
+      return;
+    }
+    // Wait until its derived files are saved and the recovery point has passed it.
+    tasks_.when_idle([this, self, done] {
+      const bool open = lifecycle_.is_open();  // not closed or being truncated meanwhile
+      drop_segments(open ? deletable_segments() : 0, done);
+    });
+  });
+}
+
+bool Retention::has_deleted_segments() const {
+  return segments_.all().size() > 1 && segments_.all()[1]->base_offset() <= segments_.log_start();
+}
+
+/// Estimates the deleted bytes from the share of deleted offsets.
+bool Retention::should_roll_deleted() const {
+  const LogSegment& active = *segments_.active();
+  const Offset deleted = segments_.log_start() - active.base_offset();
+  if (deleted <= 0) return false;
+  const Offset all = std::max(deleted, active.next_offset() - active.base_offset());
+  const double share = static_cast<double>(deleted) / static_cast<double>(all);
+  return share * static_cast<double>(active.size()) >= kDeletedActiveBytesMax;
+}
+
+std::int64_t Retention::tick() {
+  if (is_freeing_ || !(has_deleted_segments() || should_roll_deleted()))
+    return free_at_ns_ = kNoDeadline;
+  const std::int64_t now_ns = env_.clock->monotonic_ns();
+  free_at_ns_ = std::min(free_at_ns_, now_ns + kFreeDelayNs);
+  if (now_ns < free_at_ns_) return free_at_ns_;
+  // What fails, or cannot be deleted yet, is found again by a later tick.
+  const auto on_end = [this, self = tasks_.keep_alive()](const auto&) {
+    is_freeing_ = false;
+    tasks_.check_idle();
+  };
+  is_freeing_ = true;
+  if (has_deleted_segments()) {
+    derived_files_.retry_seal();
+    drop_segments_below(segments_.log_start(), 0, on_end);
+  } else {
+    roller_.roll(on_end);
+  }
+  return free_at_ns_ = kNoDeadline;
+}
+
+void Retention::drop_segments(std::size_t count, SegmentsDone done) {
+  if (count == 0) {
+    done(std::size_t{0});
+    return;
+  }
+  ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
+  const Offset start = std::max(segments_.log_start(), segments_.all()[count]->base_offset());
+  derived_files_.save_log_start(
+      segments_.log_start(), start,
+      [this, self = tasks_.keep_alive(), start, done = std::move(done)](Status saved) {
+        if (!saved.ok()) {
+          done(std::move(saved).error());
+          return;
+        }
+        raise_log_start(start);
+        drop_segments_below(start, 0, done);
+      });
+}
+
+/// Deletes the sealed segments below `start`. REQUIRES: the log start, `start` or above, is
+/// durable.
+void Retention::drop_segments_below(Offset start, std::size_t dropped, const SegmentsDone& done) {
+  if (claims_.blocker(SegmentUse::kDeletion)) {
+    claims_.when_unblocked(SegmentUse::kDeletion,
+                           [this, self = tasks_.keep_alive(), start, dropped, done] {
+                             drop_segments_below(start, dropped, done);
+                           });
+    return;
+  }
+  const bool open = lifecycle_.is_open();  // not closed or being truncated meanwhile
+  auto list = std::make_shared<SegmentList>(*segments_.list());
+  const Offset end = std::min(start, deletable_end());
+  std::size_t count = 0;
+  while (open && count < kSegmentsPerTask && count + 1 < list->segments.size() &&
+         list->segments[count + 1]->base_offset() <= end) {
+    ++count;
+  }
+  if (count == 0) {  // finished, possibly by a concurrent pass
+    env_.shard->metrics().count_deleted_segments(dropped);
+    done(dropped);
+    return;
+  }
+  const auto first = list->segments.begin();
+  std::vector<std::shared_ptr<LogSegment>> deleted(first,
+                                                   first + static_cast<std::ptrdiff_t>(count));
+  const auto claim = std::make_shared<SegmentClaim>(claims_.acquire(
+      SegmentUse::kDeletion, {deleted.front()->base_offset(), deleted.back()->base_offset()}));
+  list->segments.erase(first, first + static_cast<std::ptrdiff_t>(count));
+  tail_.publish_list(list);
+  env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+              describe_deletion(deleted, list->segments.front()->base_offset(),
+                                segments_.log_start(), metadata_.options()));
+  auto renamed = std::make_shared<std::vector<std::string>>();
+  tasks_.run_retrying(
+      [&files = *env_.files, directory = metadata_.directory(), deleted, renamed] {
+        return mark_segments_deleted(files, directory, deleted, *renamed);
+      },
+      [this, claim, deleted, renamed, start, total = dropped + count, done](const Status& status) {
+        const SegmentClaim held = std::move(*claim);
+        reaper_.add_deleted(*renamed);
+        for (const std::shared_ptr<LogSegment>& segment : deleted)
+          derived_files_.forget_snapshot_file(segment->base_offset());
+        if (status.ok()) {
+          drop_segments_below(start, total, done);
+        } else {
+          left_deleted_ = true;
+          done(Error(status.error()));
+        }
+      });
+}
+
+void Retention::delete_records(Offset offset, std::function<void(Result<Offset>)> done) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) {
+    done(open.error());
+    return;
+  }
+  if (!lifecycle_.is_open()) {
+    lifecycle_.defer([this, offset, done = std::move(done)] { delete_records(offset, done); });
+    return;
+  }
+  const Offset start = offset == -1 ? segments_.high_watermark() : offset;
+  if (start < 0 || start > segments_.high_watermark()) {
+    done(make_error(ErrorCode::kOffsetOutOfRange,
+                    "cannot delete records before offset " + std::to_string(start) +
+                        ": the high watermark is " + std::to_string(segments_.high_watermark()))
+             .at(metadata_.directory())
+             .with_offset(start));
+    return;
+  }
+  if (start <= segments_.log_start()) {
+    done(segments_.log_start());
+    return;
+  }
+  if (ONCELOG_MUTANT(kDeleteUnsaved)) {
+    env_.data_dir->set_log_start(metadata_.name(), start);
+    raise_log_start(start);
+    return done(start);
+  }
+  derived_files_.save_log_start(
+      segments_.log_start(), start,
+      [this, self = tasks_.keep_alive(), start, done = std::move(done)](Status saved) {
+        if (saved.ok()) {
+          raise_log_start(start);
+          done(start);
+        } else {
+          done(std::move(saved).error());
+        }
+      });
+}
+
+/// REQUIRES: `start` is durable, so that the records hidden from readers cannot reappear.
+void Retention::raise_log_start(Offset start) {
+  if (start <= segments_.log_start() || lifecycle_.is(LogPhase::kClosed)) return;
+  segments_.set_log_start(start);
+  tail_.producers().txns().on_log_start(start);
+  LeaderEpochCache epochs = metadata_.epochs();
+  if (epochs.truncate_from_start(start)) {
+    metadata_.set_epochs(epochs);
+    derived_files_.save_epochs(epochs);
+  }
+  sidecar_.mark_stale();
+  tail_.publish();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,75 @@
+// Advances the log start offset and deletes segments by age, size or log start, oldest first.
+//
+// INVARIANTS
+//   Nothing at or above the high watermark or the recovery point is deleted, and no segment whose
+//   indexes and snapshot are still to be written.
+//   The log start is durable before the first file is renamed, so it never moves back.
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "txn/engine/append/log_tail.h"
+#include "txn/engine/append/segment_roller.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/checkpoint/sidecar_builder.h"
+#include "txn/engine/maintenance/file_reaper.h"
+#include "txn/engine/segment/segment_claims.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_context.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_lifecycle.h"
+#include "txn/engine/state/log_metadata.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+class Retention {
+ public:
+  using SegmentsDone = std::function<void(Result<std::size_t>)>;
+
+  Retention(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
+            LogTail& tail, SegmentRoller& roller, FileReaper& reaper);
+
+  /// Returns the number of deleted segments.
+  void apply_retention(SegmentsDone done);
+  /// Returns the new log start offset.
+  void delete_records(Offset offset, std::function<void(Result<Offset>)> done);
+  /// Frees the space of the records below the log start. Returns the next deadline.
+  std::int64_t tick();
+  /// Whether a failed deletion may have left segments below the log start on disk.
+  bool left_deleted() const { return left_deleted_; }
+
+ private:
+  bool is_expired(const LogSegment& segment, TimestampMs now_ms) const;
+  bool has_deleted_segments() const;
+  bool should_roll_deleted() const;
+  Offset deletable_end() const;
+  std::size_t deletable_segments() const;
+  void drop_segments(std::size_t count, SegmentsDone done);
+  void drop_segments_below(Offset start, std::size_t dropped, const SegmentsDone& done);
+  void raise_log_start(Offset start);
+
+  const LogEnvironment& env_;
+  LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  SegmentSet& segments_;
+  SegmentClaims& claims_;
+  DerivedFileWriter& derived_files_;
+  SidecarBuilder& sidecar_;
+  LogTail& tail_;
+  SegmentRoller& roller_;
+  FileReaper& reaper_;
+
+  bool left_deleted_ = false;
+  std::int64_t free_at_ns_ = kNoDeadline;
+  bool is_freeing_ = false;
+};
+
+}  // namespace oncelog

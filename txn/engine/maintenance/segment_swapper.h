@@ -1,0 +1,119 @@
+// Replaces segments of an open log with their compacted copy.
+//
+//   sync the copy -> void journal entries -> sidecar with both -> .swap -> publish -> final names
+//
+// The sidecar lists every segment, so in a log of many small segments several copies share one.
+//
+// INVARIANTS  A swap holds a claim while it renames files. Copies are swapped one at a time in
+// offset order, because recovery drops every .swap file at or above a .cleaned one.
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "txn/engine/append/appender.h"
+#include "txn/engine/append/log_tail.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/checkpoint/sidecar_builder.h"
+#include "txn/engine/compaction/group_writer.h"
+#include "txn/engine/maintenance/checkpoint_scheduler.h"
+#include "txn/engine/maintenance/file_reaper.h"
+#include "txn/engine/segment/segment_claims.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_context.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_lifecycle.h"
+#include "txn/engine/state/log_metadata.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+/// The kBusy error of a compaction whose segments are no longer in the log.
+Error concurrent_change_error(const std::string& directory);
+
+/// Compacted copies that are saved as ".cleaned" files and wait for their swap.
+struct PendingSwaps {
+  std::list<CleanedSegment> copies;  ///< ascending
+  std::int64_t bytes = 0;            ///< of the copies and their sources
+};
+
+class SegmentSwapper {
+ public:
+  /// The other parts of the log that a swap involves.
+  struct Parts {
+    DerivedFileWriter& derived_files;
+    SidecarBuilder& sidecar;
+    LogTail& tail;
+    Appender& appender;
+    CheckpointScheduler& checkpoint_scheduler;
+    FileReaper& reaper;
+  };
+  SegmentSwapper(const LogContext& log, const Parts& parts);
+
+  /// Saves `cleaned` and adds it to `pending`, then calls `swap_all` if enough copies are pending.
+  /// An error discards them all. REQUIRES, as do the next two: no swap is in progress.
+  void add(const std::shared_ptr<PendingSwaps>& pending, CleanedSegment cleaned, const Done& done);
+  /// An error before a copy's first rename removes it and the later copies. Any other stops the
+  /// log's writer, and recovery completes that swap. REQUIRES: `pending` is not empty.
+  void swap_all(PendingSwaps pending, const Done& done);
+  /// Removes the files of `pending`, then reports the error `why`.
+  void discard(const PendingSwaps& pending, const Status& why, const Done& done);
+  /// The bases of copies that were added, and neither renamed nor removed.
+  const std::set<Offset>& unswapped_bases() const { return unswapped_bases_; }
+  std::set<Offset> take_unswapped_bases() { return std::exchange(unswapped_bases_, {}); }
+  /// Recovery has completed or undone a swap in progress.
+  void on_reload() {
+    forget_swap();
+    unswapped_bases_.clear();
+  }
+
+ private:
+  struct Swap {
+    CleanedSegment& cleaned() { return pending.copies.front(); }
+
+    PendingSwaps pending;                 // the first is being swapped
+    std::shared_ptr<LogSegment> segment;  // null until it is in the list
+  };
+
+  bool is_enough(const PendingSwaps& pending) const;
+  std::optional<std::size_t> index_of_sources() const;
+  SegmentRange range_of_sources() const;
+  bool can_commit() const;
+  void begin_swap(PendingSwaps pending, const Done& done);
+  void commit(const Done& done);
+  void publish_cleaned();
+  void finish(SegmentClaim claim, const Done& done);
+  void end_swap(SegmentClaim claim);
+  void swap_next(const Done& done);
+  void abort_swap(const Status& why, const Done& done);
+  void stop_log(const Error& error, const Done& done);
+  void forget_swap();
+
+  const LogEnvironment& env_;
+  const LogMetadata& metadata_;
+  const LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  const SegmentSet& segments_;
+  SegmentClaims& claims_;
+  DerivedFileWriter& derived_files_;
+  SidecarBuilder& sidecar_;
+  LogTail& tail_;
+  Appender& appender_;
+  CheckpointScheduler& checkpoint_scheduler_;
+  FileReaper& reaper_;
+
+  std::optional<Swap> swap_;
+  std::set<Offset> unswapped_bases_;
+};
+
+}  // namespace oncelog

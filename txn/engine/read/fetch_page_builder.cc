@@ -1,0 +1,118 @@
+// Fetch pages: collecting batches.
+#include "txn/engine/read/fetch_page_builder.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/format/legacy_batch.h"
+
+namespace oncelog {
+namespace {
+
+/// A buffer may grow to this size in anticipation of later reads.
+constexpr std::size_t kMemoryStepBytes = std::size_t{4} << 20;
+
+/// Returns the part of `bytes` that starts at the first aligned address.
+std::span<std::byte> aligned_part(std::vector<std::byte>& bytes) {
+  void* begin = bytes.data();
+  std::size_t size = bytes.size();
+  if (std::align(FetchPageBuilder::kMemoryAlignment, 1, begin, size) == nullptr) return {};
+  return std::span(bytes).last(size);
+}
+
+}  // namespace
+
+FetchPageBuilder::FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request)
+    : buffer_(buffer), request_(request) {
+  buffer_.rebuilt_.clear();
+  buffer_.batches_.clear();
+  buffer_.verdicts_.clear();
+  buffer_.aborted_.clear();
+}
+
+const BatchHeader& FetchPageBuilder::header(std::size_t i) const {
+  ONCELOG_ASSERT(i < count_);
+  return request_.file_ranges_only ? headers_.at(i) : buffer_.batches_[i].header();
+}
+
+std::span<std::byte> FetchPageBuilder::memory(std::size_t bytes, std::size_t bytes_wanted) {
+  const std::span<std::byte> memory = aligned_part(buffer_.bytes_);
+  if (memory.size() >= bytes) return memory;
+  const std::size_t step_max = std::max(kMemoryStepBytes, 2 * memory.size());
+  // Geometric growth: a page over many small segments asks for a little more for each one.
+  const std::size_t least = std::max(bytes, memory.size() + memory.size() / 2);
+  std::vector<std::byte> larger(std::max(least, std::min(bytes_wanted, step_max)) +
+                                kMemoryAlignment);
+  const std::span<std::byte> larger_memory = aligned_part(larger);
+  std::copy(memory.begin(), memory.end(), larger_memory.begin());
+  for (RecordBatchView& batch : buffer_.batches_) {
+    const std::byte* const begin = batch.bytes().data();
+    const std::less<> before;  // copied batches are in other allocations
+    if (before(begin, memory.data()) || !before(begin, memory.data() + memory.size())) continue;
+    const auto at = static_cast<std::size_t>(begin - memory.data());
+    batch = RecordBatchView::parse(larger_memory.subspan(at, batch.bytes().size())).value();
+  }
+  buffer_.bytes_.swap(larger);
+  return larger_memory;
+}
+
+void FetchPageBuilder::count_batch(const BatchHeader& header) {
+  ++count_;
+  stored_bytes_ += header.size_bytes();
+  next_offset_ = header.next_offset();
+}
+
+void FetchPageBuilder::add(const RecordBatchView& batch) {
+  count_batch(batch.header());
+  memory_used_ =
+      static_cast<std::size_t>(batch.bytes().data() - buffer_.bytes_.data()) + batch.bytes().size();
+  buffer_.batches_.push_back(batch);
+}
+
+Status FetchPageBuilder::add(const ScannedBatch& batch, const std::shared_ptr<File>& file) {
+  if (request_.file_ranges_only) {
+    const std::int64_t size = batch.header.size_bytes();
+    const bool adjoins = !ranges_.empty() && ranges_.back().file == file &&
+                         ranges_.back().position + ranges_.back().bytes == batch.position;
+    if (adjoins) {
+      ranges_.back().bytes += size;
+    } else {
+      ranges_.push_back({file, batch.position, size});
+    }
+    if (request_.verdicts) headers_.push_back(batch.header);
+  } else {
+    Buffer copy;
+    if (batch.header.magic < 2) {
+      ONCELOG_TRY_ASSIGN(copy, convert_legacy(batch.header, batch.bytes));
+    } else {
+      copy = Buffer::copy_of(batch.bytes);
+    }
+    ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(copy.bytes()));
+    buffer_.rebuilt_.push_back(std::move(copy));  // moving does not relocate its bytes
+    buffer_.batches_.push_back(view);
+  }
+  count_batch(batch.header);
+  return {};
+}
+
+std::optional<std::int64_t> FetchPageBuilder::position_of(const Place& wanted) const {
+  const Place& end = buffer_.end_;
+  const bool same = end.view == wanted.view && end.generation == wanted.generation &&
+                    end.offset == wanted.offset && end.segment_base == wanted.segment_base;
+  return same ? std::optional(end.position) : std::nullopt;
+}
+
+FetchPage FetchPageBuilder::finish() {
+  FetchPage page;
+  page.batches_ = buffer_.batches_;
+  page.verdicts_ = buffer_.verdicts_;
+  page.aborted_ = buffer_.aborted_;
+  page.file_ranges_ = std::move(ranges_);
+  page.isolation_ = request_.isolation;
+  page.bytes = stored_bytes_;
+  return page;
+}
+
+}  // namespace oncelog

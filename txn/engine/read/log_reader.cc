@@ -1,0 +1,268 @@
+// Fetch by offset: selects the segments, batches and aborted transactions.
+//
+// A reader takes no lock of the append path. It takes the offset snapshot, then the segment list,
+// reads, and starts over if the generation has changed. Only whole batches are returned: a batch
+// that extends past the isolation level's limit is withheld.
+#include "txn/engine/read/log_reader.h"
+
+#include <algorithm>
+#include <limits>
+#include <unordered_map>
+#include <utility>
+
+#include "txn/engine/read/fetch_page_builder.h"
+#include "txn/engine/read/segment_reader.h"
+#include "txn/engine/read/timestamp_search.h"
+
+namespace oncelog {
+namespace {
+
+constexpr int kTriesMax = 1000;  // removals are rare, so this only prevents a livelock
+
+Error out_of_range(const OffsetSnapshot& offsets, Offset offset, const std::string& directory) {
+  return make_error(ErrorCode::kOffsetOutOfRange,
+                    "offset out of range: log start offset " + std::to_string(offsets.log_start) +
+                        ", log end offset " + std::to_string(offsets.written_end))
+      .at(directory)
+      .with_offset(offset);
+}
+
+/// A corrupt range or a gap, at which a fetch must stop before the log end.
+struct Barrier {
+  Offset first = 0;
+  Offset last = 0;
+  bool damaged = false;
+};
+
+std::optional<Barrier> next_barrier(const SegmentList& list, Offset offset) {
+  std::optional<Barrier> nearest;
+  const auto take = [&](const auto& ranges, bool damaged) {
+    const auto next =
+        std::partition_point(ranges.begin(), ranges.end(),
+                             [offset](const auto& range) { return range.last_offset < offset; });
+    if (next == ranges.end() || (nearest && nearest->first <= next->first_offset)) return;
+    nearest = Barrier{next->first_offset, next->last_offset, damaged};
+  };
+  take(list.gaps, false);
+  take(list.damaged, true);
+  return nearest;
+}
+
+Error barrier_error(const Barrier& barrier, Offset offset, const std::string& directory) {
+  if (barrier.damaged) {
+    return make_error(ErrorCode::kDamaged, "offsets " + std::to_string(barrier.first) + " to " +
+                                               std::to_string(barrier.last) + " are corrupt")
+        .at(directory)
+        .with_offset(offset);
+  }
+  return make_error(ErrorCode::kOffsetGap, "missing segment for offsets " +
+                                               std::to_string(barrier.first) + " to " +
+                                               std::to_string(barrier.last))
+      .at(directory)
+      .with_offset(barrier.last + 1);
+}
+
+/// The end of a page, and the size of a first batch that did not fit.
+struct Gathered {
+  Offset next_offset = 0;
+  std::int64_t bytes_needed = 0;
+};
+
+/// Adds whole batches, segment by segment, until `stop` or until the page is full. `place`
+/// identifies the requested offset.
+Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchRequest& request,
+                        Offset stop, FetchPageBuilder::Place place, FetchPageBuilder& page) {
+  Gathered gathered{request.offset, 0};
+  for (std::size_t i = first; i < list.segments.size(); ++i) {
+    const LogSegment& segment = *list.segments[i];
+    if (segment.base_offset() >= stop) break;
+    place.segment_base = segment.base_offset();
+    const std::optional<std::int64_t> begin = i == first ? page.position_of(place) : 0;
+    if (segment.size() > 0) {
+      ONCELOG_TRY_ASSIGN(const SegmentRead read,
+                         SegmentReader(segment, request, stop, page).read(begin));
+      if (read.position >= 0) {
+        gathered.next_offset = page.next_offset();
+        place.position = read.position;
+        place.offset = gathered.next_offset;
+        page.set_end(place);
+      }
+      gathered.bytes_needed = read.bytes_needed;
+      if (page.count() == 0) {  // skip a compaction gap that ends at a withheld batch
+        gathered.next_offset = std::max(gathered.next_offset, std::min(read.withheld_from, stop));
+      }
+      if (read.full || read.stopped) break;
+    }
+    // This segment is exhausted, so the reader can continue at the next one even if the page is
+    // empty.
+    const bool last = i + 1 == list.segments.size();
+    const Offset segment_end = last ? stop : std::min(list.segments[i + 1]->base_offset(), stop);
+    gathered.next_offset = std::max(gathered.next_offset, segment_end);
+  }
+  return gathered;
+}
+
+/// Adds the aborted transactions that overlap the page, sorted by first offset. An index entry is
+/// stored with its marker, which may be in any later segment.
+Status collect_aborted(const SegmentList& list, std::size_t first_segment, Offset from,
+                       FetchPageBuilder& page) {
+  const Offset to = page.next_offset();
+  std::vector<AbortedRange>& aborted = page.aborted();
+  for (std::size_t i = list.next_with_aborted(first_segment, to); i < list.segments.size();
+       i = list.next_with_aborted(i + 1, to)) {
+    ONCELOG_TRY_ASSIGN(const ReadableSegmentPtr open, list.segments[i]->open(true));
+    open->indexes->txn->for_each_overlap(from, to, [&](const AbortedTxn& txn) {
+      aborted.push_back({txn.producer_id, txn.first_offset, txn.last_offset});
+    });
+  }
+  std::sort(aborted.begin(), aborted.end(), [](const AbortedRange& a, const AbortedRange& b) {
+    return a.first_offset < b.first_offset;
+  });
+  return {};
+}
+
+/// Gives each batch its verdict in one pass over the page and its aborted transactions.
+void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder& page) {
+  struct Transactions {
+    Offset aborted_until = kNoOffset;  // the last abort marker of those begun so far
+    Offset open_from = std::numeric_limits<Offset>::max();
+  };
+  std::unordered_map<ProducerId, Transactions> producers;
+  for (const OngoingTxn& txn : undecided) {
+    Offset& from = producers[txn.producer_id].open_from;
+    from = std::min(from, txn.first_offset);
+  }
+  const auto verdict_of = [&producers](const BatchHeader& header) {
+    if (header.is_control()) return BatchVerdict::kControl;
+    if (!header.is_transactional()) return BatchVerdict::kNonTransactional;
+    const auto found = producers.find(header.producer_id);
+    if (found == producers.end()) return BatchVerdict::kCommitted;
+    if (header.last_offset() < found->second.aborted_until) return BatchVerdict::kAborted;
+    return header.base_offset >= found->second.open_from ? BatchVerdict::kOpen
+                                                         : BatchVerdict::kCommitted;
+  };
+  auto next = page.aborted().begin();
+  for (std::size_t i = 0; i < page.count(); ++i) {
+    for (; next != page.aborted().end() && next->first_offset <= page.header(i).base_offset;
+         ++next) {
+      Offset& until = producers[next->producer_id].aborted_until;
+      until = std::max(until, next->last_offset);
+    }
+    page.verdicts().push_back(verdict_of(page.header(i)));
+  }
+}
+
+}  // namespace
+
+Error LogReader::report_failure(const char* operation, const OffsetSnapshot& offsets,
+                                Error error) const {
+  Error failure = busy_if_reloading(offsets, std::move(error));
+  damage_.on_read_error(operation, failure);
+  return failure;
+}
+
+Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+  for (int i = 0;; ++i) {
+    const OffsetSnapshot offsets = view_.offsets();
+    const std::shared_ptr<const SegmentList> list = view_.segments();
+    if (!offsets.open || !list) {
+      return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
+    }
+    Result<FetchPage> page = fetch_once(request, buffer, offsets, *list);
+    if (view_.generation() != offsets.generation && i < kTriesMax) continue;
+    if (page.ok()) return page;
+    return report_failure("fetch", offsets, std::move(page).error());
+  }
+}
+
+Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer& buffer,
+                                        const OffsetSnapshot& offsets,
+                                        const SegmentList& list) const {
+  if (request.offset < offsets.log_start || request.offset > offsets.written_end) {
+    return out_of_range(offsets, request.offset, directory());
+  }
+  const Offset limit = limit_of(request.isolation, offsets);
+  FetchPageBuilder builder(buffer, request);
+  Gathered gathered{request.offset, 0};
+  std::size_t first = 0;
+  if (request.offset < limit) {
+    const std::optional<Barrier> barrier = next_barrier(list, request.offset);
+    if (barrier && barrier->first <= request.offset) {
+      return barrier_error(*barrier, request.offset, directory());
+    }
+    first = list.floor(request.offset);
+    if (first == list.segments.size()) return out_of_range(offsets, request.offset, directory());
+    const Offset stop = barrier ? std::min(barrier->first, limit) : limit;
+    const FetchPageBuilder::Place place{view_.id(), offsets.generation, request.offset, 0, 0};
+    ONCELOG_TRY_ASSIGN(gathered, gather(list, first, request, stop, place, builder));
+  }
+  if (builder.count() > 0 && request.verdicts) {
+    ONCELOG_TRY(add_verdicts(offsets, request.offset, builder));
+  } else if (builder.count() > 0 && request.isolation == Isolation::kReadCommitted) {
+    ONCELOG_TRY(collect_aborted(list, first, request.offset, builder));
+  }
+  if (request.isolation != Isolation::kReadCommitted) builder.aborted().clear();
+  FetchPage page = builder.finish();
+  page.next_offset = gathered.next_offset;
+  page.bytes_needed = gathered.bytes_needed;
+  page.log_start = offsets.log_start;
+  page.high_watermark = offsets.high_watermark;
+  page.last_stable_offset = offsets.last_stable;
+  page.log_end = offsets.written_end;
+  return page;
+}
+
+Status LogReader::add_verdicts(const OffsetSnapshot& offsets, Offset from,
+                               FetchPageBuilder& page) const {
+  // Query the undecided transactions first, so that one that aborts between the two queries appears
+  // in the second. Its marker may be in a segment that was created after the page was read.
+  std::vector<OngoingTxn> undecided;
+  if (page.next_offset() > offsets.last_stable) {
+    ONCELOG_TRY_ASSIGN(undecided, undecided_txns_());
+  }
+  const std::shared_ptr<const SegmentList> list = view_.segments();
+  const std::size_t first = list ? list->floor(from) : 0;
+  if (!list || first == list->segments.size())
+    return make_error(ErrorCode::kBusy, "the log was truncated during the fetch; retry")
+        .at(directory());
+  ONCELOG_TRY(collect_aborted(*list, first, from, page));
+  assign_verdicts(undecided, page);
+  return {};
+}
+
+Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
+                                                        Isolation isolation) const {
+  const OffsetSnapshot offsets = view_.offsets();
+  const std::shared_ptr<const SegmentList> list = view_.segments();
+  if (!offsets.open || !list)
+    return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
+  const Offset limit = limit_of(isolation, offsets);
+  const LeaderEpochCache epochs = metadata_.copy_epochs();
+  if (timestamp == kLatestTimestamp) {
+    const std::optional<EpochEntry> latest = epochs.latest();
+    return TimestampOffset{limit, kNoTimestamp, latest ? latest->epoch : kNoLeaderEpoch};
+  }
+  if (timestamp == kEarliestTimestamp) {
+    return TimestampOffset{offsets.log_start, kNoTimestamp,
+                           epochs.epoch_at(offsets.log_start).value_or(kNoLeaderEpoch)};
+  }
+  if (timestamp < 0 && timestamp != kMaxTimestamp) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "unknown special timestamp: " + std::to_string(timestamp));
+  }
+  DecompressLimits limits;
+  limits.batch_bytes_max = metadata_.copy_options().decompressed_bytes_max;
+  Result<TimestampOffset> found =
+      timestamp == kMaxTimestamp ? find_maximum(*list, offsets.log_start, limits)
+                                 : find_at_or_after(*list, timestamp, offsets.log_start, limits);
+  if (!found.ok()) {
+    // A segment may have been removed during the read. Search the remaining ones.
+    if (view_.offsets().generation != offsets.generation)
+      return offset_for_timestamp(timestamp, isolation);
+    return report_failure("timestamp lookup", offsets, std::move(found).error());
+  }
+  if (found->offset >= limit) return TimestampOffset{};  // not visible at this isolation level
+  return found;
+}
+
+}  // namespace oncelog

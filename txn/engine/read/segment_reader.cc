@@ -1,0 +1,288 @@
+// The fast path that parses a segment's batches in place, and the fallback to the scanner.
+#include "txn/engine/read/segment_reader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/base/endian.h"
+#include "storage/format/batch_header.h"
+#include "storage/io/memory_file.h"
+#include "storage/segment/copy_bytes.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kHeaderBytes = kBatchHeaderBytes;
+/// A smaller read would be no faster.
+constexpr std::int64_t kReadBytesMin = 2048;
+/// Up to this distance, reading all bytes before the wanted batch is cheaper than reading only
+/// their headers.
+constexpr std::int64_t kLeadBytesMax = 16 << 10;
+/// The size of one read: a typical page. Smaller reads are slower, and larger ones no longer fit in
+/// the CPU cache when their CRCs are checked.
+constexpr std::int64_t kReadBytesMax = (1 << 20) + kLeadBytesMax;
+constexpr std::int64_t kHeaderChunkBytes = 4096;
+
+/// REQUIRES: `batch` holds at least a header.
+std::int64_t size_of(std::span<const std::byte> batch) {
+  ONCELOG_ASSERT(std::ssize(batch) >= kHeaderBytes);
+  const auto length = load_be<std::int32_t>(batch, batch_field::kBatchLength.offset);
+  return std::int64_t{length} + std::int64_t{kBatchLogOverheadBytes};
+}
+
+}  // namespace
+
+SegmentReader::SegmentReader(const LogSegment& segment, const FetchRequest& request, Offset stop,
+                             FetchPageBuilder& page)
+    : segment_(segment),
+      request_(request),
+      stop_(stop),
+      page_(page),
+      size_(segment.size()),
+      expected_(segment.base_offset()) {}
+
+Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
+  if (!page_.has_room_for_file()) {
+    result_.full = true;
+    return result_;
+  }
+  ONCELOG_TRY_ASSIGN(open_, segment_.open(!begin));
+  const bool in_place = !request_.file_ranges_only;
+  if (!begin && in_place) {
+    const OffsetIndex::Range range = open_->indexes->offset->range_of(request_.offset);
+    const std::int64_t first = skip_to_tail(range.begin);
+    ONCELOG_TRY_ASSIGN(const bool done,
+                       walk(first, std::max(first, range.last.value_or(size_)), true));
+    if (done) return result_;
+    if (result_.position >= 0) return scan(position_);
+  }
+  if (begin) {
+    expected_ = std::max(segment_.base_offset(), request_.offset);
+  } else {
+    ONCELOG_TRY_ASSIGN(const BatchLocator::Location found,
+                       locator().find(*open_->indexes->offset, request_.offset));
+    if (found.position < 0) return result_;
+    begin = found.position;
+    expected_ = found.base_offset;
+  }
+  if (in_place) {
+    ONCELOG_TRY_ASSIGN(const bool done, walk(*begin, *begin, false));
+    if (done) return result_;
+    begin = position_;
+  }
+  return scan(*begin);
+}
+
+/// Moves a start position to the tail in memory if that has the wanted offset, which saves a read.
+std::int64_t SegmentReader::skip_to_tail(std::int64_t position) const {
+  if (open_->tail == nullptr) return position;
+  const std::int64_t tail = open_->tail->stored_end();
+  if (tail <= position || tail >= size_) return position;
+  const Result<Offset> first = locator().offset_at(tail);
+  return first.ok() && *first <= request_.offset ? tail : position;
+}
+
+/// The fast path: adds valid v2 batches. Returns false if the slow path must continue at
+/// `position_`. With `is_hint`, `begin` comes from the index; if it proves wrong, this returns
+/// false and has added nothing.
+Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_hint) {
+  position_ = begin;
+  near_ = near;
+  restart_buffer();
+  while (position_ < size_) {
+    if (page_.count() > 0 && room() < kHeaderBytes) {
+      result_.full = true;
+      return true;
+    }
+    ONCELOG_TRY_ASSIGN(const std::span<const std::byte> bytes, next_bytes());
+    if (bytes.empty()) return false;
+    const std::int64_t size = size_of(bytes);
+    std::optional<RecordBatchView> batch;
+    BatchHeader partial;
+    if (std::ssize(bytes) >= size) {
+      ONCELOG_TRY_ASSIGN(batch, RecordBatchView::parse(bytes));
+    } else {
+      ONCELOG_TRY_ASSIGN(partial, decode_header(bytes));
+    }
+    const BatchHeader& header = batch ? batch->header() : partial;
+    // Before the wanted offset, a gap may also come from a corrupt header that was skipped.
+    const bool is_bad_hint = is_hint && page_.count() == 0 && position_ > 0 &&
+                             (position_ == begin || verifies()) &&
+                             header.base_offset > request_.offset;
+    switch (is_bad_hint ? Action::kFallBack : classify(header)) {
+      case Action::kFallBack:
+        return false;
+      case Action::kStop:
+        if (verifies() && page_.count() == 0) return false;  // the header may be corrupt
+        result_.withheld_from = header.base_offset;
+        result_.stopped = true;
+        return true;
+      case Action::kFull:
+        result_.full = true;
+        if (page_.count() == 0) result_.bytes_needed = size;
+        return true;
+      case Action::kSkip:
+        advance_past(header);
+        continue;
+      case Action::kAdd:
+        break;
+    }
+    near_ = position_;
+    if (!batch) {
+      ONCELOG_TRY_ASSIGN(const bool is_filled, fill(size));
+      if (!is_filled) return false;
+      continue;
+    }
+    if (verifies() && !is_intact(*batch)) return false;
+    page_.add(*batch);
+    advance_past(header);
+    result_.position = position_;
+    if (room() < 0) {  // the batch exceeded `bytes_max`
+      result_.full = true;
+      return true;
+    }
+  }
+  const bool reaches_offset = segment_.next_offset() > request_.offset;
+  return !is_hint || result_.position >= 0 || !reaches_offset;
+}
+
+/// Verifies the batch at `position_`. After a read error the slow path decides.
+bool SegmentReader::is_intact(const RecordBatchView& batch) const {
+  if (!batch.crc_matches()) return false;
+  const BatchHeader& header = batch.header();
+  if (header.base_offset == expected_) return true;
+  const std::size_t end = memory_at_ + batch.bytes().size();
+  const Result<Offset> successor = end + sizeof(Offset) <= memory_end_
+                                       ? load_be<Offset>(memory_, end)
+                                       : locator().offset_at(position_ + header.size_bytes());
+  return successor.ok() && !is_displaced(header, expected_, *successor);
+}
+
+/// Returns the buffered bytes from `position_` on, at least a header. Empty if they cannot be a v2
+/// batch.
+Result<std::span<const std::byte>> SegmentReader::next_bytes() {
+  const std::span<const std::byte> nothing;
+  const std::int64_t rest = size_ - position_;
+  if (rest < kHeaderBytes) return nothing;
+  ONCELOG_TRY_ASSIGN(const bool is_filled, fill(kHeaderBytes));
+  if (!is_filled) return nothing;
+  const std::span<const std::byte> bytes = memory_.subspan(memory_at_, memory_end_ - memory_at_);
+  const auto length = load_be<std::int32_t>(bytes, batch_field::kBatchLength.offset);
+  const bool is_v2 = load_be<std::int8_t>(bytes, batch_field::kMagic.offset) == 2;
+  return is_v2 && length >= kBatchLengthMin && size_of(bytes) <= rest ? bytes : nothing;
+}
+
+/// Buffers at least `bytes` from `position_` on, and reads ahead as far as the page has room.
+/// Returns false if the file ends first.
+Result<bool> SegmentReader::fill(std::int64_t bytes) {
+  const auto have = [this] { return static_cast<std::int64_t>(memory_end_ - memory_at_); };
+  if (have() >= bytes) return true;
+  const std::int64_t rest = size_ - position_;
+  const std::int64_t lead = std::max<std::int64_t>(near_ - position_, 0);
+  const std::int64_t wanted =
+      lead > kLeadBytesMax ? kHeaderChunkBytes : lead + std::clamp<std::int64_t>(room(), 0, rest);
+  const std::int64_t goal = std::min(rest, std::max({bytes, wanted, kReadBytesMin}));
+  while (have() < bytes) {
+    const std::int64_t piece = std::max(bytes, std::min(goal, have() + kReadBytesMax)) - have();
+    const std::size_t end = memory_end_ + static_cast<std::size_t>(piece);
+    memory_ = page_.memory(end, memory_at_ + static_cast<std::size_t>(goal));
+    ONCELOG_TRY_ASSIGN(
+        const std::size_t got,
+        open_->file->read_at(position_ + have(), memory_.subspan(memory_end_, end - memory_end_)));
+    if (got == 0) return false;
+    memory_end_ += got;
+  }
+  return true;
+}
+
+SegmentReader::Action SegmentReader::classify(const BatchHeader& header) const {
+  if (fault_of(header, segment_.base_offset(), expected_) != HeaderFault::kNone) {
+    return Action::kFallBack;
+  }
+  if (header.last_offset() < request_.offset) return Action::kSkip;
+  if (header.last_offset() >= stop_) return Action::kStop;
+  const bool is_forced = page_.count() == 0 && request_.at_least_one;
+  return header.size_bytes() <= room() || is_forced ? Action::kAdd : Action::kFull;
+}
+
+/// Advances past a batch. A skipped batch need not be completely buffered.
+void SegmentReader::advance_past(const BatchHeader& header) {
+  expected_ = header.next_offset();
+  position_ += header.size_bytes();
+  memory_at_ += static_cast<std::size_t>(header.size_bytes());
+  if (memory_at_ > memory_end_) restart_buffer();
+}
+
+/// Restarts buffering after the page's batches, with the alignment of the file position. The
+/// kernel's copy is a third faster when source and destination are aligned alike.
+void SegmentReader::restart_buffer() {
+  constexpr std::size_t kAlignment = FetchPageBuilder::kMemoryAlignment;
+  const std::size_t used = page_.memory_used();
+  memory_at_ = used + (static_cast<std::size_t>(position_) - used) % kAlignment;
+  memory_end_ = memory_at_;
+}
+
+/// Makes `range_file_` a file that has `batch`. Batches that are only in memory are copied to a
+/// file of their own, at the same positions, because a range must be usable with sendfile.
+Status SegmentReader::choose_range_file(const ScannedBatch& batch) {
+  if (batch.end() <= range_file_end_) return {};
+  const std::int64_t stored_end =
+      open_->tail == nullptr ? TailFile::kAllStored : open_->tail->stored_end();
+  if (batch.end() <= stored_end) {
+    range_file_end_ = stored_end;
+    ONCELOG_TRY_ASSIGN(range_file_, segment_.file_for_page(stop_));
+    return {};
+  }
+  range_file_end_ =
+      std::max(batch.end(), batch.position + std::min(room(), size_ - batch.position));
+  ONCELOG_TRY_ASSIGN(range_file_, make_memory_file(open_->file->path()));
+  return copy_bytes(*open_->file, batch.position, range_file_end_, *range_file_, batch.position);
+}
+
+/// The slow path: adds batches through the scanner, starting at the batch boundary `begin`.
+Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
+  ScanOptions options;
+  options.begin = begin;
+  options.end = size_;
+  options.segment_base = segment_.base_offset();
+  options.expected_offset = expected_;
+  options.check_crc = verifies();
+  options.headers_only = request_.file_ranges_only;
+  options.chunk_bytes = static_cast<std::size_t>(
+      std::clamp<std::int64_t>(std::min(room(), size_ - begin), 1024, 1 << 20));
+  if (request_.file_ranges_only) options.chunk_bytes = std::size_t{kHeaderChunkBytes};
+  SegmentScanner scanner(*open_->file, options);
+  while (true) {
+    ONCELOG_TRY_ASSIGN(const BatchLocator::Step step, locator().next(scanner));
+    const std::optional<ScannedBatch>& batch = step.batch;
+    if (!batch) {
+      if (!step.corruption) return result_;
+      if (page_.count() > 0) {  // return the valid batches; the next fetch reports the error
+        result_.stopped = true;
+        return result_;
+      }
+      return locator().error_of(*step.corruption);
+    }
+    if (batch->header.last_offset() >= stop_) {
+      result_.withheld_from = batch->header.base_offset;
+      result_.stopped = true;
+      return result_;
+    }
+    const bool fits = batch->header.size_bytes() <= room();
+    if (!fits && (page_.count() > 0 || !request_.at_least_one)) {
+      result_.full = true;
+      if (page_.count() == 0) result_.bytes_needed = batch->header.size_bytes();
+      return result_;
+    }
+    if (request_.file_ranges_only) ONCELOG_TRY(choose_range_file(*batch));
+    ONCELOG_TRY(page_.add(*batch, range_file_));
+    result_.position = batch->end();
+    if (!fits) {
+      result_.full = true;
+      return result_;
+    }
+  }
+}
+
+}  // namespace oncelog

@@ -1,0 +1,57 @@
+// Changes the segment list and builds the offset snapshot.
+#include "txn/engine/segment/segment_set.h"
+
+#include <algorithm>
+
+namespace oncelog {
+
+TailReaders SegmentSet::readers_from(Offset offset) const {
+  const std::size_t index = list_->floor(offset);
+  if (index == all().size() || !all()[index]->was_in_page(offset)) return TailReaders::kNone;
+  return all()[index]->pinned_by_page(offset) ? TailReaders::kFileRanges : TailReaders::kSockets;
+}
+
+void SegmentSet::load(const std::shared_ptr<SegmentList>& list, Offset log_start,
+                      Offset high_watermark) {
+  for (const std::shared_ptr<LogSegment>& segment : list->segments) {
+    if (list_ == nullptr) break;
+    const std::size_t index = list_->floor(segment->base_offset());
+    if (index < all().size() && all()[index]->base_offset() == segment->base_offset())
+      segment->inherit_pages(*all()[index]);
+  }
+  log_start_ = log_start;
+  high_watermark_ = high_watermark;
+  readable_end_ = kUnlimited;
+  next_generation();
+  replace(list);
+}
+
+void SegmentSet::replace(const std::shared_ptr<SegmentList>& list) {
+  list_ = list;
+  view_.publish_segments(list);
+}
+
+void SegmentSet::limit_reads(Offset end) {
+  readable_end_ = end;
+  high_watermark_ = std::min(high_watermark_, end);
+}
+
+void SegmentSet::stop_reads() {
+  reads_stopped_ = true;
+  next_generation();
+}
+
+OffsetSnapshot SegmentSet::offsets(const Watermarks& written, const OngoingTxns& txns) const {
+  OffsetSnapshot offsets;
+  offsets.log_start = log_start_;
+  offsets.high_watermark = high_watermark_;
+  offsets.last_stable = txns.last_stable(log_start_, high_watermark_);
+  offsets.durable_end = std::min(written.durable_end(), readable_end_);
+  offsets.written_end = std::min(written.written_end(), readable_end_);
+  offsets.file_end = std::min(written.file_end(), readable_end_);
+  offsets.generation = generation_;
+  offsets.open = !reads_stopped_;
+  return offsets;
+}
+
+}  // namespace oncelog

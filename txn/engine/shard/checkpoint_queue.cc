@@ -1,0 +1,109 @@
+// Forms batches of checkpoint jobs.
+#include "txn/engine/shard/checkpoint_queue.h"
+
+#include <utility>
+#include <vector>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+
+void CheckpointQueue::add(const std::string& data_dir, std::uint64_t device, Job job) {
+  Directory& directory = directories_[data_dir];
+  if (directory.path.empty()) {
+    directory.path = data_dir;
+    directory.device = device;
+  }
+  directory.waiting.push_back(std::move(job));
+  schedule(directory);
+}
+
+void CheckpointQueue::add_offset_write(const std::string& data_dir, OffsetWrite write) {
+  Directory& directory = directories_[data_dir];
+  directory.offset_writes.push_back(std::move(write));
+  schedule(directory);
+}
+
+void CheckpointQueue::expedite(const void* owner) {
+  std::list<Job> taken;
+  const auto take_from = [&](std::list<Job>& jobs) {
+    for (auto next = jobs.begin(); next != jobs.end();) {
+      const auto job = next++;
+      if (job->owner == owner) taken.splice(taken.end(), jobs, job);
+    }
+  };
+  for (auto& [path, directory] : directories_) {
+    take_from(directory.waiting);
+    take_from(directory.to_repeat);
+  }
+  for (const Job& job : taken)
+    job.run_alone([] {});
+}
+
+/// Waits for the end of the round, so that jobs which arrive together form one batch.
+void CheckpointQueue::schedule(Directory& directory) {
+  if (std::exchange(directory.is_scheduled, true)) return;
+  shard_.at_round_end(nullptr, [this, &directory] { dispatch(directory); });
+}
+
+void CheckpointQueue::dispatch(Directory& directory) {
+  constexpr std::size_t kAloneMax = 4;
+  directory.is_scheduled = false;
+  write_offsets(directory);
+  if (directory.batch.empty() && SharedSync::is_worthwhile(directory.waiting.size())) {
+    directory.batch.swap(directory.waiting);
+    shard_.background([this, &directory] { write_batch(directory); },
+                      [this, &directory] { end_batch(directory); }, &maintenance_.flush_executor());
+  }
+  while (directory.running_alone < kAloneMax) {
+    std::list<Job>& jobs = directory.to_repeat.empty() ? directory.waiting : directory.to_repeat;
+    if (jobs.empty()) return;
+    const Job job = std::move(jobs.front());
+    jobs.pop_front();
+    ++directory.running_alone;
+    job.run_alone([this, &directory] {
+      ONCELOG_ASSERT(directory.running_alone > 0);
+      --directory.running_alone;
+      schedule(directory);
+    });
+  }
+}
+
+void CheckpointQueue::write_offsets(Directory& directory) {
+  if (directory.offset_writes.empty() || std::exchange(directory.is_writing_offsets, true)) return;
+  const OffsetWrite first = std::move(directory.offset_writes.front());
+  directory.offset_writes.pop_front();
+  first.run([this, &directory,
+             others = std::exchange(directory.offset_writes, {})](const Status& status) {
+    directory.is_writing_offsets = false;
+    if (!directory.offset_writes.empty()) schedule(directory);
+    for (const OffsetWrite& other : others)
+      status.ok() ? other.on_written() : other.run([](const Status&) {});
+  });
+}
+
+void CheckpointQueue::write_batch(Directory& directory) const {
+  std::vector<PlanUpdate> plans;
+  plans.reserve(directory.batch.size());
+  for (const Job& job : directory.batch)
+    plans.emplace_back(std::cref(job.plan));
+  const std::vector<bool> durable =
+      apply_updates_together(shard_.io().files(), shared_, directory.path, directory.device, plans);
+  std::size_t next = 0;
+  for (Job& job : directory.batch) {
+    if (durable[next++]) job.batch_result = job.finish ? job.finish() : Status{};
+  }
+}
+
+void CheckpointQueue::end_batch(Directory& directory) {
+  for (Job& job : std::exchange(directory.batch, {})) {
+    if (job.batch_result) {
+      job.done(*job.batch_result);
+    } else {
+      directory.to_repeat.push_back(std::move(job));
+    }
+  }
+  schedule(directory);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,127 @@
+// Temporary files, syncs and renames.
+#include "txn/engine/shard/file_update.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "index/derived_file.h"
+
+namespace oncelog {
+namespace {
+
+struct StagedFile {
+  std::string name;
+  std::size_t stage = 0;
+  bool has_contents = false;
+  std::optional<SegmentTruncation> truncation;
+};
+
+/// An update whose contents are in temporary files, so that a large batch needs little memory.
+struct StagedUpdate {
+  std::string directory;
+  std::vector<StagedFile> staged = {};
+  bool ok = true;
+
+  std::string temporary(const StagedFile& file) const {
+    return directory + '/' + temp_file_name(file.name);
+  }
+  bool reaches(std::size_t stage) const {
+    return ok && !staged.empty() && staged.back().stage >= stage;
+  }
+};
+
+StagedUpdate stage_update(FileSystem& files, std::uint64_t device, const FileUpdate& update) {
+  StagedUpdate out{update.directory};
+  if (update.stages.empty()) return out;
+  const auto is_on_device = [&](const std::string& path) {
+    const Result<FileStat> stat = files.stat(path);
+    return stat.ok() && stat->device == device;
+  };
+  out.ok = is_on_device(update.directory);
+  for (std::size_t stage = 0; stage < update.stages.size(); ++stage) {
+    for (const FileChange& change : update.stages[stage]) {
+      if (!out.ok) return out;
+      out.staged.push_back({change.name, stage, change.bytes.has_value(), change.truncation});
+      if (change.truncation) out.ok = is_on_device(update.directory + '/' + change.name);
+      if (!change.bytes) continue;
+      out.ok = prepare_file(files, update.directory, change.name, *change.bytes).ok();
+    }
+  }
+  return out;
+}
+
+Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t stage) {
+  for (const StagedFile& file : update.staged) {
+    if (file.stage != stage) continue;
+    const std::string path = update.directory + '/' + file.name;
+    if (file.truncation) {
+      SegmentTruncation unsynced = *file.truncation;
+      unsynced.sync = false;
+      ONCELOG_TRY(truncate_segment(files, path, unsynced));
+      continue;
+    }
+    ONCELOG_TRY(file.has_contents ? place_file(files, update.directory, file.name)
+                                  : remove_if_exists(files, path));
+  }
+  return {};
+}
+
+}  // namespace
+
+Status apply_update(FileSystem& files, const FileUpdate& update) {
+  for (const std::vector<FileChange>& stage : update.stages) {
+    for (const FileChange& change : stage) {
+      if (change.truncation) {
+        ONCELOG_TRY(
+            truncate_segment(files, update.directory + '/' + change.name, *change.truncation));
+        continue;
+      }
+      ONCELOG_TRY(change.bytes
+                      ? replace_file(files, update.directory, change.name, *change.bytes, false)
+                      : remove_if_exists(files, update.directory + '/' + change.name));
+    }
+    ONCELOG_TRY(files.sync_directory(update.directory));
+  }
+  return {};
+}
+
+std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
+                                         const std::string& data_dir, std::uint64_t device,
+                                         const std::vector<PlanUpdate>& plans) {
+  const std::optional<SharedSync::Batch> batch = shared.begin(data_dir, device);
+  if (!batch) return std::vector<bool>(plans.size(), false);
+  std::vector<StagedUpdate> updates;
+  updates.reserve(plans.size());
+  for (const PlanUpdate& plan : plans)
+    updates.push_back(stage_update(files, device, plan()));
+
+  const auto any_reaches = [&](std::size_t stage) {
+    return std::ranges::any_of(updates,
+                               [stage](const StagedUpdate& one) { return one.reaches(stage); });
+  };
+  const auto sync_stage = [&](std::size_t stage) {
+    if (!any_reaches(stage) || shared.sync(*batch).ok()) return;
+    for (StagedUpdate& update : updates) {
+      if (update.reaches(stage)) update.ok = false;
+    }
+  };
+  sync_stage(0);
+  for (std::size_t stage = 0; any_reaches(stage); ++stage) {
+    for (StagedUpdate& update : updates)
+      update.ok = update.ok && place_stage(files, update, stage).ok();
+    sync_stage(stage);
+  }
+
+  std::vector<bool> durable;
+  durable.reserve(updates.size());
+  for (const StagedUpdate& update : updates) {
+    durable.push_back(update.ok);
+    if (update.ok) continue;
+    for (const StagedFile& file : update.staged)
+      static_cast<void>(files.unlink(update.temporary(file)));  // or by the next recovery
+  }
+  return durable;
+}
+
+}  // namespace oncelog

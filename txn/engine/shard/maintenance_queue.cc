@@ -1,0 +1,55 @@
+// Executors and scheduling for background maintenance.
+#include "txn/engine/shard/maintenance_queue.h"
+
+#include <utility>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+Executor& MaintenanceQueue::executor() {
+  if (!executor_ && shard_.io().has_threads()) {
+    Result<std::unique_ptr<ThreadExecutor>> started =
+        ThreadExecutor::create(1, ThreadPriority::kLow);
+    if (started.ok()) executor_ = std::move(started).value();
+  }
+  return executor_ ? *executor_ : shard_.io().executor();
+}
+
+Executor& MaintenanceQueue::flush_executor() {
+  constexpr std::size_t kThreadsMax = 64;
+  // An embedder's own executor keeps these tasks: it may count them or wait for them.
+  const bool is_builtin = dynamic_cast<ThreadExecutor*>(&shard_.io().executor()) != nullptr;
+  if (!flush_executor_ && is_builtin && shard_.io().has_threads() && !has_lowered_priority()) {
+    Result<std::unique_ptr<ThreadExecutor>> started = ThreadExecutor::create_growing(kThreadsMax);
+    if (started.ok()) flush_executor_ = std::move(started).value();
+  }
+  return flush_executor_ ? *flush_executor_ : shard_.io().executor();
+}
+
+void MaintenanceQueue::request_turn(Turn turn) {
+  if (!throttle_) throttle_.emplace(shard_.metrics());
+  waiting_.push_back(std::move(turn));
+  schedule_next();
+}
+
+void MaintenanceQueue::schedule_next() {
+  if (has_turn_ || waiting_.empty()) return;
+  has_turn_ = true;
+  shard_.post_at(next_turn_ns_, [this] {
+    const Turn turn = std::move(waiting_.front());
+    waiting_.pop_front();
+    if (turn()) return;
+    has_turn_ = false;
+    schedule_next();
+  });
+}
+
+void MaintenanceQueue::end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry) {
+  ONCELOG_ASSERT(has_turn_);
+  const std::int64_t pause_ns = throttle_->pause_after(bytes, took_ns);
+  next_turn_ns_ = shard_.metrics().now_ns() + (hurry ? 0 : pause_ns);
+  has_turn_ = false;
+  schedule_next();
+}
+
+}  // namespace oncelog

@@ -1,0 +1,52 @@
+// Keeps background maintenance from delaying appends. CPU-bound work runs on a low-priority thread,
+// and logs take turns to remove files.
+//
+// One log at a time removes a piece of a file. The queue then pauses for a multiple of the time
+// that this took, but never so long that removal falls behind appends (maintenance_throttle.h).
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "storage/io/thread_executor.h"
+#include "txn/engine/shard/maintenance_throttle.h"
+#include "txn/engine/shard/shard.h"
+
+namespace oncelog {
+
+class MaintenanceQueue {
+ public:
+  explicit MaintenanceQueue(Shard& shard) : shard_(shard) {}
+
+  /// For long tasks that no caller waits for. The first call starts its thread. If no thread can be
+  /// started, returns the executor of the `Io`.
+  Executor& executor();
+  /// For rolls and checkpoints, which mostly wait for flushes. It adds threads on demand, and
+  /// CheckpointQueue uses only a few, so a roll does not wait for other logs' work.
+  Executor& flush_executor();
+
+  /// Returns whether it started a removal, in which case it must call `end_turn`.
+  using Turn = std::function<bool()>;
+  /// Queues `turn`. It never runs before this function returns.
+  void request_turn(Turn turn);
+  /// Reports that removing `bytes` took `took_ns`. `hurry` skips the pause, for a full disk.
+  void end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry);
+
+ private:
+  void schedule_next();
+
+  Shard& shard_;
+  std::optional<MaintenanceThrottle> throttle_;  // for removals; created by the first one
+  std::unique_ptr<ThreadExecutor> executor_;
+  std::unique_ptr<ThreadExecutor> flush_executor_;
+  std::deque<Turn> waiting_;
+  bool has_turn_ = false;          // a turn is scheduled or in progress
+  std::int64_t next_turn_ns_ = 0;  // the earliest start of the next turn
+};
+
+}  // namespace oncelog

@@ -1,0 +1,23 @@
+// The basic parts of a log, passed together to the constructors of the others.
+#pragma once
+
+#include "txn/engine/segment/segment_claims.h"
+#include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_lifecycle.h"
+#include "txn/engine/state/log_metadata.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+/// All of them outlive the objects that are constructed from the context.
+struct LogContext {
+  LogEnvironment& env;
+  LogMetadata& metadata;
+  LogLifecycle& lifecycle;
+  LogTasks& tasks;
+  SegmentSet& segments;
+  SegmentClaims& claims;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,45 @@
+// The services of a store that a log uses. They all outlive the log.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "oncelog/io.h"
+#include "oncelog/store.h"
+
+#include "storage/io/shared_sync.h"
+#include "storage/journal/journal_writer.h"
+#include "txn/engine/datadir/data_dir.h"
+#include "txn/engine/segment/log_segment.h"
+#include "txn/engine/shard/checkpoint_queue.h"
+#include "txn/engine/shard/maintenance_queue.h"
+#include "txn/engine/shard/shard.h"
+#include "txn/engine/shard/shard_route.h"
+#include "txn/engine/shard/shard_timers.h"
+
+namespace oncelog {
+
+/// A log's data directory and shard. They change together when the log is moved.
+struct LogPlacement {
+  DataDir* data_dir = nullptr;
+  Shard* shard = nullptr;
+  MaintenanceQueue* maintenance = nullptr;
+  CheckpointQueue* checkpoints = nullptr;
+  ShardTimers* deadlines = nullptr;  ///< run by the shard's tick; null without periodic work
+  JournalWriter* journal = nullptr;  ///< null if every log syncs its own segment
+};
+
+struct LogEnvironment : LogPlacement {
+  void place(const LogPlacement& placement) { LogPlacement::operator=(placement); }
+
+  ShardRoute* route = nullptr;  ///< set by the log, which owns it
+  SegmentCache* cache = nullptr;
+  SharedSync* shared_sync = nullptr;
+  FileSystem* files = nullptr;
+  Clock* clock = nullptr;
+  std::function<void(StoreEvent::Kind, const TopicPartition&, std::string)> notify;
+  /// Called with the options of a log that was opened or reconfigured.
+  std::function<void(const TopicPartition&, const LogOptions&)> check_settings;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,81 @@
+// The state of a log, and the calls that wait for it to change.
+//
+//   kOpen      -> kReloading                       truncation, move, or a recoverable write error
+//   kReloading -> kOpen | kFailed [-> kSuspended]  the reload ended
+//   kSuspended -> kReloading                       another attempt
+//   kOpen      -> kClosing -> kClosed
+//   any        -> kFailed  -> kClosed              a fatal error, or the log is abandoned
+//
+// THREADS  the shard's driver, except where marked.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "oncelog/result.h"
+
+#include "txn/engine/state/log_metadata.h"
+#include "txn/engine/state/log_tasks.h"
+
+namespace oncelog {
+
+enum class LogPhase : std::uint8_t { kOpen, kReloading, kSuspended, kClosing, kClosed, kFailed };
+
+class LogLifecycle {
+ public:
+  /// `reload` starts a reload to the acknowledged end.
+  LogLifecycle(const LogMetadata& metadata, std::function<void()> reload)
+      : metadata_(metadata), reload_(std::move(reload)) {}
+
+  // ---- any thread
+  bool has_failed() const { return has_failed_; }
+  /// Closed or abandoned, with nothing left to do.
+  bool has_ended() const { return ended_; }
+
+  // ---- driver
+  bool is(LogPhase phase) const { return phase_ == phase; }
+  bool is_open() const { return is(LogPhase::kOpen); }
+  /// REQUIRES: the diagram above allows it.
+  void transition(LogPhase next);
+  /// Enters kFailed. Calls return `why` from now on.
+  void fail(const Error& why);
+  /// The failure lasts until the log is reopened.
+  void latch_failure() { has_failed_ = true; }
+  const Error& failure() const { return failure_; }
+  bool read_only() const { return read_only_; }
+  void set_read_only(bool read_only) { read_only_ = read_only; }
+
+  /// Succeeds if the log can serve a call now or after a reload.
+  Status check_open() const;
+  /// As `check_open`, and kDamaged for a read-only log.
+  Status check_writable() const;
+
+  /// Holds a call until the reload ends. A suspended log makes another attempt.
+  void defer(std::function<void()> call);
+  void run_deferred();
+  /// REQUIRES: nothing is in flight.
+  void request_reload() const { reload_(); }
+
+  /// True from `begin_close` to `end_close`.
+  bool is_closing() const { return !closers_.empty(); }
+  /// Also adds further callers to a close in progress.
+  void begin_close(Done done) { closers_.push_back(std::move(done)); }
+  /// Marks the log as ended, and returns `status` to all callers of close. REQUIRES: kClosed.
+  void end_close(const Status& status);
+
+ private:
+  const LogMetadata& metadata_;
+  const std::function<void()> reload_;
+  LogPhase phase_ = LogPhase::kClosed;
+  Error failure_;
+  bool read_only_ = false;
+  std::vector<std::function<void()>> deferred_;
+  std::vector<Done> closers_;
+  std::atomic<bool> ended_{false};
+  std::atomic<bool> has_failed_{false};
+};
+
+}  // namespace oncelog

@@ -1,0 +1,126 @@
+// Log tasks: executor work and idle waiters.
+#include "txn/engine/state/log_tasks.h"
+
+#include <array>
+#include <cstdint>
+
+#include "storage/io/shortage.h"
+
+namespace oncelog {
+namespace {
+
+/// Few and short, because callers wait meanwhile.
+constexpr std::array<std::int64_t, 5> kShortageBackoffMs{1, 4, 16, 64, 256};
+
+}  // namespace
+
+bool failed_by_shortage(const Status& status) {
+  return !status.ok() && is_shortage(status.error());
+}
+
+void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) {
+  ++running_;
+  auto status = std::make_shared<Status>();
+  env_.shard->background(
+      [status, data_dir = env_.data_dir, work = std::move(work)] {
+        *status = data_dir->reserve().run(Reserve::Use::kLog, work);
+      },
+      [this, owner = keep_alive(), status, done = std::move(done)] {
+        --running_;
+        any_failed_ = any_failed_ || !status->ok();
+        done(std::move(*status));
+        check_idle();
+      },
+      executor);
+}
+
+void LogTasks::run_retrying(std::function<Status()> work, Done done, Executor* executor) {
+  attempt(
+      std::make_shared<RetriedTask>(RetriedTask{std::move(work), std::move(done), 0, executor}));
+}
+
+void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish) {
+  ++running_;
+  CheckpointQueue::Job job;
+  job.owner = this;
+  // Shared, because a plan can hold a large snapshot.
+  job.plan = [shared = std::make_shared<PlanUpdate>(std::move(plan))] { return (*shared)(); };
+  job.finish = std::move(finish);
+  job.done = [this, self = keep_alive(), then = std::move(done)](const Status& status) {
+    --running_;
+    then(status);
+    check_idle();
+  };
+  const auto work = [&files = *env_.files, make = job.plan, last = job.finish]() -> Status {
+    ONCELOG_TRY(apply_update(files, make()));
+    return last ? last() : Status{};
+  };
+  job.run_alone = [this, work, then = job.done](const std::function<void()>& ended) {
+    const auto end = [ended, then](const Status& status) {
+      ended();
+      then(status);
+    };
+    run_retrying(work, end, &env_.maintenance->flush_executor());
+  };
+  env_.checkpoints->add(env_.data_dir->path(), env_.data_dir->device(), std::move(job));
+}
+
+void LogTasks::write_offset_checkpoints(Done done) {
+  ++running_;
+  const Done end = [this, self = keep_alive(), then = std::move(done)](const Status& status) {
+    --running_;
+    then(status);
+    check_idle();
+  };
+  CheckpointQueue::OffsetWrite write;
+  write.on_written = [end] { end({}); };
+  write.run = [this, end](std::function<void(const Status&)> ended) {
+    run_retrying([data_dir = env_.data_dir] { return data_dir->write(); },
+                 [ended = std::move(ended), end](const Status& status) {
+                   ended(status);
+                   end(status);
+                 });
+  };
+  env_.checkpoints->add_offset_write(env_.data_dir->path(), std::move(write));
+}
+
+void LogTasks::attempt(const std::shared_ptr<RetriedTask>& task) {
+  // The executor borrows the task, so that `done` is destroyed on the driver.
+  run([&work = task->work] { return work(); },
+      [this, task](const Status& status) {
+        const bool is_last = !may_retry_ || task->retries == kShortageBackoffMs.size();
+        if (is_last || !failed_by_shortage(status)) return task->done(status);
+        const std::int64_t at_ns =
+            env_.clock->monotonic_ns() + kShortageBackoffMs[task->retries++] * 1'000'000;
+        ++running_;
+        env_.shard->post_at(at_ns, [this, self = keep_alive(), task, status] {
+          --running_;
+          if (may_retry_) return attempt(task);
+          task->done(status);
+          check_idle();
+        });
+      },
+      task->executor);
+}
+
+void LogTasks::when_idle(std::function<void()> then) {
+  idle_waiters_.push_back(std::move(then));
+  check_idle();
+}
+
+void LogTasks::check_idle(std::int64_t wake_ns) {
+  timer_.wake_by(wake_ns);
+  if (idle_waiters_.empty() || !idle()) return;
+  // Posted, because the caller may be inside the writer, which a waiter may replace.
+  for (std::function<void()>& waiter : std::exchange(idle_waiters_, {})) {
+    env_.route->post([this, self = keep_alive(), waiter = std::move(waiter)] {
+      if (idle()) {
+        waiter();
+      } else {
+        when_idle(waiter);
+      }
+    });
+  }
+}
+
+}  // namespace oncelog

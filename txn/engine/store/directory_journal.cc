@@ -1,0 +1,239 @@
+// Connects a data directory's journal to the shard.
+#include "txn/engine/store/directory_journal.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/io/shortage.h"
+#include "txn/engine/append/ack_queue.h"
+#include "txn/engine/append/log_journal.h"
+#include "txn/engine/shard/shard_calls.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kReleaseRetryNs = 500'000'000;
+
+std::int64_t tail_bytes_max(const StoreOptions& store) {
+  return std::min(store.journal_memory_bytes, store.journal_bytes_max);
+}
+
+JournalWriter::Options journal_options(Clock& clock, const std::string& directory,
+                                       JournalNumber number, const StoreOptions& store) {
+  JournalWriter::Options options;
+  options.directory = directory;
+  options.number = number;
+  const Uuid id = make_uuid(directory, clock.wall_ms(), clock.monotonic_ns());
+  for (std::size_t i = 0; i < sizeof(options.generation); ++i)
+    options.generation = options.generation << 8 | id.bytes[i];
+  options.bytes_max = store.journal_bytes_max / kJournalBlockBytes * kJournalBlockBytes;
+  options.memory_bytes_max = tail_bytes_max(store);
+  return options;
+}
+
+Error journal_stopped() {
+  return make_error(ErrorCode::kNotOpen, "the store is closed");
+}
+
+}  // namespace
+
+std::int64_t tail_reserve_bytes(const StoreOptions& options) {
+  if (options.reserve_bytes == 0 || options.commit != CommitStrategy::kSharedJournal) return 0;
+  // Logs may use only three quarters of the reserve.
+  const auto shards = static_cast<std::int64_t>(options.shards_per_directory);
+  return tail_bytes_max(options) / 3 * 4 * shards;
+}
+
+void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_sync) {
+  ONCELOG_ASSERT(writer_ == nullptr && state_ == State::kRunning);
+  if (options.commit == CommitStrategy::kSharedJournal) {
+    Io& io = shard_.io();
+    JournalWriter::Options journal =
+        journal_options(io.clock(), data_dir_.path(), number_, options);
+    journal.shared_sync = &shared_sync;
+    journal.device = data_dir_.device();
+    writer_ = std::make_unique<JournalWriter>(io.files(), make_driver(options.shards_per_directory),
+                                              journal);
+  }
+  if (data_dir_.replayed_journal().exists()) {
+    release_replayed_journal();
+  } else if (writer_ != nullptr) {
+    writer_->start();
+  }
+}
+
+void DirectoryJournal::tick() {
+  if (state_ != State::kRunning) return;
+  if (writer_ != nullptr) writer_->tick();
+  if (retry_at_ns_ && shard_.io().clock().monotonic_ns() >= *retry_at_ns_)
+    release_replayed_journal();
+}
+
+void DirectoryJournal::release_replayed_journal() {
+  retry_at_ns_.reset();
+  background()([this] { return data_dir_.replayed_journal().sync_and_release_healthy_logs(); },
+               [this](const Status& released) { on_replayed_journal_released(released); });
+}
+
+void DirectoryJournal::on_replayed_journal_released(const Status& released) {
+  const bool is_abandoned = !released.ok() && released.error().code == ErrorCode::kNotOpen;
+  if (state_ != State::kRunning || is_abandoned) return;
+  if (number_ == 0 && !std::exchange(has_reported_logs_, true)) {
+    for (const auto& [name, error] : data_dir_.replayed_journal().failures())
+      events_.emit(StoreEvent::Kind::kFailed, name, "the log is offline: " + to_string(error));
+  }
+  if (!released.ok() &&
+      (is_shortage(released.error()) || released.error().code == ErrorCode::kDiskFull)) {
+    retry_at_ns_ = shard_.io().clock().monotonic_ns() + kReleaseRetryNs;
+  } else if (!released.ok()) {
+    report_failure(released.error());
+  } else if (data_dir_.replayed_journal().exists()) {
+    report_failure(make_error(ErrorCode::kIo, "it is kept for logs that could not be restored"));
+  } else if (writer_ != nullptr) {
+    writer_->start();
+  }
+}
+
+void DirectoryJournal::report_failure(const Error& error) const {
+  if (state_ == State::kStopped) return;
+  events_.emit(
+      StoreEvent::Kind::kJournalFailed, {},
+      data_dir_.path() + ": the journal is disabled until " +
+          (error.code == ErrorCode::kDiskFull ? "space returns" : "the store is reopened") +
+          ", and each log syncs its own segment: " + to_string(error));
+}
+
+JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
+  JournalWriter::Driver driver;
+  driver.submit = [this](IoRequest request, Shard::IoDone done) {
+    submit(std::move(request), std::move(done));
+  };
+  driver.background = background();
+  driver.at_round_end = [this](std::function<void()> task) { run_after_round(std::move(task)); };
+  driver.on_failure = [this](const Error& error) { report_failure(error); };
+  driver.allowance = [this, shards] {
+    std::optional<std::int64_t> bytes = data_dir_.reserve().journal_allowance();
+    if (bytes) *bytes /= static_cast<std::int64_t>(shards);
+    return bytes;
+  };
+  driver.is_disk_full = [this] { return data_dir_.reserve().is_full(); };
+  driver.budget = [this, shards](const JournalUsage& usage) {
+    return data_dir_.reserve().journal_budget(number_, usage) / static_cast<std::int64_t>(shards);
+  };
+  return driver;
+}
+
+JournalWriter::Background DirectoryJournal::background() {
+  return [this](std::function<Status()> work, const Done& then) {
+    if (state_ == State::kStopped) {
+      shard_.post([then] { then(journal_stopped()); });
+      return;
+    }
+    ++pending_;
+    const auto status = std::make_shared<Status>();
+    shard_.background([status, task = std::move(work)] { *status = task(); },
+                      [this, status, then] {
+                        then(std::move(*status));
+                        finish_operation();
+                      });
+  };
+}
+
+void DirectoryJournal::submit(IoRequest request, Shard::IoDone done) {
+  if (state_ == State::kStopped) {
+    shard_.post([then = std::move(done)] {
+      IoCompletion rejected;
+      rejected.status = journal_stopped();
+      then(std::move(rejected));
+    });
+    return;
+  }
+  ++pending_;
+  shard_.submit(std::move(request), nullptr,
+                [this, then = std::move(done)](IoCompletion&& completion) {
+                  then(std::move(completion));
+                  finish_operation();
+                });
+}
+
+/// Posts first, so that the callers that a frame has just acknowledged get their next appends into
+/// the next frame. Then waits for the logs that start their groups at the end of that round.
+void DirectoryJournal::run_after_round(std::function<void()> task) {
+  ++pending_;
+  const auto counted = [this, run = std::move(task)] {
+    run();
+    finish_operation();
+  };
+  const auto after_groups = [this, counted] { shard_.at_round_end(nullptr, counted); };
+  shard_.post([this, after_groups] { shard_.at_round_end(nullptr, after_groups); });
+}
+
+void DirectoryJournal::finish_operation() {
+  ONCELOG_ASSERT(pending_ > 0);
+  if (--pending_ > 0 || !on_stopped_) return;
+  state_ = State::kStopped;
+  std::exchange(on_stopped_, nullptr)();
+}
+
+Status DirectoryJournal::restore_entries(const TopicPartition& name) {
+  ONCELOG_TRY(data_dir_.replayed_journal().sync_and_release(name));
+  if (writer_ == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    release_journal_entries(shard_.io().files(), data_dir_, writer(), name, background(), done);
+  });
+}
+
+Status DirectoryJournal::void_entries(const TopicPartition& name) {
+  ONCELOG_TRY(data_dir_.replayed_journal().sync_and_release(name));
+  JournalWriter* const journal = writer();
+  if (journal == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    if (JournalLog* const log = journal->find_log(name)) {
+      journal->void_entries(*log, kAllEntries, done);
+    } else {
+      done({});
+    }
+  });
+}
+
+Status DirectoryJournal::forget(const TopicPartition& name) {
+  data_dir_.replayed_journal().forget(name);
+  JournalWriter* const journal = writer();
+  if (journal == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    if (JournalLog* const log = journal->find_log(name)) journal->forget(*log);
+    done({});
+  });
+}
+
+Status DirectoryJournal::void_deleted(const TopicPartition& name) {
+  ONCELOG_TRY(data_dir_.replayed_journal().release_deleted(name));
+  if (writer_ == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) { writer_->void_deleted(name, done); });
+}
+
+Status DirectoryJournal::close() {
+  ONCELOG_TRY(data_dir_.replayed_journal().sync_and_release_all());
+  JournalWriter* const journal = writer();
+  if (journal == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    state_ = State::kStopping;
+    journal->close(done);
+  });
+}
+
+void DirectoryJournal::stop() {
+  static_cast<void>(shard_.run_blocking([this](Shard::Waiter& waiter) {
+    state_ = pending_ == 0 ? State::kStopped : State::kStopping;
+    if (pending_ == 0) {
+      waiter.finish();
+    } else {
+      on_stopped_ = [&waiter] { waiter.finish(); };
+    }
+  }));
+}
+
+}  // namespace oncelog

@@ -1,0 +1,116 @@
+// Refills the reserve, writes checkpoints and probes for disk failure.
+#include "txn/engine/store/directory_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/io/shortage.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kMs = 1'000'000;
+constexpr std::int64_t kFirstRefillNs = 2'000 * kMs;   // a short-lived store writes no reserve
+constexpr std::int64_t kFullRetryNs = 200 * kMs;       // between checks of a full disk
+constexpr std::int64_t kRefillRetryNs = 10'000 * kMs;  // when there is no space for a reserve
+constexpr std::int64_t kProbeNs = 1'000 * kMs;
+constexpr std::int64_t kCheckpointIntervalNs = 1'000 * kMs;
+constexpr std::size_t kProbesMax = 3;
+
+std::int64_t first_refill_ns(const Reserve& reserve) {
+  return reserve.existed() || reserve.is_urgent() ? 0 : kFirstRefillNs;
+}
+
+}  // namespace
+
+DirectoryWatch::DirectoryWatch(DataDir& data_dir, Shard& shard, const EventSink& events)
+    : data_dir_(data_dir),
+      shard_(shard),
+      clock_(shard.io().clock()),
+      events_(events),
+      next_ns_(clock_.monotonic_ns() + first_refill_ns(data_dir.reserve())) {}
+
+void DirectoryWatch::tick() {
+  if (is_stopped_) return;
+  report_space();
+  if ((data_dir_.take_probe_request() || data_dir_.last_write_failed()) && !is_suspect_) {
+    is_suspect_ = true;
+    next_ns_ = clock_.monotonic_ns();
+  }
+  write_checkpoints();
+  if (!is_busy_ && clock_.monotonic_ns() >= next_ns_) probe_or_refill();
+}
+
+void DirectoryWatch::stop(std::function<void()> then) {
+  is_stopped_ = true;
+  when_idle_ = std::move(then);
+  if (!is_busy_) std::exchange(when_idle_, nullptr)();
+}
+
+void DirectoryWatch::report_space() {
+  const bool is_full = data_dir_.reserve().is_full();
+  if (is_full == is_full_) return;
+  is_full_ = is_full;
+  next_ns_ = std::min(next_ns_, clock_.monotonic_ns() + kFullRetryNs);
+  events_.emit(is_full ? StoreEvent::Kind::kDiskFull : StoreEvent::Kind::kSpaceReturned, {},
+               data_dir_.path() + (is_full ? ": the disk is full; appends are rejected"
+                                           : ": space is available; appends are accepted"));
+}
+
+/// A failure triggers a probe, which repeats the write.
+void DirectoryWatch::write_checkpoints() {
+  if (is_busy_ || is_suspect_ || data_dir_.has_failed()) return;
+  if (clock_.monotonic_ns() < next_checkpoint_ns_ || !data_dir_.dirty()) return;
+  run([&data_dir = data_dir_] { return data_dir.write(); },
+      [this](const Status&) {
+        next_checkpoint_ns_ = clock_.monotonic_ns() + kCheckpointIntervalNs;
+      });
+}
+
+void DirectoryWatch::probe_or_refill() {
+  if (data_dir_.has_failed()) return;
+  const std::int64_t now_ns = clock_.monotonic_ns();
+  if (is_suspect_) {
+    next_ns_ = now_ns + kProbeNs;
+    run([&data_dir = data_dir_] { return data_dir.probe(); },
+        [this](const Status& probed) { end_probe(probed); });
+    return;
+  }
+  Reserve& reserve = data_dir_.reserve();
+  if (reserve.is_complete() && !is_full_) return;
+  const std::int64_t held = reserve.held_bytes();
+  run([&reserve] { return reserve.refill(); },
+      [this, &reserve, held](const Status&) {
+        const bool has_grown = reserve.held_bytes() > held;
+        const std::int64_t pause_ns = has_grown ? 0 : is_full_ ? kFullRetryNs : kRefillRetryNs;
+        next_ns_ = clock_.monotonic_ns() + pause_ns;
+      });
+}
+
+void DirectoryWatch::end_probe(const Status& probed) {
+  if (probed.ok() || probed.error().code == ErrorCode::kDiskFull) {
+    is_suspect_ = false;
+    failed_probes_ = 0;
+    return;
+  }
+  if (is_shortage(probed.error())) return;  // inconclusive: the directory is probed again
+  if (++failed_probes_ < kProbesMax) return;
+  data_dir_.fail(probed.error());
+  events_.emit(StoreEvent::Kind::kDirectoryFailed, {},
+               data_dir_.path() + ": the data directory is offline: " + to_string(probed.error()));
+}
+
+void DirectoryWatch::run(std::function<Status()> work, std::function<void(Status)> then) {
+  ONCELOG_ASSERT(!is_busy_ && !is_stopped_);
+  is_busy_ = true;
+  const auto status = std::make_shared<Status>();
+  shard_.background([status, work = std::move(work)] { *status = work(); },
+                    [this, status, then = std::move(then)] {
+                      is_busy_ = false;
+                      then(std::move(*status));
+                      if (when_idle_) std::exchange(when_idle_, nullptr)();
+                    });
+}
+
+}  // namespace oncelog

@@ -1,0 +1,38 @@
+// Counts a store's events and queues them for its listener.
+//
+// THREADS  any thread.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include "oncelog/store.h"
+
+#include "txn/engine/shard/shard.h"
+
+namespace oncelog {
+
+class EventSink {
+ public:
+  /// Borrows both arguments. `shard` is the control shard.
+  EventSink(const StoreOptions& options, Shard& shard) : options_(options), shard_(shard) {}
+
+  bool has_listener() const { return options_.listener != nullptr; }
+  std::uint64_t count(StoreEvent::Kind kind) const {
+    return shard_.metrics().events(static_cast<std::size_t>(kind));
+  }
+
+  void emit(StoreEvent::Kind kind, const TopicPartition& name, std::string message) const {
+    shard_.metrics().count_event(static_cast<std::size_t>(kind));
+    if (!has_listener()) return;
+    StoreEvent event{kind, name, std::move(message), shard_.io().clock().wall_ms()};
+    shard_.call_back([this, queued = std::move(event)] { options_.listener(queued); });
+  }
+
+ private:
+  const StoreOptions& options_;
+  Shard& shard_;
+};
+
+}  // namespace oncelog

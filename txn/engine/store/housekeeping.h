@@ -1,0 +1,64 @@
+// A shard's optional periodic maintenance: retention, producer expiry and compaction.
+//
+// A round over all logs is spread over many ticks, a few logs at a time. One round queues all
+// logs that are due for compaction. They are compacted one at a time, the dirtiest first.
+// The internal topics need no round: each tick checks whether one of their logs has grown.
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "oncelog/store.h"
+
+#include "txn/engine/log/log_core.h"
+#include "txn/engine/shard/maintenance_queue.h"
+#include "txn/engine/store/log_registry.h"
+
+namespace oncelog {
+
+class Housekeeping {
+ public:
+  Housekeeping(const StoreOptions& options, Clock& clock, Shard& shard);
+  void tick(const LogRegistry& logs);
+  /// Starts the next retention round without waiting for its interval, because the disk is full.
+  void expedite_retention();
+  MaintenanceQueue& maintenance() { return maintenance_; }
+
+ private:
+  /// Runs a task on every log once per interval.
+  struct Round {
+    std::int64_t interval_ms = 0;  // 0: never
+    std::size_t logs_per_tick = 0;
+    std::int64_t begun_ns = 0;
+    bool is_urgent = false;  // the next round does not wait for the interval
+    std::deque<std::weak_ptr<LogCore>> remaining = {};
+  };
+
+  void advance(Round& round, const LogRegistry& logs,
+               const std::function<void(LogCore&)>& task) const;
+  void shrink_internal_log(const LogRegistry& logs);
+  void compact_next();
+  void step();
+  void end_step(const Result<CompactionStep>& outcome);
+
+  Clock& clock_;
+  Shard& shard_;
+  MaintenanceQueue maintenance_;
+  Round retention_;
+  Round expiry_;
+  Round compaction_;
+  std::multimap<double, std::weak_ptr<LogCore>, std::greater<>> due_;  // by priority
+  std::shared_ptr<LogCore> log_;                                       // being compacted
+  std::shared_ptr<CompactionRun> run_;
+  bool stepping_ = false;
+  std::int64_t next_step_ns_ = 0;
+  std::int64_t next_shrink_ns_ = 0;  // later after a pass that failed
+};
+
+}  // namespace oncelog

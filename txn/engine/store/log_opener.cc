@@ -1,0 +1,490 @@
+// The steps of opening a log: claim the name, create, record it in the catalog, recover, write the
+// sidecar, register.
+#include "txn/engine/store/log_opener.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "index/derived_file.h"
+#include "recovery/journal/journal_target.h"
+#include "recovery/plan/plan.h"
+#include "storage/base/assert.h"
+#include "storage/segment/file_names.h"
+#include "txn/engine/checkpoint/settings_writer.h"
+#include "txn/engine/datadir/legacy_move_markers.h"
+#include "txn/engine/state/settings_file.h"
+#include "txn/engine/store/log_creation.h"
+#include "txn/engine/store/log_deletion.h"
+#include "txn/engine/store/loss_report.h"
+#include "txn/engine/store/parallel_for.h"
+#include "txn/engine/store/settings_warnings.h"
+
+namespace oncelog {
+namespace {
+
+Status check_log_name(const TopicPartition& name) {
+  ONCELOG_TRY(check_topic_name(name.topic));
+  if (name.partition < 0) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "the partition must not be negative, got " + std::to_string(name.partition));
+  }
+  if (is_broker_directory(to_string(name))) {
+    return make_error(ErrorCode::kInvalidArgument, to_string(name) + " is Kafka's metadata log");
+  }
+  const std::size_t bytes = to_string(name).size();
+  if (bytes <= kFileNameBytesMax) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    "the partition directory name has " + std::to_string(bytes) +
+                        " bytes; the maximum is " + std::to_string(kFileNameBytesMax));
+}
+
+Error appeared_after_startup(const std::string& path) {
+  return make_error(ErrorCode::kAlreadyExists,
+                    "cannot create the log: the path exists, but was not a partition directory "
+                    "when the store was opened")
+      .at(path);
+}
+
+/// Initialising a directory that has files would replace its topic id and leader epochs.
+Result<bool> has_partition_files(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  return std::ranges::any_of(
+      entries, [](const DirEntry& entry) { return !entry.name.starts_with(kTempPrefix); });
+}
+
+Result<LogOptions> changed_options(LogOptions options, const OpenLogOptions& changes) {
+  options.durability = changes.durability;
+  options.visibility = changes.visibility;
+  options.on_damage = changes.on_damage;
+  options.on_holed_tail = changes.on_holed_tail;
+  options.txn_verification = changes.txn_verification;
+  ONCELOG_TRY(apply_config(options, changes.config));
+  return options;
+}
+
+}  // namespace
+
+/// A log whose name is claimed, from `begin` to `finish`.
+struct LogOpener::Opening {
+  TopicPartition name;
+  LogOptions options;
+  RegisteredLog log;
+  std::optional<Uuid> topic_id;
+  const OpenLogOptions* changes = nullptr;  // to the stored settings; null: `options` replace them
+  bool has_new_settings = false;            // they differ from the stored ones, and replace them
+  DataDir* create_in = nullptr;
+  bool defers_syncs = false;
+  bool was_clean = false;                              // the clean-shutdown marker covers it
+  bool is_unsynced = false;                            // the result of recovery is not durable yet
+  std::vector<std::string_view> temporary_files = {};  // they still have to be renamed
+  bool has_renamed_files = false;
+  std::int64_t lost_offsets = 0;
+  Status status = {};
+};
+
+LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories,
+                     LogRegistry& registry, const EventSink& events, const StoreOptions& options)
+    : io_(io),
+      environment_(std::move(environment)),
+      directories_(directories),
+      registry_(registry),
+      events_(events),
+      options_(options) {}
+
+LogOpener::Opened LogOpener::open(const Request& wanted, Mode mode) const {
+  ONCELOG_ASSERT(mode != Mode::kCreate);
+  ONCELOG_TRY_ASSIGN(Opening opening, begin(wanted, mode));
+  opening.status = finish_earlier_operations(opening);
+  if (opening.status.ok() && !opening.log.exists()) {
+    opening.status =
+        mode == Mode::kOpen
+            ? make_error(ErrorCode::kNotFound, "no such log").at(to_string(wanted.name))
+            : create(opening);
+  }
+  if (opening.status.ok()) record_new_logs(*opening.log.location.data_dir, {&opening, 1});
+  if (opening.status.ok()) opening.status = check_and_load(opening);
+  return finish(opening);
+}
+
+std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& wanted,
+                                                   Mode mode) const {
+  std::vector<Status> claims;
+  std::vector<Opening> openings;
+  for (const Request& log : wanted) {
+    Result<Opening> opening = begin(log, mode);
+    claims.push_back(opening.status());
+    if (opening.ok()) openings.push_back(std::move(opening).value());
+  }
+  std::map<const DataDir*, std::size_t> log_counts = registry_.count_by_directory();
+  for (Opening& opening : openings)
+    opening.status = choose_directory(opening, mode, log_counts);
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    create_all_in(*data_dir, openings);
+    record_new_logs(*data_dir, openings);
+  }
+
+  // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
+  const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
+  const SyncBatches batches = shares_syncs ? begin_sync_batches(openings) : SyncBatches();
+  parallel_for(io_, options_.recovery_threads, openings.size(), [&](std::size_t i) {
+    openings[i].defers_syncs = batches.contains(openings[i].log.location.data_dir);
+    if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
+  });
+  sync_file_systems(openings, &Opening::is_unsynced, batches);
+  for (Opening& opening : openings) {
+    for (const std::string_view file : opening.temporary_files) {
+      if (!opening.status.ok()) break;
+      opening.status =
+          place_file(*environment_.files, opening.log.location.directory, std::string(file));
+      opening.has_renamed_files = true;
+    }
+  }
+  sync_file_systems(openings, &Opening::has_renamed_files, batches);
+  std::vector<Opened> results;
+  results.reserve(claims.size());
+  std::size_t next = 0;
+  for (const Status& claim : claims)
+    results.push_back(claim.ok() ? finish(openings.at(next++)) : claim.error());
+  return results;
+}
+
+Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) const {
+  ONCELOG_TRY_ASSIGN(const LogOptions options, wanted.options
+                                                   ? Result<LogOptions>(*wanted.options)
+                                                   : changed_options({}, wanted.changes));
+  ONCELOG_TRY(validate(options));
+  ONCELOG_TRY(check_log_name(wanted.name));
+  std::optional<Uuid> topic_id;
+  if (!wanted.topic_id.empty()) {
+    const Result<Uuid> parsed = parse_uuid(wanted.topic_id);
+    if (!parsed.ok()) {
+      return make_error(
+                 ErrorCode::kInvalidArgument,
+                 "the topic id must be 22 characters of URL-safe base64, got " + wanted.topic_id)
+          .at(to_string(wanted.name));
+    }
+    topic_id = *parsed;
+  }
+  ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_open(wanted.name, mode == Mode::kCreate));
+  log.is_damaged = false;
+  return Opening{wanted.name, options, std::move(log), topic_id,
+                 wanted.options ? nullptr : &wanted.changes};
+}
+
+/// Completes or cleans up a failed deletion, creation or move of this name.
+Status LogOpener::finish_earlier_operations(Opening& opening) const {
+  RegisteredLog& log = opening.log;
+  if (log.is_offline()) return offline_log_error(log.location.directory);
+  ONCELOG_TRY(resume_deletion(io_, directories_, opening.name, log));
+  Status set_aside = directories_.set_aside_obsolete_copies(opening.name);
+  if (!log.exists()) {
+    log.is_unclean = true;
+    return set_aside;  // a new log must not adopt a remaining copy
+  }
+  if (directories_.catalog().find(opening.name).current)
+    return directories_.catalog().confirm(opening.name);
+  return environment_.files->sync_directory(log.location.data_dir->path());  // see record_new_logs
+}
+
+/// Adds the new logs in `data_dir` to the catalog. Their directories are durable by now.
+void LogOpener::record_new_logs(DataDir& data_dir, std::span<Opening> openings) const {
+  Catalog& catalog = directories_.catalog();
+  Catalog::Changes changes;
+  for (Opening& opening : openings) {
+    if (!opening.status.ok() || opening.log.location.data_dir != &data_dir) continue;
+    CatalogEntry entry = catalog.find(opening.name);
+    if (entry.current) continue;
+    Result<std::optional<Uuid>> id = std::optional<Uuid>();
+    if (catalog.is_persistent())
+      id = read_topic_id(*environment_.files, opening.log.location.directory);
+    opening.status = id.status();
+    if (!id.ok()) continue;
+    entry.set_current({catalog.id_of(data_dir), id->value_or(Uuid{})});
+    changes.emplace(opening.name, std::move(entry));
+  }
+  if (changes.empty()) return;
+  const Status committed = catalog.commit(changes, &data_dir);
+  for (Opening& opening : openings) {
+    if (changes.contains(opening.name)) opening.status = committed;
+  }
+}
+
+/// Sets `create_in` if the log has to be created.
+Status LogOpener::choose_directory(Opening& opening, Mode mode,
+                                   std::map<const DataDir*, std::size_t>& log_counts) const {
+  ONCELOG_TRY(finish_earlier_operations(opening));
+  if (opening.log.exists()) return {};
+  if (mode == Mode::kOpen) {
+    return make_error(ErrorCode::kNotFound, "the log was deleted concurrently")
+        .at(to_string(opening.name));
+  }
+  ONCELOG_TRY_ASSIGN(DataDir* const data_dir, directories_.choose_for_new_log(log_counts));
+  const std::string path = data_dir->path() + '/' + to_string(opening.name);
+  const Result<FileStat> found = environment_.files->stat(path);
+  if (found.ok()) return appeared_after_startup(path);
+  if (found.error().code != ErrorCode::kNotFound) return found.error();
+  DirectoryJournal& journal = directories_.shard_of(*data_dir, opening.name).journal();
+  ONCELOG_TRY(journal.void_deleted(opening.name));
+  ++log_counts[data_dir];
+  opening.create_in = data_dir;
+  return {};
+}
+
+void LogOpener::create_all_in(DataDir& data_dir, std::span<Opening> openings) const {
+  Clock& clock = *environment_.clock;
+  std::vector<NewDirectory> created;
+  for (const Opening& opening : openings) {
+    if (opening.create_in != &data_dir) continue;
+    const Uuid generated = make_uuid(data_dir.path(), clock.wall_ms(), clock.monotonic_ns());
+    created.push_back(
+        {opening.name, opening.topic_id.value_or(generated),
+         options_.maintenance ? std::vector<std::byte>() : encode_settings(opening.options)});
+  }
+  if (created.empty()) return;
+  create_partition_directories(io_, *environment_.shared_sync, data_dir, created);
+  std::size_t next = 0;
+  for (Opening& opening : openings) {
+    if (opening.create_in != &data_dir) continue;
+    const NewDirectory& directory = created.at(next++);
+    opening.status = directory.status;
+    if (directory.is_placed) opening.log.location = {&data_dir, directory.path};
+  }
+}
+
+Status LogOpener::check_and_load(Opening& opening) const {
+  ONCELOG_ASSERT(opening.log.is_stored());
+  DataDir& data_dir = *opening.log.location.data_dir;
+  // Recovering a log whose journal entries were not restored would drop acknowledged records.
+  ONCELOG_TRY(data_dir.failure());
+  ONCELOG_TRY(data_dir.replayed_journal().failure(opening.name));
+  ONCELOG_TRY(resolve_legacy_move_source(
+      *environment_.files, opening.log.location.directory,
+      [this](const std::string& path) { return directories_.find_online(path).ok(); }));
+  ONCELOG_TRY(read_settings(opening));
+  // Recovery is restartable at every step, so it can be repeated with space from the reserve.
+  ONCELOG_TRY(data_dir.reserve().run(Reserve::Use::kLog, [&] { return load(opening); }));
+  return opening.log.is_damaged ? Status{} : save_settings(opening);
+}
+
+Status LogOpener::create(Opening& opening) const {
+  std::map<const DataDir*, std::size_t> log_counts;
+  if (directories_.data_dirs().size() > 1) log_counts = registry_.count_by_directory();
+  ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
+                     directories_.choose_for_new_log(std::move(log_counts)));
+  ONCELOG_TRY(directories_.shard_of(*data_dir, opening.name).journal().void_deleted(opening.name));
+  const LogLocation location{data_dir, partition_path(*data_dir, opening.name)};
+  if (const Result<FileStat> found = environment_.files->stat(location.directory); !found.ok()) {
+    if (found.error().code != ErrorCode::kNotFound) return found.error();
+    opening.create_in = data_dir;
+    create_all_in(*data_dir, {&opening, 1});
+    return opening.status;
+  }
+  // The directory has appeared since the store was opened. Checkpoints may remain of an earlier log
+  // of this name that was not deleted completely.
+  ONCELOG_TRY(data_dir->forget(opening.name));
+  ONCELOG_TRY_ASSIGN(const bool is_adopted,
+                     has_partition_files(*environment_.files, location.directory));
+  if (is_adopted) opening.log.is_modified = true;  // the clean-shutdown marker did not cover it
+  Status initialised = is_adopted ? environment_.files->sync_directory(data_dir->path())
+                                  : initialise_partition_directory(io_, location);
+  if (initialised.ok()) opening.log.location = location;
+  return initialised;
+}
+
+/// Combines the stored settings with the given ones, and finds out whether they have changed.
+Status LogOpener::read_settings(Opening& opening) const {
+  const bool keeps_stored = opening.changes != nullptr;
+  if (!keeps_stored && options_.maintenance) return {};
+  const Result<std::optional<LogOptions>> read =
+      load_settings(*environment_.files, opening.log.location.directory);
+  const bool is_replaced = !read.ok() && read.error().code == ErrorCode::kDamaged && !keeps_stored;
+  if (!is_replaced) ONCELOG_TRY(read.status());
+  const std::optional<LogOptions> stored = read.ok() ? *read : std::nullopt;
+  if (keeps_stored) {
+    ONCELOG_TRY_ASSIGN(opening.options,
+                       changed_options(stored.value_or(LogOptions()), *opening.changes));
+    if (opening.changes->config.empty() || options_.maintenance) return {};
+  } else if (stored) {
+    warn_of_shorter_retention(events_, opening.name, *stored, opening.options);
+  }
+  opening.has_new_settings = !stored || stored_config(*stored) != stored_config(opening.options);
+  // An earlier attempt may have renamed the file without making that durable.
+  opening.has_new_settings = opening.has_new_settings || opening.log.has_unsynced_settings;
+  return {};
+}
+
+/// A full disk does not fail the open, because a shorter retention is how space is freed.
+Status LogOpener::save_settings(Opening& opening) const {
+  if (!opening.has_new_settings) return {};
+  FileSystem& files = *environment_.files;
+  const std::string& directory = opening.log.location.directory;
+  const std::string file(kSettingsFile);
+  const std::vector<std::byte> bytes = encode_settings(opening.options);
+  opening.log.has_unsynced_settings = true;
+  Status saved = opening.log.location.data_dir->reserve().run(Reserve::Use::kLog, [&] {
+    return opening.defers_syncs ? prepare_file(files, directory, file, bytes)
+                                : replace_file(files, directory, file, bytes);
+  });
+  if (saved.ok() && opening.defers_syncs) {
+    opening.temporary_files.push_back(kSettingsFile);
+    opening.is_unsynced = true;
+  }
+  if (saved.ok() || saved.error().code != ErrorCode::kDiskFull) return saved;
+  events_.emit(StoreEvent::Kind::kWarning, opening.name, describe_unstored_settings(saved.error()));
+  return {};
+}
+
+Result<LoadedLog> LogOpener::recover(Opening& opening) const {
+  FileSystem& files = *environment_.files;
+  const TopicPartition& name = opening.name;
+  RegisteredLog& log = opening.log;
+  DataDir& data_dir = *log.location.data_dir;
+  RecoverOptions options = recover_options_of(opening.options);
+  options.now_ms = environment_.clock->wall_ms();
+  options.clock = environment_.clock;
+  ONCELOG_TRY(data_dir.reconcile(name));
+  CheckpointedState checkpointed = data_dir.checkpointed_state_of(name);
+  checkpointed.clean = checkpointed.clean && !log.is_modified;
+  opening.was_clean = checkpointed.clean;
+  if (log.is_modified)
+    ONCELOG_TRY(directories_.shard_of(data_dir, name).journal().restore_entries(name));
+  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
+                     analyse(files, log.location.directory, checkpointed, options));
+  log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
+  if (plan->refusal) return *plan->refusal;
+  ONCELOG_TRY_ASSIGN(opening.lost_offsets,
+                     report_committed_losses(files, *plan, name, opening.options, events_));
+  const bool was_modified = std::exchange(log.is_modified, true);
+  const bool was_unclean = std::exchange(log.is_unclean, true);
+  RecoveryEffects effects;
+  effects.before_truncation = [&](Offset recovery_point) -> Status {
+    ONCELOG_TRY(data_dir.replayed_journal().sync_and_release(
+        name));  // a replay must not undo the truncation
+    data_dir.set_recovery_point(name, recovery_point);
+    return data_dir.write();
+  };
+  if (opening.defers_syncs) effects.synced_later = data_dir.device();
+  // Recovery drops a leader epoch without batches, as every idle partition of a leader has.
+  const bool defers_epochs =
+      opening.defers_syncs && !plan->read_only && std::exchange(plan->write_epochs, false);
+  ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));
+  if (defers_epochs) {
+    const FileChange epochs = epoch_file_change(loaded.epochs.encode());
+    ONCELOG_TRY(loaded.unsynced
+                    ? prepare_file(files, loaded.directory, epochs.name, *epochs.bytes)
+                    : replace_file(files, loaded.directory, epochs.name, *epochs.bytes));
+    if (loaded.unsynced) opening.temporary_files.push_back(kLeaderEpochFile);
+  }
+  log.is_damaged = loaded.read_only;  // otherwise the corruption has been truncated
+  if (loaded.read_only) {             // nothing was modified, so its clean-shutdown state is kept
+    log.is_modified = was_modified;
+    log.is_unclean = was_unclean;
+  } else {
+    if (loaded.report.verdict != Verdict::kNone) data_dir.note_data_loss();
+    data_dir.lower_cleaned_to(name, loaded.log_end);
+    // A stale high watermark would expose the records that reuse the truncated offsets.
+    if (data_dir.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(data_dir.write());
+    // Replay takes a log that has neither a directory nor a checkpoint entry for a deleted one.
+    const bool is_listed = data_dir.checkpointed_state_of(name).recovery_point.has_value();
+    if (!is_listed && options_.commit == CommitStrategy::kSharedJournal)
+      data_dir.set_recovery_point(name, 0);
+  }
+  data_dir.forget_replay(name);
+  return loaded;
+}
+
+Status LogOpener::load(Opening& opening) const {
+  opening.temporary_files.clear();  // of an earlier attempt
+  ONCELOG_TRY_ASSIGN(LoadedLog loaded, recover(opening));
+  opening.is_unsynced = opening.is_unsynced || loaded.unsynced;
+  if (loaded.report.verdict == Verdict::kDamage) {
+    events_.emit(StoreEvent::Kind::kDamaged, opening.name, to_string(loaded.report));
+  } else if (loaded.report.verdict != Verdict::kNone) {
+    events_.emit(StoreEvent::Kind::kCut, opening.name, to_string(loaded.report));
+  }
+  // I11: before the first append, the sidecar must bound the unsynced bytes that a crash can leave.
+  const std::int64_t recorded = loaded.unsynced_bytes_max;
+  const std::int64_t wanted = opening.options.durability == Durability::kDurable
+                                  ? opening.options.unsynced_bytes_max
+                                  : kUnsyncedUnlimited;
+  const bool keeps_sidecar = loaded.sidecar_covers && (recorded == kUnsyncedUnlimited ||
+                                                       (wanted >= 0 && wanted <= recorded));
+  const bool is_read_only = loaded.read_only;
+
+  LogEnvironment environment = environment_;
+  environment.place(
+      directories_.shard_of(*opening.log.location.data_dir, opening.name).placement());
+  const std::string& directory = opening.log.location.directory;
+  opening.log.core =
+      std::make_shared<LogCore>(environment, opening.name, directory, opening.options);
+  LogCore& core = *opening.log.core;
+  ONCELOG_TRY(core.install(std::move(loaded)));
+  core.damage().set_lost_offsets(opening.lost_offsets);
+  if (is_read_only) return {};
+  core.set_recorded_unsynced_bytes(keeps_sidecar ? recorded : wanted);
+  if (keeps_sidecar && opening.was_clean && core.report().verdict == Verdict::kNone)
+    core.set_loaded_clean();
+  if (keeps_sidecar) return {};
+
+  const std::vector<std::byte> sidecar = encode_sidecar(core.make_sidecar());
+  const std::string file(kSidecarFile);
+  if (opening.is_unsynced) opening.temporary_files.push_back(kSidecarFile);
+  return opening.is_unsynced ? prepare_file(*environment_.files, directory, file, sidecar)
+                             : replace_file(*environment_.files, directory, file, sidecar);
+}
+
+LogOpener::SyncBatches LogOpener::begin_sync_batches(const std::vector<Opening>& openings) const {
+  SyncBatches batches;
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    const auto is_here = [&](const Opening& one) {
+      return one.log.location.data_dir == data_dir.get();
+    };
+    if (std::ranges::none_of(openings, is_here)) continue;
+    auto batch = environment_.shared_sync->begin(data_dir->path(), data_dir->device());
+    if (batch) batches.emplace(data_dir.get(), std::move(*batch));
+  }
+  return batches;
+}
+
+/// Syncs each data directory in which a log has the flag `needs_sync`.
+void LogOpener::sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
+                                  const SyncBatches& batches) const {
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    const auto is_waiting = [&](const Opening& opening) {
+      return opening.log.location.data_dir == data_dir.get() && opening.status.ok() &&
+             opening.*needs_sync;
+    };
+    if (std::none_of(openings.begin(), openings.end(), is_waiting)) continue;
+    const Status synced = environment_.shared_sync->sync(batches.at(data_dir.get()));
+    for (Opening& opening : openings) {
+      if (is_waiting(opening)) opening.status = synced;
+    }
+  }
+}
+
+LogOpener::Opened LogOpener::finish(Opening& opening) const {
+  if (opening.status.ok()) {
+    opening.log.has_unsynced_settings = false;
+    environment_.check_settings(opening.name, opening.options);
+    // Formatting the reports of thousands of logs takes measurable time.
+    events_.emit(StoreEvent::Kind::kRecovered, opening.name,
+                 events_.has_listener() ? to_string(opening.log.core->report()) : std::string());
+  } else {
+    opening.log.core = nullptr;
+    if (opening.status.error().code == ErrorCode::kDamaged)
+      events_.emit(StoreEvent::Kind::kDamaged, opening.name, to_string(opening.status.error()));
+  }
+  registry_.end_open(opening.name, opening.log);
+  ONCELOG_TRY(opening.status);
+  if (directories_.shard_of(*opening.log.location.data_dir, opening.name).placement().deadlines !=
+      nullptr) {
+    opening.log.core->route().post([core = opening.log.core] { core->start_timer(); });
+  }
+  return opening.log.core;
+}
+
+}  // namespace oncelog

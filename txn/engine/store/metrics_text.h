@@ -1,0 +1,33 @@
+// Metrics in the text format that Prometheus scrapes (exposition format 0.0.4).
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "oncelog/metrics.h"
+#include "oncelog/store.h"
+#include "oncelog/types.h"
+
+#include "txn/engine/log/log_core.h"
+#include "txn/engine/shard/metrics_recorder.h"
+
+namespace oncelog {
+
+struct MetricsPage {
+  StoreMetrics counters;
+  std::array<std::uint64_t, kStoreEventKinds> events{};
+  std::vector<LogGauges> logs;
+  std::vector<DataDirSummary> directories;
+  std::int64_t damaged_logs = 0;  ///< logs that corruption keeps closed or read-only
+  TimestampMs now_ms = 0;
+};
+
+std::string encode_metrics(const MetricsPage& page);
+
+/// Replaces the logs of each internal topic with their sum. REQUIRES: `logs` is sorted by name.
+void sum_internal_logs(std::vector<LogGauges>& logs);
+
+}  // namespace oncelog

@@ -1,0 +1,138 @@
+// The public store.
+#include "oncelog/store.h"
+
+#include <utility>
+
+#include "txn/engine/store/store_core.h"
+
+namespace oncelog {
+
+Store::Store(std::shared_ptr<StoreCore> core) : core_(std::move(core)) {}
+
+Store::~Store() {
+  if (Shard::in_callback()) {
+    // A callback dropped the last reference, and its thread cannot wait for itself.
+    core_->run_detached([core = core_] { core->shut_down(); });
+  } else {
+    core_->shut_down();
+  }
+}
+
+Result<std::shared_ptr<Store>> Store::open(const StoreOptions& options) {
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreCore> core, StoreCore::open(options));
+  return std::make_shared<Store>(std::move(core));
+}
+
+Result<std::shared_ptr<Log>> Store::open_log(const TopicPartition& name, IfMissing if_missing) {
+  return core_->open_log({name}, if_missing);
+}
+
+Result<std::shared_ptr<Log>> Store::open_log(const TopicPartition& name, const LogOptions& options,
+                                             IfMissing if_missing) {
+  return core_->open_log({name, options}, if_missing);
+}
+
+Result<std::shared_ptr<Log>> Store::open_log_with(const TopicPartition& name,
+                                                  const OpenLogOptions& options,
+                                                  IfMissing if_missing) {
+  return core_->open_log({.name = name, .changes = options}, if_missing);
+}
+
+Result<LogOptions> Store::stored_options(const TopicPartition& name) {
+  return core_->stored_options(name);
+}
+
+std::vector<OpenOutcome> Store::open_logs(
+    const std::function<LogOptions(const TopicPartition&)>& options_of) {
+  return core_->open_logs(core_->closed_logs(), options_of, LogOpener::Mode::kOpen);
+}
+
+std::vector<OpenOutcome> Store::open_logs_with(const OpenLogOptions& options) {
+  std::vector<LogOpener::Request> wanted;
+  for (const TopicPartition& name : core_->closed_logs())
+    wanted.push_back({.name = name, .changes = options});
+  return core_->open_batch(wanted, LogOpener::Mode::kOpen);
+}
+
+std::vector<OpenOutcome> Store::create_logs(const std::vector<NewLog>& new_logs) {
+  std::vector<LogOpener::Request> wanted;
+  wanted.reserve(new_logs.size());
+  for (const NewLog& log : new_logs)
+    wanted.push_back({log.name, log.options, log.topic_id});
+  return core_->open_batch(wanted, LogOpener::Mode::kCreate);
+}
+
+Result<std::shared_ptr<Log>> Store::find_log(const TopicPartition& name) {
+  return core_->find_log(name);
+}
+
+std::vector<LogSummary> Store::logs() const {
+  return core_->logs();
+}
+
+std::vector<DataDirSummary> Store::data_dirs() const {
+  return core_->data_dirs();
+}
+
+StoreIdentity Store::identity() const {
+  return core_->identity();
+}
+
+std::string Store::directory_id(const TopicPartition& name) const {
+  return core_->directory_id(name);
+}
+
+Status Store::move_log(const TopicPartition& name, const std::string& data_dir) {
+  return core_->move_log(name, data_dir);
+}
+
+Status Store::retire_data_dir(const std::string& path) {
+  return core_->retire_data_dir(path);
+}
+
+Status Store::delete_log(const TopicPartition& name) {
+  return core_->delete_logs({name}).at(0);
+}
+
+std::vector<Status> Store::delete_logs(const std::vector<TopicPartition>& names) {
+  return core_->delete_logs(names);
+}
+
+std::size_t Store::poll(std::int64_t timeout_ns) {
+  const std::shared_ptr<StoreCore> core = core_;  // a callback may drop this store
+  return core->poll(timeout_ns);
+}
+
+int Store::native_handle() const {
+  return core_->native_handle();
+}
+
+Status Store::checkpoint() {
+  return core_->checkpoint();
+}
+
+const std::vector<std::string>& Store::notes() const {
+  return core_->notes();
+}
+
+StoreMetrics Store::metrics() const {
+  return core_->metrics();
+}
+
+Result<std::string> Store::metrics_text(const MetricsTextOptions& options) const {
+  return core_->metrics_text(options);
+}
+
+std::string Store::io_description() const {
+  return core_->io_description();
+}
+
+Status Store::close() {
+  return core_->close(-1);
+}
+
+Status Store::close(std::int64_t broker_epoch) {
+  return core_->close(broker_epoch);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,446 @@
+// The operations of a store that involve several of its parts.
+#include "txn/engine/store/store_core.h"
+
+#include <algorithm>
+#include <limits>
+#include <mutex>
+#include <set>
+#include <thread>
+#include <type_traits>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/io/background_thread.h"
+#include "storage/io/shortage.h"
+#include "txn/engine/datadir/obsolete_copies.h"
+#include "txn/engine/datadir/partition_directory.h"
+#include "txn/engine/datadir/startup_scan.h"
+#include "txn/engine/log/visit_logs.h"
+#include "txn/engine/shard/shard_calls.h"
+#include "txn/engine/state/settings_file.h"
+#include "txn/engine/store/directory_retirement.h"
+#include "txn/engine/store/log_deletion.h"
+#include "txn/engine/store/log_move.h"
+#include "txn/engine/store/metrics_text.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kJournalBytesMin = 64 << 10;
+
+template <class Number>
+Status check_store_option(const std::string& name, Number value, std::type_identity_t<Number> min,
+                          std::type_identity_t<Number> max = std::numeric_limits<Number>::max()) {
+  if (value >= min && value <= max) return {};
+  const std::string bound =
+      value < min ? "at least " + std::to_string(min) : "at most " + std::to_string(max);
+  return make_error(ErrorCode::kInvalidArgument,
+                    name + " must be " + bound + ", got " + std::to_string(value));
+}
+
+Status check_store_options(const StoreOptions& options) {
+  if (options.data_dirs.empty()) {
+    return make_error(ErrorCode::kInvalidArgument, "data_dirs is empty");
+  }
+  std::set<std::string> seen;
+  for (const std::string& directory : options.data_dirs) {
+    if (directory.empty()) {
+      return make_error(ErrorCode::kInvalidArgument, "data_dirs contains an empty path");
+    }
+    if (!seen.insert(directory).second) {
+      return make_error(ErrorCode::kInvalidArgument, "listed twice in data_dirs").at(directory);
+    }
+  }
+  ONCELOG_TRY(check_store_option("open_files_max", options.open_files_max, 8));
+  ONCELOG_TRY(check_store_option("journal_bytes_max", options.journal_bytes_max, kJournalBytesMin));
+  ONCELOG_TRY(check_store_option("retention_interval_ms", options.retention_interval_ms, 0));
+  ONCELOG_TRY(
+      check_store_option("producer_expiry_interval_ms", options.producer_expiry_interval_ms, 0));
+  ONCELOG_TRY(check_store_option("compaction_interval_ms", options.compaction_interval_ms, 0));
+  ONCELOG_TRY(check_store_option("journal_memory_bytes", options.journal_memory_bytes, 16 << 10));
+  ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
+  ONCELOG_TRY(check_store_option("shards_per_directory", options.shards_per_directory, 1, 64));
+  return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
+}
+
+Status read_gauges(Shard& control, const std::vector<std::shared_ptr<LogCore>>& logs,
+                   std::vector<LogGauges>& out) {
+  std::vector<std::optional<LogGauges>> gauges(logs.size());
+  const auto read = [&gauges](const LogCore& log, std::size_t i) {
+    if (!log.is_closed()) gauges[i] = log.gauges();
+  };
+  const auto start = [&](Shard::Waiter& waiter) {
+    visit_logs(control, logs, read, [&waiter] { waiter.finish(); });
+  };
+  ONCELOG_TRY(control.run_blocking(start));
+  for (std::optional<LogGauges>& one : gauges) {
+    if (one) out.push_back(*std::move(one));
+  }
+  return {};
+}
+
+/// A callback may drop the last reference, on the thread that the destructor would join.
+void destroy_store_core(StoreCore* core) {
+  if (Shard::in_callback()) {
+    core->run_detached([core] { delete core; });
+  } else {
+    delete core;
+  }
+}
+
+}  // namespace
+
+StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
+                     std::unique_ptr<ShardGroup> shards)
+    : options_(std::move(options)),
+      io_(std::move(io)),
+      control_(shards->control()),
+      events_(options_, control_),
+      warnings_(options_, events_),
+      directories_(options_, *io_, events_),
+      cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max)),
+      shared_sync_(io_->files()),
+      registry_(control_),
+      opener_(*io_, log_environment(), directories_, registry_, events_, options_),
+      shards_(std::move(shards)) {
+  io_->on_descriptor_shortage([weak = std::weak_ptr<SegmentCache>(cache_)] {
+    const std::shared_ptr<SegmentCache> cache = weak.lock();
+    return cache != nullptr && cache->shrink();
+  });
+}
+
+Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) {
+  ONCELOG_TRY(check_store_options(options));
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> inner, options.io ? options.io : make_system_io());
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreIo> io,
+                     StoreIo::create(std::move(inner), options.data_dirs));
+  if (options.must_exist) ONCELOG_TRY(check_store_exists(io->files(), options.data_dirs));
+  const std::size_t data_shards = options.data_dirs.size() * options.shards_per_directory;
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<ShardGroup> shards,
+                     ShardGroup::create(io, data_shards, options.driver));
+  const std::shared_ptr<StoreCore> core(new StoreCore(options, std::move(io), std::move(shards)),
+                                        destroy_store_core);
+  ONCELOG_TRY_ASSIGN(const auto found, core->directories_.open(*core->shards_, core->shared_sync_));
+  core->registry_.add(found);
+  if (options.background) core->set_ticks();
+  ONCELOG_TRY(core->shards_->start());
+  return core;
+}
+
+void StoreCore::run_detached(const std::function<void()>& task) const {
+  constexpr std::int64_t kRetryNs = 10'000'000;
+  for (;; clock().sleep_ns(kRetryNs)) {
+    Result<std::thread> started = start_background_thread("oncelog-end", task);
+    if (!started.ok()) continue;
+    started->detach();
+    return;
+  }
+}
+
+LogEnvironment StoreCore::log_environment() {
+  LogEnvironment environment;
+  environment.cache = cache_.get();
+  environment.shared_sync = &shared_sync_;
+  environment.files = &io_->files();
+  environment.clock = &io_->clock();
+  environment.notify = std::bind_front(&EventSink::emit, &events_);
+  environment.check_settings = std::bind_front(&SettingsWarnings::check, &warnings_);
+  return environment;
+}
+
+void StoreCore::set_ticks() {
+  for (const std::unique_ptr<DataShard>& data : directories_.shards())
+    data->shard().add_tick(kTickMs, [this, &owned = *data] { owned.tick(registry_); });
+  control_.add_tick(kTickMs, [this] {
+    if (const std::shared_ptr<StoreWatcher> observer = watcher()) observer->on_tick();
+  });
+}
+
+Result<std::shared_ptr<Log>> StoreCore::make_handle(const LogOpener::Opened& opened) {
+  ONCELOG_TRY(opened.status());
+  return std::make_shared<Log>(*opened, shared_from_this());
+}
+
+Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wanted,
+                                                 IfMissing if_missing) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  const std::shared_lock lock(borrow_mutex_);
+  const bool creates = if_missing == IfMissing::kCreate;
+  return make_handle(
+      opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen));
+}
+
+Result<std::optional<LogOptions>> StoreCore::find_settings(const TopicPartition& name) {
+  for (RegisteredLog log = registry_.describe(name); log.exists();) {
+    if (log.is_offline()) return offline_log_error(log.location.directory);
+    ONCELOG_TRY(log.location.data_dir->failure());
+    Result<std::optional<LogOptions>> stored = load_settings(io_->files(), log.location.directory);
+    const RegisteredLog before = std::exchange(log, registry_.describe(name));
+    if (log.location.directory == before.location.directory) return stored;  // else it has moved
+  }
+  return std::optional<LogOptions>();
+}
+
+Result<LogOptions> StoreCore::stored_options(const TopicPartition& name) {
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> stored, find_settings(name));
+  return stored.value_or(LogOptions());
+}
+
+LogOpener::Opened StoreCore::borrow(const TopicPartition& name) {
+  if (!registry_.find(name).exists)
+    return make_error(ErrorCode::kNotFound, "it is not in the store");
+  ONCELOG_TRY_ASSIGN(std::optional<LogOptions> options, find_settings(name));
+  if (!options) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
+  // It may be a replica, so a checkpointed high watermark stays as it is.
+  const DataDir* const data_dir = registry_.describe(name).location.data_dir;
+  if (data_dir != nullptr && data_dir->checkpointed_state_of(name).high_watermark)
+    options->visibility = Visibility::kEmbedder;
+  return opener_.open({name, options}, LogOpener::Mode::kOpen);
+}
+
+Status StoreCore::with_borrowed_logs(const std::vector<TopicPartition>& names,
+                                     const std::function<Status()>& work) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  const std::unique_lock lock(borrow_mutex_);
+  std::vector<std::shared_ptr<LogCore>> borrowed;
+  Status status;
+  for (auto name = names.begin(); name != names.end() && status.ok(); ++name) {
+    if (registry_.find(*name).open != nullptr) continue;
+    if (const LogOpener::Opened log = borrow(*name); log.ok()) {
+      borrowed.push_back(*log);
+    } else {
+      status = make_error(ErrorCode::kNotOpen,
+                          "the previous transaction needs a marker in " + to_string(*name) +
+                              ", which is not open: " + to_string(log.error()));
+    }
+  }
+  if (status.ok()) status = work();
+  // The markers are durable. After a failed close, the log is recovered when it is next opened.
+  for (const std::shared_ptr<LogCore>& log : borrowed) {
+    static_cast<void>(wait_for_status(log->route(), [&log](Done done) {
+      log->close(std::move(done), std::make_shared<CloseGroup>());
+    }));
+  }
+  return status;
+}
+
+StoreCore::Presence StoreCore::find_unborrowed(const TopicPartition& name) const {
+  if (Shard::in_callback()) return registry_.find(name);
+  const std::shared_lock lock(borrow_mutex_);
+  return registry_.find(name);
+}
+
+std::vector<TopicPartition> StoreCore::closed_logs() const {
+  std::vector<TopicPartition> names;
+  for (const LogSummary& summary : logs()) {
+    if (!summary.open || !find_unborrowed(summary.name).open) names.push_back(summary.name);
+  }
+  return names;
+}
+
+std::vector<OpenOutcome> StoreCore::open_logs(const std::vector<TopicPartition>& names,
+                                              const LogOpener::OptionsOf& options_of,
+                                              LogOpener::Mode mode) {
+  std::vector<LogOpener::Request> wanted;
+  wanted.reserve(names.size());
+  for (const TopicPartition& name : names)
+    wanted.push_back({name, options_of ? std::optional(options_of(name)) : std::nullopt});
+  return open_batch(wanted, mode);
+}
+
+std::vector<OpenOutcome> StoreCore::open_batch(const std::vector<LogOpener::Request>& wanted,
+                                               LogOpener::Mode mode) {
+  const CallGate::Call call(calls_);
+  Status allowed = check_not_in_callback();
+  if (allowed.ok()) allowed = call.status();
+  std::shared_lock lock(borrow_mutex_, std::defer_lock);
+  if (allowed.ok()) lock.lock();
+  const std::vector<LogOpener::Opened> opened =
+      allowed.ok() ? opener_.open_all(wanted, mode)
+                   : std::vector<LogOpener::Opened>(wanted.size(), allowed.error());
+  std::vector<OpenOutcome> outcomes;
+  outcomes.reserve(wanted.size());
+  for (std::size_t i = 0; i < wanted.size(); ++i)
+    outcomes.push_back({wanted[i].name, make_handle(opened.at(i))});
+  return outcomes;
+}
+
+Status StoreCore::move_log(const TopicPartition& name, const std::string& data_dir) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  ONCELOG_TRY_ASSIGN(DataDir* const to, directories_.find_online(data_dir));
+  ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_move(name));
+  Status moved = move_claimed(name, log, *to);
+  registry_.end_move(name, log);
+  return moved;
+}
+
+Status StoreCore::move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to) {
+  ONCELOG_ASSERT(log.is_stored() && log.core != nullptr);
+  DataDir& from = *log.location.data_dir;
+  if (&from == &to) return {};
+  Catalog& catalog = directories_.catalog();
+  const Status set_aside = directories_.set_aside_obsolete_copies(name);
+  if (catalog.find(name).obsolete_in(catalog.id_of(to)) != nullptr) {
+    ONCELOG_TRY(set_aside);
+    ONCELOG_TRY(to.failure());
+    return from.failure();
+  }
+  // The copy is made from the segments, so no record may depend on the journal left by a crash.
+  ONCELOG_TRY(from.replayed_journal().sync_and_release(name));
+  DataShard& destination = directories_.shard_of(to, name);
+  // An earlier move away from `to` may have failed before it voided its entries.
+  ONCELOG_TRY(destination.journal().void_entries(name));
+  ONCELOG_TRY(destination.journal().void_deleted(name));
+  LogMove move(*io_, catalog, *log.core, from, destination.placement());
+  Status moved = move.run([this]() -> Status { return CallGate::Call(calls_).status(); });
+  Status removed;
+  if (move.is_committed()) {
+    log.location = {&to, move.directory()};
+    events_.emit(StoreEvent::Kind::kMoved, name, "moved to " + move.directory());
+    removed = directories_.shard_of(from, name).journal().void_entries(name);
+  }
+  if (removed.ok())
+    removed = delete_obsolete_copies(*io_, catalog, name, move.is_committed() ? &from : &to);
+  if (!removed.ok() && move.is_committed()) {
+    events_.emit(StoreEvent::Kind::kFailed, name,
+                 "the log was moved, but its old directory remains until the next startup: " +
+                     to_string(removed.error()));
+  }
+  return moved;
+}
+
+Status StoreCore::retire_data_dir(const std::string& path) {
+  ONCELOG_TRY(check_not_in_callback());
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  return retire_directory(*io_, directories_, registry_, path);
+}
+
+std::vector<Status> StoreCore::delete_logs(const std::vector<TopicPartition>& names) {
+  const CallGate::Call call(calls_);
+  Status allowed = check_not_in_callback();
+  if (allowed.ok()) allowed = call.status();
+  if (!allowed.ok()) return std::vector<Status>(names.size(), allowed);
+  return delete_together(*io_, directories_, registry_, names);
+}
+
+Result<std::shared_ptr<Log>> StoreCore::find_log(const TopicPartition& name) {
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  const Presence found = registry_.find(name);
+  if (!found.exists) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
+  if (!found.open)
+    return make_error(ErrorCode::kNotOpen, "the log is not open").at(to_string(name));
+  return make_handle(found.open);
+}
+
+StoreIdentity StoreCore::identity() const {
+  StoreIdentity identity = directories_.identity();
+  if (identity.previous_broker_epoch >= 0 && registry_.damaged_count() > 0)
+    identity.previous_broker_epoch = -1;
+  return identity;
+}
+
+Status StoreCore::checkpoint() {
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
+  const auto record = [](LogCore& log, std::size_t) { log.record_high_watermark(); };
+  const auto start = [&](Shard::Waiter& waiter) {
+    visit_logs(control_, cores, record, [&waiter] { waiter.finish(); });
+  };
+  // A callback cannot wait for the shards, so it writes the high watermarks of their last tick.
+  if (!Shard::in_callback()) ONCELOG_TRY(control_.run_blocking(start));
+  return directories_.write_checkpoints();
+}
+
+Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
+  constexpr std::ptrdiff_t kLogsAtOnce = 64;  // appends wait while the shard reads the gauges
+  const CallGate::Call call(calls_);
+  ONCELOG_TRY(call.status());
+  MetricsPage page;
+  page.counters = metrics();
+  for (std::size_t kind = 0; kind < kStoreEventKinds; ++kind)
+    page.events.at(kind) = control_.metrics().events(kind);
+  page.directories = data_dirs();
+  page.damaged_logs = registry_.damaged_count();
+  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
+  for (auto next = cores.begin(); next != cores.end();) {
+    const auto end = next + std::min(kLogsAtOnce, cores.end() - next);
+    ONCELOG_TRY(read_gauges(control_, {next, end}, page.logs));
+    next = end;
+  }
+  page.now_ms = io_->clock().wall_ms();
+  if (options.sum_internal_topics) sum_internal_logs(page.logs);
+  return encode_metrics(page);
+}
+
+/// Returns the first error in the order of the logs' names.
+Status StoreCore::close_logs() {
+  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
+  if (cores.empty()) return {};
+  std::vector<Status> results(cores.size());
+  std::size_t closing = cores.size() + directories_.shards().size();
+  Shard::Waiter* caller = nullptr;
+  const auto finish_one = [&] {
+    if (--closing == 0) caller->finish();
+  };
+  // No move is in progress, so each log is on exactly one shard.
+  const auto close_own_logs = [&] {
+    const auto group = std::make_shared<CloseGroup>();
+    for (std::size_t i = 0; i < cores.size(); ++i) {
+      const auto closed = [&, i](const Status& status) {
+        results[i] = status;
+        control_.dispatch(finish_one);
+      };
+      if (cores[i]->route().is_here()) cores[i]->close(closed, group);
+    }
+    control_.dispatch(finish_one);
+  };
+  const auto close_all = [&](Shard::Waiter& waiter) {
+    caller = &waiter;
+    for (const std::unique_ptr<DataShard>& data : directories_.shards())
+      data->shard().dispatch(close_own_logs);
+  };
+  ONCELOG_TRY(control_.run_blocking(close_all));
+  ONCELOG_TRY(shards_->drain_callbacks());
+  for (const Status& closed : results)
+    ONCELOG_TRY(closed);
+  return {};
+}
+
+Status StoreCore::close(std::int64_t broker_epoch) {
+  ONCELOG_TRY(check_not_in_callback());
+  const MutexLock lock(close_mutex_);
+  if (!calls_.close()) return {};
+  // A deletion that fails again only keeps its data directory from getting the clean-shutdown
+  // marker.
+  static_cast<void>(
+      delete_together(*io_, directories_, registry_, registry_.unfinished_deletions()));
+  const Status logs_closed = close_logs();
+  const Status directories_closed =
+      directories_.close(registry_.unclean_directories(), broker_epoch);
+  return logs_closed.ok() ? directories_closed : logs_closed;
+}
+
+void StoreCore::shut_down() {
+  const MutexLock lock(close_mutex_);
+  const bool was_open = calls_.close();
+  directories_.abandon_replays();
+  for (const std::shared_ptr<LogCore>& core : registry_.cores())
+    static_cast<void>(core->abandon_and_wait("the store is closed"));
+  if (was_open) directories_.abandon();
+  if (options_.driver == Driver::kOwnThread) static_cast<void>(shards_->drain_callbacks());
+  control_.drop_callbacks();
+  registry_.clear();
+}
+
+}  // namespace oncelog

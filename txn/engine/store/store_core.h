@@ -1,0 +1,126 @@
+// The implementation of `Store`. It owns the shards and coordinates the data directories and logs.
+//
+// Log handles keep it alive after the Store is destroyed, so that their calls can return kNotOpen.
+//
+// THREADS  any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <shared_mutex>
+#include <string>
+#include <vector>
+
+#include "oncelog/store.h"
+
+#include "storage/base/thread_annotations.h"
+#include "txn/engine/datadir/call_gate.h"
+#include "txn/engine/datadir/store_io.h"
+#include "txn/engine/log/log_core.h"
+#include "txn/engine/segment/log_segment.h"
+#include "txn/engine/shard/shard.h"
+#include "txn/engine/shard/shard_group.h"
+#include "txn/engine/state/log_environment.h"
+#include "txn/engine/store/data_dir_set.h"
+#include "txn/engine/store/event_sink.h"
+#include "txn/engine/store/log_opener.h"
+#include "txn/engine/store/log_registry.h"
+#include "txn/engine/store/settings_warnings.h"
+#include "txn/engine/store/store_watcher.h"
+
+namespace oncelog {
+
+class StoreCore : public std::enable_shared_from_this<StoreCore> {
+ public:
+  static Result<std::shared_ptr<StoreCore>> open(const StoreOptions& options);
+  static const std::shared_ptr<StoreCore>& of(const Store& store) { return store.core_; }
+  /// Runs `task` on a detached thread. If the process is out of threads, waits until one is free.
+  /// The task may destroy this object.
+  void run_detached(const std::function<void()>& task) const;
+
+  StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io, std::unique_ptr<ShardGroup> shards);
+  StoreCore(const StoreCore&) = delete;
+  StoreCore& operator=(const StoreCore&) = delete;
+  ~StoreCore() = default;
+
+  // The functions of Store.
+  Result<std::shared_ptr<Log>> open_log(const LogOpener::Request& wanted, IfMissing if_missing);
+  Result<LogOptions> stored_options(const TopicPartition& name);
+  std::vector<TopicPartition> closed_logs() const;
+  std::vector<LogSummary> logs() const { return registry_.summaries(); }
+  /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
+  bool has_unavailable_directory() const { return !directories_.unavailable().empty(); }
+  std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
+  StoreIdentity identity() const;
+  std::string directory_id(const TopicPartition& name) const {
+    return registry_.describe(name).directory_id();
+  }
+  Status move_log(const TopicPartition& name, const std::string& data_dir);
+  Status retire_data_dir(const std::string& path);
+  std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
+  Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
+  std::size_t poll(std::int64_t timeout_ns) { return shard().poll(timeout_ns); }
+  bool uses_journal() const { return options_.commit == CommitStrategy::kSharedJournal; }
+  int native_handle() { return shard().native_handle(); }
+  Status checkpoint();
+  StoreMetrics metrics() { return shards_->metrics(); }
+  Result<std::string> metrics_text(const MetricsTextOptions& options);
+  const std::vector<std::string>& notes() const { return directories_.notes(); }
+  std::string io_description() const { return io_->description(); }
+  Status close(std::int64_t broker_epoch);
+  /// For the destructor of Store. Without an earlier `close`, it abandons the logs as a crash
+  /// would.
+  void shut_down();
+
+  // For the coordinator, the offset store and the clients.
+  std::vector<OpenOutcome> open_logs(const std::vector<TopicPartition>& names,
+                                     const LogOpener::OptionsOf& options_of,
+                                     LogOpener::Mode mode = LogOpener::Mode::kOpenOrCreate);
+  std::vector<OpenOutcome> open_batch(const std::vector<LogOpener::Request>& wanted,
+                                      LogOpener::Mode mode);
+  using Presence = LogRegistry::Presence;
+  Presence find(const TopicPartition& name) const { return registry_.find(name); }
+  /// Opens the logs with their stored settings, runs `work` and closes them again. Other calls that
+  /// open logs wait meanwhile. kNotOpen, naming the log, if one cannot be opened that way.
+  Status with_borrowed_logs(const std::vector<TopicPartition>& names,
+                            const std::function<Status()>& work);
+  /// As `find`, but never a log that `with_borrowed_logs` is about to close. Blocks.
+  Presence find_unborrowed(const TopicPartition& name) const;
+  Status watch(const std::shared_ptr<StoreWatcher>& observer) { return registry_.watch(observer); }
+  void unwatch(const StoreWatcher& observer) { registry_.unwatch(observer); }
+  std::shared_ptr<StoreWatcher> watcher() const { return registry_.watcher(); }
+  /// The control shard.
+  Shard& shard() { return control_; }
+  Clock& clock() const { return io_->clock(); }
+
+ private:
+  LogEnvironment log_environment();
+  Result<std::shared_ptr<Log>> make_handle(const LogOpener::Opened& opened);
+  Result<std::optional<LogOptions>> find_settings(const TopicPartition& name);
+  LogOpener::Opened borrow(const TopicPartition& name);
+  Status move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to);
+
+  Status close_logs();
+  void set_ticks();
+
+  const StoreOptions options_;
+  const std::shared_ptr<StoreIo> io_;
+  Shard& control_;
+  const EventSink events_;
+  SettingsWarnings warnings_;
+  DataDirSet directories_;
+  const std::shared_ptr<SegmentCache> cache_;  // io_ outlives it and holds a weak reference
+  SharedSync shared_sync_;
+  LogRegistry registry_;
+  const LogOpener opener_;
+  CallGate calls_;                          // the calls that use the directories
+  mutable std::shared_mutex borrow_mutex_;  // held exclusively while logs are borrowed
+  Mutex close_mutex_;                       // held for a whole shutdown, so that a second one waits
+  // Destroyed first, because its tasks use the other members.
+  const std::unique_ptr<ShardGroup> shards_;
+};
+
+}  // namespace oncelog
