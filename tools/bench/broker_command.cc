@@ -10,8 +10,8 @@
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_work.h"
-#include "tools/broker/client.h"
-#include "tools/broker/handlers.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/server/client.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
 

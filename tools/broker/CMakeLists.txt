@@ -21,66 +21,144 @@ add_library(oncelog_broker STATIC
   ../metadata/topic_copies.cc
   ../metadata/topic_file.cc
   ../metadata/topic_id.cc
-  apis.cc
-  arrivals.cc
-  batched.cc
-  bound_setting.cc
+  authorization/access.cc
+  authorization/config_rules.cc
+  authorization/group_rules.cc
+  authorization/metadata_rules.cc
+  authorization/record_rules.cc
+  authorization/topic_rules.cc
+  authorization/transaction_rules.cc
   broker.cc
-  broker_settings.cc
-  client.cc
-  config_changes.cc
-  configs.cc
-  connection.cc
-  data_directories.cc
-  delete_records.cc
-  event_log.cc
-  fetch.cc
-  follower_fetch.cc
-  frame_reader.cc
-  groups/apis.cc
+  cluster/cluster_topics.cc
+  cluster/member.cc
+  cluster/member_directories.cc
+  cluster/replica_logs.cc
+  controller_client/controller_channel.cc
+  controller_client/controller_quorum.cc
+  controller_client/directory_assigner.cc
+  controller_client/features.cc
+  controller_client/fetched_metadata.cc
+  controller_client/forwarder.cc
+  controller_client/lifecycle.cc
+  controller_client/metadata_follower.cc
+  controller_client/producer_id_blocks.cc
+  coordination/cluster_coordination.cc
+  coordination/deleted_topic_offsets.cc
+  coordination/internal_topics.cc
+  coordination/led_partitions.cc
+  coordination/local_coordination.cc
+  coordination/markers.cc
+  coordination/mode.cc
+  coordination/routing.cc
+  coordination/write_verifier.cc
   groups/group.cc
   groups/group_join.cc
   groups/groups.cc
-  groups/offset_apis.cc
-  leadership.cc
-  listener_settings.cc
-  metadata.cc
+  handlers/admin/cluster_admin_apis.cc
+  handlers/admin/cluster_metadata_apis.cc
+  handlers/admin/configs.cc
+  handlers/admin/forwarded_requests.cc
+  handlers/admin/log_dirs.cc
+  handlers/admin/metadata.cc
+  handlers/admin/topic_admin.cc
+  handlers/coordinators/group_apis.cc
+  handlers/coordinators/multi_key_requests.cc
+  handlers/coordinators/no_coordinator.cc
+  handlers/coordinators/offset_apis.cc
+  handlers/coordinators/producers.cc
+  handlers/coordinators/transactions.cc
+  handlers/records/delete_records.cc
+  handlers/records/fetch.cc
+  handlers/records/follower_fetch.cc
+  handlers/records/list_offsets.cc
+  handlers/records/partition_reader.cc
+  handlers/records/produce.cc
+  handlers/records/record_errors.cc
+  handlers/security/acl_apis.cc
+  handlers/security/quota_apis.cc
+  handlers/security/scram_apis.cc
+  net/event_log.cc
   net/event_loop.cc
   net/log_rate_limit.cc
   net/output.cc
+  net/resolver.cc
+  net/socket_network.cc
   net/stream.cc
-  no_coordinator.cc
-  offsets.cc
-  partition_reader.cc
-  produce.cc
-  producers.cc
+  protocol/error_names.cc
+  protocol/messages/quorum.cc
   protocol/wire.cc
-  record_errors.cc
-  rejection_log.cc
-  replicas.cc
-  request_memory.cc
-  server.cc
-  session.cc
-  settings_reader.cc
-  stray_partitions.cc
-  topic_admin.cc
-  topic_changes.cc
-  topic_config.cc
-  topic_log_options.cc
-  topic_startup.cc
-  topic_storage.cc
-  topics.cc
-  transactions.cc
-  unauthenticated_connections.cc)
+  replication/fetch_session.cc
+  replication/fetcher.cc
+  replication/follower_role.cc
+  replication/isr_updater.cc
+  replication/leader_role.cc
+  replication/leadership.cc
+  replication/offset_waiters.cc
+  replication/replica.cc
+  replication/replica_manager.cc
+  replication/rules/follower_rules.cc
+  replication/rules/leader_state.cc
+  replication/rules/throttle.cc
+  requests/peer.cc
+  requests/rejection_log.cc
+  sasl/authentication_log.cc
+  sasl/mechanism_client.cc
+  sasl/mechanism_server.cc
+  sasl/sasl_network.cc
+  sasl/scram.cc
+  sasl/scram_messages.cc
+  security/acl_host.cc
+  security/acl_set.cc
+  security/denial_log.cc
+  security/security_changes.cc
+  security/security_state.cc
+  server/apis.cc
+  server/authenticator.cc
+  server/client.cc
+  server/connection.cc
+  server/frame_reader.cc
+  server/request_memory.cc
+  server/server.cc
+  server/session.cc
+  server/unauthenticated_connections.cc
+  settings/bound_setting.cc
+  settings/broker_settings.cc
+  settings/cluster_settings.cc
+  settings/config_changes.cc
+  settings/dynamic_setting_names.cc
+  settings/dynamic_settings.cc
+  settings/jaas.cc
+  settings/listener_security.cc
+  settings/listener_settings.cc
+  settings/other_voters.cc
+  settings/replica_config.cc
+  settings/security_setting_names.cc
+  settings/security_settings.cc
+  settings/settings_reader.cc
+  tls/certificate.cc
+  tls/client_hello_limit.cc
+  tls/distinguished_name.cc
+  tls/java_pattern.cc
+  tls/openssl.cc
+  tls/pem.cc
+  tls/pkcs12.cc
+  tls/principal_mapper.cc
+  tls/stores.cc
+  tls/tls_context.cc
+  tls/tls_errors.cc
+  tls/tls_reloader.cc
+  tls/tls_stream.cc
+  tls/tls_versions.cc
+  tls/unicode.cc
+  topics/arrivals.cc
+  topics/data_directories.cc
+  topics/stray_partitions.cc
+  topics/topic_changes.cc
+  topics/topic_config.cc
+  topics/topic_log_options.cc
+  topics/topic_startup.cc
+  topics/topic_storage.cc
+  topics/topics.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
   OpenSSL::SSL OpenSSL::Crypto)
-
-add_subdirectory(authorization)
-add_subdirectory(cluster)
-add_subdirectory(control)
-add_subdirectory(coordination)
-add_subdirectory(replication)
-add_subdirectory(sasl)
-add_subdirectory(security)
-add_subdirectory(tls)

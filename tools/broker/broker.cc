@@ -7,15 +7,15 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/ask.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/cluster/member_directories.h"
 #include "tools/broker/coordination/local_coordination.h"
-#include "tools/broker/data_directories.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/security/security_changes.h"
-#include "tools/broker/stray_partitions.h"
-#include "tools/broker/topic_changes.h"
+#include "tools/broker/topics/data_directories.h"
+#include "tools/broker/topics/stray_partitions.h"
+#include "tools/broker/topics/topic_changes.h"
 #include "tools/common/text.h"
 #include "tools/metadata/member_marker.h"
 

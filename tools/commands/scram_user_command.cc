@@ -13,9 +13,9 @@
 
 #include "oncelog/partition_directory.h"
 
-#include "tools/broker/data_directories.h"
 #include "tools/broker/sasl/mechanism.h"
 #include "tools/broker/sasl/scram.h"
+#include "tools/broker/topics/data_directories.h"
 #include "tools/commands/commands.h"
 #include "tools/common/text.h"
 #include "tools/metadata/member_marker.h"

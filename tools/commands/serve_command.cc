@@ -18,9 +18,9 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/net/event_loop.h"
-#include "tools/broker/server.h"
+#include "tools/broker/server/server.h"
 #include "tools/broker/status/status_page.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/serve/given_settings.h"

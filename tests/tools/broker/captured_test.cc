@@ -11,12 +11,12 @@
 #include "tests/tools/broker/bytes.h"
 #include "tests/tools/broker/captured_requests.h"
 #include "tests/tools/broker/fuzzed_broker.h"
-#include "tools/broker/client.h"
-#include "tools/broker/groups/apis.h"
-#include "tools/broker/handlers.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
+#include "tools/broker/handlers/security/handlers.h"
 #include "tools/broker/protocol/messages/api_versions.h"
 #include "tools/broker/protocol/messages/sasl.h"
-#include "tools/broker/security/handlers.h"
+#include "tools/broker/server/client.h"
 
 namespace oncelog::tools::broker {
 namespace {

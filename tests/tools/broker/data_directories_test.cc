@@ -1,5 +1,5 @@
 // A broker with several data directories, of which one fails, is missing or is added.
-#include "tools/broker/data_directories.h"
+#include "tools/broker/topics/data_directories.h"
 
 #include <algorithm>
 #include <map>
@@ -11,7 +11,7 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/groups/apis.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
 #include "tools/broker/status/broker_status.h"
 #include "tools/common/text.h"
 #include "tools/metadata/expected_partitions.h"

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/groups/apis.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -15,8 +15,8 @@
 #include "storage/format/batch_header.h"
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/broker/sim_broker.h"
-#include "tools/broker/groups/apis.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
 
 namespace oncelog::tools::broker {
 

@@ -21,7 +21,7 @@
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/broker/sasl/fuzzed_login.h"
 #include "tests/tools/broker/sim_broker.h"
-#include "tools/broker/frame_reader.h"
+#include "tools/broker/server/frame_reader.h"
 
 namespace oncelog::tools::broker {
 

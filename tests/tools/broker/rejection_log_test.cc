@@ -1,5 +1,5 @@
 // The text of the batch_rejected event.
-#include "tools/broker/rejection_log.h"
+#include "tools/broker/requests/rejection_log.h"
 
 #include <string>
 

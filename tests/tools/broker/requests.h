@@ -8,7 +8,7 @@
 #include "oncelog/record_batch.h"
 
 #include "tests/tools/broker/sim_broker.h"
-#include "tools/broker/handlers.h"
+#include "tools/broker/handlers/admin/handlers.h"
 
 namespace oncelog::tools::broker {
 

@@ -8,7 +8,7 @@
 
 #include "tests/tools/broker/requests.h"
 #include "tools/broker/groups/groups.h"
-#include "tools/broker/topic_changes.h"
+#include "tools/broker/topics/topic_changes.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

@@ -1,5 +1,5 @@
 // The broker with its sockets, on the real machine.
-#include "tools/broker/server.h"
+#include "tools/broker/server/server.h"
 
 #include <sys/socket.h>
 

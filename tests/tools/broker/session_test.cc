@@ -1,5 +1,5 @@
 // Requests that are odd, and connections that end.
-#include "tools/broker/session.h"
+#include "tools/broker/server/session.h"
 
 #include <gtest/gtest.h>
 

@@ -7,8 +7,8 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/broker_settings.h"
-#include "tools/broker/topic_config.h"
+#include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/topics/topic_config.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -14,9 +14,9 @@
 #include "oncelog/fault_io.h"
 #include "oncelog/sim.h"
 
-#include "tools/broker/apis.h"
 #include "tools/broker/broker.h"
-#include "tools/broker/client.h"
+#include "tools/broker/server/apis.h"
+#include "tools/broker/server/client.h"
 #include "tools/torture/cluster/machines/memory_connection.h"
 #include "tools/torture/cluster/machines/sim_loop.h"
 

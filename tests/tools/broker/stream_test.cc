@@ -12,9 +12,9 @@
 #include "tests/support/temp_directory.h"
 #include "tests/tools/broker/bytes.h"
 #include "tests/tools/broker/sim_broker.h"
-#include "tools/broker/frame_reader.h"
 #include "tools/broker/net/descriptor.h"
 #include "tools/broker/net/output.h"
+#include "tools/broker/server/frame_reader.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/topic_changes.h"
+#include "tools/broker/topics/topic_changes.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

@@ -1,5 +1,5 @@
 // The topics that the broker finds in directories written by Kafka, operators and older versions.
-#include "tools/broker/topic_startup.h"
+#include "tools/broker/topics/topic_startup.h"
 
 #include <algorithm>
 #include <string>

@@ -1,12 +1,12 @@
 // Topics: made, asked for, configured, removed, and what a crash leaves of that.
-#include "tools/broker/topics.h"
+#include "tools/broker/topics/topics.h"
 
 #include <cerrno>
 
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/topic_config.h"
+#include "tools/broker/topics/topic_config.h"
 
 namespace oncelog::tools::broker {
 namespace {

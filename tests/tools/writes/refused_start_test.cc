@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/writes/broker_directory.h"
-#include "tools/broker/server.h"
+#include "tools/broker/server/server.h"
 
 namespace oncelog::tools {
 namespace {

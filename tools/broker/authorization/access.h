@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "tools/broker/request.h"
+#include "tools/broker/requests/request.h"
 #include "tools/metadata/acl.h"
 
 namespace oncelog::tools::broker {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "tools/broker/authorization/rules.h"
-#include "tools/broker/refusal.h"
-#include "tools/broker/repeated.h"
+#include "tools/broker/requests/refusal.h"
+#include "tools/broker/requests/repeated.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

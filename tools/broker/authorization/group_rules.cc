@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/groups/apis.h"
-#include "tools/broker/repeated.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
+#include "tools/broker/requests/repeated.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -7,7 +7,7 @@
 #include "tools/broker/authorization/rules.h"
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/repeated.h"
+#include "tools/broker/requests/repeated.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "tools/broker/authorization/access.h"
 #include "tools/broker/protocol/errors.h"
-#include "tools/broker/request.h"
+#include "tools/broker/requests/request.h"
 
 namespace oncelog::tools::broker {
 

@@ -8,8 +8,8 @@
 
 #include "tools/broker/authorization/rules.h"
 #include "tools/broker/broker.h"
-#include "tools/broker/refusal.h"
-#include "tools/broker/repeated.h"
+#include "tools/broker/requests/refusal.h"
+#include "tools/broker/requests/repeated.h"
 #include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "tools/broker/broker.h"
-#include "tools/broker/repeated.h"
-#include "tools/broker/topics.h"
+#include "tools/broker/requests/repeated.h"
+#include "tools/broker/topics/topics.h"
 
 namespace oncelog::tools::broker {
 namespace {

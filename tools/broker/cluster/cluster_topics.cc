@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/ask.h"
-#include "tools/broker/control/directory_assigner.h"
-#include "tools/broker/data_directories.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/controller_client/directory_assigner.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/broker/replication/rules/partition_state.h"
+#include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

@@ -20,11 +20,11 @@
 #include <string>
 
 #include "tools/broker/broker.h"
-#include "tools/broker/cluster/replica_config.h"
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/scoped_timer.h"
-#include "tools/broker/topics.h"
+#include "tools/broker/settings/replica_config.h"
+#include "tools/broker/topics/topics.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {

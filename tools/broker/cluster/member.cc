@@ -7,12 +7,12 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/cluster_topics.h"
-#include "tools/broker/control/features.h"
+#include "tools/broker/controller_client/features.h"
 #include "tools/broker/coordination/cluster_coordination.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/replica_manager.h"
-#include "tools/broker/request.h"
+#include "tools/broker/requests/request.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

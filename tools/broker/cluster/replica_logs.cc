@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "tools/broker/data_directories.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 #include "tools/metadata/topic_file.h"
 

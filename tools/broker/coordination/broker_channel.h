@@ -14,11 +14,11 @@
 
 #include "oncelog/result.h"
 
-#include "tools/broker/control/peer.h"
-#include "tools/broker/coordination/lifetime.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/net/network.h"
+#include "tools/broker/requests/peer.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

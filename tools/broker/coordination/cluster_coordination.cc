@@ -6,10 +6,9 @@
 
 #include "oncelog/coordinator_cluster.h"
 
-#include "tools/broker/ask.h"
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/control/producer_id_blocks.h"
+#include "tools/broker/controller_client/producer_id_blocks.h"
 #include "tools/broker/coordination/deleted_topic_offsets.h"
 #include "tools/broker/coordination/internal_topics.h"
 #include "tools/broker/coordination/led_partitions.h"
@@ -17,6 +16,7 @@
 #include "tools/broker/coordination/routing.h"
 #include "tools/broker/coordination/write_verifier.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/net/ask.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/replication/replica.h"
 #include "tools/common/text.h"

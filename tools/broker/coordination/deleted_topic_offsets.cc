@@ -3,10 +3,10 @@
 
 #include <utility>
 
-#include "tools/broker/ask.h"
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

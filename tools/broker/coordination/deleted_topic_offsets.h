@@ -8,7 +8,7 @@
 #include "oncelog/offset_store.h"
 
 #include "tools/broker/coordination/led_partitions.h"
-#include "tools/broker/coordination/lifetime.h"
+#include "tools/broker/net/lifetime.h"
 
 namespace oncelog::tools::broker {
 

@@ -7,9 +7,9 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/control/forwarder.h"
+#include "tools/broker/controller_client/forwarder.h"
 #include "tools/broker/coordination/routing.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 

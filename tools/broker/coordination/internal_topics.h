@@ -5,7 +5,7 @@
 #include <string>
 
 #include "tools/broker/coordination/coordination.h"
-#include "tools/broker/coordination/lifetime.h"
+#include "tools/broker/net/lifetime.h"
 
 namespace oncelog::tools::broker {
 

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

@@ -10,7 +10,7 @@
 #include "oncelog/coordinator_cluster.h"
 #include "oncelog/result.h"
 
-#include "tools/broker/coordination/lifetime.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/protocol/errors.h"
 
 namespace oncelog::tools::broker {

@@ -8,9 +8,9 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/coordination/guard_collector.h"
-#include "tools/broker/event_log.h"
 #include "tools/broker/groups/groups.h"
-#include "tools/broker/topic_changes.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/topics/topic_changes.h"
 
 namespace oncelog::tools::broker {
 namespace {

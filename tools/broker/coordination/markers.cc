@@ -11,8 +11,8 @@
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/coordination/routing.h"
-#include "tools/broker/leadership.h"
 #include "tools/broker/protocol/error_names.h"
+#include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
 #include "tools/common/text.h"
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "tools/broker/event_log.h"
-#include "tools/broker/topics.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/topics/topics.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

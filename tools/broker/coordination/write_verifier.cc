@@ -10,7 +10,7 @@
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/coordination/guard_collector.h"
 #include "tools/broker/coordination/routing.h"
-#include "tools/broker/handlers.h"
+#include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 

@@ -13,7 +13,7 @@
 
 #include "tools/broker/coordination/broker_channel.h"
 #include "tools/broker/coordination/coordination.h"
-#include "tools/broker/coordination/lifetime.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/protocol/messages/transactions.h"
 
 namespace oncelog::tools::broker {

@@ -33,7 +33,7 @@
 #include "tools/broker/protocol/messages/group_admin.h"
 #include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
-#include "tools/broker/request.h"
+#include "tools/broker/requests/request.h"
 
 namespace oncelog::tools::broker {
 

@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
-#include "tools/broker/ask.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/event_log.h"
 
 namespace oncelog::tools::broker {
 namespace {

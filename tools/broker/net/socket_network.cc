@@ -14,8 +14,8 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
-#include "tools/broker/event_log.h"
 #include "tools/broker/net/descriptor.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/net/output.h"
 #include "tools/broker/net/resolver.h"
 #include "tools/broker/net/scoped_timer.h"

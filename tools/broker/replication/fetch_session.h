@@ -13,9 +13,9 @@
 
 #include "oncelog/types.h"
 
-#include "tools/broker/copied_records.h"
 #include "tools/broker/protocol/messages/fetch.h"
 #include "tools/broker/replication/replica.h"
+#include "tools/broker/requests/copied_records.h"
 
 namespace oncelog::tools::broker {
 

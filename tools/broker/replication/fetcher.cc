@@ -8,7 +8,7 @@
 #include <string>
 #include <tuple>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 

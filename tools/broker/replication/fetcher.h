@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/control/peer.h"
 #include "tools/broker/net/network.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/messages/fetch.h"
 #include "tools/broker/protocol/messages/offsets.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/follower_role.h"
+#include "tools/broker/requests/peer.h"
 
 namespace oncelog::tools::broker {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/fetcher.h"

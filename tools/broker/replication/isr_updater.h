@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/control/controller_channel.h"
+#include "tools/broker/controller_client/controller_channel.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/messages/controller.h"
 #include "tools/broker/replication/context.h"

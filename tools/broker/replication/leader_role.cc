@@ -9,7 +9,7 @@
 
 #include <fmt/ranges.h>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/isr_updater.h"
 

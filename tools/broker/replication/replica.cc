@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/follower_role.h"
 #include "tools/broker/replication/leader_role.h"

@@ -13,8 +13,8 @@
 
 #include "tools/broker/net/loop.h"
 #include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/options/replication_options.h"
 #include "tools/broker/replication/replica.h"
-#include "tools/broker/replication/replication_options.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {

@@ -1,7 +1,7 @@
 // Rate-limited logging of authentication failures.
 #include "tools/broker/sasl/authentication_log.h"
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

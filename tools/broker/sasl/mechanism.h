@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "tools/broker/security/security_options.h"
+#include "tools/broker/options/security_options.h"
 
 namespace oncelog::tools::broker {
 

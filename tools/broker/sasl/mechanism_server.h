@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "tools/broker/options/security_options.h"
 #include "tools/broker/sasl/scram.h"
-#include "tools/broker/security/security_options.h"
 
 namespace oncelog::tools::broker {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "tools/broker/control/peer.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/protocol/messages/sasl.h"
+#include "tools/broker/requests/peer.h"
 #include "tools/broker/sasl/mechanism.h"
 #include "tools/broker/sasl/scram.h"
 #include "tools/common/text.h"

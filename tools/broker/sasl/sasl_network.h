@@ -5,9 +5,9 @@
 
 #include "tools/broker/net/loop.h"
 #include "tools/broker/net/network.h"
+#include "tools/broker/options/security_options.h"
 #include "tools/broker/sasl/authentication_log.h"
 #include "tools/broker/sasl/mechanism_client.h"
-#include "tools/broker/security/security_options.h"
 
 namespace oncelog::tools::broker {
 

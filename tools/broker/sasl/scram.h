@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "tools/broker/security/security_options.h"
+#include "tools/broker/options/security_options.h"
 #include "tools/metadata/scram_credential.h"
 
 namespace oncelog::tools::broker {

@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/broker/ask.h"
 #include "tools/broker/broker.h"
-#include "tools/broker/data_directories.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/sasl/scram.h"
 #include "tools/broker/security/unenforced_warnings.h"
+#include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "tools/broker/options/security_options.h"
 #include "tools/broker/security/acl_set.h"
-#include "tools/broker/security/security_options.h"
 #include "tools/metadata/acl.h"
 #include "tools/metadata/scram_credential.h"
 #include "tools/metadata/security_change.h"

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {

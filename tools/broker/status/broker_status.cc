@@ -5,10 +5,10 @@
 #include <map>
 #include <utility>
 
-#include "tools/broker/ask.h"
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/groups/groups.h"
+#include "tools/broker/net/ask.h"
 #include "tools/broker/replication/replica.h"
 
 namespace oncelog::tools::broker {

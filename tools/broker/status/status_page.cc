@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "tools/broker/ask.h"
 #include "tools/broker/broker.h"
+#include "tools/broker/net/ask.h"
 #include "tools/broker/status/broker_status.h"
 #include "tools/broker/status/page_source.h"
 #include "tools/broker/status/security_metrics.h"

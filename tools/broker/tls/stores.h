@@ -6,7 +6,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/broker/security/security_options.h"
+#include "tools/broker/options/security_options.h"
 #include "tools/broker/tls/openssl.h"
 
 namespace oncelog::tools::broker {

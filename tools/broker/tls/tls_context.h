@@ -10,9 +10,9 @@
 
 #include "oncelog/result.h"
 
-#include "tools/broker/event_log.h"
 #include "tools/broker/net/descriptor.h"
-#include "tools/broker/security/security_options.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/options/security_options.h"
 
 namespace oncelog::tools::broker {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 
 namespace oncelog::tools::broker {
 

@@ -7,7 +7,7 @@
 #include <openssl/types.h>
 
 #include "tools/broker/net/stream.h"
-#include "tools/broker/security/security_options.h"
+#include "tools/broker/options/security_options.h"
 
 namespace oncelog::tools::broker {
 

@@ -5,7 +5,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/broker/security/security_options.h"
+#include "tools/broker/options/security_options.h"
 
 namespace oncelog::tools::broker {
 

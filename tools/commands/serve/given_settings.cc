@@ -9,12 +9,12 @@
 #include <string_view>
 #include <utility>
 
-#include "tools/broker/broker_settings.h"
-#include "tools/broker/cluster/other_voters.h"
-#include "tools/broker/event_log.h"
-#include "tools/broker/security/setting_names.h"
-#include "tools/broker/settings_reader.h"
-#include "tools/broker/topic_config.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/settings/other_voters.h"
+#include "tools/broker/settings/security_setting_names.h"
+#include "tools/broker/settings/settings_reader.h"
+#include "tools/broker/topics/topic_config.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/metadata/topic_file.h"

@@ -15,11 +15,11 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-#include "tools/broker/event_log.h"
-#include "tools/broker/listener_settings.h"
-#include "tools/broker/request.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/requests/request.h"
 #include "tools/broker/sasl/mechanism.h"
 #include "tools/broker/security/security_state.h"
+#include "tools/broker/settings/listener_settings.h"
 #include "tools/broker/tls/tls_context.h"
 #include "tools/common/text.h"
 #include "tools/metadata/security_file.h"

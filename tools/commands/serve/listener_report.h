@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "tools/broker/broker.h"
-#include "tools/broker/server.h"
+#include "tools/broker/server/server.h"
 
 namespace oncelog::tools {
 

@@ -9,13 +9,13 @@
 #include <string_view>
 #include <utility>
 
-#include "tools/broker/listener_settings.h"
 #include "tools/broker/net/socket_network.h"
 #include "tools/broker/sasl/sasl_network.h"
-#include "tools/broker/security/setting_names.h"
-#include "tools/broker/settings_reader.h"
+#include "tools/broker/settings/listener_settings.h"
+#include "tools/broker/settings/security_setting_names.h"
+#include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/tls/tls_network.h"
-#include "tools/broker/topic_config.h"
+#include "tools/broker/topics/topic_config.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {

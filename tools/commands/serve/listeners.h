@@ -9,7 +9,7 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/net/event_loop.h"
-#include "tools/broker/server.h"
+#include "tools/broker/server/server.h"
 #include "tools/broker/status/security_metrics.h"
 #include "tools/commands/serve/given_settings.h"
 #include "tools/commands/serve/serve_arguments.h"

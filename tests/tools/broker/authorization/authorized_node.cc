@@ -5,7 +5,7 @@
 
 #include "tests/tools/broker/requests.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/groups/apis.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
 
 namespace oncelog::tools::broker::samples {
 namespace {

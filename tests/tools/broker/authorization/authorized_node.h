@@ -12,7 +12,7 @@
 
 #include "tests/tools/broker/authorization/sample_requests.h"
 #include "tests/tools/broker/sim_broker.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker::samples {

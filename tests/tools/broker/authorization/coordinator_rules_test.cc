@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/event_log.h"
-#include "tools/broker/groups/apis.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
+#include "tools/broker/net/event_log.h"
 
 namespace oncelog::tools::broker {
 namespace {

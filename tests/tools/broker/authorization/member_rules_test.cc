@@ -6,8 +6,8 @@
 
 #include "tests/tools/broker/authorization/authorized_node.h"
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/cluster/handlers.h"
 #include "tools/broker/cluster/member.h"
+#include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/torture/cluster/controller/record_encoder.h"
 
 namespace oncelog::tools::broker::samples {

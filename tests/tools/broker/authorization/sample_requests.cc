@@ -7,9 +7,9 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/sim.h"
 
-#include "tools/broker/cluster/handlers.h"
-#include "tools/broker/groups/apis.h"
-#include "tools/broker/handlers.h"
+#include "tools/broker/handlers/admin/cluster_handlers.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
 #include "tools/broker/protocol/messages/acls.h"
 #include "tools/broker/protocol/messages/quotas.h"
 #include "tools/broker/protocol/messages/scram.h"

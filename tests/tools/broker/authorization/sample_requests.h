@@ -10,7 +10,7 @@
 
 #include "oncelog/types.h"
 
-#include "tools/broker/apis.h"
+#include "tools/broker/server/apis.h"
 #include "tools/metadata/acl.h"
 
 namespace oncelog::tools::broker::samples {

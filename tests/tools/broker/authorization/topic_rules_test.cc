@@ -9,7 +9,7 @@
 
 #include "tests/tools/broker/authorization/authorized_node.h"
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/authorization/denial_log.h"
+#include "tools/broker/security/denial_log.h"
 
 namespace oncelog::tools::broker::samples {
 namespace {

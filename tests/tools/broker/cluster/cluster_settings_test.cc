@@ -7,9 +7,9 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/support/sim_machine.h"
-#include "tools/broker/broker_settings.h"
 #include "tools/broker/cluster/member_directories.h"
-#include "tools/broker/cluster/other_voters.h"
+#include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/settings/other_voters.h"
 
 namespace oncelog::tools::broker {
 namespace {

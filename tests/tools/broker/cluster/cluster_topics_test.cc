@@ -9,8 +9,8 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/support/sim_machine.h"
-#include "tools/broker/control/directory_assigner.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/controller_client/directory_assigner.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/replica.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/torture/cluster/machines/sim_loop.h"

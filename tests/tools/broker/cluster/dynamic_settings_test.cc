@@ -1,5 +1,5 @@
 // The configuration changes that a member refuses, and how it forwards the others.
-#include "tools/broker/cluster/dynamic_settings.h"
+#include "tools/broker/settings/dynamic_settings.h"
 
 #include <string>
 #include <utility>

@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/assert_ok.h"
-#include "tools/broker/cluster/handlers.h"
+#include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/metadata/member_marker.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 

@@ -1,12 +1,12 @@
 // The options of a replica under stored settings that are invalid or conflict.
-#include "tools/broker/cluster/replica_config.h"
+#include "tools/broker/settings/replica_config.h"
 
 #include <string>
 #include <utility>
 
 #include <gtest/gtest.h>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -1,9 +1,9 @@
 // Registration, heartbeats, controlled shutdown, and the refusals that explain themselves.
-#include "tools/broker/control/lifecycle.h"
+#include "tools/broker/controller_client/lifecycle.h"
 
 #include "tests/tools/broker/control/scripted_controllers.h"
 #include "tests/tools/metadata/metadata_log.h"
-#include "tools/broker/control/features.h"
+#include "tools/broker/controller_client/features.h"
 
 namespace oncelog::tools::broker {
 namespace {

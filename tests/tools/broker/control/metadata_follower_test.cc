@@ -1,5 +1,5 @@
 // Following the metadata log: finding the active controller, commits, snapshots and fatal errors.
-#include "tools/broker/control/metadata_follower.h"
+#include "tools/broker/controller_client/metadata_follower.h"
 
 #include "storage/base/crc32c.h"
 #include "tests/tools/broker/control/scripted_controllers.h"

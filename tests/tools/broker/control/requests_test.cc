@@ -1,8 +1,8 @@
 // The typed client, the channel to the active controller, and the requests that are sent on it.
 #include "tests/tools/broker/control/scripted_controllers.h"
-#include "tools/broker/control/directory_assigner.h"
-#include "tools/broker/control/forwarder.h"
-#include "tools/broker/control/producer_id_blocks.h"
+#include "tools/broker/controller_client/directory_assigner.h"
+#include "tools/broker/controller_client/forwarder.h"
+#include "tools/broker/controller_client/producer_id_blocks.h"
 
 namespace oncelog::tools::broker {
 namespace {

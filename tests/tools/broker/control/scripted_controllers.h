@@ -13,10 +13,10 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/groups/manual_loop.h"
-#include "tools/broker/apis.h"
-#include "tools/broker/control/controller_quorum.h"
-#include "tools/broker/control/peer.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/controller_client/controller_quorum.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/requests/peer.h"
+#include "tools/broker/server/apis.h"
 
 namespace oncelog::tools::broker {
 

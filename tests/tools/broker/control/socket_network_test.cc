@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 
-#include "tools/broker/apis.h"
+#include "tools/broker/server/apis.h"
 
 namespace oncelog::tools::broker {
 namespace {

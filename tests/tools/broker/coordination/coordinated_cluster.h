@@ -12,8 +12,8 @@
 
 #include "oncelog/record_batch.h"
 
-#include "tools/broker/groups/apis.h"
-#include "tools/broker/handlers.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker::simulation {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "tools/broker/net/loop.h"
-#include "tools/broker/request.h"
+#include "tools/broker/requests/request.h"
 
 namespace oncelog::tools::broker {
 

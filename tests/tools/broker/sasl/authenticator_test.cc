@@ -6,7 +6,7 @@
 
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/broker/sasl/sasl_users.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/protocol/messages/api_versions.h"
 #include "tools/broker/protocol/messages/sasl.h"
 #include "tools/broker/sasl/mechanism_client.h"

@@ -8,7 +8,7 @@
 
 #include "tests/tools/broker/captured_requests.h"
 #include "tests/tools/broker/fuzzed_broker.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/tools/broker/sasl/sasl_users.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/sasl/authentication_log.h"
 #include "tools/broker/sasl/mechanism_client.h"
 #include "tools/broker/sasl/mechanism_server.h"

@@ -10,8 +10,8 @@
 
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/broker/sasl/sasl_users.h"
-#include "tools/broker/control/peer.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/requests/peer.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "tests/tools/broker/security/acls.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/security/handlers.h"
+#include "tools/broker/handlers/security/handlers.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker::simulation {

@@ -9,9 +9,9 @@
 #include "tests/tools/broker/security/acls.h"
 #include "tests/tools/broker/sim_broker.h"
 #include "tests/tools/metadata/metadata_log.h"
-#include "tools/broker/event_log.h"
+#include "tools/broker/handlers/security/handlers.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/broker/sasl/scram.h"
-#include "tools/broker/security/handlers.h"
 #include "tools/torture/cluster/controller/record_encoder.h"
 
 namespace oncelog::tools::broker {

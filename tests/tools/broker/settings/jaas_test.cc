@@ -1,5 +1,5 @@
 // The syntax of sasl.jaas.config.
-#include "tools/broker/security/jaas.h"
+#include "tools/broker/settings/jaas.h"
 
 #include <string>
 #include <utility>

@@ -1,5 +1,5 @@
 // Which listeners a single node serves, and which address it advertises.
-#include "tools/broker/listener_settings.h"
+#include "tools/broker/settings/listener_settings.h"
 
 #include <string>
 #include <utility>

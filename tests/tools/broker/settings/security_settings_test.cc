@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/settings/settings_file.h"
-#include "tools/broker/security/setting_names.h"
+#include "tools/broker/settings/security_setting_names.h"
 
 namespace oncelog::tools::broker {
 namespace {

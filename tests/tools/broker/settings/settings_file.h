@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "tools/broker/broker_settings.h"
+#include "tools/broker/settings/broker_settings.h"
 
 namespace oncelog::tools::broker {
 

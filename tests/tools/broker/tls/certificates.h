@@ -10,7 +10,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "tools/broker/security/security_options.h"
+#include "tools/broker/options/security_options.h"
 #include "tools/broker/tls/openssl.h"
 
 namespace oncelog::tools::broker {

@@ -16,9 +16,9 @@
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/broker/tls/certificates.h"
 #include "tests/tools/broker/tls/messages.h"
-#include "tools/broker/control/peer.h"
+#include "tools/broker/requests/peer.h"
 #include "tools/broker/sasl/sasl_network.h"
-#include "tools/broker/server.h"
+#include "tools/broker/server/server.h"
 #include "tools/broker/tls/tls_network.h"
 
 namespace oncelog::tools::broker {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/broker/control/controller_quorum.h"
+#include "tools/broker/controller_client/controller_quorum.h"
 #include "tools/torture/cluster/controller/broker_sessions.h"
 #include "tools/torture/cluster/controller/controller_model.h"
 #include "tools/torture/cluster/machines/sim_network.h"

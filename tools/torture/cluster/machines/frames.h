@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/apis.h"
 #include "tools/broker/protocol/wire.h"
+#include "tools/broker/server/apis.h"
 
 namespace oncelog::tools::broker::simulation {
 

@@ -12,7 +12,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/broker/session.h"
+#include "tools/broker/server/session.h"
 
 namespace oncelog::tools::broker {
 

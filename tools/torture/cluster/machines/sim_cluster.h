@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/event_log.h"
+#include "tools/broker/net/event_log.h"
 #include "tools/torture/cluster/machines/broker_machine.h"
 #include "tools/torture/cluster/machines/controller_nodes.h"
 #include "tools/torture/cluster/machines/wire_client.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "storage/base/assert.h"
-#include "tools/broker/apis.h"
+#include "tools/broker/server/apis.h"
 #include "tools/torture/cluster/machines/memory_connection.h"
 
 namespace oncelog::tools::broker::simulation {

@@ -1,0 +1,109 @@
+// Features, dynamic broker settings and moves between data directories.
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/controller_client/features.h"
+#include "tools/broker/handlers/admin/cluster_handlers.h"
+#include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/topics/topic_config.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+/// The metadata stores passwords and keys in plain text, also under names that only Java brokers
+/// know. Text under an unknown name is therefore treated as a secret.
+bool may_be_secret(const std::string& name, const std::string& value) {
+  for (const char* const part : {"pass", "secret", "jaas", ".key", "certificate"}) {
+    if (name.find(part) != std::string::npos) return true;
+  }
+  return !is_broker_setting(name, true) && !parse_integer(value) &&
+         !canonical_value(ConfigType::kBoolean, value);
+}
+
+void add_dynamic_source(std::vector<DescribeConfigsResponse::Config>& configs,
+                        const TopicConfig& values, ConfigSource source) {
+  for (const auto& [name, value] : values) {
+    auto config = std::ranges::find(configs, name, &DescribeConfigsResponse::Config::name);
+    if (config == configs.end()) config = configs.emplace(configs.end());
+    config->name = name;
+    config->sensitive = config->sensitive || may_be_secret(name, value);
+    config->value = config->sensitive ? std::nullopt : std::optional(value);
+    config->source = static_cast<std::int8_t>(source);
+    config->is_default = false;
+    config->read_only = false;
+    config->synonyms.push_back({name, config->value, config->source});
+    std::ranges::sort(config->synonyms, {}, &DescribeConfigsResponse::Synonym::source);
+  }
+}
+
+/// The data directory as the store knows it; clients have its absolute path from DescribeLogDirs.
+const std::string* find_data_dir(const BrokerOptions& options, const std::string& path) {
+  for (const std::string& data_dir : options.data_dirs) {
+    std::error_code error;
+    if (data_dir == path || std::filesystem::absolute(data_dir, error) == path) return &data_dir;
+  }
+  return nullptr;
+}
+
+KafkaError start_move(Broker& broker, const TopicPartition& name, const std::string& path) {
+  const std::string* const data_dir = find_data_dir(broker.options(), path);
+  if (data_dir == nullptr) return KafkaError::kLogDirNotFound;
+  const std::shared_ptr<Partition> partition = broker.topics().find(name.topic, name.partition);
+  if (std::ranges::count(broker.offline_directories(), *data_dir) > 0 ||
+      (partition && partition->trouble)) {
+    return KafkaError::kKafkaStorageError;
+  }
+  if (!partition || !partition->log) return KafkaError::kReplicaNotAvailable;
+  broker.cluster()->move_log(name, *data_dir);
+  return KafkaError::kNone;
+}
+
+}  // namespace
+
+void describe_features(Broker& broker, std::int16_t version, ApiVersionsResponse& response) {
+  // Older Java clients fail on a supported range that starts at 0.
+  constexpr std::int16_t kLevelZeroFrom = 4;
+  const ClusterMember& member = *broker.cluster();
+  for (const FeatureRange& range : supported_features(member.mode() == CoordinationMode::kFull)) {
+    if (range.lowest > 0 || version >= kLevelZeroFrom)
+      response.supported.push_back({range.name, range.lowest, range.highest});
+  }
+  for (const auto& [name, level] : member.image().features)
+    response.finalized.push_back({name, level, level});
+  response.finalized_epoch = member.image().log_end - 1;
+}
+
+void add_dynamic_configs(Broker& broker, const std::string& resource,
+                         std::vector<DescribeConfigsResponse::Config>& configs) {
+  const std::map<std::string, TopicConfig>& stored = broker.cluster()->image().broker_configs;
+  if (stored.contains(""))
+    add_dynamic_source(configs, stored.at(""), ConfigSource::kDynamicDefault);
+  if (!resource.empty() && stored.contains(resource))
+    add_dynamic_source(configs, stored.at(resource), ConfigSource::kDynamicBroker);
+}
+
+// NOLINTBEGIN(performance-unnecessary-value-param): handlers share one signature.
+
+void alter_replica_log_dirs(Broker& broker, const RequestContext&,
+                            AlterReplicaLogDirsRequest request,
+                            Reply<AlterReplicaLogDirsResponse> reply) {
+  using Moved = AlterReplicaLogDirsResponse::Partition;
+  AlterReplicaLogDirsResponse response;
+  for (const AlterReplicaLogDirsRequest::Directory& directory : request.directories) {
+    const std::vector<ByTopic<Moved>> topics =
+        answer_each(directory.topics, [&](const std::string& topic, std::int32_t partition) {
+          return Moved{partition, start_move(broker, {topic, partition}, directory.path)};
+        });
+    response.topics.insert(response.topics.end(), topics.begin(), topics.end());
+  }
+  reply(std::move(response));
+}
+
+// NOLINTEND(performance-unnecessary-value-param)
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,129 @@
+// Passes requests to the controller, without the configuration changes that a broker must refuse.
+#include <map>
+#include <type_traits>
+#include <utility>
+
+#include "tools/broker/authorization/access.h"
+#include "tools/broker/broker.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/handlers/admin/cluster_handlers.h"
+#include "tools/broker/server/apis.h"
+#include "tools/broker/settings/config_changes.h"
+#include "tools/broker/settings/dynamic_settings.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+constexpr std::int16_t kAlterConfigsKey = 33;
+constexpr std::int16_t kIncrementalAlterConfigsKey = 44;
+
+void send_to_controller(Broker& broker, const RequestContext& context,
+                        std::span<const std::byte> request, std::function<void(Encoded)> reply) {
+  broker.cluster()->forwarder().forward(
+      request, {context.principal, context.client_host},
+      [caller = context.caller, reply = std::move(reply)](Result<Encoded> response) {
+        if (response.ok()) return reply(std::move(*response));
+        caller->hang_up(text("cannot forward the request: {}", response.error().message));
+      });
+}
+
+/// One result per resource, without an error if it is to be forwarded.
+AlterConfigsResponse check_before_forwarding(const Access& access,
+                                             const ChangeConfigsRequest& request, bool replaces) {
+  AlterConfigsResponse response = check_request_form(request);
+  for (std::size_t i = 0; i < request.resources.size(); ++i) {
+    AlterConfigsResponse::Result& result = response.results[i];
+    if (result.error != KafkaError::kNone ||
+        static_cast<ConfigResource>(result.type) != ConfigResource::kBroker)
+      continue;
+    if (!access.allows_cluster(AclOperation::kAlterConfigs)) {
+      report(result, {KafkaError::kClusterAuthorizationFailed, "Cluster authorization failed."});
+      continue;
+    }
+    std::map<std::string, TopicConfig> stored = access.broker().cluster()->image().broker_configs;
+    if (replaces) stored.erase(result.name);
+    report(result, check_broker_changes(access.broker().options(), std::move(stored),
+                                        request.resources[i]));
+  }
+  return response;
+}
+
+/// Fills in the results of the forwarded resources from the controller's response.
+void merge_controller_results(AlterConfigsResponse& response, Wire in) {
+  std::int32_t correlation = 0;
+  AlterConfigsResponse forwarded;
+  in.int32(correlation);
+  in.tags();
+  describe(in, forwarded);
+  std::map<std::pair<std::int8_t, std::string>, Refusal> outcomes;
+  for (const AlterConfigsResponse::Result& result : forwarded.results)
+    outcomes[{result.type, result.name}] = {result.error, result.message};
+  const Refusal unknown{KafkaError::kUnknownServerError, "the controller returned no result"};
+  for (AlterConfigsResponse::Result& result : response.results) {
+    if (result.error != KafkaError::kNone) continue;
+    const auto found = outcomes.find({result.type, result.name});
+    report(result, in.ok() && found != outcomes.end() ? found->second : unknown);
+  }
+}
+
+Encoded encode_results(const Api& api, const RequestHeader& header, AlterConfigsResponse response) {
+  Wire out = begin_answer(api, header);
+  describe(out, response);
+  return end_frame(std::move(out).take());
+}
+
+template <class Request>
+void forward_config_changes(Broker& broker, const RequestContext& context, const Api& api,
+                            std::span<std::byte> frame, std::function<void(Encoded)> reply) {
+  RequestHeader header;
+  Request request;
+  const auto describe_request = [&](Wire& wire) {
+    describe(wire, header);
+    wire.become(api.format(header.version));
+    wire.tags();
+    describe(wire, request);
+  };
+  Wire in(frame, {});
+  describe_request(in);
+  if (!in.ok())
+    return context.caller->hang_up(text("{} version {}: {}", api.name, header.version, in.fault()));
+  AlterConfigsResponse response;
+  if constexpr (std::is_same_v<Request, AlterConfigsRequest>) {
+    response = check_before_forwarding({broker, context}, as_incremental(request), true);
+  } else {
+    response = check_before_forwarding({broker, context}, request, false);
+  }
+  auto given = std::exchange(request.resources, {});
+  for (std::size_t i = 0; i < given.size(); ++i) {
+    if (response.results[i].error == KafkaError::kNone)
+      request.resources.push_back(std::move(given[i]));
+  }
+  if (request.resources.size() == given.size())
+    return send_to_controller(broker, context, frame, std::move(reply));
+  if (request.resources.empty()) return reply(encode_results(api, header, std::move(response)));
+  Wire out({});
+  describe_request(out);
+  auto respond = [api, header, response = std::move(response),
+                  reply = std::move(reply)](Encoded forwarded) mutable {
+    merge_controller_results(response, Wire(std::span(forwarded.bytes).subspan(kLengthBytes),
+                                            api.format(header.version)));
+    reply(encode_results(api, header, std::move(response)));
+  };
+  send_to_controller(broker, context, std::move(out).take().bytes, std::move(respond));
+}
+
+}  // namespace
+
+void forward_request(Broker& broker, const RequestContext& context, const Api& api,
+                     std::span<std::byte> request, std::function<void(Encoded)> reply) {
+  if (api.key == kAlterConfigsKey) {
+    forward_config_changes<AlterConfigsRequest>(broker, context, api, request, std::move(reply));
+  } else if (api.key == kIncrementalAlterConfigsKey) {
+    forward_config_changes<ChangeConfigsRequest>(broker, context, api, request, std::move(reply));
+  } else {
+    send_to_controller(broker, context, request, std::move(reply));
+  }
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,91 @@
+// DescribeLogDirs and ListPartitionReassignments, for one node.
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/topics/data_directories.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+using LogsByName = std::map<TopicPartition, std::shared_ptr<Log>>;
+
+/// Omits unknown and offline partitions, as Kafka does.
+LogsByName requested_logs(const Topics& topics, const DescribeLogDirsRequest& request) {
+  LogsByName logs;
+  const auto add = [&](const std::shared_ptr<Partition>& partition) {
+    if (partition && partition->log) logs.emplace(partition->name, partition->log);
+  };
+  if (request.topics) {
+    for (const ByTopic<std::int32_t>& topic : *request.topics) {
+      for (const std::int32_t partition : topic.partitions)
+        add(topics.find(topic.topic, partition));
+    }
+    return logs;
+  }
+  for (const auto& [name, topic] : topics.all()) {
+    for (const std::shared_ptr<Partition>& partition : topic.partitions)
+      add(partition);
+  }
+  return logs;
+}
+
+/// Blocks.
+DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directory,
+                                                   const LogsByName& logs) {
+  DescribeLogDirsResponse::Directory out;
+  std::error_code error;
+  const std::string& path = directory.path;
+  out.path = std::filesystem::absolute(path, error).string();
+  if (directory.state == DataDirSummary::State::kFailed || directory.free_bytes < 0) {
+    out.error = KafkaError::kKafkaStorageError;
+    return out;
+  }
+  out.usable_bytes = directory.free_bytes;
+  // FileSystem does not report the size of a volume.
+  const std::filesystem::space_info space = std::filesystem::space(path, error);
+  if (!error) out.total_bytes = static_cast<std::int64_t>(space.capacity);
+  for (const auto& [name, log] : logs) {
+    if (data_dir_of(log->directory()) != path) continue;
+    const Result<LogState> state = log->state();
+    if (!state.ok()) continue;  // deleted or taken offline since the request began
+    std::int64_t bytes = 0;
+    for (const SegmentInfo& segment : state->segments)
+      bytes += segment.size;
+    if (out.topics.empty() || out.topics.back().topic != name.topic)
+      out.topics.push_back({name.topic, {}});
+    out.topics.back().partitions.push_back({name.partition, bytes});
+  }
+  return out;
+}
+
+}  // namespace
+
+// NOLINTBEGIN(performance-unnecessary-value-param): handlers share one signature.
+
+void describe_log_dirs(Broker& broker, const RequestContext&, DescribeLogDirsRequest request,
+                       Reply<DescribeLogDirsResponse> reply) {
+  const auto measure = [store = broker.store().shared_from_this(),
+                        logs = requested_logs(broker.topics(), request)] {
+    DescribeLogDirsResponse response;
+    for (const DataDirSummary& directory : store->data_dirs())
+      response.directories.push_back(measure_log_dir(directory, logs));
+    return response;
+  };
+  ask(broker.loop(), measure, std::move(reply));
+}
+
+void list_reassignments(Broker&, const RequestContext&, ListReassignmentsRequest,
+                        Reply<ListReassignmentsResponse> reply) {
+  reply({});
+}
+
+// NOLINTEND(performance-unnecessary-value-param)
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,166 @@
+// Requests about groups, and where they go.
+#include "tools/broker/handlers/coordinators/group_apis.h"
+
+#include <algorithm>
+#include <cctype>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/groups/groups.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/requests/repeated.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+
+namespace {
+
+/// An empty filter matches every value. Kafka ignores case in these filters.
+bool matches_group_filter(const std::vector<std::string>& filter, const std::string& value) {
+  const auto lower = [](unsigned char c) { return std::tolower(c); };
+  return filter.empty() || std::ranges::any_of(filter, [&](const std::string& entry) {
+           return std::ranges::equal(entry, value, {}, lower, lower);
+         });
+}
+
+/// Removes the groups that this broker does not coordinate from `names`, and returns their
+/// responses.
+template <class Outcome>
+std::vector<Outcome> take_uncoordinated(Broker& broker, std::vector<std::string>& names) {
+  std::vector<Outcome> refused;
+  std::erase_if(names, [&](const std::string& name) {
+    const KafkaError error = broker.coordination().check(KeyType::kGroup, name);
+    if (error == KafkaError::kNone) return false;
+    Outcome& outcome = refused.emplace_back();
+    outcome.name = name;
+    outcome.error = error;
+    return true;
+  });
+  return refused;
+}
+
+FindCoordinatorResponse::Coordinator locate(Broker& broker, const RequestContext& context,
+                                            std::int8_t key_type, const std::string& key) {
+  FindCoordinatorResponse::Coordinator out;
+  out.key = key;
+  const auto refuse = [&](KafkaError error, const std::string& message) {
+    out.error = error;
+    out.message = message;
+    return out;
+  };
+  if (key_type != 0 && key_type != 1) {
+    return refuse(KafkaError::kInvalidRequest,
+                  "coordinator key type must be 0 (group) or 1 (transaction)");
+  }
+  const FoundCoordinator found = broker.coordination().find(static_cast<KeyType>(key_type), key);
+  if (found.error != KafkaError::kNone) return refuse(found.error, found.message);
+  const std::optional<BrokerNode> node =
+      broker.cluster() != nullptr ? broker.cluster()->live_broker(found.node, context.listener)
+                                  : this_broker(broker, context.listener);
+  if (!node) {
+    return refuse(KafkaError::kCoordinatorNotAvailable,
+                  text("broker {} is fenced or has no listener {}", found.node, context.listener));
+  }
+  out.node = found.node;
+  out.host = node->host;
+  out.port = node->port;
+  return out;
+}
+
+}  // namespace
+
+bool lacks_protocol(const SyncGroupRequest& request, std::int16_t version) {
+  constexpr std::int16_t kRequiredFrom = 5;
+  return version >= kRequiredFrom && (!request.protocol_type || !request.protocol);
+}
+
+// NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
+
+void find_coordinator(Broker& broker, const RequestContext& context, FindCoordinatorRequest request,
+                      Reply<FindCoordinatorResponse> reply) {
+  drop_repeated(request.keys);
+  FindCoordinatorResponse response;
+  response.coordinators.reserve(request.keys.size());
+  for (const std::string& key : request.keys)
+    response.coordinators.push_back(locate(broker, context, request.key_type, key));
+  reply(std::move(response));
+}
+
+void join_group(Broker& broker, const RequestContext& context, JoinGroupRequest request,
+                Reply<JoinGroupResponse> reply) {
+  // It may wait for minutes, and what ends the wait may come over the same connection.
+  context.caller->go_on(context.number);
+  broker.groups().join(context, request, reply);
+}
+
+void sync_group(Broker& broker, const RequestContext& context, SyncGroupRequest request,
+                Reply<SyncGroupResponse> reply) {
+  if (lacks_protocol(request, context.version))
+    return reply({KafkaError::kInconsistentGroupProtocol, {}});
+  context.caller->go_on(context.number);
+  broker.groups().sync(request, reply);
+}
+
+void heartbeat(Broker& broker, const RequestContext&, HeartbeatRequest request,
+               Reply<HeartbeatResponse> reply) {
+  reply({broker.groups().heartbeat(request)});
+}
+
+void leave_group(Broker& broker, const RequestContext& context, LeaveGroupRequest request,
+                 Reply<LeaveGroupResponse> reply) {
+  LeaveGroupResponse response = broker.groups().leave(request);
+  // Before version 3 one member leaves, and the answer is about it.
+  if (context.version < 3 && !response.members.empty()) response.error = response.members[0].error;
+  reply(response);
+}
+
+void describe_groups(Broker& broker, const RequestContext& context, DescribeGroupsRequest request,
+                     Reply<DescribeGroupsResponse> reply) {
+  drop_repeated(request.groups);
+  const auto refused = take_uncoordinated<DescribeGroupsResponse::Group>(broker, request.groups);
+  if (request.groups.empty()) return reply({refused});
+  const auto described = [reply, refused, version = context.version,
+                          operations = request.operations](DescribeGroupsResponse response) {
+    constexpr std::int16_t kNotFoundFrom = 6;
+    for (DescribeGroupsResponse::Group& group : response.groups) {
+      if (version >= kNotFoundFrom && group.state == "Dead") {
+        group.error = KafkaError::kGroupIdNotFound;
+        group.message = text("Group {} not found.", group.name);
+      }
+      if (operations && group.error == KafkaError::kNone) group.operations = kGroupOperations;
+    }
+    response.groups.insert(response.groups.end(), refused.begin(), refused.end());
+    reply(std::move(response));
+  };
+  broker.groups().describe(request.groups, described);
+}
+
+void list_groups(Broker& broker, const RequestContext&, ListGroupsRequest request,
+                 Reply<ListGroupsResponse> reply) {
+  broker.groups().list({}, [request, reply](ListGroupsResponse response) {
+    std::erase_if(response.groups, [&](const ListGroupsResponse::Group& group) {
+      return !matches_group_filter(request.states, group.state) ||
+             !matches_group_filter(request.types, group.type);
+    });
+    reply(std::move(response));
+  });
+}
+
+void delete_groups(Broker& broker, const RequestContext&, DeleteGroupsRequest request,
+                   Reply<DeleteGroupsResponse> reply) {
+  drop_repeated(request.groups);
+  const auto refused = take_uncoordinated<DeleteGroupsResponse::Group>(broker, request.groups);
+  if (request.groups.empty()) return reply({refused});
+  broker.groups().remove(request.groups, [reply, refused](DeleteGroupsResponse response) {
+    response.groups.insert(response.groups.end(), refused.begin(), refused.end());
+    reply(std::move(response));
+  });
+}
+
+// NOLINTEND(performance-unnecessary-value-param)
+
+}  // namespace oncelog::tools::broker

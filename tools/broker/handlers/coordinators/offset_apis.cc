@@ -1,0 +1,311 @@
+// OffsetCommit, TxnOffsetCommit, OffsetFetch, OffsetDelete.
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/groups/groups.h"
+#include "tools/broker/handlers/coordinators/group_apis.h"
+#include "tools/broker/handlers/coordinators/no_coordinator.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+/// What of a commit can be stored, and the answers for all of it.
+struct Sorted {
+  std::vector<GroupOffset> offsets;
+  CommitAnswers answers;                       ///< kNone: stored, if the rest of it goes well
+  std::set<std::shared_ptr<const void>> pins;  ///< Topic::commit_pin of each topic
+};
+
+Sorted sort_out(Broker& broker, const std::vector<CommittedOffsets>& topics,
+                std::int64_t expire_ms) {
+  Sorted out;
+  out.answers.topics.reserve(topics.size());
+  for (const CommittedOffsets& topic : topics) {
+    CommitAnswers::Topic answer{topic.topic, {}};
+    answer.partitions.reserve(topic.partitions.size());
+    for (const CommittedOffsets::Partition& one : topic.partitions) {
+      const TopicPartition name{topic.topic, one.partition};
+      KafkaError error = KafkaError::kNone;
+      if (broker.topics().find(name.topic, name.partition) == nullptr) {
+        error = KafkaError::kUnknownTopicOrPartition;
+      } else if (one.metadata &&
+                 std::ssize(*one.metadata) > broker.options().offset_metadata_bytes_max) {
+        error = KafkaError::kOffsetMetadataTooLarge;
+      } else {
+        out.offsets.push_back({.partition = name,
+                               .offset = one.offset,
+                               .leader_epoch = one.leader_epoch,
+                               .metadata = one.metadata.value_or(""),
+                               .expire_ms = expire_ms});
+      }
+      if (error != KafkaError::kUnknownTopicOrPartition)
+        out.pins.insert(broker.topics().all().at(name.topic).commit_pin);
+      answer.partitions.push_back({one.partition, error});
+    }
+    out.answers.topics.push_back(std::move(answer));
+  }
+  return out;
+}
+
+/// Answers `error` for all partitions that exist.
+template <class Response>
+void answer(const Reply<Response>& reply, CommitAnswers answers, KafkaError error) {
+  for (CommitAnswers::Topic& topic : answers.topics) {
+    for (CommitAnswers::Partition& partition : topic.partitions) {
+      if (error != KafkaError::kNone && partition.error != KafkaError::kUnknownTopicOrPartition)
+        partition.error = error;
+    }
+  }
+  Response response;
+  response.topics = std::move(answers.topics);
+  reply(std::move(response));
+}
+
+KafkaError commit_error(Broker& broker, const Status& status) {
+  const KafkaError error = coordinator_error(broker, status);
+  return error == KafkaError::kMessageTooLarge ? KafkaError::kInvalidCommitOffsetSize : error;
+}
+
+/// As the group's coordinator says it to producers, who know fewer words than the transaction's.
+KafkaError transactional_error(Broker& broker, const Status& status, std::int16_t version) {
+  if (status.ok()) return KafkaError::kNone;
+  if (status.error().code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
+  // From clients of a later protocol only.
+  if (status.error().code == ErrorCode::kTransactionAbortable && version < 4)
+    return KafkaError::kInvalidTxnState;
+  // Producers treat this as fatal here. The transaction's coordinator is busy, not the group's.
+  if (status.error().code == ErrorCode::kConcurrentTransactions && version < 5 &&
+      broker.cluster() != nullptr) {
+    return KafkaError::kCoordinatorLoadInProgress;
+  }
+  return commit_error(broker, status);
+}
+
+OffsetFetchResponse::Partition fetched(const GroupOffset& found, bool stable) {
+  OffsetFetchResponse::Partition out;
+  out.partition = found.partition.partition;
+  if (stable && found.pending) {
+    out.error = KafkaError::kUnstableOffsetCommit;
+    return out;
+  }
+  out.offset = found.offset;
+  out.leader_epoch = found.leader_epoch;
+  out.metadata = found.metadata;
+  return out;
+}
+
+/// Everything that the group has an offset for. `found` is sorted by partition.
+std::vector<OffsetFetchResponse::Topic> all_of(const std::vector<GroupOffset>& found, bool stable) {
+  std::vector<OffsetFetchResponse::Topic> topics;
+  for (const GroupOffset& one : found) {
+    if (one.pending && one.commit_ms == kNoTimestamp && !stable) continue;
+    if (topics.empty() || topics.back().name != one.partition.topic)
+      topics.push_back({one.partition.topic, {}});
+    topics.back().partitions.push_back(fetched(one, stable));
+  }
+  return topics;
+}
+
+std::vector<OffsetFetchResponse::Topic> those_asked_for(
+    const std::vector<OffsetFetchRequest::Topic>& wanted, const std::vector<GroupOffset>& found,
+    bool stable, KafkaError error) {
+  std::vector<OffsetFetchResponse::Topic> topics;
+  topics.reserve(wanted.size());
+  std::vector<bool> has_sent_metadata(found.size());
+  for (const OffsetFetchRequest::Topic& topic : wanted) {
+    OffsetFetchResponse::Topic out{topic.name, {}};
+    out.partitions.reserve(topic.partitions.size());
+    for (const std::int32_t partition : topic.partitions) {
+      const TopicPartition name{topic.name, partition};
+      const auto at = std::lower_bound(
+          found.begin(), found.end(), name,
+          [](const GroupOffset& one, const TopicPartition& key) { return one.partition < key; });
+      const bool known = at != found.end() && at->partition == name;
+      if (known && !at->metadata.empty()) {
+        // Four bytes of the request could otherwise become 4 KiB of the response, many times.
+        const auto index = static_cast<std::size_t>(at - found.begin());
+        if (has_sent_metadata[index]) continue;
+        has_sent_metadata[index] = true;
+      }
+      OffsetFetchResponse::Partition one;
+      if (known) one = fetched(*at, stable);
+      one.partition = partition;
+      if (error != KafkaError::kNone) one.error = error;
+      out.partitions.push_back(std::move(one));
+    }
+    topics.push_back(std::move(out));
+  }
+  return topics;
+}
+
+KafkaError check_committer(Broker& broker, const std::string& group, const Committer& who,
+                           std::int16_t version) {
+  if (!broker.offsets()->log_of(group).ok()) return KafkaError::kInvalidGroupId;
+  if (version >= 9 && who.generation >= 0 && !broker.groups().all().contains(group))
+    return KafkaError::kGroupIdNotFound;
+  return broker.groups().check_commit(group, who);
+}
+
+/// Stores the valid offsets and passes the outcome to `done`.
+void store_offsets(Broker& broker, const std::string& group, Sorted sorted, OffsetCommit how,
+                   const std::function<void(const CommitAnswers&, const Status&)>& done) {
+  if (!sorted.pins.empty()) broker.groups().ensure_exists(group);
+  if (sorted.offsets.empty()) return done(sorted.answers, {});
+  how.allow_negative = true;
+  const auto commit = std::make_shared<Sorted>(std::move(sorted));
+  broker.offsets()->commit(group, commit->offsets, how,
+                           on_loop<Status>(broker.loop(), [commit, done](const Status& stored) {
+                             commit->pins.clear();
+                             done(commit->answers, stored);
+                           }));
+}
+
+/// Without `must_have_offsets`, the group is known to exist.
+void delete_offsets(OffsetStore& offsets, const std::string& group,
+                    const std::vector<TopicPartition>& partitions, bool must_have_offsets,
+                    const std::function<void(KafkaError)>& done) {
+  const Result<std::vector<GroupOffset>> found = offsets.offsets(group);
+  if (!found.ok()) return done(error_of(found.error()));
+  if (found->empty() && must_have_offsets) return done(KafkaError::kGroupIdNotFound);
+  if (partitions.empty()) return done(KafkaError::kNone);  // `remove` would take it to mean all
+  offsets.remove(group, partitions, [group, done](const Status& removed) {
+    if (removed.ok()) {
+      log_event(Level::kInfo, "offsets_deleted", "groups",
+                text("a client deleted offsets of group {}", group));
+    }
+    const bool had_none = !removed.ok() && removed.error().code == ErrorCode::kNotFound;
+    done(had_none ? KafkaError::kNone : error_of(removed));
+  });
+}
+
+}  // namespace
+
+// NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
+
+void offset_commit(Broker& broker, const RequestContext& context, OffsetCommitRequest request,
+                   Reply<OffsetCommitResponse> reply) {
+  constexpr std::int64_t kEnd = std::numeric_limits<std::int64_t>::max();
+  const std::int64_t now_ms = broker.loop().now_ms();
+  const std::int64_t expire_ms = request.retention_ms < 0
+                                     ? kNoTimestamp
+                                     : now_ms + std::min(request.retention_ms, kEnd - now_ms);
+  Sorted sorted = sort_out(broker, request.topics, expire_ms);
+  const KafkaError error = check_committer(broker, request.group, request.who, context.version);
+  if (error != KafkaError::kNone) return answer(reply, std::move(sorted.answers), error);
+  store_offsets(broker, request.group, std::move(sorted), {},
+                [&broker, reply](const CommitAnswers& answers, const Status& stored) {
+                  answer(reply, answers, commit_error(broker, stored));
+                });
+}
+
+void txn_offset_commit(Broker& broker, const RequestContext& context,
+                       TxnOffsetCommitRequest request, Reply<TxnOffsetCommitResponse> reply) {
+  const Sorted early = sort_out(broker, request.topics, kNoTimestamp);
+  const KafkaError error = broker.groups().check_transactional_commit(request.group, request.who);
+  const Result<TopicPartition> log = broker.offsets()->log_of(request.group);
+  if (error != KafkaError::kNone || early.offsets.empty() || !log.ok())
+    return answer(reply, early.answers, log.ok() ? error : KafkaError::kInvalidGroupId);
+
+  const ProducerIdentity producer{request.producer_id, request.producer_epoch};
+  const auto respond = [&broker, reply, version = context.version](const CommitAnswers& answers,
+                                                                   const Status& status) {
+    answer(reply, answers, transactional_error(broker, status, version));
+  };
+  const auto verified = [&broker, request, producer, reply,
+                         respond](const Coordination::Guards& guards) {
+    // A topic may have been deleted, the member fenced, or the group moved to another broker, while
+    // the coordinator was asked.
+    Sorted sorted = sort_out(broker, request.topics, kNoTimestamp);
+    KafkaError refused = broker.coordination().check(KeyType::kGroup, request.group);
+    if (refused != KafkaError::kNone) return answer(reply, sorted.answers, refused);
+    const Result<VerificationToken>& guard = guards.front();
+    if (!guard.ok()) return respond(sorted.answers, guard.status());
+    refused = broker.groups().check_transactional_commit(request.group, request.who);
+    if (refused != KafkaError::kNone) return answer(reply, sorted.answers, refused);
+    store_offsets(broker, request.group, std::move(sorted), {.producer = producer, .guard = *guard},
+                  respond);
+  };
+  const std::shared_ptr<Partition> partition = broker.topics().find(log->topic, log->partition);
+  if (!partition || !partition->log)
+    return answer(reply, early.answers, KafkaError::kNotCoordinator);
+  // From version 5 the commit itself adds the offsets partition to the transaction.
+  broker.coordination().begin_writes(request.transactional_id, context.version >= 5 ? 2 : 1,
+                                     {{*log, partition->log, producer, 0}}, verified);
+}
+
+void offset_fetch(Broker& broker, const RequestContext&, OffsetFetchRequest request,
+                  Reply<OffsetFetchResponse> reply) {
+  if (const KafkaError error = broker.coordination().check(KeyType::kGroup, request.group);
+      error != KafkaError::kNone) {
+    OffsetFetchResponse response;
+    response.error = error;
+    if (request.topics) response.topics = those_asked_for(*request.topics, {}, false, error);
+    return reply(std::move(response));
+  }
+  ask(
+      broker.loop(),
+      [offsets = broker.offsets(), group = request.group] { return offsets->offsets(group); },
+      [&broker, request, reply](const Result<std::vector<GroupOffset>>& found) {
+        OffsetFetchResponse response;
+        // An invalid group id has no offsets.
+        if (!found.ok() && found.error().code != ErrorCode::kInvalidArgument)
+          response.error = coordinator_error(broker, found.status());
+        const std::vector<GroupOffset> none;
+        const std::vector<GroupOffset>& offsets = found.ok() ? *found : none;
+        response.topics = request.topics ? those_asked_for(*request.topics, offsets, request.stable,
+                                                           response.error)
+                                         : all_of(offsets, request.stable);
+        reply(std::move(response));
+      });
+}
+
+void offset_delete(Broker& broker, const RequestContext&, OffsetDeleteRequest request,
+                   Reply<OffsetDeleteResponse> reply) {
+  if (!broker.offsets()->log_of(request.group).ok())
+    return reply({{}, KafkaError::kInvalidGroupId});
+  const bool is_known = broker.groups().all().contains(request.group);
+  std::optional<std::set<std::string>> subscribed(std::in_place);
+  if (is_known) {
+    const Group& group = *broker.groups().all().at(request.group);
+    if (group.state() != GroupState::kEmpty && !group.is_consumer_group())
+      return reply({{}, KafkaError::kNonEmptyGroup});
+    subscribed = group.subscribed_topics();
+  }
+  OffsetDeleteResponse response;
+  std::vector<TopicPartition> partitions;
+  for (const ByTopic<std::int32_t>& topic : request.topics) {
+    response.topics.push_back({topic.topic, {}});
+    for (const std::int32_t partition : topic.partitions) {
+      KafkaError error = KafkaError::kNone;
+      if (broker.topics().find(topic.topic, partition) == nullptr) {
+        error = KafkaError::kUnknownTopicOrPartition;
+      } else if (!subscribed || subscribed->contains(topic.topic)) {
+        error = KafkaError::kGroupSubscribedToTopic;
+      } else {
+        partitions.push_back({topic.topic, partition});
+      }
+      response.topics.back().partitions.push_back({partition, error});
+    }
+  }
+  ask_async<KafkaError>(
+      broker.loop(),
+      [offsets = broker.offsets(), name = request.group, partitions, is_known](const auto& done) {
+        delete_offsets(*offsets, name, partitions, !is_known, done);
+      },
+      [response, reply](KafkaError error) {
+        reply(error == KafkaError::kNone ? response : OffsetDeleteResponse{{}, error});
+      });
+}
+
+// NOLINTEND(performance-unnecessary-value-param)
+
+}  // namespace oncelog::tools::broker

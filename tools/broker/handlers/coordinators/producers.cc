@@ -1,0 +1,189 @@
+// The state of producers and transactions, and markers from coordinators and operators.
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "oncelog/transaction_state.h"
+
+#include "tools/broker/broker.h"
+#include "tools/broker/coordination/markers.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/replication/leadership.h"
+#include "tools/broker/requests/repeated.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+DescribeProducersResponse::Partition describe_log(const Log& log, std::int32_t partition) {
+  DescribeProducersResponse::Partition out;
+  out.partition = partition;
+  const Result<LogState> state = log.state();
+  if (!state.ok()) {
+    out.error = error_of(state.error());
+    return out;
+  }
+  out.producers.reserve(state->producers.size());
+  for (const ProducerInfo& producer : state->producers) {
+    const Sequence last =
+        producer.batches.empty() ? kNoSequence : producer.batches.back().last_sequence;
+    out.producers.push_back({producer.producer_id, producer.epoch, last, producer.last_timestamp,
+                             producer.coordinator_epoch, producer.txn_first_offset});
+  }
+  return out;
+}
+
+void describe_transaction(const Result<TransactionInfo>& found,
+                          DescribeTransactionsResponse::Transaction& out) {
+  if (!found.ok()) {
+    const bool is_invalid_id = found.error().code == ErrorCode::kInvalidArgument;
+    out.error = is_invalid_id ? KafkaError::kTransactionalIdNotFound : error_of(found.error());
+    return;
+  }
+  out.state = to_string(found->state);
+  out.timeout_ms = found->timeout_ms;
+  out.start_ms = found->start_ms;
+  out.producer = found->identity;
+  for (const TopicPartition& name : found->partitions)
+    add_partition(out.topics, name);
+}
+
+bool is_state(std::string_view name) {
+  for (auto state = static_cast<int>(TransactionState::kEmpty);
+       state <= static_cast<int>(TransactionState::kPrepareEpochFence); ++state) {
+    if (to_string(static_cast<TransactionState>(state)) == name) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+// NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
+
+void describe_producers(Broker& broker, const RequestContext&, DescribeProducersRequest request,
+                        Reply<DescribeProducersResponse> reply) {
+  std::set<TopicPartition> seen;
+  for (ByTopic<std::int32_t>& topic : request.topics) {
+    std::erase_if(topic.partitions, [&](std::int32_t partition) {
+      return !seen.insert({topic.topic, partition}).second;
+    });
+  }
+  const auto response = std::make_shared<DescribeProducersResponse>();
+  struct Source {
+    std::shared_ptr<Log> log;
+    KafkaError error = KafkaError::kNone;
+  };
+  const auto sources = std::make_shared<std::vector<Source>>();
+  for (const ByTopic<std::int32_t>& topic : request.topics) {
+    const bool is_valid = check_name(topic.topic).ok();
+    for (const std::int32_t partition : topic.partitions) {
+      const std::shared_ptr<Partition> found = broker.topics().find(topic.topic, partition);
+      // find-hanging asks followers too.
+      const KafkaError error = is_valid ? check_replica(found.get()) : KafkaError::kInvalidTopic;
+      sources->push_back({error == KafkaError::kNone ? found->log : nullptr, error});
+    }
+  }
+  broker.loop().block(
+      [response, sources, request = std::move(request)] {
+        std::size_t next = 0;
+        response->topics =
+            answer_each(request.topics, [&](const std::string&, std::int32_t partition) {
+              const Source& source = (*sources)[next++];
+              if (source.log) return describe_log(*source.log, partition);
+              DescribeProducersResponse::Partition out;
+              out.partition = partition;
+              out.error = source.error;
+              return out;
+            });
+      },
+      [response, reply] { reply(std::move(*response)); });
+}
+
+void describe_transactions(Broker& broker, const RequestContext&,
+                           DescribeTransactionsRequest request,
+                           Reply<DescribeTransactionsResponse> reply) {
+  drop_repeated(request.transactional_ids);
+  const auto response = std::make_shared<DescribeTransactionsResponse>();
+  response->transactions.resize(request.transactional_ids.size());
+  const auto left = std::make_shared<std::size_t>(1);
+  const auto finish_one = [response, left, reply] {
+    if (--*left == 0) reply(std::move(*response));
+  };
+  for (std::size_t i = 0; i < response->transactions.size(); ++i) {
+    DescribeTransactionsResponse::Transaction& out = response->transactions[i];
+    out.transactional_id = std::move(request.transactional_ids[i]);
+    out.error = broker.coordination().check(KeyType::kTransaction, out.transactional_id);
+    if (out.error != KafkaError::kNone) continue;
+    const auto described = [&out, finish_one](const Result<TransactionInfo>& found) {
+      describe_transaction(found, out);
+      finish_one();
+    };
+    ++*left;
+    broker.coordinator().describe(out.transactional_id,
+                                  on_loop<Result<TransactionInfo>>(broker.loop(), described));
+  }
+  finish_one();
+}
+
+void list_transactions(Broker& broker, const RequestContext&, ListTransactionsRequest request,
+                       Reply<ListTransactionsResponse> reply) {
+  const auto done = [&broker, request = std::move(request),
+                     reply](const Result<std::vector<TransactionInfo>>& all) {
+    ListTransactionsResponse response;
+    response.error = error_of(all.status());
+    std::copy_if(request.states.begin(), request.states.end(),
+                 std::back_inserter(response.unknown_states),
+                 [](const std::string& state) { return !is_state(state); });
+    if (!all.ok()) return reply(std::move(response));
+    const std::int64_t now_ms = broker.loop().now_ms();
+    const std::set<std::string> states(request.states.begin(), request.states.end());
+    const std::set<ProducerId> ids(request.producer_ids.begin(), request.producer_ids.end());
+    for (const TransactionInfo& one : *all) {
+      const std::string state(to_string(one.state));
+      const bool wanted =
+          (states.empty() || states.contains(state)) &&
+          (ids.empty() || ids.contains(one.identity.id)) &&
+          (request.older_than_ms < 0 || now_ms - one.start_ms > request.older_than_ms);
+      if (wanted) response.transactions.push_back({one.transactional_id, one.identity.id, state});
+    }
+    reply(std::move(response));
+  };
+  broker.coordinator().list(on_loop<Result<std::vector<TransactionInfo>>>(broker.loop(), done));
+}
+
+void write_txn_markers(Broker& broker, const RequestContext&, WriteTxnMarkersRequest request,
+                       Reply<WriteTxnMarkersResponse> reply) {
+  struct Pending {
+    WriteTxnMarkersResponse response;
+    std::size_t left = 1;
+  };
+  const auto pending = std::make_shared<Pending>();
+  const auto finish_one = [pending, reply] {
+    if (--pending->left == 0) reply(std::move(pending->response));
+  };
+  pending->response.markers.reserve(request.markers.size());
+  for (const WriteTxnMarkersRequest::Marker& marker : request.markers) {
+    WriteTxnMarkersResponse::Marker& out = pending->response.markers.emplace_back();
+    out.producer_id = marker.producer.id;
+    const TransactionMarker end{marker.producer, marker.commit, marker.coordinator_epoch,
+                                marker.transaction_version >= 2 ? 2 : 1};
+    out.topics = answer_each(marker.topics, [](const std::string&, std::int32_t partition) {
+      return WriteTxnMarkersResponse::Partition{partition};
+    });
+    for (ByTopic<WriteTxnMarkersResponse::Partition>& topic : out.topics) {
+      for (WriteTxnMarkersResponse::Partition& partition : topic.partitions) {
+        ++pending->left;
+        append_marker(broker, {topic.topic, partition.partition}, end,
+                      [&partition, finish_one](KafkaError error) {
+                        partition.error = error;
+                        finish_one();
+                      });
+      }
+    }
+  }
+  finish_one();
+}
+
+// NOLINTEND(performance-unnecessary-value-param)
+
+}  // namespace oncelog::tools::broker

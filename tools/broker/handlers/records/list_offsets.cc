@@ -1,0 +1,150 @@
+// ListOffsets and OffsetForLeaderEpoch: questions about a log's offsets.
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/replication/leader_role.h"
+#include "tools/broker/replication/leadership.h"
+#include "tools/broker/replication/replica.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+constexpr TimestampMs kEarliestLocalTimestamp = -4;
+constexpr TimestampMs kLatestTieredTimestamp = -5;
+constexpr TimestampMs kEarliestPendingUploadTimestamp = -6;
+
+/// Versions 7, 8, 9 and 11 of ListOffsets each add one negative timestamp with a special meaning.
+TimestampMs lowest_timestamp_of(std::int16_t version) {
+  if (version >= 11) return kEarliestPendingUploadTimestamp;
+  if (version >= 9) return kLatestTieredTimestamp;
+  if (version == 8) return kEarliestLocalTimestamp;
+  return version == 7 ? kMaxTimestamp : kEarliestTimestamp;
+}
+
+/// One partition of a ListOffsets request.
+struct OffsetSearch {
+  std::shared_ptr<Partition> partition;
+  TimestampMs timestamp = kNoTimestamp;
+  ListOffsetsResponse::Partition* out = nullptr;
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;  // of the replica, when the search began
+  /// A new leader's high watermark can be below one that clients have already seen (KIP-207).
+  bool is_watermark_behind = false;
+};
+
+struct OffsetSearches {
+  ListOffsetsResponse response;
+  std::vector<OffsetSearch> searches;
+  Isolation isolation = Isolation::kReadUncommitted;
+  KafkaError not_available = KafkaError::kOffsetNotAvailable;
+};
+
+/// May read from the disk.
+void run_search(const OffsetSearch& search, const OffsetSearches& all) {
+  ListOffsetsResponse::Partition& out = *search.out;
+  const Result<TimestampOffset> found =
+      search.partition->log->offset_for_timestamp(search.timestamp, all.isolation);
+  if (!found.ok()) {
+    out.error = log_error(*search.partition, found.error());
+    return;
+  }
+  const bool depends_on_end = search.timestamp == kLatestTimestamp ||
+                              search.timestamp == kMaxTimestamp || found->offset == kNoOffset;
+  if (search.is_watermark_behind && depends_on_end) {
+    out.error = all.not_available;
+    return;
+  }
+  out.timestamp = found->timestamp;
+  out.offset = found->offset;
+  out.leader_epoch = found->leader_epoch;
+}
+
+OffsetSearch plan_search(std::shared_ptr<Partition> partition, TimestampMs timestamp,
+                         std::int32_t replica_id) {
+  OffsetSearch search{std::move(partition),
+                      timestamp == kEarliestLocalTimestamp ? kEarliestTimestamp : timestamp};
+  if (const Replica* const replica = search.partition->replica.get()) {
+    const LeaderRole* const leader = replica->leader();
+    search.leader_epoch = replica->leader_epoch();
+    search.is_watermark_behind = replica_id == -1 && leader != nullptr &&
+                                 leader->committed_end() < leader->rules().epoch_start();
+  }
+  return search;
+}
+
+/// A result is void if the epoch changed meanwhile, because the log may have been truncated.
+void discard_outdated(const OffsetSearch& search) {
+  const Replica* const replica = search.partition->replica.get();
+  if (replica == nullptr || replica->check_epoch(search.leader_epoch) == KafkaError::kNone) return;
+  *search.out = {search.out->partition, KafkaError::kNotLeaderOrFollower};
+}
+
+}  // namespace
+
+// NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
+
+void list_offsets(Broker& broker, const RequestContext& context, ListOffsetsRequest request,
+                  Reply<ListOffsetsResponse> reply) {
+  const auto all = std::make_shared<OffsetSearches>();
+  if (request.isolation == 1) all->isolation = Isolation::kReadCommitted;
+  if (request.replica != -1 && broker.cluster() != nullptr)
+    all->isolation = Isolation::kAcknowledged;
+  if (context.version < 5) all->not_available = KafkaError::kLeaderNotAvailable;
+  all->response.topics =
+      answer_each(request.topics, [](const std::string&, const ListOffsetsRequest::Partition& it) {
+        return ListOffsetsResponse::Partition{it.partition};
+      });
+  const auto check = request.replica == kDebuggingReplica ? check_replica : check_leader;
+  for (std::size_t i = 0; i < request.topics.size(); ++i) {
+    for (std::size_t j = 0; j < request.topics[i].partitions.size(); ++j) {
+      const ListOffsetsRequest::Partition& asked = request.topics[i].partitions[j];
+      ListOffsetsResponse::Partition& out = all->response.topics[i].partitions[j];
+      auto partition = broker.topics().find(request.topics[i].topic, asked.partition);
+      // As in Kafka, an unsupported timestamp takes precedence over an unknown partition.
+      out.error = asked.timestamp < lowest_timestamp_of(context.version)
+                      ? KafkaError::kUnsupportedVersion
+                      : check(partition.get(), asked.current_leader_epoch);
+      // There is no tiered storage, so the whole log is local and nothing waits for an upload.
+      if (out.error != KafkaError::kNone || asked.timestamp <= kLatestTieredTimestamp) continue;
+      all->searches.push_back(plan_search(std::move(partition), asked.timestamp, request.replica));
+      all->searches.back().out = &out;
+    }
+  }
+  broker.loop().block(
+      [all] {
+        for (const OffsetSearch& search : all->searches)
+          run_search(search, *all);
+      },
+      [all, reply = std::move(reply)] {
+        for (const OffsetSearch& search : all->searches)
+          discard_outdated(search);
+        reply(std::move(all->response));
+      });
+}
+
+void offset_for_leader_epoch(Broker& broker, const RequestContext&,
+                             OffsetForLeaderEpochRequest request,
+                             Reply<OffsetForLeaderEpochResponse> reply) {
+  const auto find_end = [&broker](const std::string& topic,
+                                  const OffsetForLeaderEpochRequest::Partition& asked) {
+    const std::shared_ptr<Partition> partition = broker.topics().find(topic, asked.partition);
+    OffsetForLeaderEpochResponse::Partition out{
+        check_leader(partition.get(), asked.current_leader_epoch), asked.partition};
+    if (out.error != KafkaError::kNone) return out;
+    const Result<LeaderEpochEnd> end = partition->log->end_offset_for_epoch(asked.leader_epoch);
+    if (!end.ok()) {
+      out.error = log_error(*partition, end.error());
+      return out;
+    }
+    out.leader_epoch = end->epoch;
+    out.end_offset = end->end_offset;
+    return out;
+  };
+  reply({answer_each(request.topics, find_end)});
+}
+
+// NOLINTEND(performance-unnecessary-value-param)
+
+}  // namespace oncelog::tools::broker

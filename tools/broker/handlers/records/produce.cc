@@ -1,0 +1,354 @@
+// Produce: appends each batch to its log, and responds once all have the requested durability.
+//
+// The connection's next request starts as soon as every batch is queued, so that pipelined requests
+// share a commit. A transactional batch is first verified by the coordinator.
+//
+// In a cluster, acks=all then waits until each high watermark has passed its batch.
+//
+// THREADS  Each stage (verification, append) collects its results on the store's thread, one per
+// slot, and wakes the loop once, however many partitions the request has.
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/message_set.h"
+#include "oncelog/record_batch.h"
+
+#include "tools/broker/broker.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/records/record_errors.h"
+#include "tools/broker/protocol/error_names.h"
+#include "tools/broker/replication/leadership.h"
+#include "tools/broker/replication/replica.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+// The first Produce version with each feature.
+constexpr std::int16_t kProduceBatchesFrom = 3;
+constexpr std::int16_t kProduceZstdFrom = 7;
+constexpr std::int16_t kProduceRecordErrorsFrom = 8;
+constexpr std::int16_t kProduceAbortableFrom = 11;
+constexpr std::int16_t kProduceTransactionsV2From = 12;
+
+/// Per response. A small compressed batch can hold millions of invalid records.
+constexpr std::size_t kRecordErrorsMax = 10'000;
+
+/// Maps coordinator errors to ones that make a client of this version retry, abort or give up.
+KafkaError produce_error(const Partition& partition, const Error& error, std::int16_t version) {
+  constexpr std::array kRetriable{ErrorCode::kCoordinatorLoading,
+                                  ErrorCode::kCoordinatorNotAvailable, ErrorCode::kNotCoordinator};
+  if (error.code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
+  if (error.code == ErrorCode::kTransactionAbortable && version < kProduceAbortableFrom)
+    return KafkaError::kInvalidTxnState;
+  if (error.code == ErrorCode::kConcurrentTransactions && version < kProduceTransactionsV2From)
+    return KafkaError::kNotEnoughReplicas;
+  return std::ranges::count(kRetriable, error.code) > 0 ? KafkaError::kNotEnoughReplicas
+                                                        : log_error(partition, error);
+}
+
+/// The message for an error that depends only on the partition's state.
+const char* explain_refusal(KafkaError error) {
+  if (error == KafkaError::kKafkaStorageError) return "the partition is offline";
+  if (error == KafkaError::kRequestTimedOut)
+    return "the batch was not replicated within the request's timeout";
+  if (error == KafkaError::kNotEnoughReplicas || error == KafkaError::kNotEnoughReplicasAfterAppend)
+    return "the ISR is smaller than min.insync.replicas";
+  return "this broker is not the leader of the partition";
+}
+
+class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
+ public:
+  ProduceCall(Broker& broker, RequestContext context, ProduceRequest request,
+              Reply<std::optional<ProduceResponse>> reply)
+      : broker_(broker),
+        context_(std::move(context)),
+        request_(std::move(request)),
+        reply_(std::move(reply)) {}
+
+  void run();
+
+ private:
+  using Outcome = ProduceResponse::Partition;
+  /// A batch that passed the checks that need no log.
+  struct Slot {
+    std::shared_ptr<Partition> partition;
+    std::span<std::byte> bytes;
+    Outcome* outcome = nullptr;  // in `response_`
+    std::optional<BatchHeader> header = {};
+    VerificationToken guard = 0;
+    std::optional<Error> error = {};
+    std::optional<LeaderEpoch> leader_epoch = {};  // when it was admitted, in a cluster
+    Offset end = kNoOffset;                        // once it is appended
+    Replica::Ticket ticket = 0;                    // while it waits for the followers
+  };
+  /// Counts the operations of a stage. Until the last completes, `next` keeps the call alive.
+  struct Stage {
+    Stage(Loop& event_loop, Loop::Task task) : loop(event_loop), next(std::move(task)) {}
+    void complete_one() {
+      if (--pending == 0) loop.post(std::exchange(next, nullptr));
+    }
+
+    Loop& loop;
+    Loop::Task next;
+    std::atomic<std::size_t> pending{1};  // one more until all have been started
+  };
+
+  void admit(const std::string& topic, const Topic* known, std::span<std::byte> bytes,
+             Outcome& outcome);
+  KafkaError check_partition(const Partition& partition) const;
+  void verify_all();
+  void append_all();
+  Result<Buffer> batch_of(std::span<std::byte> bytes) const;
+  void reject(const std::string& topic, Outcome& outcome, KafkaError error,
+              const std::string& reason);
+  void report_failure(const Slot& slot, const Error& error);
+  void on_appended();
+  void await_followers();
+  void on_replicated(Slot& slot, KafkaError error);
+  void respond();
+
+  Broker& broker_;
+  RequestContext context_;
+  const ProduceRequest request_;
+  const Reply<std::optional<ProduceResponse>> reply_;
+  ProduceResponse response_;
+  std::vector<Slot> slots_;
+  std::size_t record_errors_left_ = kRecordErrorsMax;
+  std::size_t unreplicated_ = 0;
+  Loop::Timer deadline_ = 0;  // its task owns this while slots wait for the followers
+};
+
+void ProduceCall::run() {
+  response_.topics =
+      answer_each(request_.topics, [](const std::string&, const ProduceRequest::Partition& asked) {
+        return Outcome{asked.partition};
+      });
+  for (std::size_t i = 0; i < request_.topics.size(); ++i) {
+    const ByTopic<ProduceRequest::Partition>& topic = request_.topics[i];
+    const Topic* const known = broker_.topics().find(topic.topic);
+    if (i == 0) slots_.reserve(topic.partitions.size());
+    for (std::size_t j = 0; j < topic.partitions.size(); ++j)
+      admit(topic.topic, known, topic.partitions[j].records.bytes,
+            response_.topics[i].partitions[j]);
+  }
+  if (slots_.empty()) return respond();
+  if (request_.transactional_id) return verify_all();
+  append_all();
+}
+
+void ProduceCall::admit(const std::string& topic, const Topic* known, std::span<std::byte> bytes,
+                        Outcome& outcome) {
+  const auto refuse = [&](KafkaError error, const std::string& reason) {
+    reject(topic, outcome, error, reason);
+  };
+  const auto index = static_cast<std::size_t>(outcome.partition);
+  if (known == nullptr || index >= known->partitions.size())
+    return refuse(KafkaError::kUnknownTopicOrPartition, "the partition does not exist");
+  Slot slot{known->partitions[index], bytes, &outcome};
+  if (request_.acks < -1 || request_.acks > 1)
+    return refuse(KafkaError::kInvalidRequiredAcks,
+                  text("acks is {}, must be -1, 0 or 1", request_.acks));
+  if (is_internal(topic))
+    return refuse(KafkaError::kInvalidTopic, "clients cannot write to an internal topic");
+  if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone)
+    return refuse(error, explain_refusal(error));
+  slot.leader_epoch = append_epoch(*slot.partition);
+  if (const Result<RecordBatchView> batch = RecordBatchView::parse(bytes); batch.ok())
+    slot.header = batch->header();
+  if (slot.header && slot.header->codec_bits() == static_cast<int>(Codec::kZstd) &&
+      context_.version < kProduceZstdFrom) {
+    return refuse(KafkaError::kUnsupportedCompressionType,
+                  text("zstd needs Produce version 7, not {}", context_.version));
+  }
+  slots_.push_back(std::move(slot));
+}
+
+KafkaError ProduceCall::check_partition(const Partition& partition) const {
+  const KafkaError error = check_leader(&partition);
+  if (error != KafkaError::kNone || request_.acks != -1 || !partition.replica) return error;
+  return partition.replica->has_min_isr() ? KafkaError::kNone : KafkaError::kNotEnoughReplicas;
+}
+
+void ProduceCall::verify_all() {
+  std::vector<TransactionalWrite> writes;
+  std::vector<Slot*> verified;
+  for (Slot& slot : slots_) {
+    if (!slot.header || !slot.header->is_transactional()) continue;
+    writes.push_back({slot.partition->name,
+                      slot.partition->log,
+                      {slot.header->producer_id, slot.header->producer_epoch},
+                      slot.header->base_sequence});
+    verified.push_back(&slot);
+  }
+  auto done = [self = shared_from_this(),
+               slots = std::move(verified)](const Coordination::Guards& guards) {
+    for (std::size_t i = 0; i < slots.size(); ++i) {
+      if (guards[i].ok()) {
+        slots[i]->guard = *guards[i];
+      } else {
+        slots[i]->error = guards[i].error();
+      }
+    }
+    self->append_all();
+  };
+  broker_.coordination().begin_writes(request_.transactional_id.value_or(""),
+                                      context_.version >= kProduceTransactionsV2From ? 2 : 1,
+                                      std::move(writes), std::move(done));
+}
+
+void ProduceCall::append_all() {
+  const auto stage =
+      std::make_shared<Stage>(broker_.loop(), [self = shared_from_this()] { self->on_appended(); });
+  AppendOptions options;
+  if (request_.acks == -1) options.durability = Durability::kDurable;
+  for (Slot& slot : slots_) {
+    if (slot.error) continue;
+    // The leadership or the ISR can change while the coordinator verifies the batch.
+    if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone) {
+      reject(slot.partition->name.topic, *slot.outcome, error, explain_refusal(error));
+      continue;
+    }
+    Result<Buffer> batch = batch_of(slot.bytes);
+    if (!batch.ok()) {
+      slot.error = batch.error();
+      continue;
+    }
+    const auto appended = [stage, &slot](const Result<AppendResult>& result) {
+      if (result.ok()) {
+        slot.end = result->last_offset + 1;
+        slot.outcome->base_offset = result->first_offset;
+        slot.outcome->log_append_time = result->log_append_time;
+        slot.outcome->log_start = result->log_start;
+      } else {
+        slot.error = result.error();
+      }
+      stage->complete_one();
+    };
+    options.guard = slot.guard;
+    options.leader_epoch = slot.leader_epoch;
+    ++stage->pending;
+    slot.partition->log->append(std::move(batch).value(), options, appended);
+  }
+  stage->complete_one();
+  context_.caller->go_on(context_.number);
+}
+
+/// The log writes a batch straight from the request's memory. Only legacy messages are copied.
+Result<Buffer> ProduceCall::batch_of(std::span<std::byte> bytes) const {
+  constexpr std::size_t kMagicAt = 16;  // in messages and in batches
+  const bool has_messages = context_.version < kProduceBatchesFrom && bytes.size() > kMagicAt &&
+                            bytes[kMagicAt] < std::byte{2};
+  if (has_messages) return convert_message_set(bytes);
+  return Buffer(bytes, [memory = context_.memory] {});
+}
+
+void ProduceCall::reject(const std::string& topic, Outcome& outcome, KafkaError error,
+                         const std::string& reason) {
+  outcome.error = error;
+  outcome.message = reason;
+  if (error == KafkaError::kNotLeaderOrFollower) {  // routine after each election
+    const std::shared_ptr<Partition> partition = broker_.topics().find(topic, outcome.partition);
+    if (!partition) return;
+    const LeaderHint hint =
+        hint_leader(broker_, context_.listener, *partition, error, response_.leaders);
+    outcome.leader = hint.leader;
+    outcome.leader_epoch = hint.epoch;
+    return;
+  }
+  broker_.rejections().report(broker_.loop().now_ms(), context_, {topic, outcome.partition}, error,
+                              reason);
+}
+
+void ProduceCall::report_failure(const Slot& slot, const Error& error) {
+  Outcome& outcome = *slot.outcome;
+  const Log& log = *slot.partition->log;
+  reject(slot.partition->name.topic, outcome,
+         produce_error(*slot.partition, error, context_.version), error.message);
+  const bool blames_records =
+      error.code == ErrorCode::kInvalidRecord || error.code == ErrorCode::kInvalidTimestamp;
+  if (blames_records || error.code == ErrorCode::kOutOfOrderSequence ||
+      error.code == ErrorCode::kInvalidProducerEpoch) {
+    outcome.log_start = log.offsets().log_start;
+  }
+  if (!blames_records || context_.version < kProduceRecordErrorsFrom) return;
+  outcome.record_errors =
+      find_record_errors(slot.bytes, log.options(), broker_.loop().now_ms(), record_errors_left_);
+  record_errors_left_ -= outcome.record_errors.size();
+}
+
+void ProduceCall::on_appended() {
+  for (const Slot& slot : slots_) {
+    if (slot.error) report_failure(slot, *slot.error);
+  }
+  // The fetches that this request now waits for draw on the same budget of request memory.
+  context_.memory = nullptr;
+  if (request_.acks == -1) await_followers();
+  if (unreplicated_ == 0) return respond();
+  deadline_ = broker_.loop().after(request_.timeout_ms, [self = shared_from_this()] {
+    for (Slot& slot : self->slots_) {
+      if (slot.ticket == 0) continue;
+      slot.partition->replica->cancel(slot.ticket);
+      self->on_replicated(slot, KafkaError::kRequestTimedOut);
+    }
+  });
+}
+
+/// A duplicate waits too: its original may not have been replicated yet.
+void ProduceCall::await_followers() {
+  for (Slot& slot : slots_) {
+    if (!slot.leader_epoch || slot.end == kNoOffset) continue;
+    Replica& replica = *slot.partition->replica;
+    const std::optional<KafkaError> outcome = replica.commit_outcome(slot.end, *slot.leader_epoch);
+    if (!outcome) {
+      ++unreplicated_;
+      slot.ticket = replica.await_committed(
+          slot.end, [this, &slot](KafkaError error) { on_replicated(slot, error); });
+    } else if (*outcome != KafkaError::kNone) {
+      reject(slot.partition->name.topic, *slot.outcome, *outcome, explain_refusal(*outcome));
+    }
+  }
+}
+
+void ProduceCall::on_replicated(Slot& slot, KafkaError error) {
+  slot.ticket = 0;
+  if (error != KafkaError::kNone)
+    reject(slot.partition->name.topic, *slot.outcome, error, explain_refusal(error));
+  if (--unreplicated_ > 0) return;
+  const std::shared_ptr<ProduceCall> self = shared_from_this();  // the timer may be the last owner
+  broker_.loop().cancel(deadline_);
+  respond();
+}
+
+void ProduceCall::respond() {
+  if (request_.acks != 0) return reply_(std::move(response_));
+  // Without a response, closing the connection is the only way to make the client refresh metadata.
+  for (const ByTopic<Outcome>& topic : response_.topics) {
+    for (const Outcome& partition : topic.partitions) {
+      if (partition.error == KafkaError::kNone) continue;
+      context_.caller->hang_up(text("Produce with acks=0 failed for {}-{}: {}", topic.topic,
+                                    partition.partition, error_name(partition.error)));
+      return;
+    }
+  }
+  reply_(std::nullopt);
+}
+
+}  // namespace
+
+// NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
+
+void produce(Broker& broker, const RequestContext& context, ProduceRequest request,
+             Reply<std::optional<ProduceResponse>> reply) {
+  std::make_shared<ProduceCall>(broker, context, std::move(request), std::move(reply))->run();
+}
+
+// NOLINTEND(performance-unnecessary-value-param)
+
+}  // namespace oncelog::tools::broker

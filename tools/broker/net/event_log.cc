@@ -1,0 +1,71 @@
+// Log lines.
+#include "tools/broker/net/event_log.h"
+
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <ctime>
+#include <string>
+#include <utility>
+
+#include "tools/common/json.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+int& mute_depth() {
+  thread_local int depth = 0;
+  return depth;
+}
+
+CapturedEventLog::Sink& thread_sink() {
+  thread_local CapturedEventLog::Sink sink;
+  return sink;
+}
+
+std::string time_now() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+  const auto seconds = static_cast<std::time_t>(ms / 1000);
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  std::array<char, 32> date{};
+  std::strftime(date.data(), date.size(), "%Y-%m-%dT%H:%M:%S", &parts);
+  return text("{}.{:03}Z", date.data(), ms % 1000);
+}
+
+}  // namespace
+
+void log_event(Level level, std::string_view event, std::string_view about,
+               std::string_view message) {
+  constexpr std::array<std::string_view, 3> kLevels{"info", "warn", "error"};
+  std::string line = text("time={} level={} event={} about={} message=", time_now(),
+                          kLevels.at(static_cast<std::size_t>(level)), event, about);
+  append_quoted(message, line);
+  log_line(std::move(line));
+}
+
+MutedEventLog::MutedEventLog() {
+  ++mute_depth();
+}
+
+MutedEventLog::~MutedEventLog() {
+  --mute_depth();
+}
+
+CapturedEventLog::CapturedEventLog(Sink sink)
+    : previous_(std::exchange(thread_sink(), std::move(sink))) {}
+
+CapturedEventLog::~CapturedEventLog() {
+  thread_sink() = std::move(previous_);
+}
+
+void log_line(std::string line) {
+  if (mute_depth() > 0) return;
+  if (thread_sink()) return thread_sink()(line);
+  line += '\n';
+  std::fputs(line.c_str(), stderr);
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,66 @@
+// A single node leads every partition that it has a log for, in the log's own epoch.
+#include "tools/broker/replication/leadership.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "tools/broker/broker.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/replication/replica.h"
+
+namespace oncelog::tools::broker {
+
+KafkaError check_replica(const Partition* partition, LeaderEpoch client_epoch) {
+  if (partition == nullptr) return KafkaError::kUnknownTopicOrPartition;
+  if (!partition->log)
+    return partition->trouble ? KafkaError::kKafkaStorageError : KafkaError::kNotLeaderOrFollower;
+  if (partition->replica) return partition->replica->check_epoch(client_epoch);
+  return client_epoch == kNoLeaderEpoch ? KafkaError::kNone
+                                        : check_epoch(*partition->log, client_epoch);
+}
+
+KafkaError check_leader(const Partition* partition, LeaderEpoch client_epoch) {
+  if (partition != nullptr && partition->replica)
+    return partition->replica->check_leader(client_epoch);
+  return check_replica(partition, client_epoch);
+}
+
+std::optional<LeaderEpoch> append_epoch(const Partition& partition) {
+  if (!partition.replica) return std::nullopt;
+  return partition.replica->leader_epoch();
+}
+
+KafkaError log_error(const Partition& partition, const Error& error) {
+  const bool has_moved = error.code == ErrorCode::kFencedLeaderEpoch ||
+                         error.code == ErrorCode::kUnknownLeaderEpoch ||
+                         error.code == ErrorCode::kNotOpen;
+  return partition.replica && has_moved ? KafkaError::kNotLeaderOrFollower : error_of(error);
+}
+
+LeaderHint hint_leader(Broker& broker, const std::string& listener, const Partition& partition,
+                       KafkaError error, std::vector<BrokerNode>& endpoints) {
+  if (error != KafkaError::kNotLeaderOrFollower && error != KafkaError::kFencedLeaderEpoch)
+    return {};
+  std::optional<BrokerNode> leader;
+  LeaderEpoch epoch = kNoLeaderEpoch;
+  if (const ClusterMember* const cluster = broker.cluster()) {
+    const ClusterPartition* const recorded = cluster->find_partition(partition.name);
+    // While this broker starts its epoch, a hint would make the client retry without a pause.
+    const bool is_starting = recorded != nullptr && recorded->leader == broker.options().node_id &&
+                             check_leader(&partition) != KafkaError::kNone;
+    if (recorded == nullptr || is_starting) return {};
+    leader = cluster->live_broker(recorded->leader, listener);
+    epoch = recorded->leader_epoch;
+  } else if (partition.log) {
+    leader = this_broker(broker, listener);
+    epoch = partition.log->leader_epoch();
+  }
+  if (!leader) return {};
+  const LeaderHint hint{leader->node, epoch};
+  if (std::ranges::count(endpoints, hint.leader, &BrokerNode::node) == 0)
+    endpoints.push_back(*std::move(leader));
+  return hint;
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,256 @@
+// Moving bytes as far as socket, session and memory allow, whenever one of them allows more.
+#include "tools/broker/server/connection.h"
+
+#include <sys/epoll.h>
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/tls/principal_mapper.h"
+#include "tools/broker/tls/tls_context.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+/// Then others have their turn.
+constexpr int kStepsMax = 32;
+constexpr std::int64_t kShrinkAfterMs = 1'000;
+
+void warn_once_of_copying(const Error& error) {
+  static std::atomic<bool> has_warned = false;
+  if (has_warned.exchange(true)) return;
+  log_event(Level::kWarn, "sendfile_failed", "broker",
+            text("{}; fetched records are copied through memory instead", to_string(error)));
+}
+
+}  // namespace
+
+Connection::Connection(EventLoop& loop, Broker& broker, Descriptor socket, Peer peer,
+                       const Limits& limits, RequestMemory& memory)
+    : loop_(loop),
+      broker_(broker),
+      peer_(std::move(peer)),
+      stream_(peer_.tls ? peer_.tls->accept(std::move(socket))
+                        : std::make_unique<Stream>(std::move(socket))),
+      limits_(limits),
+      memory_(memory),
+      reader_(memory, limits.request_bytes_max),
+      deadline_(loop),
+      active_ms_(loop.now_ms()) {}
+
+Status Connection::start(Callbacks callbacks) {
+  ONCELOG_TRY(loop_.watch(stream_->descriptor(), EPOLLIN | EPOLLOUT | EPOLLRDHUP,
+                          [this](std::uint32_t events) { on_events(events); }));
+  callbacks_ = std::move(callbacks);
+  if (!peer_.tls) session_ = std::make_shared<Session>(broker_, *this, peer_.host, peer_.listener);
+  check_authenticated();
+  if (is_authenticated_) return {};
+  const SecurityOptions& security = broker_.options().security;
+  reader_.restrict_to(std::min(limits_.request_bytes_max,
+                               static_cast<std::size_t>(security.sasl_request_bytes_max)));
+  deadline_.start(security.authentication_timeout_ms, [this, &security] {
+    close(text("the client did not complete {} within {} ms",
+               session_ ? "SASL authentication" : "the TLS handshake",
+               security.authentication_timeout_ms));
+  });
+  return {};
+}
+
+void Connection::on_events(std::uint32_t events) {
+  const std::shared_ptr<Connection> self = shared_from_this();
+  stream_->notify(events);
+  // Before the next check, because a client that rejects the certificate sends an alert and resets.
+  if (!session_ && !establish()) return;
+  if ((events & (EPOLLERR | EPOLLHUP)) != 0) return close("");
+  if ((events & EPOLLOUT) != 0) flush();
+  run();
+  if (is_abandoned()) close("");
+}
+
+/// Continues the TLS handshake, and creates the session when it is complete.
+bool Connection::establish() {
+  const Result<bool> is_established = stream_->establish();
+  if (!is_established.ok()) fail(is_established.error());
+  if (!is_established.ok() || !*is_established) return false;
+  std::string principal = kAnonymous;
+  if (!uses_sasl(broker_.options().security.of(peer_.listener).protocol)) {
+    if (const std::optional<std::string> subject = stream_->peer_subject()) {
+      const Result<std::string> name = peer_.tls->principals().map(*subject);
+      if (!name.ok()) {
+        close(name.error().message);
+        return false;
+      }
+      principal = "User:" + *name;
+    }
+    broker_.authentication_log().succeeded();
+  }
+  session_ =
+      std::make_shared<Session>(broker_, *this, peer_.host, peer_.listener, std::move(principal));
+  check_authenticated();
+  return true;
+}
+
+/// Lifts the restrictions once the client is authenticated.
+void Connection::check_authenticated() {
+  if (is_authenticated_ || !stream_ || !session_ || !session_->is_authenticated()) return;
+  is_authenticated_ = true;
+  deadline_.cancel();
+  reader_.lift_restriction();
+  stream_->read_ahead();
+  std::exchange(callbacks_.authenticated, nullptr)();
+}
+
+/// Whether nobody waits for the answers under way, and nothing else was asked.
+bool Connection::is_abandoned() {
+  return stream_ && stream_->has_hung_up() && reader_.is_empty() && stream_->is_exhausted();
+}
+
+void Connection::run() {
+  if (running_) return;
+  const std::shared_ptr<Connection> self = shared_from_this();
+  running_ = true;
+  int steps = 0;
+  while (steps < kStepsMax && step())
+    ++steps;
+  running_ = false;
+  if (steps == kStepsMax) loop_.post([self] { self->run(); });
+}
+
+/// One request, or one read. False: something has to happen first.
+bool Connection::step() {
+  check_authenticated();
+  const bool wanted = stream_ && output_.is_empty() && session_->is_ready();
+  if (!wanted || finishing_ || waits_for_memory_) return false;
+  Frame frame;
+  switch (reader_.next(frame)) {
+    case FrameReader::Next::kFrame:
+      session_->begin(frame);
+      return true;
+    case FrameReader::Next::kBytes:
+      return receive();
+    case FrameReader::Next::kMemory:
+      wait_for_memory();
+      return false;
+    case FrameReader::Next::kBad:
+      refuse_length();
+      return false;
+  }
+  return false;
+}
+
+void Connection::refuse_length() {
+  const std::size_t size = reader_.claimed_size();
+  if (!peer_.tls && looks_like_tls(size)) {
+    log_failure(
+        "the client began a TLS handshake on a listener without TLS; its security.protocol must be "
+        "PLAINTEXT or SASL_PLAINTEXT");
+    close("");
+  } else if (is_authenticated_) {
+    close(text("invalid request length (limit {} bytes)", reader_.size_max()));
+  } else {
+    close(text("invalid request length {} before SASL authentication (limit {} bytes)", size,
+               reader_.size_max()));
+  }
+}
+
+void Connection::wait_for_memory() {
+  waits_for_memory_ = true;
+  memory_.when_freed([weak = weak_from_this()] {
+    const std::shared_ptr<Connection> self = weak.lock();
+    if (!self) return;
+    self->waits_for_memory_ = false;
+    self->run();
+  });
+}
+
+bool Connection::receive() {
+  if (!stream_->is_readable()) return false;
+  const Result<std::size_t> count = stream_->read(reader_.room());
+  if (!count.ok()) {
+    fail(count.error());
+    return false;
+  }
+  if (*count == 0) return true;
+  if (reader_.held() == 0) begun_ms_ = loop_.now_ms();
+  reader_.received(*count);
+  active_ms_ = loop_.now_ms();
+  return true;
+}
+
+void Connection::send(Encoded answer) {
+  check_authenticated();
+  output_.add(std::move(answer));
+  if (session_->is_idle()) return flush();
+  // One commit completes several pipelined requests. Sending their responses together saves system
+  // calls, and the client's next requests then arrive together and share a commit again.
+  if (std::exchange(flush_posted_, true)) return;
+  loop_.post([self = shared_from_this()] {
+    self->flush_posted_ = false;
+    self->flush();
+  });
+}
+
+void Connection::flush() {
+  if (!stream_ || output_.is_empty()) return;
+  if (const Status sent = output_.send_to(*stream_); !sent.ok()) {
+    flush_posted_ = false;  // `close` must not continue after a gap
+    return fail(sent.error());
+  }
+  if (const auto& error = output_.sendfile_error()) warn_once_of_copying(*error);
+  active_ms_ = loop_.now_ms();
+  if (output_.is_empty()) run();
+}
+
+/// Whether others wait for memory that a request was given which hardly comes.
+bool Connection::is_in_the_way() const {
+  if (!memory_.is_short() || reader_.held() <= RequestMemory::kSmallBytes) return false;
+  const std::int64_t now_ms = loop_.now_ms();
+  const auto came_in_ms = static_cast<std::int64_t>(reader_.came()) / limits_.hurry_bytes_per_ms;
+  return now_ms - active_ms_ > limits_.hurry_ms ||
+         now_ms - begun_ms_ > limits_.hurry_ms + came_in_ms;
+}
+
+void Connection::check_time() {
+  if (!is_authenticated_) return;  // `deadline_` applies
+  const std::int64_t silence_ms = loop_.now_ms() - active_ms_;
+  if (silence_ms >= kShrinkAfterMs) reader_.shrink();
+  const bool waits_for_rest = !reader_.is_empty() && session_->is_ready() && !waits_for_memory_;
+  const bool waits_for_client = session_->is_idle() || !output_.is_empty();
+  if (waits_for_rest && (silence_ms > limits_.silence_ms || is_in_the_way())) {
+    close("timed out waiting for the rest of a request");
+  } else if (waits_for_client && silence_ms > limits_.idle_ms) {
+    close("");
+  }
+}
+
+/// Logs TLS and file errors. A client that went away is not worth a line.
+void Connection::fail(const Error& error) {
+  const bool is_notable = error.code == ErrorCode::kPolicyViolation || !error.path.empty();
+  close(is_notable ? to_string(error) : "");
+}
+
+void Connection::log_failure(const std::string& why) {
+  broker_.authentication_log().failed(
+      loop_.now_ms(), peer_.host,
+      peer_.listener.empty() ? why : text("listener {}: {}", peer_.listener, why));
+}
+
+void Connection::close(const std::string& why) {
+  if (!stream_) return;
+  if (!why.empty() && is_authenticated_) {
+    log_event(Level::kWarn, "hung_up", text("{}:{}", peer_.host, peer_.port), why);
+  } else if (!why.empty()) {
+    log_failure(why);
+  }
+  if (flush_posted_) (void)output_.send_to(*stream_);  // best effort
+  loop_.forget(stream_->descriptor());
+  stream_ = nullptr;
+  deadline_.cancel();
+  if (session_) session_->end();
+  loop_.post(std::exchange(callbacks_.closed, nullptr));
+}
+
+}  // namespace oncelog::tools::broker

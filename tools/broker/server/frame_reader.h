@@ -1,0 +1,64 @@
+// Cuts what comes from a socket into requests.
+//
+// FORMAT  int32 length, then as many bytes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "tools/broker/server/request_memory.h"
+
+namespace oncelog::tools::broker {
+
+/// THREADS  one.
+class FrameReader {
+ public:
+  enum class Next : std::uint8_t {
+    kFrame,   ///< here it is
+    kBytes,   ///< more have to come
+    kMemory,  ///< there is none for it now
+    kBad,     ///< the length is not that of a request
+  };
+
+  /// `memory` outlives this.
+  FrameReader(RequestMemory& memory, std::size_t size_max) : memory_(memory), size_max_(size_max) {}
+
+  /// For a client that is not authenticated: requests are limited to `size_max`, are read through a
+  /// small buffer, and neither use nor wait for the request memory.
+  void restrict_to(std::size_t size_max) { restricted_size_max_ = size_max; }
+  void lift_restriction() { restricted_size_max_.reset(); }
+  std::size_t size_max() const { return restricted_size_max_.value_or(size_max_); }
+
+  Next next(Frame& frame);
+  /// The length that the next request claims. REQUIRES: `next` has returned kBad.
+  std::size_t claimed_size() const;
+  /// Frees the read buffer if it is empty.
+  void shrink();
+  /// Where the next bytes go: for most of a large request that is its own place.
+  std::span<std::byte> room();
+  /// How many were put there.
+  void received(std::size_t bytes);
+  /// Nothing of a further request has come.
+  bool is_empty() const { return waiting() == 0 && !frame_.memory; }
+  /// Memory that the request under way was given, and how much of it has come.
+  std::size_t held() const { return frame_.size; }
+  std::size_t came() const { return filled_; }
+
+ private:
+  std::size_t waiting() const { return end_ - begin_; }
+  std::size_t input_bytes() const;
+
+  RequestMemory& memory_;
+  const std::size_t size_max_;
+  std::optional<std::size_t> restricted_size_max_;
+  std::vector<std::byte> input_;  // [begin_, end_) came and is not taken yet
+  std::size_t begin_ = 0;
+  std::size_t end_ = 0;
+  Frame frame_;  // under way when it has memory
+  std::size_t filled_ = 0;
+};
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,158 @@
+// Reading headers, starting handlers, and keeping answers in order.
+#include "tools/broker/server/session.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/handlers/admin/cluster_handlers.h"
+#include "tools/broker/server/apis.h"
+#include "tools/broker/server/authenticator.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+
+Session::Session(Broker& broker, Transport& transport, std::string client_host,
+                 std::string listener, std::string principal)
+    : broker_(broker),
+      transport_(&transport),
+      client_host_(std::move(client_host)),
+      listener_(std::move(listener)) {
+  const std::optional<ClusterOptions>& cluster = broker.options().cluster;
+  if (cluster && listener_.empty()) listener_ = cluster->inter_broker_listener;
+  const ListenerSecurity& security = broker.options().security.of(listener_);
+  if (uses_sasl(security.protocol)) {
+    authenticator_ =
+        std::make_unique<Authenticator>(broker, security.sasl, client_host_, listener_);
+  } else {
+    principal_ = principal.empty() ? kAnonymous : std::move(principal);
+  }
+}
+
+Session::~Session() = default;
+
+bool Session::expects_raw_token() const {
+  return authenticator_ && authenticator_->expects_raw_token();
+}
+
+void Session::begin(const Frame& frame) {
+  Wire in(frame.bytes(), {});
+  RequestHeader header;
+  describe(in, header);
+  next_may_begin_ = false;
+  if (must_wait(header)) {
+    held_ = frame;
+    return;
+  }
+  const std::uint64_t number = first_ + requests_.size();
+  requests_.emplace_back().writes = header.api == kProduceKey;
+
+  const ClusterMember* const member = broker_.cluster();
+  if (member != nullptr && !member->is_serving()) return hang_up("");
+  if (authenticator_ && !admit(frame, number)) return;
+  const Api* const api = member != nullptr ? find_member_api(header.api) : find_api(header.api);
+  if (!in.ok()) return hang_up(text("invalid request header: {}", in.fault()));
+  if (api == nullptr) return hang_up(text("unsupported API key {}", header.api));
+  if (header.version < api->lowest || header.version > api->highest) {
+    if (api->key == kApiVersionsKey) return answer(number, refuse_api_versions(header));
+    return hang_up(text("unsupported {} version {}", api->name, header.version));
+  }
+  in.become(api->format(header.version));
+  in.tags();
+
+  const std::shared_ptr<Session> self = shared_from_this();
+  // Batches stay where they came in until the disk has them. Everything else was copied.
+  const std::shared_ptr<void> memory = api->key == kProduceKey ? frame.memory : nullptr;
+  const RequestContext context{
+      header.version, header.client_id.value_or(""), client_host_, memory, self, number, listener_,
+      principal_};
+  auto reply = [weak = std::weak_ptr(self), number](Encoded answer) {
+    const std::shared_ptr<Session> session = weak.lock();
+    if (session) session->answer(number, std::move(answer));
+  };
+  if (api->serve == kForwarded)
+    return forward_request(broker_, context, *api, frame.bytes(), std::move(reply));
+  const bool read = api->serve(broker_, context, in, begin_answer(*api, header), std::move(reply));
+  if (!read) hang_up(text("{} version {}: {}", api->name, header.version, in.fault()));
+}
+
+/// Whether the request goes to its handler. Otherwise this function takes care of the response.
+bool Session::admit(const Frame& frame, std::uint64_t number) {
+  Authenticator::Verdict verdict = authenticator_->inspect(frame.bytes());
+  if (verdict.action == Authenticator::Action::kServe) return true;
+  if (verdict.action == Authenticator::Action::kRespond) {
+    principal_ = authenticator_->principal();
+    answer(number, std::move(verdict.response));
+    return false;
+  }
+  is_closing_ = true;
+  authenticator_->delay_refusal(
+      [weak = weak_from_this(), number, response = std::move(verdict.response)] {
+        if (const std::shared_ptr<Session> self = weak.lock()) self->answer(number, response);
+      });
+  return false;
+}
+
+bool Session::must_wait(const RequestHeader& header) const {
+  return header.api != kProduceKey &&
+         std::any_of(requests_.begin(), requests_.end(),
+                     [](const Request& earlier) { return earlier.writes && !earlier.answered; });
+}
+
+Session::Request* Session::find(std::uint64_t number) {
+  const std::uint64_t index = number - first_;
+  return index < requests_.size() ? &requests_[index] : nullptr;
+}
+
+void Session::answer(std::uint64_t number, Encoded answer) {
+  Request* const request = find(number);
+  if (request == nullptr || request->answered) return;
+  const bool was_ready = is_ready();
+  request->answered = true;
+  request->answer = std::move(answer);
+  request->gone = nullptr;
+  if (number + 1 == first_ + requests_.size()) next_may_begin_ = true;
+  send_answers();
+  if (is_closing_ && requests_.empty()) return hang_up("");
+  if (held_ && transport_ != nullptr) return begin(*std::exchange(held_, std::nullopt));
+  if (!was_ready && is_ready()) transport_->ready();
+}
+
+void Session::send_answers() {
+  while (!requests_.empty() && requests_.front().answered) {
+    Encoded ready = std::move(requests_.front().answer);
+    requests_.pop_front();
+    ++first_;
+    if (transport_ != nullptr && !ready.bytes.empty()) transport_->send(std::move(ready));
+  }
+}
+
+void Session::go_on(std::uint64_t request) {
+  if (request + 1 != first_ + requests_.size() || next_may_begin_) return;
+  next_may_begin_ = true;
+  if (is_ready()) transport_->ready();
+}
+
+void Session::when_gone(std::uint64_t request, std::function<void()> gone) {
+  Request* const waiting = find(request);
+  if (waiting != nullptr && !waiting->answered) waiting->gone = std::move(gone);
+}
+
+void Session::hang_up(const std::string& why) {
+  if (transport_ != nullptr) transport_->close(why);
+}
+
+void Session::end() {
+  transport_ = nullptr;
+  if (authenticator_) authenticator_->stop();
+  // First all, then each: what is told may answer, and so change the list.
+  std::vector<std::function<void()>> waiting;
+  for (Request& request : requests_) {
+    if (request.gone) waiting.push_back(std::exchange(request.gone, nullptr));
+  }
+  for (const std::function<void()>& gone : waiting)
+    gone();
+}
+
+}  // namespace oncelog::tools::broker

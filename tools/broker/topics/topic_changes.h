@@ -1,0 +1,89 @@
+// Creating, extending, configuring and deleting the topics of a single node.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/offset_store.h"
+#include "oncelog/result.h"
+#include "oncelog/store.h"
+
+#include "tools/broker/net/loop.h"
+#include "tools/broker/topics/topic_storage.h"
+#include "tools/broker/topics/topics.h"
+
+namespace oncelog::tools::broker {
+
+/// THREADS  the loop's, except for `load` and `attach`, which block.
+class TopicChanges {
+ public:
+  using Done = std::function<void(Status)>;
+  using ConfigChange = std::function<Result<TopicConfig>(TopicConfig)>;
+
+  /// `topics` outlives this.
+  TopicChanges(Loop& loop, Topics& topics, std::shared_ptr<Store> store, TopicOptions options);
+  TopicChanges(const TopicChanges&) = delete;
+  TopicChanges& operator=(const TopicChanges&) = delete;
+  ~TopicChanges() = default;
+
+  /// Opens all partitions. One that is missing or fails to open is offline.
+  Status load();
+  /// Completes the startup, once the offset store is open.
+  void attach(std::shared_ptr<OffsetStore> offsets) { storage_->attach(std::move(offsets)); }
+
+  // Changes run one at a time, and are durable when `done` reports success. Each first makes the
+  // checks listed after it. kInvalidArgument means that a name, count or setting breaks Kafka's
+  // rules, or that the topic is internal.
+  void create(const std::string& name, const TopicEntry& entry, Done done);
+  /// Errors: kAlreadyExists.
+  Status check_new(const std::string& name, const TopicEntry& entry) const;
+  /// Refuses a reserved name, and one that differs from another only in '.' and '_'.
+  Status check_conflicts(const std::string& name) const;
+  /// Errors: kPolicyViolation if that many more logs would exceed `logs_max`.
+  Status check_room(std::int32_t partitions) const;
+
+  void extend(const std::string& name, std::int32_t partitions, Done done);
+  /// Errors: kNotFound, kPolicyViolation.
+  Status check_extension(const std::string& name, std::int32_t partitions) const;
+
+  void configure(const std::string& name, const ConfigChange& change, Done done);
+  /// Returns the new overrides. Errors: kNotFound.
+  Result<TopicConfig> check_config(const std::string& name, const ConfigChange& change) const;
+
+  /// Also deletes the topic's group offsets. Succeeds once the deletion is committed, even if some
+  /// files can only be removed later. Errors: kNotFound.
+  void remove(const std::string& name, Done done);
+
+ private:
+  struct Change {
+    std::function<Status()> start;  ///< after success, leads to a later `finish_change`
+    Done done;
+  };
+  void enqueue(std::function<Status()> start, Done done);
+  void start_change();
+  void finish_change(const Status& status);
+  Status check_changeable(const std::string& name) const;
+  void add_partitions(const std::string& name, const TopicEntry& entry);
+  void clean_up(const std::string& name, const std::weak_ptr<const void>& commits,
+                const Status& outcome);
+  void publish(const std::string& name);
+  void unpublish(const std::string& name);
+  void serve(const std::vector<OpenOutcome>& logs);
+
+  Loop& loop_;
+  Topics& topics_;
+  const TopicOptions options_;
+  const std::shared_ptr<TopicStorage> storage_;  // used only by the running change
+  /// By name with '_' for '.'. Topics found at startup may collide.
+  std::map<std::string, std::set<std::string>> by_collision_key_;
+  std::deque<Change> changes_;  // the first one is running
+};
+
+}  // namespace oncelog::tools::broker
