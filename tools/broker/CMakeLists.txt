@@ -42,10 +42,11 @@ add_library(oncelog_broker STATIC
   controller_client/lifecycle.cc
   controller_client/metadata_follower.cc
   controller_client/producer_id_blocks.cc
+  coordination/add_partitions.cc
   coordination/cluster_coordination.cc
+  coordination/coordinated_partitions.cc
   coordination/deleted_topic_offsets.cc
   coordination/internal_topics.cc
-  coordination/led_partitions.cc
   coordination/local_coordination.cc
   coordination/markers.cc
   coordination/mode.cc
@@ -55,7 +56,6 @@ add_library(oncelog_broker STATIC
   groups/group_join.cc
   groups/groups.cc
   handlers/admin/cluster_admin_apis.cc
-  handlers/admin/cluster_metadata_apis.cc
   handlers/admin/configs.cc
   handlers/admin/forwarded_requests.cc
   handlers/admin/log_dirs.cc
@@ -84,6 +84,7 @@ add_library(oncelog_broker STATIC
   net/resolver.cc
   net/socket_network.cc
   net/stream.cc
+  node/node.cc
   protocol/error_names.cc
   protocol/messages/quorum.cc
   protocol/wire.cc
@@ -99,6 +100,7 @@ add_library(oncelog_broker STATIC
   replication/rules/follower_rules.cc
   replication/rules/leader_state.cc
   replication/rules/throttle.cc
+  requests/frame.cc
   requests/peer.cc
   requests/rejection_log.cc
   sasl/authentication_log.cc
@@ -152,6 +154,7 @@ add_library(oncelog_broker STATIC
   tls/unicode.cc
   topics/arrivals.cc
   topics/data_directories.cc
+  topics/local_image.cc
   topics/stray_partitions.cc
   topics/topic_changes.cc
   topics/topic_config.cc

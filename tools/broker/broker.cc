@@ -7,11 +7,13 @@
 #include <utility>
 #include <vector>
 
+#include "storage/base/assert.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/cluster/member_directories.h"
 #include "tools/broker/coordination/local_coordination.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/security/security_changes.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/stray_partitions.h"
@@ -125,6 +127,25 @@ Broker::Broker(Loop& loop, BrokerOptions options)
 
 Broker::~Broker() = default;
 
+const ClusterMetadata& Broker::image() const {
+  return cluster_ ? cluster_->image() : local_image_.get();
+}
+
+ReplicaManager& Broker::replicas() {
+  ONCELOG_ASSERT(cluster_ != nullptr && cluster_->has_replicas());
+  return cluster_->replicas();
+}
+
+TopicChanges& Broker::topic_changes() {
+  ONCELOG_ASSERT(topic_changes_ != nullptr);
+  return *topic_changes_;
+}
+
+SecurityChanges& Broker::security_changes() {
+  ONCELOG_ASSERT(security_changes_ != nullptr);
+  return *security_changes_;
+}
+
 Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) {
   if (options.data_dirs.empty() || options.shards < 1)
     return make_error(ErrorCode::kInvalidArgument, "a broker needs a data directory and a shard");
@@ -144,11 +165,10 @@ Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) 
 }
 
 Status Broker::open_store() {
-  const auto failed = [&loop = loop_, weak = std::weak_ptr(self_)](StoreEvent::Kind kind) {
-    if (weak.expired()) return;
-    loop.post([weak, kind] {
-      if (const auto self = weak.lock()) (*self)->on_failure(kind);
-    });
+  const auto notify = guard(lifetime_, [this](StoreEvent::Kind kind) { on_failure(kind); });
+  const auto failed = [&loop = loop_, alive = lifetime_.token(), notify](StoreEvent::Kind kind) {
+    // A worker can keep the store open after the broker and its loop are destroyed.
+    if (!alive.expired()) loop.post([notify, kind] { notify(kind); });
   };
   const std::vector<std::string> crashed = find_journals(options_.io->files(), options_.data_dirs);
   ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_, failed)));
@@ -179,7 +199,7 @@ Status Broker::start_member(const ClusterOptions& cluster) {
           text("offline commands will not refuse this directory: {}", to_string(marked.error())));
     }
   }
-  cluster_ = std::make_unique<ClusterMember>(*this, cluster);
+  cluster_ = std::make_unique<ClusterMember>(*this, *store_, security_, cluster);
   ONCELOG_TRY_ASSIGN(coordination_, cluster_->open_coordination());
   return {};
 }
@@ -194,7 +214,8 @@ Status Broker::start_single_node() {
   ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> strays,
                      set_strays_aside(topic_options(options_)));
   ONCELOG_TRY(open_store());
-  topic_changes_ = std::make_unique<TopicChanges>(loop_, topics_, store_, topic_options(options_));
+  topic_changes_ =
+      std::make_unique<TopicChanges>(loop_, topics_, local_image_, store_, topic_options(options_));
   ONCELOG_TRY(topic_changes_->load());
   security_changes_ = std::make_shared<SecurityChanges>(loop_, security_, options_.io, store_);
   ONCELOG_TRY(security_changes_->load(options_));
@@ -205,7 +226,7 @@ Status Broker::start_single_node() {
     Status forgotten = store_->delete_log(name);
     if (!forgotten.ok() && forgotten.error().code != ErrorCode::kNotFound) return forgotten;
   }
-  ONCELOG_TRY_ASSIGN(coordination_, open_local_coordination(*this, store_));
+  ONCELOG_TRY_ASSIGN(coordination_, open_local_coordination(*this, store_, *topic_changes_));
   return {};
 }
 
@@ -218,20 +239,18 @@ void Broker::on_failure(StoreEvent::Kind kind) {
 void Broker::check_directories() {
   ask(
       loop_, [store = store_] { return data_directories_of(*store).offline; },
-      [weak = std::weak_ptr(self_)](const std::vector<std::string>& offline) {
-        const auto self = weak.lock();
-        if (!self) return;
-        Broker& broker = **self;
+      guard(lifetime_, [this](const std::vector<std::string>& offline) {
         for (const std::string& data_dir : offline) {
-          if (std::ranges::count(broker.offline_directories_, data_dir) == 0)
-            broker.offline_directories_.push_back(data_dir);
-          if (broker.cluster_) {
-            broker.cluster_->directory_failed(data_dir);
+          if (std::ranges::count(offline_directories_, data_dir) == 0)
+            offline_directories_.push_back(data_dir);
+          if (cluster_) {
+            cluster_->directory_failed(data_dir);
           } else {
-            broker.topics_.take_offline(data_dir);
+            topics_.take_offline(data_dir);
+            local_image_.update_all(topics_);
           }
         }
-      });
+      }));
 }
 
 Status Broker::close() {

@@ -23,6 +23,9 @@ namespace oncelog::tools {
 /// Values by Kafka's names, such as "retention.ms".
 using TopicConfig = std::map<std::string, std::string>;
 
+/// The directory id of a replica whose directory is unknown because it has failed.
+inline constexpr TopicId kLostDirectory{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2};
+
 struct ClusterPartition {
   std::vector<std::int32_t> replicas;
   std::vector<std::int32_t> isr;

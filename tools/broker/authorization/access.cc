@@ -1,20 +1,25 @@
 // Asks the broker's authorizer, and reports denials.
 #include "tools/broker/authorization/access.h"
 
-#include "tools/broker/broker.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/protocol/operations.h"
+#include "tools/broker/security/denial_log.h"
+#include "tools/broker/security/security_state.h"
 
 namespace oncelog::tools::broker {
 
-Access::Access(Broker& broker, const RequestContext& context)
+Access::Access(Node& broker, const SecurityState& security, DenialLog& denials,
+               const RequestContext& context)
     : broker_(&broker),
+      security_(&security),
+      denials_(&denials),
       principal_(context.principal),
       host_(context.client_host),
       version_(context.version) {}
 
 bool Access::allows(AclOperation operation, ResourceType type, const std::string& name) const {
   if (would_allow(operation, type, name)) return true;
-  broker_->denials().report(broker_->loop().now_ms(), {principal_, host_, operation, type, name});
+  denials_->report(broker_->loop().now_ms(), {principal_, host_, operation, type, name});
   return false;
 }
 
@@ -27,7 +32,7 @@ bool Access::allows_cluster(AclOperation operation) const {
 }
 
 bool Access::would_allow(AclOperation operation, ResourceType type, const std::string& name) const {
-  return broker_->security().allows(principal_, host_, operation, type, name);
+  return security_->allows(principal_, host_, operation, type, name);
 }
 
 bool Access::would_allow_cluster(AclOperation operation) const {
@@ -35,7 +40,7 @@ bool Access::would_allow_cluster(AclOperation operation) const {
 }
 
 bool Access::allows_any(AclOperation operation, ResourceType type) const {
-  return broker_->security().allows_any(principal_, host_, operation, type);
+  return security_->allows_any(principal_, host_, operation, type);
 }
 
 std::int32_t Access::operations(ResourceType type, const std::string& name) const {

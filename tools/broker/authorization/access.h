@@ -4,19 +4,22 @@
 #include <cstdint>
 #include <string>
 
+#include "tools/broker/node/node.h"
 #include "tools/broker/requests/request.h"
 #include "tools/metadata/acl.h"
 
 namespace oncelog::tools::broker {
 
-class Broker;
+class DenialLog;
+class SecurityState;
 
 /// Decides with the ACLs that are current at each call. Without an authorizer it allows everything.
 ///
 /// THREADS  the loop's. LIFETIME  borrows only the broker, so a reply may keep a copy.
 class Access {
  public:
-  Access(Broker& broker, const RequestContext& context);
+  Access(Node& broker, const SecurityState& security, DenialLog& denials,
+         const RequestContext& context);
 
   /// Logs and counts a denial. Use it for resources that the request names.
   bool allows(AclOperation operation, ResourceType type, const std::string& name) const;
@@ -30,12 +33,14 @@ class Access {
   /// The authorized operations (KIP-430) on a topic, a group or the cluster.
   std::int32_t operations(ResourceType type, const std::string& name) const;
 
-  Broker& broker() const { return *broker_; }
+  Node& broker() const { return *broker_; }
   /// Of the request.
   std::int16_t version() const { return version_; }
 
  private:
-  Broker* broker_;
+  Node* broker_;
+  const SecurityState* security_;
+  DenialLog* denials_;
   std::string principal_;
   std::string host_;
   std::int16_t version_;

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/handlers/coordinators/group_apis.h"
 #include "tools/broker/requests/repeated.h"
 
 namespace oncelog::tools::broker {

@@ -5,26 +5,15 @@
 #include <vector>
 
 #include "tools/broker/authorization/rules.h"
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/requests/repeated.h"
 
 namespace oncelog::tools::broker {
 namespace {
 
-// A member's handlers read the cluster's metadata, which can be ahead of `Broker::topics`.
-
-bool metadata_has_topic(Broker& broker, const std::string& name) {
-  if (const ClusterMember* const member = broker.cluster())
-    return member->image().topics.contains(name);
-  return broker.topics().find(name) != nullptr;
-}
-
-const std::string* metadata_name_of(Broker& broker, const TopicId& id) {
-  const ClusterMember* const member = broker.cluster();
-  if (member == nullptr) return broker.topics().name_of(id);
-  const auto found = member->image().topic_names.find(id);
-  return found == member->image().topic_names.end() ? nullptr : &found->second;
+const std::string* metadata_name_of(const ClusterMetadata& image, const TopicId& id) {
+  const auto found = image.topic_names.find(id);
+  return found == image.topic_names.end() ? nullptr : &found->second;
 }
 
 bool is_visible(const Access& access, const std::string& topic) {
@@ -64,7 +53,7 @@ std::vector<MetadataResponse::Topic> take_refused_names(const Access& access,
   }
   if (!auto_create || !access.broker().options().auto_create) return denied;
   for (const std::string& name : take_refused(names, [&](const std::string& topic) {
-         return metadata_has_topic(access.broker(), topic) ||
+         return access.broker().image().topics.contains(topic) ||
                 access.would_allow_cluster(AclOperation::kCreate) ||
                 access.allows_topic(AclOperation::kCreate, topic);
        })) {
@@ -86,7 +75,7 @@ void authorize_metadata(const Access& access, MetadataRequest request,
   if (request.topics) denied = take_refused_names(access, *request.topics, request.auto_create);
   drop_repeated(request.ids);
   for (const TopicId& id : take_refused(request.ids, [&](const TopicId& asked) {
-         const std::string* const name = metadata_name_of(access.broker(), asked);
+         const std::string* const name = metadata_name_of(access.broker().image(), asked);
          return name == nullptr || access.allows_topic(AclOperation::kDescribe, *name);
        })) {
     denied.push_back(
@@ -117,7 +106,7 @@ void authorize_topic_partitions(
   const std::string first = request.cursor ? request.cursor->topic : "";
   DescribeTopicPartitionsResponse denial;
   if (request.topics.empty()) {
-    const auto& all = access.broker().cluster()->image().topics;
+    const auto& all = access.broker().image().topics;
     for (auto topic = all.lower_bound(first); topic != all.end(); ++topic) {
       if (is_visible(access, topic->first)) request.topics.push_back(topic->first);
     }

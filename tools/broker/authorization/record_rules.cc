@@ -6,7 +6,7 @@
 #include "oncelog/record_batch.h"
 
 #include "tools/broker/authorization/rules.h"
-#include "tools/broker/broker.h"
+#include "tools/broker/node/node.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -73,7 +73,7 @@ void authorize_produce(const Access& access, ProduceRequest request,
   auto report = [denied = deny_partitions<ProduceResponse>(refused, error),
                  caller = next.context.caller](std::optional<ProduceResponse>& response) {
     // With acks=0, closing the connection is the only way to report an error. The denial is logged.
-    if (!response) return caller->hang_up("");
+    if (!response) return caller->disconnect("");
     response->topics.insert(response->topics.end(), denied.begin(), denied.end());
   };
   if (!is_id_allowed) request.transactional_id.reset();

@@ -17,18 +17,15 @@
 
 namespace oncelog::tools::broker {
 
-template <class Request, class Response>
-using Handler = void (*)(Broker&, const RequestContext&, Request, Reply<Response>);
-
 /// Calls the handler. LIFETIME  valid until the rule returns.
 template <class Request, class Response>
 struct Next {
-  Handler<Request, Response> handler;
-  Broker& broker;
+  void (*handler)(void* services, const RequestContext&, Request, Reply<Response>);
+  void* services;  ///< the interface that the handler takes
   const RequestContext& context;
 
   void operator()(Request request, Reply<Response> reply) const {
-    handler(broker, context, std::move(request), std::move(reply));
+    handler(services, context, std::move(request), std::move(reply));
   }
 };
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "tools/broker/authorization/rules.h"
-#include "tools/broker/broker.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/metadata/metadata_record.h"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/broker.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/topics/topics.h"
 

@@ -6,9 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "storage/base/assert.h"
 #include "tools/broker/controller_client/directory_assigner.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/broker/replication/rules/partition_state.h"
 #include "tools/broker/topics/data_directories.h"
@@ -25,6 +27,7 @@ constexpr std::int64_t kCreationRetryMs = 5'000;
 /// REQUIRES: `queue` is not empty.
 template <class Queue>
 typename Queue::value_type take_first(Queue& queue) {
+  ONCELOG_ASSERT(!queue.empty());
   typename Queue::value_type first = *queue.begin();
   queue.erase(queue.begin());
   return first;
@@ -57,9 +60,7 @@ ClusterTopics::ClusterTopics(Loop& loop, const BrokerOptions& options,
 
 template <class Work, class Done>
 void ClusterTopics::run(Work work, Done done) {
-  ask(loop_, std::move(work), [alive = std::weak_ptr(alive_), done = std::move(done)](auto result) {
-    if (!alive.expired()) done(std::move(result));
-  });
+  ask(loop_, std::move(work), guard(lifetime_, std::move(done)));
 }
 
 void ClusterTopics::open_existing(CoordinationMode mode, std::function<void()> done) {
@@ -100,6 +101,7 @@ bool ClusterTopics::lacks_records() const {
 
 void ClusterTopics::activate(ReplicaManager& replicas, DirectoryAssigner& directories,
                              std::function<void()> settled) {
+  ONCELOG_ASSERT(replicas_ == nullptr);
   replicas_ = &replicas;
   directories_ = &directories;
   settled_ = std::move(settled);
@@ -240,6 +242,7 @@ void ClusterTopics::withdraw(const TopicPartition& name, const std::optional<Err
 
 /// REQUIRES: the log is held, but not served.
 void ClusterTopics::discard(const TopicPartition& name) {
+  ONCELOG_ASSERT(held_.contains(name));
   const TopicId id = held_.at(name).id;
   held_.erase(name);
   // A creation may have failed because of a directory whose id could not be read.

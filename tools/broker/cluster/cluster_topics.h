@@ -19,10 +19,11 @@
 #include <set>
 #include <string>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/coordination/mode.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/options/broker_options.h"
 #include "tools/broker/settings/replica_config.h"
 #include "tools/broker/topics/topics.h"
 #include "tools/metadata/cluster_metadata.h"
@@ -106,7 +107,7 @@ class ClusterTopics {
   bool is_checking_ = false;
   bool must_check_again_ = false;
   ScopedTimer retry_;
-  const std::shared_ptr<const void> alive_ = std::make_shared<char>();
+  Lifetime lifetime_;
 };
 
 }  // namespace oncelog::tools::broker

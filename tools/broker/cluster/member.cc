@@ -5,11 +5,11 @@
 #include <array>
 #include <random>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/cluster/cluster_topics.h"
 #include "tools/broker/controller_client/features.h"
 #include "tools/broker/coordination/cluster_coordination.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/broker/requests/request.h"
@@ -26,7 +26,7 @@ std::string own_principal(const ListenerSecurity& listener) {
   return uses_tls(listener.protocol) && has_certificate ? "User:CERTIFICATE_SUBJECT" : kAnonymous;
 }
 
-QuorumOptions quorum_options_of(const Broker& broker, const ClusterOptions& options) {
+QuorumOptions quorum_options_of(const Node& broker, const ClusterOptions& options) {
   return {.cluster_id = broker.cluster_id(),
           .node = broker.options().node_id,
           .controllers = options.controllers,
@@ -60,8 +60,11 @@ std::string_view name_of(ClusterMember::State state) {
   return kNames.at(static_cast<std::size_t>(state));
 }
 
-ClusterMember::ClusterMember(Broker& broker, const ClusterOptions& options)
+ClusterMember::ClusterMember(Node& broker, Store& store, SecurityState& security,
+                             const ClusterOptions& options)
     : broker_(broker),
+      store_(store),
+      security_(security),
       options_(options),
       quorum_(broker.loop(),
               options.controller_network ? *options.controller_network : *options.network,
@@ -77,7 +80,7 @@ ClusterMember::ClusterMember(Broker& broker, const ClusterOptions& options)
       directories_(quorum_, lifecycle_.epoch_source()),
       isr_channel_(quorum_),
       topics_(std::make_unique<ClusterTopics>(broker.loop(), broker.options(),
-                                              broker.store().shared_from_this(), broker.topics(),
+                                              store_.shared_from_this(), broker.topics(),
                                               follower_.image())),
       timer_(broker.loop()) {
   warn_while_catching_up();
@@ -88,7 +91,7 @@ ClusterMember::~ClusterMember() = default;
 Result<std::unique_ptr<Coordination>> ClusterMember::open_coordination() {
   ONCELOG_TRY_ASSIGN(
       std::unique_ptr<ClusterCoordination> opened,
-      open_cluster_coordination(broker_, broker_.store().shared_from_this(), producer_ids_));
+      open_cluster_coordination(broker_, store_.shared_from_this(), producer_ids_, forwarder_));
   coordination_ = opened.get();
   return std::unique_ptr<Coordination>(std::move(opened));
 }
@@ -120,14 +123,14 @@ void ClusterMember::on_metadata(const MetadataDelta& delta) {
 }
 
 Status ClusterMember::apply_security(const SecurityChange& change) {
-  if (!image().acls.empty() && !broker_.security().has_authorizer()) {
+  if (!image().acls.empty() && !security_.has_authorizer()) {
     return make_error(
         ErrorCode::kUnsupported,
         text("the cluster has {} ACLs, but this broker has no authorizer; set {}, and "
              "super.users as on the other brokers",
              image().acls.size(), kAuthorizerSetting));
   }
-  broker_.security().apply(change);
+  security_.apply(change);
   unenforced_.check(image());
   return {};
 }
@@ -143,7 +146,7 @@ Status ClusterMember::open_logs() {
 
 void ClusterMember::register_broker() {
   if (state_ != State::kOpeningLogs) return;
-  const StoreIdentity identity = broker_.store().identity();
+  const StoreIdentity identity = store_.identity();
   BrokerRegistrationRequest registration;
   registration.incarnation = incarnation_of(options_.seed);
   for (const Listener& listener : options_.listeners) {
@@ -191,15 +194,6 @@ void ClusterMember::check_unfenced() {
   if (serving_) std::exchange(serving_, nullptr)();
 }
 
-std::optional<BrokerNode> ClusterMember::live_broker(std::int32_t node_id,
-                                                     const std::string& listener) const {
-  const ClusterBroker* const broker = image().find_broker(node_id);
-  if (broker == nullptr || broker->is_fenced) return std::nullopt;
-  const auto endpoint = broker->endpoints.find(listener);
-  if (endpoint == broker->endpoints.end()) return std::nullopt;
-  return BrokerNode{node_id, endpoint->second.host, endpoint->second.port, broker->rack};
-}
-
 void ClusterMember::auto_create(const std::string& topic, const ForwardedClient& client) {
   CreateTopicsRequest::Topic wanted;
   wanted.name = topic;
@@ -218,7 +212,7 @@ void ClusterMember::auto_create(const std::string& topic, const ForwardedClient&
 
 void ClusterMember::directory_failed(const std::string& data_dir) {
   if (has_ended()) return;
-  const StoreIdentity identity = broker_.store().identity();
+  const StoreIdentity identity = store_.identity();
   if (identity.directory_ids.empty())
     return fail(make_error(ErrorCode::kIo, "all data directories are offline"));
   for (const std::string& id : identity.failed_directory_ids) {

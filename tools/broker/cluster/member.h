@@ -23,14 +23,15 @@
 #include "tools/broker/controller_client/producer_id_blocks.h"
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/options/cluster_options.h"
 #include "tools/broker/protocol/messages/metadata.h"
+#include "tools/broker/security/security_state.h"
 #include "tools/broker/security/unenforced_warnings.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 
-class Broker;
 class ClusterCoordination;
 class ClusterTopics;
 class Coordination;
@@ -53,8 +54,8 @@ class ClusterMember {
     kFailed,  ///< see `when_failed`
   };
 
-  /// `broker` owns this, and its store is open.
-  ClusterMember(Broker& broker, const ClusterOptions& options);
+  /// `broker` owns this, `store` and `security`.
+  ClusterMember(Node& broker, Store& store, SecurityState& security, const ClusterOptions& options);
   ClusterMember(const ClusterMember&) = delete;
   ClusterMember& operator=(const ClusterMember&) = delete;
   ~ClusterMember();
@@ -81,8 +82,6 @@ class ClusterMember {
   const ClusterPartition* find_partition(const TopicPartition& name) const {
     return image().find_partition(name.topic, name.partition);
   }
-  /// Nothing if the broker is unknown or fenced, or lacks that listener.
-  std::optional<BrokerNode> live_broker(std::int32_t node_id, const std::string& listener) const;
   /// -1 until it has registered.
   std::int64_t broker_epoch() const { return lifecycle_.broker_epoch(); }
   /// Chosen when the metadata has been read.
@@ -115,7 +114,9 @@ class ClusterMember {
   void stop_work(State state);
   void fail(const Error& error);
 
-  Broker& broker_;
+  Node& broker_;
+  Store& store_;
+  SecurityState& security_;
   const ClusterOptions& options_;
   State state_ = State::kCatchingUp;
   CoordinationMode mode_ = CoordinationMode::kFull;

@@ -25,15 +25,11 @@
 #include "tools/broker/controller_client/subscribers.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/net/network.h"
+#include "tools/broker/options/cluster_options.h"
 #include "tools/broker/protocol/messages/quorum.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
-
-struct ControllerAddress {
-  std::int32_t node = -1;  ///< -1 for a bootstrap server
-  Endpoint endpoint;
-};
 
 /// Parses controller.quorum.voters, "1@host:9093,2@...". Fails with kInvalidArgument.
 Result<std::vector<ControllerAddress>> parse_quorum_voters(std::string_view value);

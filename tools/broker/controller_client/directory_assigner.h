@@ -12,9 +12,6 @@
 
 namespace oncelog::tools::broker {
 
-/// The directory id of a replica whose directory is unknown because it has failed.
-inline constexpr TopicId kLostDirectory{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2};
-
 /// Batches assignments, and retries each until the controller has recorded it or the replica no
 /// longer exists. A replica with a wrong directory in the metadata cannot be elected.
 class DirectoryAssigner {

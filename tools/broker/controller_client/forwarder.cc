@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "tools/broker/protocol/error_names.h"
+#include "tools/broker/requests/frame.h"
 #include "tools/broker/security/acl_host.h"
-#include "tools/broker/server/apis.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

@@ -94,7 +94,7 @@ class BrokerChannel {
 
   void flush_soon(std::int32_t node) {
     if (std::exchange(destinations_[node].is_flush_posted, true)) return;
-    context_.loop.post(lifetime_.guard([this, node] { flush(node); }));
+    context_.loop.post(guard(lifetime_, [this, node] { flush(node); }));
   }
 
   void flush(std::int32_t node) {

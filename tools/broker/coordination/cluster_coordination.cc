@@ -6,27 +6,27 @@
 
 #include "oncelog/coordinator_cluster.h"
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
 #include "tools/broker/controller_client/producer_id_blocks.h"
+#include "tools/broker/coordination/coordinated_partitions.h"
 #include "tools/broker/coordination/deleted_topic_offsets.h"
 #include "tools/broker/coordination/internal_topics.h"
-#include "tools/broker/coordination/led_partitions.h"
 #include "tools/broker/coordination/markers.h"
 #include "tools/broker/coordination/routing.h"
 #include "tools/broker/coordination/write_verifier.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/net/ask.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/scoped_timer.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/replication/replica.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
 
-using Loaded = std::function<void(Result<LedPartitions::Activate>)>;
+using Loaded = std::function<void(Result<CoordinatedPartitions::Activate>)>;
 
-ChannelContext channel_context(Broker& broker) {
+ChannelContext channel_context(Node& broker) {
   const ClusterOptions& cluster = cluster_options(broker);
   return {broker.loop(), *cluster.network,
           [&broker](std::int32_t node) { return peer_endpoint(broker, node); },
@@ -43,7 +43,7 @@ Result<StoredGroups> read_groups(OffsetStore& offsets, std::int32_t partition) {
 
 class Coordinators final : public ClusterCoordination {
  public:
-  Coordinators(Broker& broker, ProducerIdBlocks& producer_ids,
+  Coordinators(Node& broker, ProducerIdBlocks& producer_ids, Forwarder& forwarder,
                std::shared_ptr<OffsetStore> offsets);
 
   Status open_transactions(const std::shared_ptr<Store>& store);
@@ -70,23 +70,23 @@ class Coordinators final : public ClusterCoordination {
   void stop() override;
 
  private:
-  LedPartitions& partitions_of(KeyType type) {
+  CoordinatedPartitions& partitions_of(KeyType type) {
     return type == KeyType::kGroup ? group_partitions_ : transaction_partitions_;
   }
-  LedPartitions::Hooks group_hooks();
-  LedPartitions::Hooks transaction_hooks();
+  CoordinatedPartitions::Hooks group_hooks();
+  CoordinatedPartitions::Hooks transaction_hooks();
   bool has_min_isr(KeyType type, std::int32_t partition) const;
   void load_groups(const LedPartition& led, const Loaded& done);
   void allocate_producer_id(const std::function<void(Result<ProducerIdBlock>)>& done);
   void refresh_later();
 
-  Broker& broker_;
+  Node& broker_;
   ProducerIdBlocks& producer_ids_;
   const std::shared_ptr<OffsetStore> offsets_;
   const std::unique_ptr<Groups> groups_;
   std::shared_ptr<TransactionCoordinator> transactions_;
-  LedPartitions group_partitions_;
-  LedPartitions transaction_partitions_;
+  CoordinatedPartitions group_partitions_;
+  CoordinatedPartitions transaction_partitions_;
   InternalTopicCreator creator_;
   DeletedTopicOffsets deleted_topics_;
   WriteVerifier verifier_;
@@ -96,13 +96,13 @@ class Coordinators final : public ClusterCoordination {
   Lifetime lifetime_;
 };
 
-GroupsOptions groups_options(const Broker& broker) {
+GroupsOptions groups_options(const Node& broker) {
   const BrokerOptions& options = broker.options();
   return {options.group, std::int64_t{options.offset_retention_minutes} * 60'000,
           options.offset_expiry_interval_ms, cluster_options(broker).seed};
 }
 
-Coordinators::Coordinators(Broker& broker, ProducerIdBlocks& producer_ids,
+Coordinators::Coordinators(Node& broker, ProducerIdBlocks& producer_ids, Forwarder& forwarder,
                            std::shared_ptr<OffsetStore> offsets)
     : broker_(broker),
       producer_ids_(producer_ids),
@@ -110,17 +110,17 @@ Coordinators::Coordinators(Broker& broker, ProducerIdBlocks& producer_ids,
       groups_(std::make_unique<Groups>(broker.loop(), offsets_, groups_options(broker))),
       group_partitions_(internal_topic(KeyType::kGroup), group_hooks()),
       transaction_partitions_(internal_topic(KeyType::kTransaction), transaction_hooks()),
-      creator_(broker),
+      creator_(broker, forwarder),
       deleted_topics_(broker, offsets_, group_partitions_),
-      verifier_(broker, channel_context(broker)),
+      verifier_(broker, *this, channel_context(broker)),
       markers_(channel_context(broker)),
       refresh_timer_(broker.loop()) {}
 
 /// The coordinator calls its hooks on the store's thread.
 Status Coordinators::open_transactions(const std::shared_ptr<Store>& store) {
-  const auto deliver = lifetime_.guard(
-      [this](const OutgoingMarker& item) { deliver_marker(broker_, markers_, item); });
-  const auto allocate = lifetime_.guard([this](const auto& done) { allocate_producer_id(done); });
+  const auto deliver = guard(
+      lifetime_, [this](const OutgoingMarker& item) { deliver_marker(broker_, markers_, item); });
+  const auto allocate = guard(lifetime_, [this](const auto& done) { allocate_producer_id(done); });
   CoordinatorCluster cluster;
   cluster.write_marker = [&loop = broker_.loop(), deliver](const TopicPartition& partition,
                                                            const TransactionMarker& marker,
@@ -140,7 +140,7 @@ Status Coordinators::open_transactions(const std::shared_ptr<Store>& store) {
   return {};
 }
 
-LedPartitions::Hooks Coordinators::group_hooks() {
+CoordinatedPartitions::Hooks Coordinators::group_hooks() {
   return {[this](const LedPartition& led, const Loaded& done) { load_groups(led, done); },
           [this](std::int32_t partition) {
             groups_->drop(partition);
@@ -152,11 +152,11 @@ LedPartitions::Hooks Coordinators::group_hooks() {
           }};
 }
 
-LedPartitions::Hooks Coordinators::transaction_hooks() {
+CoordinatedPartitions::Hooks Coordinators::transaction_hooks() {
   const auto load = [this](const LedPartition& led, const Loaded& done) {
     transactions_->load(led, on_loop<Status>(broker_.loop(), [done](const Status& status) {
                           if (!status.ok()) return done(status.error());
-                          done(LedPartitions::Activate());
+                          done(CoordinatedPartitions::Activate());
                         }));
   };
   return {load, [this](std::int32_t partition) { transactions_->unload(partition); },
@@ -175,7 +175,8 @@ bool Coordinators::has_min_isr(KeyType type, std::int32_t partition) const {
 void Coordinators::load_groups(const LedPartition& led, const Loaded& done) {
   const auto read = [this, led, done](const Result<StoredGroups>& stored) {
     if (!stored.ok()) return done(stored.error());
-    done(LedPartitions::Activate([this, led, groups = *stored] { groups_->adopt(led, groups); }));
+    done(CoordinatedPartitions::Activate(
+        [this, led, groups = *stored] { groups_->adopt(led, groups); }));
   };
   const auto loaded = [this, partition = led.partition, done, read](const Status& status) {
     if (!status.ok()) return done(status.error());
@@ -183,11 +184,11 @@ void Coordinators::load_groups(const LedPartition& led, const Loaded& done) {
         broker_.loop(),
         [offsets = offsets_, partition] { return read_groups(*offsets, partition); }, read);
   };
-  offsets_->load(led, on_loop<Status>(broker_.loop(), lifetime_.guard(loaded)));
+  offsets_->load(led, on_loop<Status>(broker_.loop(), guard(lifetime_, loaded)));
 }
 
 FoundCoordinator Coordinators::find(KeyType type, const std::string& key) {
-  const Result<KeyPlace> place = place_of(broker_.cluster()->image(), type, key);
+  const Result<KeyPlace> place = place_of(broker_.image(), type, key);
   if (!place.ok() && place.error().code == ErrorCode::kNotFound)
     return {KafkaError::kCoordinatorNotAvailable, -1, creator_.create(type)};
   if (!place.ok()) return {error_of(place.error()), -1, place.error().message};
@@ -197,7 +198,7 @@ FoundCoordinator Coordinators::find(KeyType type, const std::string& key) {
 }
 
 KafkaError Coordinators::check(KeyType type, const std::string& key) {
-  const Result<KeyPlace> place = place_of(broker_.cluster()->image(), type, key);
+  const Result<KeyPlace> place = place_of(broker_.image(), type, key);
   if (place.ok()) return partitions_of(type).check(place->partition);
   if (place.error().code == ErrorCode::kNotFound) return KafkaError::kNotCoordinator;
   return type == KeyType::kGroup ? KafkaError::kInvalidGroupId : KafkaError::kInvalidRequest;
@@ -221,10 +222,10 @@ void Coordinators::allocate_producer_id(const std::function<void(Result<Producer
 void Coordinators::leadership_changed(const TopicPartition& name, LeaderEpoch epoch,
                                       bool is_leader) {
   if (!is_internal(name.topic) || is_stopped_) return;
-  LedPartitions& partitions =
+  CoordinatedPartitions& partitions =
       partitions_of(name.topic == kOffsetsTopic ? KeyType::kGroup : KeyType::kTransaction);
   if (!is_leader) return partitions.resign(name.partition);
-  const ClusterMetadata& image = broker_.cluster()->image();
+  const ClusterMetadata& image = broker_.image();
   const auto topic = image.topics.find(name.topic);
   if (topic == image.topics.end()) return;
   partitions.lead(
@@ -267,14 +268,16 @@ void Coordinators::stop() {
 }  // namespace
 
 Result<std::unique_ptr<ClusterCoordination>> open_cluster_coordination(
-    Broker& broker, const std::shared_ptr<Store>& store, ProducerIdBlocks& producer_ids) {
+    Node& broker, const std::shared_ptr<Store>& store, ProducerIdBlocks& producer_ids,
+    Forwarder& forwarder) {
   OffsetStoreOptions options;
   options.partitions = broker.options().offsets_partitions;
   options.metadata_bytes_max = broker.options().offset_metadata_bytes_max;
   options.retention_ms = groups_options(broker).retention_ms;
   options.replication = OffsetReplication{cluster_options(broker).coordination.commit_timeout_ms};
   ONCELOG_TRY_ASSIGN(std::shared_ptr<OffsetStore> offsets, OffsetStore::open(store, options));
-  auto coordinators = std::make_unique<Coordinators>(broker, producer_ids, std::move(offsets));
+  auto coordinators =
+      std::make_unique<Coordinators>(broker, producer_ids, forwarder, std::move(offsets));
   ONCELOG_TRY(coordinators->open_transactions(store));
   return std::unique_ptr<ClusterCoordination>(std::move(coordinators));
 }

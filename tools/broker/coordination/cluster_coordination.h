@@ -8,11 +8,12 @@
 #include "oncelog/types.h"
 
 #include "tools/broker/coordination/coordination.h"
+#include "tools/broker/node/node.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 
-class Broker;
+class Forwarder;
 class ProducerIdBlocks;
 
 /// Coordinates the keys of the internal partitions whose leadership is reported to it. In data-only
@@ -25,16 +26,17 @@ class ClusterCoordination : public Coordination {
   /// replica is removed or goes offline. A leader's log must already have `epoch`.
   virtual void leadership_changed(const TopicPartition& name, LeaderEpoch epoch,
                                   bool is_leader) = 0;
-  /// Call after each change of the metadata, once `Broker::topics()` reflects it.
+  /// Call after each change of the metadata, once `Node::topics()` reflects it.
   virtual void metadata_changed(const MetadataDelta& delta) = 0;
   /// Stops coordinating, and fails all waiting calls. Call it when replication stops.
   virtual void stop() = 0;
 };
 
-/// Opens no log and does not use the network. Blocks, so call it from `Broker::open`. `broker` and
-/// `producer_ids` outlive the result, which uses `Broker::cluster()` only on the loop.
-/// Errors: those of OffsetStore::open and TransactionCoordinator::open.
+/// Opens no log and does not use the network. Blocks, so call it from `Broker::open`. The
+/// references outlive the result, which reads `Node::image()` only on the loop. Errors: those of
+/// OffsetStore::open and TransactionCoordinator::open.
 Result<std::unique_ptr<ClusterCoordination>> open_cluster_coordination(
-    Broker& broker, const std::shared_ptr<Store>& store, ProducerIdBlocks& producer_ids);
+    Node& broker, const std::shared_ptr<Store>& store, ProducerIdBlocks& producer_ids,
+    Forwarder& forwarder);
 
 }  // namespace oncelog::tools::broker

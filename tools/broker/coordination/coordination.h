@@ -71,6 +71,7 @@ class Coordination {
   virtual TransactionCoordinator* transactions() const = 0;
   virtual Groups* groups() const = 0;
   virtual std::shared_ptr<OffsetStore> offsets() const = 0;
+  bool has_coordinators() const { return transactions() != nullptr && groups() != nullptr; }
 
   /// Call before the store closes. Errors: those of TransactionCoordinator::close.
   virtual Status close() = 0;

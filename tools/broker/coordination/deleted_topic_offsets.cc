@@ -3,16 +3,16 @@
 
 #include <utility>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
+#include "tools/broker/node/node.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
-DeletedTopicOffsets::DeletedTopicOffsets(Broker& broker, std::shared_ptr<OffsetStore> offsets,
-                                         const LedPartitions& partitions)
+DeletedTopicOffsets::DeletedTopicOffsets(Node& broker, std::shared_ptr<OffsetStore> offsets,
+                                         const CoordinatedPartitions& partitions)
     : broker_(broker), offsets_(std::move(offsets)), partitions_(partitions) {}
 
 void DeletedTopicOffsets::add(const std::string& topic) {
@@ -23,7 +23,7 @@ void DeletedTopicOffsets::add(const std::string& topic) {
 void DeletedTopicOffsets::retry() {
   std::erase_if(running_, [this](const auto& entry) {
     return entry.second == 0 &&
-           (partitions_.empty() || broker_.cluster()->image().topics.contains(entry.first));
+           (partitions_.empty() || broker_.image().topics.contains(entry.first));
   });
   for (const auto& [topic, passes] : running_) {
     if (passes == 0) remove(topic, partitions_.check_all() == KafkaError::kNone);
@@ -42,7 +42,7 @@ void DeletedTopicOffsets::remove(const std::string& topic, bool is_last) {
   ask_async<Result<std::size_t>>(
       broker_.loop(),
       [offsets = offsets_, topic](const auto& done) { offsets->remove_topic(topic, done); },
-      lifetime_.guard(removed));
+      guard(lifetime_, removed));
 }
 
 }  // namespace oncelog::tools::broker

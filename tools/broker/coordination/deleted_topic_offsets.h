@@ -7,12 +7,11 @@
 
 #include "oncelog/offset_store.h"
 
-#include "tools/broker/coordination/led_partitions.h"
+#include "tools/broker/coordination/coordinated_partitions.h"
 #include "tools/broker/net/lifetime.h"
+#include "tools/broker/node/node.h"
 
 namespace oncelog::tools::broker {
-
-class Broker;
 
 /// The first pass over a topic runs at once. It can miss commits that are still being replicated
 /// and partitions that are still loading, so `retry` repeats it until a later pass has covered
@@ -22,8 +21,8 @@ class Broker;
 class DeletedTopicOffsets {
  public:
   /// `partitions` are those of __consumer_offsets.
-  DeletedTopicOffsets(Broker& broker, std::shared_ptr<OffsetStore> offsets,
-                      const LedPartitions& partitions);
+  DeletedTopicOffsets(Node& broker, std::shared_ptr<OffsetStore> offsets,
+                      const CoordinatedPartitions& partitions);
 
   void add(const std::string& topic);
   void retry();
@@ -31,9 +30,9 @@ class DeletedTopicOffsets {
  private:
   void remove(const std::string& topic, bool is_last);
 
-  Broker& broker_;
+  Node& broker_;
   const std::shared_ptr<OffsetStore> offsets_;
-  const LedPartitions& partitions_;
+  const CoordinatedPartitions& partitions_;
   std::map<std::string, int> running_;  // the passes under way, for each unfinished topic
   Lifetime lifetime_;
 };

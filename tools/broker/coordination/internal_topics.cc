@@ -5,18 +5,18 @@
 #include <cstdint>
 #include <utility>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
 #include "tools/broker/controller_client/forwarder.h"
 #include "tools/broker/coordination/routing.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
 
-CreateTopicsRequest::Topic definition_of(const Broker& broker, KeyType type) {
+CreateTopicsRequest::Topic definition_of(const Node& broker, KeyType type) {
   const ClusterOptions& cluster = cluster_options(broker);
   const bool is_offsets = type == KeyType::kGroup;
   const std::int32_t replicas =
@@ -63,8 +63,7 @@ std::string InternalTopicCreator::create(KeyType type) {
     if (std::exchange(refusals_[name], refusal) != refusal)
       log_event(Level::kWarn, "internal_topic_refused", name, refusal);
   };
-  broker_.cluster()->forwarder().create_topic(definition_of(broker_, type),
-                                              lifetime_.guard(created));
+  forwarder_.create_topic(definition_of(broker_, type), guard(lifetime_, created));
   const auto refusal = refusals_.find(name);
   return refusal == refusals_.end() ? name + " is being created" : refusal->second;
 }

@@ -6,10 +6,10 @@
 #include <string_view>
 #include <utility>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/coordination/guard_collector.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/topics/topic_changes.h"
 
 namespace oncelog::tools::broker {
@@ -43,9 +43,9 @@ TopicConfig log_config_of(const Topic& topic) {
 
 class LocalCoordination final : public Coordination {
  public:
-  explicit LocalCoordination(Broker& broker) : broker_(broker) {}
+  explicit LocalCoordination(Node& broker) : broker_(broker) {}
 
-  Status open(const std::shared_ptr<Store>& store);
+  Status open(const std::shared_ptr<Store>& store, TopicChanges& changes);
 
   FoundCoordinator find(KeyType, const std::string&) override {
     if (transactions_) return {KafkaError::kNone, broker_.options().node_id};
@@ -70,13 +70,13 @@ class LocalCoordination final : public Coordination {
   bool shares_journal() const;
   void add_all(TransactionalProducer producer, const std::vector<TransactionalWrite>& writes);
 
-  Broker& broker_;
+  Node& broker_;
   std::shared_ptr<OffsetStore> offsets_;
   std::unique_ptr<Groups> groups_;
   std::shared_ptr<TransactionCoordinator> transactions_;
 };
 
-Status LocalCoordination::open(const std::shared_ptr<Store>& store) {
+Status LocalCoordination::open(const std::shared_ptr<Store>& store, TopicChanges& changes) {
   const BrokerOptions& options = broker_.options();
   const Topics& topics = broker_.topics();
   const Topic& offsets_topic = topics.all().at(std::string(kOffsetsTopic));
@@ -94,7 +94,7 @@ Status LocalCoordination::open(const std::shared_ptr<Store>& store) {
   coordinator.resume_after_timeout = true;
 
   ONCELOG_TRY_ASSIGN(offsets_, OffsetStore::open(store, offsets));
-  broker_.topic_changes().attach(offsets_);
+  changes.attach(offsets_);
   const GroupsOptions groups{options.group, offsets.retention_ms,
                              options.offset_expiry_interval_ms};
   ONCELOG_TRY_ASSIGN(groups_, Groups::open(broker_.loop(), offsets_, groups));
@@ -164,19 +164,20 @@ void LocalCoordination::begin_writes(const std::string& transactional_id, int tr
 
 }  // namespace
 
-Result<std::unique_ptr<Coordination>> open_local_coordination(Broker& broker,
-                                                              const std::shared_ptr<Store>& store) {
+Result<std::unique_ptr<Coordination>> open_local_coordination(Node& broker,
+                                                              const std::shared_ptr<Store>& store,
+                                                              TopicChanges& changes) {
   auto coordination = std::make_unique<LocalCoordination>(broker);
   const Topics& topics = broker.topics();
   const bool are_online = is_online(topics.find(std::string(kOffsetsTopic))) &&
                           is_online(topics.find(std::string(kTransactionsTopic)));
   if (broker.offline_directories().empty() || are_online) {
-    ONCELOG_TRY(coordination->open(store));
+    ONCELOG_TRY(coordination->open(store, changes));
   } else {
     log_event(Level::kError, "coordinators_offline", "broker",
               "an internal topic is in an offline data directory; consumer groups and transactions "
               "are unavailable until the broker starts with that directory");
-    broker.topic_changes().attach(nullptr);
+    changes.attach(nullptr);
   }
   return std::unique_ptr<Coordination>(std::move(coordination));
 }

@@ -8,9 +8,8 @@
 
 #include "oncelog/control_record.h"
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
 #include "tools/broker/coordination/routing.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
@@ -39,7 +38,7 @@ KafkaError append_error(const Partition& partition, const Error& error) {
 
 }  // namespace
 
-void append_marker(Broker& broker, const TopicPartition& name, const TransactionMarker& marker,
+void append_marker(Node& broker, const TopicPartition& name, const TransactionMarker& marker,
                    std::function<void(KafkaError)> done) {
   const std::shared_ptr<Partition> partition = broker.topics().find(name.topic, name.partition);
   if (const KafkaError error = check_leader(partition.get()); error != KafkaError::kNone)
@@ -115,10 +114,11 @@ bool OutgoingMarker::is_unauthorized(const Response& response) {
   return false;
 }
 
-void deliver_marker(Broker& broker, BrokerChannel<OutgoingMarker>& channel, OutgoingMarker item) {
+void deliver_marker(Node& broker, BrokerChannel<OutgoingMarker>& channel, OutgoingMarker item) {
   // Every partition of the transaction existed before this broker became its coordinator, or was
   // checked by it. So one that the metadata lacks has been deleted.
-  const ClusterPartition* const state = broker.cluster()->find_partition(item.partition);
+  const ClusterPartition* const state =
+      broker.image().find_partition(item.partition.topic, item.partition.partition);
   if (state == nullptr)
     return item.fail(make_error(ErrorCode::kNotFound, to_string(item.partition) + " was deleted"));
   if (state->leader != broker.options().node_id)

@@ -10,15 +10,14 @@
 #include "oncelog/types.h"
 
 #include "tools/broker/coordination/broker_channel.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/protocol/messages/producers.h"
 
 namespace oncelog::tools::broker {
 
-class Broker;
-
 /// Appends a marker under the `acks=all` rule. `done` may run inside this call. It never gets an
 /// error for which a Java coordinator would skip a partition that still needs the marker.
-void append_marker(Broker& broker, const TopicPartition& name, const TransactionMarker& marker,
+void append_marker(Node& broker, const TopicPartition& name, const TransactionMarker& marker,
                    std::function<void(KafkaError)> done);
 
 /// One partition of a WriteTxnMarkers request; see BrokerChannel.
@@ -42,6 +41,6 @@ struct OutgoingMarker {
 
 /// Makes one attempt to deliver a marker to the partition's current leader, with the outcomes of
 /// CoordinatorCluster::write_marker.
-void deliver_marker(Broker& broker, BrokerChannel<OutgoingMarker>& channel, OutgoingMarker item);
+void deliver_marker(Node& broker, BrokerChannel<OutgoingMarker>& channel, OutgoingMarker item);
 
 }  // namespace oncelog::tools::broker

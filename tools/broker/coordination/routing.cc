@@ -3,18 +3,20 @@
 
 #include "oncelog/coordinator_cluster.h"
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
+#include "storage/base/assert.h"
+#include "tools/broker/node/node.h"
 
 namespace oncelog::tools::broker {
 
-const ClusterOptions& cluster_options(const Broker& broker) {
-  return *broker.options().cluster;  // NOLINT(bugprone-unchecked-optional-access): see REQUIRES
+const ClusterOptions& cluster_options(const Node& broker) {
+  const std::optional<ClusterOptions>& cluster = broker.options().cluster;
+  ONCELOG_ASSERT(cluster.has_value());
+  return *cluster;
 }
 
-std::optional<Endpoint> peer_endpoint(const Broker& broker, std::int32_t node) {
+std::optional<Endpoint> peer_endpoint(const Node& broker, std::int32_t node) {
   const std::optional<BrokerNode> live =
-      broker.cluster()->live_broker(node, cluster_options(broker).inter_broker_listener);
+      live_broker(broker.image(), node, cluster_options(broker).inter_broker_listener);
   if (!live) return std::nullopt;
   return Endpoint{live->host, live->port};
 }
@@ -32,6 +34,16 @@ Result<KeyPlace> place_of(const ClusterMetadata& image, KeyType type, const std:
   ONCELOG_TRY_ASSIGN(const std::int32_t partition, coordinator_partition(key, count));
   const ClusterPartition* const state = image.find_partition(name, partition);
   return KeyPlace{partition, state == nullptr ? -1 : state->leader};
+}
+
+KafkaError coordinator_error(const Node& broker, const Status& status) {
+  const KafkaError error = error_of(status);
+  if (!broker.is_member()) return error;
+  if (error == KafkaError::kRequestTimedOut) return KafkaError::kCoordinatorNotAvailable;
+  const bool has_moved =
+      error == KafkaError::kNotLeaderOrFollower || error == KafkaError::kFencedLeaderEpoch ||
+      error == KafkaError::kUnknownLeaderEpoch || error == KafkaError::kKafkaStorageError;
+  return has_moved ? KafkaError::kNotCoordinator : error;
 }
 
 }  // namespace oncelog::tools::broker

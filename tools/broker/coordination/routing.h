@@ -9,17 +9,15 @@
 
 #include "tools/broker/coordination/coordination.h"
 #include "tools/broker/net/network.h"
+#include "tools/broker/node/node.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 
-class Broker;
-struct ClusterOptions;
-
 /// REQUIRES: `broker` is a member of a cluster.
-const ClusterOptions& cluster_options(const Broker& broker);
+const ClusterOptions& cluster_options(const Node& broker);
 /// The inter-broker endpoint of `node`. Nothing if that broker is fenced or unknown.
-std::optional<Endpoint> peer_endpoint(const Broker& broker, std::int32_t node);
+std::optional<Endpoint> peer_endpoint(const Node& broker, std::int32_t node);
 
 /// __consumer_offsets or __transaction_state.
 std::string internal_topic(KeyType type);
@@ -32,5 +30,9 @@ struct KeyPlace {
 /// - kNotFound: the internal topic does not exist.
 /// - kInvalidArgument: `key` is not UTF-8.
 Result<KeyPlace> place_of(const ClusterMetadata& image, KeyType type, const std::string& key);
+
+/// The error for a failed call to a coordinator. In a cluster, another broker takes over from a
+/// failed log, so its errors become ones that make the client look for the coordinator again.
+KafkaError coordinator_error(const Node& broker, const Status& status);
 
 }  // namespace oncelog::tools::broker

@@ -6,11 +6,11 @@
 #include <set>
 #include <utility>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
+#include "tools/broker/coordination/add_partitions.h"
 #include "tools/broker/coordination/guard_collector.h"
 #include "tools/broker/coordination/routing.h"
-#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/net/lifetime.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/common/text.h"
 
@@ -84,8 +84,8 @@ struct WriteVerifier::Call {
   std::int64_t start_ms = 0;
 };
 
-WriteVerifier::WriteVerifier(Broker& broker, ChannelContext channel)
-    : broker_(broker), channel_(std::move(channel)) {}
+WriteVerifier::WriteVerifier(Node& broker, Coordination& coordination, ChannelContext channel)
+    : broker_(broker), coordination_(coordination), channel_(std::move(channel)) {}
 
 void WriteVerifier::verify(const std::string& transactional_id, int transaction_version,
                            std::vector<TransactionalWrite> writes,
@@ -106,7 +106,7 @@ void WriteVerifier::take_guards(const std::shared_ptr<Call>& call, const Indexes
     ask_for_guarded(call, indexes);
   };
   const auto collector =
-      std::make_shared<GuardCollector>(broker_.loop(), indexes.size(), lifetime_.guard(taken));
+      std::make_shared<GuardCollector>(broker_.loop(), indexes.size(), guard(lifetime_, taken));
   for (std::size_t i = 0; i < indexes.size(); ++i) {
     const TransactionalWrite& write = call->writes[indexes[i]];
     write.log->start_verification(write.producer.id, write.producer.epoch, write.first_sequence,
@@ -153,13 +153,13 @@ void WriteVerifier::ask(const std::shared_ptr<Call>& call, const Indexes& indexe
     }
     finish_part(call);
   };
-  item.done = lifetime_.guard(done);
+  item.done = guard(lifetime_, done);
   send(std::move(item));
 }
 
 void WriteVerifier::send(OutgoingVerification item) {
   const Result<KeyPlace> place =
-      place_of(broker_.cluster()->image(), KeyType::kTransaction, item.request.transactional_id);
+      place_of(broker_.image(), KeyType::kTransaction, item.request.transactional_id);
   if (!place.ok()) {
     Error error = place.error();
     if (error.code == ErrorCode::kNotFound) error.code = ErrorCode::kCoordinatorNotAvailable;
@@ -167,7 +167,7 @@ void WriteVerifier::send(OutgoingVerification item) {
   }
   if (place->leader != broker_.options().node_id)
     return channel_.send(place->leader, std::move(item));
-  add_partitions_for_leader(broker_, item.request, item.done);
+  add_partitions_for_leader(broker_, coordination_, item.request, item.done);
 }
 
 /// A producer's next transaction often starts before all markers of the previous one are written.
@@ -188,7 +188,7 @@ void WriteVerifier::finish_part(const std::shared_ptr<Call>& call) {
   const std::int64_t backoff_ms = std::min(1 + call->backoff_ms / 4, kBackoffMsMax);
   call->backoff_ms += backoff_ms;
   broker_.loop().after(
-      backoff_ms, lifetime_.guard([this, call, concurrent] { take_guards(call, concurrent); }));
+      backoff_ms, guard(lifetime_, [this, call, concurrent] { take_guards(call, concurrent); }));
 }
 
 }  // namespace oncelog::tools::broker

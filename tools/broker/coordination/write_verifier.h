@@ -14,11 +14,10 @@
 #include "tools/broker/coordination/broker_channel.h"
 #include "tools/broker/coordination/coordination.h"
 #include "tools/broker/net/lifetime.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/protocol/messages/transactions.h"
 
 namespace oncelog::tools::broker {
-
-class Broker;
 
 /// One transaction of an AddPartitionsToTxn request; see BrokerChannel.
 struct OutgoingVerification {
@@ -46,7 +45,7 @@ struct OutgoingVerification {
 /// THREADS  the loop's.
 class WriteVerifier {
  public:
-  WriteVerifier(Broker& broker, ChannelContext channel);
+  WriteVerifier(Node& broker, Coordination& coordination, ChannelContext channel);
 
   /// See Coordination::begin_writes.
   void verify(const std::string& transactional_id, int transaction_version,
@@ -64,7 +63,8 @@ class WriteVerifier {
   void send(OutgoingVerification item);
   void finish_part(const std::shared_ptr<Call>& call);
 
-  Broker& broker_;
+  Node& broker_;
+  Coordination& coordination_;
   BrokerChannel<OutgoingVerification> channel_;
   Lifetime lifetime_;
 };

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -139,9 +140,9 @@ void Group::assign(const SyncGroupRequest& request) {
   }
   state_ms_ = world_.loop.now_ms();
   world_.store(metadata(),
-               [self = weak_from_this(), generation = generation_](const Status& stored) {
-                 if (const auto group = self.lock()) group->assigned(generation, stored);
-               });
+               guard(weak_from_this(), [this, generation = generation_](const Status& stored) {
+                 assigned(generation, stored);
+               }));
 }
 
 void Group::assigned(std::int32_t generation, const Status& stored) {

@@ -30,20 +30,13 @@
 #include "oncelog/result.h"
 
 #include "tools/broker/net/loop.h"
+#include "tools/broker/options/group_options.h"
 #include "tools/broker/protocol/messages/group_admin.h"
 #include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
 #include "tools/broker/requests/request.h"
 
 namespace oncelog::tools::broker {
-
-struct GroupOptions {
-  std::int32_t session_timeout_min_ms = 6'000;      ///< group.min.session.timeout.ms
-  std::int32_t session_timeout_max_ms = 1'800'000;  ///< group.max.session.timeout.ms
-  /// group.initial.rebalance.delay.ms: how long a group's first members wait for more of them.
-  std::int32_t initial_delay_ms = 0;
-  std::size_t members_max = 10'000;  ///< group.max.size
-};
 
 /// What groups need of the world around them. Outlives them.
 struct GroupWorld {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "tools/broker/groups/group.h"
+#include "tools/broker/net/lifetime.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -137,15 +138,15 @@ void Group::replace_static(const std::string& old_id, const RequestContext& cont
     response.leader = old_leader;
     response.members.clear();
   }
-  world_.store(metadata(), [self = weak_from_this(), id, response](const Status& stored) mutable {
-    const std::shared_ptr<Group> group = self.lock();
-    // A rebalance that began meanwhile answers it.
-    if (!group || group->generation_ != response.generation) return;
-    const auto found = group->members_.find(id);
-    if (found == group->members_.end() || group->state_ != GroupState::kStable) return;
-    if (!stored.ok()) response.error = KafkaError::kCoordinatorNotAvailable;
-    group->answer_join(found->second, std::move(response));
-  });
+  world_.store(metadata(), guard(weak_from_this(), [this, id, response](const Status& stored) {
+                 // A rebalance that began meanwhile responds instead.
+                 if (generation_ != response.generation) return;
+                 const auto found = members_.find(id);
+                 if (found == members_.end() || state_ != GroupState::kStable) return;
+                 JoinGroupResponse outcome = response;
+                 if (!stored.ok()) outcome.error = KafkaError::kCoordinatorNotAvailable;
+                 answer_join(found->second, std::move(outcome));
+               }));
 }
 
 void Group::wait_for_join(Member& member, const RequestContext& context,
@@ -163,10 +164,9 @@ void Group::wait_for_join(Member& member, const RequestContext& context,
   member.protocols = request.protocols;
   member.joining = reply;
   member.join = ++joins_;
-  context.caller->when_gone(context.number,
-                            [self = weak_from_this(), id = member.id, join = member.join] {
-                              if (const auto group = self.lock()) group->caller_gone(id, join);
-                            });
+  context.caller->when_closed(
+      context.number, guard(weak_from_this(),
+                            [this, id = member.id, join = member.join] { caller_gone(id, join); }));
 }
 
 /// Nobody waits for the answer. Who knows its id may come back with it.

@@ -1,4 +1,4 @@
-// How the loop gets answers from what is not on its thread.
+// Runs blocking calls on a worker, and passes their results to the loop.
 #pragma once
 
 #include <functional>

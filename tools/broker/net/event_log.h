@@ -1,4 +1,4 @@
-// What the broker says while it runs: one line for each event, in the form of the store's events.
+// The broker's log: one line per event, in the format of the store's events.
 #pragma once
 
 #include <cstdint>

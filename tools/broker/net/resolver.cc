@@ -14,6 +14,7 @@
 
 #include <netdb.h>
 
+#include "storage/base/assert.h"
 #include "tools/broker/net/descriptor.h"
 
 namespace oncelog::tools::broker {
@@ -56,6 +57,7 @@ std::shared_ptr<Resolver::Lookup> Resolver::release() {
 }
 
 void Resolver::resolve(const Endpoint& endpoint, const Done& done) {
+  ONCELOG_ASSERT(!is_busy());
   Result<SocketAddresses> numeric = look_up(endpoint, AI_NUMERICHOST);
   if (numeric.ok()) return done(std::move(numeric));
   if (Status started = start(endpoint, done); !started.ok()) done(std::move(started).error());

@@ -16,6 +16,7 @@
 
 #include "tools/broker/net/descriptor.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/output.h"
 #include "tools/broker/net/resolver.h"
 #include "tools/broker/net/scoped_timer.h"
@@ -139,7 +140,7 @@ class SocketLink final : public Link {
       stream_->read_ahead();
     }
     if (Status sent = output_.send_to(*stream_); !sent.ok()) return fail(sent.error());
-    const std::weak_ptr<void> alive = alive_;
+    const Lifetime::Token alive = lifetime_.token();
     while (!alive.expired()) {
       Result<ResponseFrame> frame = receive();
       if (!frame.ok()) return fail(frame.error());
@@ -205,7 +206,7 @@ class SocketLink final : public Link {
     const std::deque<Pending> failed = std::exchange(pending_, {});
     for (const Pending& pending : failed)
       loop_.cancel(pending.timer);
-    const std::weak_ptr<void> alive = alive_;
+    const Lifetime::Token alive = lifetime_.token();
     for (const Pending& pending : failed) {
       if (!alive.expired()) pending.done(error);
     }
@@ -226,7 +227,7 @@ class SocketLink final : public Link {
   std::vector<std::byte> incoming_;  // the length, and then the whole frame
   std::size_t received_ = 0;         // of incoming_
   ScopedTimer deferred_;
-  const std::shared_ptr<void> alive_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace

@@ -8,13 +8,17 @@
 #include <string>
 #include <vector>
 
-#include "tools/broker/controller_client/controller_quorum.h"
 #include "tools/broker/net/network.h"
 #include "tools/broker/options/coordination_options.h"
 #include "tools/broker/options/listener.h"
 #include "tools/broker/options/replication_options.h"
 
 namespace oncelog::tools::broker {
+
+struct ControllerAddress {
+  std::int32_t node = -1;  ///< -1 for a bootstrap server
+  Endpoint endpoint;
+};
 
 struct ClusterOptions {
   /// If set, empty data directories are formatted with it. Otherwise they must be formatted.

@@ -42,22 +42,4 @@ struct ReplicationContext {
   IsrUpdater* isr_updater = nullptr;
 };
 
-/// A callback for the log, which runs `then(owner, result)` on the loop if `owner` still exists.
-template <class Answer, class Owner, class Then>
-std::function<void(Answer)> to_owner(Loop& loop, std::weak_ptr<Owner> owner, Then then) {
-  return [&loop, owner = std::move(owner), then = std::move(then)](Answer answer) {
-    loop.post([owner, then, answer = std::move(answer)] {
-      if (const std::shared_ptr<Owner> alive = owner.lock()) std::invoke(then, *alive, answer);
-    });
-  };
-}
-
-/// A task that runs `then(owner)` if `owner` still exists.
-template <class Owner, class Then>
-Loop::Task for_owner(std::weak_ptr<Owner> owner, Then then) {
-  return [owner = std::move(owner), then = std::move(then)] {
-    if (const std::shared_ptr<Owner> alive = owner.lock()) std::invoke(then, *alive);
-  };
-}
-
 }  // namespace oncelog::tools::broker

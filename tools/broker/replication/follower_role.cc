@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/fetcher.h"
@@ -66,15 +68,15 @@ void FollowerRole::become(Phase phase) {
 
 void FollowerRole::settle() {
   become(Phase::kBusy);
-  log_->resign_leadership(to_owner<Status>(context_->loop, weak_from_this(),
-                                           [](FollowerRole& role, const Status& status) {
-                                             if (role.end_operation(status))
-                                               role.become(Phase::kReady);
-                                           }));
+  log_->resign_leadership(
+      on_loop<Status>(context_->loop, guard(weak_from_this(), [this](const Status& status) {
+                        if (end_operation(status)) become(Phase::kReady);
+                      })));
 }
 
 /// Returns whether the role continues with its next step.
 bool FollowerRole::end_operation(const Status& status) {
+  ONCELOG_ASSERT(phase_ == Phase::kBusy);
   if (is_retired_) {
     phase_ = Phase::kPausing;
     if (idle_) std::exchange(idle_, nullptr)();
@@ -89,14 +91,14 @@ void FollowerRole::back_off(const std::string& reason) {
   failures_ = std::min(failures_ + 1, kLongest);
   if (failures_ == kLongest && fetcher_ != nullptr) fetcher_->report_stall(name(), reason);
   become(Phase::kPausing);
-  context_->loop.after(context_->backoff_ms(failures_),
-                       for_owner(weak_from_this(), [](FollowerRole& role) {
-                         if (!role.is_retired_) role.settle();
+  context_->loop.after(context_->backoff_ms(failures_), guard(weak_from_this(), [this] {
+                         if (!is_retired_) settle();
                        }));
 }
 
 bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& response,
                                const ResponseFrame& frame) {
+  ONCELOG_ASSERT(phase_ == Phase::kReady);
   if (response.error != KafkaError::kNone) {
     const bool is_denied = response.error == KafkaError::kTopicAuthorizationFailed ||
                            response.error == KafkaError::kClusterAuthorizationFailed;
@@ -147,6 +149,7 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
 }
 
 void FollowerRole::on_leader_range(LogRange leader) {
+  ONCELOG_ASSERT(phase_ == Phase::kReady);
   const std::string cause = text("the leader has offsets {} to {}", leader.start, leader.end);
   const LogRepair needed = repair_range(log_->offsets().acknowledged_end, leader);
   if (needed.kind == LogRepair::Kind::kNone) return back_off("offset out of range, but " + cause);
@@ -155,6 +158,7 @@ void FollowerRole::on_leader_range(LogRange leader) {
 
 /// Continues with `next`, or with fetching.
 void FollowerRole::repair(LogRepair repair, const std::string& cause, Step next) {
+  ONCELOG_ASSERT(!is_retired_ && repair.kind != LogRepair::Kind::kNone);
   const Offset end = log_->offsets().acknowledged_end;
   const bool restarts = repair.kind == LogRepair::Kind::kRestart;
   if (restarts || repair.offset < end) {
@@ -166,40 +170,38 @@ void FollowerRole::repair(LogRepair repair, const std::string& cause, Step next)
              end, repair.offset, loses_committed ? ", below its high watermark" : "", cause));
   }
   requested_watermark_ = kNoOffset;
-  const auto repaired = [before = position(), next = std::move(next)](FollowerRole& role,
-                                                                      const Status& status) {
-    if (!role.end_operation(status)) return;
-    if (next) return next(role);
-    role.become(Phase::kReady);
-    if (role.position() == before) role.back_off("a truncation for the leader changed nothing");
+  const auto repaired = [this, before = position(), next = std::move(next)](const Status& status) {
+    if (!end_operation(status)) return;
+    if (next) return next(*this);
+    become(Phase::kReady);
+    if (position() == before) back_off("a truncation for the leader changed nothing");
   };
   become(Phase::kBusy);
-  auto done = to_owner<Status>(context_->loop, weak_from_this(), repaired);
+  auto done = on_loop<Status>(context_->loop, guard(weak_from_this(), repaired));
   if (restarts) return log_->truncate_fully(repair.offset, std::move(done));
   log_->truncate(repair.offset, std::move(done));
 }
 
 void FollowerRole::append(std::span<std::byte> batches, const ResponseFrame& frame) {
+  ONCELOG_ASSERT(!is_retired_ && !batches.empty());
   become(Phase::kBusy);
   AppendOptions options;
   options.origin = AppendOrigin::kReplica;
   options.durability = Durability::kDurable;
   options.leader_epoch = epoch_;
-  const auto appended = [bytes = std::ssize(batches)](FollowerRole& role,
-                                                      const Result<AppendResult>& result) {
-    if (!role.end_operation(result.status())) return;
+  const auto appended = [this, bytes = std::ssize(batches)](const Result<AppendResult>& result) {
+    if (!end_operation(result.status())) return;
     if (result->last_offset == kNoOffset)
-      return role.back_off("the leader sent a batch of a later epoch");
-    role.context_->counters.replicated_bytes += bytes;
-    role.failures_ = 0;
-    role.adopt_leader_offsets();
-    Throttle& throttle = role.context_->follower_throttle;
-    if (throttle.applies_to(role.name()))
-      throttle.record(bytes, role.lag() == 0, role.context_->now_ms());
-    role.resume_unless_throttled();
+      return back_off("the leader sent a batch of a later epoch");
+    context_->counters.replicated_bytes += bytes;
+    failures_ = 0;
+    adopt_leader_offsets();
+    Throttle& throttle = context_->follower_throttle;
+    if (throttle.applies_to(name())) throttle.record(bytes, lag() == 0, context_->now_ms());
+    resume_unless_throttled();
   };
   log_->append(Buffer(batches, [frame] {}), options,
-               to_owner<Result<AppendResult>>(context_->loop, weak_from_this(), appended));
+               on_loop<Result<AppendResult>>(context_->loop, guard(weak_from_this(), appended)));
 }
 
 void FollowerRole::resume_unless_throttled() {
@@ -212,7 +214,7 @@ void FollowerRole::resume_unless_throttled() {
   // In steps, because the operator may raise the rate.
   context_->loop.after(
       std::min(delay_ms, context_->backoff_ms(ReplicationContext::kFailuresToLongestBackoff)),
-      for_owner(weak_from_this(), &FollowerRole::resume_unless_throttled));
+      guard(weak_from_this(), [this] { resume_unless_throttled(); }));
 }
 
 void FollowerRole::adopt_leader_offsets() {
@@ -226,9 +228,12 @@ void FollowerRole::adopt_leader_offsets() {
   }
   // This waits for a checkpoint, so fetching continues meanwhile.
   if (adopted.log_start > own.log_start && !std::exchange(is_deleting_, true)) {
-    log_->delete_records(adopted.log_start,
-                         to_owner<Result<Offset>>(context_->loop, weak_from_this(),
-                                                  &FollowerRole::on_records_deleted));
+    log_->delete_records(
+        adopted.log_start,
+        on_loop<Result<Offset>>(context_->loop,
+                                guard(weak_from_this(), [this](const Result<Offset>& result) {
+                                  on_records_deleted(result);
+                                })));
   }
 }
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "tools/broker/net/lifetime.h"
+
 namespace oncelog::tools::broker {
 namespace {
 
@@ -54,9 +56,9 @@ void IsrUpdater::send() {
     request.topics.push_back({id, std::move(partitions)});
   controller_.call<AlterPartitionResponse>(
       kAlterPartitionApi, std::move(request), context_.options.replication.socket_timeout_ms,
-      [weak = weak_from_this()](const Result<Received<AlterPartitionResponse>>& received) {
-        if (const std::shared_ptr<IsrUpdater> self = weak.lock()) self->on_response(received);
-      });
+      guard(weak_from_this(), [this](const Result<Received<AlterPartitionResponse>>& received) {
+        on_response(received);
+      }));
 }
 
 void IsrUpdater::on_response(const Result<Received<AlterPartitionResponse>>& received) {

@@ -9,7 +9,9 @@
 
 #include <fmt/ranges.h>
 
+#include "storage/base/assert.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/isr_updater.h"
 
@@ -17,6 +19,7 @@ namespace oncelog::tools::broker {
 namespace {
 
 LeaderState initial_rules(const ReplicationContext& context, const Log& log, PartitionState state) {
+  ONCELOG_ASSERT(state.leader == context.options.node_id);
   const ReplicaManagerOptions& options = context.options;
   const LogOffsets offsets = log.offsets();
   return {{options.node_id, options.broker_epoch, options.replication.lag_time_max_ms,
@@ -65,7 +68,10 @@ void LeaderRole::tick() {
 void LeaderRole::watch_log() {
   poll_ = log_->when(
       rules_.log_end(), Isolation::kAcknowledged, -1,
-      to_owner<Result<WaitOutcome>>(context_->loop, weak_from_this(), &LeaderRole::on_log_grew));
+      on_loop<Result<WaitOutcome>>(
+          context_->loop, guard(weak_from_this(), [this](const Result<WaitOutcome>& result) {
+            on_log_grew(result);
+          })));
 }
 
 void LeaderRole::on_log_grew(const Result<WaitOutcome>& outcome) {
@@ -79,6 +85,7 @@ void LeaderRole::on_log_grew(const Result<WaitOutcome>& outcome) {
 }
 
 void LeaderRole::record_fetch(const FollowerPosition& position) {
+  ONCELOG_ASSERT(rules_.check_follower(position.node, position.broker_epoch) == KafkaError::kNone);
   const std::int64_t now_ms = context_->now_ms();
   const LogOffsets offsets = log_->offsets();
   const Offset low_watermark = rules_.low_watermark(offsets.log_start);
@@ -114,7 +121,10 @@ void LeaderRole::decide(std::int64_t now_ms) {
     requested_end_ = rules_.high_watermark();
     log_->set_high_watermark(
         requested_end_,
-        to_owner<Result<Offset>>(context_->loop, weak_from_this(), &LeaderRole::on_watermark_set));
+        on_loop<Result<Offset>>(context_->loop,
+                                guard(weak_from_this(), [this](const Result<Offset>& result) {
+                                  on_watermark_set(result);
+                                })));
   }
   if (rules_.propose(now_ms)) context_->isr_updater->submit(weak_from_this());
 }
@@ -130,9 +140,9 @@ void LeaderRole::on_watermark_set(const Result<Offset>& watermark) {
 
 void LeaderRole::notify_later() {
   if (std::exchange(is_notifying_, true)) return;
-  context_->loop.post(for_owner(weak_from_this(), [](LeaderRole& role) {
-    role.is_notifying_ = false;
-    role.changed_();
+  context_->loop.post(guard(weak_from_this(), [this] {
+    is_notifying_ = false;
+    changed_();
   }));
 }
 

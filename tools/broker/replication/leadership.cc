@@ -4,9 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
-#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/node/node.h"
 #include "tools/broker/replication/replica.h"
 
 namespace oncelog::tools::broker {
@@ -38,26 +36,19 @@ KafkaError log_error(const Partition& partition, const Error& error) {
   return partition.replica && has_moved ? KafkaError::kNotLeaderOrFollower : error_of(error);
 }
 
-LeaderHint hint_leader(Broker& broker, const std::string& listener, const Partition& partition,
+LeaderHint hint_leader(Node& broker, const std::string& listener, const Partition& partition,
                        KafkaError error, std::vector<BrokerNode>& endpoints) {
   if (error != KafkaError::kNotLeaderOrFollower && error != KafkaError::kFencedLeaderEpoch)
     return {};
-  std::optional<BrokerNode> leader;
-  LeaderEpoch epoch = kNoLeaderEpoch;
-  if (const ClusterMember* const cluster = broker.cluster()) {
-    const ClusterPartition* const recorded = cluster->find_partition(partition.name);
-    // While this broker starts its epoch, a hint would make the client retry without a pause.
-    const bool is_starting = recorded != nullptr && recorded->leader == broker.options().node_id &&
-                             check_leader(&partition) != KafkaError::kNone;
-    if (recorded == nullptr || is_starting) return {};
-    leader = cluster->live_broker(recorded->leader, listener);
-    epoch = recorded->leader_epoch;
-  } else if (partition.log) {
-    leader = this_broker(broker, listener);
-    epoch = partition.log->leader_epoch();
-  }
+  const ClusterPartition* const recorded =
+      broker.image().find_partition(partition.name.topic, partition.name.partition);
+  // While this broker starts its epoch, a hint would make the client retry without a pause.
+  const bool is_starting = recorded != nullptr && recorded->leader == broker.options().node_id &&
+                           check_leader(&partition) != KafkaError::kNone;
+  if (recorded == nullptr || is_starting) return {};
+  std::optional<BrokerNode> leader = live_broker(broker.image(), recorded->leader, listener);
   if (!leader) return {};
-  const LeaderHint hint{leader->node, epoch};
+  const LeaderHint hint{leader->node, recorded->leader_epoch};
   if (std::ranges::count(endpoints, hint.leader, &BrokerNode::node) == 0)
     endpoints.push_back(*std::move(leader));
   return hint;

@@ -8,13 +8,12 @@
 
 #include "oncelog/types.h"
 
+#include "tools/broker/node/node.h"
 #include "tools/broker/protocol/errors.h"
 #include "tools/broker/protocol/messages/metadata.h"
 #include "tools/broker/topics/topics.h"
 
 namespace oncelog::tools::broker {
-
-class Broker;
 
 /// `partition` may be null, and `client_epoch` -1. After kNone, the partition has a log. Errors:
 /// UNKNOWN_TOPIC_OR_PARTITION, KAFKA_STORAGE_ERROR, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH and
@@ -34,7 +33,7 @@ struct LeaderHint {
 };
 /// The current leader, for a response with `error` (KIP-951). Adds its endpoint on `listener` to
 /// `endpoints`. The leader is -1 if there is none, or if `error` does not call for a hint.
-LeaderHint hint_leader(Broker& broker, const std::string& listener, const Partition& partition,
+LeaderHint hint_leader(Node& broker, const std::string& listener, const Partition& partition,
                        KafkaError error, std::vector<BrokerNode>& endpoints);
 
 }  // namespace oncelog::tools::broker

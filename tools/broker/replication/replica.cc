@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/follower_role.h"
 #include "tools/broker/replication/leader_role.h"
@@ -53,7 +55,7 @@ void Replica::tick() {
   leader_->tick();
   // A follower that has been fenced no longer holds the low watermark back.
   if (!deletion_waiters_.empty())
-    context_->loop.post(for_owner(weak_from_this(), &Replica::on_leader_changed));
+    context_->loop.post(guard(weak_from_this(), [this] { on_leader_changed(); }));
 }
 
 /// They fail in a later task, because the caller is in the middle of applying metadata.
@@ -75,7 +77,7 @@ void Replica::end_role() {
       context_->leadership_changed(name(), log_, state_.leader_epoch, false);
   }
   if (follower_) {
-    is_log_busy_ = follower_->retire(for_owner(weak_from_this(), &Replica::on_log_idle));
+    is_log_busy_ = follower_->retire(guard(weak_from_this(), [this] { on_log_idle(); }));
     if (!is_log_busy_) follower_ = nullptr;
   }
   notify_watchers();
@@ -95,13 +97,15 @@ void Replica::start_role() {
     return follower_->start(state_.leader);
   }
   is_log_busy_ = true;
-  log_->assign_leader_epoch(epoch, to_owner<Status>(context_->loop, weak_from_this(),
-                                                    [epoch](Replica& self, const Status& status) {
-                                                      self.on_epoch_assigned(epoch, status);
-                                                    }));
+  log_->assign_leader_epoch(
+      epoch,
+      on_loop<Status>(context_->loop, guard(weak_from_this(), [this, epoch](const Status& status) {
+                        on_epoch_assigned(epoch, status);
+                      })));
 }
 
 void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
+  ONCELOG_ASSERT(is_log_busy_ && !leader_ && !follower_);
   if (is_stopped_ || epoch != state_.leader_epoch) return on_log_idle();
   is_log_busy_ = false;
   if (!status.ok()) {
@@ -111,11 +115,11 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
     }
     failures_ = std::min(failures_ + 1, ReplicationContext::kFailuresToLongestBackoff);
     context_->loop.after(context_->backoff_ms(failures_),
-                         for_owner(weak_from_this(), &Replica::start_role));
+                         guard(weak_from_this(), [this] { start_role(); }));
     return;
   }
   leader_ = std::make_shared<LeaderRole>(context_, log_, topic_id_, state_,
-                                         for_owner(weak_from_this(), &Replica::on_leader_changed));
+                                         guard(weak_from_this(), [this] { on_leader_changed(); }));
   leader_->tick();
   if (context_->leadership_changed) context_->leadership_changed(name(), log_, epoch, true);
   on_leader_changed();
@@ -192,11 +196,13 @@ void Replica::await_committed(Offset end, LeaderEpoch epoch, std::int64_t timeou
 }
 
 Replica::Ticket Replica::await_committed(Offset end, Done done) {
+  ONCELOG_ASSERT(is_elected() && (!leader_ || leader_->committed_end() < end));
   commit_waiters_.add(++last_ticket_, end, std::move(done));
   return last_ticket_;
 }
 
 Replica::Ticket Replica::await_low_watermark(Offset start, Done done) {
+  ONCELOG_ASSERT(leader_ && leader_->low_watermark() < start);
   deletion_waiters_.add(++last_ticket_, start, std::move(done));
   return last_ticket_;
 }

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "tools/broker/protocol/error_names.h"
-#include "tools/broker/server/apis.h"
+#include "tools/broker/requests/frame.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {

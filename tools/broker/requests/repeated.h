@@ -7,8 +7,7 @@
 
 namespace oncelog::tools::broker {
 
-/// Leaves only the first of those with the same key. An answer may be a thousand times as long as
-/// the name that asks for it.
+/// Keeps the first element with each key. Otherwise a short request could cause a huge response.
 template <class T, class KeyOf>
 void drop_repeated(std::vector<T>& asked, const KeyOf& key_of) {
   std::set<std::decay_t<decltype(key_of(asked.front()))>> seen;

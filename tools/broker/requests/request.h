@@ -1,4 +1,4 @@
-// What a handler of an API is given beside the request: who asks, and the connection.
+// The context of a request: its client and its connection.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace oncelog::tools::broker {
 /// The principal of a client that its listener does not authenticate.
 inline constexpr const char* kAnonymous = "User:ANONYMOUS";
 
-/// The connection that a request came over, as handlers see it. The network thread's.
+/// The connection of a request, as handlers see it. THREADS  the loop's.
 class Caller {
  public:
   Caller() = default;
@@ -19,13 +19,12 @@ class Caller {
   Caller& operator=(const Caller&) = delete;
   virtual ~Caller() = default;
 
-  /// Lets the connection's next request begin although `request` has no answer yet. Answers keep
-  /// the order of the requests.
-  virtual void go_on(std::uint64_t request) = 0;
-  /// Runs `gone` when the connection ends before `request` is answered: nobody waits any more.
-  virtual void when_gone(std::uint64_t request, std::function<void()> gone) = 0;
+  /// Lets the next request start before `request` has a response. Responses stay in request order.
+  virtual void allow_next_request(std::uint64_t request) = 0;
+  /// Calls `on_close` if the connection closes before `request` has a response.
+  virtual void when_closed(std::uint64_t request, std::function<void()> on_close) = 0;
   /// Ends the connection, with a log line that says why.
-  virtual void hang_up(const std::string& why) = 0;
+  virtual void disconnect(const std::string& why) = 0;
 };
 
 struct RequestContext {
@@ -41,7 +40,7 @@ struct RequestContext {
   std::string principal = kAnonymous;  ///< authenticated by SASL or by a client certificate
 };
 
-/// Takes the answer, once; on the network thread. The connection may be gone by then.
+/// Sends the response. Call it once, on the loop. The connection may be closed by then.
 template <class Response>
 using Reply = std::function<void(Response)>;
 

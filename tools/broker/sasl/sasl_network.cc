@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "storage/base/assert.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/protocol/messages/sasl.h"
@@ -65,14 +67,14 @@ class SaslNetwork::SaslLink final : public Link {
   void send_waiting() {
     for (Waiting& next : std::exchange(waiting_, {})) {
       sent_.push_back(std::move(next.done));
-      inner_->exchange(std::move(next.request), next.timeout_ms,
-                       [this, attempt = std::weak_ptr(attempt_)](Result<ResponseFrame> frame) {
-                         if (!attempt.expired()) received(std::move(frame));
-                       });
+      inner_->exchange(
+          std::move(next.request), next.timeout_ms,
+          guard(attempt_, [this](Result<ResponseFrame> frame) { received(std::move(frame)); }));
     }
   }
 
   void received(Result<ResponseFrame> frame) {
+    ONCELOG_ASSERT(!frame.ok() || !sent_.empty());
     if (!frame.ok()) return fail(frame.error());
     const Done done = std::move(sent_.front());
     sent_.pop_front();
@@ -83,13 +85,12 @@ class SaslNetwork::SaslLink final : public Link {
   /// Sends one request of the login. REQUIRES: a request is waiting.
   template <class Response, class Request>
   void call(ApiRange api, Request request, void (SaslLink::*then)(const Response&)) {
-    const auto done = [this, then,
-                       attempt = std::weak_ptr(attempt_)](Result<Received<Response>> response) {
-      if (attempt.expired()) return;
+    ONCELOG_ASSERT(!waiting_.empty());
+    const auto done = guard(attempt_, [this, then](Result<Received<Response>> response) {
       if (response.ok()) return (this->*then)(response->body);
       if (response.error().code == ErrorCode::kIo) return fail(response.error());
       refused(response.error().message);
-    };
+    });
     transmit_call(*inner_,
                   make_call<Response>(api, std::move(request), waiting_.front().timeout_ms, done),
                   api.highest, ++correlation_);
@@ -128,12 +129,11 @@ class SaslNetwork::SaslLink final : public Link {
               Secret(salt_password(login.mechanism, login.password.reveal(),
                                    salted->parameters.salt, salted->parameters.iterations));
         },
-        [this, salted, attempt = std::weak_ptr(attempt_)] {
-          if (attempt.expired()) return;
+        guard(attempt_, [this, salted] {
           if (salted->value.empty()) return refused("OpenSSL cannot salt the password");
           network_.salted_password_ = *salted;
           send_proof();
-        });
+        }));
   }
 
   void send_proof() {
@@ -180,11 +180,11 @@ class SaslNetwork::SaslLink final : public Link {
     state_ = State::kLoggedOut;
     scram_.reset();
     renewal_.cancel();
-    attempt_ = std::make_shared<bool>();
+    attempt_.restart();
     std::deque<Done> failed = std::exchange(sent_, {});
     for (Waiting& next : std::exchange(waiting_, {}))
       failed.push_back(std::move(next.done));
-    const std::weak_ptr<bool> attempt = attempt_;
+    const Lifetime::Token attempt = attempt_.token();
     for (const Done& done : failed) {
       if (!attempt.expired()) done(error);
     }
@@ -199,8 +199,8 @@ class SaslNetwork::SaslLink final : public Link {
   std::unique_ptr<ScramClient> scram_;  // during a login
   std::int32_t correlation_ = 0;
   ScopedTimer renewal_;
-  /// Replaced after a failure. Callbacks that hold it weakly end with that, or with this link.
-  std::shared_ptr<bool> attempt_ = std::make_shared<bool>();
+  /// Restarted after a failure.
+  Lifetime attempt_;
 };
 
 SaslNetwork::SaslNetwork(Loop& loop, std::shared_ptr<Network> inner, SaslLogin login)

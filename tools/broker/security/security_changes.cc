@@ -4,9 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
+#include "tools/broker/options/broker_options.h"
 #include "tools/broker/sasl/scram.h"
 #include "tools/broker/security/unenforced_warnings.h"
 #include "tools/broker/topics/data_directories.h"
@@ -105,9 +106,8 @@ void SecurityChanges::start_next() {
         [disk = disk_, change] {
           return disk->storage.commit(*change, data_directories_of(*disk->store).offline);
         },
-        [weak = weak_from_this(), change](const Status& outcome) {
-          if (const auto self = weak.lock()) self->finish(*change, outcome);
-        });
+        guard(weak_from_this(),
+              [this, change](const Status& outcome) { finish(*change, outcome); }));
   }
 }
 

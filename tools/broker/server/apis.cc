@@ -14,6 +14,8 @@
 #include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/coordinators/group_apis.h"
 #include "tools/broker/handlers/coordinators/no_coordinator.h"
+#include "tools/broker/handlers/coordinators/transaction_apis.h"
+#include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/handlers/security/handlers.h"
 #include "tools/broker/handlers/security/late_sasl.h"
 #include "tools/broker/protocol/messages/api_versions.h"
@@ -24,10 +26,15 @@ namespace {
 /// Reads a handler's request, applies a rule to it and writes the response.
 template <auto kHandler>
 struct Served;
-template <class Request, class Response,
-          void (*kHandler)(Broker&, const RequestContext&, Request, Reply<Response>)>
+template <class Services, class Request, class Response,
+          void (*kHandler)(Services&, const RequestContext&, Request, Reply<Response>)>
 struct Served<kHandler> {
   using ItsRule = Rule<Request, Response>;
+
+  static void call(void* services, const RequestContext& context, Request request,
+                   Reply<Response> reply) {
+    kHandler(*static_cast<Services*>(services), context, std::move(request), std::move(reply));
+  }
 
   template <ItsRule kRule>
   static bool serve(Broker& broker, const RequestContext& context, Wire& in, Wire out,
@@ -46,8 +53,8 @@ struct Served<kHandler> {
       send(end_frame(std::move(out).take()));
     };
     if (broker.options().security.authorizer.enabled) {
-      kRule(Access(broker, context), std::move(request), std::move(reply),
-            {kHandler, broker, context});
+      kRule(broker.access(context), std::move(request), std::move(reply),
+            {&call, static_cast<Services*>(&broker), context});
     } else {
       kHandler(broker, context, std::move(request), std::move(reply));
     }
@@ -58,10 +65,10 @@ struct Served<kHandler> {
 /// Wraps a handler that needs the group or transaction coordinator.
 template <auto kHandler>
 struct Coordinated;
-template <class Request, class Response,
-          void (*kHandler)(Broker&, const RequestContext&, Request, Reply<Response>)>
+template <class Services, class Request, class Response,
+          void (*kHandler)(Services&, const RequestContext&, Request, Reply<Response>)>
 struct Coordinated<kHandler> {
-  static void handle(Broker& broker, const RequestContext& context, Request request,
+  static void handle(Services& broker, const RequestContext& context, Request request,
                      Reply<Response> reply) {
     const KafkaError error = check_coordinator(broker.coordination(), request);
     if (error == KafkaError::kNone)
@@ -177,8 +184,6 @@ constexpr std::array kApis{
 
 // A member of a cluster uses these rows in place of those with the same key.
 constexpr std::array kMemberApis{
-    Api{ 3, "Metadata",                0, 13,  9,
-        kServe<&cluster_metadata, &authorize_metadata>},
     Api{19, "CreateTopics",            2,  7,  5, kForwarded},
     Api{20, "DeleteTopics",            1,  6,  4, kForwarded},
     Api{30, "CreateAcls",              1,  3,  2, kForwarded},
@@ -263,13 +268,6 @@ void api_versions(Broker& broker, const RequestContext& context, ApiVersionsRequ
 
 }  // namespace
 
-void describe(Wire& wire, RequestHeader& it) {
-  wire.int16(it.api);
-  wire.int16(it.version);
-  wire.int32(it.correlation);
-  wire.nullable_string(it.client_id);
-}
-
 std::span<const Api> apis() {
   return kApis;
 }
@@ -283,28 +281,16 @@ const Api* find_member_api(std::int16_t key) {
   return own != nullptr ? own : find_api(key);
 }
 
-Wire begin_answer(const Api& api, const RequestHeader& request) {
-  Wire wire({request.version, false});
-  std::int32_t length = 0;
-  wire.int32(length);
-  std::int32_t correlation = request.correlation;
-  wire.int32(correlation);
-  wire.become(api.format(request.version));
-  // Who asks for versions does not know yet whether we speak the flexible ones.
+Wire begin_response(const Api& api, const RequestHeader& request) {
+  Wire wire = begin_response(api.format(request.version), request.correlation);
+  // The client does not know yet whether the broker supports flexible versions.
   if (api.key != kApiVersionsKey) wire.tags();
   return wire;
 }
 
-Encoded end_frame(Encoded frame) {
-  const std::size_t length = frame.size() - kLengthBytes;
-  for (std::size_t i = 0; i < kLengthBytes; ++i)
-    frame.bytes[i] = static_cast<std::byte>(length >> (8 * (kLengthBytes - 1 - i)) & 0xff);
-  return frame;
-}
-
 Encoded refuse_api_versions(const RequestHeader& request) {
   Wire wire =
-      begin_answer(*find_api(kApiVersionsKey), {kApiVersionsKey, 0, request.correlation, {}});
+      begin_response(*find_api(kApiVersionsKey), {kApiVersionsKey, 0, request.correlation, {}});
   ApiVersionsResponse response = all_versions();
   response.error = KafkaError::kUnsupportedVersion;
   describe(wire, response);

@@ -1,8 +1,9 @@
-// The APIs that the broker speaks: one table.
+// The table of supported APIs.
 //
 // A handler is a function of the request:
 //
-//   void heartbeat(Broker&, const RequestContext&, HeartbeatRequest, Reply<HeartbeatResponse>);
+//   void end_txn(CoordinatorServices&, const RequestContext&, EndTxnRequest,
+//                Reply<EndTxnResponse>);
 //
 // and its messages are structs with a `describe` (wire.h). A reply of std::optional<Response> that
 // holds nothing sends nothing. Each row also names an authorization rule (authorization/rule.h).
@@ -17,29 +18,19 @@
 #include <string_view>
 
 #include "tools/broker/protocol/wire.h"
+#include "tools/broker/requests/frame.h"
 #include "tools/broker/requests/request.h"
 
 namespace oncelog::tools::broker {
 
 class Broker;
 
-/// Of the length in front of each request and answer, which does not count itself.
-inline constexpr std::size_t kLengthBytes = 4;
-
-/// What every request begins with.
-struct RequestHeader {
-  std::int16_t api = 0;
-  std::int16_t version = 0;
-  std::int32_t correlation = 0;  ///< comes back with the answer
-  std::optional<std::string> client_id;
-};
-void describe(Wire& wire, RequestHeader& it);
-
 /// The `flexible_from` of an API that has no flexible version.
 inline constexpr std::int16_t kNotFlexible = INT16_MAX;
 
 struct Api {
-  /// Reads the request and has it answered. False when it cannot be read: `in` says why.
+  /// Decodes the request and starts its handler. Returns false if it is invalid; `in` has the
+  /// cause.
   using Serve = bool (*)(Broker& broker, const RequestContext& context, Wire& in, Wire out,
                          std::function<void(Encoded)> reply);
 
@@ -66,13 +57,10 @@ const Api* find_member_api(std::int16_t key);
 
 inline constexpr std::int16_t kProduceKey = 0;
 inline constexpr std::int16_t kApiVersionsKey = 18;
-/// What a client gets that asks for the versions in one that we do not speak: an answer of version
-/// 0, from which it learns how to ask.
+/// The response to an unsupported version of ApiVersions: version 0, with the supported ranges.
 Encoded refuse_api_versions(const RequestHeader& request);
 
-/// The beginning of an answer: its length, still to be set, and the header.
-Wire begin_answer(const Api& api, const RequestHeader& request);
-/// Sets the length of an answer or a request.
-Encoded end_frame(Encoded frame);
+/// Starts a response: a placeholder for its length, and its header.
+Wire begin_response(const Api& api, const RequestHeader& request);
 
 }  // namespace oncelog::tools::broker

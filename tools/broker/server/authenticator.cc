@@ -48,7 +48,7 @@ template <class Response>
 Encoded encode_sasl_response(const RequestHeader& header, Response response) {
   const Api* const api = find_requested_api(header);
   if (api == nullptr) return {};
-  Wire out = begin_answer(*api, header);
+  Wire out = begin_response(*api, header);
   describe(out, response);
   return end_frame(std::move(out).take());
 }

@@ -57,13 +57,13 @@ Status Client::exchange(std::span<const std::byte> request) {
     if (sent < 0) return system_error("cannot send");
     request = request.subspan(static_cast<std::size_t>(sent));
   }
-  answer_.resize(kLengthBytes);
-  ONCELOG_TRY(receive(answer_));
+  response_.resize(kLengthBytes);
+  ONCELOG_TRY(receive(response_));
   std::int32_t length = 0;
-  Wire(answer_, {}).int32(length);
+  Wire(response_, {}).int32(length);
   if (length < 0) return make_error(ErrorCode::kCorruptBatch, "negative response length");
-  answer_.resize(kLengthBytes + static_cast<std::size_t>(length));
-  return receive(std::span(answer_).subspan(kLengthBytes));
+  response_.resize(kLengthBytes + static_cast<std::size_t>(length));
+  return receive(std::span(response_).subspan(kLengthBytes));
 }
 
 Status Client::receive(std::span<std::byte> into) const {

@@ -1,4 +1,4 @@
-// The other side of the protocol, by the same descriptions: for measurements and tests.
+// A minimal Kafka client on the broker's codecs, for benchmarks and tests.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@ namespace oncelog::tools::broker {
 
 /// The beginning of a request: its length, still to be set by `end_frame`, and the header.
 Wire begin_request(const RequestHeader& header);
-/// At the body of an answer, which borrows `frame`.
+/// Returns a decoder at the body of a response. It borrows `frame`.
 Wire open_answer(std::int16_t api, std::int16_t version, std::span<std::byte> frame);
 
 template <class Request>
@@ -28,7 +28,7 @@ std::vector<std::byte> encode_request(const RequestHeader& header, Request reque
   return end_frame(std::move(wire).take()).bytes;
 }
 
-/// kCorruptBatch when the answer cannot be read.
+/// kCorruptBatch when the response cannot be read.
 template <class Response>
 Result<Response> decode_answer(std::int16_t api, std::int16_t version, std::span<std::byte> frame) {
   Wire wire = open_answer(api, version, frame);
@@ -38,16 +38,16 @@ Result<Response> decode_answer(std::int16_t api, std::int16_t version, std::span
   return response;
 }
 
-/// A connection that waits for each answer. THREADS  one at a time.
+/// A connection that waits for each response. THREADS  one at a time.
 class Client {
  public:
   static Result<Client> connect(const std::string& host, std::int32_t port);
 
-  /// Records of the answer are valid until the next call.
+  /// Records of the response are valid until the next call.
   template <class Response, class Request>
   Result<Response> call(std::int16_t api, std::int16_t version, Request request) {
     ONCELOG_TRY(exchange(encode_request({api, version, ++correlation_, "oncelog"}, request)));
-    return decode_answer<Response>(api, version, answer_);
+    return decode_answer<Response>(api, version, response_);
   }
 
  private:
@@ -57,7 +57,7 @@ class Client {
 
   Descriptor socket_;
   std::int32_t correlation_ = 0;
-  std::vector<std::byte> answer_;  // the whole frame
+  std::vector<std::byte> response_;  // the whole frame
 };
 
 }  // namespace oncelog::tools::broker

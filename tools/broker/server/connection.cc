@@ -1,4 +1,4 @@
-// Moving bytes as far as socket, session and memory allow, whenever one of them allows more.
+// Transfers bytes whenever the socket, the session and the request memory allow it.
 #include "tools/broker/server/connection.h"
 
 #include <sys/epoll.h>
@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/tls/principal_mapper.h"
 #include "tools/broker/tls/tls_context.h"
 #include "tools/common/text.h"
@@ -103,7 +104,7 @@ void Connection::check_authenticated() {
   std::exchange(callbacks_.authenticated, nullptr)();
 }
 
-/// Whether nobody waits for the answers under way, and nothing else was asked.
+/// Whether the client has disconnected and has no unread request.
 bool Connection::is_abandoned() {
   return stream_ && stream_->has_hung_up() && reader_.is_empty() && stream_->is_exhausted();
 }
@@ -158,12 +159,10 @@ void Connection::refuse_length() {
 
 void Connection::wait_for_memory() {
   waits_for_memory_ = true;
-  memory_.when_freed([weak = weak_from_this()] {
-    const std::shared_ptr<Connection> self = weak.lock();
-    if (!self) return;
-    self->waits_for_memory_ = false;
-    self->run();
-  });
+  memory_.when_freed(guard(weak_from_this(), [this] {
+    waits_for_memory_ = false;
+    run();
+  }));
 }
 
 bool Connection::receive() {
@@ -180,9 +179,9 @@ bool Connection::receive() {
   return true;
 }
 
-void Connection::send(Encoded answer) {
+void Connection::send(Encoded response) {
   check_authenticated();
-  output_.add(std::move(answer));
+  output_.add(std::move(response));
   if (session_->is_idle()) return flush();
   // One commit completes several pipelined requests. Sending their responses together saves system
   // calls, and the client's next requests then arrive together and share a commit again.
@@ -204,13 +203,14 @@ void Connection::flush() {
   if (output_.is_empty()) run();
 }
 
-/// Whether others wait for memory that a request was given which hardly comes.
+/// Whether a slowly arriving request holds memory that other connections wait for.
 bool Connection::is_in_the_way() const {
   if (!memory_.is_short() || reader_.held() <= RequestMemory::kSmallBytes) return false;
   const std::int64_t now_ms = loop_.now_ms();
-  const auto came_in_ms = static_cast<std::int64_t>(reader_.came()) / limits_.hurry_bytes_per_ms;
+  const auto allowed_ms =
+      static_cast<std::int64_t>(reader_.received_bytes()) / limits_.hurry_bytes_per_ms;
   return now_ms - active_ms_ > limits_.hurry_ms ||
-         now_ms - begun_ms_ > limits_.hurry_ms + came_in_ms;
+         now_ms - begun_ms_ > limits_.hurry_ms + allowed_ms;
 }
 
 void Connection::check_time() {

@@ -1,4 +1,4 @@
-// A client's socket: requests in, answers out.
+// A client's socket: requests in, responses out.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace oncelog::tools::broker {
 class TlsContext;
 
 /// Reads no further while the session is busy, memory is short, or the client does not take its
-/// answers: then the client's sends wait in the kernel. Until the client has completed the TLS
+/// responses: then the client's sends wait in the kernel. Until the client has completed the TLS
 /// handshake and the SASL exchange of its listener, it has one deadline and only small requests.
 ///
 /// THREADS  the loop's.
@@ -27,7 +27,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
  public:
   struct Limits {
     std::size_t request_bytes_max = std::size_t{100} << 20;
-    std::int64_t idle_ms = 600'000;    ///< without a request, or with answers that are not taken
+    std::int64_t idle_ms = 600'000;    ///< without a request, or with responses that are not taken
     std::int64_t silence_ms = 30'000;  ///< in the middle of a request
     /// The same while others wait for the memory that the request holds. It also has to come at
     /// `hurry_bytes_per_ms` from then on.
@@ -52,14 +52,14 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
 
   Status start(Callbacks callbacks);
   const Peer& peer() const { return peer_; }
-  /// Closes when nothing has come or gone for too long.
+  /// Closes the connection if it has been idle for too long.
   void check_time();
   /// Begins no further request.
   void finish() { finishing_ = true; }
-  /// Every request that was begun is answered, and the answers are gone.
+  /// Whether the responses to all started requests have been sent.
   bool is_idle() const { return !session_ || (session_->is_idle() && output_.is_empty()); }
 
-  void send(Encoded answer) override;
+  void send(Encoded response) override;
   void ready() override { run(); }
   void close(const std::string& why) override;
 
@@ -89,8 +89,8 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   std::shared_ptr<Session> session_;  // null during the TLS handshake
   Callbacks callbacks_;
   ScopedTimer deadline_;       // for authentication
-  std::int64_t active_ms_;     // when something came or went last
-  std::int64_t begun_ms_ = 0;  // when the request under way began to come
+  std::int64_t active_ms_;     // of the last transfer
+  std::int64_t begun_ms_ = 0;  // of the first byte of the incomplete request
   bool is_authenticated_ = false;
   bool running_ = false;  // in `run`
   bool finishing_ = false;

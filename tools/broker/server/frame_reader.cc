@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/broker/server/apis.h"
+#include "tools/broker/requests/frame.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -1,4 +1,4 @@
-// Cuts what comes from a socket into requests.
+// Splits the bytes of a socket into requests.
 //
 // FORMAT  int32 length, then as many bytes.
 #pragma once
@@ -17,9 +17,9 @@ namespace oncelog::tools::broker {
 class FrameReader {
  public:
   enum class Next : std::uint8_t {
-    kFrame,   ///< here it is
-    kBytes,   ///< more have to come
-    kMemory,  ///< there is none for it now
+    kFrame,   ///< a request is complete
+    kBytes,   ///< more bytes are needed
+    kMemory,  ///< the request must wait for memory
     kBad,     ///< the length is not that of a request
   };
 
@@ -41,11 +41,11 @@ class FrameReader {
   std::span<std::byte> room();
   /// How many were put there.
   void received(std::size_t bytes);
-  /// Nothing of a further request has come.
+  /// Whether no part of another request has been received.
   bool is_empty() const { return waiting() == 0 && !frame_.memory; }
-  /// Memory that the request under way was given, and how much of it has come.
+  /// The memory of the incomplete request, and the bytes of it that have been received.
   std::size_t held() const { return frame_.size; }
-  std::size_t came() const { return filled_; }
+  std::size_t received_bytes() const { return filled_; }
 
  private:
   std::size_t waiting() const { return end_ - begin_; }
@@ -54,7 +54,7 @@ class FrameReader {
   RequestMemory& memory_;
   const std::size_t size_max_;
   std::optional<std::size_t> restricted_size_max_;
-  std::vector<std::byte> input_;  // [begin_, end_) came and is not taken yet
+  std::vector<std::byte> input_;  // [begin_, end_) is received, but not consumed
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   Frame frame_;  // under way when it has memory

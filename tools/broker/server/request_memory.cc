@@ -9,39 +9,39 @@ namespace oncelog::tools::broker {
 
 Frame RequestMemory::take(std::size_t size) {
   const std::size_t used = used_;
-  const bool others_wait = is_short() && !telling_;
+  const bool others_wait = is_short() && !is_notifying_;
   if (size > kSmallBytes && used > 0 && (others_wait || used + size > bytes_max_)) return {};
   used_ += size;
-  const auto give_back = [self = shared_from_this(), size](const std::byte* bytes) {
+  const auto release = [self = shared_from_this(), size](const std::byte* bytes) {
     delete[] bytes;  // NOLINT(cppcoreguidelines-owning-memory): this is the owner
-    self->give_back(size);
+    self->release(size);
   };
-  // Not a vector: the bytes are about to come, and need not be zero before.
-  return {{new std::byte[size], give_back}, size};  // NOLINT(cppcoreguidelines-owning-memory)
+  // A vector would zero the bytes first.
+  return {{new std::byte[size], release}, size};  // NOLINT(cppcoreguidelines-owning-memory)
 }
 
 void RequestMemory::when_freed(std::function<void()> freed) {
   waiting_.push_back(std::move(freed));
   wanted_ = true;
   // While anything is used, somebody gives it back later and sees `wanted_`.
-  if (used_ == 0 && wanted_.exchange(false)) tell_waiting();
+  if (used_ == 0 && wanted_.exchange(false)) notify_waiters();
 }
 
-void RequestMemory::give_back(std::size_t size) {
+void RequestMemory::release(std::size_t size) {
   used_ -= size;
-  if (wanted_.exchange(false)) tell_waiting();
+  if (wanted_.exchange(false)) notify_waiters();
 }
 
-void RequestMemory::tell_waiting() {
+void RequestMemory::notify_waiters() {
   loop_.post([self = shared_from_this()] {
     std::deque<std::function<void()>> waiting = std::exchange(self->waiting_, {});
-    self->telling_ = true;
+    self->is_notifying_ = true;
     while (!waiting.empty() && self->waiting_.empty()) {  // else the first one waits again
       const std::function<void()> freed = std::move(waiting.front());
       waiting.pop_front();
       freed();
     }
-    self->telling_ = false;
+    self->is_notifying_ = false;
     std::move(waiting.begin(), waiting.end(), std::back_inserter(self->waiting_));
   });
 }

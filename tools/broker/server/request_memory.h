@@ -1,8 +1,7 @@
-// Memory for requests: what has come in and is not done with, within a limit.
+// Limits the memory of requests that are being received or processed.
 //
-// The bytes of a produce request are those that are written to the log, so its memory is held until
-// the disk has them. When there is no more, connections are read no further, and their clients'
-// sends wait: that is how a slow disk slows down who writes to it.
+// A Produce request is appended without a copy, so it holds its memory until it is written. At the
+// limit, connections are not read, which passes a slow disk's backpressure to the clients.
 #pragma once
 
 #include <atomic>
@@ -27,7 +26,7 @@ struct Frame {
 /// THREADS  the loop's; frames are let go on any. LIFETIME  as long as a frame of it.
 class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
  public:
-  /// Requests up to this size always have room: groups keep beating while producers wait.
+  /// Requests up to this size never wait, so heartbeats continue while producers are blocked.
   static constexpr std::size_t kSmallBytes = 4096;
 
   RequestMemory(Loop& loop, std::size_t bytes_max) : loop_(loop), bytes_max_(bytes_max) {}
@@ -35,23 +34,23 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   /// Empty when there is no room now. A request larger than the limit gets its memory when it is
   /// alone.
   Frame take(std::size_t size);
-  /// Calls `freed` once, later, when some has been given back since `take` found none. Who waits
-  /// has its turn before those that come later: else much memory would never be free at once.
+  /// Calls `freed` once, after memory has been released. Waiters have priority over new requests,
+  /// so that a large request does not starve.
   void when_freed(std::function<void()> freed);
-  /// Somebody has to wait. Of the loop's thread.
+  /// Whether a request waits for memory.
   bool is_short() const { return !waiting_.empty(); }
   std::size_t used() const { return used_; }
 
  private:
-  void give_back(std::size_t size);
-  void tell_waiting();
+  void release(std::size_t size);
+  void notify_waiters();
 
   Loop& loop_;
   const std::size_t bytes_max_;
   std::atomic<std::size_t> used_{0};
   std::atomic<bool> wanted_{false};
   std::deque<std::function<void()>> waiting_;
-  bool telling_ = false;  // who takes now has waited
+  bool is_notifying_ = false;  // the caller of `take` is a waiter
 };
 
 }  // namespace oncelog::tools::broker

@@ -1,12 +1,14 @@
-// Reading headers, starting handlers, and keeping answers in order.
+// Reading headers, starting handlers, and keeping responses in order.
 #include "tools/broker/server/session.h"
 
 #include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "storage/base/assert.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/server/apis.h"
 #include "tools/broker/server/authenticator.h"
 #include "tools/common/text.h"
@@ -37,6 +39,7 @@ bool Session::expects_raw_token() const {
 }
 
 void Session::begin(const Frame& frame) {
+  ONCELOG_ASSERT(!held_);
   Wire in(frame.bytes(), {});
   RequestHeader header;
   describe(in, header);
@@ -49,32 +52,34 @@ void Session::begin(const Frame& frame) {
   requests_.emplace_back().writes = header.api == kProduceKey;
 
   const ClusterMember* const member = broker_.cluster();
-  if (member != nullptr && !member->is_serving()) return hang_up("");
+  if (member != nullptr && !member->is_serving()) return disconnect("");
   if (authenticator_ && !admit(frame, number)) return;
   const Api* const api = member != nullptr ? find_member_api(header.api) : find_api(header.api);
-  if (!in.ok()) return hang_up(text("invalid request header: {}", in.fault()));
-  if (api == nullptr) return hang_up(text("unsupported API key {}", header.api));
+  if (!in.ok()) return disconnect(text("invalid request header: {}", in.fault()));
+  if (api == nullptr) return disconnect(text("unsupported API key {}", header.api));
   if (header.version < api->lowest || header.version > api->highest) {
-    if (api->key == kApiVersionsKey) return answer(number, refuse_api_versions(header));
-    return hang_up(text("unsupported {} version {}", api->name, header.version));
+    if (api->key == kApiVersionsKey) return respond(number, refuse_api_versions(header));
+    return disconnect(text("unsupported {} version {}", api->name, header.version));
   }
   in.become(api->format(header.version));
   in.tags();
 
   const std::shared_ptr<Session> self = shared_from_this();
-  // Batches stay where they came in until the disk has them. Everything else was copied.
+  // Batches stay in the request's memory until they are written. Other fields were copied.
   const std::shared_ptr<void> memory = api->key == kProduceKey ? frame.memory : nullptr;
   const RequestContext context{
       header.version, header.client_id.value_or(""), client_host_, memory, self, number, listener_,
       principal_};
-  auto reply = [weak = std::weak_ptr(self), number](Encoded answer) {
-    const std::shared_ptr<Session> session = weak.lock();
-    if (session) session->answer(number, std::move(answer));
-  };
-  if (api->serve == kForwarded)
-    return forward_request(broker_, context, *api, frame.bytes(), std::move(reply));
-  const bool read = api->serve(broker_, context, in, begin_answer(*api, header), std::move(reply));
-  if (!read) hang_up(text("{} version {}: {}", api->name, header.version, in.fault()));
+  auto reply = guard(weak_from_this(),
+                     [this, number](Encoded response) { respond(number, std::move(response)); });
+  if (api->serve == kForwarded) {
+    return forward_request(broker_, broker_.access(context), context,
+                           {api->key, api->name, api->format(header.version)}, frame.bytes(),
+                           std::move(reply));
+  }
+  const bool read =
+      api->serve(broker_, context, in, begin_response(*api, header), std::move(reply));
+  if (!read) disconnect(text("{} version {}: {}", api->name, header.version, in.fault()));
 }
 
 /// Whether the request goes to its handler. Otherwise this function takes care of the response.
@@ -83,21 +88,21 @@ bool Session::admit(const Frame& frame, std::uint64_t number) {
   if (verdict.action == Authenticator::Action::kServe) return true;
   if (verdict.action == Authenticator::Action::kRespond) {
     principal_ = authenticator_->principal();
-    answer(number, std::move(verdict.response));
+    respond(number, std::move(verdict.response));
     return false;
   }
   is_closing_ = true;
   authenticator_->delay_refusal(
-      [weak = weak_from_this(), number, response = std::move(verdict.response)] {
-        if (const std::shared_ptr<Session> self = weak.lock()) self->answer(number, response);
-      });
+      guard(weak_from_this(),
+            [this, number, response = std::move(verdict.response)] { respond(number, response); }));
   return false;
 }
 
 bool Session::must_wait(const RequestHeader& header) const {
   return header.api != kProduceKey &&
-         std::any_of(requests_.begin(), requests_.end(),
-                     [](const Request& earlier) { return earlier.writes && !earlier.answered; });
+         std::any_of(requests_.begin(), requests_.end(), [](const Request& earlier) {
+           return earlier.writes && !earlier.has_response;
+         });
 }
 
 Session::Request* Session::find(std::uint64_t number) {
@@ -105,54 +110,54 @@ Session::Request* Session::find(std::uint64_t number) {
   return index < requests_.size() ? &requests_[index] : nullptr;
 }
 
-void Session::answer(std::uint64_t number, Encoded answer) {
+void Session::respond(std::uint64_t number, Encoded response) {
   Request* const request = find(number);
-  if (request == nullptr || request->answered) return;
+  if (request == nullptr || request->has_response) return;
   const bool was_ready = is_ready();
-  request->answered = true;
-  request->answer = std::move(answer);
-  request->gone = nullptr;
+  request->has_response = true;
+  request->response = std::move(response);
+  request->on_close = nullptr;
   if (number + 1 == first_ + requests_.size()) next_may_begin_ = true;
-  send_answers();
-  if (is_closing_ && requests_.empty()) return hang_up("");
+  send_responses();
+  if (is_closing_ && requests_.empty()) return disconnect("");
   if (held_ && transport_ != nullptr) return begin(*std::exchange(held_, std::nullopt));
   if (!was_ready && is_ready()) transport_->ready();
 }
 
-void Session::send_answers() {
-  while (!requests_.empty() && requests_.front().answered) {
-    Encoded ready = std::move(requests_.front().answer);
+void Session::send_responses() {
+  while (!requests_.empty() && requests_.front().has_response) {
+    Encoded ready = std::move(requests_.front().response);
     requests_.pop_front();
     ++first_;
     if (transport_ != nullptr && !ready.bytes.empty()) transport_->send(std::move(ready));
   }
 }
 
-void Session::go_on(std::uint64_t request) {
+void Session::allow_next_request(std::uint64_t request) {
   if (request + 1 != first_ + requests_.size() || next_may_begin_) return;
   next_may_begin_ = true;
   if (is_ready()) transport_->ready();
 }
 
-void Session::when_gone(std::uint64_t request, std::function<void()> gone) {
+void Session::when_closed(std::uint64_t request, std::function<void()> on_close) {
   Request* const waiting = find(request);
-  if (waiting != nullptr && !waiting->answered) waiting->gone = std::move(gone);
+  if (waiting != nullptr && !waiting->has_response) waiting->on_close = std::move(on_close);
 }
 
-void Session::hang_up(const std::string& why) {
+void Session::disconnect(const std::string& why) {
   if (transport_ != nullptr) transport_->close(why);
 }
 
 void Session::end() {
   transport_ = nullptr;
   if (authenticator_) authenticator_->stop();
-  // First all, then each: what is told may answer, and so change the list.
+  // A callback may respond and so change `requests_`.
   std::vector<std::function<void()>> waiting;
   for (Request& request : requests_) {
-    if (request.gone) waiting.push_back(std::exchange(request.gone, nullptr));
+    if (request.on_close) waiting.push_back(std::exchange(request.on_close, nullptr));
   }
-  for (const std::function<void()>& gone : waiting)
-    gone();
+  for (const std::function<void()>& on_close : waiting)
+    on_close();
 }
 
 }  // namespace oncelog::tools::broker

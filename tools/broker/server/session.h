@@ -1,4 +1,4 @@
-// One client's requests: begun one after another, answered in their order. Knows no socket.
+// The requests of one client, and the order of their responses. Independent of sockets.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,7 @@ namespace oncelog::tools::broker {
 
 class Authenticator;
 
-/// What a session asks of whoever holds the socket.
+/// The session's interface to its connection.
 class Transport {
  public:
   Transport() = default;
@@ -27,19 +27,18 @@ class Transport {
   Transport& operator=(const Transport&) = delete;
   virtual ~Transport() = default;
 
-  /// `answer` is a whole frame.
-  virtual void send(Encoded answer) = 0;
+  /// `response` is a whole frame.
+  virtual void send(Encoded response) = 0;
   /// The session takes its next request: `is_ready` has become true.
   virtual void ready() = 0;
   virtual void close(const std::string& why) = 0;
 };
 
-/// A request begins when the one before it is answered, or earlier when its handler says so
-/// (`go_on`). So the batches of one client are committed together; who then asks for something else
-/// finds them there.
+/// A request starts when its predecessor has a response or calls `allow_next_request`. One client's
+/// Produce requests thus share a commit, and its other requests see their batches.
 class Session final : public Caller, public std::enable_shared_from_this<Session> {
  public:
-  /// Requests that are begun and not answered.
+  /// Started requests without a response.
   static constexpr std::size_t kRequestsMax = 64;
 
   /// `transport` outlives this, or `end` is called before it goes.
@@ -56,33 +55,33 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   bool is_ready() const {
     return transport_ != nullptr && next_may_begin_ && !held_ && !is_closing_ && has_room();
   }
-  /// Every request is answered.
+  /// Whether every request has a response.
   bool is_idle() const { return requests_.empty() && !held_; }
   /// REQUIRES: is_ready().
   void begin(const Frame& frame);
-  /// The connection is gone: nothing is sent any more, and who waits is told.
+  /// Call when the connection has closed. Stops sending, and notifies the waiting handlers.
   void end();
 
-  void go_on(std::uint64_t request) override;
-  void when_gone(std::uint64_t request, std::function<void()> gone) override;
-  void hang_up(const std::string& why) override;
+  void allow_next_request(std::uint64_t request) override;
+  void when_closed(std::uint64_t request, std::function<void()> on_close) override;
+  void disconnect(const std::string& why) override;
 
  private:
   struct Request {
-    std::function<void()> gone;
-    Encoded answer;
-    bool answered = false;
+    std::function<void()> on_close;
+    Encoded response;
+    bool has_response = false;
     bool writes = false;
   };
   bool admit(const Frame& frame, std::uint64_t number);
   bool must_wait(const RequestHeader& header) const;
   bool has_room() const { return requests_.size() < kRequestsMax; }
   Request* find(std::uint64_t number);
-  void answer(std::uint64_t number, Encoded answer);
-  void send_answers();
+  void respond(std::uint64_t number, Encoded response);
+  void send_responses();
 
   Broker& broker_;
-  Transport* transport_;  // null: gone
+  Transport* transport_;  // null: closed
   const std::string client_host_;
   std::string listener_;
   std::string principal_;                         // empty until the client is authenticated

@@ -8,7 +8,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/broker/broker.h"
+#include "tools/broker/options/broker_options.h"
 #include "tools/broker/protocol/messages/configs.h"
 #include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/topics/topic_log_options.h"

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "tools/broker/controller_client/controller_quorum.h"
 #include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/topics/topic_config.h"
 #include "tools/common/text.h"

@@ -8,7 +8,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/broker/broker.h"
+#include "tools/broker/options/broker_options.h"
 #include "tools/broker/options/cluster_options.h"
 #include "tools/broker/settings/bound_setting.h"
 

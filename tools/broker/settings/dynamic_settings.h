@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "tools/broker/broker.h"
+#include "tools/broker/options/broker_options.h"
 #include "tools/broker/protocol/messages/configs.h"
 #include "tools/broker/requests/refusal.h"
 

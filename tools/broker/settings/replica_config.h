@@ -6,7 +6,7 @@
 
 #include "oncelog/log_options.h"
 
-#include "tools/broker/broker.h"
+#include "tools/broker/options/broker_options.h"
 #include "tools/broker/settings/broker_settings.h"
 #include "tools/metadata/cluster_metadata.h"
 

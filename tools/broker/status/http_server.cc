@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "tools/broker/net/lifetime.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -46,9 +47,7 @@ class HttpServer::Client : public std::enable_shared_from_this<Client> {
       : server_(server), loop_(server.loop_), socket_(std::move(socket)) {}
 
   Status start() {
-    timer_ = loop_.after(kPatienceMs, [self = weak_from_this()] {
-      if (const auto client = self.lock()) client->close();
-    });
+    timer_ = loop_.after(kPatienceMs, guard(weak_from_this(), [this] { close(); }));
     return loop_.watch(socket_.get(), EPOLLIN | EPOLLOUT,
                        [this](std::uint32_t) { answering_ ? flush() : receive(); });
   }
@@ -66,9 +65,8 @@ class HttpServer::Client : public std::enable_shared_from_this<Client> {
       answering_ = true;
       const std::string path = whole ? path_of(request_) : std::string();
       if (path.empty()) return answer({400, "text/plain", "only GET is supported\n"});
-      server_.handler_(path, [self = weak_from_this()](const HttpAnswer& answer) {
-        if (const auto client = self.lock()) client->answer(answer);
-      });
+      server_.handler_(
+          path, guard(weak_from_this(), [this](const HttpAnswer& response) { answer(response); }));
       return;
     }
   }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 
 namespace oncelog::tools::broker {
 
@@ -14,20 +15,18 @@ TlsReloader::TlsReloader(Loop& loop, std::shared_ptr<TlsContext> context)
 }
 
 void TlsReloader::schedule() {
-  loop_.after(kIntervalMs, [this, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) reload();
-  });
+  loop_.after(kIntervalMs, guard(lifetime_, [this] { reload(); }));
 }
 
 void TlsReloader::reload() {
   const auto notices = std::make_shared<std::vector<TlsContext::Notice>>();
-  const auto report = [this, notices, alive = std::weak_ptr(alive_)] {
-    if (alive.expired()) return;
+  const auto report = [this, notices] {
     for (const TlsContext::Notice& notice : *notices)
       log_event(notice.level, notice.event, context_->listener(), notice.message);
     schedule();
   };
-  loop_.block([context = context_, notices] { *notices = context->reload(); }, report);
+  loop_.block([context = context_, notices] { *notices = context->reload(); },
+              guard(lifetime_, report));
 }
 
 }  // namespace oncelog::tools::broker

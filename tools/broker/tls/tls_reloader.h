@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/tls/tls_context.h"
 
@@ -27,7 +28,7 @@ class TlsReloader {
 
   Loop& loop_;
   const std::shared_ptr<TlsContext> context_;
-  const std::shared_ptr<void> alive_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace oncelog::tools::broker

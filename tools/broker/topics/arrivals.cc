@@ -1,7 +1,9 @@
-// One question to the log for all who wait.
+// Shares one long poll on the log among all waiting fetches.
 #include "tools/broker/topics/arrivals.h"
 
 #include <utility>
+
+#include "tools/broker/net/lifetime.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -19,33 +21,32 @@ Arrivals::Ticket Arrivals::wait(Isolation isolation, Offset seen, std::function<
   Readers& here = readers(isolation);
   here.waiting.emplace(++last_, std::move(arrived));
   const Offset end = visible_end(log_->offsets(), isolation);
-  const auto tell_later = [&loop = loop_, weak = weak_from_this(), isolation](bool answered) {
-    loop.post([weak, isolation, answered] {
-      const std::shared_ptr<Arrivals> self = weak.lock();
-      if (!self) return;
-      if (answered) self->readers(isolation).asked = false;
-      self->tell(isolation);
-    });
+  const auto wake = guard(weak_from_this(), [this, isolation](bool has_poll_ended) {
+    if (has_poll_ended) readers(isolation).is_polling = false;
+    notify(isolation);
+  });
+  const auto notify_later = [&loop = loop_, wake](bool has_poll_ended) {
+    loop.post([wake, has_poll_ended] { wake(has_poll_ended); });
   };
   if (end > seen) {
-    tell_later(false);
-  } else if (!here.asked) {
-    here.asked = true;
-    log_->when(end, isolation, [&loop = loop_, tell_later](const Status& status) {
-      if (status.ok() || status.error().code == ErrorCode::kNotOpen) return tell_later(true);
-      loop.post([&loop, tell_later] {
-        loop.after(kFailedLogPauseMs, [tell_later] { tell_later(true); });
+    notify_later(false);
+  } else if (!here.is_polling) {
+    here.is_polling = true;
+    log_->when(end, isolation, [&loop = loop_, notify_later](const Status& status) {
+      if (status.ok() || status.error().code == ErrorCode::kNotOpen) return notify_later(true);
+      loop.post([&loop, notify_later] {
+        loop.after(kFailedLogPauseMs, [notify_later] { notify_later(true); });
       });
     });
   }
   return last_;
 }
 
-void Arrivals::leave(Isolation isolation, Ticket ticket) {
+void Arrivals::cancel(Isolation isolation, Ticket ticket) {
   readers(isolation).waiting.erase(ticket);
 }
 
-void Arrivals::tell(Isolation isolation) {
+void Arrivals::notify(Isolation isolation) {
   for (const auto& [ticket, arrived] : std::exchange(readers(isolation).waiting, {}))
     arrived();
 }

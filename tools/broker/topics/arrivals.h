@@ -1,4 +1,4 @@
-// Tells those who wait for a partition's new records.
+// Notifies the fetches that wait for a partition's new records.
 #pragma once
 
 #include <array>
@@ -14,8 +14,7 @@
 
 namespace oncelog::tools::broker {
 
-/// What is asked of the log cannot be taken back, so one question at a time is on its way for each
-/// isolation, however many readers wait and give up.
+/// Keeps at most one long poll per isolation level, however many fetches wait or time out.
 ///
 /// THREADS  the loop's.
 class Arrivals : public std::enable_shared_from_this<Arrivals> {
@@ -24,19 +23,19 @@ class Arrivals : public std::enable_shared_from_this<Arrivals> {
 
   Arrivals(Loop& loop, std::shared_ptr<Log> log) : loop_(loop), log_(std::move(log)) {}
 
-  /// Calls `arrived` once, later, when what readers may see has passed `seen`, or the log is
-  /// closed. Now and then it comes for nothing.
+  /// Calls `arrived` once, in a later task, when the visible end passes `seen` or the log closes.
+  /// The call can be spurious.
   Ticket wait(Isolation isolation, Offset seen, std::function<void()> arrived);
-  /// Nobody waits any more. Fine when `arrived` was called.
-  void leave(Isolation isolation, Ticket ticket);
+  /// Cancels a wait. Does nothing if `arrived` was called.
+  void cancel(Isolation isolation, Ticket ticket);
 
  private:
   struct Readers {
     std::map<Ticket, std::function<void()>> waiting;
-    bool asked = false;  // the log will call
+    bool is_polling = false;  // the log will call
   };
   Readers& readers(Isolation isolation);
-  void tell(Isolation isolation);
+  void notify(Isolation isolation);
 
   Loop& loop_;
   const std::shared_ptr<Log> log_;
@@ -44,7 +43,7 @@ class Arrivals : public std::enable_shared_from_this<Arrivals> {
   Ticket last_ = 0;
 };
 
-/// Up to where readers may see.
+/// The end of the records that a reader may see.
 inline Offset visible_end(const LogOffsets& offsets, Isolation isolation) {
   if (isolation == Isolation::kAcknowledged) return offsets.acknowledged_end;
   return isolation == Isolation::kReadCommitted ? offsets.last_stable : offsets.high_watermark;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/topic_config.h"
@@ -24,10 +25,11 @@ std::string collision_key(std::string name) {
 
 }  // namespace
 
-TopicChanges::TopicChanges(Loop& loop, Topics& topics, std::shared_ptr<Store> store,
-                           TopicOptions options)
+TopicChanges::TopicChanges(Loop& loop, Topics& topics, LocalImage& image,
+                           std::shared_ptr<Store> store, TopicOptions options)
     : loop_(loop),
       topics_(topics),
+      image_(image),
       options_(std::move(options)),
       storage_(std::make_shared<TopicStorage>(std::move(store), options_)) {}
 
@@ -37,6 +39,7 @@ Status TopicChanges::load() {
     if (!entry.deleting) publish(name);
   }
   serve(logs);
+  image_.update_all(topics_);
   if (std::ssize(logs) > options_.logs_max) {
     log_event(Level::kWarn, "descriptor_limit_low", options_.data_dirs.front(),
               text("{} partitions need an open file limit (ulimit -n) of at least {}; below that, "
@@ -58,6 +61,7 @@ void TopicChanges::unpublish(const std::string& name) {
   by_collision_key_.at(key).erase(name);
   if (by_collision_key_.at(key).empty()) by_collision_key_.erase(key);
   topics_.unpublish(name);
+  image_.update(topics_, name);
 }
 
 void TopicChanges::serve(const std::vector<OpenOutcome>& logs) {
@@ -136,10 +140,12 @@ void TopicChanges::enqueue(std::function<Status()> start, Done done) {
 }
 
 void TopicChanges::start_change() {
+  ONCELOG_ASSERT(!changes_.empty());
   if (const Status started = changes_.front().start(); !started.ok()) finish_change(started);
 }
 
 void TopicChanges::finish_change(const Status& status) {
+  ONCELOG_ASSERT(!changes_.empty());
   const Done done = std::move(changes_.front().done);
   changes_.pop_front();
   // Posted, so that a long run of refused changes does not recurse.
@@ -154,6 +160,7 @@ void TopicChanges::add_partitions(const std::string& name, const TopicEntry& ent
         if (logs.ok()) {
           publish(name);
           serve(*logs);
+          image_.update(topics_, name);
         }
         finish_change(logs.status());
       });
@@ -186,6 +193,7 @@ void TopicChanges::configure(const std::string& name, const ConfigChange& change
         loop_, [storage = storage_, name, config] { return storage->configure(name, config); },
         [this, name](const Status& configured) {
           publish(name);
+          image_.update(topics_, name);
           finish_change(configured);
         });
     return {};

@@ -16,6 +16,7 @@
 #include "oncelog/store.h"
 
 #include "tools/broker/net/loop.h"
+#include "tools/broker/topics/local_image.h"
 #include "tools/broker/topics/topic_storage.h"
 #include "tools/broker/topics/topics.h"
 
@@ -27,8 +28,9 @@ class TopicChanges {
   using Done = std::function<void(Status)>;
   using ConfigChange = std::function<Result<TopicConfig>(TopicConfig)>;
 
-  /// `topics` outlives this.
-  TopicChanges(Loop& loop, Topics& topics, std::shared_ptr<Store> store, TopicOptions options);
+  /// `topics` and `image` outlive this. Each change updates both.
+  TopicChanges(Loop& loop, Topics& topics, LocalImage& image, std::shared_ptr<Store> store,
+               TopicOptions options);
   TopicChanges(const TopicChanges&) = delete;
   TopicChanges& operator=(const TopicChanges&) = delete;
   ~TopicChanges() = default;
@@ -79,6 +81,7 @@ class TopicChanges {
 
   Loop& loop_;
   Topics& topics_;
+  LocalImage& image_;
   const TopicOptions options_;
   const std::shared_ptr<TopicStorage> storage_;  // used only by the running change
   /// By name with '_' for '.'. Topics found at startup may collide.

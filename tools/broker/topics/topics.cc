@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 
@@ -61,6 +62,7 @@ void Topics::publish(const std::string& name, const TopicEntry& entry,
 }
 
 void Topics::unpublish(const std::string& name) {
+  ONCELOG_ASSERT(topics_.contains(name));
   const Topic& topic = topics_.at(name);
   log_count_ -=
       std::ranges::count_if(topic.partitions, [](const auto& one) { return one->log != nullptr; });
@@ -70,6 +72,8 @@ void Topics::unpublish(const std::string& name) {
 }
 
 void Topics::replace(Partition partition) {
+  ONCELOG_ASSERT(find(partition.name.topic, partition.name.partition) != nullptr);
+  ONCELOG_ASSERT(partition.log || !partition.replica);
   std::shared_ptr<Partition>& slot =
       topics_.at(partition.name.topic)
           .partitions.at(static_cast<std::size_t>(partition.name.partition));

@@ -44,7 +44,7 @@ struct Topic {
   std::shared_ptr<const void> commit_pin = std::make_shared<char>();
 };
 
-/// What a client is told that takes `epoch` for that of the log's leader; -1: it does not know.
+/// Compares a client's leader epoch with the log's. -1 always passes.
 KafkaError check_epoch(const Log& log, LeaderEpoch epoch);
 
 inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";

@@ -61,11 +61,11 @@ class ManualLoop : public Loop {
 /// A connection that a test can break.
 class FakeCaller : public Caller {
  public:
-  void go_on(std::uint64_t /*request*/) override {}
-  void when_gone(std::uint64_t request, std::function<void()> gone) override {
+  void allow_next_request(std::uint64_t /*request*/) override {}
+  void when_closed(std::uint64_t request, std::function<void()> gone) override {
     gone_[request] = std::move(gone);
   }
-  void hang_up(const std::string& /*why*/) override {}
+  void disconnect(const std::string& /*why*/) override {}
   void break_off() {
     for (const auto& [request, gone] : std::exchange(gone_, {}))
       gone();

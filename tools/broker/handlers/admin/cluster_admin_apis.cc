@@ -5,10 +5,10 @@
 #include <system_error>
 #include <utility>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/controller_client/features.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
+#include "tools/broker/handlers/admin/services.h"
 #include "tools/broker/settings/broker_settings.h"
 #include "tools/broker/topics/topic_config.h"
 
@@ -50,7 +50,7 @@ const std::string* find_data_dir(const BrokerOptions& options, const std::string
   return nullptr;
 }
 
-KafkaError start_move(Broker& broker, const TopicPartition& name, const std::string& path) {
+KafkaError start_move(AdminServices& broker, const TopicPartition& name, const std::string& path) {
   const std::string* const data_dir = find_data_dir(broker.options(), path);
   if (data_dir == nullptr) return KafkaError::kLogDirNotFound;
   const std::shared_ptr<Partition> partition = broker.topics().find(name.topic, name.partition);
@@ -65,7 +65,7 @@ KafkaError start_move(Broker& broker, const TopicPartition& name, const std::str
 
 }  // namespace
 
-void describe_features(Broker& broker, std::int16_t version, ApiVersionsResponse& response) {
+void describe_features(AdminServices& broker, std::int16_t version, ApiVersionsResponse& response) {
   // Older Java clients fail on a supported range that starts at 0.
   constexpr std::int16_t kLevelZeroFrom = 4;
   const ClusterMember& member = *broker.cluster();
@@ -78,9 +78,9 @@ void describe_features(Broker& broker, std::int16_t version, ApiVersionsResponse
   response.finalized_epoch = member.image().log_end - 1;
 }
 
-void add_dynamic_configs(Broker& broker, const std::string& resource,
+void add_dynamic_configs(AdminServices& broker, const std::string& resource,
                          std::vector<DescribeConfigsResponse::Config>& configs) {
-  const std::map<std::string, TopicConfig>& stored = broker.cluster()->image().broker_configs;
+  const std::map<std::string, TopicConfig>& stored = broker.image().broker_configs;
   if (stored.contains(""))
     add_dynamic_source(configs, stored.at(""), ConfigSource::kDynamicDefault);
   if (!resource.empty() && stored.contains(resource))
@@ -89,7 +89,7 @@ void add_dynamic_configs(Broker& broker, const std::string& resource,
 
 // NOLINTBEGIN(performance-unnecessary-value-param): handlers share one signature.
 
-void alter_replica_log_dirs(Broker& broker, const RequestContext&,
+void alter_replica_log_dirs(AdminServices& broker, const RequestContext&,
                             AlterReplicaLogDirsRequest request,
                             Reply<AlterReplicaLogDirsResponse> reply) {
   using Moved = AlterReplicaLogDirsResponse::Partition;

@@ -1,12 +1,14 @@
-// The handlers that a cluster member uses in place of the single node's, or in addition to them.
+// The handlers that a cluster member uses in addition to the single node's.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "tools/broker/handlers/admin/services.h"
 #include "tools/broker/protocol/messages/api_versions.h"
 #include "tools/broker/protocol/messages/configs.h"
 #include "tools/broker/protocol/messages/metadata.h"
@@ -16,29 +18,31 @@
 
 namespace oncelog::tools::broker {
 
-class Broker;
-struct Api;
+class Access;
 
-// cluster_metadata_apis.cc
-void cluster_metadata(Broker&, const RequestContext&, MetadataRequest, Reply<MetadataResponse>);
-void describe_topic_partitions(Broker&, const RequestContext&, DescribeTopicPartitionsRequest,
+// metadata.cc
+void describe_topic_partitions(AdminServices&, const RequestContext&,
+                               DescribeTopicPartitionsRequest,
                                Reply<DescribeTopicPartitionsResponse>);
-/// Sets the brokers and the controller id.
-void describe_brokers(Broker& broker, const std::string& listener, bool include_fenced,
-                      DescribeClusterResponse& response);
 
 // forwarded_requests.cc
+struct ForwardedApi {
+  std::int16_t key = 0;
+  std::string_view name;
+  WireFormat format;  ///< of the request
+};
 /// Passes a whole request to the active controller, except for invalid configuration changes, which
 /// it refuses. Ends the connection if forwarding fails.
-void forward_request(Broker& broker, const RequestContext& context, const Api& api,
-                     std::span<std::byte> request, std::function<void(Encoded)> reply);
+void forward_request(AdminServices& broker, const Access& access, const RequestContext& context,
+                     const ForwardedApi& api, std::span<std::byte> request,
+                     std::function<void(Encoded)> reply);
 
 // cluster_admin_apis.cc
-void describe_features(Broker& broker, std::int16_t version, ApiVersionsResponse& response);
+void describe_features(AdminServices& broker, std::int16_t version, ApiVersionsResponse& response);
 /// The dynamic settings of a broker, or of all brokers if `resource` is empty, on top of `configs`.
-void add_dynamic_configs(Broker& broker, const std::string& resource,
+void add_dynamic_configs(AdminServices& broker, const std::string& resource,
                          std::vector<DescribeConfigsResponse::Config>& configs);
-void alter_replica_log_dirs(Broker&, const RequestContext&, AlterReplicaLogDirsRequest,
+void alter_replica_log_dirs(AdminServices&, const RequestContext&, AlterReplicaLogDirsRequest,
                             Reply<AlterReplicaLogDirsResponse>);
 
 }  // namespace oncelog::tools::broker

@@ -5,10 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/admin/services.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/settings/broker_settings.h"
@@ -27,7 +26,7 @@ constexpr auto kResourceKey = [](const auto& resource) {
   return std::pair(resource.type, resource.name);
 };
 
-DescribeConfigsResponse::Result describe_resource(Broker& broker,
+DescribeConfigsResponse::Result describe_resource(AdminServices& broker,
                                                   const DescribeConfigsRequest::Resource& resource,
                                                   const DynamicDefaults& dynamic) {
   DescribeConfigsResponse::Result out;
@@ -50,8 +49,7 @@ DescribeConfigsResponse::Result describe_resource(Broker& broker,
     report(out, {KafkaError::kInvalidRequest,
                  text("expected broker id {}, got {}", broker.options().node_id, resource.name)});
   }
-  if (broker.cluster() != nullptr && type == ConfigResource::kBroker &&
-      out.error == KafkaError::kNone)
+  if (broker.is_member() && type == ConfigResource::kBroker && out.error == KafkaError::kNone)
     add_dynamic_configs(broker, resource.name, out.configs);
   if (resource.keys && !resource.keys->empty()) {
     std::erase_if(out.configs, [&](const auto& config) {
@@ -100,7 +98,7 @@ Refusal check_resource(const ChangeConfigsRequest::Resource& resource) {
 }
 
 /// With `replace`, overrides that the request does not set are deleted.
-void alter_resources(Broker& broker, const ChangeConfigsRequest& request, bool replace,
+void alter_resources(AdminServices& broker, const ChangeConfigsRequest& request, bool replace,
                      const Reply<AlterConfigsResponse>& reply) {
   struct Pending {
     AlterConfigsResponse response;
@@ -141,12 +139,11 @@ void alter_resources(Broker& broker, const ChangeConfigsRequest& request, bool r
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the API table passes requests by value.
 
-void describe_configs(Broker& broker, const RequestContext&, DescribeConfigsRequest request,
+void describe_configs(AdminServices& broker, const RequestContext&, DescribeConfigsRequest request,
                       Reply<DescribeConfigsResponse> reply) {
   drop_repeated(request.resources, kResourceKey);
   DynamicDefaults dynamic;
-  if (const ClusterMember* const member = broker.cluster())
-    dynamic = dynamic_defaults_of(member->image(), broker.options().node_id);
+  if (broker.is_member()) dynamic = dynamic_defaults_of(broker.image(), broker.options().node_id);
   DescribeConfigsResponse response;
   response.results.reserve(request.resources.size());
   for (const DescribeConfigsRequest::Resource& resource : request.resources) {
@@ -158,12 +155,12 @@ void describe_configs(Broker& broker, const RequestContext&, DescribeConfigsRequ
   reply(std::move(response));
 }
 
-void alter_configs(Broker& broker, const RequestContext&, AlterConfigsRequest request,
+void alter_configs(AdminServices& broker, const RequestContext&, AlterConfigsRequest request,
                    Reply<AlterConfigsResponse> reply) {
   alter_resources(broker, as_incremental(std::move(request)), true, reply);
 }
 
-void change_configs(Broker& broker, const RequestContext&, ChangeConfigsRequest request,
+void change_configs(AdminServices& broker, const RequestContext&, ChangeConfigsRequest request,
                     Reply<AlterConfigsResponse> reply) {
   alter_resources(broker, request, false, reply);
 }

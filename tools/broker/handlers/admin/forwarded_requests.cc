@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "tools/broker/authorization/access.h"
-#include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
-#include "tools/broker/server/apis.h"
+#include "tools/broker/handlers/admin/services.h"
+#include "tools/broker/requests/frame.h"
 #include "tools/broker/settings/config_changes.h"
 #include "tools/broker/settings/dynamic_settings.h"
 #include "tools/common/text.h"
@@ -18,13 +18,13 @@ namespace {
 constexpr std::int16_t kAlterConfigsKey = 33;
 constexpr std::int16_t kIncrementalAlterConfigsKey = 44;
 
-void send_to_controller(Broker& broker, const RequestContext& context,
+void send_to_controller(AdminServices& broker, const RequestContext& context,
                         std::span<const std::byte> request, std::function<void(Encoded)> reply) {
   broker.cluster()->forwarder().forward(
       request, {context.principal, context.client_host},
       [caller = context.caller, reply = std::move(reply)](Result<Encoded> response) {
         if (response.ok()) return reply(std::move(*response));
-        caller->hang_up(text("cannot forward the request: {}", response.error().message));
+        caller->disconnect(text("cannot forward the request: {}", response.error().message));
       });
 }
 
@@ -41,7 +41,7 @@ AlterConfigsResponse check_before_forwarding(const Access& access,
       report(result, {KafkaError::kClusterAuthorizationFailed, "Cluster authorization failed."});
       continue;
     }
-    std::map<std::string, TopicConfig> stored = access.broker().cluster()->image().broker_configs;
+    std::map<std::string, TopicConfig> stored = access.broker().image().broker_configs;
     if (replaces) stored.erase(result.name);
     report(result, check_broker_changes(access.broker().options(), std::move(stored),
                                         request.resources[i]));
@@ -67,32 +67,36 @@ void merge_controller_results(AlterConfigsResponse& response, Wire in) {
   }
 }
 
-Encoded encode_results(const Api& api, const RequestHeader& header, AlterConfigsResponse response) {
-  Wire out = begin_answer(api, header);
+Encoded encode_results(const ForwardedApi& api, const RequestHeader& header,
+                       AlterConfigsResponse response) {
+  Wire out = begin_response(api.format, header.correlation);
+  out.tags();
   describe(out, response);
   return end_frame(std::move(out).take());
 }
 
 template <class Request>
-void forward_config_changes(Broker& broker, const RequestContext& context, const Api& api,
+void forward_config_changes(AdminServices& broker, const Access& access,
+                            const RequestContext& context, const ForwardedApi& api,
                             std::span<std::byte> frame, std::function<void(Encoded)> reply) {
   RequestHeader header;
   Request request;
   const auto describe_request = [&](Wire& wire) {
     describe(wire, header);
-    wire.become(api.format(header.version));
+    wire.become(api.format);
     wire.tags();
     describe(wire, request);
   };
   Wire in(frame, {});
   describe_request(in);
   if (!in.ok())
-    return context.caller->hang_up(text("{} version {}: {}", api.name, header.version, in.fault()));
+    return context.caller->disconnect(
+        text("{} version {}: {}", api.name, header.version, in.fault()));
   AlterConfigsResponse response;
   if constexpr (std::is_same_v<Request, AlterConfigsRequest>) {
-    response = check_before_forwarding({broker, context}, as_incremental(request), true);
+    response = check_before_forwarding(access, as_incremental(request), true);
   } else {
-    response = check_before_forwarding({broker, context}, request, false);
+    response = check_before_forwarding(access, request, false);
   }
   auto given = std::exchange(request.resources, {});
   for (std::size_t i = 0; i < given.size(); ++i) {
@@ -106,8 +110,8 @@ void forward_config_changes(Broker& broker, const RequestContext& context, const
   describe_request(out);
   auto respond = [api, header, response = std::move(response),
                   reply = std::move(reply)](Encoded forwarded) mutable {
-    merge_controller_results(response, Wire(std::span(forwarded.bytes).subspan(kLengthBytes),
-                                            api.format(header.version)));
+    merge_controller_results(response,
+                             Wire(std::span(forwarded.bytes).subspan(kLengthBytes), api.format));
     reply(encode_results(api, header, std::move(response)));
   };
   send_to_controller(broker, context, std::move(out).take().bytes, std::move(respond));
@@ -115,12 +119,15 @@ void forward_config_changes(Broker& broker, const RequestContext& context, const
 
 }  // namespace
 
-void forward_request(Broker& broker, const RequestContext& context, const Api& api,
-                     std::span<std::byte> request, std::function<void(Encoded)> reply) {
+void forward_request(AdminServices& broker, const Access& access, const RequestContext& context,
+                     const ForwardedApi& api, std::span<std::byte> request,
+                     std::function<void(Encoded)> reply) {
   if (api.key == kAlterConfigsKey) {
-    forward_config_changes<AlterConfigsRequest>(broker, context, api, request, std::move(reply));
+    forward_config_changes<AlterConfigsRequest>(broker, access, context, api, request,
+                                                std::move(reply));
   } else if (api.key == kIncrementalAlterConfigsKey) {
-    forward_config_changes<ChangeConfigsRequest>(broker, context, api, request, std::move(reply));
+    forward_config_changes<ChangeConfigsRequest>(broker, access, context, api, request,
+                                                 std::move(reply));
   } else {
     send_to_controller(broker, context, request, std::move(reply));
   }

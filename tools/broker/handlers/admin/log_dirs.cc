@@ -6,8 +6,8 @@
 #include <system_error>
 #include <utility>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/admin/services.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/topics/data_directories.h"
 
@@ -69,7 +69,7 @@ DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directo
 
 // NOLINTBEGIN(performance-unnecessary-value-param): handlers share one signature.
 
-void describe_log_dirs(Broker& broker, const RequestContext&, DescribeLogDirsRequest request,
+void describe_log_dirs(AdminServices& broker, const RequestContext&, DescribeLogDirsRequest request,
                        Reply<DescribeLogDirsResponse> reply) {
   const auto measure = [store = broker.store().shared_from_this(),
                         logs = requested_logs(broker.topics(), request)] {
@@ -81,7 +81,7 @@ void describe_log_dirs(Broker& broker, const RequestContext&, DescribeLogDirsReq
   ask(broker.loop(), measure, std::move(reply));
 }
 
-void list_reassignments(Broker&, const RequestContext&, ListReassignmentsRequest,
+void list_reassignments(AdminServices&, const RequestContext&, ListReassignmentsRequest,
                         Reply<ListReassignmentsResponse> reply) {
   reply({});
 }

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/admin/services.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/settings/broker_settings.h"
@@ -36,7 +36,8 @@ void one_by_one(Loop& loop, std::size_t count,
 
 /// Refuses names that occur twice, and calls `handle` for the other topics of the request.
 template <class Request, class Response, class Handle>
-void for_each_topic(Broker& broker, Request request, const Reply<Response>& reply, Handle handle) {
+void for_each_topic(AdminServices& broker, Request request, const Reply<Response>& reply,
+                    Handle handle) {
   const auto name_of = [](const auto& topic) { return topic.name; };
   const std::set<std::string> repeated = repeated_keys(request.topics, name_of);
   drop_repeated(request.topics, name_of);
@@ -87,7 +88,7 @@ Refusal check_counts(const CreateTopicsRequest::Topic& topic) {
           text("replication factor must be 1, got {}", topic.replicas)};
 }
 
-Refusal check_creation(Broker& broker, const CreateTopicsRequest::Topic& topic,
+Refusal check_creation(AdminServices& broker, const CreateTopicsRequest::Topic& topic,
                        const TopicEntry& entry) {
   const TopicChanges& topics = broker.topic_changes();
   const BrokerOptions& options = broker.options();
@@ -109,7 +110,7 @@ Refusal check_creation(Broker& broker, const CreateTopicsRequest::Topic& topic,
                     KafkaError::kPolicyViolation);
 }
 
-void create_one(Broker& broker, const CreateTopicsRequest::Topic& topic, bool validate_only,
+void create_one(AdminServices& broker, const CreateTopicsRequest::Topic& topic, bool validate_only,
                 CreateTopicsResponse::Topic& result, const Continue& next) {
   TopicEntry entry{topic.partitions == -1 ? broker.options().partitions : topic.partitions};
   if (!topic.assignments.empty())
@@ -133,8 +134,8 @@ void create_one(Broker& broker, const CreateTopicsRequest::Topic& topic, bool va
   broker.topic_changes().create(topic.name, entry, respond);
 }
 
-void extend_one(Broker& broker, const CreatePartitionsRequest::Topic& topic, bool validate_only,
-                CreatePartitionsResponse::Topic& result, const Continue& next) {
+void extend_one(AdminServices& broker, const CreatePartitionsRequest::Topic& topic,
+                bool validate_only, CreatePartitionsResponse::Topic& result, const Continue& next) {
   TopicChanges& topics = broker.topic_changes();
   const auto respond = [&result, next](const Status& status) {
     report(result, refusal_of(status, KafkaError::kInvalidPartitions));
@@ -197,7 +198,7 @@ std::vector<DeleteTopicsResponse::Topic> resolve_targets(const Topics& topics,
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the API table passes requests by value.
 
-void create_topics(Broker& broker, const RequestContext&, CreateTopicsRequest request,
+void create_topics(AdminServices& broker, const RequestContext&, CreateTopicsRequest request,
                    Reply<CreateTopicsResponse> reply) {
   // Kafka's bound on the work of one request also bounds the configurations in the response.
   const BrokerOptions& options = broker.options();
@@ -210,19 +211,19 @@ void create_topics(Broker& broker, const RequestContext&, CreateTopicsRequest re
                        text("a request can create at most {} partitions, got {}",
                             options.partitions_max, partitions)};
   for_each_topic(broker, std::move(request), reply,
-                 [excess](Broker&, const auto&, bool, auto& result, const Continue& next) {
+                 [excess](AdminServices&, const auto&, bool, auto& result, const Continue& next) {
                    report(result, excess);
                    next();
                  });
 }
 
-void create_partitions(Broker& broker, const RequestContext&, CreatePartitionsRequest request,
-                       Reply<CreatePartitionsResponse> reply) {
+void create_partitions(AdminServices& broker, const RequestContext&,
+                       CreatePartitionsRequest request, Reply<CreatePartitionsResponse> reply) {
   for_each_topic(broker, std::move(request), reply, extend_one);
 }
 
-void delete_topics(Broker& broker, const RequestContext& context, DeleteTopicsRequest request,
-                   Reply<DeleteTopicsResponse> reply) {
+void delete_topics(AdminServices& broker, const RequestContext& context,
+                   DeleteTopicsRequest request, Reply<DeleteTopicsResponse> reply) {
   for (std::string& name : request.topics)
     request.targets.push_back({std::move(name)});
   const auto response = std::make_shared<DeleteTopicsResponse>();
@@ -243,8 +244,8 @@ void delete_topics(Broker& broker, const RequestContext& context, DeleteTopicsRe
       report(result, {KafkaError::kUnknownTopicOrPartition, "the topic was deleted concurrently"});
     if (result.error != KafkaError::kNone) return next();
     broker.topic_changes().remove(result.name, [&broker, &result, next](const Status& status) {
-      if (broker.topics().find(result.name) == nullptr && broker.has_coordinators())
-        broker.coordinator().forget_absent(result.name);
+      if (broker.topics().find(result.name) == nullptr && broker.coordination().has_coordinators())
+        broker.coordination().transactions()->forget_absent(result.name);
       report(result, refusal_of(status, KafkaError::kInvalidTopic));
       next();
     });

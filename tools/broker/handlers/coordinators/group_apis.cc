@@ -8,10 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
 #include "tools/broker/groups/groups.h"
-#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/coordinators/services.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/common/text.h"
 
@@ -30,7 +28,8 @@ bool matches_group_filter(const std::vector<std::string>& filter, const std::str
 /// Removes the groups that this broker does not coordinate from `names`, and returns their
 /// responses.
 template <class Outcome>
-std::vector<Outcome> take_uncoordinated(Broker& broker, std::vector<std::string>& names) {
+std::vector<Outcome> take_uncoordinated(CoordinatorServices& broker,
+                                        std::vector<std::string>& names) {
   std::vector<Outcome> refused;
   std::erase_if(names, [&](const std::string& name) {
     const KafkaError error = broker.coordination().check(KeyType::kGroup, name);
@@ -43,8 +42,9 @@ std::vector<Outcome> take_uncoordinated(Broker& broker, std::vector<std::string>
   return refused;
 }
 
-FindCoordinatorResponse::Coordinator locate(Broker& broker, const RequestContext& context,
-                                            std::int8_t key_type, const std::string& key) {
+FindCoordinatorResponse::Coordinator locate(CoordinatorServices& broker,
+                                            const RequestContext& context, std::int8_t key_type,
+                                            const std::string& key) {
   FindCoordinatorResponse::Coordinator out;
   out.key = key;
   const auto refuse = [&](KafkaError error, const std::string& message) {
@@ -58,9 +58,7 @@ FindCoordinatorResponse::Coordinator locate(Broker& broker, const RequestContext
   }
   const FoundCoordinator found = broker.coordination().find(static_cast<KeyType>(key_type), key);
   if (found.error != KafkaError::kNone) return refuse(found.error, found.message);
-  const std::optional<BrokerNode> node =
-      broker.cluster() != nullptr ? broker.cluster()->live_broker(found.node, context.listener)
-                                  : this_broker(broker, context.listener);
+  const std::optional<BrokerNode> node = live_broker(broker.image(), found.node, context.listener);
   if (!node) {
     return refuse(KafkaError::kCoordinatorNotAvailable,
                   text("broker {} is fenced or has no listener {}", found.node, context.listener));
@@ -73,15 +71,10 @@ FindCoordinatorResponse::Coordinator locate(Broker& broker, const RequestContext
 
 }  // namespace
 
-bool lacks_protocol(const SyncGroupRequest& request, std::int16_t version) {
-  constexpr std::int16_t kRequiredFrom = 5;
-  return version >= kRequiredFrom && (!request.protocol_type || !request.protocol);
-}
-
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-void find_coordinator(Broker& broker, const RequestContext& context, FindCoordinatorRequest request,
-                      Reply<FindCoordinatorResponse> reply) {
+void find_coordinator(CoordinatorServices& broker, const RequestContext& context,
+                      FindCoordinatorRequest request, Reply<FindCoordinatorResponse> reply) {
   drop_repeated(request.keys);
   FindCoordinatorResponse response;
   response.coordinators.reserve(request.keys.size());
@@ -90,36 +83,36 @@ void find_coordinator(Broker& broker, const RequestContext& context, FindCoordin
   reply(std::move(response));
 }
 
-void join_group(Broker& broker, const RequestContext& context, JoinGroupRequest request,
-                Reply<JoinGroupResponse> reply) {
+void join_group(CoordinatorServices& broker, const RequestContext& context,
+                JoinGroupRequest request, Reply<JoinGroupResponse> reply) {
   // It may wait for minutes, and what ends the wait may come over the same connection.
-  context.caller->go_on(context.number);
+  context.caller->allow_next_request(context.number);
   broker.groups().join(context, request, reply);
 }
 
-void sync_group(Broker& broker, const RequestContext& context, SyncGroupRequest request,
-                Reply<SyncGroupResponse> reply) {
+void sync_group(CoordinatorServices& broker, const RequestContext& context,
+                SyncGroupRequest request, Reply<SyncGroupResponse> reply) {
   if (lacks_protocol(request, context.version))
     return reply({KafkaError::kInconsistentGroupProtocol, {}});
-  context.caller->go_on(context.number);
+  context.caller->allow_next_request(context.number);
   broker.groups().sync(request, reply);
 }
 
-void heartbeat(Broker& broker, const RequestContext&, HeartbeatRequest request,
+void heartbeat(CoordinatorServices& broker, const RequestContext&, HeartbeatRequest request,
                Reply<HeartbeatResponse> reply) {
   reply({broker.groups().heartbeat(request)});
 }
 
-void leave_group(Broker& broker, const RequestContext& context, LeaveGroupRequest request,
-                 Reply<LeaveGroupResponse> reply) {
+void leave_group(CoordinatorServices& broker, const RequestContext& context,
+                 LeaveGroupRequest request, Reply<LeaveGroupResponse> reply) {
   LeaveGroupResponse response = broker.groups().leave(request);
   // Before version 3 one member leaves, and the answer is about it.
   if (context.version < 3 && !response.members.empty()) response.error = response.members[0].error;
   reply(response);
 }
 
-void describe_groups(Broker& broker, const RequestContext& context, DescribeGroupsRequest request,
-                     Reply<DescribeGroupsResponse> reply) {
+void describe_groups(CoordinatorServices& broker, const RequestContext& context,
+                     DescribeGroupsRequest request, Reply<DescribeGroupsResponse> reply) {
   drop_repeated(request.groups);
   const auto refused = take_uncoordinated<DescribeGroupsResponse::Group>(broker, request.groups);
   if (request.groups.empty()) return reply({refused});
@@ -139,7 +132,7 @@ void describe_groups(Broker& broker, const RequestContext& context, DescribeGrou
   broker.groups().describe(request.groups, described);
 }
 
-void list_groups(Broker& broker, const RequestContext&, ListGroupsRequest request,
+void list_groups(CoordinatorServices& broker, const RequestContext&, ListGroupsRequest request,
                  Reply<ListGroupsResponse> reply) {
   broker.groups().list({}, [request, reply](ListGroupsResponse response) {
     std::erase_if(response.groups, [&](const ListGroupsResponse::Group& group) {
@@ -150,7 +143,7 @@ void list_groups(Broker& broker, const RequestContext&, ListGroupsRequest reques
   });
 }
 
-void delete_groups(Broker& broker, const RequestContext&, DeleteGroupsRequest request,
+void delete_groups(CoordinatorServices& broker, const RequestContext&, DeleteGroupsRequest request,
                    Reply<DeleteGroupsResponse> reply) {
   drop_repeated(request.groups);
   const auto refused = take_uncoordinated<DeleteGroupsResponse::Group>(broker, request.groups);

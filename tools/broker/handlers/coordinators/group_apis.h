@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "tools/broker/handlers/coordinators/services.h"
 #include "tools/broker/protocol/messages/group_admin.h"
 #include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
@@ -10,34 +11,29 @@
 
 namespace oncelog::tools::broker {
 
-class Broker;
-
-/// From version 5, SyncGroup must name the protocol. Kafka checks this before anything else.
-bool lacks_protocol(const SyncGroupRequest& request, std::int16_t version);
-
-void find_coordinator(Broker& broker, const RequestContext& context, FindCoordinatorRequest request,
-                      Reply<FindCoordinatorResponse> reply);
-void join_group(Broker& broker, const RequestContext& context, JoinGroupRequest request,
-                Reply<JoinGroupResponse> reply);
-void sync_group(Broker& broker, const RequestContext& context, SyncGroupRequest request,
-                Reply<SyncGroupResponse> reply);
-void heartbeat(Broker& broker, const RequestContext& context, HeartbeatRequest request,
+void find_coordinator(CoordinatorServices& broker, const RequestContext& context,
+                      FindCoordinatorRequest request, Reply<FindCoordinatorResponse> reply);
+void join_group(CoordinatorServices& broker, const RequestContext& context,
+                JoinGroupRequest request, Reply<JoinGroupResponse> reply);
+void sync_group(CoordinatorServices& broker, const RequestContext& context,
+                SyncGroupRequest request, Reply<SyncGroupResponse> reply);
+void heartbeat(CoordinatorServices& broker, const RequestContext& context, HeartbeatRequest request,
                Reply<HeartbeatResponse> reply);
-void leave_group(Broker& broker, const RequestContext& context, LeaveGroupRequest request,
-                 Reply<LeaveGroupResponse> reply);
-void offset_commit(Broker& broker, const RequestContext& context, OffsetCommitRequest request,
-                   Reply<OffsetCommitResponse> reply);
-void txn_offset_commit(Broker& broker, const RequestContext& context,
+void leave_group(CoordinatorServices& broker, const RequestContext& context,
+                 LeaveGroupRequest request, Reply<LeaveGroupResponse> reply);
+void offset_commit(CoordinatorServices& broker, const RequestContext& context,
+                   OffsetCommitRequest request, Reply<OffsetCommitResponse> reply);
+void txn_offset_commit(CoordinatorServices& broker, const RequestContext& context,
                        TxnOffsetCommitRequest request, Reply<TxnOffsetCommitResponse> reply);
-void offset_fetch(Broker& broker, const RequestContext& context, OffsetFetchRequest request,
-                  Reply<OffsetFetchResponse> reply);
-void offset_delete(Broker& broker, const RequestContext& context, OffsetDeleteRequest request,
-                   Reply<OffsetDeleteResponse> reply);
-void describe_groups(Broker& broker, const RequestContext& context, DescribeGroupsRequest request,
-                     Reply<DescribeGroupsResponse> reply);
-void list_groups(Broker& broker, const RequestContext& context, ListGroupsRequest request,
-                 Reply<ListGroupsResponse> reply);
-void delete_groups(Broker& broker, const RequestContext& context, DeleteGroupsRequest request,
-                   Reply<DeleteGroupsResponse> reply);
+void offset_fetch(CoordinatorServices& broker, const RequestContext& context,
+                  OffsetFetchRequest request, Reply<OffsetFetchResponse> reply);
+void offset_delete(CoordinatorServices& broker, const RequestContext& context,
+                   OffsetDeleteRequest request, Reply<OffsetDeleteResponse> reply);
+void describe_groups(CoordinatorServices& broker, const RequestContext& context,
+                     DescribeGroupsRequest request, Reply<DescribeGroupsResponse> reply);
+void list_groups(CoordinatorServices& broker, const RequestContext& context,
+                 ListGroupsRequest request, Reply<ListGroupsResponse> reply);
+void delete_groups(CoordinatorServices& broker, const RequestContext& context,
+                   DeleteGroupsRequest request, Reply<DeleteGroupsResponse> reply);
 
 }  // namespace oncelog::tools::broker

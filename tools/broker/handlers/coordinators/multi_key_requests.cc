@@ -5,8 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/coordinators/group_apis.h"
+#include "tools/broker/handlers/coordinators/services.h"
+#include "tools/broker/handlers/coordinators/transaction_apis.h"
 #include "tools/broker/requests/repeated.h"
 
 namespace oncelog::tools::broker {
@@ -42,7 +43,7 @@ void handle_parts(std::vector<Request> parts, std::string Request::*request_key,
 
 // NOLINTBEGIN(performance-unnecessary-value-param): handlers share one signature.
 
-void offset_fetch_batch(Broker& broker, const RequestContext& context,
+void offset_fetch_batch(CoordinatorServices& broker, const RequestContext& context,
                         OffsetFetchBatchRequest request, Reply<OffsetFetchBatchResponse> reply) {
   const auto handle = [&](OffsetFetchRequest part, Reply<OffsetFetchResponse> done) {
     offset_fetch(broker, context, std::move(part), std::move(done));
@@ -51,7 +52,7 @@ void offset_fetch_batch(Broker& broker, const RequestContext& context,
                handle, reply);
 }
 
-void add_partitions_batch(Broker& broker, const RequestContext& context,
+void add_partitions_batch(CoordinatorServices& broker, const RequestContext& context,
                           AddPartitionsBatchRequest request,
                           Reply<AddPartitionsBatchResponse> reply) {
   const auto handle = [&](AddPartitionsToTxnRequest part, Reply<AddPartitionsToTxnResponse> done) {

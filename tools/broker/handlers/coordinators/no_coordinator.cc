@@ -3,8 +3,6 @@
 
 #include <vector>
 
-#include "tools/broker/broker.h"
-
 namespace oncelog::tools::broker {
 namespace {
 
@@ -57,16 +55,6 @@ void refuse_without_coordinator(const OffsetCommitRequest& request, OffsetCommit
 void refuse_without_coordinator(const TxnOffsetCommitRequest& request,
                                 TxnOffsetCommitResponse& response, KafkaError error) {
   refuse_commit(request.topics, response, error);
-}
-
-KafkaError coordinator_error(const Broker& broker, const Status& status) {
-  const KafkaError error = error_of(status);
-  if (broker.cluster() == nullptr) return error;
-  if (error == KafkaError::kRequestTimedOut) return KafkaError::kCoordinatorNotAvailable;
-  const bool has_moved =
-      error == KafkaError::kNotLeaderOrFollower || error == KafkaError::kFencedLeaderEpoch ||
-      error == KafkaError::kUnknownLeaderEpoch || error == KafkaError::kKafkaStorageError;
-  return has_moved ? KafkaError::kNotCoordinator : error;
 }
 
 }  // namespace oncelog::tools::broker

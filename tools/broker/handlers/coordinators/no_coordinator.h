@@ -13,8 +13,6 @@
 
 namespace oncelog::tools::broker {
 
-class Broker;
-
 /// Coordination::check for a request with one key. Handlers check those with several keys.
 template <class Request>
 KafkaError check_coordinator(Coordination& coordination, const Request& request) {
@@ -35,9 +33,5 @@ void refuse_without_coordinator(const SyncGroupRequest&, SyncGroupResponse&, Kaf
 void refuse_without_coordinator(const OffsetCommitRequest&, OffsetCommitResponse&, KafkaError);
 void refuse_without_coordinator(const TxnOffsetCommitRequest&, TxnOffsetCommitResponse&,
                                 KafkaError);
-
-/// The error for a failed call to a coordinator. In a cluster, another broker takes over from a
-/// failed log, so its errors become ones that make the client look for the coordinator again.
-KafkaError coordinator_error(const Broker& broker, const Status& status);
 
 }  // namespace oncelog::tools::broker

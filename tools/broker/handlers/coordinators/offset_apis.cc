@@ -7,10 +7,10 @@
 #include <set>
 #include <utility>
 
-#include "tools/broker/broker.h"
+#include "tools/broker/coordination/routing.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/handlers/coordinators/group_apis.h"
-#include "tools/broker/handlers/coordinators/no_coordinator.h"
+#include "tools/broker/handlers/coordinators/services.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/common/text.h"
@@ -25,7 +25,7 @@ struct Sorted {
   std::set<std::shared_ptr<const void>> pins;  ///< Topic::commit_pin of each topic
 };
 
-Sorted sort_out(Broker& broker, const std::vector<CommittedOffsets>& topics,
+Sorted sort_out(CoordinatorServices& broker, const std::vector<CommittedOffsets>& topics,
                 std::int64_t expire_ms) {
   Sorted out;
   out.answers.topics.reserve(topics.size());
@@ -70,13 +70,14 @@ void answer(const Reply<Response>& reply, CommitAnswers answers, KafkaError erro
   reply(std::move(response));
 }
 
-KafkaError commit_error(Broker& broker, const Status& status) {
+KafkaError commit_error(CoordinatorServices& broker, const Status& status) {
   const KafkaError error = coordinator_error(broker, status);
   return error == KafkaError::kMessageTooLarge ? KafkaError::kInvalidCommitOffsetSize : error;
 }
 
 /// As the group's coordinator says it to producers, who know fewer words than the transaction's.
-KafkaError transactional_error(Broker& broker, const Status& status, std::int16_t version) {
+KafkaError transactional_error(CoordinatorServices& broker, const Status& status,
+                               std::int16_t version) {
   if (status.ok()) return KafkaError::kNone;
   if (status.error().code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
   // From clients of a later protocol only.
@@ -84,7 +85,7 @@ KafkaError transactional_error(Broker& broker, const Status& status, std::int16_
     return KafkaError::kInvalidTxnState;
   // Producers treat this as fatal here. The transaction's coordinator is busy, not the group's.
   if (status.error().code == ErrorCode::kConcurrentTransactions && version < 5 &&
-      broker.cluster() != nullptr) {
+      broker.is_member()) {
     return KafkaError::kCoordinatorLoadInProgress;
   }
   return commit_error(broker, status);
@@ -147,8 +148,8 @@ std::vector<OffsetFetchResponse::Topic> those_asked_for(
   return topics;
 }
 
-KafkaError check_committer(Broker& broker, const std::string& group, const Committer& who,
-                           std::int16_t version) {
+KafkaError check_committer(CoordinatorServices& broker, const std::string& group,
+                           const Committer& who, std::int16_t version) {
   if (!broker.offsets()->log_of(group).ok()) return KafkaError::kInvalidGroupId;
   if (version >= 9 && who.generation >= 0 && !broker.groups().all().contains(group))
     return KafkaError::kGroupIdNotFound;
@@ -156,7 +157,8 @@ KafkaError check_committer(Broker& broker, const std::string& group, const Commi
 }
 
 /// Stores the valid offsets and passes the outcome to `done`.
-void store_offsets(Broker& broker, const std::string& group, Sorted sorted, OffsetCommit how,
+void store_offsets(CoordinatorServices& broker, const std::string& group, Sorted sorted,
+                   OffsetCommit how,
                    const std::function<void(const CommitAnswers&, const Status&)>& done) {
   if (!sorted.pins.empty()) broker.groups().ensure_exists(group);
   if (sorted.offsets.empty()) return done(sorted.answers, {});
@@ -191,8 +193,8 @@ void delete_offsets(OffsetStore& offsets, const std::string& group,
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-void offset_commit(Broker& broker, const RequestContext& context, OffsetCommitRequest request,
-                   Reply<OffsetCommitResponse> reply) {
+void offset_commit(CoordinatorServices& broker, const RequestContext& context,
+                   OffsetCommitRequest request, Reply<OffsetCommitResponse> reply) {
   constexpr std::int64_t kEnd = std::numeric_limits<std::int64_t>::max();
   const std::int64_t now_ms = broker.loop().now_ms();
   const std::int64_t expire_ms = request.retention_ms < 0
@@ -207,7 +209,7 @@ void offset_commit(Broker& broker, const RequestContext& context, OffsetCommitRe
                 });
 }
 
-void txn_offset_commit(Broker& broker, const RequestContext& context,
+void txn_offset_commit(CoordinatorServices& broker, const RequestContext& context,
                        TxnOffsetCommitRequest request, Reply<TxnOffsetCommitResponse> reply) {
   const Sorted early = sort_out(broker, request.topics, kNoTimestamp);
   const KafkaError error = broker.groups().check_transactional_commit(request.group, request.who);
@@ -242,7 +244,7 @@ void txn_offset_commit(Broker& broker, const RequestContext& context,
                                      {{*log, partition->log, producer, 0}}, verified);
 }
 
-void offset_fetch(Broker& broker, const RequestContext&, OffsetFetchRequest request,
+void offset_fetch(CoordinatorServices& broker, const RequestContext&, OffsetFetchRequest request,
                   Reply<OffsetFetchResponse> reply) {
   if (const KafkaError error = broker.coordination().check(KeyType::kGroup, request.group);
       error != KafkaError::kNone) {
@@ -268,7 +270,7 @@ void offset_fetch(Broker& broker, const RequestContext&, OffsetFetchRequest requ
       });
 }
 
-void offset_delete(Broker& broker, const RequestContext&, OffsetDeleteRequest request,
+void offset_delete(CoordinatorServices& broker, const RequestContext&, OffsetDeleteRequest request,
                    Reply<OffsetDeleteResponse> reply) {
   if (!broker.offsets()->log_of(request.group).ok())
     return reply({{}, KafkaError::kInvalidGroupId});

@@ -6,9 +6,9 @@
 
 #include "oncelog/transaction_state.h"
 
-#include "tools/broker/broker.h"
 #include "tools/broker/coordination/markers.h"
-#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/coordinators/services.h"
+#include "tools/broker/handlers/coordinators/transaction_apis.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/requests/repeated.h"
 
@@ -60,8 +60,8 @@ bool is_state(std::string_view name) {
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-void describe_producers(Broker& broker, const RequestContext&, DescribeProducersRequest request,
-                        Reply<DescribeProducersResponse> reply) {
+void describe_producers(CoordinatorServices& broker, const RequestContext&,
+                        DescribeProducersRequest request, Reply<DescribeProducersResponse> reply) {
   std::set<TopicPartition> seen;
   for (ByTopic<std::int32_t>& topic : request.topics) {
     std::erase_if(topic.partitions, [&](std::int32_t partition) {
@@ -99,7 +99,7 @@ void describe_producers(Broker& broker, const RequestContext&, DescribeProducers
       [response, reply] { reply(std::move(*response)); });
 }
 
-void describe_transactions(Broker& broker, const RequestContext&,
+void describe_transactions(CoordinatorServices& broker, const RequestContext&,
                            DescribeTransactionsRequest request,
                            Reply<DescribeTransactionsResponse> reply) {
   drop_repeated(request.transactional_ids);
@@ -125,8 +125,8 @@ void describe_transactions(Broker& broker, const RequestContext&,
   finish_one();
 }
 
-void list_transactions(Broker& broker, const RequestContext&, ListTransactionsRequest request,
-                       Reply<ListTransactionsResponse> reply) {
+void list_transactions(CoordinatorServices& broker, const RequestContext&,
+                       ListTransactionsRequest request, Reply<ListTransactionsResponse> reply) {
   const auto done = [&broker, request = std::move(request),
                      reply](const Result<std::vector<TransactionInfo>>& all) {
     ListTransactionsResponse response;
@@ -151,8 +151,8 @@ void list_transactions(Broker& broker, const RequestContext&, ListTransactionsRe
   broker.coordinator().list(on_loop<Result<std::vector<TransactionInfo>>>(broker.loop(), done));
 }
 
-void write_txn_markers(Broker& broker, const RequestContext&, WriteTxnMarkersRequest request,
-                       Reply<WriteTxnMarkersResponse> reply) {
+void write_txn_markers(CoordinatorServices& broker, const RequestContext&,
+                       WriteTxnMarkersRequest request, Reply<WriteTxnMarkersResponse> reply) {
   struct Pending {
     WriteTxnMarkersResponse response;
     std::size_t left = 1;

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/records/handlers.h"
+#include "tools/broker/handlers/records/services.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/leader_role.h"
 #include "tools/broker/replication/leadership.h"
@@ -17,7 +17,8 @@ namespace {
 
 class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall> {
  public:
-  DeleteRecordsCall(Broker& broker, std::int32_t timeout_ms, Reply<DeleteRecordsResponse> reply)
+  DeleteRecordsCall(RecordServices& broker, std::int32_t timeout_ms,
+                    Reply<DeleteRecordsResponse> reply)
       : broker_(broker), timeout_ms_(timeout_ms), reply_(std::move(reply)) {}
 
   void run(const DeleteRecordsRequest& request);
@@ -35,7 +36,7 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
   void on_replicated(Slot& slot, KafkaError error);
   void end_one();
 
-  Broker& broker_;
+  RecordServices& broker_;
   const std::int32_t timeout_ms_;
   const Reply<DeleteRecordsResponse> reply_;
   DeleteRecordsResponse response_;
@@ -124,7 +125,7 @@ void DeleteRecordsCall::end_one() {
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-void delete_records(Broker& broker, const RequestContext&, DeleteRecordsRequest request,
+void delete_records(RecordServices& broker, const RequestContext&, DeleteRecordsRequest request,
                     Reply<DeleteRecordsResponse> reply) {
   std::make_shared<DeleteRecordsCall>(broker, request.timeout_ms, std::move(reply))->run(request);
 }

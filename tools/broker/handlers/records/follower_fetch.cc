@@ -7,9 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
+#include "storage/base/assert.h"
 #include "tools/broker/handlers/records/partition_reader.h"
+#include "tools/broker/handlers/records/services.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/fetch_session.h"
 #include "tools/broker/replication/leader_role.h"
 #include "tools/broker/replication/leadership.h"
@@ -20,8 +21,9 @@ namespace {
 
 class FollowerFetch : public std::enable_shared_from_this<FollowerFetch> {
  public:
-  FollowerFetch(Broker& broker, RequestContext context, const FetchPartitionsRequest& request,
-                FetchSessions::Opened opened, Reply<FetchPartitionsResponse> reply)
+  FollowerFetch(RecordServices& broker, RequestContext context,
+                const FetchPartitionsRequest& request, FetchSessions::Opened opened,
+                Reply<FetchPartitionsResponse> reply)
       : broker_(broker),
         held_(broker.held_files()),
         context_(std::move(context)),
@@ -33,11 +35,11 @@ class FollowerFetch : public std::enable_shared_from_this<FollowerFetch> {
         is_full_(opened.is_full),
         reply_(std::move(reply)) {}
 
-  /// Responds, or waits for a change and looks again.
-  void look();
+  /// Responds, or waits for a change and tries again.
+  void try_fetch();
 
  private:
-  /// What a look has found for one partition.
+  /// The result of an attempt for one partition.
   struct Item {
     std::shared_ptr<SessionPartition> entry;
     FetchSource source = {};
@@ -63,7 +65,7 @@ class FollowerFetch : public std::enable_shared_from_this<FollowerFetch> {
   void respond(Items& items);
   void finish(FetchPartitionsResponse response);
 
-  Broker& broker_;
+  RecordServices& broker_;
   const HeldFiles held_;
   const RequestContext context_;
   const std::int32_t follower_;
@@ -75,7 +77,7 @@ class FollowerFetch : public std::enable_shared_from_this<FollowerFetch> {
   const Reply<FetchPartitionsResponse> reply_;
   Loop::Timer deadline_ = 0;  // its task owns this while it waits
   Loop::Timer offsets_deadline_ = 0;
-  bool is_first_look_ = true;
+  bool is_first_attempt_ = true;
   bool is_due_ = false;
   bool is_responding_ = false;
   bool is_finished_ = false;
@@ -109,7 +111,7 @@ KafkaError FollowerFetch::examine(Item& item) const {
   const Offset offset = entry.asked.offset;
   if (offset < offsets.log_start || offset > offsets.acknowledged_end)
     return KafkaError::kOffsetOutOfRange;
-  if (is_first_look_) {
+  if (is_first_attempt_) {
     leader.record_fetch({follower_, broker_epoch_, offset, entry.asked.follower_log_start});
     if (session_->id() == 0) {  // nothing is remembered of earlier responses
       entry.high_watermark = std::min(entry.asked.high_watermark, offsets.high_watermark);
@@ -132,7 +134,7 @@ KafkaError FollowerFetch::examine(Item& item) const {
   return KafkaError::kNone;
 }
 
-void FollowerFetch::look() {
+void FollowerFetch::try_fetch() {
   if (is_responding_) return;
   FetchSession::Partitions changed = session_->take_changed();
   Items items;
@@ -146,14 +148,14 @@ void FollowerFetch::look() {
     item.out.error = examine(item);
     is_urgent = is_urgent || item.has_failed() || item.has_records();
     has_new_offsets = has_new_offsets || item.has_new_offsets();
-    reads_files = reads_files || (is_first_look_ && item.has_records() &&
+    reads_files = reads_files || (is_first_attempt_ && item.has_records() &&
                                   item.asked.offset < item.source.partition->log->file_end());
     if (is_full_ || item.has_failed() || item.has_records() || item.has_new_offsets() ||
         !item.is_in_isr) {
       items.push_back(std::move(item));
     }
   }
-  is_first_look_ = false;
+  is_first_attempt_ = false;
   if (!is_urgent) {
     for (const Item& item : items)
       session_->list(item.entry);
@@ -172,26 +174,20 @@ void FollowerFetch::look() {
 
 void FollowerFetch::wait(bool has_new_offsets) {
   Loop& loop = broker_.loop();
-  const auto look_when_due = [self = shared_from_this()] {
+  const auto retry_when_due = [self = shared_from_this()] {
     self->is_due_ = true;
-    self->look();
+    self->try_fetch();
   };
   if (deadline_ == 0) {
-    deadline_ = loop.after(wait_ms_, look_when_due);
-    context_.caller->when_gone(context_.number, [weak = weak_from_this()] {
-      if (const std::shared_ptr<FollowerFetch> self = weak.lock()) self->finish({});
-    });
+    deadline_ = loop.after(wait_ms_, retry_when_due);
+    context_.caller->when_closed(context_.number, guard(weak_from_this(), [this] { finish({}); }));
   }
   if (has_new_offsets && offsets_deadline_ == 0) {
-    offsets_deadline_ =
-        loop.after(broker_.cluster()->replicas().options().watermark_delay_ms, look_when_due);
+    offsets_deadline_ = loop.after(broker_.replicas().options().watermark_delay_ms, retry_when_due);
   }
-  // One look covers all partitions that a journal flush has advanced.
-  session_->when_changed([&loop, weak = weak_from_this()] {
-    loop.post([weak] {
-      if (const std::shared_ptr<FollowerFetch> self = weak.lock()) self->look();
-    });
-  });
+  // One attempt covers all partitions that a journal flush has advanced.
+  session_->when_changed(
+      [&loop, retry = guard(weak_from_this(), [this] { try_fetch(); })] { loop.post(retry); });
 }
 
 /// Any thread.
@@ -254,18 +250,18 @@ void FollowerFetch::finish(FetchPartitionsResponse response) {
 
 }  // namespace
 
-void fetch_for_follower(Broker& broker, const RequestContext& context,
+void fetch_for_follower(RecordServices& broker, const RequestContext& context,
                         const FetchPartitionsRequest& request,
                         Reply<FetchPartitionsResponse> reply) {
-  FetchSessions::Opened opened =
-      broker.cluster()->replicas().sessions().open(request, context.version);
+  ONCELOG_ASSERT(broker.is_member());
+  FetchSessions::Opened opened = broker.replicas().sessions().open(request, context.version);
   if (opened.error != KafkaError::kNone) {
     FetchPartitionsResponse refused;
     refused.error = opened.error;
     return reply(std::move(refused));
   }
   std::make_shared<FollowerFetch>(broker, context, request, std::move(opened), std::move(reply))
-      ->look();
+      ->try_fetch();
 }
 
 }  // namespace oncelog::tools::broker

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/records/handlers.h"
+#include "tools/broker/handlers/records/services.h"
 #include "tools/broker/replication/leader_role.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
@@ -85,12 +85,11 @@ void discard_outdated(const OffsetSearch& search) {
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-void list_offsets(Broker& broker, const RequestContext& context, ListOffsetsRequest request,
+void list_offsets(RecordServices& broker, const RequestContext& context, ListOffsetsRequest request,
                   Reply<ListOffsetsResponse> reply) {
   const auto all = std::make_shared<OffsetSearches>();
   if (request.isolation == 1) all->isolation = Isolation::kReadCommitted;
-  if (request.replica != -1 && broker.cluster() != nullptr)
-    all->isolation = Isolation::kAcknowledged;
+  if (request.replica != -1 && broker.is_member()) all->isolation = Isolation::kAcknowledged;
   if (context.version < 5) all->not_available = KafkaError::kLeaderNotAvailable;
   all->response.topics =
       answer_each(request.topics, [](const std::string&, const ListOffsetsRequest::Partition& it) {
@@ -124,7 +123,7 @@ void list_offsets(Broker& broker, const RequestContext& context, ListOffsetsRequ
       });
 }
 
-void offset_for_leader_epoch(Broker& broker, const RequestContext&,
+void offset_for_leader_epoch(RecordServices& broker, const RequestContext&,
                              OffsetForLeaderEpochRequest request,
                              Reply<OffsetForLeaderEpochResponse> reply) {
   const auto find_end = [&broker](const std::string& topic,

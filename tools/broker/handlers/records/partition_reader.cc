@@ -120,7 +120,7 @@ Result<FetchPage> PartitionReader::fetch(const Log& log, const WantedPartition& 
   wanted.file_ranges_only = true;
   Result<FetchPage> page = log.fetch(choose_form(log, wanted), thread_buffer());
   if (!page.ok() && page.error().code == ErrorCode::kOffsetGap) {
-    wanted.offset = page.error().offset;  // a reader cannot know of it, and goes on behind
+    wanted.offset = page.error().offset;  // clients do not expect gaps, so skip it
     page = log.fetch(choose_form(log, wanted), thread_buffer());
   }
   if (page.ok()) {

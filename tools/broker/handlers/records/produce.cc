@@ -19,9 +19,9 @@
 #include "oncelog/message_set.h"
 #include "oncelog/record_batch.h"
 
-#include "tools/broker/broker.h"
-#include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/handlers/records/record_errors.h"
+#include "tools/broker/handlers/records/services.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
@@ -65,7 +65,7 @@ const char* explain_refusal(KafkaError error) {
 
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
  public:
-  ProduceCall(Broker& broker, RequestContext context, ProduceRequest request,
+  ProduceCall(RecordServices& broker, RequestContext context, ProduceRequest request,
               Reply<std::optional<ProduceResponse>> reply)
       : broker_(broker),
         context_(std::move(context)),
@@ -114,7 +114,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void on_replicated(Slot& slot, KafkaError error);
   void respond();
 
-  Broker& broker_;
+  RecordServices& broker_;
   RequestContext context_;
   const ProduceRequest request_;
   const Reply<std::optional<ProduceResponse>> reply_;
@@ -237,7 +237,7 @@ void ProduceCall::append_all() {
     slot.partition->log->append(std::move(batch).value(), options, appended);
   }
   stage->complete_one();
-  context_.caller->go_on(context_.number);
+  context_.caller->allow_next_request(context_.number);
 }
 
 /// The log writes a batch straight from the request's memory. Only legacy messages are copied.
@@ -332,8 +332,8 @@ void ProduceCall::respond() {
   for (const ByTopic<Outcome>& topic : response_.topics) {
     for (const Outcome& partition : topic.partitions) {
       if (partition.error == KafkaError::kNone) continue;
-      context_.caller->hang_up(text("Produce with acks=0 failed for {}-{}: {}", topic.topic,
-                                    partition.partition, error_name(partition.error)));
+      context_.caller->disconnect(text("Produce with acks=0 failed for {}-{}: {}", topic.topic,
+                                       partition.partition, error_name(partition.error)));
       return;
     }
   }
@@ -344,7 +344,7 @@ void ProduceCall::respond() {
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
 
-void produce(Broker& broker, const RequestContext& context, ProduceRequest request,
+void produce(RecordServices& broker, const RequestContext& context, ProduceRequest request,
              Reply<std::optional<ProduceResponse>> reply) {
   std::make_shared<ProduceCall>(broker, context, std::move(request), std::move(reply))->run();
 }

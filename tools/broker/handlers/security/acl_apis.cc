@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/handlers/security/handlers.h"
+#include "tools/broker/handlers/security/services.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/broker/security/security_changes.h"
 #include "tools/common/text.h"
@@ -53,7 +53,7 @@ bool has_unknown_acl_code(const DeleteAclsRequest& request) {
 template <class Request>
 bool closes_as_malformed(const RequestContext& context, const Request& request) {
   if (!has_unknown_acl_code(request)) return false;
-  context.caller->hang_up("an ACL or an ACL filter has the code UNKNOWN");
+  context.caller->disconnect("an ACL or an ACL filter has the code UNKNOWN");
   return true;
 }
 
@@ -130,8 +130,8 @@ std::optional<SecurityChange> plan_acl_deletion(const AclSet& acls,
 
 // NOLINTBEGIN(performance-unnecessary-value-param): handlers and rules share one signature.
 
-void describe_acls(Broker& broker, const RequestContext& context, DescribeAclsRequest request,
-                   Reply<DescribeAclsResponse> reply) {
+void describe_acls(SecurityServices& broker, const RequestContext& context,
+                   DescribeAclsRequest request, Reply<DescribeAclsResponse> reply) {
   if (closes_as_malformed(context, request)) return;
   DescribeAclsResponse response;
   if (!broker.security().has_authorizer()) {
@@ -150,7 +150,7 @@ void describe_acls(Broker& broker, const RequestContext& context, DescribeAclsRe
   reply(std::move(response));
 }
 
-void create_acls(Broker& broker, const RequestContext& context, CreateAclsRequest request,
+void create_acls(SecurityServices& broker, const RequestContext& context, CreateAclsRequest request,
                  Reply<CreateAclsResponse> reply) {
   const std::size_t count = request.acls.size();
   if (closes_as_malformed(context, request)) return;
@@ -184,7 +184,7 @@ void create_acls(Broker& broker, const RequestContext& context, CreateAclsReques
       });
 }
 
-void delete_acls(Broker& broker, const RequestContext& context, DeleteAclsRequest request,
+void delete_acls(SecurityServices& broker, const RequestContext& context, DeleteAclsRequest request,
                  Reply<DeleteAclsResponse> reply) {
   if (closes_as_malformed(context, request)) return;
   if (!broker.security().has_authorizer())

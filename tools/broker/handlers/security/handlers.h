@@ -3,6 +3,7 @@
 #pragma once
 
 #include "tools/broker/authorization/rule.h"
+#include "tools/broker/handlers/security/services.h"
 #include "tools/broker/protocol/messages/acls.h"
 #include "tools/broker/protocol/messages/quotas.h"
 #include "tools/broker/protocol/messages/scram.h"
@@ -10,13 +11,13 @@
 
 namespace oncelog::tools::broker {
 
-class Broker;
-
 // acl_apis.cc
-void describe_acls(Broker&, const RequestContext&, DescribeAclsRequest,
+void describe_acls(SecurityServices&, const RequestContext&, DescribeAclsRequest,
                    Reply<DescribeAclsResponse>);
-void create_acls(Broker&, const RequestContext&, CreateAclsRequest, Reply<CreateAclsResponse>);
-void delete_acls(Broker&, const RequestContext&, DeleteAclsRequest, Reply<DeleteAclsResponse>);
+void create_acls(SecurityServices&, const RequestContext&, CreateAclsRequest,
+                 Reply<CreateAclsResponse>);
+void delete_acls(SecurityServices&, const RequestContext&, DeleteAclsRequest,
+                 Reply<DeleteAclsResponse>);
 void authorize_describe_acls(const Access&, DescribeAclsRequest, Reply<DescribeAclsResponse>,
                              Next<DescribeAclsRequest, DescribeAclsResponse>);
 void authorize_create_acls(const Access&, CreateAclsRequest, Reply<CreateAclsResponse>,
@@ -25,18 +26,20 @@ void authorize_delete_acls(const Access&, DeleteAclsRequest, Reply<DeleteAclsRes
                            Next<DeleteAclsRequest, DeleteAclsResponse>);
 
 // scram_apis.cc
-void describe_scram(Broker&, const RequestContext&, DescribeScramRequest,
+void describe_scram(SecurityServices&, const RequestContext&, DescribeScramRequest,
                     Reply<DescribeScramResponse>);
-void alter_scram(Broker&, const RequestContext&, AlterScramRequest, Reply<AlterScramResponse>);
+void alter_scram(SecurityServices&, const RequestContext&, AlterScramRequest,
+                 Reply<AlterScramResponse>);
 void authorize_describe_scram(const Access&, DescribeScramRequest, Reply<DescribeScramResponse>,
                               Next<DescribeScramRequest, DescribeScramResponse>);
 void authorize_alter_scram(const Access&, AlterScramRequest, Reply<AlterScramResponse>,
                            Next<AlterScramRequest, AlterScramResponse>);
 
 // quota_apis.cc
-void describe_quotas(Broker&, const RequestContext&, DescribeQuotasRequest,
+void describe_quotas(SecurityServices&, const RequestContext&, DescribeQuotasRequest,
                      Reply<DescribeQuotasResponse>);
-void alter_quotas(Broker&, const RequestContext&, AlterQuotasRequest, Reply<AlterQuotasResponse>);
+void alter_quotas(SecurityServices&, const RequestContext&, AlterQuotasRequest,
+                  Reply<AlterQuotasResponse>);
 void authorize_alter_quotas(const Access&, AlterQuotasRequest, Reply<AlterQuotasResponse>,
                             Next<AlterQuotasRequest, AlterQuotasResponse>);
 

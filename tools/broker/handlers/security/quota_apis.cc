@@ -4,9 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "tools/broker/broker.h"
-#include "tools/broker/cluster/member.h"
 #include "tools/broker/handlers/security/handlers.h"
+#include "tools/broker/handlers/security/services.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/common/text.h"
 
@@ -69,18 +68,17 @@ AlterQuotasResponse refuse_quotas(AlterQuotasRequest request, const Refusal& ref
 
 // NOLINTBEGIN(performance-unnecessary-value-param): handlers and rules share one signature.
 
-void describe_quotas(Broker& broker, const RequestContext&, DescribeQuotasRequest request,
+void describe_quotas(SecurityServices& broker, const RequestContext&, DescribeQuotasRequest request,
                      Reply<DescribeQuotasResponse> reply) {
   DescribeQuotasResponse response;
   report(response, check_quota_filter(request));
   if (response.error != KafkaError::kNone) return reply(std::move(response));
   response.entries.emplace();
-  if (const ClusterMember* const member = broker.cluster())
-    response.entries = find_quotas(member->image(), request);
+  response.entries = find_quotas(broker.image(), request);
   reply(std::move(response));
 }
 
-void alter_quotas(Broker&, const RequestContext&, AlterQuotasRequest request,
+void alter_quotas(SecurityServices&, const RequestContext&, AlterQuotasRequest request,
                   Reply<AlterQuotasResponse> reply) {
   reply(refuse_quotas(std::move(request),
                       {KafkaError::kInvalidRequest, "oncelog does not support client quotas"}));

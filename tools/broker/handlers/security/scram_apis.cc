@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
-#include "tools/broker/broker.h"
 #include "tools/broker/handlers/security/handlers.h"
+#include "tools/broker/handlers/security/services.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/broker/sasl/scram.h"
 #include "tools/broker/security/security_changes.h"
@@ -110,7 +110,7 @@ DescribeScramResponse::Result describe_user(const ScramCredentials& stored, cons
 
 // NOLINTBEGIN(performance-unnecessary-value-param): handlers and rules share one signature.
 
-void describe_scram(Broker& broker, const RequestContext&, DescribeScramRequest request,
+void describe_scram(SecurityServices& broker, const RequestContext&, DescribeScramRequest request,
                     Reply<DescribeScramResponse> reply) {
   const ScramCredentials& stored = broker.security().scram_credentials();
   std::map<std::string, std::size_t> mentions;
@@ -127,7 +127,7 @@ void describe_scram(Broker& broker, const RequestContext&, DescribeScramRequest 
   reply(std::move(response));
 }
 
-void alter_scram(Broker& broker, const RequestContext&, AlterScramRequest request,
+void alter_scram(SecurityServices& broker, const RequestContext&, AlterScramRequest request,
                  Reply<AlterScramResponse> reply) {
   const auto response = std::make_shared<AlterScramResponse>();
   broker.security_changes().submit(

@@ -196,4 +196,10 @@ inline void describe(Wire& wire, LeaveGroupResponse& it) {
   wire.tags();
 }
 
+/// From version 5, SyncGroup must name the protocol. Kafka checks this before anything else.
+inline bool lacks_protocol(const SyncGroupRequest& request, std::int16_t version) {
+  constexpr std::int16_t kRequiredFrom = 5;
+  return version >= kRequiredFrom && (!request.protocol_type || !request.protocol);
+}
+
 }  // namespace oncelog::tools::broker

@@ -7,6 +7,8 @@
 #include <array>
 #include <utility>
 
+#include "storage/base/assert.h"
+
 namespace oncelog::tools::broker {
 namespace {
 
@@ -63,6 +65,7 @@ void LeaderState::match_followers() {
 }
 
 void LeaderState::on_metadata(const PartitionState& partition) {
+  ONCELOG_ASSERT(partition.leader_epoch == partition_.leader_epoch);
   partition_.replicas = partition.replicas;
   partition_.min_isr = partition.min_isr;
   if (partition.partition_epoch > partition_.partition_epoch) {
@@ -99,6 +102,7 @@ KafkaError LeaderState::check_follower(std::int32_t node, std::int64_t broker_ep
 }
 
 void LeaderState::on_fetch(const FollowerPosition& position, std::int64_t now_ms) {
+  ONCELOG_ASSERT(position.log_end <= log_end_);
   const auto found = std::ranges::find(followers_, position.node, node_of);
   if (found == followers_.end()) return;
   Follower& follower = *found;
@@ -167,6 +171,15 @@ bool LeaderState::is_eligible(const Follower& follower) const {
   return fetched == kUnknownBrokerEpoch || fetched == found->second.epoch;
 }
 
+/// Checks the ISR itself, and so also that each of its members has an entry in `followers_`.
+bool LeaderState::is_replicated_to_isr(Offset end) const {
+  return end <= log_end_ && std::ranges::all_of(partition_.isr, [&](std::int32_t node) {
+           const auto follower = std::ranges::find(followers_, node, node_of);
+           return node == settings_.node ||
+                  (follower != followers_.end() && follower->position.log_end >= end);
+         });
+}
+
 bool LeaderState::advance_high_watermark(std::int64_t now_ms) {
   if (!has_min_isr()) return false;
   Offset lowest = log_end_;
@@ -178,6 +191,7 @@ bool LeaderState::advance_high_watermark(std::int64_t now_ms) {
   }
   if (lowest <= high_watermark_) return false;
   high_watermark_ = lowest;
+  ONCELOG_ASSERT(is_replicated_to_isr(high_watermark_));
   return true;
 }
 
@@ -205,8 +219,9 @@ bool LeaderState::propose(std::int64_t now_ms) {
                        partition_.partition_epoch,
                        {{settings_.node, settings_.broker_epoch}}};
   for (const Follower& follower : followers_) {
-    if (belongs_in_isr(follower, now_ms) && (!shrinks || is_in_isr(node_of(follower))))
-      proposal.isr.push_back({node_of(follower), follower.position.broker_epoch});
+    if (!belongs_in_isr(follower, now_ms) || (shrinks && !is_in_isr(node_of(follower)))) continue;
+    ONCELOG_ASSERT(is_in_isr(node_of(follower)) || follower.position.log_end >= high_watermark_);
+    proposal.isr.push_back({node_of(follower), follower.position.broker_epoch});
   }
   proposal_ = std::move(proposal);
   return true;

@@ -106,6 +106,7 @@ class LeaderState {
 
  private:
   void match_followers();
+  bool is_replicated_to_isr(Offset end) const;
   bool is_in_maximal_isr(std::int32_t node) const;
   bool is_caught_up(const Follower& follower, std::int64_t now_ms) const;
   bool is_eligible(const Follower& follower) const;

@@ -16,7 +16,7 @@
 namespace oncelog::tools::broker {
 
 /// THREADS  the loop's, also for the hooks and their callbacks.
-class LedPartitions {
+class CoordinatedPartitions {
  public:
   /// Makes a loaded partition's state visible. It is not called if the leadership has ended.
   using Activate = std::function<void()>;
@@ -29,7 +29,7 @@ class LedPartitions {
     std::function<void(const LedPartition&)> repair = nullptr;
   };
 
-  LedPartitions(std::string topic, Hooks hooks);
+  CoordinatedPartitions(std::string topic, Hooks hooks);
 
   void lead(const LedPartition& led);
   void resign(std::int32_t partition);

@@ -1,31 +1,32 @@
 // Loads and unloads a coordinator's partitions as their leadership changes.
-#include "tools/broker/coordination/led_partitions.h"
+#include "tools/broker/coordination/coordinated_partitions.h"
 
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
-LedPartitions::LedPartitions(std::string topic, Hooks hooks)
+CoordinatedPartitions::CoordinatedPartitions(std::string topic, Hooks hooks)
     : topic_(std::move(topic)), hooks_(std::move(hooks)) {}
 
-void LedPartitions::lead(const LedPartition& led) {
+void CoordinatedPartitions::lead(const LedPartition& led) {
   resign(led.partition);
   load(entries_.emplace(led.partition, Entry{led}).first->second);
 }
 
-void LedPartitions::resign(std::int32_t partition) {
+void CoordinatedPartitions::resign(std::int32_t partition) {
   if (entries_.erase(partition) > 0) hooks_.unload(partition);
 }
 
-void LedPartitions::resign_all() {
+void CoordinatedPartitions::resign_all() {
   while (!entries_.empty())
     resign(entries_.begin()->first);
 }
 
-void LedPartitions::refresh() {
+void CoordinatedPartitions::refresh() {
   for (auto& [partition, entry] : entries_) {
     report_isr(partition);
     if (entry.state == State::kFailed) load(entry);
@@ -33,19 +34,19 @@ void LedPartitions::refresh() {
   }
 }
 
-void LedPartitions::load(Entry& entry) {
+void CoordinatedPartitions::load(Entry& entry) {
   entry.state = State::kLoading;
   entry.attempt = ++attempts_;
   report_isr(entry.led.partition);
   hooks_.load(entry.led,
-              lifetime_.guard([this, partition = entry.led.partition,
-                               attempt = entry.attempt](const Result<Activate>& activate) {
+              guard(lifetime_, [this, partition = entry.led.partition,
+                                attempt = entry.attempt](const Result<Activate>& activate) {
                 loaded(partition, attempt, activate);
               }));
 }
 
-void LedPartitions::loaded(std::int32_t partition, std::uint64_t attempt,
-                           const Result<Activate>& activate) {
+void CoordinatedPartitions::loaded(std::int32_t partition, std::uint64_t attempt,
+                                   const Result<Activate>& activate) {
   const auto found = entries_.find(partition);
   if (found == entries_.end() || found->second.attempt != attempt) return;
   Entry& entry = found->second;
@@ -63,27 +64,27 @@ void LedPartitions::loaded(std::int32_t partition, std::uint64_t attempt,
             text("coordinating in leader epoch {}", entry.led.leader_epoch));
 }
 
-void LedPartitions::report_isr(std::int32_t partition) {
+void CoordinatedPartitions::report_isr(std::int32_t partition) {
   const bool is_under = !hooks_.has_min_isr(partition);
   const bool has_changed =
       is_under ? under_min_isr_.insert(partition).second : under_min_isr_.erase(partition) > 0;
   if (has_changed) hooks_.set_under_min_isr(partition, is_under);
 }
 
-KafkaError LedPartitions::error_for(State state) {
+KafkaError CoordinatedPartitions::error_for(State state) {
   if (state == State::kActive) return KafkaError::kNone;
   return state == State::kLoading ? KafkaError::kCoordinatorLoadInProgress
                                   : KafkaError::kCoordinatorNotAvailable;
 }
 
-KafkaError LedPartitions::check(std::int32_t partition) {
+KafkaError CoordinatedPartitions::check(std::int32_t partition) {
   const auto found = entries_.find(partition);
   if (found == entries_.end()) return KafkaError::kNotCoordinator;
   report_isr(partition);
   return error_for(found->second.state);
 }
 
-KafkaError LedPartitions::check_all() const {
+KafkaError CoordinatedPartitions::check_all() const {
   for (const auto& [partition, entry] : entries_) {
     if (entry.state != State::kActive) return error_for(entry.state);
   }
