@@ -9,9 +9,9 @@
 #include <string>
 
 #include "oncelog/file_system.h"
+#include "oncelog/forwarding_io.h"
 #include "oncelog/result.h"
 
-#include "recovery/inspect/forwarding_file_system.h"
 #include "recovery/inspect/journal_index.h"
 #include "storage/base/thread_annotations.h"
 

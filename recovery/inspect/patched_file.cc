@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/assert.h"
+
 namespace oncelog {
 namespace {
 
@@ -64,62 +66,42 @@ std::shared_ptr<File> make_patched_file(std::string path, std::shared_ptr<File> 
 }
 
 FilePatch::FilePatch(const FileStat& before, bool creates_file,
-                     std::shared_ptr<PatchScratch> scratch)
-    : before_(before), creates_file_(creates_file), scratch_(std::move(scratch)) {}
+                     std::shared_ptr<OverlayStorage> scratch)
+    : before_(before),
+      creates_file_(creates_file),
+      overlay_(scratch ? std::move(scratch) : std::make_shared<OverlayStorage>()) {}
 
-FilePatch::FilePatch(std::vector<std::byte> contents) : creates_file_(true) {
-  const std::int64_t size = std::ssize(contents);
-  extents_.push_back({0, size, 0, std::move(contents)});
+FilePatch::FilePatch(std::vector<std::byte> contents) : FilePatch({}, true, nullptr) {
+  const Status in_memory = overlay_.write(0, std::move(contents));
+  ONCELOG_ASSERT(in_memory.ok());
 }
 
 Status FilePatch::write(File* base, std::int64_t position, std::span<const std::byte> bytes) {
-  const bool continues =
-      !extents_.empty() && extents_.back().end == position &&
-      (!scratch_ ||
-       extents_.back().scratch_begin + position - extents_.back().begin == scratch_->end);
-  if (!continues) {
+  const bool is_first = overlay_.extents().empty();
+  if (is_first || position != overlay_.end()) {
     constexpr std::int64_t kAnchorBytes = 256;
     const std::int64_t before = std::min(position, kAnchorBytes);
     std::vector<std::byte> stored(static_cast<std::size_t>(before) + bytes.size());
     ONCELOG_TRY_ASSIGN(const std::size_t got, read(base, position - before, stored));
     if (got == stored.size() && std::ranges::equal(std::span(stored).last(bytes.size()), bytes))
       return {};
-    if (extents_.empty()) anchor_.assign(stored.begin(), stored.begin() + before);
-    extents_.push_back({position, position, scratch_ ? scratch_->end : 0});
+    if (is_first) {
+      anchor_.assign(stored.begin(), stored.begin() + before);
+      anchor_begin_ = position - before;
+    }
   }
-  Extent& extent = extents_.back();
-  if (scratch_) {
-    ONCELOG_TRY(scratch_->file->write_at(scratch_->end, bytes));
-    scratch_->end += std::ssize(bytes);
-  } else {
-    extent.bytes.insert(extent.bytes.end(), bytes.begin(), bytes.end());
-  }
-  extent.end += std::ssize(bytes);
-  return {};
+  return overlay_.write(position, {bytes.begin(), bytes.end()});
 }
 
 Result<std::size_t> FilePatch::read(File* base, std::int64_t position,
                                     std::span<std::byte> into) const {
-  std::size_t size = 0;
+  std::size_t from_base = 0;
   if (base != nullptr) {
-    ONCELOG_TRY_ASSIGN(size, base->read_at(position, into));
+    ONCELOG_TRY_ASSIGN(from_base, base->read_at(position, into));
   }
-  for (const Extent& extent : extents_) {
-    const std::int64_t begin = std::max(extent.begin, position);
-    const std::int64_t end = std::min(extent.end, position + std::ssize(into));
-    if (end > position + static_cast<std::int64_t>(size)) {
-      const std::size_t filled = std::exchange(size, static_cast<std::size_t>(end - position));
-      std::ranges::fill(into.subspan(filled, size - filled), std::byte{0});
-    }
-    if (begin >= end) continue;
-    const auto part = into.subspan(static_cast<std::size_t>(begin - position),
-                                   static_cast<std::size_t>(end - begin));
-    if (scratch_) {
-      ONCELOG_TRY(scratch_->file->read_at(extent.scratch_begin + begin - extent.begin, part));
-    } else {
-      std::copy_n(extent.bytes.begin() + (begin - extent.begin), part.size(), part.begin());
-    }
-  }
+  const auto patched = std::clamp<std::int64_t>(overlay_.end() - position, 0, std::ssize(into));
+  const std::size_t size = std::max(from_base, static_cast<std::size_t>(patched));
+  ONCELOG_TRY(overlay_.apply(position, from_base, into.first(size)));
   return size;
 }
 
@@ -127,24 +109,22 @@ FileStat FilePatch::stat(const FileStat* base) const {
   FileStat out = before_;
   out.size = base != nullptr ? base->size : 0;
   out.link_count = 1;  // the patch reaches no other link
-  for (const Extent& extent : extents_)
-    out.size = std::max(out.size, extent.end);
+  out.size = std::max(out.size, overlay_.end());
   return out;
 }
 
 Result<bool> FilePatch::still_fits(File& base) const {
   ONCELOG_TRY_ASSIGN(const FileStat now, base.stat());
   const bool is_unchanged = now.size == before_.size && now.modified_ms == before_.modified_ms;
-  if (is_unchanged || extents_.empty()) return true;
+  if (is_unchanged || overlay_.extents().empty()) return true;
   std::vector<std::byte> stored(anchor_.size());
-  ONCELOG_TRY_ASSIGN(std::size_t got,
-                     base.read_at(extents_.front().begin - std::ssize(anchor_), stored));
+  ONCELOG_TRY_ASSIGN(std::size_t got, base.read_at(anchor_begin_, stored));
   if (got < stored.size() || stored != anchor_) return false;
   // The writer may have written any part of the patch by now, over zeros or past the end.
   constexpr std::int64_t kPieceBytes = 256 << 10;
   std::vector<std::byte> patched;
-  for (const Extent& extent : extents_) {
-    for (std::int64_t at = extent.begin; at < std::min(extent.end, now.size); at += kPieceBytes) {
+  for (const auto& [begin, extent] : overlay_.extents()) {
+    for (std::int64_t at = begin; at < std::min(extent.end, now.size); at += kPieceBytes) {
       stored.resize(static_cast<std::size_t>(std::min(kPieceBytes, extent.end - at)));
       ONCELOG_TRY_ASSIGN(got, base.read_at(at, stored));
       patched.resize(got);

@@ -8,27 +8,22 @@
 #include <string>
 #include <vector>
 
+#include "oncelog/file_overlay.h"
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
 namespace oncelog {
 
-/// An append-only file that holds the bytes of patches in place of memory.
-struct PatchScratch {
-  std::shared_ptr<File> file;
-  std::int64_t end = 0;
-};
-
 /// The changes to one file. THREADS  one thread while it is written; any once it is constant.
 class FilePatch {
  public:
-  /// `before` describes the unpatched file. `scratch` may be null.
-  FilePatch(const FileStat& before, bool creates_file, std::shared_ptr<PatchScratch> scratch);
+  /// `before` describes the unpatched file. Without `scratch`, the writes are kept in memory.
+  FilePatch(const FileStat& before, bool creates_file, std::shared_ptr<OverlayStorage> scratch);
   /// A new file with these contents.
   explicit FilePatch(std::vector<std::byte> contents);
 
   bool creates_file() const { return creates_file_; }
-  bool changes_nothing() const { return !creates_file_ && extents_.empty(); }
+  bool changes_nothing() const { return !creates_file_ && overlay_.extents().empty(); }
 
   /// In these calls, `base` is the unpatched file, or null if it does not exist.
   Status write(File* base, std::int64_t position, std::span<const std::byte> bytes);
@@ -39,18 +34,11 @@ class FilePatch {
   Result<bool> still_fits(File& base) const;
 
  private:
-  struct Extent {
-    std::int64_t begin = 0;
-    std::int64_t end = 0;
-    std::int64_t scratch_begin = 0;
-    std::vector<std::byte> bytes = {};  // without a scratch file
-  };
-
   FileStat before_;
   bool creates_file_ = false;
-  std::shared_ptr<PatchScratch> scratch_;
-  std::vector<Extent> extents_;    // in write order: later ones win
-  std::vector<std::byte> anchor_;  // the bytes just before the first extent
+  FileOverlay overlay_;
+  std::vector<std::byte> anchor_;  // the bytes just before the first write
+  std::int64_t anchor_begin_ = 0;
 };
 
 /// `base` may be null. Unless `is_writable`, writes fail with kPolicyViolation.

@@ -29,7 +29,8 @@ Error replayed_journal_error(const std::string& path) {
 PatchedFileSystem::PatchedFileSystem(FileSystem& base, std::string data_dir, bool in_use,
                                      std::shared_ptr<File> scratch)
     : base_(base), data_dir_(std::move(data_dir)), in_use_(in_use) {
-  if (scratch) scratch_ = std::make_shared<PatchScratch>(PatchScratch{std::move(scratch)});
+  if (scratch)
+    scratch_ = std::make_shared<OverlayStorage>(0, [file = std::move(scratch)] { return file; });
 }
 
 Result<JournalReplay> PatchedFileSystem::replay(std::vector<std::byte> journal) {

@@ -67,7 +67,7 @@ class PatchedFileSystem final : public FileSystem {
   FileSystem& base_;
   const std::string data_dir_;
   const bool in_use_;
-  std::shared_ptr<PatchScratch> scratch_;
+  std::shared_ptr<OverlayStorage> scratch_;
   std::shared_ptr<FilePatch> journal_;  // set during a replay
   std::map<std::string, std::shared_ptr<FilePatch>> patches_;
 };

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "oncelog/file_system.h"
+#include "oncelog/forwarding_io.h"
 #include "oncelog/result.h"
 
-#include "recovery/inspect/forwarding_file_system.h"
 #include "storage/base/thread_annotations.h"
 
 namespace oncelog {

@@ -114,7 +114,7 @@ class FaultFileSystem final : public FileSystem {
 }  // namespace
 
 FaultIo::FaultIo(std::shared_ptr<Io> inner, std::shared_ptr<FaultPlan> plan)
-    : inner_(std::move(inner)),
+    : ForwardingIo(std::move(inner)),
       context_(std::make_shared<sim::FaultContext>(inner_, std::move(plan))),
       files_(std::make_unique<FaultFileSystem>(inner_, context_)) {}
 
@@ -125,7 +125,7 @@ Clock& FaultIo::clock() {
 }
 
 Result<std::unique_ptr<IoQueue>> FaultIo::make_queue() {
-  ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, inner_->make_queue());
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, base().make_queue());
   return std::unique_ptr<IoQueue>(std::make_unique<sim::FaultIoQueue>(std::move(queue), context_));
 }
 

@@ -14,8 +14,7 @@
 namespace oncelog::tools {
 namespace {
 
-Error spill_error() {
-  const int number = errno;
+Error spill_error(int number) {
   Error error = make_error(
       ErrorCode::kIo,
       "cannot use a temporary file for the preview; set TMPDIR to a directory with free space");
@@ -25,12 +24,8 @@ Error spill_error() {
 
 class OverlayFile final : public File {
  public:
-  OverlayFile(std::string name, std::shared_ptr<OverlayNode> node, std::shared_ptr<File> base,
-              std::shared_ptr<OverlayStorage> storage)
-      : path_(std::move(name)),
-        node_(std::move(node)),
-        base_(std::move(base)),
-        storage_(std::move(storage)) {}
+  OverlayFile(std::string name, std::shared_ptr<OverlayNode> node, std::shared_ptr<File> base)
+      : path_(std::move(name)), node_(std::move(node)), base_(std::move(base)) {}
 
   Result<std::size_t> read_at(std::int64_t position, std::span<std::byte> into) override {
     const std::int64_t end = std::min(position + std::ssize(into), node_->stat.size);
@@ -47,15 +42,7 @@ class OverlayFile final : public File {
       ONCELOG_TRY_ASSIGN(
           from_base, base_->read_at(position, part(position, std::min(end, node_->base_bytes))));
     }
-    std::ranges::fill(part(position, end).subspan(from_base), std::byte{0});
-    auto extent = node_->extents.upper_bound(position);
-    if (extent != node_->extents.begin()) --extent;
-    for (; extent != node_->extents.end() && extent->first < end; ++extent) {
-      const std::int64_t from = std::max(position, extent->first);
-      const std::int64_t to = std::min(end, extent->second.end);
-      if (from >= to) continue;
-      ONCELOG_TRY(storage_->read(extent->second.address + from - extent->first, part(from, to)));
-    }
+    ONCELOG_TRY(node_->written.apply(position, from_base, part(position, end)));
     return static_cast<std::size_t>(end - position);
   }
 
@@ -70,14 +57,12 @@ class OverlayFile final : public File {
     }
     node_->stat.size = std::max(node_->stat.size, end);
     if (node_->is_write_only) return {};
-    ONCELOG_TRY_ASSIGN(const std::int64_t address, storage_->append(bytes));
-    erase_extents(position, end);
-    node_->extents[position] = {end, address};
-    return {};
+    const Status kept = node_->written.write(position, {bytes.begin(), bytes.end()});
+    return kept.ok() ? kept : spill_error(kept.error().sys_errno);
   }
 
   Status truncate(std::int64_t size) override {
-    erase_extents(size, INT64_MAX);
+    node_->written.truncate(size);
     node_->stat.size = size;
     node_->base_bytes = std::min(node_->base_bytes, size);
     return {};
@@ -106,70 +91,28 @@ class OverlayFile final : public File {
   const std::string& path() const noexcept override { return path_; }
 
  private:
-  void split_extent(std::int64_t at) {
-    const auto next = node_->extents.lower_bound(at);
-    if (next == node_->extents.begin()) return;
-    auto& [begin, extent] = *std::prev(next);
-    if (extent.end <= at) return;
-    node_->extents[at] = {extent.end, extent.address + at - begin};
-    extent.end = at;
-  }
-  void erase_extents(std::int64_t begin, std::int64_t end) {
-    split_extent(begin);
-    split_extent(end);
-    node_->extents.erase(node_->extents.lower_bound(begin), node_->extents.lower_bound(end));
-  }
-
   const std::string path_;
   const std::shared_ptr<OverlayNode> node_;
   const std::shared_ptr<File> base_;
-  const std::shared_ptr<OverlayStorage> storage_;
 };
 
 }  // namespace
 
-OverlayStorage::~OverlayStorage() {
-  if (spill_fd_ >= 0) ::close(spill_fd_);
-}
-
-Result<std::int64_t> OverlayStorage::append(std::span<const std::byte> bytes) {
-  const std::int64_t address = size_;
-  if (spill_fd_ < 0 && memory_.size() + bytes.size() <= memory_bytes_max_) {
-    memory_.reserve(memory_bytes_max_);  // growing would briefly hold two copies
-    memory_.insert(memory_.end(), bytes.begin(), bytes.end());
-    size_ += std::ssize(bytes);
-    return address;
-  }
-  if (spill_fd_ < 0) {
-    std::error_code error;
-    std::string name = std::filesystem::temp_directory_path(error) / "oncelog-preview-XXXXXX";
-    if (!error) spill_fd_ = ::mkstemp(name.data());
-    if (spill_fd_ < 0) return spill_error();
-    ::unlink(name.c_str());
-  }
-  while (!bytes.empty()) {
-    const ssize_t written = ::pwrite(spill_fd_, bytes.data(), bytes.size(), size_);
-    if (written <= 0) return spill_error();
-    size_ += written;
-    bytes = bytes.subspan(static_cast<std::size_t>(written));
-  }
-  return address;
-}
-
-Status OverlayStorage::read(std::int64_t address, std::span<std::byte> into) const {
-  if (address < std::ssize(memory_)) {
-    std::copy_n(memory_.begin() + address, into.size(), into.begin());
-  } else if (::pread(spill_fd_, into.data(), into.size(), address) != std::ssize(into)) {
-    return spill_error();
-  }
-  return {};
+Result<std::shared_ptr<File>> open_spill_file(FileSystem& files) {
+  std::error_code error;
+  std::string name = std::filesystem::temp_directory_path(error) / "oncelog-preview-XXXXXX";
+  if (error) return spill_error(error.value());
+  const int descriptor = ::mkstemp(name.data());
+  if (descriptor < 0) return spill_error(errno);
+  Result<std::shared_ptr<File>> file = files.open(name, OpenMode::kReadWrite);
+  ::close(descriptor);
+  ::unlink(name.c_str());
+  return file;
 }
 
 std::shared_ptr<File> make_overlay_file(std::string path, std::shared_ptr<OverlayNode> node,
-                                        std::shared_ptr<File> base,
-                                        std::shared_ptr<OverlayStorage> storage) {
-  return std::make_shared<OverlayFile>(std::move(path), std::move(node), std::move(base),
-                                       std::move(storage));
+                                        std::shared_ptr<File> base) {
+  return std::make_shared<OverlayFile>(std::move(path), std::move(node), std::move(base));
 }
 
 }  // namespace oncelog::tools

@@ -29,14 +29,15 @@ std::string overlay_parent(const std::string& path) {
 OverlayFileSystem::OverlayFileSystem(FileSystem& base, const Options& options)
     : base_(base),
       options_(options),
-      storage_(std::make_shared<OverlayStorage>(options.memory_bytes_max)) {}
+      storage_(std::make_shared<OverlayStorage>(static_cast<std::int64_t>(options.memory_bytes_max),
+                                                [&base] { return open_spill_file(base); })) {}
 
 Result<OverlayFileSystem::Node> OverlayFileSystem::find(const std::string& path) {
   if (const auto known = nodes_.find(path); known != nodes_.end()) {
     if (known->second == nullptr) return overlay_error(ENOENT, "cannot open", path);
     return known->second;
   }
-  auto node = std::make_shared<OverlayNode>();
+  auto node = std::make_shared<OverlayNode>(storage_);
   ONCELOG_TRY_ASSIGN(node->stat, base_.stat(path));
   node->base_path = path;
   node->base_bytes = node->stat.size;
@@ -61,7 +62,7 @@ Result<OverlayFileSystem::Node> OverlayFileSystem::create(const std::string& pat
   if (existing.ok()) return overlay_error(EEXIST, "cannot create", path);
   if (existing.error().code != ErrorCode::kNotFound) return existing.error();
   ONCELOG_TRY_ASSIGN(const Node parent, writable_parent(path));
-  auto node = std::make_shared<OverlayNode>();
+  auto node = std::make_shared<OverlayNode>(storage_);
   node->stat = {type, 0, 1, parent->stat.modified_ms, parent->stat.device};
   node->is_write_only = !discarded_suffix_.empty() && path.ends_with(discarded_suffix_);
   return nodes_[path] = node;
@@ -77,7 +78,7 @@ Result<std::shared_ptr<File>> OverlayFileSystem::open(const std::string& path, O
   if (!node->base_path.empty()) {
     ONCELOG_TRY_ASSIGN(base, base_.open(node->base_path, OpenMode::kRead));
   }
-  return make_overlay_file(path, std::move(node), std::move(base), storage_);
+  return make_overlay_file(path, std::move(node), std::move(base));
 }
 
 Result<std::vector<DirEntry>> OverlayFileSystem::list(const std::string& directory) {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/forwarding_io.h"
 #include "oncelog/io.h"
 
 namespace oncelog::tools::script {
@@ -85,22 +86,18 @@ class BlockingQueue final : public IoQueue {
 };
 
 /// `inner` with another clock, executor and queue.
-class ClockedIo final : public Io {
+class ClockedIo final : public ForwardingIo {
  public:
   ClockedIo(std::shared_ptr<Io> inner, std::shared_ptr<ScriptClock> clock)
-      : inner_(std::move(inner)), clock_(std::move(clock)), executor_(inner_->executor()) {}
-  FileSystem& files() override { return inner_->files(); }
+      : ForwardingIo(std::move(inner)), clock_(std::move(clock)), executor_(base().executor()) {}
   CountedExecutor& executor() override { return executor_; }
   Clock& clock() override { return *clock_; }
   Result<std::unique_ptr<IoQueue>> make_queue() override {
-    ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, inner_->make_queue());
+    ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, base().make_queue());
     return std::unique_ptr<IoQueue>(std::make_unique<BlockingQueue>(std::move(queue)));
   }
-  std::string description() const override { return inner_->description(); }
-  bool has_threads() const noexcept override { return inner_->has_threads(); }
 
  private:
-  std::shared_ptr<Io> inner_;
   std::shared_ptr<ScriptClock> clock_;
   CountedExecutor executor_;
 };

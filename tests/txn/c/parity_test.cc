@@ -24,8 +24,8 @@ struct Omission {
 /// The parts of the C++ API that C deliberately lacks. docs/c-api.md#only-in-c summarises them.
 std::vector<Omission> omissions() {
   return {
-      {{"file_system.h", "io.h", "io_queue.h", "journal_view.h", "StoreOptions::io",
-        "ReadOnlyOptions::io", "CopyOptions::source_files"},
+      {{"file_overlay.h", "file_system.h", "forwarding_io.h", "io.h", "io_queue.h",
+        "journal_view.h", "StoreOptions::io", "ReadOnlyOptions::io", "CopyOptions::source_files"},
        "custom I/O is a set of classes to derive from; ONCELOG_IO selects the system's backend"},
       {{"FetchRequest::file_ranges_only", "Log::file_end"},
        "sendfile ranges are objects of the I/O interface"},

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "oncelog/forwarding_io.h"
 #include "oncelog/offset_store.h"
 #include "oncelog/transaction_coordinator.h"
 
@@ -67,9 +68,9 @@ void AsyncAppends::start(Log& log, std::size_t padding) {
              });
 }
 
-class JournalMachine::HoldingIo final : public Io, public Executor {
+class JournalMachine::HoldingIo final : public ForwardingIo, public Executor {
  public:
-  explicit HoldingIo(std::shared_ptr<Io> inner) : inner_(std::move(inner)) {}
+  explicit HoldingIo(std::shared_ptr<Io> inner) : ForwardingIo(std::move(inner)) {}
 
   void hold() { is_holding_ = true; }
   void release() {
@@ -80,19 +81,14 @@ class JournalMachine::HoldingIo final : public Io, public Executor {
 
   void run(std::function<void()> task) override {
     if (is_holding_) return held_.push_back(std::move(task));
-    inner_->executor().run(std::move(task));
+    base().executor().run(std::move(task));
   }
-  bool run_one() override { return inner_->executor().run_one(); }
+  bool run_one() override { return base().executor().run_one(); }
 
-  FileSystem& files() override { return inner_->files(); }
   Executor& executor() override { return *this; }
-  Clock& clock() override { return inner_->clock(); }
-  Result<std::unique_ptr<IoQueue>> make_queue() override { return inner_->make_queue(); }
-  std::string description() const override { return inner_->description(); }
   bool has_threads() const noexcept override { return false; }
 
  private:
-  const std::shared_ptr<Io> inner_;
   std::vector<std::function<void()>> held_;
   bool is_holding_ = false;
 };

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "oncelog/forwarding_io.h"
 #include "oncelog/io.h"
 
 namespace oncelog::torture {
@@ -15,18 +16,13 @@ enum class ForgottenSync : std::uint8_t {
 };
 
 /// THREADS  one; for the simulator.
-class ForgetfulIo final : public Io {
+class ForgetfulIo final : public ForwardingIo {
  public:
   ForgetfulIo(std::shared_ptr<Io> inner, ForgottenSync what);
   FileSystem& files() override { return *files_; }
-  Executor& executor() override { return inner_->executor(); }
-  Clock& clock() override { return inner_->clock(); }
-  Result<std::unique_ptr<IoQueue>> make_queue() override { return inner_->make_queue(); }
-  std::string description() const override { return inner_->description() + ", forgetful"; }
-  bool has_threads() const noexcept override { return inner_->has_threads(); }
+  std::string description() const override { return base().description() + ", forgetful"; }
 
  private:
-  std::shared_ptr<Io> inner_;
   std::unique_ptr<FileSystem> files_;
 };
 

@@ -4,21 +4,18 @@
 #include <atomic>
 #include <utility>
 
+#include "oncelog/forwarding_io.h"
+
 #include "tools/torture/txn/commit_settings.h"
 
 namespace oncelog::torture {
 
 /// Passes everything on; only its wall clock is ahead.
-class LocalTxnWorld::AheadIo final : public Io {
+class LocalTxnWorld::AheadIo final : public ForwardingIo {
  public:
   AheadIo(std::shared_ptr<Io> inner, std::int64_t ahead_ms)
-      : inner_(std::move(inner)), clock_(inner_->clock(), ahead_ms) {}
-  FileSystem& files() override { return inner_->files(); }
-  Executor& executor() override { return inner_->executor(); }
+      : ForwardingIo(std::move(inner)), clock_(base().clock(), ahead_ms) {}
   Clock& clock() override { return clock_; }
-  Result<std::unique_ptr<IoQueue>> make_queue() override { return inner_->make_queue(); }
-  std::string description() const override { return inner_->description(); }
-  bool has_threads() const noexcept override { return inner_->has_threads(); }
   void pass_ms(std::int64_t ms) { clock_.ahead_ms += ms; }
 
  private:
@@ -29,7 +26,6 @@ class LocalTxnWorld::AheadIo final : public Io {
     Clock& inner;
     std::atomic<std::int64_t> ahead_ms;
   };
-  std::shared_ptr<Io> inner_;
   AheadClock clock_;
 };
 

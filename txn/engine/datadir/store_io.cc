@@ -132,8 +132,8 @@ Result<std::shared_ptr<StoreIo>> StoreIo::create(std::shared_ptr<Io> inner,
 }
 
 StoreIo::StoreIo(std::shared_ptr<Io> inner, std::string prefix, std::vector<std::string> data_dirs)
-    : inner_(std::move(inner)),
-      files_(std::make_unique<StoreFileSystem>(inner_->files(), modifications_, evict_,
+    : ForwardingIo(std::move(inner)),
+      files_(std::make_unique<StoreFileSystem>(base().files(), modifications_, evict_,
                                                std::move(prefix), std::move(data_dirs))) {}
 
 }  // namespace oncelog

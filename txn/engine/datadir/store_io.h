@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/forwarding_io.h"
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
@@ -20,7 +21,7 @@
 
 namespace oncelog {
 
-class StoreIo final : public Io {
+class StoreIo final : public ForwardingIo {
  public:
   /// Fails if one of `data_dirs` is relative and the working directory cannot be determined.
   static Result<std::shared_ptr<StoreIo>> create(std::shared_ptr<Io> inner,
@@ -39,14 +40,8 @@ class StoreIo final : public Io {
   void on_descriptor_shortage(Evict evict) { evict_ = std::move(evict); }
 
   FileSystem& files() override { return *files_; }
-  Executor& executor() override { return inner_->executor(); }
-  Clock& clock() override { return inner_->clock(); }
-  Result<std::unique_ptr<IoQueue>> make_queue() override { return inner_->make_queue(); }
-  std::string description() const override { return inner_->description(); }
-  bool has_threads() const noexcept override { return inner_->has_threads(); }
 
  private:
-  const std::shared_ptr<Io> inner_;
   CallGate modifications_;
   Evict evict_;
   const std::unique_ptr<FileSystem> files_;

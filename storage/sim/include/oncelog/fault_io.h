@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "oncelog/forwarding_io.h"
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
@@ -128,7 +129,7 @@ class FaultPlan {
 /// pages clean and loses them (sim_disk.h), while on a real disk a later fsync still writes them.
 ///
 /// THREADS  as `inner`. Its files and queues share ownership of `inner` and `plan`.
-class FaultIo final : public Io {
+class FaultIo final : public ForwardingIo {
  public:
   FaultIo(std::shared_ptr<Io> inner, std::shared_ptr<FaultPlan> plan);
   ~FaultIo() override;
@@ -136,15 +137,12 @@ class FaultIo final : public Io {
   FaultIo& operator=(const FaultIo&) = delete;
 
   FileSystem& files() override { return *files_; }
-  Executor& executor() override { return inner_->executor(); }
   /// The clock of `inner`, plus the steps injected by rules.
   Clock& clock() override;
   Result<std::unique_ptr<IoQueue>> make_queue() override;
-  std::string description() const override { return inner_->description() + ", with faults"; }
-  bool has_threads() const noexcept override { return inner_->has_threads(); }
+  std::string description() const override { return base().description() + ", with faults"; }
 
  private:
-  std::shared_ptr<Io> inner_;
   std::shared_ptr<sim::FaultContext> context_;
   std::unique_ptr<FileSystem> files_;
 };

@@ -49,20 +49,20 @@ class TimedIo::Queue final : public IoQueue {
 };
 
 Result<std::unique_ptr<IoQueue>> TimedIo::make_queue() {
-  ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> inner, inner_->make_queue());
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> inner, base().make_queue());
   return std::unique_ptr<IoQueue>(std::make_unique<Queue>(*this, std::move(inner)));
 }
 
 void TimedIo::run(std::function<void()> task) {
   if (tasks_++ == 0) task_ns_ = clock().monotonic_ns() + latency_ns_();
-  inner_->executor().run(std::move(task));
+  base().executor().run(std::move(task));
 }
 
 bool TimedIo::run_one() {
   if (is_polling_ || tasks_ == 0) return false;
   if (--tasks_ > 0) task_ns_ = clock().monotonic_ns() + latency_ns_();
   wake_ns_ = 0;
-  return inner_->executor().run_one();
+  return base().executor().run_one();
 }
 
 bool TimedIo::poll(Store& store) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "oncelog/forwarding_io.h"
 #include "oncelog/io.h"
 #include "oncelog/store.h"
 
@@ -14,16 +15,13 @@ namespace oncelog::tools::broker::simulation {
 
 /// Queued operations and background tasks complete after a delay, so that messages and crashes can
 /// come between a write and its sync. Blocking calls still take no time.
-class TimedIo final : public Io, private Executor {
+class TimedIo final : public ForwardingIo, private Executor {
  public:
   TimedIo(std::shared_ptr<Io> inner, std::function<std::int64_t()> latency_ns)
-      : inner_(std::move(inner)), latency_ns_(std::move(latency_ns)) {}
+      : ForwardingIo(std::move(inner)), latency_ns_(std::move(latency_ns)) {}
 
-  FileSystem& files() override { return inner_->files(); }
   Executor& executor() override { return *this; }
-  Clock& clock() override { return inner_->clock(); }
   Result<std::unique_ptr<IoQueue>> make_queue() override;
-  std::string description() const override { return inner_->description(); }
   bool has_threads() const noexcept override { return false; }
 
   /// Runs a background task or polls the store that uses this, without advancing the clock. Returns
@@ -38,7 +36,6 @@ class TimedIo final : public Io, private Executor {
   void run(std::function<void()> task) override;
   bool run_one() override;
 
-  std::shared_ptr<Io> inner_;
   std::function<std::int64_t()> latency_ns_;
   std::vector<const Queue*> queues_;
   bool is_polling_ = false;

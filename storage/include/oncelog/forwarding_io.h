@@ -1,17 +1,20 @@
-// The base of file systems that change only a few calls of another.
+// Base classes for wrappers of the I/O interface that override only a few calls.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/file_system.h"
+#include "oncelog/io.h"
 #include "oncelog/result.h"
 
 namespace oncelog {
 
+/// Passes every call to another file system.
 class ForwardingFileSystem : public FileSystem {
  public:
   /// `files` must outlive this object.
@@ -54,6 +57,24 @@ class ForwardingFileSystem : public FileSystem {
 
  private:
   FileSystem& base_;
+};
+
+/// Passes every call to another `Io`.
+class ForwardingIo : public Io {
+ public:
+  explicit ForwardingIo(std::shared_ptr<Io> io) : base_(std::move(io)) {}
+
+  Io& base() const { return *base_; }
+
+  FileSystem& files() override { return base_->files(); }
+  Executor& executor() override { return base_->executor(); }
+  Clock& clock() override { return base_->clock(); }
+  Result<std::unique_ptr<IoQueue>> make_queue() override { return base_->make_queue(); }
+  std::string description() const override { return base_->description(); }
+  bool has_threads() const noexcept override { return base_->has_threads(); }
+
+ private:
+  std::shared_ptr<Io> base_;
 };
 
 }  // namespace oncelog
