@@ -2,6 +2,8 @@
 # fuzzed without them. One line per source.
 find_package(fmt REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(oncelog_pcre2 REQUIRED IMPORTED_TARGET GLOBAL libpcre2-32)
 
 add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common common)
 
@@ -164,4 +166,5 @@ add_library(oncelog_broker STATIC
   topics/topics.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
-  OpenSSL::SSL OpenSSL::Crypto)
+  OpenSSL::SSL OpenSSL::Crypto PRIVATE PkgConfig::oncelog_pcre2)
+target_compile_definitions(oncelog_broker PRIVATE PCRE2_CODE_UNIT_WIDTH=32)

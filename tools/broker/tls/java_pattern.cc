@@ -1,8 +1,12 @@
-// Translates Java's syntax to ECMAScript's.
+// Matches with PCRE2, and replaces by Java's rules.
 #include "tools/broker/tls/java_pattern.h"
 
 #include <algorithm>
+#include <array>
+#include <new>
 #include <utility>
+
+#include <pcre2.h>
 
 #include "tools/broker/tls/openssl.h"
 #include "tools/broker/tls/unicode.h"
@@ -19,10 +23,6 @@ bool is_one_of(wchar_t character, std::wstring_view set) {
 
 bool is_ascii_digit(wchar_t character) {
   return character >= L'0' && character <= L'9';
-}
-
-bool is_ascii_letter(wchar_t character) {
-  return (character >= L'a' && character <= L'z') || (character >= L'A' && character <= L'Z');
 }
 
 bool take_prefix(std::wstring_view& rest, std::wstring_view prefix) {
@@ -48,91 +48,56 @@ Error unsupported_syntax(std::string_view syntax) {
   return invalid_tls_setting(text("{} is not supported in patterns", syntax));
 }
 
-class PatternTranslator {
- public:
-  explicit PatternTranslator(std::wstring_view pattern) : rest_(pattern) {}
+using CodePoints = std::vector<PCRE2_UCHAR32>;
 
-  Result<std::wregex> compile() {
-    if (take_prefix(rest_, L"^")) translated_ += L'^';
-    const bool ignores_case = take_prefix(rest_, L"(?i)");
-    while (!rest_.empty())
-      ONCELOG_TRY(translate_next());
-    try {
-      return std::wregex(translated_, ignores_case ? std::regex::ECMAScript | std::regex::icase
-                                                   : std::regex::ECMAScript);
-    } catch (const std::regex_error& error) {
-      return invalid_tls_setting(text("invalid pattern: {}", error.what()));
-    }
-  }
-  const auto& names() const { return names_; }
+/// Null-terminated.
+CodePoints code_points(std::wstring_view characters) {
+  CodePoints out(characters.begin(), characters.end());
+  out.push_back(0);
+  return out;
+}
 
- private:
-  Status translate_next() {
-    const wchar_t character = take_character(rest_);
-    if (character == L'\\') return translate_escape();
-    translated_ += character;
-    if (is_in_class_) {
-      if (character == L'[' || (character == L'&' && rest_.starts_with(L'&')))
-        return unsupported_syntax("a union or intersection of character classes");
-      is_in_class_ = character != L']';
-    } else if (character == L'[') {
-      is_in_class_ = true;
-      if (take_prefix(rest_, L"^")) translated_ += L'^';
-      if (take_prefix(rest_, L"]")) add_literal(L']');
-    } else if (character == L'(') {
-      return translate_group();
-    } else if (is_one_of(character, L"*+?}") && rest_.starts_with(L'+')) {
-      return unsupported_syntax("a possessive quantifier");
-    }
-    return {};
-  }
+std::string pcre_message(int error) {
+  std::array<PCRE2_UCHAR32, 256> message{};
+  const int length = pcre2_get_error_message(error, message.data(), message.size());
+  return encode_utf8(std::wstring(message.begin(), message.begin() + std::max(length, 0)));
+}
 
-  Status translate_group() {
-    if (rest_.starts_with(L"?:") || rest_.starts_with(L"?=") || rest_.starts_with(L"?!")) return {};
-    if (rest_.starts_with(L"?<=") || rest_.starts_with(L"?<!"))
-      return unsupported_syntax("lookbehind");
-    ++groups_;
-    if (take_prefix(rest_, L"?<")) {
-      names_.emplace(take_until(rest_, L">"), groups_);
-    } else if (rest_.starts_with(L'?')) {
-      return unsupported_syntax("(" + encode_utf8(rest_.substr(0, 2)));
-    }
-    return {};
-  }
-
-  Status translate_escape() {
-    if (rest_.empty()) return invalid_tls_setting("the pattern ends with a backslash");
-    const wchar_t character = take_character(rest_);
-    if (!is_ascii_letter(character) && !is_ascii_digit(character)) {
-      add_literal(character);
-    } else if (character == L'Q') {
-      for (const wchar_t quoted : take_until(rest_, L"\\E"))
-        add_literal(quoted);
-    } else if (!is_in_class_ && is_one_of(character, L"AzZ")) {
-      translated_ += character == L'A' ? L'^' : L'$';
-    } else if (is_one_of(character, L"dDsSwWtnrfxu") ||
-               (!is_in_class_ && is_one_of(character, L"bB123456789"))) {
-      translated_ += {L'\\', character};
+/// Handles the few places where the two dialects disagree.
+Result<std::wstring> to_pcre_syntax(std::wstring_view rest) {
+  std::wstring out;
+  bool is_in_class = false;
+  while (!rest.empty()) {
+    const std::wstring_view token = rest;
+    std::wstring_view suffix;
+    if (take_prefix(rest, L"\\Q")) {
+      take_until(rest, L"\\E");
+    } else if (take_prefix(rest, L"\\")) {
+      if (rest.starts_with(L"x{") || rest.starts_with(L'0') || rest.starts_with(L'U'))
+        return unsupported_syntax(encode_utf8(token.substr(0, 3)));
       // Java reads [\w-.] as three items.
-      if (is_in_class_ && is_one_of(character, L"dDsSwW") && take_prefix(rest_, L"-"))
-        add_literal(L'-');
+      const bool is_set = !rest.empty() && is_one_of(take_character(rest), L"dDsSwW");
+      if (is_in_class && is_set && rest.starts_with(L'-')) suffix = L"\\";
+    } else if (is_in_class) {
+      if (rest.starts_with(L'[') || rest.starts_with(L"&&"))
+        return unsupported_syntax("a union or intersection of character classes");
+      is_in_class = take_character(rest) != L']';
+    } else if (take_prefix(rest, L"[")) {
+      is_in_class = true;
+      if (rest.find_first_of(L":.=") == 0) suffix = L"\\";  // not a POSIX class
+      take_prefix(rest, L"^");
+      take_prefix(rest, L"]");
+    } else if (take_prefix(rest, L"(?")) {
+      const std::wstring_view flags = rest.substr(0, rest.find_first_not_of(L"idmsuxU-"));
+      if (flags.find_first_of(L"xU") != kNowhere)
+        return unsupported_syntax("(?" + encode_utf8(flags));
     } else {
-      return unsupported_syntax(encode_utf8(std::wstring{L'\\', character}));
+      take_character(rest);
     }
-    return {};
+    out.append(token.substr(0, token.size() - rest.size())).append(suffix);
   }
-
-  void add_literal(wchar_t character) {
-    if (is_one_of(character, L"^$\\.*+?()[]{}|-")) translated_ += L'\\';
-    translated_ += character;
-  }
-
-  std::wstring_view rest_;
-  std::wstring translated_;
-  bool is_in_class_ = false;
-  std::size_t groups_ = 0;
-  std::map<std::wstring, std::size_t, std::less<>> names_;
-};
+  return out;
+}
 
 /// Takes as many digits as form the number of a group, which may be none.
 std::optional<std::size_t> take_group_number(std::wstring_view& rest, std::size_t groups) {
@@ -150,14 +115,30 @@ std::optional<std::size_t> take_group_number(std::wstring_view& rest, std::size_
 }  // namespace
 
 Result<JavaPattern> JavaPattern::compile(std::wstring_view pattern, std::wstring_view replacement) {
-  PatternTranslator translator(pattern);
+  ONCELOG_TRY_ASSIGN(const std::wstring adapted, to_pcre_syntax(pattern));
+  // Without UTF mode each code point is one unit, and only ASCII letters ignore case, as in Java.
+  constexpr std::uint32_t kOptions =
+      PCRE2_NEVER_UTF | PCRE2_NEVER_UCP | PCRE2_ALT_BSUX | PCRE2_DOLLAR_ENDONLY;
+  const std::unique_ptr<pcre2_compile_context, decltype(&pcre2_compile_context_free)> context(
+      pcre2_compile_context_create(nullptr), &pcre2_compile_context_free);
+  if (!context) throw std::bad_alloc();
+  pcre2_set_newline(context.get(), PCRE2_NEWLINE_ANY);
+  int error = 0;
+  std::size_t position = 0;
   JavaPattern compiled;
-  ONCELOG_TRY_ASSIGN(compiled.regex_, translator.compile());
-  ONCELOG_TRY(compiled.parse_replacement(replacement, translator.names()));
+  compiled.code_.reset(pcre2_compile(code_points(adapted).data(), adapted.size(), kOptions, &error,
+                                     &position, context.get()),
+                       &pcre2_code_free);
+  if (!compiled.code_)
+    return invalid_tls_setting(
+        text("invalid pattern: {} at position {}", pcre_message(error), position));
+  ONCELOG_TRY(compiled.parse_replacement(replacement));
   return compiled;
 }
 
-Status JavaPattern::parse_replacement(std::wstring_view rest, const GroupNames& names) {
+Status JavaPattern::parse_replacement(std::wstring_view rest) {
+  std::uint32_t groups = 0;
+  pcre2_pattern_info(code_.get(), PCRE2_INFO_CAPTURECOUNT, &groups);
   while (!rest.empty()) {
     if (replacement_.empty() || replacement_.back().group) replacement_.emplace_back();
     Part& part = replacement_.back();
@@ -166,16 +147,16 @@ Status JavaPattern::parse_replacement(std::wstring_view rest, const GroupNames& 
       part.literal += character == L'\\' && !rest.empty() ? take_character(rest) : character;
     } else if (take_prefix(rest, L"{")) {
       const std::wstring_view name = take_until(rest, L"}");
-      const auto found = names.find(name);
-      if (found == names.end())
+      const int number = pcre2_substring_number_from_name(code_.get(), code_points(name).data());
+      if (number < 0)
         return invalid_tls_setting(text("the pattern has no group named {}", encode_utf8(name)));
-      part.group = found->second;
+      part.group = static_cast<std::size_t>(number);
     } else if (rest.empty() || !is_ascii_digit(rest.front())) {
       return invalid_tls_setting("$ in the replacement must be followed by a group, or escaped");
     } else {
-      part.group = take_group_number(rest, regex_.mark_count());
+      part.group = take_group_number(rest, groups);
       if (part.group) continue;
-      if (regex_.mark_count() == 0)
+      if (groups == 0)
         return invalid_tls_setting("the replacement refers to a group, but the pattern has none");
       part.literal += L'$';
     }
@@ -183,23 +164,36 @@ Status JavaPattern::parse_replacement(std::wstring_view rest, const GroupNames& 
   return {};
 }
 
-std::optional<std::wstring> JavaPattern::replace(const std::wstring& input) const {
-  if (!std::regex_match(input, regex_)) return std::nullopt;
+Result<std::optional<std::wstring>> JavaPattern::replace(const std::wstring& input) const {
+  const CodePoints subject = code_points(input);
+  const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> match(
+      pcre2_match_data_create_from_pattern(code_.get(), nullptr), &pcre2_match_data_free);
+  if (!match) throw std::bad_alloc();
+  const auto find = [&](std::size_t from, std::uint32_t options) -> Result<bool> {
+    const int found =
+        pcre2_match(code_.get(), subject.data(), input.size(), from, options, match.get(), nullptr);
+    if (found >= 0 || found == PCRE2_ERROR_NOMATCH) return found >= 0;
+    return invalid_tls_setting(text("ssl.principal.mapping.rules: {}", pcre_message(found)));
+  };
+  ONCELOG_TRY_ASSIGN(const bool matches_all, find(0, PCRE2_ANCHORED | PCRE2_ENDANCHORED));
+  if (!matches_all) return std::optional<std::wstring>();
+  const std::size_t* const bounds = pcre2_get_ovector_pointer(match.get());
   std::wstring result;
-  auto position = input.begin();
-  auto flags = std::regex_constants::match_default;
-  for (std::wsmatch match; std::regex_search(position, input.end(), match, regex_, flags);) {
-    result.append(position, match[0].first);
-    for (const Part& part : replacement_)
-      result += part.literal + (part.group ? match.str(*part.group) : std::wstring());
-    position = match[0].second;
-    if (match.length() == 0) {  // Java then skips a character
-      if (position == input.end()) break;
-      result += *position++;
+  std::size_t copied = 0;
+  for (std::size_t from = 0; from <= input.size();) {
+    ONCELOG_TRY_ASSIGN(const bool is_found, find(from, 0));
+    if (!is_found) break;
+    result.append(input, copied, bounds[0] - copied);
+    for (const Part& part : replacement_) {
+      result += part.literal;
+      const std::size_t* const group = bounds + 2 * part.group.value_or(0);
+      if (part.group && group[0] != PCRE2_UNSET)
+        result.append(input, group[0], group[1] - group[0]);
     }
-    flags = std::regex_constants::match_not_bol | std::regex_constants::match_prev_avail;
+    copied = bounds[1];
+    from = copied + (bounds[0] == copied ? 1 : 0);  // Java skips a character after an empty match
   }
-  return result.append(position, input.end());
+  return std::optional(result.append(input, copied));
 }
 
 }  // namespace oncelog::tools::broker

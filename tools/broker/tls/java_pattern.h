@@ -1,24 +1,24 @@
-// Java's regular expressions, as far as std::regex can run them.
+// Java's regular expressions, run by PCRE2.
 #pragma once
 
 #include <cstddef>
-#include <map>
+#include <memory>
 #include <optional>
-#include <regex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "oncelog/result.h"
 
+struct pcre2_real_code_32;
+
 namespace oncelog::tools::broker {
 
-/// A pattern with its replacement. Syntax that std::regex lacks, or would read differently, is
-/// refused: lookbehind, possessive quantifiers, \p classes, nested classes, and flags other than a
-/// leading (?i).
+/// A pattern with its replacement. Syntax that PCRE2 would read differently from Java is refused:
+/// nested classes, intersections, and the flags `U` and `x`.
 class JavaPattern {
  public:
-  /// std::regex needs stack in proportion to the length of the input.
+  /// Bounds the work of a match, which can backtrack.
   static constexpr std::size_t kInputLengthMax = 1024;
 
   /// As in Kafka, a reference to a group that does not exist is literal text.
@@ -26,7 +26,8 @@ class JavaPattern {
   static Result<JavaPattern> compile(std::wstring_view pattern, std::wstring_view replacement);
 
   /// String.replaceAll if the pattern matches all of `input`, and otherwise unset.
-  std::optional<std::wstring> replace(const std::wstring& input) const;
+  /// kInvalidArgument: the match exceeded a resource limit, so its result is unknown.
+  Result<std::optional<std::wstring>> replace(const std::wstring& input) const;
 
  private:
   /// Literal text, followed by a group.
@@ -34,11 +35,10 @@ class JavaPattern {
     std::wstring literal = {};
     std::optional<std::size_t> group = {};
   };
-  using GroupNames = std::map<std::wstring, std::size_t, std::less<>>;
 
-  Status parse_replacement(std::wstring_view rest, const GroupNames& names);
+  Status parse_replacement(std::wstring_view rest);
 
-  std::wregex regex_;
+  std::shared_ptr<pcre2_real_code_32> code_;
   std::vector<Part> replacement_;
 };
 

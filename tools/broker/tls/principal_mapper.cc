@@ -58,11 +58,10 @@ class PrincipalMapper::Rule {
     return rule;
   }
 
-  std::optional<std::string> apply(const std::wstring& subject) const {
-    const std::optional<std::wstring> name = pattern_.replace(subject);
-    if (!name) return std::nullopt;
-    if (flag_ == '\0') return encode_utf8(*name);
-    return encode_utf8(flag_ == 'L' ? to_lower_case(*name) : to_upper_case(*name));
+  Result<std::optional<std::wstring>> apply(const std::wstring& subject) const {
+    ONCELOG_TRY_ASSIGN(std::optional<std::wstring> name, pattern_.replace(subject));
+    if (name && flag_ != '\0') name = flag_ == 'L' ? to_lower_case(*name) : to_upper_case(*name);
+    return name;
   }
 
  private:
@@ -94,7 +93,8 @@ Result<std::string> PrincipalMapper::map(const std::string& subject) const {
                              "characters, limit {}",
                              quote_name(subject), characters.size(), JavaPattern::kInputLengthMax));
     }
-    if (std::optional<std::string> name = rule->apply(characters)) return std::move(*name);
+    ONCELOG_TRY_ASSIGN(const std::optional<std::wstring> name, rule->apply(characters));
+    if (name) return encode_utf8(*name);
   }
   return make_error(
       ErrorCode::kNotFound,

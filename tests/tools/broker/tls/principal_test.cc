@@ -87,6 +87,9 @@ TEST(PrincipalMapper, ReplacesAsJavaDoes) {
   EXPECT_EQ(mapped(R"(RULE:^CN=(.*)\/(.*)$/$2\/$1\$/)", "CN=a/b"), "b/a$");
   EXPECT_EQ(mapped("RULE:(?i)^cn=(?<n>.*)$/${n}/", "CN=a"), "a");
   EXPECT_EQ(mapped(R"(RULE:\ACN\=([\w-.]+)\Q.*\E\z/$1/)", "CN=a-b.c.*"), "a-b.c");
+  EXPECT_EQ(mapped(R"(RULE:^.*(?<=CN=)(\p{L}++)$/$1/)", "O=x,CN=a\u00fc"), "a\u00fc");
+  EXPECT_EQ(mapped(R"(RULE:^CN=(?i)\u0061[:a:]$/x/)", "CN=A:"), "x");
+  EXPECT_EQ(mapped("RULE:(?i)^CN=k$/x/,DEFAULT", "CN=\u212a"), "CN=\u212a");
   EXPECT_EQ(mapped("RULE:^CN=(.).*$/$1/", "CN=\u00fcx"), "\u00fc");
   EXPECT_EQ(mapped("RULE:^CN=(.*)$/$1/U", "CN=stra\u00dfe\u00fc"), "STRASSE\u00dc");
   EXPECT_EQ(mapped("RULE:^CN=(.*)$/$1/L", "CN=\u0130\u00dc\u03a3\u03a3"),
@@ -97,6 +100,8 @@ TEST(PrincipalMapper, RefusesASubjectWithoutARule) {
   EXPECT_EQ(mapped("RULE:^CN=a$/b/", "CN=x\n"),
             "no rule of ssl.principal.mapping.rules matches the subject 'CN=x\\n'");
   EXPECT_TRUE(has_text(mapped("", "CN=a"), "no rule"));
+  // An unfinished match must not fall through to the next rule.
+  EXPECT_TRUE(has_text(mapped("RULE:^(a+)+$/x/,DEFAULT", std::string(60, 'a') + "b"), "limit"));
   EXPECT_EQ(mapped("RULE:^((.)*)$/x/", std::string(1024, 'a')), "x");
   EXPECT_TRUE(has_text(mapped("RULE:^(.*)$/x/,DEFAULT", std::string(1025, 'a')), "too long"));
 }
@@ -110,11 +115,10 @@ TEST(PrincipalMapper, RefusesRulesThatItWouldMisread) {
       {"RULE:a/$1/", "the pattern has none"},
       {"RULE:a/$/", "must be followed by a group"},
       {"RULE:(a)/${n}/", "no group named n"},
-      {"RULE:(?<=a)b/c/", "lookbehind"},
-      {"RULE:a*+/c/", "possessive"},
       {"RULE:[a-z&&[^b]]/c/", "intersection"},
-      {"RULE:a(?i)b/c/", "(?i is not supported"},
-      {R"(RULE:\p{L}/c/)", "\\p is not supported"}};
+      {"RULE:(?U)a/c/", "(?U is not supported"},
+      {R"(RULE:\x{41}/c/)", "is not supported"},
+      {R"(RULE:\p{javaLetter}/c/)", "invalid pattern"}};
   for (const auto& [rules, message] : cases)
     EXPECT_TRUE(has_text(outcome_of(PrincipalMapper::parse(rules)), message));
 }
