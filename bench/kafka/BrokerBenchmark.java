@@ -63,7 +63,7 @@ public final class BrokerBenchmark {
   private static final List<Workload> WORKLOADS = List.of(
       new Workload("produce, 1 partition (records/s)", Load.PRODUCE, 1, false, 1.2),
       new Workload("produce, 64 partitions (records/s)", Load.PRODUCE, 64, false, 1.2),
-      new Workload("four-partition transactions (transactions/s)", Load.TRANSACT, 4, false, 10),
+      new Workload("four-partition transactions (transactions/s)", Load.TRANSACT, 4, false, 3),
       new Workload("produce, 1,024 partitions (records/s)", Load.PRODUCE, 1024, false, 1.2));
   private static final List<Workload> TLS_WORKLOADS = List.of(
       new Workload("Produce, plaintext", Load.PRODUCE, 8, false, 0),
@@ -193,7 +193,8 @@ public final class BrokerBenchmark {
     return kafka.set(tlsSettings(kafka.port(), "listeners=" + kafka.setting("listeners")))
         .set("num.network.threads=3", "num.io.threads=8", "background.threads=10",
             "broker.heartbeat.interval.ms=2000", "broker.session.timeout.ms=9000",
-            "log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=0")
+            "log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=0",
+            "add.partitions.to.txn.retry.backoff.ms=1")
         .startWith("java", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
             "-XX:InitiatingHeapOccupancyPercent=35", "-cp", System.getProperty("java.class.path"));
   }
