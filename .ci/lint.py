@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy on new files and on the changed lines of existing non-test files.
+"""Runs clang-tidy on whole files, including tests, except for those in .ci/lint-baseline.
 
-The base for "new" and "changed" is ONCELOG_LINT_BASE, else the point where HEAD left origin/main,
-else the commit in .ci/lint-baseline. If the clone lacks that commit, every file is checked and only
-the old tests and old findings listed in .ci/lint-baseline are exempt. There is no time limit.
+.ci/lint-passed has a digest of each folder's sources and rules from the last time that the folder
+passed. A folder is checked if its digest differs. Only `--record` writes digests, and only those of
+folders that have just passed. A change of a header can also cause a finding in another folder, which
+`--all` finds.
 
 Most of clang-tidy's time goes to the standard headers, so related sources are concatenated and
 checked together. Unlike #include, concatenation keeps the checks that look only at the main file.
@@ -11,6 +12,7 @@ checked together. Unlike #include, concatenation keeps the checks that look only
 
 import argparse
 import functools
+import hashlib
 import json
 import os
 import re
@@ -25,9 +27,10 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 BASELINE = ROOT / ".ci/lint-baseline"
+PASSED = ROOT / ".ci/lint-passed"
+EXEMPTIONS_MAX = 250  # only files that predate the check are exempt
 SOURCES = ("*.cc", "*.h")
-GROUP_FILES_MAX = 36
-EVERY_LINE = range(sys.maxsize)
+GROUP_FILES_MAX = 90
 DIAGNOSTIC = re.compile(r"^(?:(.+?):(\d+):\d+: )?(?:warning|error): (.*) \[([\w.,-]+)\]$", re.M)
 
 Finding = namedtuple("Finding", "path line message check")
@@ -43,50 +46,24 @@ def git(*arguments, check=True):
     return done.stdout.strip() if done.returncode == 0 else ""
 
 
-def read_baseline():
-    """Returns the recorded commit and the exempt (path, check) pairs."""
-    rows = [tuple(row.split()) for row in BASELINE.read_text().splitlines() if row and row[0] != "#"]
-    return rows[0][1], set(rows[1:])
+def read_pairs(path: Path) -> set[tuple[str, ...]]:
+    rows = path.read_text().splitlines() if path.exists() else []
+    return {tuple(row.split()) for row in rows if row and row[0] != "#"}
 
 
-def write_baseline(base, exempt):
-    BASELINE.write_text(
-        "# The default base of .ci/lint.py, then the tests (*) and findings that predate it.\n"
-        "# The list is used only in clones without that commit. Written by `lint.py --record`.\n"
-        f"commit {base}\n" + "".join(f"{path} {check}\n" for path, check in sorted(exempt))
-    )
+def folder_digests(files: set[str], exempt: set[tuple[str, ...]]) -> dict[str, str]:
+    configs = git("ls-files", "--", "*.clang-tidy").splitlines()
+    rules = b"".join(Path(config).read_bytes() for config in configs)
+    digests = defaultdict(lambda: hashlib.sha256(rules))
+    for path in sorted(files):
+        waived = sorted(check for file, check in exempt if file == path)
+        digests[os.path.dirname(path)].update(f"{path} {waived}".encode() + Path(path).read_bytes())
+    return {folder: digest.hexdigest()[:16] for folder, digest in digests.items()}
 
 
-def find_base(recorded):
-    """Returns the commit to compare with, or "" if the clone has none."""
-    if given := os.environ.get("ONCELOG_LINT_BASE"):
-        return git("rev-parse", "--verify", given + "^{commit}")
-    fork = git("merge-base", "origin/main", "HEAD", check=False)
-    if fork and fork != git("rev-parse", "HEAD"):
-        return fork
-    return git("rev-parse", "--verify", recorded + "^{commit}", check=False)
-
-
-def changed_lines(base):
-    """Maps each file to check to its line numbers. Moves and edits of includes do not count."""
-    untracked = git("ls-files", "--others", "--exclude-standard", "--", *SOURCES).splitlines()
-    changed = dict.fromkeys(untracked, EVERY_LINE)
-    options = ["-U0", "-M", "-l0", "--no-prefix", "--no-color", "--no-ext-diff", "--diff-filter=d"]
-    for patch in git("diff", *options, base, "--", *SOURCES).split("\ndiff --git "):
-        head, *hunks = patch.split("\n@@ ")
-        if not hunks:
-            continue
-        path = head.split("\n+++ ")[1].strip()
-        if "\n--- /dev/null" in head:
-            changed[path] = EVERY_LINE
-        elif not path.startswith("tests/"):
-            for hunk in hunks:
-                first = int(re.search(r"\+(\d+)", hunk)[1])
-                added = [line[1:] for line in hunk.split("\n") if line.startswith("+")]
-                for number, line in enumerate(added, first):
-                    if line and not line.startswith("#include"):
-                        changed.setdefault(path, set()).add(number)
-    return changed
+def write_passed(digests: dict[str, str], folders: set[str]) -> None:
+    rows = "".join(f"{folder} {digests[folder]}\n" for folder in sorted(folders))
+    PASSED.write_text("# Folders that passed clang-tidy. Written by `.ci/lint.py --record`.\n" + rows)
 
 
 def read_commands(build):
@@ -141,9 +118,9 @@ def merge_groups(groups):
     """Joins groups of one layer unless their file-local names collide."""
     layers = defaultdict(list)
     for flags, paths in groups:
-        # Test programs define conflicting helpers, benchmarks define main(), and torture/txn uses
-        # oncelog::Producer, which the other torture folders hide.
-        top = re.match(r"(storage|recovery|txn|tools)/(?!torture/txn)", paths[0])
+        # Test programs define conflicting helpers, benchmarks define main(), and some torture folders
+        # hide oncelog::Producer, which others use.
+        top = re.match(r"(storage|recovery|txn|tools/(?:broker|bench)|tools)/(?!torture/)", paths[0])
         layer = layers[top[1] if top else paths[0]]
         for other_flags, other_paths in layer:
             fits = len(paths) + len(other_paths) <= GROUP_FILES_MAX
@@ -215,13 +192,14 @@ def check_groups(groups, checks, jobs):
 
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
-    parser.add_argument("prefixes", nargs="*", help="check only paths that start with these")
+    parser.add_argument("prefixes", nargs="*", help="check only folders that start with these")
     parser.add_argument("--build", default="build/lint", help="folder of compile_commands.json")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
+    parser.add_argument("--all", action="store_true", help="ignore .ci/lint-passed")
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--analyzer", action="store_true", help="run clang-analyzer-* instead")
     mode.add_argument("--list", action="store_true", help="print the groups without checking them")
-    mode.add_argument("--record", action="store_true", help="also rewrite .ci/lint-baseline")
+    mode.add_argument("--record", action="store_true", help="record the folders that pass")
     return parser.parse_args()
 
 
@@ -230,20 +208,20 @@ def main():
     os.chdir(ROOT)
     files = git("ls-files", "--cached", "--others", "--exclude-standard", "--", *SOURCES)
     files = set(filter(os.path.exists, files.splitlines()))
-    recorded, exempt = read_baseline()
-    if base := find_base(recorded):
-        lines, exempt = changed_lines(base), set()
-    else:
-        lines = {path: EVERY_LINE for path in files if (path, "*") not in exempt}
-    selected = {path for path in lines if path.startswith(tuple(arguments.prefixes) or "")}
-    if arguments.record:
-        if not base or arguments.prefixes:
-            sys.exit("--record needs a base commit and takes no prefixes")
-        selected |= {path for path in files if not path.startswith("tests/")}
+    exempt = read_pairs(BASELINE)
+    if missing := sorted(path for path, _ in exempt if path not in files):
+        sys.exit(f"{BASELINE}: remove the entries of {', '.join(missing)}")
+    if len(exempt) > EXEMPTIONS_MAX:
+        sys.exit(f"{BASELINE}: {len(exempt)} entries, limit {EXEMPTIONS_MAX}; fix the new findings")
+    checked = {path for path in files if (path, "*") not in exempt}
+    digests = folder_digests(checked, exempt)
+    passed = {folder for folder, _ in read_pairs(PASSED) & set(digests.items())}
+    due = set(digests) if arguments.all or arguments.analyzer else set(digests) - passed
+    due = {folder for folder in due if folder.startswith(tuple(arguments.prefixes) or "")}
+    selected = {path for path in checked if os.path.dirname(path) in due}
 
     groups = make_groups(selected, files, read_commands(Path(arguments.build)))
-    scope = f"base {base[:12]}" if base else "no base commit in this clone"
-    print(f"clang-tidy: {len(selected)} files in {len(groups)} groups ({scope})", flush=True)
+    print(f"clang-tidy: {len(selected)} of {len(checked)} files in {len(groups)} groups", flush=True)
     if arguments.list:
         print("\n".join(" ".join(paths) for _, paths in groups))
         return 0
@@ -251,16 +229,14 @@ def main():
     checks = "-*,clang-analyzer-*" if arguments.analyzer else "-clang-analyzer-*"
     findings, failures = check_groups(groups, checks, arguments.jobs)
     findings = {f for f in findings if f.path in selected and (f.path, f.check) not in exempt}
-    new = {f for f in findings if f.line in lines.get(f.path, ())}
     if arguments.record and not failures:
-        old_tests = {(path, "*") for path in files - selected}
-        write_baseline(base, old_tests | {(f.path, f.check) for f in findings - new})
+        write_passed(digests, (passed | due) - {os.path.dirname(f.path) for f in findings})
     for failure in failures:
         print(failure)
-    for f in sorted(new):
+    for f in sorted(findings):
         print(f"{f.path}:{f.line}: error: {f.message} [{f.check}]")
-    print(f"clang-tidy: {len(new)} findings; {len(failures)} files could not be checked")
-    return 1 if new or failures else 0
+    print(f"clang-tidy: {len(findings)} findings; {len(failures)} files could not be checked")
+    return 1 if findings or failures else 0
 
 
 if __name__ == "__main__":

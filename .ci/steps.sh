@@ -17,6 +17,19 @@ project_git() {
 run_tests() {
   ctest --preset "$1" --no-label-summary -j $(($(nproc) + 1)) "${@:2}" |
     tee "build/$1/ctest.txt" | without_passed_tests
+  check_skips "$1"
+}
+
+# check_skips PRESET: fails if its last test run skipped a test that .ci/accepted-skips lacks.
+check_skips() {
+  local unexpected
+  unexpected=$(awk -v preset="$1" '
+    NR == FNR { if ($1 == preset) accepted[$2]; next }
+    /\((Skipped|Disabled)\)$/ && !($3 in accepted) { print $3 }
+  ' .ci/accepted-skips "build/$1/ctest.txt")
+  [[ -n $unexpected ]] || return 0
+  printf 'skipped, but not listed in .ci/accepted-skips:\n%s\n' "$unexpected" >&2
+  return 1
 }
 
 without_passed_tests() {
@@ -77,6 +90,7 @@ step_main() {
   install_clients
   ./test
   cp build/release/ctest.txt "$MAIN_REPORT"
+  check_skips release
 }
 
 # Fails if Maven cannot resolve Apache Kafka or a broker does not start.
@@ -142,6 +156,10 @@ step_asan() {
 step_headers() {
   configure clang
   build clang all_verify_interface_header_sets oncelog_program
+}
+
+step_tidy_all() {
+  lint --all
 }
 
 step_analyzer() {
