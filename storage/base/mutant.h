@@ -13,33 +13,40 @@ namespace oncelog {
 
 enum class Mutant : std::uint8_t {
   kNone,
-  kAckBeforeSync,        ///< durable appends are acknowledged once they are written
-  kLengthOnly,           ///< a batch counts as valid when its length fits
-  kStaleTailKept,        ///< truncated bytes stay after the log end
-  kTailServedUnsynced,   ///< the recovered tail is served before it is synced
-  kTxnsFromSnapshot,     ///< markers after the snapshot end no transaction
-  kEpochNotPersisted,    ///< a producer comes back with the epoch before its last
-  kAbortedIndexLost,     ///< a roll saves no aborted-transaction index
-  kDuplicateWindowLost,  ///< of a producer's batches only the last is remembered
-  kRecoveryPointEarly,   ///< the recovery point passes segments whose indexes are not saved
-  kFloorNotLowered,      ///< a truncation leaves the recovery point where it was
-  kDeleteUnsaved,        ///< delete_records returns before its checkpoint is durable
-  kFailedSyncRetried,    ///< a failed sync counts as successful
-  kJournalVoidUnsaved,   ///< a log is truncated before its void entry is durable
-  kNewestTaken,          ///< compaction removes the newest record of a key too
-  kDeletionUnsynced,     ///< delete_log does not sync its rename
-  kMoveIncomplete,       ///< a move omits its final pass
-  kCopyUnsynced,         ///< a copy returns before its name is durable
-  kRewriteUnnoticed,     ///< a reader continues in a segment that was truncated or replaced
-  kHardLinkKept,         ///< appends reach a segment that a backup shares
-  kWriteUnsplit,         ///< a write exceeds unsynced_bytes_max
-  kMissingLogsDropped,   ///< the logs of a missing disk count as deleted
-  kTailNotPinned,        ///< a sync frees journal entries whose batches are only in memory
-  kTailWrittenEarly,     ///< batches reach their segment before their frame is durable
-  kRolledSegmentLost,    ///< replay does not create a segment that only the journal names
-  kFenceIgnored,         ///< after a journal failure, logs sync in any order
-  kUnacknowledgedShown,  ///< the acknowledged end is the written end
-  kJournalShrunkEarly,   ///< a journal shrinks before its second header records the new size
+  kAckBeforeSync,         ///< durable appends are acknowledged once they are written
+  kLengthOnly,            ///< a batch counts as valid when its length fits
+  kStaleTailKept,         ///< truncated bytes stay after the log end
+  kTailServedUnsynced,    ///< the recovered tail is served before it is synced
+  kTxnsFromSnapshot,      ///< markers after the snapshot end no transaction
+  kEpochNotPersisted,     ///< a producer comes back with the epoch before its last
+  kAbortedIndexLost,      ///< a roll saves no aborted-transaction index
+  kDuplicateWindowLost,   ///< of a producer's batches only the last is remembered
+  kRecoveryPointEarly,    ///< the recovery point passes segments whose indexes are not saved
+  kFloorNotLowered,       ///< a truncation leaves the recovery point where it was
+  kDeleteUnsaved,         ///< delete_records returns before its checkpoint is durable
+  kFailedSyncRetried,     ///< a failed sync counts as successful
+  kJournalVoidUnsaved,    ///< a log is truncated before its void entry is durable
+  kNewestTaken,           ///< compaction removes the newest record of a key too
+  kDeletionUnsynced,      ///< delete_log does not sync its rename
+  kMoveIncomplete,        ///< a move omits its final pass
+  kCopyUnsynced,          ///< a copy returns before its name is durable
+  kRewriteUnnoticed,      ///< a reader continues in a segment that was truncated or replaced
+  kHardLinkKept,          ///< appends reach a segment that a backup shares
+  kWriteUnsplit,          ///< a write exceeds unsynced_bytes_max
+  kMissingLogsDropped,    ///< the logs of a missing disk count as deleted
+  kTailNotPinned,         ///< a sync frees journal entries whose batches are only in memory
+  kTailWrittenEarly,      ///< batches reach their segment before their frame is durable
+  kRolledSegmentLost,     ///< replay does not create a segment that only the journal names
+  kFenceIgnored,          ///< after a journal failure, logs sync in any order
+  kUnacknowledgedShown,   ///< the acknowledged end is the written end
+  kJournalShrunkEarly,    ///< a journal shrinks before its second header records the new size
+  kOldEpochAccepted,      ///< the coordinator accepts a fenced producer epoch
+  kMarkerBeforeDecision,  ///< markers are sent before the decision is durable
+  kMarkerSkipped,         ///< a transaction completes although a marker failed
+  kLeaderEpochIgnored,    ///< a leader serves requests of another leader epoch
+  kDeposedLeaderAcks,     ///< a deposed leader acknowledges its pending appends
+  kWatermarkUnderMinIsr,  ///< the high watermark advances below the minimum ISR
+  kWatermarkSkipsJoiner,  ///< the high watermark ignores a proposed ISR member
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

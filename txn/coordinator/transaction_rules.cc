@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 
 namespace oncelog {
 namespace {
@@ -123,7 +124,8 @@ Status check_producer(const TxnLogValue& record, const TransactionalProducer& pr
         ErrorCode::kInvalidProducerIdMapping,
         "the transactional id does not belong to producer " + std::to_string(producer.identity.id));
   }
-  if (producer.identity.epoch != record.producer_epoch) return fenced(record, producer.identity);
+  if (producer.identity.epoch != record.producer_epoch && !ONCELOG_MUTANT(kOldEpochAccepted))
+    return fenced(record, producer.identity);
   return {};
 }
 

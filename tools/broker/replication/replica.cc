@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/context.h"
@@ -62,6 +63,8 @@ void Replica::tick() {
 void Replica::abandon_waiters() {
   elected_since_ = kNoLeaderEpoch;
   if (commit_waiters_.empty() && deletion_waiters_.empty()) return;
+  if (ONCELOG_MUTANT(kDeposedLeaderAcks))
+    commit_waiters_.complete(log_->offsets().log_end, KafkaError::kNone);
   commit_waiters_.abandon();
   deletion_waiters_.abandon();
   context_->loop.post([self = shared_from_this()] {
@@ -150,6 +153,7 @@ void Replica::notify_watchers() {
 KafkaError Replica::check_epoch(LeaderEpoch client_epoch) const {
   if (is_stopped_) return KafkaError::kNotLeaderOrFollower;
   if (client_epoch == kNoLeaderEpoch || client_epoch == leader_epoch()) return KafkaError::kNone;
+  if (ONCELOG_MUTANT(kLeaderEpochIgnored)) return KafkaError::kNone;
   return client_epoch < leader_epoch() ? KafkaError::kFencedLeaderEpoch
                                        : KafkaError::kUnknownLeaderEpoch;
 }

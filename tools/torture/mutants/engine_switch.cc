@@ -43,6 +43,13 @@ constexpr Named kMutants[] = {
     {"fence-ignored", Mutant::kFenceIgnored},
     {"journal-shrunk-early", Mutant::kJournalShrunkEarly},
     {"unacknowledged-shown", Mutant::kUnacknowledgedShown},
+    {"old-epoch-accepted", Mutant::kOldEpochAccepted},
+    {"marker-before-decision", Mutant::kMarkerBeforeDecision},
+    {"marker-skipped", Mutant::kMarkerSkipped},
+    {"leader-epoch-ignored", Mutant::kLeaderEpochIgnored},
+    {"deposed-leader-acks", Mutant::kDeposedLeaderAcks},
+    {"watermark-under-min", Mutant::kWatermarkUnderMinIsr},
+    {"watermark-skips-joiner", Mutant::kWatermarkSkipsJoiner},
 };
 
 bool turn_on(std::string_view fault) {

@@ -12,7 +12,7 @@ std::string directory_of(const std::string& path) {
   return path.substr(0, path.rfind('/'));
 }
 
-bool is_log(const std::string& path) {
+bool is_segment_path(const std::string& path) {
   constexpr std::string_view kSuffix = ".log";
   const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);
   return name.size() > kSuffix.size() && name.substr(name.size() - kSuffix.size()) == kSuffix &&
@@ -26,7 +26,7 @@ class ForgetfulFileSystem final : public ForwardingFileSystem {
 
   Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override {
     const bool may_create = mode == OpenMode::kCreate || mode == OpenMode::kCreateExclusive;
-    if (may_create && what_ == ForgottenSync::kSyncAfterCreate && is_log(path) &&
+    if (may_create && what_ == ForgottenSync::kSyncAfterCreate && is_segment_path(path) &&
         !base().stat(path).ok()) {
       changed_.insert(directory_of(path));
     }

@@ -16,11 +16,14 @@
 
 namespace oncelog::torture {
 
+enum class TortureMode : std::uint8_t { kSim, kTxn, kCluster };
+
 struct PlantedFault {
   std::string_view name;  ///< "lying-fsync"
   std::string_view what;  ///< half a sentence
   bool in_engine = false;
-  Workloads found_by = Workloads::kLog;
+  Workloads found_by = Workloads::kLog;  ///< of kSim
+  TortureMode mode = TortureMode::kSim;
 };
 std::span<const PlantedFault> planted_faults();
 

@@ -37,10 +37,10 @@ struct FoundFault {
   CheckCounts checks;
 };
 
-/// One row per fault, in the order of `planted_faults`; the last is the control: nothing is
-/// planted, and nothing may be found. Each is told to `each` when it ends, the control at last.
-/// Each runs in a process of its own, because a broken engine may abort. kInvalidArgument for
-/// unknown names and where the engine of this program has no faults.
+/// One row per fault, in the order of `planted_faults`; the last is the control: it repeats the
+/// detecting seeds with nothing planted, and nothing may be found. Each is told to `each` when it
+/// ends, the control at last. Each runs in a process of its own, because a broken engine may abort.
+/// kInvalidArgument for unknown names and where the engine of this program has no faults.
 Result<std::vector<FoundFault>> run_self_test(const SelfTestOptions& options,
                                               const std::function<void(const FoundFault&)>& each);
 

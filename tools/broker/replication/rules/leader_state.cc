@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -181,9 +182,10 @@ bool LeaderState::is_replicated_to_isr(Offset end) const {
 }
 
 bool LeaderState::advance_high_watermark(std::int64_t now_ms) {
-  if (!has_min_isr()) return false;
+  if (!has_min_isr() && !ONCELOG_MUTANT(kWatermarkUnderMinIsr)) return false;
   Offset lowest = log_end_;
   for (const Follower& follower : followers_) {
+    if (ONCELOG_MUTANT(kWatermarkSkipsJoiner) && !is_in_isr(node_of(follower))) continue;
     // Without waiting for a follower that is about to join, it could chase the mark for ever.
     const bool counts = is_in_maximal_isr(node_of(follower)) ||
                         (is_caught_up(follower, now_ms) && is_eligible(follower));
