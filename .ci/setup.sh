@@ -6,7 +6,7 @@ BUILD_PACKAGES=(cmake ninja-build g++ pkg-config
   liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev libisal-dev
   libfmt-dev libcli11-dev nlohmann-json3-dev libfuse3-dev librdkafka-dev libssl-dev libpcre2-dev)
 # The mkfs tools are for torture on real file systems; what lacks them skips it.
-TEST_PACKAGES=(libgtest-dev libgmock-dev e2fsprogs xfsprogs btrfs-progs)
+TEST_PACKAGES=(libgtest-dev libgmock-dev mold e2fsprogs xfsprogs btrfs-progs)
 # For ./package: CPack's tools, and the headers of the peers in `bench compare`.
 PACKAGING_PACKAGES=(dpkg-dev file librocksdb-dev libsqlite3-dev)
 
@@ -125,16 +125,24 @@ configure_for_program() {
   fi
 }
 
-# build PRESET [TARGET...]: builds; on a terminal with ninja's progress, else printing only errors.
+# One job per CPU, and at most one per 2 GB of memory, which a group of sources can take.
+build_jobs() {
+  awk -v cpus="$(nproc)" '/^MemTotal:/ {
+    jobs = int($2 / 1900000); if (jobs > cpus) jobs = cpus; print jobs < 1 ? 1 : jobs
+  }' /proc/meminfo
+}
+
+# build PRESET [TARGET...]: builds, and prints a line for each finished step.
 build() {
   local build=build/$1
-  local -a command=(cmake --build "$build" -j "$(nproc)")
+  local -a command=(cmake --build "$build" -j "$(build_jobs)")
   if [[ $# -gt 1 ]]; then command+=(--target "${@:2}"); fi
   if [[ -t 1 ]]; then
     "${command[@]}"
   else
     echo "building $build"
-    "${command[@]}" -- --quiet -k 0 | sed '/^ninja: no work to do\.$/d'
+    # Progress goes to standard error, so that it stays out of a redirected `./run COMMAND`.
+    NINJA_STATUS='[%f/%t, %es] ' "${command[@]}" -- -k 0 | sed -u '/^ninja: no work to do\.$/d' >&2
   fi
 }
 

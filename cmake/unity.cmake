@@ -1,7 +1,45 @@
-# Unity builds compile a target's sources one folder at a time.
+# Unity builds compile a target's sources in groups of related folders.
 #
-# Groups of a fixed size shift whenever a file is added, which rebuilds unrelated code and makes
-# file-local names collide at random. With folders, such names must be unique only in their folder.
+# Most of the compiler's time goes to parsing headers and instantiating templates, which a group
+# does once. Groups of a fixed size would shift whenever a file is added, and make file-local names
+# collide at random. Such names must be unique within a group.
+
+# NAME=REGEX of folders; the first match counts. Any other folder is a group by itself.
+set(ONCELOG_UNITY_GROUPS
+  "storage=storage|index"
+  "recovery=recovery"
+  "store=txn/engine/(log|store|offline)"
+  "engine=txn/engine"
+  "transactions=txn"
+  "handlers=tools/broker(/authorization|/handlers|/server|$)"
+  "cluster=tools/broker/(controller_client|node|replication|groups|coordination|cluster)"
+  "commands=tools/(commands|partition|view|broker/status)"
+  "broker=tools/(broker|metadata)"
+  "bench=tools/bench"
+  "simulated_cluster=tools/torture/cluster"
+  "transaction_torture=tools/torture/(txn|store)"
+  "simulated_torture=tools/torture/(load|sim|mutants)"
+  "torture=tools/torture"
+  "tools=tools/")
+
+# Sets `group` for the source `name`, which is relative to the project.
+function(oncelog_unity_group name)
+  cmake_path(GET name PARENT_PATH folder)
+  string(MAKE_C_IDENTIFIER ${folder} group)
+  foreach(row IN LISTS ONCELOG_UNITY_GROUPS)
+    string(REPLACE "=" ";" fields ${row})
+    list(GET fields 1 pattern)
+    if(folder MATCHES "^(${pattern})")
+      list(GET fields 0 group)
+      break()
+    endif()
+  endforeach()
+  if(name IN_LIST ONCELOG_MARKED_FILES)
+    set(group marked)
+  endif()
+  set(group ${group} PARENT_SCOPE)
+endfunction()
+
 function(oncelog_group_sources_by_folder directory)
   get_property(targets DIRECTORY ${directory} PROPERTY BUILDSYSTEM_TARGETS)
   foreach(target IN LISTS targets)
@@ -11,8 +49,7 @@ function(oncelog_group_sources_by_folder directory)
     foreach(source IN LISTS sources)
       cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${directory} NORMALIZE)
       cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE name)
-      cmake_path(GET name PARENT_PATH folder)
-      string(MAKE_C_IDENTIFIER ${folder} group)
+      oncelog_unity_group(${name})
       set_source_files_properties(${source} TARGET_DIRECTORY ${target}
         PROPERTIES UNITY_GROUP ${group})
     endforeach()

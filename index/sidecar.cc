@@ -11,7 +11,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::array<char, 8> kMagic{'O', 'N', 'C', 'E', 'L', 'O', 'G', '1'};
+constexpr std::array<char, 8> kSidecarMagic{'O', 'N', 'C', 'E', 'L', 'O', 'G', '1'};
 constexpr std::int32_t kSidecarVersion = 3;
 constexpr std::size_t kSidecarVersionAt = 8;
 constexpr std::size_t kHashAt = 12;  // covers the bytes from kBodyAt to the end of the file
@@ -213,7 +213,7 @@ std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
   Writer out(kBodyAt + (sidecar.sealed.size() + sidecar.replaced.size() + 2) * kSegmentBytes +
              sidecar.producers.size() * (kProducerBytesMin + kBatchBytes) +
              sidecar.snapshots.size() * kSnapshotBytes);
-  out.put_bytes(std::as_bytes(std::span(kMagic)));
+  out.put_bytes(std::as_bytes(std::span(kSidecarMagic)));
   out.put(kSidecarVersion);
   out.put(std::uint64_t{0});  // the hash, set below
   out.put(sidecar.log_start);
@@ -239,7 +239,7 @@ std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
 
 Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
   if (bytes.size() < kBodyAt) return damaged_at(bytes.size(), "sidecar is truncated");
-  const auto magic = std::as_bytes(std::span(kMagic));
+  const auto magic = std::as_bytes(std::span(kSidecarMagic));
   if (!std::equal(magic.begin(), magic.end(), bytes.begin())) {
     return damaged_at(0, "not a sidecar");
   }

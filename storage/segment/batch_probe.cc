@@ -21,7 +21,7 @@ constexpr std::int64_t kHeaderBytes = kBatchHeaderBytes;
 constexpr std::size_t kSearchChunkBytes = std::size_t{1} << 20;
 constexpr std::int64_t kReadChunkBytes = std::int64_t{1} << 20;
 constexpr std::size_t kMagicAt = batch_field::kMagic.offset;
-constexpr std::byte kMagic{2};
+constexpr std::byte kBatchMagicByte{2};
 constexpr int kAttributesUnused = ~0x7f;
 
 /// Size of the batch that a plausible header claims.
@@ -67,7 +67,7 @@ class Probe {
 
 /// Cheap checks of the 61-byte header, made before computing a CRC.
 bool Probe::plausible(std::span<const std::byte> head, std::int64_t position) const {
-  if (head[kMagicAt] != kMagic) return false;
+  if (head[kMagicAt] != kBatchMagicByte) return false;
   const auto decoded = decode_header(head);
   if (!decoded.ok()) return false;
   const BatchHeader& header = *decoded;
@@ -174,7 +174,7 @@ Result<std::optional<std::int64_t>> Probe::search_chunk(std::int64_t begin,
   while (at < limit) {
     const std::size_t from = static_cast<std::size_t>(at - begin) + kMagicAt;
     const std::size_t span = static_cast<std::size_t>(limit - at);
-    const void* hit = std::memchr(bytes.data() + from, std::to_integer<int>(kMagic), span);
+    const void* hit = std::memchr(bytes.data() + from, std::to_integer<int>(kBatchMagicByte), span);
     if (hit == nullptr) break;
     at = begin + (static_cast<const std::byte*>(hit) - bytes.data()) -
          static_cast<std::int64_t>(kMagicAt);

@@ -114,9 +114,9 @@ class FaultFileSystem final : public FileSystem {
 }  // namespace
 
 FaultIo::FaultIo(std::shared_ptr<Io> inner, std::shared_ptr<FaultPlan> plan)
-    : ForwardingIo(std::move(inner)),
-      context_(std::make_shared<sim::FaultContext>(inner_, std::move(plan))),
-      files_(std::make_unique<FaultFileSystem>(inner_, context_)) {}
+    : ForwardingIo(inner),
+      context_(std::make_shared<sim::FaultContext>(inner, std::move(plan))),
+      files_(std::make_unique<FaultFileSystem>(std::move(inner), context_)) {}
 
 FaultIo::~FaultIo() = default;
 

@@ -78,6 +78,3 @@ target_include_directories(oncelog_bench_commands SYSTEM PRIVATE ${ONCELOG_RDKAF
 target_link_libraries(oncelog_bench_commands
   PRIVATE oncelog oncelog_broker oncelog_sim oncelog_torture_disk oncelog_build_flags
     fmt::fmt CLI11::CLI11)
-if(ONCELOG_PRECOMPILE)
-  target_precompile_headers(oncelog_bench_commands PRIVATE ${ONCELOG_COMMON_HEADERS} <chrono> <filesystem>)
-endif()

@@ -11,6 +11,8 @@
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_work.h"
 #include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/protocol/messages/fetch.h"
+#include "tools/broker/protocol/messages/produce.h"
 #include "tools/broker/server/client.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"

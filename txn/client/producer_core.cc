@@ -502,7 +502,7 @@ Result<bool> ProducerCore::commit_unsynced() {
   if (unsynced_logs_.empty() || !(store().uses_journal() || may_be_decided_)) return false;
   ONCELOG_TRY(check_not_in_callback());
   const auto unsynced = std::make_shared<UnsyncedCommit>();
-  unsynced->partitions.assign(unsynced_logs_.begin(), unsynced_logs_.end());
+  unsynced->partitions = std::vector(unsynced_logs_.begin(), unsynced_logs_.end());
   unsynced->has_batches = [this](const LogCore& log) { return has_batches(log); };
   may_be_decided_ = true;
   ONCELOG_TRY(with_retries([&]() -> Status {

@@ -13,6 +13,8 @@
 #include "tests/tools/broker/fuzzed_broker.h"
 #include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/coordinators/group_apis.h"
+#include "tools/broker/handlers/coordinators/transaction_apis.h"
+#include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/handlers/security/handlers.h"
 #include "tools/broker/protocol/messages/api_versions.h"
 #include "tools/broker/protocol/messages/sasl.h"

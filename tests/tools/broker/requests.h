@@ -9,6 +9,8 @@
 
 #include "tests/tools/broker/sim_broker.h"
 #include "tools/broker/handlers/admin/handlers.h"
+#include "tools/broker/handlers/coordinators/transaction_apis.h"
+#include "tools/broker/handlers/records/handlers.h"
 
 namespace oncelog::tools::broker {
 

@@ -12,6 +12,8 @@ namespace oncelog::tools::broker {
 
 /// The size of the length prefix. The length excludes the prefix.
 inline constexpr std::size_t kLengthBytes = 4;
+/// Its responses have no tags in the header, in any version.
+inline constexpr std::int16_t kApiVersionsKey = 18;
 
 struct RequestHeader {
   std::int16_t api = 0;

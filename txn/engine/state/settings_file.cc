@@ -16,7 +16,7 @@ constexpr std::int64_t kSettingsBytesMax = 64 << 10;
 constexpr std::string_view kSettingsHeader = "version=1\n";
 constexpr std::string_view kChecksumName = "crc32c=";
 
-std::string checksum_line(std::string_view body) {
+std::string settings_checksum_line(std::string_view body) {
   return std::string(kChecksumName) + std::to_string(crc32c(std::as_bytes(std::span(body)))) + '\n';
 }
 
@@ -29,7 +29,7 @@ Error corrupt_settings(const std::string& cause) {
 Result<LogOptions> decode_settings(std::string_view text, const std::string& path) {
   const std::size_t body_end = std::min(text.rfind(kChecksumName), text.size());
   const std::string_view body = text.substr(0, body_end);
-  if (text.substr(body_end) != checksum_line(body))
+  if (text.substr(body_end) != settings_checksum_line(body))
     return corrupt_settings("checksum mismatch").at(path, static_cast<std::int64_t>(body_end));
   if (!body.starts_with(kSettingsHeader)) return corrupt_settings("unknown version").at(path, 0);
   std::map<std::string, std::string> config;
@@ -53,7 +53,7 @@ std::vector<std::byte> encode_settings(const LogOptions& options) {
   std::string text(kSettingsHeader);
   for (const auto& [name, value] : stored_config(options))
     text.append(name).append("=").append(value).append("\n");
-  text += checksum_line(text);
+  text += settings_checksum_line(text);
   const std::span<const std::byte> bytes = std::as_bytes(std::span(text));
   return {bytes.begin(), bytes.end()};
 }

@@ -10,6 +10,8 @@
 #include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/coordinators/group_apis.h"
+#include "tools/broker/handlers/coordinators/transaction_apis.h"
+#include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/protocol/messages/acls.h"
 #include "tools/broker/protocol/messages/quotas.h"
 #include "tools/broker/protocol/messages/scram.h"

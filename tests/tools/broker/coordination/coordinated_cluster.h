@@ -14,6 +14,8 @@
 
 #include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/coordinators/group_apis.h"
+#include "tools/broker/handlers/coordinators/transaction_apis.h"
+#include "tools/broker/handlers/records/handlers.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker::simulation {
