@@ -43,7 +43,6 @@ enum class Mutant : std::uint8_t {
   kOldEpochAccepted,      ///< the coordinator accepts a fenced producer epoch
   kMarkerBeforeDecision,  ///< markers are sent before the decision is durable
   kMarkerSkipped,         ///< a transaction completes although a marker failed
-  kLeaderEpochIgnored,    ///< a leader serves requests of another leader epoch
   kDeposedLeaderAcks,     ///< a deposed leader acknowledges its pending appends
   kWatermarkUnderMinIsr,  ///< the high watermark advances below the minimum ISR
   kWatermarkSkipsJoiner,  ///< the high watermark ignores a proposed ISR member

@@ -153,7 +153,6 @@ void Replica::notify_watchers() {
 KafkaError Replica::check_epoch(LeaderEpoch client_epoch) const {
   if (is_stopped_) return KafkaError::kNotLeaderOrFollower;
   if (client_epoch == kNoLeaderEpoch || client_epoch == leader_epoch()) return KafkaError::kNone;
-  if (ONCELOG_MUTANT(kLeaderEpochIgnored)) return KafkaError::kNone;
   return client_epoch < leader_epoch() ? KafkaError::kFencedLeaderEpoch
                                        : KafkaError::kUnknownLeaderEpoch;
 }

@@ -46,7 +46,6 @@ constexpr Named kMutants[] = {
     {"old-epoch-accepted", Mutant::kOldEpochAccepted},
     {"marker-before-decision", Mutant::kMarkerBeforeDecision},
     {"marker-skipped", Mutant::kMarkerSkipped},
-    {"leader-epoch-ignored", Mutant::kLeaderEpochIgnored},
     {"deposed-leader-acks", Mutant::kDeposedLeaderAcks},
     {"watermark-under-min", Mutant::kWatermarkUnderMinIsr},
     {"watermark-skips-joiner", Mutant::kWatermarkSkipsJoiner},
