@@ -40,6 +40,11 @@ class OffsetLog final : public LedState {
   /// Catches up with the log and calls `visit` with the table, which is locked during the call.
   Status with_table(const std::function<void(const OffsetTable&)>& visit);
 
+  /// The tombstones that must precede a classic record of `group` in its batch. Reads nothing.
+  std::vector<std::string> begin_group_write(const std::string& group);
+  /// That batch is stored.
+  void end_group_write(const std::string& group);
+
   using Keys = std::vector<std::pair<std::string, TopicPartition>>;
   using IsCommitting = std::function<bool(const std::string& group)>;
   using Choose = std::function<Keys(const OffsetTable&, const IsCommitting&)>;
@@ -82,6 +87,8 @@ class OffsetLog final : public LedState {
   const std::shared_ptr<LogCore> core_;
   const std::int32_t partition_count_;
   std::mutex mutex_;
+  std::mutex other_keys_mutex_;   // never held during a read
+  OtherGroupKeys other_keys_;     // as loaded: only Kafka writes them
   OffsetTable table_;             // guarded by mutex_
   Offset next_ = 0;               // guarded by mutex_: the next offset to read
   std::uint64_t generation_ = 0;  // guarded by mutex_: log generation the table was read from

@@ -167,6 +167,18 @@ class OffsetStoreCore {
     std::shared_ptr<OffsetLog> log;
     Buffer batch;
     VerificationToken guard = 0;
+    std::string replaced_group = {};  ///< set if the batch deletes a group of another type
+
+    void append(Done done) {
+      if (!replaced_group.empty()) {
+        done = [weak = std::weak_ptr(log), group = replaced_group,
+                then = std::move(done)](const Status& stored) {
+          if (const auto alive = weak.lock(); alive && stored.ok()) alive->end_group_write(group);
+          then(stored);
+        };
+      }
+      log->log()->append(std::move(batch), guard, AppendSync::kNow, std::move(done));
+    }
   };
   Result<Prepared> prepare(const std::string& group, const std::vector<GroupOffset>& offsets,
                            const OffsetCommit& how);
@@ -270,6 +282,10 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare_group(const std::stri
   const std::string key =
       encode_offset_log_key({.version = OffsetLogKey::kGroupVersion, .group = name});
   RecordBatchBuilder batch;
+  for (const std::string& other : out.log->begin_group_write(name)) {
+    batch.add({.timestamp_ms = now_ms(), .key = other});
+    out.replaced_group = name;
+  }
   batch.add({.timestamp_ms = now_ms(), .key = key, .value = value});
   out.batch = std::move(batch).finish();
   return out;
@@ -278,16 +294,14 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare_group(const std::stri
 void OffsetStoreCore::write(Result<Prepared> prepared, std::function<void(Status)> done) {
   const Done reply = make_reply<Status>(shard(), std::move(done));
   if (!prepared.ok()) return reply(prepared.error());
-  prepared->log->log()->append(std::move(prepared->batch), prepared->guard, AppendSync::kNow,
-                               reply);
+  prepared->append(reply);
 }
 
 Status OffsetStoreCore::write_and_wait(Result<Prepared> prepared) {
   ONCELOG_TRY(prepared.status());
   LeaderLog& log = *prepared->log->log();
-  return wait_for_status(log.core()->route(), [&](Done done) {
-    log.append(std::move(prepared->batch), prepared->guard, AppendSync::kNow, std::move(done));
-  });
+  return wait_for_status(log.core()->route(),
+                         [&](Done done) { prepared->append(std::move(done)); });
 }
 
 std::shared_ptr<Removal> OffsetStoreCore::start_removal(const Logs& logs,

@@ -77,6 +77,7 @@ void OffsetTable::apply_group(const std::string& group, const OptionalBytes& val
   if (value) {
     group_records_[group].assign(reinterpret_cast<const char*>(value->data()), value->size());
     other_groups_.erase(group);
+    other_keys_.on_classic(group);
   } else {
     group_records_.erase(group);
   }
@@ -84,6 +85,7 @@ void OffsetTable::apply_group(const std::string& group, const OptionalBytes& val
 
 /// As in Kafka, records of unknown types are skipped.
 void OffsetTable::apply_other_group(std::span<const std::byte> key, bool exists) {
+  other_keys_.apply(key, exists);
   MessageReader in(key, MessageForm::kPlain);
   const GroupType type = group_type_of_key(in.integer<std::int16_t>());
   if (type == GroupType::kNone) return;

@@ -21,6 +21,7 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 
+#include "txn/offsets/other_group_keys.h"
 #include "txn/records/offset_records.h"
 
 namespace oncelog {
@@ -49,6 +50,7 @@ class OffsetTable {
   const std::map<std::string, std::string>& group_records() const { return group_records_; }
   /// The ids whose latest group record is not a classic one.
   const std::map<std::string, GroupType>& other_groups() const { return other_groups_; }
+  const OtherGroupKeys& other_keys() const { return other_keys_; }
 
  private:
   struct Pending {
@@ -70,6 +72,7 @@ class OffsetTable {
   std::map<std::string, std::set<std::string>> groups_by_topic_;
   std::map<std::string, std::string> group_records_;
   std::map<std::string, GroupType> other_groups_;
+  OtherGroupKeys other_keys_;
   std::map<ProducerId, std::vector<Pending>> open_;  // open transactions; records in log order
 };
 

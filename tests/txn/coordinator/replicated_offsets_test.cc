@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/assert_ok.h"
 #include "tests/txn/coordinator/coordinator_support.h"
 #include "tests/txn/coordinator/sim_cluster.h"
 
@@ -140,6 +141,51 @@ TEST_F(ReplicatedOffsets, ANewLeaderFindsTheGroupsOfEveryType) {
   EXPECT_EQ(*offsets.group_type("u"), GroupType::kNone);
   EXPECT_EQ(code_of(cluster_.broker(0).offsets->stored_groups(0).status()),
             ErrorCode::kNotCoordinator);
+}
+
+class LeftGroups : public ReplicatedOffsets {
+ protected:
+  void leave_records(const std::vector<char>& types) {
+    for (const char type : types)
+      append_group_record(type, 'c');
+    cluster_.elect(1);
+    cluster_.run(32);
+  }
+  /// The record types in the batch that stores or deletes the group; negative for tombstones.
+  std::vector<int> write_group(bool stores) {
+    const Offset end = cluster_.log(kOffsetsLog).offsets().log_end;
+    EXPECT_OK(cluster_.call<Status>([&](auto done) {
+      stores ? cluster_.offsets().store_group({"c"}, done)
+             : cluster_.offsets().forget_group("c", done);
+    }));
+    FetchBuffer buffer;
+    const FetchPage page = cluster_.log(kOffsetsLog).fetch({.offset = end}, buffer).value();
+    RecordReader reader = RecordReader::open(page.batches().front()).value();
+    std::vector<int> types;
+    while (const std::optional<RecordView> record = reader.next().value())
+      types.push_back(std::to_integer<int>((*record->key)[1]) * (record->value ? 1 : -1));
+    return types;
+  }
+};
+
+TEST_F(LeftGroups, AClassicGroupDeletesEveryRecordOfAConsumerGroupOnce) {
+  leave_records({5, 3, 7, 6, 8, 16, 4});
+
+  EXPECT_EQ(write_group(true), (std::vector{-8, -7, -6, -5, -16, -4, -3, 2}));
+  EXPECT_EQ(write_group(true), std::vector{2});
+}
+
+TEST_F(LeftGroups, ADeletionCoversAStreamsGroup) {
+  leave_records({23, 17});
+
+  EXPECT_EQ(write_group(false), (std::vector{-20, -17, -23, -2}));
+  EXPECT_EQ(*cluster_.offsets().group_type("c"), GroupType::kNone);
+}
+
+TEST_F(LeftGroups, RecordsThatAClassicGroupAlreadyHidesAreDeletedToo) {
+  leave_records({5, 3, 2});
+
+  EXPECT_EQ(write_group(true), (std::vector{-2, -6, -5, -3, 2}));
 }
 
 }  // namespace

@@ -95,8 +95,8 @@ Status LocalCoordination::open(const std::shared_ptr<Store>& store, TopicChanges
 
   ONCELOG_TRY_ASSIGN(offsets_, OffsetStore::open(store, offsets));
   changes.attach(offsets_);
-  const GroupsOptions groups{options.group, offsets.retention_ms,
-                             options.offset_expiry_interval_ms};
+  const GroupsOptions groups{options.group, offsets.retention_ms, options.offset_expiry_interval_ms,
+                             std::nullopt, offsets.partitions};
   ONCELOG_TRY_ASSIGN(groups_, Groups::open(broker_.loop(), offsets_, groups));
   for (const auto& [name, topic] : topics.all()) {
     for (const std::shared_ptr<Partition>& partition : topic.partitions) {

@@ -30,8 +30,13 @@ std::int32_t partition_of(const std::string& group, std::int32_t partition_count
   return partition.ok() ? *partition : -1;
 }
 
-/// Kafka lets a classic group replace a KIP-848 consumer group, but not one of these.
+/// Kafka lets a classic group replace a KIP-848 consumer group or a streams group without members.
+/// Their members cannot reach this broker, so they count as expired.
 bool excludes_classic(GroupType type) {
+  return type == GroupType::kShare;
+}
+
+bool is_listed_by_type(GroupType type) {
   return type == GroupType::kShare || type == GroupType::kStreams;
 }
 
@@ -59,6 +64,10 @@ Result<std::unique_ptr<Groups>> Groups::open(Loop& loop, std::shared_ptr<OffsetS
   ONCELOG_TRY_ASSIGN(const std::vector<GroupMetadata> stored, out->offsets_->stored_groups());
   for (const GroupMetadata& group : stored)
     out->groups_.emplace(group.group, std::make_shared<Group>(out->world_, group));
+  for (std::int32_t partition = 0; partition < options.partitions; ++partition) {
+    ONCELOG_TRY_ASSIGN(auto others, out->offsets_->other_groups(partition));
+    out->others_.merge(others);
+  }
   out->has_all_partitions_ = true;
   return out;
 }
@@ -117,6 +126,7 @@ void Groups::join(const RequestContext& context, const JoinGroupRequest& request
   }
   std::shared_ptr<Group>& group = groups_[request.group];
   if (group == nullptr) group = std::make_shared<Group>(world_, request.group);
+  others_.erase(request.group);
   group->join(context, request, reply);
 }
 
@@ -145,7 +155,7 @@ LeaveGroupResponse Groups::leave(const LeaveGroupRequest& request) {
 }
 
 void Groups::ensure_exists(const std::string& name) {
-  if (!groups_.contains(name) && !excludes_classic(other_type(name)))
+  if (!groups_.contains(name) && !is_listed_by_type(other_type(name)))
     groups_.emplace(name, std::make_shared<Group>(world_, name));
 }
 
@@ -198,13 +208,13 @@ void Groups::list(const std::vector<std::string>& states, const Reply<ListGroups
           add(name, group->state(), group->metadata().protocol_type);
         for (const auto& [name, type] : others_) {
           const std::string word = type == GroupType::kShare ? "share" : "streams";
-          if (excludes_classic(type)) add(name, GroupState::kEmpty, word, word);
+          if (is_listed_by_type(type)) add(name, GroupState::kEmpty, word, word);
         }
         if (!with_offsets.ok()) {
           response.error = error_of(with_offsets.error());
         } else {
           for (const std::string& name : *with_offsets) {
-            if (find(name) == nullptr && !excludes_classic(other_type(name)))
+            if (find(name) == nullptr && !is_listed_by_type(other_type(name)))
               add(name, GroupState::kEmpty, {});
           }
         }
@@ -246,6 +256,7 @@ void Groups::remove(const std::vector<std::string>& names,
 void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& removed,
                             std::uint64_t handovers) {
   const Group* const group = find(outcome.name);
+  const GroupType other = other_type(outcome.name);
   const bool had_none = !removed.ok() && removed.error().code == ErrorCode::kNotFound;
   if (removed.ok())
     log_event(Level::kInfo, "group_deleted", "groups", "deleted the offsets of " + outcome.name);
@@ -253,9 +264,10 @@ void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& 
     outcome.error = error_of(removed);
   } else if (handovers != handovers_) {
     outcome.error = KafkaError::kNotCoordinator;
-  } else if (group == nullptr) {
+  } else if (group == nullptr && (other == GroupType::kNone || excludes_classic(other))) {
     if (had_none) outcome.error = KafkaError::kGroupIdNotFound;
-  } else if (group->state() == GroupState::kEmpty) {  // a member may have joined meanwhile
+  } else if (group == nullptr ||
+             group->state() == GroupState::kEmpty) {  // a member may have joined
     forget(outcome.name);
   }
 }
@@ -263,6 +275,7 @@ void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& 
 /// Its record goes behind all that were stored before, and in front of what a successor stores.
 void Groups::forget(const std::string& name) {
   groups_.erase(name);
+  others_.erase(name);
   offsets_->forget_group(name, [](const Status&) {});
 }
 

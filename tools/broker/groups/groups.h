@@ -25,6 +25,7 @@ struct GroupsOptions {
   /// offsets.retention.check.interval.ms; 0: only `expire` does it
   std::int64_t expiry_interval_ms = 600'000;
   std::optional<std::uint64_t> seed = {};  ///< for member ids; unset: the operating system's source
+  std::int32_t partitions = 0;             ///< of __consumer_offsets, for `Groups::open`
 };
 
 /// The groups that are stored in one partition of __consumer_offsets.
