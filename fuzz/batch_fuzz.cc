@@ -90,14 +90,14 @@ void validate(std::span<const std::byte> bytes) {
     rules.now_ms = kNowMs;
     rules.limits.batch_bytes_max = kDecompressedMax;
     if (bytes.size() % 2 == 0) rules.target_codec = oncelog::Codec::kLz4;
-    const auto out = oncelog::validate_append(oncelog::Buffer::copy_of(bytes), rules);
-    if (!out.ok()) continue;
-    require(out->batches.size() == out->positions.size());
-    require(out->batches.size() == out->markers.size());
-    for (std::size_t i = 0; i < out->batches.size(); ++i) {
-      const auto at = static_cast<std::size_t>(out->positions[i]);
-      const auto view = oncelog::RecordBatchView::parse(out->bytes.bytes().subspan(at));
-      require(view.ok() && view->crc_matches() && view->header() == out->batches[i]);
+    oncelog::Buffer stored = oncelog::Buffer::copy_of(bytes);
+    oncelog::ValidatedAppend out;
+    if (!oncelog::validate_append(stored, rules, out).ok()) continue;
+    std::span<const std::byte> rest = stored.bytes();
+    for (const oncelog::ValidatedBatch& batch : out.batches) {
+      const auto view = oncelog::RecordBatchView::parse(rest);
+      require(view.ok() && view->crc_matches() && view->header() == batch.header);
+      rest = rest.subspan(view->bytes().size());
       if (origin == oncelog::AppendOrigin::kReplica) continue;
       const auto records = oncelog::read_records(*view, {.batch_bytes_max = kDecompressedMax});
       require(records.ok() && !records->records.empty());

@@ -6,6 +6,7 @@
 namespace oncelog {
 
 void OngoingTxns::start(const OngoingTxn& txn) {
+  is_empty_ = false;
   open_.insert_or_assign(txn.first_offset, txn.producer_id);
 }
 
@@ -25,10 +26,12 @@ void OngoingTxns::complete(const CompletedTxn& txn) {
 }
 
 void OngoingTxns::remove_completed_below(Offset end) {
+  if (is_empty_) return;
   while (!unreplicated_by_end_.empty() && unreplicated_by_end_.begin()->first < end) {
     unreplicated_.erase(unreplicated_by_end_.begin()->second);
     unreplicated_by_end_.erase(unreplicated_by_end_.begin());
   }
+  is_empty_ = open_.empty() && unreplicated_.empty();
 }
 
 void OngoingTxns::on_high_watermark(Offset high_watermark) {
@@ -44,12 +47,14 @@ void OngoingTxns::inherit_completed(const OngoingTxns& before, Offset log_end) {
   unreplicated_by_end_.clear();
   for (const auto& [marker_offset, first_offset] : before.unreplicated_by_end_) {
     if (marker_offset >= log_end) break;
+    is_empty_ = false;
     unreplicated_.emplace(first_offset, before.unreplicated_.at(first_offset));
     unreplicated_by_end_.emplace(marker_offset, first_offset);
   }
 }
 
 std::optional<Offset> OngoingTxns::first_unstable(Offset log_start) const {
+  if (is_empty_) return std::nullopt;
   std::optional<Offset> first;
   if (!open_.empty()) first = open_.begin()->first;
   if (!unreplicated_.empty()) {

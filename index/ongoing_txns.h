@@ -64,6 +64,7 @@ class OngoingTxns {
  private:
   void remove_completed_below(Offset end);
 
+  bool is_empty_ = true;  // of all three maps, so that plain appends need not read them
   std::map<Offset, ProducerId> open_;  ///< by first offset
   // Completed transactions whose marker is not yet below the high watermark, keyed by first offset.
   // The second map, from marker offset to first offset, lets an advancing high watermark visit only

@@ -8,6 +8,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
+#include "storage/format/sequence.h"
 
 namespace oncelog {
 namespace {
@@ -37,6 +38,24 @@ void ProducerState::consume_guards(std::span<const ProducerInput> batches) {
                                  header.producer_epoch == pending->second.epoch;
     if (!is_for_previous) verifications_.erase(pending);
   }
+}
+
+KnownProducer* ProducerState::find_continued(const BatchHeader& header) {
+  if (header.is_control() || !verifications_.empty() || producers_.size() > options_.producers_max)
+    return nullptr;
+  KnownProducer* const stored = producers_.find(header.producer_id);
+  const bool continues = stored != nullptr && stored->epoch == header.producer_epoch &&
+                         stored->has_open_txn() == header.is_transactional() &&
+                         in_sequence(stored->last_sequence(), header.base_sequence);
+  return continues ? stored : nullptr;
+}
+
+void ProducerState::apply_continued(KnownProducer& producer, const BatchHeader& header) {
+  if (ONCELOG_MUTANT(kDuplicateWindowLost)) producer.clear_batches();
+  producer.add({header.last_sequence(), header.last_offset(), header.last_offset_delta,
+                header.max_timestamp});
+  producer.last_timestamp = header.max_timestamp;
+  map_end_ = header.next_offset();
 }
 
 ProducerState::Applied ProducerState::apply(const ProducerUpdate& update) {

@@ -21,14 +21,12 @@
 #include "index/ongoing_txns.h"
 #include "index/producer_table.h"
 #include "storage/base/short_vector.h"
+#include "storage/format/batch_validator.h"
 
 namespace oncelog {
 
 /// The parts of a batch that the producer checks need, with its final offset.
-struct ProducerInput {
-  BatchHeader header;                  ///< base_offset as it will be stored
-  std::optional<EndTxnMarker> marker;  ///< set for a COMMIT or ABORT control batch
-};
+using ProducerInput = ValidatedBatch;
 
 /// The result of the original append, returned for a retry.
 struct DuplicateBatch {
@@ -97,6 +95,12 @@ class ProducerState {
   /// never fails: its violations become notes.
   Result<ProducerDecision> check(std::span<const ProducerInput> batches,
                                  const CheckContext& context) const;
+  /// The short form of `check` and `apply`, for a batch that continues a known producer's sequence
+  /// and neither starts nor ends a transaction. Null for any other batch.
+  /// LIFETIME  valid until a producer is added or removed.
+  KnownProducer* find_continued(const BatchHeader& header);
+  void apply_continued(KnownProducer& producer, const BatchHeader& header);
+
   /// Clears the verification state of the producer of each transactional batch that passed `check`.
   void consume_guards(std::span<const ProducerInput> batches);
   /// Keeps unused guards across a reload of the log, so that producers are unaffected by it.
@@ -159,11 +163,11 @@ class ProducerState {
   friend class AppendCheck;
   void enforce_producers_max(const ProducerUpdate& update);
 
+  Offset map_end_ = 0;
   ProducerStateOptions options_;
   ProducerTable producers_;
   std::unordered_map<ProducerId, Verification> verifications_;
   OngoingTxns txns_;
-  Offset map_end_ = 0;
   std::uint64_t evicted_count_ = 0;
   std::size_t next_evict_bucket_ = 0;
   /// If the last attempt found no producer to evict, the table size at which to try again.

@@ -64,7 +64,7 @@ std::optional<ProducerBatch> KnownProducer::find_batch(Sequence first, Sequence 
   if (!has_batches()) return std::nullopt;
   if (matches(newest_)) return unpacked(newest_);
   for (std::size_t i = 0; i + 1 < batch_count_; ++i) {
-    if (matches((*older_)[i])) return unpacked((*older_)[i]);
+    if (matches(older(i))) return unpacked(older(i));
   }
   return std::nullopt;
 }
@@ -73,10 +73,10 @@ void KnownProducer::add(const ProducerBatch& batch) {
   if (has_batches()) {
     if (!older_) older_ = std::make_unique<OlderBatches>();
     if (batch_count_ == kProducerBatchesMax) {
-      std::move(older_->begin() + 1, older_->end(), older_->begin());
+      oldest_ = static_cast<std::uint8_t>((oldest_ + 1U) % older_->size());
       --batch_count_;
     }
-    (*older_)[batch_count_ - 1U] = newest_;
+    older(batch_count_ - 1U) = newest_;
   }
   newest_ = {batch.last_offset, batch.timestamp, batch.last_sequence, batch.offset_delta};
   ++batch_count_;
@@ -89,7 +89,7 @@ ProducerEntry KnownProducer::entry() const {
   out.last_timestamp = last_timestamp;
   out.txn_first_offset = txn_first_offset;
   for (std::size_t i = 0; i + 1 < batch_count_; ++i)
-    out.add(unpacked((*older_)[i]));
+    out.add(unpacked(older(i)));
   if (has_batches()) out.add(unpacked(newest_));
   return out;
 }

@@ -50,10 +50,14 @@ class alignas(64) KnownProducer {
     Sequence last_sequence = kNoSequence;
     std::int32_t offset_delta = 0;
   };
-  using OlderBatches = std::array<Batch, kProducerBatchesMax - 1>;  // oldest first
+  using OlderBatches = std::array<Batch, kProducerBatchesMax - 1>;  // a ring
   static ProducerBatch unpacked(const Batch& batch);
 
+  /// Counts from the oldest.
+  Batch& older(std::size_t i) const { return (*older_)[(oldest_ + i) % older_->size()]; }
+
   std::uint8_t batch_count_ = 0;
+  std::uint8_t oldest_ = 0;  // in `older_`
   Batch newest_;
   std::unique_ptr<OlderBatches> older_;  // holds batch_count_ - 1; stays allocated once used
 };
@@ -67,6 +71,9 @@ class ProducerTable {
   bool empty() const { return size_ == 0; }
   /// Null if the id is unknown. Valid until the next `insert` or `erase`.
   const KnownProducer* find(ProducerId id) const;
+  KnownProducer* find(ProducerId id) {
+    return const_cast<KnownProducer*>(std::as_const(*this).find(id));  // NOLINT(*-const-cast)
+  }
   /// Prefetches the cache lines that `find` will read.
   void prefetch(ProducerId id) const;
   /// Returns the producer, creating it if needed. Valid until the next `insert` or `erase`.
@@ -97,7 +104,6 @@ class ProducerTable {
     Slots slots;  // linear probing; the load factor is at most 0.8
     std::size_t count = 0;
   };
-  Bucket& bucket_of(std::uint64_t hash);
   std::size_t bucket_index(std::uint64_t hash) const;
   static std::size_t slot_of(const Bucket& bucket, ProducerId id, std::uint64_t hash);
   static void resize(Bucket& bucket, std::size_t producers);

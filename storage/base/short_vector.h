@@ -2,7 +2,7 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
+#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
@@ -17,42 +17,41 @@ class ShortVector {
  public:
   ShortVector() = default;
   ~ShortVector() = default;
-  ShortVector(const ShortVector&) = default;
-  ShortVector& operator=(const ShortVector&) = default;
-  // Most vectors are empty, and these moves then skip the inline storage. The default move of
-  // std::optional copies all of it, which stalls the CPU if it was written just before.
-  ShortVector(ShortVector&& other) noexcept : more_(std::move(other.more_)) {
-    if (other.first_) first_.emplace(*std::move(other.first_));
-    other.clear();
-  }
-  ShortVector& operator=(ShortVector&& other) noexcept {
-    if (this == &other) return *this;
-    first_.reset();
-    if (other.first_) first_.emplace(*std::move(other.first_));
-    more_ = std::move(other.more_);
-    other.clear();
+  ShortVector(const ShortVector& other)
+      : size_(other.size_),
+        more_(other.more_ ? std::make_unique<std::vector<T>>(*other.more_) : nullptr),
+        first_(other.first_) {}
+  ShortVector& operator=(const ShortVector& other) {
+    *this = ShortVector(other);
     return *this;
   }
-  void push_back(T value) {
-    if (empty()) {
-      first_.emplace(std::move(value));
-      return;
-    }
-    if (more_.empty()) more_.push_back(*first_);
-    more_.push_back(std::move(value));
-  }
-  void clear() {
-    first_.reset();
-    more_.clear();
+  ShortVector(ShortVector&& other) noexcept
+      : size_(std::exchange(other.size_, 0)), more_(std::move(other.more_)), first_(other.first_) {}
+  ShortVector& operator=(ShortVector&& other) noexcept {
+    size_ = std::exchange(other.size_, 0);
+    more_ = std::move(other.more_);
+    first_ = other.first_;
+    return *this;
   }
 
-  std::size_t size() const {
-    return more_.empty() ? std::size_t{first_.has_value()} : more_.size();
+  void push_back(const T& value) {
+    if (size_ > 0) return push_more(value);
+    first_ = value;
+    size_ = 1;
   }
-  bool empty() const { return !first_.has_value(); }
-  T* data() { return more_.empty() && first_ ? &*first_ : more_.data(); }
-  const T* data() const { return more_.empty() && first_ ? &*first_ : more_.data(); }
+  /// Keeps the first `size` elements. REQUIRES: size <= size()
+  void truncate(std::size_t size) {
+    ONCELOG_ASSERT(size <= size_);
+    if (size == 0) more_.reset();
+    if (more_) more_->resize(size);
+    size_ = size;
+  }
+  void clear() { truncate(0); }
 
+  std::size_t size() const { return size_; }
+  bool empty() const { return size_ == 0; }
+  T* data() { return more_ ? more_->data() : &first_; }
+  const T* data() const { return more_ ? more_->data() : &first_; }
   T* begin() { return data(); }
   T* end() { return data() + size(); }
   const T* begin() const { return data(); }
@@ -71,8 +70,15 @@ class ShortVector {
   const T& back() const { return (*this)[size() - 1]; }
 
  private:
-  std::optional<T> first_;
-  std::vector<T> more_;  // all elements when there are several
+  [[gnu::noinline]] void push_more(const T& value) {
+    if (!more_) more_ = std::make_unique<std::vector<T>>(1, first_);
+    more_->push_back(value);
+    ++size_;
+  }
+
+  std::size_t size_ = 0;
+  std::unique_ptr<std::vector<T>> more_;  // all elements, once there were several
+  T first_{};
 };
 
 }  // namespace oncelog

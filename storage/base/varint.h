@@ -34,11 +34,17 @@ class ByteCursor {
   std::size_t left() const noexcept { return rest_.size(); }
   std::span<const std::byte> rest() const noexcept { return rest_; }
 
-  std::optional<std::int32_t> varint() {
-    // Most varints of a record are one byte.
+  [[gnu::always_inline]] std::optional<std::int32_t> varint() {
+    // Most varints of a record have one or two bytes.
     if (!rest_.empty() && (rest_.front() & std::byte{0x80}) == std::byte{0}) {
       const auto raw = std::to_integer<std::uint32_t>(rest_.front());
       rest_ = rest_.subspan(1);
+      return static_cast<std::int32_t>((raw >> 1) ^ (0U - (raw & 1U)));
+    }
+    if (rest_.size() >= 2 && (rest_[1] & std::byte{0x80}) == std::byte{0}) {
+      const auto raw = (std::to_integer<std::uint32_t>(rest_[0]) & 0x7fU) |
+                       std::to_integer<std::uint32_t>(rest_[1]) << 7U;
+      rest_ = rest_.subspan(2);
       return static_cast<std::int32_t>((raw >> 1) ^ (0U - (raw & 1U)));
     }
     return long_varint();

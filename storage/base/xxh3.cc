@@ -5,11 +5,16 @@
 
 namespace oncelog {
 
+std::uint64_t xxh3_64_avx2(const void* bytes, std::size_t size) noexcept;
+
 std::uint32_t xxh32(std::span<const std::byte> bytes) noexcept {
   return XXH32(bytes.data(), bytes.size(), 0);
 }
 
 std::uint64_t xxh3_64(std::span<const std::byte> bytes) noexcept {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("avx2")) return xxh3_64_avx2(bytes.data(), bytes.size());
+#endif
   return XXH3_64bits(bytes.data(), bytes.size());
 }
 

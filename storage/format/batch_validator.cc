@@ -25,16 +25,14 @@ Error corrupt(std::string what) {
   return make_error(ErrorCode::kCorruptBatch, std::move(what));
 }
 
-/// The first batch in `rest`, or nullopt if it is incomplete.
-Result<std::optional<RecordBatchView>> take_batch(std::span<const std::byte> rest,
-                                                  AppendOrigin origin) {
-  const std::optional<RecordBatchView> incomplete;
-  if (rest.size() < kBatchLogOverheadBytes) return incomplete;
+/// Whether `rest` begins with a complete batch.
+Result<bool> starts_with_batch(std::span<const std::byte> rest, AppendOrigin origin) {
+  if (rest.size() < kBatchLogOverheadBytes) return false;
   const auto length = load_be<std::int32_t>(rest, batch_field::kBatchLength.offset);
   if (length < kLegacySizeMinV0) {
     return corrupt("batch length " + std::to_string(length) + " is too small");
   }
-  if (rest.size() < batch_field::kMagic.end()) return incomplete;
+  if (rest.size() < batch_field::kMagic.end()) return false;
   const auto magic = load_be<std::int8_t>(rest, batch_field::kMagic.offset);
   if (magic < 0 || magic > 2) return corrupt("magic is " + std::to_string(magic));
   if (magic < 2) {
@@ -45,9 +43,7 @@ Result<std::optional<RecordBatchView>> take_batch(std::span<const std::byte> res
   if (length < kBatchLengthMin) {
     return corrupt("batch length " + std::to_string(length) + " is too small");
   }
-  if (static_cast<std::size_t>(length) > rest.size() - kBatchLogOverheadBytes) return incomplete;
-  ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(rest));
-  return std::optional<RecordBatchView>(view);
+  return static_cast<std::size_t>(length) <= rest.size() - kBatchLogOverheadBytes;
 }
 
 /// The checks that apply to batches of every origin.
@@ -122,12 +118,9 @@ Result<std::optional<EndTxnMarker>> marker_of(const RecordBatchView& batch,
   return decode_end_txn_marker(*record);
 }
 
-void add_batch(ValidatedAppend& out, const BatchHeader& header, std::int64_t position,
-               const std::optional<EndTxnMarker>& marker) {
-  out.batches.push_back(header);
-  out.positions.push_back(position);
-  out.markers.push_back(marker);
-  out.max_timestamp = std::max(out.max_timestamp, header.max_timestamp);
+void add_batch(ValidatedAppend& out, const ValidatedBatch& batch) {
+  out.batches.push_back(batch);
+  out.max_timestamp = std::max(out.max_timestamp, batch.header.max_timestamp);
 }
 
 /// The offsets of a replica's batches must be non-negative, not overflow, and increase (I5).
@@ -142,24 +135,25 @@ Status check_offsets(const BatchHeader& header, Offset expected_offset) {
       .with_offset(header.base_offset);
 }
 
-Status validate_replica(ValidatedAppend& out, const ShortVector<RecordBatchView>& batches,
-                        const ValidationRules& rules) {
+Status validate_replica(std::span<const std::byte> rest, const ValidationRules& rules,
+                        ValidatedAppend& out) {
   Offset expected_offset = 0;
-  std::int64_t position = 0;
-  for (const RecordBatchView& batch : batches) {
+  while (!rest.empty()) {
+    ONCELOG_TRY_ASSIGN(const RecordBatchView batch, RecordBatchView::parse(rest));
     ONCELOG_TRY(check_offsets(batch.header(), expected_offset));
     ONCELOG_TRY(check_stored_records(batch));
     ONCELOG_TRY_ASSIGN(const auto marker, marker_of(batch, rules.limits));
-    add_batch(out, batch.header(), position, marker);
+    add_batch(out, {batch.header(), marker});
     expected_offset = batch.header().next_offset();
-    position += batch.header().size_bytes();
+    rest = rest.subspan(batch.bytes().size());
   }
   return {};
 }
 
-/// Sets the timestamps of a validated batch, and rebuilds it if necessary.
-Status finish_leader_batch(ValidatedAppend& out, const RecordBatchView& batch,
-                           const CheckedRecords& records, const ValidationRules& rules) {
+/// Sets the timestamps of a validated batch, and rebuilds it if necessary. Returns whether it
+/// has changed.
+Result<bool> finish_leader_batch(Buffer& bytes, const RecordBatchView& batch,
+                                 const CheckedRecords& records, const ValidationRules& rules) {
   const bool stamped = rules.timestamp_type == TimestampType::kLogAppendTime;
   const TimestampMs max_timestamp = stamped ? rules.now_ms : records.max_timestamp;
   const auto codec = static_cast<Codec>(batch.header().codec_bits());
@@ -167,73 +161,73 @@ Status finish_leader_batch(ValidatedAppend& out, const RecordBatchView& batch,
   // Rebuilding drops a producer's delete horizon, which would let compaction remove tombstones
   // early.
   if (target == codec && !batch.header().has_delete_horizon()) {
-    set_max_timestamp(out.bytes.mutable_bytes(), rules.timestamp_type, max_timestamp);
-  } else {
-    BatchHeader header = batch.header();
-    const int kept = batch_attribute::kTransactional;
-    const int stamp = stamped ? int{batch_attribute::kLogAppendTime} : 0;
-    header.attributes = static_cast<std::int16_t>((header.attributes & kept) | stamp);
-    header.max_timestamp = max_timestamp;
-    const auto plain = rebase_timestamps(header, records);
-    out.bytes = assemble_batch(header, plain, target, rules.compression_level);
-    if (static_cast<std::int64_t>(out.bytes.size()) > rules.message_bytes_max) {
-      return make_error(ErrorCode::kMessageTooLarge,
-                        "recompressed batch has " + std::to_string(out.bytes.size()) + " bytes");
-    }
+    return set_max_timestamp(bytes.mutable_bytes(), rules.timestamp_type, max_timestamp);
   }
-  if (stamped) out.log_append_time = rules.now_ms;
-  return {};
+  BatchHeader header = batch.header();
+  const int kept = batch_attribute::kTransactional;
+  const int stamp = stamped ? int{batch_attribute::kLogAppendTime} : 0;
+  header.attributes = static_cast<std::int16_t>((header.attributes & kept) | stamp);
+  header.max_timestamp = max_timestamp;
+  const auto plain = rebase_timestamps(header, records);
+  bytes = assemble_batch(header, plain, target, rules.compression_level);
+  if (static_cast<std::int64_t>(bytes.size()) > rules.message_bytes_max) {
+    return make_error(ErrorCode::kMessageTooLarge,
+                      "recompressed batch has " + std::to_string(bytes.size()) + " bytes");
+  }
+  return true;
 }
 
-Status validate_leader(ValidatedAppend& out, const ShortVector<RecordBatchView>& batches,
-                       const ValidationRules& rules) {
-  if (batches.size() != 1) {
-    return invalid("append of " + std::to_string(batches.size()) + " batches, must be one");
-  }
-  const RecordBatchView& batch = batches.front();
+Status validate_leader(Buffer& bytes, const RecordBatchView& batch, const ValidationRules& rules,
+                       ValidatedAppend& out) {
   ONCELOG_TRY(check_leader_header(batch.header(), rules.origin));
-  ONCELOG_TRY_ASSIGN(const CheckedRecords records,
-                     check_leader_records(batch, {.client = rules.origin == AppendOrigin::kClient,
-                                                  .keys_required = rules.compacted,
-                                                  .timestamp_type = rules.timestamp_type,
-                                                  .now_ms = rules.now_ms,
-                                                  .before_max_ms = rules.timestamp_before_max_ms,
-                                                  .after_max_ms = rules.timestamp_after_max_ms,
-                                                  .limits = rules.limits}));
-  ONCELOG_TRY_ASSIGN(const auto marker, marker_of(batch, rules.limits));
-  if (batch.header().is_control() && !marker)
-    return invalid("control record is not a transaction marker");
-  ONCELOG_TRY(finish_leader_batch(out, batch, records, rules));
-  ONCELOG_TRY_ASSIGN(const BatchHeader header, decode_header(out.bytes.bytes()));
-  add_batch(out, header, 0, marker);
+  Result<CheckedRecords> records =
+      check_leader_records(batch, {.client = rules.origin == AppendOrigin::kClient,
+                                   .keys_required = rules.compacted,
+                                   .timestamp_type = rules.timestamp_type,
+                                   .now_ms = rules.now_ms,
+                                   .before_max_ms = rules.timestamp_before_max_ms,
+                                   .after_max_ms = rules.timestamp_after_max_ms,
+                                   .limits = rules.limits});
+  if (!records.ok()) return std::move(records).failure();
+  ValidatedBatch stored{batch.header(), {}};
+  if (batch.header().is_control()) {
+    ONCELOG_TRY_ASSIGN(stored.marker, marker_of(batch, rules.limits));
+    if (!stored.marker) return invalid("control record is not a transaction marker");
+  }
+  ONCELOG_TRY_ASSIGN(const bool has_changed, finish_leader_batch(bytes, batch, *records, rules));
+  if (has_changed) stored.header = decode_header(bytes.bytes()).value();
+  if (rules.timestamp_type == TimestampType::kLogAppendTime) out.log_append_time = rules.now_ms;
+  add_batch(out, stored);
   return {};
 }
 
 }  // namespace
 
-Result<ValidatedAppend> validate_append(Buffer bytes, const ValidationRules& rules) {
-  ShortVector<RecordBatchView> batches;
+Status validate_append(Buffer& bytes, const ValidationRules& rules, ValidatedAppend& out) {
+  std::optional<RecordBatchView> last;
+  std::size_t count = 0;
   std::span<const std::byte> rest = bytes.bytes();
-  while (!rest.empty()) {
-    ONCELOG_TRY_ASSIGN(const std::optional<RecordBatchView> batch, take_batch(rest, rules.origin));
-    if (!batch) break;
-    ONCELOG_TRY(check_batch(*batch, rules));
-    rest = rest.subspan(batch->bytes().size());
-    batches.push_back(*batch);
+  for (; !rest.empty(); ++count) {
+    ONCELOG_TRY_ASSIGN(const bool is_complete, starts_with_batch(rest, rules.origin));
+    if (!is_complete) break;
+    ONCELOG_TRY_ASSIGN(last, RecordBatchView::parse(rest));
+    ONCELOG_TRY(check_batch(*last, rules));
+    rest = rest.subspan(last->bytes().size());
   }
-  ValidatedAppend out;
-  out.bytes_ignored = static_cast<std::int64_t>(rest.size());
   bytes.shrink(bytes.size() - rest.size());
-  out.bytes = std::move(bytes);  // the views stay valid: moving a Buffer keeps its address
-
-  ONCELOG_TRY(rules.origin == AppendOrigin::kReplica ? validate_replica(out, batches, rules)
-                                                     : validate_leader(out, batches, rules));
-  if (static_cast<std::int64_t>(out.bytes.size()) > rules.segment_bytes_max) {
+  if (rules.origin == AppendOrigin::kReplica) {
+    ONCELOG_TRY(validate_replica(bytes.bytes(), rules, out));
+  } else if (count == 1) {
+    ONCELOG_TRY(validate_leader(bytes, *last, rules, out));
+  } else {
+    return invalid("append of " + std::to_string(count) + " batches, must be one");
+  }
+  if (static_cast<std::int64_t>(bytes.size()) > rules.segment_bytes_max) {
     return make_error(ErrorCode::kRecordListTooLarge,
-                      "append of " + std::to_string(out.bytes.size()) + " bytes, at most " +
+                      "append of " + std::to_string(bytes.size()) + " bytes, at most " +
                           std::to_string(rules.segment_bytes_max) + " are allowed");
   }
-  return out;
+  return {};
 }
 
 }  // namespace oncelog

@@ -36,20 +36,20 @@ struct ValidationRules {
   DecompressLimits limits = {};
 };
 
-struct ValidatedAppend {
-  /// The complete batches as they will be stored, except for base offsets and leader epochs.
-  Buffer bytes;
-  ShortVector<BatchHeader> batches;     ///< as in `bytes`
-  ShortVector<std::int64_t> positions;  ///< of each batch in `bytes`
-  /// The transaction marker of each batch; nullopt for data batches, other control types and empty
-  /// control batches.
-  ShortVector<std::optional<EndTxnMarker>> markers;
-  TimestampMs max_timestamp = kNoTimestamp;    ///< over all batches
-  TimestampMs log_append_time = kNoTimestamp;  ///< `now_ms`, if the append was stamped with it
-  std::int64_t bytes_ignored = 0;              ///< size of a dropped incomplete batch at the end
+struct ValidatedBatch {
+  BatchHeader header;
+  /// Unset for data batches, other control types and empty control batches.
+  std::optional<EndTxnMarker> marker;
 };
 
-/// Validates `bytes` and converts them to their stored form. A pure function of its arguments.
+struct ValidatedAppend {
+  ShortVector<ValidatedBatch> batches;
+  TimestampMs max_timestamp = kNoTimestamp;    ///< over all batches
+  TimestampMs log_append_time = kNoTimestamp;  ///< `now_ms`, if the append was stamped with it
+};
+
+/// Validates `bytes`, converts them to their stored form except for base offsets and leader epochs,
+/// and describes them in `out`, which must be new. An incomplete batch at the end is dropped.
 ///
 /// Clients and coordinators append exactly one v2 batch. A wrong timestamp type or maximum
 /// timestamp is corrected in place, and only then is the CRC recomputed. A different target codec
@@ -69,6 +69,6 @@ struct ValidatedAppend {
 /// - kOffsetsOutOfOrder: a replica's offsets do not increase.
 ///
 /// THREADS  Any. The bytes are modified in place, so the buffer must not be shared.
-Result<ValidatedAppend> validate_append(Buffer bytes, const ValidationRules& rules);
+Status validate_append(Buffer& bytes, const ValidationRules& rules, ValidatedAppend& out);
 
 }  // namespace oncelog

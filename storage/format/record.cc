@@ -11,20 +11,21 @@
 namespace oncelog {
 namespace {
 
-Error invalid(const char* what) {
-  return make_error(ErrorCode::kInvalidRecord, what);
+/// Out of line, so that the parser's success path stays short.
+[[gnu::cold, gnu::noinline]] Failure malformed_record(const char* what) {
+  return Failure(make_error(ErrorCode::kInvalidRecord, what));
 }
 
 /// Reads a varint length and that many bytes. A length of -1 means null.
 Result<OptionalBytes> take_nullable(ByteCursor& cursor, RecordRules rules, const char* what) {
   const auto length = cursor.varint();
-  if (!length) return invalid(what);
+  if (!length) return malformed_record(what);
   if (*length < 0) {
-    if (*length != -1 && rules == RecordRules::kStrict) return invalid(what);
+    if (*length != -1 && rules == RecordRules::kStrict) return malformed_record(what);
     return OptionalBytes{};
   }
   const auto bytes = cursor.bytes(*length);
-  if (!bytes) return invalid(what);
+  if (!bytes) return malformed_record(what);
   return OptionalBytes{*bytes};
 }
 
@@ -41,10 +42,10 @@ Result<std::int32_t> take_headers(ByteCursor& cursor, RecordRules rules,
                                   std::vector<RecordHeaderView>* headers,
                                   std::int32_t collected_max) {
   const auto count = cursor.varint();
-  if (!count) return invalid("header count is truncated");
+  if (!count) return malformed_record("header count is truncated");
   // Each header takes at least two bytes, so an inflated count is caught before any allocation.
   if (*count < 0 || static_cast<std::size_t>(*count) > cursor.left() / 2) {
-    return invalid("header count is negative or exceeds the remaining bytes");
+    return malformed_record("header count is negative or exceeds the remaining bytes");
   }
   if (headers != nullptr) {
     if (*count > collected_max) return count_limit_error("headers", collected_max);
@@ -52,9 +53,10 @@ Result<std::int32_t> take_headers(ByteCursor& cursor, RecordRules rules,
   }
   for (std::int32_t i = 0; i < *count; ++i) {
     const auto key_length = cursor.varint();
-    if (!key_length) return invalid("header key length is invalid");
+    if (!key_length) return malformed_record("header key length is invalid");
     const auto key = cursor.bytes(*key_length);
-    if (!key) return invalid("header key length is negative or exceeds the remaining bytes");
+    if (!key)
+      return malformed_record("header key length is negative or exceeds the remaining bytes");
     ONCELOG_TRY_ASSIGN(const OptionalBytes value,
                        take_nullable(cursor, rules, "header value length is invalid"));
     if (headers != nullptr) headers->push_back({as_text(*key), value});
@@ -74,28 +76,28 @@ void append_nullable(std::vector<std::byte>& out, const OptionalBytes& bytes) {
 
 }  // namespace
 
-Result<ParsedRecord> take_record(ByteCursor& cursor, RecordRules rules,
-                                 std::vector<RecordHeaderView>* headers,
-                                 std::int32_t collected_max) {
+[[gnu::flatten]] Result<ParsedRecord> take_record(ByteCursor& cursor, RecordRules rules,
+                                                  std::vector<RecordHeaderView>* headers,
+                                                  std::int32_t collected_max) {
   if (headers != nullptr) headers->clear();
   const auto length = cursor.varint();
-  if (!length) return invalid("length is truncated or invalid");
+  if (!length) return malformed_record("length is truncated or invalid");
   const auto whole = cursor.bytes(*length);
-  if (!whole) return invalid("length is negative or exceeds the remaining bytes");
+  if (!whole) return malformed_record("length is negative or exceeds the remaining bytes");
 
   ByteCursor body(*whole);
-  if (!body.byte()) return invalid("attributes are missing");
+  if (!body.byte()) return malformed_record("attributes are missing");
   ParsedRecord out;
   const auto timestamp_delta = body.varlong();
-  if (!timestamp_delta) return invalid("timestamp delta is invalid");
+  if (!timestamp_delta) return malformed_record("timestamp delta is invalid");
   out.timestamp_delta = *timestamp_delta;
   const auto offset_delta = body.varint();
-  if (!offset_delta) return invalid("offset delta is invalid");
+  if (!offset_delta) return malformed_record("offset delta is invalid");
   out.offset_delta = *offset_delta;
   ONCELOG_TRY_ASSIGN(out.key, take_nullable(body, rules, "key length is invalid"));
   ONCELOG_TRY_ASSIGN(out.value, take_nullable(body, rules, "value length is invalid"));
   ONCELOG_TRY_ASSIGN(out.header_count, take_headers(body, rules, headers, collected_max));
-  if (body.left() != 0) return invalid("length is larger than its fields");
+  if (body.left() != 0) return malformed_record("length is larger than its fields");
   return out;
 }
 

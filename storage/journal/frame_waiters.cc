@@ -9,12 +9,19 @@
 namespace oncelog {
 
 void FrameWaiters::add_fence(std::uint64_t frame, std::function<void(Status)> passed) {
-  waiting_.push_back({frame, nullptr, {}, std::move(passed)});
+  waiting_.push_back({frame, nullptr, {}});
+  fences_.push_back(std::move(passed));
+}
+
+void FrameWaiters::pass_fence(const Status& outcome) {
+  const std::function<void(Status)> passed = std::move(fences_.front());
+  fences_.pop_front();
+  if (passed) passed(outcome);
 }
 
 /// Removes the waiter before it is called, because the call may add others.
 FrameWaiters::Waiter FrameWaiters::take_next() {
-  Waiter next = std::move(waiting_.front());
+  const Waiter next = waiting_.front();
   waiting_.pop_front();
   return next;
 }
@@ -22,7 +29,10 @@ FrameWaiters::Waiter FrameWaiters::take_next() {
 void FrameWaiters::on_durable(std::uint64_t frame) {
   while (!waiting_.empty() && waiting_.front().frame <= frame) {
     const Waiter waiter = take_next();
-    if (waiter.passed) waiter.passed({});
+    if (!waiting_.empty() && waiting_[0].log != nullptr)
+      prefetch_lines<6>(waiting_[0].log->client());
+    if (waiting_.size() > 1 && waiting_[1].log != nullptr) prefetch_lines<2>(waiting_[1].log);
+    if (waiter.log == nullptr) pass_fence({});
     if (waiter.log != nullptr) waiter.log->client()->on_frame_durable(waiter.end);
   }
 }
@@ -50,12 +60,12 @@ void FrameWaiters::fall_back() {
     }
     Waiter waiter = take_next();
     if (waiter.log == nullptr) {
-      if (waiter.passed) waiter.passed(loss_);
+      pass_fence(loss_);
     } else if (is_past_loss_) {
       waiter.log->client()->on_frame_lost(loss_.error());
     } else {
       waiter.log->client()->on_frame_failed(waiter.end);
-      syncing_.push_back(std::move(waiter));
+      syncing_.push_back(waiter);
     }
   }
   // No fence is left to wait for them.

@@ -23,7 +23,7 @@ namespace oncelog {
 class FrameWaiters {
  public:
   void add(std::uint64_t frame, JournalLog& log, const LogMark& end) {
-    waiting_.push_back({frame, &log, end, nullptr});
+    waiting_.push_back({frame, &log, end});
   }
   /// `passed` may be null. It gets an error if something before the fence is lost.
   void add_fence(std::uint64_t frame, std::function<void(Status)> passed);
@@ -38,15 +38,16 @@ class FrameWaiters {
     std::uint64_t frame = 0;
     JournalLog* log = nullptr;  // null for a fence
     LogMark end;
-    std::function<void(Status)> passed;
   };
   Waiter take_next();
+  void pass_fence(const Status& outcome);
   void collect_syncs();
 
   RingQueue<Waiter> waiting_;
-  std::vector<Waiter> syncing_;  // logs that were told to sync
-  Status loss_;                  // one of them failed
-  bool is_past_loss_ = false;    // and a fence has followed
+  RingQueue<std::function<void(Status)>> fences_;  // the callbacks of the fences in `waiting_`
+  std::vector<Waiter> syncing_;                    // logs that were told to sync
+  Status loss_;                                    // one of them failed
+  bool is_past_loss_ = false;                      // and a fence has followed
 };
 
 }  // namespace oncelog

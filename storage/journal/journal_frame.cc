@@ -6,56 +6,57 @@
 #include "storage/base/assert.h"
 
 namespace oncelog {
-namespace {
 
-constexpr std::size_t kFirstFrameBytes = std::size_t{64} << 10;
-
-}  // namespace
-
-void JournalFrame::reserve(std::size_t bytes) {
+void JournalFrame::grow(std::size_t bytes) {
   const auto wanted =
       static_cast<std::size_t>(journal_frame_bytes(static_cast<std::int64_t>(content_ + bytes)));
-  if (memory_ && memory_->bytes().size() >= wanted) return;
-  std::size_t size = memory_ ? memory_->bytes().size() : kFirstFrameBytes;
-  while (size < wanted)
-    size *= 2;
-  auto larger = std::make_shared<ReadMemory>(size);
-  if (content_ > 0) {
-    const std::span<const std::byte> used =
-        memory_->bytes().first(kJournalFrameHeaderBytes + content_);
-    std::copy(used.begin(), used.end(), larger->bytes().begin());
+  const FrameChunk previous = chunk_;
+  const std::span<std::byte> used =
+      memory_.first(empty() ? 0 : kJournalFrameHeaderBytes + content_);
+  if (arena_ != nullptr) {
+    memory_ = arena_->room(wanted);
+    chunk_ = arena_->chunk();
+  } else {
+    chunk_ = std::make_shared<ReadMemory>(2 * wanted);
+    memory_ = chunk_->bytes();
   }
-  memory_ = std::move(larger);
+  std::ranges::copy(used, memory_.begin());
+}
+
+std::span<std::byte> JournalFrame::add_room(const JournalEntry& entry, std::size_t batches_bytes) {
+  const std::size_t bytes = kJournalEntryBytes + entry.topic.size() + batches_bytes;
+  if (journal_frame_bytes(static_cast<std::int64_t>(content_ + bytes)) > std::ssize(memory_))
+    grow(bytes);
+  const std::span<std::byte> rest = memory_.subspan(kJournalFrameHeaderBytes + content_);
+  const std::size_t head = encode_journal_entry(entry, batches_bytes, rest);
+  content_ += head + batches_bytes;
+  ++entries_;
+  return rest.subspan(head, batches_bytes);
 }
 
 void JournalFrame::add(const JournalEntry& entry, const std::vector<Buffer>& batches) {
   std::size_t bytes = 0;
   for (const Buffer& buffer : batches)
     bytes += buffer.size();
-  reserve(kJournalEntryBytes + entry.topic.size() + bytes);
-  std::span<std::byte> rest = memory_->bytes().subspan(kJournalFrameHeaderBytes + content_);
-  const std::size_t head = encode_journal_entry(entry, bytes, rest);
-  rest = rest.subspan(head);
-  for (const Buffer& buffer : batches) {
-    std::copy(buffer.bytes().begin(), buffer.bytes().end(), rest.begin());
-    rest = rest.subspan(buffer.size());
-  }
-  content_ += head + bytes;
-  ++entries_;
+  auto next = add_room(entry, bytes).begin();
+  for (const Buffer& buffer : batches)
+    next = std::ranges::copy(buffer.bytes(), next).out;
 }
 
 Buffer JournalFrame::finish(std::uint64_t generation, std::uint64_t sequence) {
   ONCELOG_ASSERT(!empty());
   const auto bytes = static_cast<std::size_t>(journal_frame_bytes(content_bytes()));
-  const std::span<std::byte> frame = memory_->bytes().first(bytes);
+  const std::span<std::byte> frame = memory_.first(bytes);
   const auto end = static_cast<std::ptrdiff_t>(kJournalFrameHeaderBytes + content_);
   std::fill(frame.begin() + end, frame.end(), std::byte{0});
   seal_journal_frame(frame, generation, sequence, entries_);
-  return Buffer(frame, [memory = memory_] {});
+  if (arena_ != nullptr) arena_->take(bytes);
+  return Buffer(frame, [chunk = chunk_] {});
 }
 
 void JournalFrame::reset() {
-  if (memory_.use_count() > 1) memory_.reset();  // an abandoned write may still read it
+  chunk_.reset();
+  memory_ = {};
   content_ = 0;
   entries_ = 0;
 }

@@ -7,6 +7,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "storage/base/cache_line.h"
 #include "storage/journal/journal_format.h"
 
 namespace oncelog {
@@ -27,6 +28,8 @@ class JournalClient {
 
   /// Called at the end of a round to add the queued group to the next frame.
   virtual void take_turn() = 0;
+  /// Follows once the frame is submitted, for the work that it does not need.
+  virtual void finish_turn() {}
   // Each `JournalWriter::add` or `follow` ends with one of the next three calls, in order.
   virtual void on_frame_durable(const LogMark& end) = 0;
   /// The log must write its batches up to `end` to its segments, and sync them.
@@ -49,7 +52,7 @@ class JournalClient {
 };
 
 /// Owned by the journal, because entries outlive the log that wrote them.
-class JournalLog {
+class alignas(kCacheLineBytes) JournalLog {
  public:
   explicit JournalLog(JournalLogName name, std::uint32_t number)
       : name_(std::move(name)), number_(number) {}
@@ -78,24 +81,23 @@ class JournalLog {
   friend class TailScheduler;
 
   // Frames are given by sequence number, and 0 means none. A first frame is a lower bound.
+  // An append uses the first two cache lines, which end with `memory_bytes_`.
   JournalLogName name_;
   std::uint32_t number_;
-  // JournalWriter
+  bool turn_wanted_ = false;
+  bool sync_requested_ = false;
+  bool is_large_ = false;
+  bool write_requested_ = false;
   JournalClient* client_ = nullptr;
-  Offset acknowledged_end_ = 0;
   std::uint64_t last_frame_ = 0;     // of any entry, synced or not
   std::uint64_t awaited_frame_ = 0;  // the last one that the log has waited for
-  bool turn_wanted_ = false;
-  // HeldEntries
   std::uint64_t first_unsynced_ = 0;
   std::uint64_t last_unsynced_ = 0;
-  bool sync_requested_ = false;
-  // TailScheduler
   std::uint64_t first_unwritten_ = 0;
   std::uint64_t first_after_write_ = 0;  // of the entries that the running write leaves out
   std::int64_t memory_bytes_ = 0;
-  bool is_large_ = false;
-  bool write_requested_ = false;
+  std::int64_t requested_bytes_ = 0;  // `memory_bytes_` when its write was requested
+  Offset acknowledged_end_ = 0;
 };
 
 }  // namespace oncelog

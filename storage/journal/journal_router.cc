@@ -2,6 +2,7 @@
 #include "storage/journal/journal_router.h"
 
 #include "storage/base/assert.h"
+#include "storage/base/endian.h"
 #include "storage/base/mutant.h"
 #include "storage/format/batch_header.h"
 #include "storage/journal/journal_writer.h"
@@ -30,7 +31,7 @@ JournalRouter::Route JournalRouter::choose_route(std::int64_t bytes) {
   return Route::kNotYet;
 }
 
-void JournalRouter::add(const Group& group) {
+std::span<std::byte> JournalRouter::add(const Group& group) {
   JournalEntry entry;
   if (!group.has_file && group.position == 0) entry.kind = JournalEntry::Kind::kNewSegment;
   entry.end_offset = group.end.offset;
@@ -38,11 +39,15 @@ void JournalRouter::add(const Group& group) {
   entry.position = group.position;
   entry.previous_position = binding_.last_batch_position;
   entry.previous_crc = binding_.last_batch_crc;
-  JournalWriter& journal = *binding_.writer;
-  journal.add(log(), entry, group.batches, group.end);
-  journal.tails().on_added(log(), journal.next_sequence(), group.memory_bytes);
   ++pending_frames_;
-  note_last_batch(group.position, group.batches);
+  return binding_.writer->add(log(), entry, static_cast<std::size_t>(group.bytes), group.end);
+}
+
+void JournalRouter::on_filled(std::int64_t position, std::span<const std::byte> batches,
+                              std::int64_t memory_bytes) {
+  JournalWriter& journal = *binding_.writer;
+  journal.tails().on_added(*log_, journal.next_sequence(), memory_bytes);
+  note_last_batch(position, batches);
 }
 
 void JournalRouter::follow(const LogMark& end) {
@@ -50,19 +55,19 @@ void JournalRouter::follow(const LogMark& end) {
 }
 
 void JournalRouter::bypass(std::int64_t position, const std::vector<Buffer>& batches) {
-  if (binding_.writer != nullptr) note_last_batch(position, batches);
+  if (binding_.writer == nullptr) return;
+  for (const Buffer& buffer : batches) {
+    note_last_batch(position, buffer.bytes());
+    position += std::ssize(buffer);
+  }
 }
 
-void JournalRouter::note_last_batch(std::int64_t position, const std::vector<Buffer>& batches) {
-  for (const Buffer& buffer : batches) {
-    std::span<const std::byte> rest = buffer.bytes();
-    while (!rest.empty()) {  // one append may hold several batches
-      const BatchHeader header = decode_header(rest).value();
-      binding_.last_batch_position = position;
-      binding_.last_batch_crc = header.crc;
-      position += header.size_bytes();
-      rest = rest.subspan(static_cast<std::size_t>(header.size_bytes()));
-    }
+void JournalRouter::note_last_batch(std::int64_t position, std::span<const std::byte> batches) {
+  for (std::size_t at = 0; at < batches.size();) {
+    binding_.last_batch_position = position + static_cast<std::int64_t>(at);
+    binding_.last_batch_crc = load_be<std::uint32_t>(batches, at + batch_field::kCrc.offset);
+    at += kBatchLogOverheadBytes +
+          load_be<std::uint32_t>(batches, at + batch_field::kBatchLength.offset);
   }
 }
 

@@ -21,10 +21,10 @@ class JournalWriter;
 /// A log's journal, and the log's end when it starts to use it. All earlier data must be synced.
 struct JournalBinding {
   JournalWriter* writer = nullptr;  ///< null if the log does not use a journal
-  JournalLogName log;
   Offset segment_base = 0;
   std::int64_t last_batch_position = -1;  ///< in that segment; -1 if it is empty
   std::uint32_t last_batch_crc = 0;
+  JournalLogName log;
 };
 
 class JournalRouter {
@@ -57,14 +57,16 @@ class JournalRouter {
   Route choose_route(std::int64_t bytes);
 
   struct Group {
-    const std::vector<Buffer>& batches;
+    std::int64_t bytes = 0;
     std::int64_t position = 0;  ///< in the segment
     LogMark end;
-    bool has_file = true;           ///< whether the segment has been created
-    std::int64_t memory_bytes = 0;  ///< of the log's tail, with this group
+    bool has_file = true;  ///< whether the segment has been created
   };
-  /// Adds a kJournal group to the next frame.
-  void add(const Group& group);
+  /// Adds a kJournal group to the next frame, and returns the room for its batches.
+  std::span<std::byte> add(const Group& group);
+  /// The room is filled, and the log's tail now takes `memory_bytes`.
+  void on_filled(std::int64_t position, std::span<const std::byte> batches,
+                 std::int64_t memory_bytes);
   /// Waits for the frames that are not durable yet, as if the log had an entry that ends at `end`
   /// in the last of them.
   void follow(const LogMark& end);
@@ -92,13 +94,13 @@ class JournalRouter {
  private:
   /// Joins the journal on first use, since most logs are idle.
   JournalLog& log();
-  void note_last_batch(std::int64_t position, const std::vector<Buffer>& batches);
+  void note_last_batch(std::int64_t position, std::span<const std::byte> batches);
 
-  JournalBinding binding_;
-  JournalClient* client_ = nullptr;
   JournalLog* log_ = nullptr;
   std::size_t pending_frames_ = 0;
   bool has_turn_ = false;
+  JournalBinding binding_;
+  JournalClient* client_ = nullptr;
 };
 
 }  // namespace oncelog

@@ -233,6 +233,7 @@ void JournalWriter::tick() {
   tails_.write_before(old);
   tails_.run(durable_sequence_);
   if (old != next_sequence_ || !building_.frame.empty()) return;
+  arena_.release();
   sync_segments(next_sequence_);
   if (held_.empty()) advance_start(true);
 }

@@ -12,6 +12,9 @@ namespace oncelog {
 namespace {
 
 constexpr std::int64_t kFirstFileBytes = std::int64_t{1} << 20;
+/// From either size, the work that can follow a frame's submission outweighs another system call.
+constexpr std::size_t kLongRound = 16;
+constexpr std::int64_t kLongFrameBytes = 32 << 10;
 
 std::int64_t frame_limit(std::int64_t bytes_max) {
   const std::int64_t quarter = (bytes_max - kJournalDataBegin) / 4;
@@ -26,7 +29,8 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
       driver_(std::move(driver)),
       options_(options),
       frame_bytes_max_(frame_limit(options.bytes_max)),
-      tails_(options.memory_bytes_max) {
+      tails_(options.memory_bytes_max),
+      arena_(options.memory_bytes_max) {
   header_.generation = options.generation;
   header_.has_no_voids = true;
 }
@@ -135,6 +139,7 @@ void JournalWriter::update_limits() {
   allowance_ = driver_.allowance ? driver_.allowance() : std::nullopt;
   const std::int64_t allowed = allowance_.value_or(std::numeric_limits<std::int64_t>::max());
   tails_.set_limit(std::min(options_.memory_bytes_max, allowed));
+  tails_.set_arena_bytes(arena_.collect());
 }
 
 /// Gives the waiting logs their turns, submits the frame that they filled, and starts the work that
@@ -148,7 +153,6 @@ void JournalWriter::end_round() {
     log->turn_wanted_ = false;
     if (log->client_ != nullptr) log->client_->take_turn();
   }
-  taking_turns_.clear();
   ending_round_ = false;
   if (!voids_waiting_.empty()) start_voids();
   if (state_ == State::kFailed && !frame_in_flight_) {
@@ -158,9 +162,16 @@ void JournalWriter::end_round() {
   }
   reclaim_space();
   if (frame_wanted_ && !frame_in_flight_ && !header_in_flight_) {
+    const bool is_long =
+        taking_turns_.size() >= kLongRound || building_.frame.content_bytes() >= kLongFrameBytes;
     submit_frame();
+    if (is_long && driver_.start_io) driver_.start_io();
     if (!turns_.empty()) schedule_round_end();  // groups that did not fit now have an empty frame
   }
+  for (const JournalLog* const log : taking_turns_) {
+    if (log->client_ != nullptr) log->client_->finish_turn();
+  }
+  taking_turns_.clear();
   tails_.run(durable_sequence_);
 }
 
@@ -191,17 +202,17 @@ JournalWriter::Room JournalWriter::wait_for_ring() {
   return Room::kLater;
 }
 
-void JournalWriter::add(JournalLog& log, JournalEntry entry, const std::vector<Buffer>& batches,
-                        const LogMark& end) {
+std::span<std::byte> JournalWriter::add(JournalLog& log, JournalEntry& entry,
+                                        std::size_t batches_bytes, const LogMark& end) {
   ONCELOG_ASSERT(state_ == State::kOpen);
   entry.topic_id = log.name_.topic_id;
   entry.partition = log.name_.partition.partition;
   entry.topic = log.name_.partition.topic;
-  building_.frame.add(entry, batches);
   log.last_frame_ = next_sequence_;
   log.awaited_frame_ = next_sequence_;
   waiters_.add(next_sequence_, log, end);
   held_.hold(log, next_sequence_);
+  return building_.frame.add_room(entry, batches_bytes);
 }
 
 /// 0 if all frames are durable.
@@ -244,6 +255,8 @@ void JournalWriter::submit_frame() {
   ONCELOG_ASSERT(position);  // `ask_for_room` and `start_voids` checked for space
   ring_.take(*position, bytes);
   size_.written_bytes += bytes;
+  // Otherwise the syncs that free the ring have the tails written in time.
+  if (options_.memory_bytes_max < options_.bytes_max) tails_.on_frame(bytes);
   frames_.push_back({next_sequence_, *position});
   std::swap(building_, in_flight_);
   frame_wanted_ = false;
@@ -340,6 +353,7 @@ void JournalWriter::stop_writing() {
   state_ = State::kFailed;
   if (!building_.frame.empty()) ++next_sequence_;  // a sync can now cover that frame's entries
   building_.frame.reset();
+  arena_.release();  // tails refer to the unfinished frame, so its room must not be used again
   frame_wanted_ = false;
   schedule_round_end();
   for (PendingVoid& pending : std::exchange(building_.voids, {}))

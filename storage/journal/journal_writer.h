@@ -70,6 +70,8 @@ class JournalWriter {
     std::function<bool()> is_disk_full = nullptr;
     /// Optional. Measures the disk and returns the size that the file may have. Blocks.
     std::function<std::int64_t(const JournalUsage&)> budget = nullptr;
+    /// Optional. Passes the submitted requests to the kernel now, instead of in the next poll.
+    std::function<void()> start_io = nullptr;
   };
 
   JournalWriter(FileSystem& files, Driver driver, const Options& options);
@@ -102,11 +104,12 @@ class JournalWriter {
   };
   /// Starts making room if the answer is kLater.
   Room ask_for_room(const JournalLog& log, std::int64_t batches_bytes);
-  /// Adds an entry to the next frame. Its log name and batches are taken from `log` and `batches`.
-  /// The frame is written once something wants it, or after a tick or two.
-  /// REQUIRES: `ask_for_room` returned kYes.
-  void add(JournalLog& log, JournalEntry entry, const std::vector<Buffer>& batches,
-           const LogMark& end);
+  /// Adds an entry with the name of `log` to the next frame, and returns the room for its batches
+  /// in `chunk`. The frame is written once something wants it, or after a tick or two. REQUIRES:
+  /// `ask_for_room` returned kYes.
+  std::span<std::byte> add(JournalLog& log, JournalEntry& entry, std::size_t batches_bytes,
+                           const LogMark& end);
+  const FrameChunk& chunk() const { return building_.frame.chunk(); }
   /// Lets the log wait for all entries so far, as for one of its own. False if they are durable.
   /// REQUIRES: is_open().
   bool follow(JournalLog& log, const LogMark& end);
@@ -259,8 +262,9 @@ class JournalWriter {
   std::vector<JournalLog*> taking_turns_;  // empty between rounds; keeps its capacity
   bool round_end_scheduled_ = false;
   bool ending_round_ = false;
-  PendingFrame building_;
-  PendingFrame in_flight_;
+  FrameArena arena_;
+  PendingFrame building_{JournalFrame(arena_), {}};
+  PendingFrame in_flight_{JournalFrame(arena_), {}};
   std::vector<PendingVoid> voids_waiting_;
   std::uint64_t last_void_ = 0;  // the newest frame with a void entry; 0: none
   bool frame_wanted_ = false;    // something waits for `building_`

@@ -11,7 +11,11 @@ namespace {
 /// From this size a write costs little more per byte than a larger one, which would delay frames.
 constexpr std::int64_t kLargeTailBytes = 256 << 10;
 /// One write runs while the next is handed over.
-constexpr std::size_t kRequestsMax = 2;
+constexpr std::size_t kRequestsMin = 2;
+/// Small writes are handed over in greater numbers, because a handover takes a round.
+constexpr std::size_t kRequestsMax = 32;
+/// The part of the arena that fills up while each tail is written once.
+constexpr double kArenaLap = 0.75;
 
 }  // namespace
 
@@ -40,7 +44,10 @@ void TailScheduler::on_write_begun(JournalLog& log, std::uint64_t rest) {
 }
 
 void TailScheduler::on_write_done(JournalLog& log, std::int64_t memory_bytes) {
-  if (std::exchange(log.write_requested_, false)) --requests_;
+  if (std::exchange(log.write_requested_, false)) {
+    --requests_;
+    requested_bytes_ -= log.requested_bytes_;
+  }
   set_first_unwritten(log, log.first_after_write_);
   set_memory(log, memory_bytes);
 }
@@ -50,9 +57,21 @@ void TailScheduler::remove(JournalLog& log) {
   on_write_done(log, 0);
 }
 
+/// Nearly every busy log has batches in the oldest chunk. Waiting until that chunk is needed would
+/// make all of them due at once.
+void TailScheduler::on_frame(std::int64_t bytes) {
+  if (arena_bytes_ <= arena_bytes_max_ / 8) return;
+  const auto tails = static_cast<double>(tails_.size());
+  const double laps =
+      static_cast<double>(bytes) / (kArenaLap * static_cast<double>(arena_bytes_max_));
+  writes_due_ = std::min(writes_due_ + laps * tails, tails);
+}
+
 JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
   // The remaining eighth is for the appends that arrive during the writes.
-  const bool needs_memory = memory_bytes_ > memory_bytes_max_ - memory_bytes_max_ / 8;
+  const bool needs_memory = memory_bytes_ > memory_bytes_max_ - memory_bytes_max_ / 8 ||
+                            arena_bytes_ > arena_bytes_max_ - arena_bytes_max_ / 8 ||
+                            writes_due_ >= 1;
   for (const JournalLog::ByFrame& tail : tails_) {
     if (tail.frame > durable_frame || (!needs_memory && tail.frame >= write_before_)) break;
     if (!tail.log->write_requested_) return tail.log;
@@ -68,12 +87,16 @@ JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
 }
 
 void TailScheduler::run(std::uint64_t durable_frame) {
-  while (requests_ < kRequestsMax) {
+  while (requests_ < kRequestsMin ||
+         (requests_ < kRequestsMax && requested_bytes_ < kLargeTailBytes)) {
     JournalLog* const log = next_due(durable_frame);
     if (log == nullptr) return;
     ONCELOG_ASSERT(log->is_healthy());
     log->write_requested_ = true;
     ++requests_;
+    log->requested_bytes_ = log->memory_bytes_;
+    requested_bytes_ += log->memory_bytes_;
+    writes_due_ = std::max(writes_due_ - 1, 0.0);
     log->client()->write_tail();
   }
 }

@@ -17,11 +17,19 @@ namespace oncelog {
 
 class TailScheduler {
  public:
-  explicit TailScheduler(std::int64_t memory_bytes_max) : memory_bytes_max_(memory_bytes_max) {}
+  explicit TailScheduler(std::int64_t memory_bytes_max)
+      : memory_bytes_max_(memory_bytes_max),
+        arena_bytes_max_(std::max(memory_bytes_max, kArenaBytesMin)) {}
 
   void set_limit(std::int64_t memory_bytes_max) { memory_bytes_max_ = memory_bytes_max; }
   std::int64_t memory_bytes() const { return memory_bytes_; }
-  bool has_memory() const { return memory_bytes_ < memory_bytes_max_; }
+  bool has_memory() const {
+    return memory_bytes_ < memory_bytes_max_ && arena_bytes_ < arena_bytes_max_;
+  }
+  /// The frames that tails keep in memory. They include the batches of tails that were written.
+  void set_arena_bytes(std::int64_t bytes) { arena_bytes_ = bytes; }
+  /// A frame of this size was added to the arena.
+  void on_frame(std::int64_t bytes);
   /// The log has added an entry to `frame`, and its tail now takes `memory_bytes`.
   void on_added(JournalLog& log, std::uint64_t frame, std::int64_t memory_bytes);
   /// `rest`: no entry that the write leaves out is in an earlier frame; 0 if there is none.
@@ -42,16 +50,22 @@ class TailScheduler {
   void run(std::uint64_t durable_frame);
 
  private:
+  static constexpr std::int64_t kArenaBytesMin = 256 << 10;  // four of the smallest chunks
+
   JournalLog* next_due(std::uint64_t durable_frame);
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
 
   std::int64_t memory_bytes_max_;
   std::int64_t memory_bytes_ = 0;
+  const std::int64_t arena_bytes_max_;
+  std::int64_t arena_bytes_ = 0;
+  double writes_due_ = 0;  // to keep pace with the frames
   std::set<JournalLog::ByFrame> tails_;
   std::deque<JournalLog*> large_;
   std::uint64_t write_before_ = 0;
   std::size_t requests_ = 0;
+  std::int64_t requested_bytes_ = 0;
 };
 
 }  // namespace oncelog

@@ -28,6 +28,11 @@ class MemoryTail {
     return active_->memory_bytes() + (sealed_ ? sealed_->memory_bytes() : 0);
   }
 
+  void detach() {
+    if (active_) active_->detach();
+    if (sealed_) sealed_->detach();
+  }
+
   /// Allows writing the batches up to `end`.
   void release(const LogMark& end) {
     if (end.bytes > released_.bytes) released_ = end;

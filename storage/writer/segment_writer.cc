@@ -31,16 +31,16 @@ std::int64_t size_of(std::span<const Buffer> buffers) {
 SegmentWriter::SegmentWriter(Owner& owner, SubmitIo submit, RunInBackground run_in_background,
                              const Options& options, End end)
     : owner_(owner),
-      submit_(std::move(submit)),
-      run_in_background_(std::move(run_in_background)),
-      options_(options),
-      file_(std::move(end.file)),
       position_(end.position),
       watermarks_(end.offset),
       submitted_{end.offset, 0},
       stored_(submitted_),
       durable_wanted_end_(end.offset),
-      sync_wanted_end_(end.offset) {
+      sync_wanted_end_(end.offset),
+      options_(options),
+      submit_(std::move(submit)),
+      run_in_background_(std::move(run_in_background)),
+      file_(std::move(end.file)) {
   zeros_.set_options(options.zeros);
   zeros_.restart(end.position);
 }
@@ -55,20 +55,20 @@ void SegmentWriter::notify_and_submit() {
   submit_queued();
 }
 
-void SegmentWriter::enqueue_write(Buffer bytes, Offset end_offset, bool durable) {
+void SegmentWriter::enqueue_write(QueuedWrite& write) {
   trim_wanted_ = false;  // the log is no longer idle
-  queued_bytes_ += static_cast<std::int64_t>(bytes.size());
-  watermarks_.on_accepted(end_offset);
-  queue_.push_back({Item::Kind::kWrite, std::move(bytes), end_offset, durable, Roll::kNow, {}});
+  queued_bytes_ += std::ssize(write.bytes);
+  watermarks_.on_accepted(write.end);
+  if (!failed()) queue_.push(write);
 }
 
 void SegmentWriter::enqueue_roll(Offset base, Roll roll) {
   watermarks_.on_accepted(std::max(base, watermarks_.accepted_end()));
-  queue_.push_back({Item::Kind::kRoll, {}, base, false, roll, {}});
+  queue_.push({base, roll});
 }
 
 void SegmentWriter::enqueue_barrier(std::function<void(Status)> reached) {
-  queue_.push_back({Item::Kind::kBarrier, {}, 0, false, Roll::kNow, std::move(reached)});
+  queue_.push({.reached = std::move(reached)});
 }
 
 void SegmentWriter::request_durable() {
@@ -90,6 +90,7 @@ void SegmentWriter::pump() {
 void SegmentWriter::submit_queued() {
   if (pumping_) return;  // reentered from a callback
   pumping_ = true;
+  if (unreported_ > 0) finish_turn();
   bool progress = true;
   while (progress && !is_stopped()) {
     // Start the sync first. Under load, each new group would otherwise postpone it indefinitely.
@@ -104,19 +105,12 @@ void SegmentWriter::submit_queued() {
 
 bool SegmentWriter::start_front() {
   bool is_done = true;
-  switch (queue_.front().kind) {
-    case Item::Kind::kBarrier: {
-      const std::function<void(Status)> reached = std::move(queue_.front().reached);
-      queue_.pop_front();
-      reached({});
-      break;
-    }
-    case Item::Kind::kRoll:
-      is_done = start_roll();
-      break;
-    case Item::Kind::kWrite:
-      is_done = start_write();
-      break;
+  if (queue_.front_write() != nullptr) {
+    is_done = start_write();
+  } else if (queue_.front_control().reached) {
+    queue_.pop_control().reached({});
+  } else {
+    is_done = start_roll();
   }
   return is_done || sync_wanted();  // an item that could not start may have requested a sync
 }
@@ -136,7 +130,7 @@ bool SegmentWriter::group_fits(std::int64_t group_bytes, std::int64_t next_bytes
 /// Returns true if the group is staged, so that the next item can follow at once.
 bool SegmentWriter::start_write() {
   if (has_unsynced_piece()) return false;
-  const bool is_split = split_ || must_split(queue_.front());
+  const bool is_split = split_ || must_split(*queue_.front_write());
   if (!is_split && may_stage()) {
     const JournalRouter::Route route = journal_router_.choose_route(queued_bytes_);
     if (route == JournalRouter::Route::kNotYet) return false;
@@ -151,8 +145,8 @@ bool SegmentWriter::start_write() {
   return false;
 }
 
-bool SegmentWriter::must_split(const Item& item) const {
-  return options_.sync_before_roll && std::ssize(item.bytes) > options_.unsynced_bytes_max;
+bool SegmentWriter::must_split(const QueuedWrite& write) const {
+  return options_.sync_before_roll && std::ssize(write.bytes) > options_.unsynced_bytes_max;
 }
 
 /// The unsynced bytes are at their limit until a sync or a journal frame completes.
@@ -166,9 +160,9 @@ void SegmentWriter::request_room() {
 
 /// Pieces bypass the journal, whose entries hold whole appends.
 void SegmentWriter::start_piece() {
-  ONCELOG_ASSERT(!write_in_flight_ && queue_.front().kind == Item::Kind::kWrite);
+  ONCELOG_ASSERT(queue_.front_write() != nullptr);
   if (unsynced_bytes() > 0) return request_room();
-  if (!split_) split_.emplace(std::move(queue_.front().bytes));
+  if (!split_) split_ = std::make_unique<SplitAppend>(std::move(queue_.front_write()->bytes));
   IoRequest request;
   request.buffers.push_back(split_->next_piece(
       ONCELOG_MUTANT(kWriteUnsplit) ? kSegmentBytesMax : options_.unsynced_bytes_max));
@@ -180,36 +174,36 @@ void SegmentWriter::start_piece() {
     batches.push_back(split_->whole());
     journal_router_.bypass(position_ + bytes - size_of(batches), batches);
     group_count_ = 1;
-    submitted_.offset = queue_.front().end_offset;
-    queue_.pop_front();
+    submitted_.offset = queue_.pop_write().end;
     split_.reset();
   }
   submit_batches(std::move(request), false);
 }
 
-/// Moves the next group from the queue to `buffers`, and returns its size; 0 if it has to wait.
-std::int64_t SegmentWriter::take_group(std::vector<Buffer>& buffers, bool& is_wanted_durable) {
-  std::int64_t bytes = 0;
-  while (!queue_.empty() && queue_.front().kind == Item::Kind::kWrite) {
-    Item& item = queue_.front();
-    if (!group_fits(bytes, std::ssize(item.bytes))) break;
-    bytes += std::ssize(item.bytes);
-    submitted_.offset = item.end_offset;
-    if (item.durable || item.end_offset <= durable_wanted_end_) is_wanted_durable = true;
-    buffers.push_back(std::move(item.bytes));
-    queue_.pop_front();
+/// Removes the next group from the queue. The group is empty if it has to wait.
+SegmentWriter::Group SegmentWriter::take_group() {
+  Group group{queue_.front_write()};
+  while (const QueuedWrite* const write = queue_.front_write()) {
+    if (!group_fits(group.bytes, std::ssize(write->bytes))) break;
+    ++group.count;
+    group.bytes += std::ssize(write->bytes);
+    if (write->wants_commit || write->end <= durable_wanted_end_) ++group.commits_wanted;
+    submitted_.offset = queue_.pop_write().end;
   }
-  if (bytes == 0) request_room();
-  return bytes;
+  if (group.count == 0) request_room();
+  return group;
 }
 
 void SegmentWriter::start_group() {
-  ONCELOG_ASSERT(!write_in_flight_ && !split_);
-  bool is_wanted_durable = false;
-  if (take_group(group_buffers_, is_wanted_durable) == 0) return;
-  if (is_wanted_durable) request_sync_to(submitted_.offset);
+  ONCELOG_ASSERT(!split_);
+  const Group group = take_group();
+  if (group.count == 0) return;
+  if (group.commits_wanted > 0) request_sync_to(submitted_.offset);
   IoRequest request;
   request.buffers = std::move(group_buffers_);
+  for (QueuedWrite* write = group.first; request.buffers.size() < group.count;
+       write = write->next_write)
+    request.buffers.push_back(std::move(write->bytes));
   group_count_ = request.buffers.size();
   journal_router_.bypass(position_, request.buffers);
   submit_batches(std::move(request), options_.sync_before_roll);
@@ -234,8 +228,7 @@ void SegmentWriter::submit_batches(IoRequest request, bool is_commit) {
 }
 
 void SegmentWriter::submit_group(IoRequest request) {
-  ONCELOG_ASSERT(!write_in_flight_);
-  write_in_flight_ = true;
+  begin_task(FileTask::kWrite);
   submit_(std::move(request), [this](IoCompletion&& done) { finish_group(std::move(done)); });
 }
 
@@ -264,9 +257,8 @@ bool SegmentWriter::write_without_zeros(IoCompletion& completion) {
 }
 
 void SegmentWriter::finish_group(IoCompletion&& completion) {
-  ONCELOG_ASSERT(write_in_flight_);
-  write_in_flight_ = false;
-  if (failed_) {
+  end_task(FileTask::kWrite);
+  if (failed()) {
     owner_.on_progress();  // this may have been the last I/O in flight
     return;
   }
@@ -294,9 +286,9 @@ void SegmentWriter::finish_group(IoCompletion&& completion) {
 /// Starts to remove the zero-fill durably. Returns true if there is none.
 /// REQUIRES: no write is in flight.
 bool SegmentWriter::trim() {
-  ONCELOG_ASSERT(!write_in_flight_);
+  ONCELOG_ASSERT(!runs(FileTask::kWrite));
   if (!zeros_.is_ahead_of(position_)) return true;
-  trimming_ = true;
+  begin_task(FileTask::kTrim);
   auto status = std::make_shared<Status>();
   run_in_background_(
       [file = file_, position = position_, status] { *status = file->truncate(position); },
@@ -314,8 +306,8 @@ bool SegmentWriter::trim() {
 }
 
 void SegmentWriter::finish_trim(const Status& status) {
-  trimming_ = false;
-  if (!failed_ && !status.ok()) {
+  end_task(FileTask::kTrim);
+  if (!failed() && !status.ok()) {
     fail(status.error());
     return;
   }
@@ -326,12 +318,12 @@ void SegmentWriter::finish_trim(const Status& status) {
 
 /// Returns true if the roll is staged, so that the next item can follow at once.
 bool SegmentWriter::start_roll() {
-  const Offset base = queue_.front().end_offset;
+  const Offset base = queue_.front_control().base;
   // `base` may be below the log end after a truncation inside a batch.
-  ONCELOG_ASSERT(!write_in_flight_);
+  ONCELOG_ASSERT(!runs(FileTask::kWrite));
   if (stage_roll()) return true;
   if (!drain_tail()) return false;
-  const bool sync_first = options_.sync_before_roll || queue_.front().roll == Roll::kSynced;
+  const bool sync_first = options_.sync_before_roll || queue_.front_control().mode == Roll::kSynced;
   if (sync_first || unsynced_files_.size() >= kUnsyncedFilesMax) {
     if (watermarks_.synced_end() < stored_.offset || syncs_in_flight_ > 0) {
       request_sync_to(stored_.offset);
@@ -345,7 +337,7 @@ bool SegmentWriter::start_roll() {
     current_dirty_ = false;
     request_sync_to(stored_.offset);
   }
-  rolling_ = true;
+  begin_task(FileTask::kCreate);
   owner_.on_roll_needed(base);
   return false;
 }
@@ -355,13 +347,12 @@ void SegmentWriter::enter_segment(Offset base) {
   position_ = 0;
   zeros_.restart(0);
   journal_router_.on_roll(base);
-  queue_.pop_front();
+  queue_.pop_control();
 }
 
 void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file, std::shared_ptr<TailFile> tail) {
-  ONCELOG_ASSERT(rolling_);
-  rolling_ = false;
-  if (failed_) {
+  end_task(FileTask::kCreate);
+  if (failed()) {
     owner_.on_progress();
     return;
   }
@@ -375,14 +366,14 @@ void SegmentWriter::roll_done(Result<std::shared_ptr<File>> file, std::shared_pt
     memory_.finish_roll(file_);
   } else {
     memory_.set_active(std::move(tail));
-    enter_segment(queue_.front().end_offset);
+    enter_segment(queue_.front_control().base);
   }
   notify_and_submit();
 }
 
 bool SegmentWriter::sync_wanted() const {
   // A sync waits for the write that it should cover, so that one sync serves the whole group.
-  if (write_in_flight_ || writing_tail_ || syncs_in_flight_ > 0) return false;
+  if (runs(FileTask::kWrite) || runs(FileTask::kTailWrite) || syncs_in_flight_ > 0) return false;
   if (has_writable_tail() && stored_.offset < sync_wanted_end_) return false;
   const Offset synced_end = watermarks_.synced_end();
   return has_unsynced_piece() || (sync_wanted_end_ > synced_end && stored_.offset > synced_end);
@@ -395,7 +386,7 @@ void SegmentWriter::start_sync() {
   if (current_dirty_) sync_files_.push_back(file_);
   current_dirty_ = false;
   ONCELOG_ASSERT(!sync_files_.empty());
-  syncs_in_flight_ = sync_files_.size();
+  syncs_in_flight_ = static_cast<std::uint32_t>(sync_files_.size());
   for (const std::shared_ptr<File>& file : sync_files_) {
     IoRequest request;
     request.kind = IoRequest::Kind::kSync;
@@ -408,7 +399,7 @@ void SegmentWriter::finish_sync(IoCompletion&& completion) {
   ONCELOG_ASSERT(syncs_in_flight_ > 0);
   --syncs_in_flight_;
   if (!completion.status.ok()) completion.status = as_sync_failure(completion.status.error());
-  if (failed_) {
+  if (failed()) {
     // The first error may have been one that the owner recovers from.
     if (!completion.status.ok()) owner_.on_writer_failed(completion.status.error());
     owner_.on_progress();
@@ -421,7 +412,7 @@ void SegmentWriter::finish_sync(IoCompletion&& completion) {
   if (syncs_in_flight_ > 0) return;
   sync_files_.clear();
   const std::int64_t commit_bytes = sync_covers_.end.bytes - durable_bytes_;
-  gathering_ = !queue_.empty() && queue_.front().kind == Item::Kind::kWrite;
+  gathering_ = queue_.front_write() != nullptr;
   // If the journal already made the data durable, no commit waits for this sync or needs zero-fill.
   const bool is_commit = options_.sync_before_roll && commit_bytes > 0;
   if (is_commit) zeros_.on_commit(commit_bytes);
@@ -442,20 +433,20 @@ void SegmentWriter::fail(const Error& error) {
 }
 
 void SegmentWriter::abandon(const Error& why) {
-  failed_ = true;
-  failure_after_frames_.reset();
-  journal_router_.on_failed();
-  RingQueue<Item> dropped = std::exchange(queue_, {});
+  finish_turn();
+  health_ = Health::kFailed;
+  leave_arena();
+  WriteQueue dropped = std::exchange(queue_, {});
   split_.reset();
   queued_bytes_ = 0;
-  for (; !dropped.empty(); dropped.pop_front()) {
-    if (dropped.front().kind == Item::Kind::kBarrier) dropped.front().reached(why);
+  for (dropped.drop_writes(); !dropped.empty(); dropped.drop_writes()) {
+    if (const auto reached = dropped.pop_control().reached) reached(why);
   }
 }
 
 void SegmentWriter::release_files() {
   ONCELOG_ASSERT(quiet());
-  ONCELOG_ASSERT(failed_ || stored_.bytes == submitted_.bytes);
+  ONCELOG_ASSERT(failed() || stored_.bytes == submitted_.bytes);
   journal_router_.leave(watermarks_.durable_end());
   memory_ = {};
   file_.reset();

@@ -6,8 +6,8 @@
 // the disk's latency is the batching window, there is no timer, and callers that wait for each
 // other's commits come to share one. Only large groups are written concurrently with a sync.
 //
-// With a journal, a group is instead *staged*: copied into the next frame and into the log's tail
-// in memory. It is durable when the frame is, and is written to the segment later, in the
+// With a journal, a group is instead *staged*: copied into the next frame, to which the log's tail
+// in memory refers. It is durable when the frame is, and is written to the segment later, in the
 // background. A group that bypasses the journal waits until the tail is written, so a file never
 // has a hole.
 //
@@ -38,12 +38,13 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "storage/base/ring_queue.h"
+#include "storage/base/cache_line.h"
 #include "storage/journal/journal_router.h"
 #include "storage/segment/submit_io.h"
 #include "storage/segment/watermarks.h"
 #include "storage/writer/memory_tail.h"
 #include "storage/writer/split_append.h"
+#include "storage/writer/write_queue.h"
 #include "storage/writer/zero_ahead.h"
 
 namespace oncelog {
@@ -51,7 +52,7 @@ namespace oncelog {
 /// Runs `work` on the executor, and afterwards `then` on the calling shard.
 using RunInBackground = std::function<void(std::function<void()> work, std::function<void()> then)>;
 
-class SegmentWriter final : public JournalClient {
+class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
  public:
   /// Notifications to the log. Called from `pump` and completions, never from `enqueue_*`.
   class Owner {
@@ -66,6 +67,8 @@ class SegmentWriter final : public JournalClient {
     /// An operation completed: the watermarks may have advanced or, after a failure, less I/O is in
     /// flight.
     virtual void on_progress() = 0;
+    /// Starts loading the state that `on_progress` uses.
+    virtual void prefetch() const = 0;
     /// The queue reached a roll: create the file of `base` durably, then call `roll_done`.
     virtual void on_roll_needed(Offset base) = 0;
     /// The queue reached a roll that is deferred: make the segment active without a file, and
@@ -99,13 +102,9 @@ class SegmentWriter final : public JournalClient {
   SegmentWriter& operator=(const SegmentWriter&) = delete;
   ~SegmentWriter() override = default;
 
-  /// Queues bytes that end at `end_offset` (exclusive). `durable`: make them durable at once.
-  void enqueue_write(Buffer bytes, Offset end_offset, bool durable);
-  enum class Roll : std::uint8_t {
-    kAny,     ///< may be deferred, so that appends need not wait for the file
-    kNow,     ///< later items wait for the file
-    kSynced,  ///< as kNow, and earlier writes are synced first even without `sync_before_roll`
-  };
+  /// LIFETIME  `write` stays valid until `on_writes_done` reports it, or the writer has failed.
+  void enqueue_write(QueuedWrite& write);
+  using Roll = RollMode;
   /// Queues a roll to a new segment file.
   void enqueue_roll(Offset base, Roll roll = Roll::kNow);
   /// Calls `reached` once all earlier items are staged or written, or with the error that stopped
@@ -142,6 +141,7 @@ class SegmentWriter final : public JournalClient {
   void want_frames() const { journal_router_.want_frames(); }
 
   void take_turn() override;
+  void finish_turn() override;
   void on_frame_durable(const LogMark& end) override;
   void on_frame_failed(const LogMark& end) override;
   void on_frame_lost(const Error& cause) override;
@@ -150,7 +150,7 @@ class SegmentWriter final : public JournalClient {
   void on_shared_sync_begun() override { shared_sync_covers_ = sync_point(); }
   void on_shared_sync_done() override;
   bool is_durable(const LogMark& end) const override { return end.bytes <= durable_bytes_; }
-  bool has_failed() const override { return failed_; }
+  bool has_failed() const override { return failed(); }
 
   /// Stops submitting, as after a failure, without notifying the owner.
   void abandon(const Error& why);
@@ -163,11 +163,12 @@ class SegmentWriter final : public JournalClient {
   void release_files();
 
   void set_options(const Options& options);
+  [[gnu::always_inline]] void prefetch() const { prefetch_lines<6>(this); }
   const Watermarks& watermarks() const { return watermarks_; }
   std::int64_t queued_bytes() const { return queued_bytes_; }
   /// If true, the caller must schedule a `pump` for the next item that it enqueues.
   bool nothing_queued() const { return queue_.empty(); }
-  bool failed() const { return failed_; }
+  bool failed() const { return health_ == Health::kFailed; }
   /// Nothing queued, nothing in flight.
   bool idle() const {
     return queue_.empty() && quiet() && !sync_wanted() && !must_trim() && !memory_.is_rolling() &&
@@ -180,14 +181,19 @@ class SegmentWriter final : public JournalClient {
   const std::shared_ptr<File>& file() const { return file_; }
 
  private:
-  struct Item {
-    enum class Kind : std::uint8_t { kWrite, kRoll, kBarrier };
-    Kind kind = Kind::kWrite;
-    Buffer bytes;
-    Offset end_offset = 0;  // kRoll: the new base
-    bool durable = false;
-    Roll roll = Roll::kNow;
-    std::function<void(Status)> reached;
+  /// The operation that has the segment file to itself. Syncs run concurrently with it.
+  enum class FileTask : std::uint8_t { kNone, kWrite, kTailWrite, kCreate, kTrim };
+  enum class Health : std::uint8_t {
+    kRunning,
+    kFailing,  ///< submits nothing, and fails with `failure_` once its frames have ended
+    kFailed,
+  };
+  /// The writes that are committed together, linked from `first`.
+  struct Group {
+    QueuedWrite* first = nullptr;
+    std::size_t count = 0;
+    std::int64_t bytes = 0;
+    std::size_t commits_wanted = 0;  // by this many of them
   };
   /// What a sync covers.
   struct SyncPoint {
@@ -195,23 +201,33 @@ class SegmentWriter final : public JournalClient {
     std::uint64_t first_frame_left = 0;
   };
 
-  bool is_stopped() const { return failed_ || failure_after_frames_; }
+  bool is_stopped() const { return health_ != Health::kRunning; }
   std::int64_t unsynced_bytes() const { return submitted_.bytes - durable_bytes_; }
   bool has_unsynced_piece() const { return durable_bytes_ < piece_end_bytes_; }
   bool has_unsynced_bypass() const { return durable_bytes_ < bypass_end_bytes_; }
   /// Whether the first item of the queue has to wait for running I/O.
   bool front_blocked() const {
-    return write_in_flight_ || trimming_ || (rolling_ && !memory_.is_rolling());
+    return runs(FileTask::kWrite) || runs(FileTask::kTrim) ||
+           (runs(FileTask::kCreate) && !memory_.is_rolling());
   }
-  bool file_busy() const { return write_in_flight_ || trimming_ || rolling_ || writing_tail_; }
+  bool file_busy() const { return !runs(FileTask::kNone); }
+  bool runs(FileTask task) const { return file_task_ == task; }
+  void begin_task(FileTask task) {
+    ONCELOG_ASSERT(!file_busy());
+    file_task_ = task;
+  }
+  void end_task(FileTask task) {
+    ONCELOG_ASSERT(runs(task));
+    file_task_ = FileTask::kNone;
+  }
   void notify_and_submit();
   void submit_queued();
   bool start_front();
   bool must_gather() const;
   bool start_write();
-  bool must_split(const Item& item) const;
+  bool must_split(const QueuedWrite& write) const;
   void start_piece();
-  std::int64_t take_group(std::vector<Buffer>& buffers, bool& is_wanted_durable);
+  Group take_group();
   void start_group();
   void request_room();
   void request_sync_to(Offset end) { sync_wanted_end_ = std::max(sync_wanted_end_, end); }
@@ -243,46 +259,47 @@ class SegmentWriter final : public JournalClient {
   void start_tail_write();
   void finish_tail_write(const LogMark& end, const Status& status);
   void end_frame();
+  void leave_arena();
 
+  // A journaled append uses only the members up to `journal_router_`.
   Owner& owner_;
+  WriteQueue queue_;
+  std::int64_t queued_bytes_ = 0;
+  std::uint32_t syncs_in_flight_ = 0;
+  std::uint32_t unreported_ = 0;  // staged writes that wait for `finish_turn`
+  FileTask file_task_ = FileTask::kNone;
+  Health health_ = Health::kRunning;
+  bool current_dirty_ = false;  // file_ has bytes that no started sync covers
+  bool trim_wanted_ = false;
+  bool pumping_ = false;
+  bool gathering_ = false;
+  std::int64_t position_;  // end of what was staged or submitted, in the newest segment
+  Watermarks watermarks_;
+  LogMark submitted_;                   // end of what was staged or submitted, without zero-fill
+  LogMark stored_;                      // end of the completed writes
+  std::int64_t durable_bytes_ = 0;      // the durable prefix of `submitted_`
+  std::int64_t piece_end_bytes_ = 0;    // `submitted_` after the latest piece
+  std::int64_t bypass_end_bytes_ = 0;   // `submitted_` after the latest write that was not staged
+  std::int64_t tail_wanted_bytes_ = 0;  // `stored_` has to reach this
+  Offset durable_wanted_end_;           // the durable end has to reach this
+  Offset sync_wanted_end_;              // the synced end has to reach this
+  std::unique_ptr<SplitAppend> split_;  // the bytes of the first item, while pieces remain
+  Options options_;
+  MemoryTail memory_;
+  JournalRouter journal_router_;
+
+  ZeroAhead zeros_;
   SubmitIo submit_;
   RunInBackground run_in_background_;
-  Options options_;
   std::shared_ptr<File> file_;  // of the previous segment, while a roll is deferred
-  std::int64_t position_;       // end of what was staged or submitted, in the newest segment
-  Watermarks watermarks_;
-  RingQueue<Item> queue_;
-  std::int64_t queued_bytes_ = 0;
-  LogMark submitted_;                  // end of what was staged or submitted, without zero-fill
-  LogMark stored_;                     // end of the completed writes
-  std::int64_t durable_bytes_ = 0;     // the durable prefix of `submitted_`
-  std::int64_t piece_end_bytes_ = 0;   // `submitted_` after the latest piece
-  std::int64_t bypass_end_bytes_ = 0;  // `submitted_` after the latest write that was not staged
-  Offset durable_wanted_end_;          // the durable end has to reach this
-  Offset sync_wanted_end_;             // the synced end has to reach this
   std::vector<std::shared_ptr<File>> unsynced_files_;  // older segments not yet synced
-  bool current_dirty_ = false;        // file_ has bytes that no started sync covers
-  std::optional<SplitAppend> split_;  // the bytes of the first item, while pieces remain
   std::vector<std::shared_ptr<File>> sync_files_;
   SyncPoint sync_covers_;
   std::optional<SyncPoint> shared_sync_covers_;
   std::size_t group_count_ = 0;        // appends that the write in flight completes
   std::vector<Buffer> group_buffers_;  // empty; the next group reuses its capacity
   std::size_t group_zeros_at_ = 0;     // index of the first zero-fill buffer in that write
-  ZeroAhead zeros_;
-  JournalRouter journal_router_;
-  MemoryTail memory_;
-  std::int64_t tail_wanted_bytes_ = 0;  // `stored_` has to reach this
-  std::optional<Error> failure_after_frames_;
-  std::size_t syncs_in_flight_ = 0;
-  bool write_in_flight_ = false;
-  bool writing_tail_ = false;
-  bool rolling_ = false;  // a segment file is being created
-  bool trimming_ = false;
-  bool trim_wanted_ = false;
-  bool failed_ = false;
-  bool pumping_ = false;
-  bool gathering_ = false;
+  Status failure_;                     // of kFailing
 };
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// Keeps a segment's newest bytes in blocks, and reads across the file and the blocks.
+// Tracks a segment's newest bytes in the frames, and reads across the file and those.
 #include "storage/writer/tail_file.h"
 
 #include <algorithm>
@@ -9,13 +9,13 @@
 namespace oncelog {
 
 TailFile::TailFile(std::string path, std::shared_ptr<File> file)
-    : path_(std::move(path)), file_(std::move(file)), begin_(file_ ? kAllStored : 0) {}
+    : begin_(file ? kAllStored : 0), path_(std::move(path)), file_(std::move(file)) {}
 
 void TailFile::set_file(std::shared_ptr<File> file) {
   const std::lock_guard lock(mutex_);
   ONCELOG_ASSERT(file_ == nullptr);
   file_ = std::move(file);
-  if (blocks_.empty()) begin_.store(kAllStored, std::memory_order_release);
+  if (count() == 0) begin_.store(kAllStored, std::memory_order_release);
 }
 
 std::shared_ptr<File> TailFile::file() const {
@@ -23,66 +23,89 @@ std::shared_ptr<File> TailFile::file() const {
   return file_;
 }
 
-std::span<std::byte> TailFile::block_from(std::int64_t position) const {
-  const std::int64_t first = begin_.load(std::memory_order_relaxed) / kBlockBytes;
-  Block& block = *blocks_[static_cast<std::size_t>(position / kBlockBytes - first)];
-  return std::span(block.bytes).subspan(static_cast<std::size_t>(position % kBlockBytes));
+void TailFile::append(std::int64_t position, std::span<const std::byte> bytes,
+                      const FrameChunk& chunk) {
+  const std::size_t used = count();
+  ONCELOG_ASSERT(used == 0 || position == end_.load(std::memory_order_relaxed));
+  if (used == 0 || used == extents_.size()) {
+    const std::lock_guard lock(mutex_);
+    extents_.resize(std::max<std::size_t>(2 * used, 16));
+    if (used == 0) {
+      end_.store(position, std::memory_order_relaxed);
+      begin_.store(position, std::memory_order_release);
+    }
+  }
+  if (std::exchange(last_chunk_, chunk.get()) != chunk.get()) chunks_.push_back({chunk, position});
+  const std::int64_t end = position + std::ssize(bytes);
+  extents_[used] = {end, bytes.data() + bytes.size()};
+  count_.store(used + 1, std::memory_order_release);
+  end_.store(end, std::memory_order_release);
 }
 
-void TailFile::append(std::int64_t position, std::span<const std::byte> bytes) {
-  ONCELOG_ASSERT(blocks_.empty() || position == end_.load(std::memory_order_relaxed));
-  while (!bytes.empty()) {
-    if (blocks_.empty() || position % kBlockBytes == 0) {
-      auto block = std::make_unique<Block>();
-      const std::lock_guard lock(mutex_);
-      if (blocks_.empty()) {
-        end_.store(position, std::memory_order_relaxed);
-        begin_.store(position, std::memory_order_release);
-      }
-      blocks_.push_back(std::move(block));
-    }
-    const std::span<std::byte> room = block_from(position);
-    const std::size_t count = std::min(room.size(), bytes.size());
-    std::copy_n(bytes.begin(), count, room.begin());
-    bytes = bytes.subspan(count);
-    position += static_cast<std::int64_t>(count);
-  }
-  end_.store(position, std::memory_order_release);
+void TailFile::detach() {
+  if (chunks_.empty()) return;
+  const std::int64_t end = end_.load(std::memory_order_relaxed);
+  std::vector<std::byte> copy;
+  copy.reserve(static_cast<std::size_t>(end - stored_end()));
+  for (const std::span<const std::byte> part : front(end - stored_end()))
+    copy.insert(copy.end(), part.begin(), part.end());
+  const std::lock_guard lock(mutex_);
+  detached_ = std::move(copy);
+  extents_.front() = {end, detached_.data() + detached_.size()};
+  count_.store(1, std::memory_order_release);
+  chunks_.clear();
+  last_chunk_ = nullptr;
 }
 
 std::vector<std::span<const std::byte>> TailFile::front(std::int64_t bytes) const {
   std::vector<std::span<const std::byte>> parts;
-  parts.reserve(blocks_.size());
+  parts.reserve(count());
   const std::int64_t end = stored_end() + bytes;
   ONCELOG_ASSERT(end <= end_.load(std::memory_order_relaxed));
   for (std::int64_t at = stored_end(); at < end; at += std::ssize(parts.back())) {
-    const std::span<const std::byte> rest = block_from(at);
-    parts.push_back(rest.first(std::min(rest.size(), static_cast<std::size_t>(end - at))));
+    const Extent& extent = extents_[parts.size()];
+    parts.push_back(
+        extent.from(at).first(static_cast<std::size_t>(std::min(extent.end, end) - at)));
   }
   return parts;
 }
 
 void TailFile::drop_front(std::int64_t bytes) {
+  constexpr std::size_t kIdleExtentsMax = 64;
   const std::int64_t begin = stored_end() + bytes;
-  const bool is_all = begin == end_.load(std::memory_order_relaxed);
-  const std::int64_t count =
-      is_all ? std::ssize(blocks_) : begin / kBlockBytes - stored_end() / kBlockBytes;
+  const std::span<Extent> used(extents_.data(), count());
+  const auto kept = std::ranges::upper_bound(used, begin, {}, &Extent::end);
+  const bool is_all = kept == used.end();
   const std::lock_guard lock(mutex_);
   ONCELOG_ASSERT(file_ != nullptr);
-  blocks_.erase(blocks_.begin(), blocks_.begin() + count);
+  std::shift_left(used.begin(), used.end(), kept - used.begin());
+  count_.store(static_cast<std::size_t>(used.end() - kept), std::memory_order_release);
   begin_.store(is_all ? kAllStored : begin, std::memory_order_release);
+  if (is_all) {
+    chunks_.clear();
+    last_chunk_ = nullptr;
+    if (extents_.capacity() > kIdleExtentsMax) extents_ = std::vector<Extent>();
+  }
+  const auto later = std::ranges::upper_bound(chunks_, begin, {}, &HeldChunk::begin);
+  if (later != chunks_.begin()) chunks_.erase(chunks_.begin(), later - 1);
 }
 
 /// Returns 0 if `position` is not in memory.
-std::size_t TailFile::read_block(std::int64_t position, std::span<std::byte> into) const {
+std::size_t TailFile::read_memory(std::int64_t position, std::span<std::byte> into) const {
+  constexpr std::size_t kLockedBytesMax = 16 << 10;
+  const std::size_t wanted = std::min(into.size(), kLockedBytesMax);
   const std::lock_guard lock(mutex_);
-  const std::int64_t end = end_.load(std::memory_order_acquire);
-  if (position < stored_end() || position >= end) return 0;
-  const std::span<const std::byte> rest = block_from(position);
-  const std::size_t count =
-      std::min({rest.size(), into.size(), static_cast<std::size_t>(end - position)});
-  std::copy_n(rest.begin(), count, into.begin());
-  return count;
+  if (position < stored_end()) return 0;
+  const std::span<const Extent> used(extents_.data(), count());
+  std::size_t copied = 0;
+  for (auto extent = std::ranges::upper_bound(used, position, {}, &Extent::end);
+       extent != used.end() && copied < wanted; ++extent) {
+    const auto rest = extent->from(position + static_cast<std::int64_t>(copied));
+    const std::size_t size = std::min(rest.size(), wanted - copied);
+    std::copy_n(rest.data(), size, into.data() + copied);
+    copied += size;
+  }
+  return copied;
 }
 
 Result<std::size_t> TailFile::read_at(std::int64_t position, std::span<std::byte> into) {
@@ -98,7 +121,7 @@ Result<std::size_t> TailFile::read_at(std::int64_t position, std::span<std::byte
       if (got < wanted) break;
       continue;
     }
-    const std::size_t copied = read_block(at, rest);
+    const std::size_t copied = read_memory(at, rest);
     // The bytes may have moved to the file in the meantime.
     if (copied == 0 && at >= end_.load(std::memory_order_acquire)) break;
     done += copied;

@@ -2,11 +2,10 @@
 // memory (docs/journal.md#the-tail-in-memory).
 //
 // THREADS  the `File` functions and `stored_end` from any thread; the others from the shard's
-// driver. A reader holds the lock while it copies one block, and the driver only to add or remove
-// blocks.
+// driver. A reader holds the lock while it copies up to 16 KiB, and keeps no reference to the
+// arena. The driver takes it only to move or remove extents.
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -20,10 +19,13 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
+#include "storage/base/cache_line.h"
+#include "storage/journal/frame_arena.h"
+
 namespace oncelog {
 
 /// Read-only, and has no descriptor.
-class TailFile final : public File {
+class alignas(kCacheLineBytes) TailFile final : public File {
  public:
   static constexpr std::int64_t kBlockBytes = 4096;
   static constexpr std::int64_t kAllStored = std::numeric_limits<std::int64_t>::max();
@@ -33,13 +35,21 @@ class TailFile final : public File {
 
   /// REQUIRES: the constructor got no file.
   void set_file(std::shared_ptr<File> file);
-  /// Copies `bytes`, which follow all earlier bytes of the segment at `position`.
-  void append(std::int64_t position, std::span<const std::byte> bytes);
+  /// Adds a reference to `bytes` in `chunk`. They follow all earlier bytes, at `position`.
+  void append(std::int64_t position, std::span<const std::byte> bytes, const FrameChunk& chunk);
+  /// Copies the bytes out of the arena, for a tail that will not be written.
+  /// REQUIRES: no result of `front` is in use.
+  void detach();
   /// The first `bytes` in memory, which belong at `stored_end`. Valid until `drop_front`.
   std::vector<std::span<const std::byte>> front(std::int64_t bytes) const;
   /// Frees the first `bytes` in memory. REQUIRES: they are in the file.
   void drop_front(std::int64_t bytes);
-  std::int64_t memory_bytes() const { return std::ssize(blocks_) * kBlockBytes; }
+  /// The size of the file blocks that the bytes in memory will take.
+  std::int64_t memory_bytes() const {
+    if (count() == 0) return 0;
+    const std::int64_t end = end_.load(std::memory_order_relaxed);
+    return ((end + kBlockBytes - 1) & -kBlockBytes) - (stored_end() & -kBlockBytes);
+  }
 
   /// The position of the first batch in memory, or kAllStored.
   std::int64_t stored_end() const { return begin_.load(std::memory_order_acquire); }
@@ -69,23 +79,35 @@ class TailFile final : public File {
   Status close() override { return refusal(); }
 
  private:
-  struct Block {
-    Block() {}  // NOLINT(*-member-init, *-equals-default): zeroing would double the cost of a copy
-    std::array<std::byte, kBlockBytes> bytes;
+  /// Starts where the previous one ends, or at `begin_`.
+  struct Extent {
+    std::int64_t end = 0;
+    const std::byte* memory_end = nullptr;
+
+    std::span<const std::byte> from(std::int64_t position) const {
+      return {memory_end - (end - position), memory_end};
+    }
+  };
+  struct HeldChunk {
+    FrameChunk chunk;
+    std::int64_t begin = 0;  // the position of the first extent in it
   };
 
   Error refusal() const;
-  /// The rest of the block that contains `position`.
-  std::span<std::byte> block_from(std::int64_t position) const;
-  std::size_t read_block(std::int64_t position, std::span<std::byte> into) const;
+  std::size_t count() const { return count_.load(std::memory_order_acquire); }
+  std::size_t read_memory(std::int64_t position, std::span<std::byte> into) const;
 
+  // The members up to `extents_` share one cache line, and suffice for most appends.
+  std::atomic<std::int64_t> begin_{kAllStored};  // changes under the lock
+  std::atomic<std::int64_t> end_{0};
+  std::atomic<std::size_t> count_{0};  // of the extents in use
+  const ReadMemory* last_chunk_ = nullptr;
+  std::vector<Extent> extents_;  // resized under the lock
+  std::vector<HeldChunk> chunks_;
+  std::vector<std::byte> detached_;
   const std::string path_;
   mutable std::mutex mutex_;
   std::shared_ptr<File> file_;  // set before `begin_` says that the file has any bytes
-  // Aligned like the file's pages; the first one contains `begin_`. Both change under the lock.
-  std::vector<std::unique_ptr<Block>> blocks_;
-  std::atomic<std::int64_t> begin_{kAllStored};
-  std::atomic<std::int64_t> end_{0};
 };
 
 }  // namespace oncelog

@@ -24,6 +24,7 @@ bool SegmentWriter::may_stage() const {
 
 bool SegmentWriter::request_turn() {
   if (!may_stage()) return false;
+  prefetch_lines<1>(&memory_.active());
   journal_router_.want_turn();
   return true;
 }
@@ -37,46 +38,60 @@ void SegmentWriter::take_turn() {
 bool SegmentWriter::stage_queued() {
   if (pumping_ || !may_stage()) return false;
   if (!queue_.empty()) take_turn();
+  finish_turn();
   return queue_.empty() && !is_stopped() && !front_blocked() && !has_unsynced_bypass();
 }
 
-/// Returns false if the group has to wait.
+/// Returns whether the next item can follow at once.
 bool SegmentWriter::stage_group() {
   if (has_unsynced_bypass()) {  // J2
     request_sync_to(submitted_.offset);
     return false;
   }
-  bool is_wanted_durable = false;
-  const std::int64_t bytes = take_group(group_buffers_, is_wanted_durable);
-  if (bytes == 0) return false;
-  const std::int64_t begin = position_;
-  for (const Buffer& batches : group_buffers_) {
-    memory_.active().append(position_, batches.bytes());
-    position_ += std::ssize(batches);
-  }
-  zeros_.on_write(position_);
-  submitted_.bytes += bytes;
-  queued_bytes_ -= bytes;
-  journal_router_.add(
-      {group_buffers_, begin, submitted_, !memory_.is_rolling(), memory_.memory_bytes()});
-  if (is_wanted_durable) journal_router_.want_frames();
+  const Group group = take_group();
+  if (group.count == 0) return false;
+  const std::int64_t begin = std::exchange(position_, position_ + group.bytes);
+  submitted_.bytes += group.bytes;
+  queued_bytes_ -= group.bytes;
+  const std::span<std::byte> room =
+      journal_router_.add({group.bytes, begin, submitted_, !memory_.is_rolling()});
+  auto next = room.begin();
+  for (const QueuedWrite* write = group.first; next != room.end(); write = write->next_write)
+    next = std::copy_n(write->bytes.bytes().begin(), write->bytes.size(), next);
+  memory_.active().append(begin, room, journal()->chunk());
+  journal_router_.on_filled(begin, room, memory_.memory_bytes());
+  if (group.commits_wanted > 0) journal_router_.want_frames();
   if (ONCELOG_MUTANT(kTailWrittenEarly)) {
     memory_.release(submitted_);
     tail_wanted_bytes_ = submitted_.bytes;
   }
-  const std::size_t count = group_buffers_.size();
-  group_buffers_.clear();  // frees the appends' bytes
-  owner_.on_writes_done(count, true);
-  watermarks_.on_staged(submitted_.offset);
+  unreported_ = static_cast<std::uint32_t>(group.count);
+  // Usually nothing can proceed before the frame is durable, so the frame is submitted first.
+  if (queue_.empty() && group.commits_wanted == group.count && !ONCELOG_MUTANT(kAckBeforeSync))
+    return false;
+  finish_turn();
   owner_.on_progress();
   return true;
+}
+
+void SegmentWriter::finish_turn() {
+  if (unreported_ == 0) return;
+  owner_.on_writes_done(std::exchange(unreported_, 0), true);
+  watermarks_.on_staged(submitted_.offset);
+}
+
+/// A failed log's tail stays readable, and must not keep the frames of other logs in memory.
+void SegmentWriter::leave_arena() {
+  if (!runs(FileTask::kTailWrite)) memory_.detach();
+  journal_router_.on_failed();
 }
 
 /// Defers the roll at the front of the queue if replay could complete it: the new segment directly
 /// follows the old one, which ends with its last batch.
 bool SegmentWriter::stage_roll() {
-  const Offset base = queue_.front().end_offset;
-  if (queue_.front().roll != Roll::kAny || !may_stage() || memory_.is_rolling()) return false;
+  const Offset base = queue_.front_control().base;
+  if (queue_.front_control().mode != Roll::kAny || !may_stage() || memory_.is_rolling())
+    return false;
   if (base != submitted_.offset || has_unsynced_bypass() || zeros_.is_ahead_of(position_))
     return false;
   memory_.begin_roll(submitted_, owner_.on_roll_staged(base));
@@ -95,6 +110,7 @@ bool SegmentWriter::drain_tail() {
 }
 
 void SegmentWriter::on_frame_durable(const LogMark& end) {
+  owner_.prefetch();
   // Even if the log has failed: other entries of the frame may depend on this one.
   durable_bytes_ = std::max(durable_bytes_, end.bytes);
   watermarks_.on_durable(end.offset);
@@ -103,13 +119,14 @@ void SegmentWriter::on_frame_durable(const LogMark& end) {
 }
 
 void SegmentWriter::on_frame_failed(const LogMark& end) {
+  finish_turn();
   memory_.release(end);
   request_sync_to(end.offset);
   end_frame();
 }
 
 void SegmentWriter::on_frame_lost(const Error& cause) {
-  if (!failed_) fail(cause);
+  if (!failed()) fail(cause);
   end_frame();
 }
 
@@ -117,9 +134,9 @@ void SegmentWriter::end_frame() {
   journal_router_.on_frame_done();
   notify_and_submit();
   // In the middle of a fallback, later frames wait for a sync that this writer will not do.
-  if (failure_after_frames_ &&
+  if (health_ == Health::kFailing &&
       (!journal_router_.has_pending_frames() || !journal_router_.takes(0))) {
-    const Error failure = *failure_after_frames_;
+    const Error failure = failure_.error();
     abandon(failure);
     owner_.on_writer_failed(failure);
   }
@@ -127,16 +144,18 @@ void SegmentWriter::end_frame() {
 
 bool SegmentWriter::fail_after_frames(const Error& why) {
   const bool is_reloaded = why.code == ErrorCode::kDiskFull || is_shortage(why);
-  if (failed_ || !is_reloaded || !journal_router_.has_pending_frames() || !journal_router_.takes(0))
+  if (failed() || !is_reloaded || !journal_router_.has_pending_frames() ||
+      !journal_router_.takes(0))
     return false;
-  failure_after_frames_ = why;
+  health_ = Health::kFailing;
+  failure_ = why;
   journal_router_.want_frames();
   return true;
 }
 
 void SegmentWriter::write_tail() {
   tail_wanted_bytes_ = std::max(tail_wanted_bytes_, stored_.bytes + 1);
-  if (!writing_tail_ && !has_writable_tail()) journal_router_.want_frames();
+  if (!runs(FileTask::kTailWrite) && !has_writable_tail()) journal_router_.want_frames();
   submit_queued();
 }
 
@@ -156,7 +175,7 @@ void SegmentWriter::advance_tail() {
     if (must_write_tail()) start_tail_write();
   } else if (memory_.is_rolling() && syncs_in_flight_ == 0 &&
              watermarks_.synced_end() >= memory_.roll_mark().offset) {
-    rolling_ = true;
+    begin_task(FileTask::kCreate);
     owner_.on_roll_needed(memory_.roll_mark().offset);
   }
 }
@@ -166,7 +185,7 @@ void SegmentWriter::start_tail_write() {
   const LogMark end = memory_.writable_end();
   const Rest rest = end.bytes < memory_.released_end().bytes ? Rest::kAny : Rest::kPending;
   journal_router_.on_tail_write_begun(end.bytes == submitted_.bytes ? Rest::kNone : rest);
-  writing_tail_ = true;
+  begin_task(FileTask::kTailWrite);
   current_dirty_ = true;
   const std::int64_t bytes = end.bytes - stored_.bytes;
   owner_.write_behind(
@@ -186,8 +205,11 @@ void SegmentWriter::start_tail_write() {
 }
 
 void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) {
-  writing_tail_ = false;
-  if (failed_) return owner_.on_progress();
+  end_task(FileTask::kTailWrite);
+  if (failed()) {
+    leave_arena();
+    return owner_.on_progress();
+  }
   if (!status.ok()) return fail(status.error());
   memory_.oldest()->drop_front(end.bytes - stored_.bytes);
   stored_ = end;
@@ -199,7 +221,7 @@ void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) 
 /// A sync of the log's own that is still running may yet report that it has dropped pages.
 void SegmentWriter::on_shared_sync_done() {
   const std::optional<SyncPoint> covered = std::exchange(shared_sync_covers_, std::nullopt);
-  if (!covered || syncs_in_flight_ > 0 || trimming_) return;
+  if (!covered || syncs_in_flight_ > 0 || runs(FileTask::kTrim)) return;
   if (covered->end.bytes == stored_.bytes && !file_busy()) current_dirty_ = false;
   on_synced(*covered);
 }

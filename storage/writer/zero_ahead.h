@@ -44,7 +44,7 @@ class ZeroAhead {
 
  private:
   Options options_;
-  std::int64_t file_end_ = 0;  // at least the file's size
+  std::int64_t file_end_ = 0;  // at least the end of the zero-fill
   std::int64_t commits_ = 0;
   std::int64_t commit_bytes_ = 0;  // moving average
   bool disabled_ = false;          // for this file

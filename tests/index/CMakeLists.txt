@@ -1,6 +1,7 @@
 # Indexes, producer state and the small files derived from the log.
 oncelog_add_tests(oncelog_index_tests unit
   append_only_array_test.cc
+  continued_batch_test.cc
   derived_file_test.cc
   leader_epoch_cache_test.cc
   offset_index_test.cc

@@ -54,17 +54,29 @@ std::vector<std::byte> patched(std::vector<std::byte> batch, Field field, T valu
   return batch;
 }
 
+struct Validated : ValidatedAppend {
+  Buffer bytes;
+  std::int64_t bytes_ignored = 0;  // unless the batch was rebuilt
+};
+
+Result<Validated> validate(const std::vector<std::byte>& bytes, const ValidationRules& with) {
+  Validated out;
+  out.bytes = Buffer::copy_of(bytes);
+  ONCELOG_TRY(validate_append(out.bytes, with, out));
+  out.bytes_ignored = std::ssize(bytes) - std::ssize(out.bytes);
+  return out;
+}
+
 ErrorCode refusal(const std::vector<std::byte>& bytes, const ValidationRules& with = rules()) {
-  auto out = validate_append(Buffer::copy_of(bytes), with);
+  auto out = validate(bytes, with);
   EXPECT_FALSE(out.ok());
   return out.ok() ? ErrorCode::kIo : out.error().code;
 }
 
-ValidatedAppend accepted(const std::vector<std::byte>& bytes,
-                         const ValidationRules& with = rules()) {
-  auto out = validate_append(Buffer::copy_of(bytes), with);
+Validated accepted(const std::vector<std::byte>& bytes, const ValidationRules& with = rules()) {
+  auto out = validate(bytes, with);
   EXPECT_TRUE(out.ok()) << (out.ok() ? "" : to_string(out.error()));
-  return out.ok() ? std::move(out).value() : ValidatedAppend{};
+  return out.ok() ? std::move(out).value() : Validated{};
 }
 
 std::vector<std::byte> marker_bytes(const ProducerIdentity& producer = {.id = 4000, .epoch = 3}) {
@@ -77,13 +89,13 @@ TEST(ClientAppend, KeepsAGoodBatchByteForByte) {
   for (const Codec codec :
        {Codec::kNone, Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     const auto bytes = bytes_of_batch({.codec = codec});
-    const ValidatedAppend out = accepted(bytes);
+    const Validated out = accepted(bytes);
     EXPECT_EQ(to_hex(out.bytes.bytes()), to_hex(bytes));
     ASSERT_EQ(out.batches.size(), 1U);
     EXPECT_EQ(out.max_timestamp, kNow + 7);
     EXPECT_EQ(out.log_append_time, -1);
     EXPECT_EQ(out.bytes_ignored, 0);
-    EXPECT_FALSE(out.markers[0].has_value());
+    EXPECT_FALSE(out.batches[0].marker.has_value());
   }
 }
 
@@ -92,7 +104,7 @@ TEST(ClientAppend, DropsAnIncompleteBatchBehindTheFirst) {
   for (const std::size_t extra : {1U, 11U, 16U, 17U, 60U, 62U}) {
     auto longer = bytes;
     longer.insert(longer.end(), bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(extra));
-    const ValidatedAppend out = accepted(longer);
+    const Validated out = accepted(longer);
     EXPECT_EQ(out.bytes.size(), bytes.size());
     EXPECT_EQ(out.bytes_ignored, static_cast<std::int64_t>(extra));
   }
@@ -226,7 +238,7 @@ TEST(ClientAppend, RefusesControlBatches) {
 
 TEST(ClientAppend, ClearsFlagsThatOnlyABrokerSets) {
   for (const std::int16_t flag : {std::int16_t{0x08}, std::int16_t{0x40}}) {
-    const ValidatedAppend out = accepted(patched(bytes_of_batch(), batch_field::kAttributes, flag));
+    const Validated out = accepted(patched(bytes_of_batch(), batch_field::kAttributes, flag));
     EXPECT_EQ(to_hex(out.bytes.bytes()), to_hex(bytes_of_batch()));
   }
 }
@@ -318,17 +330,17 @@ TEST(ClientAppend, StampsVectorAIntoVectorH) {
   stamped.timestamp_type = TimestampType::kLogAppendTime;
   stamped.now_ms = 1700000099999;
 
-  const ValidatedAppend out = accepted(bytes, stamped);
+  const Validated out = accepted(bytes, stamped);
 
-  EXPECT_EQ(out.batches[0].crc, 0x27beb9ebU);
+  EXPECT_EQ(out.batches[0].header.crc, 0x27beb9ebU);
   EXPECT_EQ(out.log_append_time, 1700000099999);
   EXPECT_EQ(out.max_timestamp, 1700000099999);
-  EXPECT_EQ(out.batches[0].base_timestamp, kNow);
+  EXPECT_EQ(out.batches[0].header.base_timestamp, kNow);
 }
 
 TEST(ClientAppend, CorrectsAWrongMaximumTimestamp) {
   const auto wrong = patched(bytes_of_batch(), batch_field::kMaxTimestamp, TimestampMs{5});
-  const ValidatedAppend out = accepted(wrong);
+  const Validated out = accepted(wrong);
   EXPECT_EQ(to_hex(out.bytes.bytes()), to_hex(bytes_of_batch()));
 }
 
@@ -341,11 +353,11 @@ TEST(ClientAppend, RecompressesForAnotherCodec) {
       packed.codec = from;
       ValidationRules target = rules();
       target.target_codec = to;
-      const ValidatedAppend out = accepted(bytes_of_batch(packed), target);
+      const Validated out = accepted(bytes_of_batch(packed), target);
       RecordBatchOptions expected = options;
       expected.codec = to;
       EXPECT_EQ(to_hex(out.bytes.bytes()), to_hex(bytes_of_batch(expected)));
-      EXPECT_EQ(out.batches[0].codec_bits(), static_cast<int>(to));
+      EXPECT_EQ(out.batches[0].header.codec_bits(), static_cast<int>(to));
     }
   }
 }
@@ -362,10 +374,10 @@ TEST(ClientAppend, RecompressionTakesTheFirstTimestampAsBase) {
   ValidationRules target = rules();
   target.target_codec = Codec::kGzip;
 
-  const ValidatedAppend out = accepted({batch.bytes().begin(), batch.bytes().end()}, target);
+  const Validated out = accepted({batch.bytes().begin(), batch.bytes().end()}, target);
 
-  EXPECT_EQ(out.batches[0].base_timestamp, kNow + 100);
-  EXPECT_EQ(out.batches[0].max_timestamp, kNow + 100);
+  EXPECT_EQ(out.batches[0].header.base_timestamp, kNow + 100);
+  EXPECT_EQ(out.batches[0].header.max_timestamp, kNow + 100);
   auto view = RecordBatchView::parse(out.bytes.bytes());
   ASSERT_TRUE(view.ok() && view->crc_matches());
   auto read = read_records(*view);
@@ -402,10 +414,10 @@ TEST(ClientAppend, H063RefusesABatchThatOpensTooFar) {
 TEST(CoordinatorAppend, TakesAMarker) {
   ValidationRules coordinator = rules(AppendOrigin::kCoordinator);
   coordinator.target_codec = Codec::kGzip;  // never for control batches
-  const ValidatedAppend out = accepted(marker_bytes(), coordinator);
-  ASSERT_TRUE(out.markers[0].has_value());
-  EXPECT_EQ(out.markers[0]->type, ControlType::kCommit);
-  EXPECT_EQ(out.markers[0]->coordinator_epoch, 9);
+  const Validated out = accepted(marker_bytes(), coordinator);
+  ASSERT_TRUE(out.batches[0].marker.has_value());
+  EXPECT_EQ(out.batches[0].marker->type, ControlType::kCommit);
+  EXPECT_EQ(out.batches[0].marker->coordinator_epoch, 9);
   EXPECT_EQ(out.bytes.size(), 78U);
 }
 
@@ -444,12 +456,12 @@ TEST(ReplicaAppend, KeepsSeveralBatchesAsTheyAre) {
   append_to(bytes, marker);
   append_to(bytes, from_hex("0000"));
 
-  const ValidatedAppend out = accepted(bytes, rules(AppendOrigin::kReplica));
+  const Validated out = accepted(bytes, rules(AppendOrigin::kReplica));
 
   EXPECT_EQ(out.bytes_ignored, 2);
   ASSERT_EQ(out.batches.size(), 3U);
-  EXPECT_EQ(out.positions[1], second_at);
-  EXPECT_TRUE(out.markers[2].has_value());
+  EXPECT_EQ(out.batches[0].header.size_bytes(), second_at);
+  EXPECT_TRUE(out.batches[2].marker.has_value());
   EXPECT_EQ(to_hex(out.bytes.bytes()), to_hex(std::span(bytes).first(bytes.size() - 2)));
 }
 
@@ -463,8 +475,8 @@ TEST(ReplicaAppend, TakesWhatCompactionLeaves) {
   // A control batch without its record.
   const auto empty_control =
       patched(from_hex(test::kVectorE), batch_field::kAttributes, std::int16_t{0x30});
-  const ValidatedAppend out = accepted(empty_control, rules(AppendOrigin::kReplica));
-  EXPECT_FALSE(out.markers[0].has_value());
+  const Validated out = accepted(empty_control, rules(AppendOrigin::kReplica));
+  EXPECT_FALSE(out.batches[0].marker.has_value());
 }
 
 TEST(ReplicaAppend, RefusesOffsetsThatDoNotRise) {

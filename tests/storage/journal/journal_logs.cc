@@ -77,10 +77,10 @@ void JournalledLog::stage() {
     entry.previous_position = static_cast<std::int64_t>((first - 1)->begin);
     entry.previous_crc = (first - 1)->crc;
   }
-  std::vector<Buffer> batches;
-  batches.push_back(Buffer::copy_of(std::span(bytes_).subspan(staged_)));
+  const auto batches = std::span(bytes_).subspan(staged_);
   staged_ = bytes_.size();
-  journal_.add(log_, entry, batches, {entry.end_offset, static_cast<std::int64_t>(staged_)});
+  const LogMark end{entry.end_offset, static_cast<std::int64_t>(staged_)};
+  std::ranges::copy(batches, journal_.add(log_, entry, batches.size(), end).begin());
   frames_.push_back(journal_.next_sequence());
   journal_.tails().on_added(log_, frames_.back(), static_cast<std::int64_t>(staged_ - written_));
   journal_.want_entries_of(log_);

@@ -32,6 +32,14 @@ std::vector<std::byte> read_part(TailFile& tail, std::int64_t begin, std::int64_
   return bytes;
 }
 
+/// Appends from a chunk of its own.
+std::weak_ptr<const ReadMemory> append_part(TailFile& tail, std::int64_t begin, std::int64_t end) {
+  const FrameChunk chunk = std::make_shared<ReadMemory>(static_cast<std::size_t>(end - begin));
+  std::ranges::copy(segment_part(begin, end), chunk->bytes().begin());
+  tail.append(begin, chunk->bytes(), chunk);
+  return chunk;
+}
+
 void store_front(TailFile& tail, std::int64_t bytes) {
   ASSERT_OK(tail.file()->write_parts_at(tail.stored_end(), tail.front(bytes)));
   tail.drop_front(bytes);
@@ -42,8 +50,8 @@ class TailFileTest : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_OK(file_->write_at(0, segment_part(0, 5000)));
-    tail_.append(5000, segment_part(5000, 8192));
-    tail_.append(8192, segment_part(8192, 15'000));
+    append_part(tail_, 5000, 8192);
+    append_part(tail_, 8192, 15'000);
   }
   void expect_every_read_to_match() {
     const std::vector<std::int64_t> edges{0, 4999, 5000, 5001, 8191, 8192, 12'288, 14'999, 15'000};
@@ -71,7 +79,7 @@ TEST_F(TailFileTest, ReadsTheSameBytesWhileTheyMoveToTheFile) {
   EXPECT_EQ(tail_.stored_end(), TailFile::kAllStored);
 }
 
-TEST_F(TailFileTest, FreesEachBlockWithItsLastByte) {
+TEST_F(TailFileTest, CountsEachBlockUntilItsLastByteIsStored) {
   EXPECT_EQ(tail_.memory_bytes(), 3 * TailFile::kBlockBytes);
   store_front(tail_, 3191);
   EXPECT_EQ(tail_.memory_bytes(), 3 * TailFile::kBlockBytes);
@@ -92,10 +100,32 @@ TEST_F(TailFileTest, ContinuesAfterBytesThatBypassedIt) {
   store_front(tail_, 10'000);
   ASSERT_OK(file_->write_at(15'000, segment_part(15'000, 30'000)));
 
-  tail_.append(30'000, segment_part(30'000, 31'000));
+  append_part(tail_, 30'000, 31'000);
 
   EXPECT_EQ(tail_.stored_end(), 30'000);
   EXPECT_EQ(read_part(tail_, 0, 40'000), segment_part(0, 31'000));
+}
+
+TEST_F(TailFileTest, RefersToAChunkUntilItsLastByteIsStored) {
+  const auto chunk = append_part(tail_, 15'000, 16'000);
+  const auto next = append_part(tail_, 16'000, 17'000);
+  EXPECT_EQ(tail_.front(12'000).back().data(), next.lock()->bytes().data());
+
+  store_front(tail_, 10'999);
+  EXPECT_FALSE(chunk.expired());
+  store_front(tail_, 1);
+  EXPECT_TRUE(chunk.expired());
+  EXPECT_FALSE(next.expired());
+}
+
+TEST_F(TailFileTest, StaysReadableWithoutItsChunksOnceDetached) {
+  const auto chunk = append_part(tail_, 15'000, 16'000);
+  store_front(tail_, 100);
+
+  tail_.detach();
+
+  EXPECT_TRUE(chunk.expired());
+  EXPECT_EQ(read_part(tail_, 0, 20'000), segment_part(0, 16'000));
 }
 
 TEST_F(TailFileTest, RefusesChanges) {
@@ -108,7 +138,7 @@ TEST_F(TailFileTest, RefusesChanges) {
 TEST(TailFile, IsReadableBeforeItHasAFile) {
   TailFile tail("9.log", nullptr);
   EXPECT_TRUE(read_part(tail, 0, 10).empty());
-  tail.append(0, segment_part(0, 5000));
+  append_part(tail, 0, 5000);
   EXPECT_EQ(tail.stat()->size, 5000);
   EXPECT_EQ(read_part(tail, 0, 6000), segment_part(0, 5000));
 
@@ -138,7 +168,7 @@ TEST(TailFile, GivesAnotherThreadEveryPublishedByte) {
   sim::Random random(2);
   for (int round = 0; round < kReads; ++round) {
     const std::int64_t end = published + 1 + static_cast<std::int64_t>(random.below(3000));
-    tail.append(published, segment_part(published, end));
+    append_part(tail, published, end);
     published = end;
     const auto in_memory = static_cast<std::uint64_t>(end - tail.stored_end());
     const std::uint64_t stored = random.percent(30) ? in_memory : random.below(in_memory);

@@ -207,5 +207,24 @@ TEST_F(JournalLaps, SyncEachSegmentAfterAFailedSyncfs) {
   expect_all_after_power_loss();
 }
 
+TEST(JournalFlushes, TailsThatShareFramesAreWrittenOneAtATime) {
+  JournalMachine machine;
+  machine.options().journal_bytes_max = 16 << 20;
+  machine.options().journal_memory_bytes = 1 << 20;
+  machine.start(16);
+  std::int64_t writes = 0;
+
+  for (int frame = 0; frame < 512; ++frame) {  // of 4 KiB, so twice the memory
+    append_to_all(machine.store(), machine.logs());
+    machine.settle();
+    const std::int64_t before =
+        std::exchange(writes, machine.count(SimOperationKind::kWrite, ".log"));
+    ASSERT_LE(writes - before, 1) << frame;
+  }
+
+  EXPECT_GE(writes, 2 * 16);
+  EXPECT_LE(writes, 3 * 16);
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -301,6 +301,7 @@ TEST(LogShortage, TheWriterReportsASyncThatFailsAfterTheShortage) {
     void write_behind(std::function<Status()> write, std::function<void(Status)> done) override {
       done(write());
     }
+    void prefetch() const override {}
     void on_progress() override {}
     void on_roll_needed(Offset /*base*/) override {}
     void on_writer_failed(const Error& error) override { errnos.push_back(error.sys_errno); }
@@ -316,7 +317,8 @@ TEST(LogShortage, TheWriterReportsASyncThatFailsAfterTheShortage) {
   options.sync_before_roll = false;
   SegmentWriter writer(owner, [&](const IoRequest&, auto done) { pending = std::move(done); },
                        nullptr, options, {});
-  writer.enqueue_write(make_batch({}), 1, false);
+  QueuedWrite write{.end = 1, .wants_commit = false, .bytes = make_batch({})};
+  writer.enqueue_write(write);
   writer.enqueue_roll(1);
   writer.pump();
   complete({});  // the write; the roll and the old segment's sync start together

@@ -33,15 +33,15 @@ void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offse
 
 Offset AckQueue::due_end(const Watermarks& watermarks) const {
   Offset end = acked_end_;
-  for (std::size_t i = 0; i < appends_.size() && satisfied(*appends_[i], watermarks); ++i)
-    end = std::max(end, appends_[i]->end);
+  for (const AppendOp* op = appends_.front(); op != nullptr && satisfied(*op, watermarks);
+       op = op->next)
+    end = std::max(end, op->end);
   return end;
 }
 
 void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offsets) {
   while (!appends_.empty() && satisfied(*appends_.front(), watermarks)) {
-    AppendOp& append = *appends_.front();
-    appends_.pop_front();
+    AppendOp& append = appends_.pop_front();
     acknowledge(append, watermarks, offsets.log_start);
   }
   for (auto entry = duplicates_.begin();
@@ -68,11 +68,11 @@ void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offse
 }
 
 void AckQueue::fail(const Error& error) {
-  RingQueue<AppendOp*> appends = std::exchange(appends_, {});
+  AppendQueue appends = std::exchange(appends_, {});
   const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
   const std::vector<Flush> flushes = std::exchange(flushes_, {});
-  for (; !appends.empty(); appends.pop_front())
-    appends.front()->complete(error);
+  while (!appends.empty())
+    appends.pop_front().complete(error);
   for (const auto& [end, duplicate] : duplicates)
     duplicate->complete(error);
   for (const Flush& flush : flushes)

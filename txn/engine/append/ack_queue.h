@@ -17,7 +17,6 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "storage/base/ring_queue.h"
 #include "storage/segment/watermarks.h"
 #include "txn/engine/append/append_op.h"
 #include "txn/engine/segment/read_view.h"
@@ -35,7 +34,7 @@ class AckQueue {
   explicit AckQueue(Offset acked_end) : acked_end_(acked_end) {}
 
   /// Adds an append that has been written or staged. Call in offset order.
-  void add_append(AppendOp& append) { appends_.push_back(&append); }
+  void add_append(AppendOp& append) { appends_.push_back(append); }
   /// Adds a retry of an earlier append.
   void add_duplicate(AppendOp& duplicate) { duplicates_.emplace(duplicate.end, &duplicate); }
   void add_flush(Offset end, Done done, FlushKind kind = FlushKind::kSegments) {
@@ -63,7 +62,7 @@ class AckQueue {
   void acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start);
 
   Offset acked_end_;
-  RingQueue<AppendOp*> appends_;
+  AppendQueue appends_;
   std::multimap<Offset, AppendOp*> duplicates_;
   std::vector<Flush> flushes_;
 };

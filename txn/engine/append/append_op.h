@@ -8,15 +8,18 @@
 #include "oncelog/append.h"
 
 #include "index/producer_state.h"
+#include "storage/base/linked_queue.h"
 #include "storage/base/short_vector.h"
 #include "storage/format/batch_validator.h"
+#include "storage/writer/write_queue.h"
 #include "txn/engine/shard/metrics_recorder.h"
 
 namespace oncelog {
 
 /// LIFETIME  the caller creates and owns it. The log keeps a pointer to it from `LogCore::append`
 /// until it completes.
-class AppendOp {
+/// For a retry, `end` is that of the original append.
+class AppendOp : public QueuedWrite {
  public:
   AppendOp() = default;
   AppendOp(const AppendOp&) = delete;
@@ -26,21 +29,22 @@ class AppendOp {
   /// Completes the append, and may destroy this object. Called exactly once.
   virtual void complete(Result<AppendResult> outcome) = 0;
 
-  // Set by the calling thread.
-  ValidatedAppend input;
+  // Set by the calling thread, as are the `bytes`.
+  ValidatedAppend input;  ///< the log assigns the offsets and leader epochs of its batches
   AppendOptions options;
   bool may_wait = false;  ///< the caller blocks: wait for room instead of kBusy
   /// Acknowledge once written or staged, even on a durable log. The caller makes it durable later.
   bool defer_sync = false;
 
   // Set by the log when it accepts the append.
-  ShortVector<ProducerInput> batches;  ///< with their final offsets
-  ShortVector<std::size_t> indexed;  ///< positions in `batches` that get an index entry, ascending
-  std::uint32_t aborted = 0;         ///< number of transaction index entries that it added
-  Offset end = 0;                    ///< exclusive; for a retry, the end of the original
   bool durable = false;              ///< acknowledged after the sync instead of the write
+  std::uint32_t aborted = 0;         ///< number of transaction index entries that it added
+  ShortVector<std::size_t> indexed;  ///< the batches that get an index entry, ascending
+  AppendOp* next = nullptr;          ///< in the one `AppendQueue` that has it
   AppendResult result;
   StepTimer timer;
 };
+
+using AppendQueue = LinkedQueue<AppendOp, &AppendOp::next>;
 
 }  // namespace oncelog

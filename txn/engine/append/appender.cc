@@ -10,9 +10,10 @@
 //   8 sync         the segment, or the journal              SegmentWriter::start_sync
 //   9 acknowledge  in offset order                          AckQueue::advance
 //
-// Step 5 runs inside step 4, before the bytes are queued. Indexing follows the write, so that an
-// index never points past the readable bytes (I4). Producer state changes before the write and has
-// no rollback: a failed write takes the log offline or reloads it.
+// Steps 3 and 5 have a short form for a batch that continues its producer's sequence. Indexing
+// follows the write or the frame's submission, so that an index never points past the readable
+// bytes (I4). Producer state changes before the write and has no rollback: a failed write takes the
+// log offline or reloads it.
 #include "txn/engine/append/appender.h"
 
 #include <algorithm>
@@ -54,16 +55,17 @@ Status check_replica_epoch(const AppendOp& op, LeaderEpoch current, bool is_lead
   const LeaderEpoch fetched_in = op.options.leader_epoch.value_or(current);
   ONCELOG_TRY(check(fetched_in));
   if (!is_leader || fetched_in > current) return {};
-  for (const BatchHeader& header : op.input.batches)
-    ONCELOG_TRY(check(header.leader_epoch));
+  for (const ValidatedBatch& batch : op.input.batches)
+    ONCELOG_TRY(check(batch.header.leader_epoch));
   return {};
 }
 
 /// Indexes the batches of a written append, and adds them to their segment's summary.
-void add_written(const AppendOp& op, SegmentIndexes& indexes, SidecarSegment& summary) {
+void add_written(const AppendOp& op, const std::shared_ptr<SegmentIndexes>& indexes,
+                 SidecarSegment& summary) {
   const std::size_t* indexed = op.indexed.begin();
-  for (std::size_t i = 0; i < op.batches.size(); ++i) {
-    const BatchHeader& header = op.batches[i].header;
+  for (std::size_t i = 0; i < op.input.batches.size(); ++i) {
+    const BatchHeader& header = op.input.batches[i].header;
     if (summary.size == 0) summary.first_batch_timestamp = header.max_timestamp;
     if (header.max_timestamp > summary.largest_timestamp) {
       summary.largest_timestamp = header.max_timestamp;
@@ -71,8 +73,8 @@ void add_written(const AppendOp& op, SegmentIndexes& indexes, SidecarSegment& su
     }
     if (indexed != op.indexed.end() && *indexed == i) {
       ++indexed;
-      indexes.offset->append(header.last_offset(), summary.size);
-      indexes.time->maybe_append(summary.largest_timestamp, summary.largest_timestamp_offset);
+      indexes->offset->append(header.last_offset(), summary.size);
+      indexes->time->maybe_append(summary.largest_timestamp, summary.largest_timestamp_offset);
     }
     encode_header(header, summary.last_batch_header);
     summary.headers_hash = chain_header(summary.headers_hash, summary.last_batch_header);
@@ -81,7 +83,7 @@ void add_written(const AppendOp& op, SegmentIndexes& indexes, SidecarSegment& su
     summary.size += header.size_bytes();
   }
   for (std::uint32_t i = 0; i < op.aborted; ++i) {
-    const Offset first = indexes.txn->entry(summary.aborted_count).first_offset;
+    const Offset first = indexes->txn->entry(summary.aborted_count).first_offset;
     summary.aborted_from =
         summary.aborted_count == 0 ? first : std::min(summary.aborted_from, first);
     ++summary.aborted_count;
@@ -134,25 +136,26 @@ SegmentWriter::Options Appender::writer_options() const {
   return options;
 }
 
-Result<ValidatedAppend> Appender::validate(Buffer bytes, const AppendOptions& append) const {
-  const LogOptions log = metadata_.copy_options();
-  ValidationRules rules;
-  rules.origin = append.origin;
-  rules.message_bytes_max = log.message_bytes_max;
+Status Appender::validate(AppendOp& op) const {
+  ValidationRules rules = metadata_.validation_rules();
+  rules.origin = op.options.origin;
   // The leader may have accepted a batch before segment.bytes was lowered.
-  if (append.origin != AppendOrigin::kReplica) rules.segment_bytes_max = log.segment_bytes;
-  rules.compacted = log.cleanup_compact;
-  rules.target_codec = log.compression;
-  rules.compression_level = log.compression_level;
-  rules.timestamp_type = log.timestamp_type;
+  if (rules.origin == AppendOrigin::kReplica) rules.segment_bytes_max = kSegmentBytesMax;
   rules.now_ms = env_.clock->wall_ms();
-  rules.timestamp_before_max_ms = log.timestamp_before_max_ms;
-  rules.timestamp_after_max_ms = log.timestamp_after_max_ms;
-  rules.limits.batch_bytes_max = log.decompressed_bytes_max;
-  return validate_append(std::move(bytes), rules);
+  return validate_append(op.bytes, rules, op.input);
 }
 
 void Appender::append(AppendOp& op) {
+  if (!lifecycle_.is_writable_now()) return admit(op);
+  tail_.writer().prefetch();
+  segments_.active_segment().prefetch();
+  const bool has_room =
+      tail_.writer().queued_bytes() == 0 && waiting_.empty() && !env_.data_dir->reserve().is_full();
+  has_room ? accept(op) : admit(op);
+}
+
+/// Refuses, defers or accepts an append to a log that is busy or not open.
+void Appender::admit(AppendOp& op) {
   if (const Status open = lifecycle_.check_writable(); !open.ok()) {
     op.complete(open.error());
     return;
@@ -160,7 +163,7 @@ void Appender::append(AppendOp& op) {
   if (refuse_on_full_disk(op)) return;
   const bool is_deferred =
       lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended);
-  const auto bytes = static_cast<std::int64_t>(op.input.bytes.size());
+  const auto bytes = static_cast<std::int64_t>(op.bytes.size());
   const std::int64_t queued = is_deferred ? deferred_bytes_ : tail_.writer().queued_bytes();
   const bool full = queued > 0 && queued + bytes > metadata_.options().queue_bytes_max;
   if (full && !op.may_wait) {
@@ -176,7 +179,7 @@ void Appender::append(AppendOp& op) {
       append(op);
     });
   } else if (op.may_wait && (full || !waiting_.empty())) {
-    waiting_.push_back(&op);  // keeps blocked callers in order
+    waiting_.push_back(op);  // keeps blocked callers in order
   } else {
     accept(op);
   }
@@ -194,8 +197,7 @@ bool Appender::refuse_on_full_disk(AppendOp& op) const {
 /// Assigns offsets and leader epochs to the batches. Returns the number of bytes to store.
 Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
   const Offset log_end = tail_.ends().accepted_end();
-  const std::optional<EpochEntry> latest = metadata_.epochs().latest();
-  const LeaderEpoch current = latest ? latest->epoch : kNoLeaderEpoch;
+  const LeaderEpoch current = metadata_.latest_epoch();
   const bool is_replica_append = op.options.origin == AppendOrigin::kReplica;
   if (!is_replica_append && leadership_.has_resigned()) return resigned_error();
   if (!is_replica_append && op.options.leader_epoch && *op.options.leader_epoch != current) {
@@ -207,19 +209,22 @@ Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
   if (is_replica_append)
     ONCELOG_TRY(check_replica_epoch(op, current, leadership_.has_led_since(current)));
   if (is_replica_append && !op.input.batches.empty() &&
-      op.input.batches.back().last_offset() - op.input.batches.front().base_offset >
+      op.input.batches.back().header.last_offset() - op.input.batches.front().header.base_offset >
           kRelativeOffsetMax) {
     return make_error(ErrorCode::kInvalidArgument,
                       "the batches of one append span more offsets than a segment can hold")
-        .with_offset(op.input.batches.front().base_offset);
+        .with_offset(op.input.batches.front().header.base_offset);
   }
   std::int64_t bytes = 0;
   Offset next = log_end;
   for (std::size_t i = 0; i < op.input.batches.size(); ++i) {
-    BatchHeader header = op.input.batches[i];
+    BatchHeader& header = op.input.batches[i].header;
     if (is_replica_append) {
       // As in Kafka, a follower silently drops batches newer than its fetch's leader epoch.
-      if (op.options.leader_epoch && header.leader_epoch > *op.options.leader_epoch) break;
+      if (op.options.leader_epoch && header.leader_epoch > *op.options.leader_epoch) {
+        op.input.batches.truncate(i);
+        break;
+      }
       if (header.base_offset < next) return offset_below_log_end(header.base_offset, next);
     } else {
       if (next >= std::numeric_limits<Offset>::max() - header.last_offset_delta) {
@@ -232,7 +237,6 @@ Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
     }
     next = header.next_offset();
     bytes += header.size_bytes();
-    op.batches.push_back({header, op.input.markers[i]});
   }
   return bytes;
 }
@@ -243,33 +247,48 @@ void Appender::accept(AppendOp& op) {
     op.complete(bytes.error());
     return;
   }
-  if (op.batches.empty()) {  // the input was empty, or its first batch has too new a leader epoch
+  if (op.input.batches
+          .empty()) {  // the input was empty, or its first batch has too new a leader epoch
     AppendResult nothing;
     nothing.log_start = segments_.log_start();
     op.complete(nothing);
     return;
   }
+  op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
+                                  op.options.durability == Durability::kDurable);
+  ProducerState& producers = tail_.producers();
+  const BatchHeader& header = op.input.batches.front().header;
+  if (op.input.batches.size() > 1) return check_and_store(op, *bytes);
+  KnownProducer* const producer = producers.find_continued(header);
+  if (producer == nullptr && header.has_producer()) return check_and_store(op, *bytes);
+  store_accepted(op, *bytes);
+  producer != nullptr ? producers.apply_continued(*producer, header)
+                      : producers.set_map_end(op.end);
+}
+
+void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   CheckContext context;
   context.origin = op.options.origin;
   context.guard = op.options.guard;
   context.transaction_version = op.options.transaction_version;
-  Result<ProducerDecision> decision = tail_.producers().check(op.batches, context);
+  Result<ProducerDecision> decision = tail_.producers().check(op.input.batches, context);
   if (!decision.ok()) {
     op.complete(std::move(decision).error());
     return;
   }
-  op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
-                                  op.options.durability == Durability::kDurable);
   if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
     accept_duplicate(op, *duplicate);
     return;
   }
-  tail_.producers().consume_guards(op.batches);
-  // If the queue is not empty, the writer reaches this append without another `pump`.
-  if (tail_.writer().nothing_queued() && !tail_.writer().request_turn()) {
-    env_.shard->at_round_end(tasks_.keep_alive(), [this] { tail_.writer().pump(); });
+  tail_.producers().consume_guards(op.input.batches);
+  store_accepted(op, bytes);
+  const auto& update = std::get<ProducerUpdate>(*decision);
+  for (const ProducerState::Applied::Aborted& aborted : tail_.producers().apply(update).aborted) {
+    // Added before the last stable offset advances, because readers load that offset first.
+    roller_.add_aborted({aborted.txn.producer_id, aborted.txn.first_offset, aborted.txn.last_offset,
+                         aborted.last_stable_offset});
+    ++op.aborted;
   }
-  store_accepted(op, *bytes, std::get<ProducerUpdate>(*decision));
 }
 
 void Appender::accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
@@ -293,9 +312,9 @@ void Appender::add_epochs(const AppendOp& op) {
     const LeaderEpoch epoch = batch.header.leader_epoch;
     return epoch < 0 || (latest && latest->epoch == epoch);
   };
-  if (std::all_of(op.batches.begin(), op.batches.end(), is_known)) return;
+  if (std::all_of(op.input.batches.begin(), op.input.batches.end(), is_known)) return;
   LeaderEpochCache epochs = metadata_.epochs();
-  for (const ProducerInput& batch : op.batches) {
+  for (const ProducerInput& batch : op.input.batches) {
     if (batch.header.leader_epoch < 0) continue;
     epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
   }
@@ -372,33 +391,32 @@ void Appender::when_replicated(LongPoll poll, LeaderEpoch epoch) {
   tail_.when(std::move(poll));
 }
 
-void Appender::store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update) {
-  ONCELOG_ASSERT(!op.batches.empty());
+void Appender::store_accepted(AppendOp& op, std::int64_t bytes) {
+  ONCELOG_ASSERT(!op.input.batches.empty());
+  // If the queue is not empty, the writer reaches this append without another `pump`.
+  if (tail_.writer().nothing_queued() && !tail_.writer().request_turn()) {
+    env_.shard->at_round_end(tasks_.keep_alive(), [this] { tail_.writer().pump(); });
+  }
   roller_.roll_for(op, bytes);
-  add_epochs(op);
-  op.input.bytes.shrink(static_cast<std::size_t>(bytes));
-  std::span<std::byte> rest = op.input.bytes.mutable_bytes();
-  for (std::size_t i = 0; i < op.batches.size(); ++i) {
-    const BatchHeader& header = op.batches[i].header;
+  if (op.options.origin == AppendOrigin::kReplica) add_epochs(op);
+  op.bytes.shrink(static_cast<std::size_t>(bytes));
+  std::span<std::byte> rest = op.bytes.mutable_bytes();
+  for (std::size_t i = 0; i < op.input.batches.size(); ++i) {
+    const BatchHeader& header = op.input.batches[i].header;
     set_base_offset(rest, header.base_offset);
     set_leader_epoch(rest, header.leader_epoch);
     rest = rest.subspan(static_cast<std::size_t>(header.size_bytes()));
     if (roller_.place(header)) op.indexed.push_back(i);
   }
-  const Offset first = op.batches.front().header.base_offset;
-  op.end = op.batches.back().header.next_offset();
+  const Offset first = op.input.batches.front().header.base_offset;
+  op.end = op.input.batches.back().header.next_offset();
   op.result.first_offset = first;
   op.result.last_offset = op.end - 1;
   op.result.log_append_time = op.input.log_append_time;
-  for (const ProducerState::Applied::Aborted& aborted : tail_.producers().apply(update).aborted) {
-    // Added before the last stable offset advances, because readers load that offset first.
-    roller_.add_aborted({aborted.txn.producer_id, aborted.txn.first_offset, aborted.txn.last_offset,
-                         aborted.last_stable_offset});
-    ++op.aborted;
-  }
   const bool flush = op.end - tail_.ends().durable_end() >= metadata_.options().flush_messages;
-  tail_.writer().enqueue_write(std::move(op.input.bytes), op.end, op.durable || flush);
-  unwritten_.push_back(&op);
+  op.wants_commit = op.durable || flush;
+  tail_.writer().enqueue_write(op);
+  unwritten_.push_back(op);
   if (op.options.origin != AppendOrigin::kCoordinator) ++unwritten_data_;
   env_.shard->metrics().count_append(bytes);
 }
@@ -438,22 +456,24 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done) {
 /// All `count` appends are in the active segment, which changes only when the writer rolls.
 void Appender::on_writes_done(std::size_t count, bool staged) {
   MetricsRecorder& metrics = env_.shard->metrics();
-  const std::int64_t begin_ns = metrics.now_ns();
+  // A frame can have a write for each of many logs, so only a sample of those is timed.
+  const bool is_timed = !staged || unwritten_.front()->timer.is_sampled();
+  const std::int64_t begin_ns = is_timed ? metrics.now_ns() : metrics.round_ns();
   last_append_ns_ = begin_ns;
-  LogSegment& segment = *segments_.active();
-  SidecarSegment summary = segment.summary();
-  const std::int64_t bytes_before = summary.size;
-  for (std::size_t i = 0; i < count; ++i) {
-    AppendOp& op = *unwritten_.front();
-    unwritten_.pop_front();
-    if (op.options.origin != AppendOrigin::kCoordinator) --unwritten_data_;
-    op.timer.end(metrics.queue, staged ? begin_ns : metrics.io_begun_ns());
-    add_written(op, *segment.pinned_indexes(), summary);
-    tail_.acks().add_append(op);
-  }
-  sidecar_.on_written(summary.size - bytes_before);
-  segment.grow(summary);
-  metrics.index.record(metrics.now_ns() - begin_ns);
+  LogSegment& segment = segments_.active_segment();
+  const std::int64_t bytes_before = segment.summary().size;
+  segment.grow([&](SidecarSegment& summary) {
+    for (std::size_t i = 0; i < count; ++i) {
+      AppendOp& op = unwritten_.pop_front();
+      if (op.options.origin != AppendOrigin::kCoordinator) --unwritten_data_;
+      staged ? op.timer.end(metrics.queue) : op.timer.end(metrics.queue, metrics.io_begun_ns());
+      add_written(op, segment.pinned_indexes(), summary);
+      op.bytes = Buffer();
+      tail_.acks().add_append(op);
+    }
+  });
+  sidecar_.on_written(segment.summary().size - bytes_before);
+  if (is_timed) metrics.index.record(metrics.now_ns() - begin_ns);
 }
 
 void Appender::on_progress() {
@@ -461,7 +481,7 @@ void Appender::on_progress() {
     tail_.update_high_watermark();
     tail_.publish();
     derived_files_.on_durable(tail_.ends().synced_end());
-    resume();
+    if (has_waiting()) resume();
   }
   if (tail_.writer().is_gathering()) {
     // Posted as a message, so that the shard has work for its next round, after the callbacks.
@@ -476,24 +496,23 @@ void Appender::on_progress() {
 void Appender::resume() {
   while (!waiting_.empty() && lifecycle_.is_open() &&
          tail_.writer().queued_bytes() < metadata_.options().queue_bytes_max) {
-    AppendOp& op = *waiting_.front();
-    waiting_.pop_front();
+    AppendOp& op = waiting_.pop_front();
     if (!refuse_on_full_disk(op)) accept(op);
   }
 }
 
 /// Fails the appends that wait for room in the queue.
 void Appender::fail_waiting(const Error& why) {
-  RingQueue<AppendOp*> waiting = std::exchange(waiting_, {});
-  for (; !waiting.empty(); waiting.pop_front())
-    waiting.front()->complete(why);
+  AppendQueue waiting = std::exchange(waiting_, {});
+  while (!waiting.empty())
+    waiting.pop_front().complete(why);
 }
 
 void Appender::on_writer_failed(const Error& error) {
   if (lifecycle_.is(LogPhase::kFailed) || lifecycle_.is(LogPhase::kClosed)) return;
   Error reason = error;
   if (reason.path.empty()) reason.path = metadata_.directory();
-  RingQueue<AppendOp*> unwritten = std::exchange(unwritten_, {});
+  AppendQueue unwritten = std::exchange(unwritten_, {});
   RingQueue<SegmentRoller::RolledSegment> rolled = roller_.take_pending();
   derived_files_.drop_seals();  // cancels the pending index writes of rolled segments
   const bool is_full = error.code == ErrorCode::kDiskFull;
@@ -517,8 +536,8 @@ void Appender::on_writer_failed(const Error& error) {
     env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(reason));
   }
   tail_.acks().fail(reason);
-  for (; !unwritten.empty(); unwritten.pop_front())
-    unwritten.front()->complete(reason);
+  while (!unwritten.empty())
+    unwritten.pop_front().complete(reason);
   fail_waiting(reason);
   for (; !rolled.empty(); rolled.pop_front()) {
     if (rolled.front().done) rolled.front().done(reason);

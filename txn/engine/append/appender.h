@@ -44,7 +44,8 @@ class Appender final : public SegmentWriter::Owner {
   /// Call when the log's options change, or the disk becomes full or has space again.
   void update_writer_options() { tail_.writer().set_options(writer_options()); }
 
-  Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const;
+  /// Checks the `bytes` of `op` under its `options`, and sets its `input`.
+  Status validate(AppendOp& op) const;
   /// Keeps a pointer to `op` until it completes.
   void append(AppendOp& op);
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
@@ -63,12 +64,20 @@ class Appender final : public SegmentWriter::Owner {
 
   void on_writes_done(std::size_t count, bool staged) override;
   void on_progress() override;
+  void prefetch() const override {
+    prefetch_lines<5>(&tail_);
+    prefetch_lines<2>(&segments_);
+    prefetch_lines<1>(&metadata_.options().durability);
+    prefetch_lines<1>(&lifecycle_);
+    prefetch_lines<1>(&tasks_);
+    prefetch_lines<1>(&sidecar_);
+  }
   void on_roll_needed(Offset base) override { roller_.on_roll_needed(base); }
   std::shared_ptr<TailFile> on_roll_staged(Offset base) override {
     return roller_.on_roll_staged(base);
   }
   void write_behind(std::function<Status()> write, Done done) override {
-    tasks_.run_retrying(std::move(write), std::move(done), &env_.maintenance->flush_executor());
+    tasks_.run_retrying(std::move(write), std::move(done), &env_.maintenance->tail_executor());
   }
   void on_writer_failed(const Error& error) override;
 
@@ -77,10 +86,12 @@ class Appender final : public SegmentWriter::Owner {
   Error resigned_error() const;
   bool refuse_on_full_disk(AppendOp& op) const;
   Result<std::int64_t> assign_offsets(AppendOp& op) const;
+  void admit(AppendOp& op);
   void accept(AppendOp& op);
   void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
   void add_epochs(const AppendOp& op);
-  void store_accepted(AppendOp& op, std::int64_t bytes, const ProducerUpdate& update);
+  void store_accepted(AppendOp& op, std::int64_t bytes);
+  void check_and_store(AppendOp& op, std::int64_t bytes);
   void write_markers(IoRequest request, const Shard::IoDone& done);
 
   const LogEnvironment& env_;
@@ -93,9 +104,9 @@ class Appender final : public SegmentWriter::Owner {
   LogTail& tail_;
   SegmentRoller& roller_;
 
-  RingQueue<AppendOp*> unwritten_;   // accepted, in order
+  AppendQueue unwritten_;            // accepted, in order
   std::size_t unwritten_data_ = 0;   // of these, how many are not a coordinator's
-  RingQueue<AppendOp*> waiting_;     // blocked callers, in order
+  AppendQueue waiting_;              // blocked callers, in order
   std::int64_t deferred_bytes_ = 0;  // of appends that wait for a reload
   std::int64_t last_append_ns_ = 0;
   Leadership leadership_;

@@ -71,10 +71,10 @@ class LogTail {
   SegmentSet& segments_;
 
   std::unique_ptr<SegmentWriter> writer_;
-  ProducerState producers_;
-  AckQueue acks_{0};
-  LongPolls polls_;
   Offset acknowledged_end_ = 0;  // as published; never above `retained_end`
+  LongPolls polls_;
+  AckQueue acks_{0};
+  ProducerState producers_;
 };
 
 }  // namespace oncelog

@@ -5,8 +5,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 
 #include "oncelog/log.h"
 #include "oncelog/result.h"
@@ -49,9 +49,9 @@ class LongPolls {
   void set_alarm(std::int64_t at_ns);
   void expire();
 
+  std::list<LongPoll> polls_;
   const LogEnvironment& env_;
   const LogTasks& tasks_;
-  std::deque<LongPoll> polls_;
   // A shard's timers cannot be cancelled, so only the earliest deadline has one.
   std::int64_t alarm_ns_ = kNoDeadline;
 };

@@ -47,19 +47,17 @@ void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
 
 /// Starts a new segment if the append does not fit into the current one.
 void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
-  ONCELOG_ASSERT(!op.batches.empty());
   AppendPlacer::Incoming incoming;
   incoming.bytes = bytes;
-  incoming.last_offset = op.batches.back().header.last_offset();
+  incoming.last_offset = op.input.batches.back().header.last_offset();
   incoming.max_timestamp = op.input.max_timestamp;
-  const Offset first = op.batches.front().header.base_offset;
+  if (!placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) return;
+  const Offset first = op.input.batches.front().header.base_offset;
   Offset new_base = derived_files_.base_for(std::max(first, tail_.ends().accepted_end()));
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;
   // Reuse an empty segment that has this base offset, because a roll would create the same file.
   const bool is_reusable = placer_.empty() && placer_.base_offset() == new_base;
-  if (!is_reusable && placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) {
-    start_segment(new_base, true);
-  }
+  if (!is_reusable) start_segment(new_base, true);
 }
 
 /// I11: the sidecar must list a segment before it is written if its base offset would mislead

@@ -78,6 +78,7 @@ class SegmentRoller {
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
+  AppendPlacer placer_;
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   SegmentSet& segments_;
@@ -85,7 +86,6 @@ class SegmentRoller {
   SidecarBuilder& sidecar_;
   LogTail& tail_;
 
-  AppendPlacer placer_;
   std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepts batches
   RingQueue<RolledSegment> rolled_to_;
   std::shared_ptr<LogSegment> unfinished_;

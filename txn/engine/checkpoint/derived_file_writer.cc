@@ -74,7 +74,7 @@ void DerivedFileWriter::add_seal(Seal seal) {
   seals_.push_back(std::move(seal));
 }
 
-void DerivedFileWriter::on_durable(Offset durable_end) {
+void DerivedFileWriter::follow_durable_end(Offset durable_end) {
   const bool advanced = durable_end > std::exchange(durable_end_, durable_end);
   if (advanced && !epochs_.last.ok() && !epochs_.running) write_epochs({});
   if (ONCELOG_MUTANT(kRecoveryPointEarly) && advance_recovery_point(durable_end))
@@ -141,7 +141,7 @@ void DerivedFileWriter::finish_seal(const Status& status) {
   const Offset end = seal.end;
   if (seal.snapshot) snapshots_.push_back(end);
   seal.segment->unpin();
-  seals_.pop_front();
+  seals_.erase(seals_.begin());
   if (advance_recovery_point(end)) write_offset_checkpoints();
   start_seal();
   if (seals_.empty()) notify_seal_waiters();

@@ -11,7 +11,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -52,7 +51,9 @@ class DerivedFileWriter {
     if (!seals_.empty()) seals_.back().has_successor = true;
   }
   /// Starts the writes that waited for the segment files to be durable up to `durable_end`.
-  void on_durable(Offset durable_end);
+  void on_durable(Offset durable_end) {
+    if (durable_end != durable_end_ || !seals_.empty()) follow_durable_end(durable_end);
+  }
   /// Discards the pending seals, because the log failed or is being reloaded.
   void drop_seals();
   /// Runs `then` once no segment waits for its derived files, or they could not be saved.
@@ -108,6 +109,7 @@ class DerivedFileWriter {
 
  private:
   void write_epochs(Done done);
+  void follow_durable_end(Offset durable_end);
   void start_seal();
   bool is_seal_queued(Offset base) const;
   void finish_seal(const Status& status);
@@ -117,7 +119,6 @@ class DerivedFileWriter {
   const LogMetadata& metadata_;
   LogTasks& tasks_;
   SegmentClaims& claims_;
-  std::deque<Seal> seals_;
   bool sealing_ = false;
   std::vector<std::function<void()>> seal_waiters_;
   std::size_t log_start_saves_ = 0;  // in progress; the next two fields describe them
@@ -126,7 +127,6 @@ class DerivedFileWriter {
   std::vector<Offset> snapshots_;
   Offset last_snapshot_ = 0;
   Offset recovery_point_ = 0;
-  Offset durable_end_ = 0;
   // After a truncation inside a batch, the log ends at the requested offset but its data ends
   // earlier. Offsets in (loaded_data_end_, loaded_end_] therefore prove nothing about the files.
   Offset loaded_data_end_ = 0;
@@ -154,6 +154,8 @@ class DerivedFileWriter {
   Checkpoint checkpoint_;
   Offset sealed_base_ = kNoOffset;  // of the most recently sealed segment
   std::optional<Error> last_error_;
+  std::vector<Seal> seals_;
+  Offset durable_end_ = 0;
 };
 
 /// The contents of a segment's .index, .timeindex and .txnindex.

@@ -59,6 +59,7 @@ class SidecarBuilder {
 
   void list_replaced(Sidecar& sidecar) const;
 
+  std::int64_t bytes_since_save_ = 0;
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   const SegmentSet& segments_;
@@ -67,7 +68,6 @@ class SidecarBuilder {
   std::int64_t unsynced_bytes_max_ = kUnsyncedUnlimited;
   Offset end_offset_ = 0;
   bool is_stale_ = false;
-  std::int64_t bytes_since_save_ = 0;
   std::list<Swap> swaps_;
 };
 

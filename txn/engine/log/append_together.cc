@@ -47,12 +47,11 @@ std::vector<Result<AppendResult>> append_together(std::vector<LogAppend> appends
   started.reserve(appends.size());
   for (LogAppend& append : appends) {
     started.push_back(std::make_unique<GroupedAppend>(append.log, on_complete));
-    Result<ValidatedAppend> input = make_error(ErrorCode::kNotOpen, "the log is not open");
-    if (append.log) input = append.log->validate(std::move(append.bytes), append.options);
+    Status input = make_error(ErrorCode::kNotOpen, "the log is not open");
+    started.back()->options = append.options;
+    if (append.log) input = append.log->validate(std::move(append.bytes), *started.back());
     out.push_back(input.ok() ? Result<AppendResult>(AppendResult{}) : input.error());
     if (!input.ok()) continue;
-    started.back()->input = std::move(input).value();
-    started.back()->options = append.options;
     started.back()->defer_sync = append.defer_sync;
     shard = &append.log->shard();
     ++waiting;

@@ -89,9 +89,8 @@ void LeaderLog::start(Buffer bytes, VerificationToken guard, AppendSync sync, Do
     // A replicated append must not wait for room: it could follow the next `await_end`.
     op->may_wait = true;
   }
-  Result<ValidatedAppend> input = log_->validate(std::move(bytes), op->options);
+  Status input = log_->validate(std::move(bytes), *op);
   if (!input.ok()) return op.release()->complete(std::move(input).error());
-  op->input = std::move(input).value();
   log_->append(*op.release());  // `complete` takes ownership back
 }
 

@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "storage/base/block_cache.h"
 #include "storage/io/background_thread.h"
 #include "storage/io/pause.h"
 #include "txn/engine/copy/log_backup.h"
@@ -48,8 +49,13 @@ class BlockingAppend final : public AppendOp {
 /// destroy.
 class CallbackAppend final : public AppendOp, public Shard::Callback {
  public:
-  CallbackAppend(std::shared_ptr<LogCore> log, AppendCallback done)
-      : shard_(log->shard()), log_(std::move(log)), done_(std::move(done)) {}
+  CallbackAppend(const std::shared_ptr<LogCore>& log, AppendCallback&& done)
+      : shard_(log->shard()), log_(log), done_(std::move(done)) {}
+
+  static void* operator new(std::size_t /*bytes*/) {
+    return BlockCache<CallbackAppend>::allocate();
+  }
+  static void operator delete(void* block) { BlockCache<CallbackAppend>::release(block); }
 
   static void post(std::unique_ptr<CallbackAppend> append) {
     ShardRoute& route = append->log_->route();
@@ -60,19 +66,22 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   }
   void complete(Result<AppendResult> outcome) override {
     timer.skip();
-    result_ = std::move(outcome);
+    if (outcome.ok()) result = *outcome;
+    failure_ = std::move(outcome).failure();
+    if (!bytes.empty()) bytes = Buffer();  // released before the callback
     shard_.call_back(std::unique_ptr<Shard::Callback>(this));
   }
   void run() override {
     timer.end(shard_.metrics().wake_up);
-    if (done_) done_(std::move(*result_));  // the callback is optional
+    if (!done_) return;
+    done_(failure_ ? Result<AppendResult>(std::move(failure_)) : result);
   }
 
  private:
   Shard& shard_;
   std::shared_ptr<LogCore> log_;  // held until the log receives the append
   AppendCallback done_;
-  std::optional<Result<AppendResult>> result_;
+  Failure failure_;
 };
 
 Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
@@ -180,25 +189,25 @@ Log::Log(std::shared_ptr<LogCore> core, std::shared_ptr<StoreCore> store)
 Log::~Log() = default;
 
 void Log::append(Buffer bytes, const AppendOptions& options, AppendCallback done) {
+  core_->prefetch_for_caller();
   auto append = std::make_unique<CallbackAppend>(core_, std::move(done));
   append->timer.start(core_->shard().metrics());
-  Result<ValidatedAppend> input = core_->validate(std::move(bytes), options);
+  append->options = options;
+  Status input = core_->validate(std::move(bytes), *append);
   if (!input.ok()) {
     append.release()->complete(std::move(input).error());
     return;
   }
   append->timer.end(core_->shard().metrics().validate);
-  append->input = std::move(input).value();
-  append->options = options;
   CallbackAppend::post(std::move(append));
 }
 
 Result<AppendResult> Log::append(Buffer bytes, const AppendOptions& options) {
   BlockingAppend append;
   append.timer.start(core_->shard().metrics());
-  ONCELOG_TRY_ASSIGN(append.input, core_->validate(std::move(bytes), options));
-  append.timer.end(core_->shard().metrics().validate);
   append.options = options;
+  ONCELOG_TRY(core_->validate(std::move(bytes), append));
+  append.timer.end(core_->shard().metrics().validate);
   append.may_wait = true;
   return append.run(*core_);
 }

@@ -16,8 +16,8 @@ namespace oncelog {
 LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
                  const LogOptions& options)
     : env_(std::move(env)),
-      route_(*env_.shard),
       metadata_(std::move(name), std::move(directory), options),
+      route_(*env_.shard),
       lifecycle_(metadata_, [this] { reloader_.recover(); }),
       timer_(env_, [this] { return tick(); }),
       tasks_(env_, timer_, [this] { return tail_.drain(); }),

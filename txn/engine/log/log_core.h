@@ -25,6 +25,7 @@
 #include "index/producer_state.h"
 #include "index/sidecar.h"
 #include "recovery/plan/recover.h"
+#include "storage/base/cache_line.h"
 #include "txn/engine/append/append_op.h"
 #include "txn/engine/append/appender.h"
 #include "txn/engine/append/log_tail.h"
@@ -81,8 +82,15 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void keep_small() { is_kept_small_ = true; }
   bool is_kept_small() const { return is_kept_small_; }
   DamageMonitor& damage() { return damage_; }
-  Result<ValidatedAppend> validate(Buffer bytes, const AppendOptions& append) const {
-    return appender_.validate(std::move(bytes), append);
+  [[gnu::always_inline]] void prefetch_for_caller() const {
+    prefetch_lines<5>(&metadata_);
+    prefetch_lines<1>(&env_);
+    prefetch_lines<1>(&appender_);
+  }
+  /// Moves `bytes` into `op`, and checks them under its options.
+  Status validate(Buffer&& bytes, AppendOp& op) const {
+    op.bytes = std::move(bytes);
+    return appender_.validate(op);
   }
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const {
     return reader_.fetch(request, buffer);
@@ -109,7 +117,12 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Sidecar make_sidecar() const { return checkpoint_scheduler_.make_sidecar(); }
 
   // ---- appends and replication
-  void append(AppendOp& op) { appender_.append(op); }
+  void append(AppendOp& op) {
+    prefetch_lines<2>(&segments_);
+    prefetch_lines<5>(&tail_);
+    prefetch_lines<2>(&roller_);
+    appender_.append(op);
+  }
   void flush(Done done) { tail_.flush(std::move(done), FlushKind::kSegments); }
   /// As `flush`, but the journal suffices.
   void make_durable(Done done) { tail_.flush(std::move(done), FlushKind::kDurable); }
@@ -198,11 +211,14 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void write_final_files();
   void finish_close(const Status& status);
 
-  SegmentSet segments_;
+  // Each part keeps what an append uses at its start, or at its end next to the following part's.
+  // bench/append_counts.sh counts the cache lines.
+  alignas(kCacheLineBytes) SegmentSet segments_;
   SegmentClaims claims_;
-  LogEnvironment env_;  // constant except for the placement, which only the driver uses
+  alignas(kCacheLineBytes)
+      LogEnvironment env_;  // constant except for the placement, which only the driver uses
+  alignas(kCacheLineBytes) LogMetadata metadata_;
   ShardRoute route_;
-  LogMetadata metadata_;
   LogLifecycle lifecycle_;
   LogTimer timer_;
   LogTasks tasks_;
@@ -211,8 +227,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   DerivedFileWriter derived_files_;
   SidecarBuilder sidecar_;
   SettingsWriter settings_;
-  LogTail tail_;
-  SegmentRoller roller_;
+  alignas(kCacheLineBytes) LogTail tail_;
+  alignas(kCacheLineBytes) SegmentRoller roller_;
   Appender appender_;
   CheckpointScheduler checkpoint_scheduler_;
   FileReaper reaper_;

@@ -9,12 +9,11 @@ void ShardAppend::start(LogCore& log, Buffer bytes, Then then, AppendSync sync) 
   append->options.durability = Durability::kDurable;
   append->may_wait = true;
   append->defer_sync = sync == AppendSync::kDeferred;
-  Result<ValidatedAppend> input = log.validate(std::move(bytes), append->options);
+  Status input = log.validate(std::move(bytes), *append);
   if (!input.ok()) {
     append.release()->complete(std::move(input).error());
     return;
   }
-  append->input = std::move(input).value();
   log.append(*append.release());  // `complete` takes ownership back
 }
 

@@ -180,8 +180,8 @@ void LogSegment::set_suffix(std::string suffix) {
   suffix_ = std::move(suffix);
 }
 
-void LogSegment::grow(const SidecarSegment& summary) {
-  summary_ = summary;
+void LogSegment::publish_summary() {
+  const SidecarSegment& summary = summary_;
   largest_timestamp_.store(summary.largest_timestamp, std::memory_order_release);
   next_offset_.store(next_offset_of(summary), std::memory_order_release);
   aborted_count_.store(summary.aborted_count, std::memory_order_release);

@@ -25,6 +25,7 @@
 #include "index/sidecar.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
+#include "storage/base/cache_line.h"
 #include "storage/base/thread_annotations.h"
 #include "storage/writer/tail_file.h"
 #include "txn/engine/segment/shared_slot.h"
@@ -103,10 +104,15 @@ class LogSegment {
   Offset next_offset() const { return next_offset_.load(std::memory_order_acquire); }
   /// The number of entries in the transaction index.
   std::uint32_t aborted_count() const { return aborted_count_.load(std::memory_order_acquire); }
-  /// Updates the summary after a batch was written. Driver only.
-  void grow(const SidecarSegment& summary);
+  /// Updates the summary with `add(summary)`, after batches were written. Driver only.
+  template <class Add>
+  void grow(const Add& add) {
+    add(summary_);
+    publish_summary();
+  }
   /// Driver only.
   const SidecarSegment& summary() const { return summary_; }
+  [[gnu::always_inline]] void prefetch() const { prefetch_lines<3>(&summary_); }
 
   /// Returns the file and, with `with_indexes`, the indexes. Does not wait for other readers if
   /// they are already open. Errors: I/O errors; kDamaged if the transaction index does not match
@@ -145,12 +151,13 @@ class LogSegment {
   /// which the caller destroys without holding a lock, because closing a file can be slow.
   ReadableSegmentPtr set_cached(ReadableSegment cached) const;
   ReadableSegmentPtr publish() const;
+  void publish_summary();
 
   SegmentCache& cache_;
   const Offset base_offset_;
   const std::string stem_;
   const std::int64_t index_bytes_;
-  SidecarSegment summary_;
+  alignas(kCacheLineBytes) SidecarSegment summary_;
   std::atomic<std::int64_t> size_;
   std::atomic<TimestampMs> largest_timestamp_;
   std::atomic<Offset> next_offset_;

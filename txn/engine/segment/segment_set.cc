@@ -28,6 +28,7 @@ void SegmentSet::load(const std::shared_ptr<SegmentList>& list, Offset log_start
 
 void SegmentSet::replace(const std::shared_ptr<SegmentList>& list) {
   list_ = list;
+  active_ = list->segments.back().get();
   view_.publish_segments(list);
 }
 

@@ -24,6 +24,8 @@ class SegmentSet {
   const std::shared_ptr<const SegmentList>& list() const { return list_; }
   const std::vector<std::shared_ptr<LogSegment>>& all() const { return list_->segments; }
   const std::shared_ptr<LogSegment>& active() const { return list_->segments.back(); }
+  /// The same segment, without a visit to the list.
+  LogSegment& active_segment() const { return *active_; }
   /// The offset after the last stored batch. Below the log end after a truncation inside a batch.
   Offset data_end() const { return active()->next_offset(); }
   /// The kind of reader that may still use the batches at or after `offset`, in the segment that
@@ -59,14 +61,15 @@ class SegmentSet {
   void publish(const OffsetSnapshot& offsets) { view_.publish(offsets); }
 
  private:
-  ReadView view_;
-  std::shared_ptr<const SegmentList> list_;
+  LogSegment* active_ = nullptr;
   std::uint64_t generation_ = 0;
   Offset readable_end_ = kUnlimited;
   Offset log_start_ = 0;
   Offset high_watermark_ = 0;
   bool embedder_sets_high_watermark_ = false;
   bool reads_stopped_ = false;
+  ReadView view_;
+  std::shared_ptr<const SegmentList> list_;
 };
 
 }  // namespace oncelog

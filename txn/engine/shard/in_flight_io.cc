@@ -22,7 +22,7 @@ void InFlightIo::submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done
 }
 
 void InFlightIo::poll(std::int64_t timeout_ns, DriverKind driver) {
-  ONCELOG_ASSERT(completed_.empty());  // `run_handlers` has finished with the previous poll
+  if (!completed_.empty()) timeout_ns = 0;  // from `start`
   for (IoRequest& request : unsubmitted_) {
     request.may_block = policy_.allows(driver, cost_of(request), unsubmitted_.size(), count_);
     queue_.submit(std::move(request));

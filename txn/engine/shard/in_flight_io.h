@@ -28,12 +28,18 @@ class InFlightIo {
   void submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done&& done);
   /// Passes the new requests to the queue, polls it and keeps the completions for `run_handlers`.
   void poll(std::int64_t timeout_ns, DriverKind driver);
+  /// A `poll` that does not wait. Does nothing if a blocking call would be faster.
+  void start(DriverKind driver) {
+    if (!has_lone_blocking_call(driver)) poll(0, driver);
+  }
   /// Returns the number of handlers run. A handler may submit, but not poll.
   std::size_t run_handlers();
 
   std::size_t count() const { return count_; }
   /// Whether requests are waiting for the next `poll`.
   bool has_unsubmitted() const { return !unsubmitted_.empty(); }
+  /// Whether there is work that the queue's descriptor does not signal.
+  bool needs_poll() const { return has_unsubmitted() || !completed_.empty(); }
   /// Whether there is exactly one request, which a waiting `poll` would run as a blocking call.
   bool has_lone_blocking_call(DriverKind driver) const {
     return count_ == 1 && has_unsubmitted() &&

@@ -17,13 +17,23 @@ Executor& MaintenanceQueue::executor() {
 
 Executor& MaintenanceQueue::flush_executor() {
   constexpr std::size_t kThreadsMax = 64;
+  return start_once(flush_executor_, kThreadsMax);
+}
+
+Executor& MaintenanceQueue::tail_executor() {
+  return start_once(tail_executor_, 1);
+}
+
+Executor& MaintenanceQueue::start_once(std::unique_ptr<ThreadExecutor>& own,
+                                       std::size_t threads_max) {
+  if (own) return *own;
   // An embedder's own executor keeps these tasks: it may count them or wait for them.
   const bool is_builtin = dynamic_cast<ThreadExecutor*>(&shard_.io().executor()) != nullptr;
-  if (!flush_executor_ && is_builtin && shard_.io().has_threads() && !has_lowered_priority()) {
-    Result<std::unique_ptr<ThreadExecutor>> started = ThreadExecutor::create_growing(kThreadsMax);
-    if (started.ok()) flush_executor_ = std::move(started).value();
+  if (is_builtin && shard_.io().has_threads() && !has_lowered_priority()) {
+    Result<std::unique_ptr<ThreadExecutor>> started = ThreadExecutor::create_growing(threads_max);
+    if (started.ok()) own = std::move(started).value();
   }
-  return flush_executor_ ? *flush_executor_ : shard_.io().executor();
+  return own ? *own : shard_.io().executor();
 }
 
 void MaintenanceQueue::request_turn(Turn turn) {

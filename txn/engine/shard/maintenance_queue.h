@@ -29,6 +29,9 @@ class MaintenanceQueue {
   /// For rolls and checkpoints, which mostly wait for flushes. It adds threads on demand, and
   /// CheckpointQueue uses only a few, so a roll does not wait for other logs' work.
   Executor& flush_executor();
+  /// One thread for the writes of tails. They use the CPU, so more threads would displace the
+  /// shard.
+  Executor& tail_executor();
 
   /// Returns whether it started a removal, in which case it must call `end_turn`.
   using Turn = std::function<bool()>;
@@ -38,12 +41,14 @@ class MaintenanceQueue {
   void end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry);
 
  private:
+  Executor& start_once(std::unique_ptr<ThreadExecutor>& own, std::size_t threads_max);
   void schedule_next();
 
   Shard& shard_;
   std::optional<MaintenanceThrottle> throttle_;  // for removals; created by the first one
   std::unique_ptr<ThreadExecutor> executor_;
   std::unique_ptr<ThreadExecutor> flush_executor_;
+  std::unique_ptr<ThreadExecutor> tail_executor_;
   std::deque<Turn> waiting_;
   bool has_turn_ = false;          // a turn is scheduled or in progress
   std::int64_t next_turn_ns_ = 0;  // the earliest start of the next turn

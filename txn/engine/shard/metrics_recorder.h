@@ -6,6 +6,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <optional>
 
 #include "oncelog/compaction.h"
 #include "oncelog/io.h"
@@ -45,6 +46,13 @@ class MetricsRecorder {
 
   Clock& clock() const { return clock_; }
   std::int64_t now_ns() const { return clock_.monotonic_ns(); }
+  /// The driver only. Reads the clock once between two calls of `end_round`.
+  std::int64_t round_ns() {
+    if (!round_ns_) round_ns_ = now_ns();
+    return *round_ns_;
+  }
+  void end_round() { round_ns_.reset(); }
+
   /// The driver only.
   void count_append(std::int64_t bytes);
   std::uint64_t appended_bytes() const { return appended_bytes_.load(std::memory_order_relaxed); }
@@ -68,6 +76,7 @@ class MetricsRecorder {
 
  private:
   Clock& clock_;
+  std::optional<std::int64_t> round_ns_;
   std::atomic<std::uint64_t> appends_{0};
   std::atomic<std::uint64_t> appended_bytes_{0};
   std::array<std::atomic<std::uint64_t>, kStoreEventKinds> events_{};
@@ -89,6 +98,7 @@ class StepTimer {
  public:
   /// Begins the first step.
   void start(MetricsRecorder& metrics);
+  bool is_sampled() const { return metrics_ != nullptr; }
   /// Ends the current step, now or at `now_ns`, and begins the next one.
   void end(LatencyRecorder& step) {
     if (metrics_ != nullptr) end(step, metrics_->now_ns());

@@ -107,7 +107,7 @@ void Shard::add_tick(std::int64_t interval_ms, std::function<void()> tick) {
 }
 
 /// Returns whether the mailbox was empty, in which case the caller must notify a driver.
-bool Shard::enqueue(Message message) {
+bool Shard::enqueue(Message&& message) {
   const MutexLock lock(mailbox_mutex_);
   mailbox_.push_back(std::move(message));
   mailbox_size_ = mailbox_.size();
@@ -281,12 +281,12 @@ std::size_t Shard::poll(std::int64_t timeout_ns) {
     handled = drive_once(timeout_ns, DriverKind::kPoller);
     // Requests that completion handlers submitted reach the kernel only in another round. A poll
     // without a timeout also waits for those requests, unless callbacks are ready to run.
-    for (int i = 1; i < kRoundsMax && in_flight_.has_unsubmitted(); ++i)
+    for (int i = 1; i < kRoundsMax && in_flight_.needs_poll(); ++i)
       handled += drive_once(timeout_ns < 0 && callbacks_.empty() ? -1 : 0, DriverKind::kPoller);
     std::unique_lock lock(token_mutex_);
     if (handled == 0) alarm_ns_.reset();  // it may have expired early by the Io's clock
     // Callbacks run below, and the queue's descriptor signals the I/O that is already submitted.
-    Waiter* const next = release_token(mailbox_size_ > 0 || in_flight_.has_unsubmitted(), false);
+    Waiter* const next = release_token(mailbox_size_ > 0 || in_flight_.needs_poll(), false);
     lock.unlock();
     wake(next);
   }
@@ -315,6 +315,7 @@ bool Shard::goes_first() const {
 
 std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own) {
   driven = this;
+  driver_ = driver;
   io_went_first_ = goes_first();
   std::size_t handled = 0;
   if (!io_went_first_) {
@@ -351,6 +352,7 @@ void Shard::end_round(DriverKind driver) {
     last.message();
   }
   at_round_end_.clear();
+  metrics_.end_round();
   publish_round();
   if (driver == DriverKind::kBlockingCaller && !callbacks_.empty()) {
     const std::lock_guard lock(token_mutex_);

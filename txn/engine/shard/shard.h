@@ -124,6 +124,8 @@ class Shard {
   void submit(IoRequest request, std::shared_ptr<void> owner, IoDone done) {
     in_flight_.submit(std::move(request), std::move(owner), std::move(done));
   }
+  /// Starts the submitted requests now, so that they overlap with the rest of the round.
+  void start_io() { in_flight_.start(driver_); }
   /// Runs `work` on `executor`, by default the shard's, and then posts `then`.
   void background(std::function<void()> work, Message then, Executor* executor = nullptr);
   /// Runs `message` at monotonic time `at_ns` or soon after, unless the shard is destroyed first.
@@ -160,7 +162,7 @@ class Shard {
   /// Runs one round. Does not sleep if `own`, the driver's own blocking call, has finished, or if
   /// callbacks are queued that this driver runs afterwards.
   std::size_t drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own = nullptr);
-  bool enqueue(Message message);
+  bool enqueue(Message&& message);
   std::size_t run_messages();
   void end_round(DriverKind driver);
   void sleep(Waiter& waiter, std::unique_lock<std::mutex> lock);
@@ -203,6 +205,7 @@ class Shard {
   CallbackQueue callbacks_;
 
   // driver only
+  DriverKind driver_ = DriverKind::kPoller;  // of the current round
   InFlightIo in_flight_;
   std::size_t background_count_ = 0;
   std::atomic<std::size_t> posters_{0};  // executor tasks that still touch this shard

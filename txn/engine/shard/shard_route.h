@@ -47,9 +47,9 @@ class ShardRoute {
   void finish_transfer(Shard& next, const Shard::Message& arrive) ONCELOG_EXCLUDES(mutex_);
 
   Mutex mutex_;  // also held while the two atomics change
+  std::vector<Shard::Message> held_ ONCELOG_GUARDED_BY(mutex_);
   std::atomic<Shard*> owner_;
   std::atomic<bool> is_moving_{false};
-  std::vector<Shard::Message> held_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 }  // namespace oncelog

@@ -32,11 +32,11 @@ struct LogPlacement {
 struct LogEnvironment : LogPlacement {
   void place(const LogPlacement& placement) { LogPlacement::operator=(placement); }
 
+  Clock* clock = nullptr;
   ShardRoute* route = nullptr;  ///< set by the log, which owns it
   SegmentCache* cache = nullptr;
   SharedSync* shared_sync = nullptr;
   FileSystem* files = nullptr;
-  Clock* clock = nullptr;
   std::function<void(StoreEvent::Kind, const TopicPartition&, std::string)> notify;
   /// Called with the options of a log that was opened or reconfigured.
   std::function<void(const TopicPartition&, const LogOptions&)> check_settings;

@@ -50,6 +50,7 @@ class LogLifecycle {
 
   /// Succeeds if the log can serve a call now or after a reload.
   Status check_open() const;
+  bool is_writable_now() const { return is_open() && !read_only_; }
   /// As `check_open`, and kDamaged for a read-only log.
   Status check_writable() const;
 
@@ -67,11 +68,11 @@ class LogLifecycle {
   void end_close(const Status& status);
 
  private:
+  LogPhase phase_ = LogPhase::kClosed;
+  bool read_only_ = false;
   const LogMetadata& metadata_;
   const std::function<void()> reload_;
-  LogPhase phase_ = LogPhase::kClosed;
   Error failure_;
-  bool read_only_ = false;
   std::vector<std::function<void()>> deferred_;
   std::vector<Done> closers_;
   std::atomic<bool> ended_{false};

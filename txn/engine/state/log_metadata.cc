@@ -6,13 +6,26 @@
 namespace oncelog {
 
 LogMetadata::LogMetadata(TopicPartition name, std::string directory, const LogOptions& options)
-    : name_(std::move(name)), options_(options) {
+    : options_(options), name_(std::move(name)) {
   set_directory(std::move(directory));
 }
 
 LogOptions LogMetadata::copy_options() const {
   const MutexLock lock(mutex_);
   return options_;
+}
+
+ValidationRules LogMetadata::validation_rules() const {
+  const MutexLock lock(mutex_);
+  return {.message_bytes_max = options_.message_bytes_max,
+          .segment_bytes_max = options_.segment_bytes,
+          .compacted = options_.cleanup_compact,
+          .target_codec = options_.compression,
+          .compression_level = options_.compression_level,
+          .timestamp_type = options_.timestamp_type,
+          .timestamp_before_max_ms = options_.timestamp_before_max_ms,
+          .timestamp_after_max_ms = options_.timestamp_after_max_ms,
+          .limits = {.batch_bytes_max = options_.decompressed_bytes_max}};
 }
 
 LeaderEpochCache LogMetadata::copy_epochs() const {
@@ -35,6 +48,8 @@ void LogMetadata::require_verification() {
 void LogMetadata::set_epochs(const LeaderEpochCache& epochs) {
   const MutexLock lock(mutex_);
   epochs_ = epochs;
+  const std::optional<EpochEntry> latest = epochs.latest();
+  latest_epoch_ = latest ? latest->epoch : kNoLeaderEpoch;
 }
 
 void LogMetadata::set_directory(std::string directory) {

@@ -72,12 +72,12 @@ class LogTasks {
 
   const LogEnvironment& env_;
   LogTimer& timer_;
+  std::vector<std::function<void()>> idle_waiters_;
   const std::function<bool()> is_writer_idle_;
   std::weak_ptr<void> owner_;
   std::size_t running_ = 0;
   bool may_retry_ = true;
   bool any_failed_ = false;
-  std::vector<std::function<void()>> idle_waiters_;
 };
 
 }  // namespace oncelog

@@ -123,6 +123,7 @@ JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
   driver.budget = [this, shards](const JournalUsage& usage) {
     return data_dir_.reserve().journal_budget(number_, usage) / static_cast<std::int64_t>(shards);
   };
+  driver.start_io = [this] { shard_.start_io(); };
   return driver;
 }
 

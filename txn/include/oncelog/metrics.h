@@ -43,7 +43,7 @@ struct StoreMetrics {
   LatencyHistogram validate;  ///< format and CRC checks and recompression, on the caller's thread
   LatencyHistogram queue;     ///< from the end of validation to the start of the write
   LatencyHistogram write;     ///< each write, which may contain several appends
-  LatencyHistogram index;     ///< index updates after each write
+  LatencyHistogram index;     ///< index updates after each write; sampled with the journal
   LatencyHistogram sync;      ///< each sync
   LatencyHistogram wake_up;   ///< from the acknowledgement until the caller resumes
 

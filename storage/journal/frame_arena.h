@@ -1,0 +1,48 @@
+// The memory of a journal's frames. Tails refer to their batches in it, so a batch is copied once.
+//
+// Frames follow each other in chunks. A chunk is reused once no frame or tail holds it. Chunks grow
+// with the load up to a huge page, and an idle journal releases them.
+//
+// THREADS  the shard's driver only, which must also be the one to drop references to chunks.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "storage/io/huge_pages.h"
+
+namespace oncelog {
+
+using FrameChunk = std::shared_ptr<const ReadMemory>;
+
+class FrameArena {
+ public:
+  /// Chunks have at most a sixteenth of `memory_bytes_max`, unless a frame needs more.
+  explicit FrameArena(std::int64_t memory_bytes_max);
+
+  /// The free end of `chunk`, which is replaced first unless that has `bytes_min`. Aligned for
+  /// O_DIRECT.
+  std::span<std::byte> room(std::size_t bytes_min);
+  const FrameChunk& chunk() const { return chunk_; }
+  /// A finished frame takes the first `bytes` of the room.
+  void take(std::size_t bytes);
+
+  /// Frees the earlier chunks that nothing holds, and returns the size of the others.
+  std::int64_t collect();
+  /// Also frees the current chunk and the spare ones. REQUIRES: no frame is being built.
+  void release();
+
+ private:
+  void replace_chunk(std::size_t bytes_min);
+
+  const std::size_t chunk_bytes_max_;
+  FrameChunk chunk_;
+  std::span<std::byte> room_;
+  std::vector<FrameChunk> held_;
+  std::vector<FrameChunk> spare_;
+};
+
+}  // namespace oncelog
