@@ -4,7 +4,7 @@
 # With `set -e` a step stops at its first failing command, unless it is called inside a condition.
 
 CHECK_PACKAGES=(git python3 shellcheck clang clang-tidy clang-format libclang-rt-14-dev)
-BENCH_PACKAGES=(libbenchmark-dev librocksdb-dev libsqlite3-dev)
+BENCH_PACKAGES=(libbenchmark-dev librocksdb-dev libsqlite3-dev valgrind)
 
 MAIN_REPORT=build/ctest-main.txt
 
@@ -102,6 +102,7 @@ step_bench() {
   configure release -DONCELOG_BUILD_TESTS=ON -DONCELOG_BUILD_BENCH=ON
   build release oncelog_program bench/all
   bench/smoke.sh build/release/bin
+  bench/append_counts.sh build/release/bin
 }
 
 step_dist() {

@@ -1,4 +1,5 @@
 // The limit for durable appends to any number of logs: one journal write and flush per group.
+// The two-copy baseline also writes the segments.
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 
 #include "bench/baseline/baseline.h"
 #include "bench/baseline/group_load.h"
+#include "bench/baseline/segment_copies.h"
 #include "bench/baseline/written_file.h"
 
 namespace oncelog::baseline {
@@ -20,7 +22,7 @@ namespace {
 
 constexpr std::int64_t kEntryHeaderBytes = 24;
 
-/// A pre-zeroed ring that is written with O_DIRECT. No segment is ever written.
+/// A pre-zeroed ring that is written with O_DIRECT.
 class BareJournal {
  public:
   BareJournal(const std::string& path, const GroupLoad& load)
@@ -37,7 +39,8 @@ class BareJournal {
   }
 
   /// Checksums each batch, copies it into a frame, and checksums, writes and flushes the frame.
-  void commit(std::int64_t count) {
+  void commit(std::int64_t count, SegmentCopies* segments = nullptr) {
+    if (segments != nullptr) segments->wait_for_room();
     const std::int64_t bytes = frame_bytes(count);
     if (position_ + bytes > ring_bytes_) position_ = 0;
     char* const frame = static_cast<char*>(frames_.data()) + position_;
@@ -56,6 +59,10 @@ class BareJournal {
       fail("journal write");
     }
     position_ += bytes;
+    if (segments == nullptr) return;
+    for (std::int64_t i = 0; i < count; ++i)
+      segments->add({frame + i * entry_bytes() + kEntryHeaderBytes, batch_.size()});
+    segments->end_frame(bytes);
   }
 
  private:
@@ -102,13 +109,21 @@ void journal_limit(const Arguments& arguments) {
   measure_groups(load, 0, [&](std::int64_t count) { journal.commit(count); });
 }
 
+void two_copy(const Arguments& arguments) {
+  const GroupLoad load(arguments);
+  BareJournal journal(arguments.text("dir") + "/journal", load);
+  SegmentCopies segments(arguments.text("dir"), load);
+  measure_groups(load, load.journal_bytes,
+                 [&](std::int64_t count) { journal.commit(count, &segments); });
+}
+
 }  // namespace
 
 std::vector<Mode> journal_limit_modes() {
-  return {{"journal-limit",
-           "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] [--ms 1000] "
-           "[--rate 0]: per_second, p50_us, p99_us, cpu_us",
-           journal_limit}};
+  constexpr const char* kUsage =
+      "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] [--ms 1000] "
+      "[--rate 0]: per_second, p50_us, p99_us, cpu_us";
+  return {{"journal-limit", kUsage, journal_limit}, {"two-copy", kUsage, two_copy}};
 }
 
 }  // namespace oncelog::baseline

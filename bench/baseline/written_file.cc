@@ -2,6 +2,7 @@
 #include "bench/baseline/written_file.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,9 +15,13 @@
 
 namespace oncelog::baseline {
 
+constexpr std::int64_t kHugePageBytes = 2 << 20;
+
 AlignedBytes::AlignedBytes(std::int64_t bytes)
-    : data_(std::aligned_alloc(kBlockBytes, static_cast<std::size_t>(bytes))) {
+    : data_(std::aligned_alloc(bytes % kHugePageBytes == 0 ? kHugePageBytes : kBlockBytes,
+                               static_cast<std::size_t>(bytes))) {
   if (data_ == nullptr) fail("memory");
+  ::madvise(data_, static_cast<std::size_t>(bytes), MADV_HUGEPAGE);  // as the engine's frames
   std::memset(data_, 'x', static_cast<std::size_t>(bytes));
 }
 

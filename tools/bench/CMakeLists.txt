@@ -76,5 +76,5 @@ target_include_directories(oncelog_bench_commands
     ${PROJECT_BINARY_DIR}/tools/generated)
 target_include_directories(oncelog_bench_commands SYSTEM PRIVATE ${ONCELOG_RDKAFKA_INCLUDE_DIR})
 target_link_libraries(oncelog_bench_commands
-  PRIVATE oncelog oncelog_broker oncelog_sim oncelog_torture_disk oncelog_build_flags
+  PRIVATE oncelog oncelog_broker oncelog_sim oncelog_torture oncelog_build_flags
     fmt::fmt CLI11::CLI11)

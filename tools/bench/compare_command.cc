@@ -382,7 +382,7 @@ void add_bench_compare(Command& bench) {
       .number("--journal-mib", many_logs.journal_mib, "many-logs: size of the journal (default 64)",
               1, 4096)
       .text("--only", many_logs.only,
-            "many-logs: contenders to run, of limit,journal,per-log,rocksdb,raft-engine")
+            "many-logs: contenders to run, of limit,journal,per-log,rocksdb,raft-engine,two-copy")
       .text("--raft-engine", many_logs.raft_engine,
             "many-logs: path of oncelog-raft-engine (default: next to oncelog, or in PATH)")
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")

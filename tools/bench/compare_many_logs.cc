@@ -19,6 +19,7 @@ namespace oncelog::tools::bench {
 namespace {
 
 constexpr const char* kLimitId = "limit";
+constexpr const char* kTwoCopyId = "two-copy";
 
 struct ManyLogsContender {
   std::string id;  ///< as in --only
@@ -52,22 +53,26 @@ ManyLogsContender oncelog_with(const char* strategy) {
 }
 
 std::vector<ManyLogsContender> all_contenders(const Result<std::string>& raft_engine) {
-  return {{kLimitId, "limit",
-           [](const std::string& parent, const ManyLogsWork& work) {
-             return as_run(run_journal_limit(parent, work));
-           }},
-          oncelog_with(kJournalStrategy),
-          oncelog_with(kPerLogStrategy),
-          {kRocksDb.mode, kRocksDb.name,
-           [](const std::string& parent, const ManyLogsWork& work) {
-             return as_run(run_rocksdb_groups(parent, work));
-           },
-           check_peer(kRocksDb)},
-          {"raft-engine", "raft-engine",
-           [raft_engine](const std::string& parent, const ManyLogsWork& work) {
-             return as_run(run_raft_engine(*raft_engine, parent, work));
-           },
-           raft_engine.status()}};
+  return {
+      {kLimitId, "limit",
+       [](const std::string& parent, const ManyLogsWork& work) {
+         return as_run(run_journal_limit(parent, work));
+       }},
+      oncelog_with(kJournalStrategy),
+      oncelog_with(kPerLogStrategy),
+      {kRocksDb.mode, kRocksDb.name,
+       [](const std::string& parent, const ManyLogsWork& work) {
+         return as_run(run_rocksdb_groups(parent, work));
+       },
+       check_peer(kRocksDb)},
+      {"raft-engine", "raft-engine",
+       [raft_engine](const std::string& parent, const ManyLogsWork& work) {
+         return as_run(run_raft_engine(*raft_engine, parent, work));
+       },
+       raft_engine.status()},
+      {kTwoCopyId, "two-copy baseline", [](const std::string& parent, const ManyLogsWork& work) {
+         return as_run(run_two_copy(parent, work));
+       }}};
 }
 
 /// A peer that is not installed is skipped, unless an option names it.
@@ -93,7 +98,7 @@ Result<ContenderChoice> choose_contenders(const ManyLogsComparison& comparison) 
     if (found == all.end()) {
       return make_error(ErrorCode::kInvalidArgument,
                         text("--only: unknown contender '{}'; expected limit, journal, per-log, "
-                             "rocksdb or raft-engine",
+                             "rocksdb, raft-engine or two-copy",
                              id));
     }
     ONCELOG_TRY(found->support);
@@ -168,9 +173,9 @@ std::vector<std::string> journal_warnings(const std::vector<ContenderRow>& rows,
 }
 
 void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork& work) {
-  print_line("\n{:<18} {:>10} {:>9} {:>11} {:>9} {:>9} {:>8} {:>6}",
+  print_line("\n{:<18} {:>10} {:>9} {:>12} {:>11} {:>9} {:>9} {:>8} {:>6}",
              text("{} log{}", work.logs, work.logs == 1 ? "" : "s"), "appends/s", "of limit",
-             "of RocksDB", "p50, µs", "p99, µs", "CPU, µs", "laps");
+             "of two-copy", "of RocksDB", "p50, µs", "p99, µs", "CPU, µs", "laps");
   for (const ContenderRow& row : rows) {
     const auto ratio = [&](std::string_view id) {
       const double value = ratio_to(row, rows, id);
@@ -178,8 +183,9 @@ void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork&
     };
     const AppendFigures& figures = row.summary.figures;
     const double samples = figures.per_second * static_cast<double>(work.run_ms) / 1000;
-    print_line("{:<18} {:>10.0f} {:>9} {:>11} {:>9} {:>9} {:>8.2f}{}", row.name, figures.per_second,
-               ratio(kLimitId), ratio(kRocksDb.mode), micros_cell(figures.p50_us, kP50, samples),
+    print_line("{:<18} {:>10.0f} {:>9} {:>12} {:>11} {:>9} {:>9} {:>8.2f}{}", row.name,
+               figures.per_second, ratio(kLimitId), ratio(kTwoCopyId), ratio(kRocksDb.mode),
+               micros_cell(figures.p50_us, kP50, samples),
                micros_cell(figures.p99_us, kP99, samples), figures.cpu_us,
                row.id == kJournalStrategy ? text(" {:>6.1f}", row.summary.journal_laps) : "");
   }
@@ -198,6 +204,7 @@ Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& 
     Json& engine = engines.emplace_back(Json::object({{"name", row.name},
                                                       {"per_second", figures.per_second},
                                                       {"of_limit", ratio(kLimitId)},
+                                                      {"of_two_copy", ratio(kTwoCopyId)},
                                                       {"of_rocksdb", ratio(kRocksDb.mode)},
                                                       {"p50_us", figures.p50_us},
                                                       {"p99_us", figures.p99_us},

@@ -246,7 +246,8 @@ TEST_F(BenchCommands, CompareManyLogsRunsEachContenderOrSaysThatItIsMissing) {
   ASSERT_EQ(summary["results"].items().size(), 1U);
   const auto& engines = summary["results"].items()[0]["engines"].items();
   ASSERT_GE(engines.size(), 3U);
-  EXPECT_EQ(engines.size() + summary["missing"].items().size(), 5U);
+  EXPECT_EQ(engines.size() + summary["missing"].items().size(), 6U);
+  EXPECT_DOUBLE_EQ(number_at(engines.back()["of_two_copy"]), 1);
   EXPECT_EQ(engines[0]["name"].as_string(), "limit");
   EXPECT_EQ(engines[1]["commit"].as_string(), "journal");
   EXPECT_EQ(engines[2]["commit"].as_string(), "per-log");

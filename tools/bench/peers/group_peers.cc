@@ -48,6 +48,10 @@ Result<AppendFigures> run_journal_limit(const std::string& parent, const ManyLog
                         parent, work);
 }
 
+Result<AppendFigures> run_two_copy(const std::string& parent, const ManyLogsWork& work) {
+  return run_group_peer(kBaselineProgram, {"two-copy"}, parent, work);
+}
+
 Result<AppendFigures> run_rocksdb_groups(const std::string& parent, const ManyLogsWork& work) {
   ONCELOG_TRY(check_peer(kRocksDb));
   return run_group_peer(kPeersProgram, {"rocksdb-groups"}, parent, work);

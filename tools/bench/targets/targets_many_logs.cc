@@ -52,9 +52,9 @@ Result<Outcome> journal_against(const TargetOptions& options, const ManyLogsWork
   return outcome;
 }
 
-Result<Outcome> against_limit(const TargetOptions& options, std::int64_t logs) {
+Result<Outcome> against_two_copy(const TargetOptions& options, std::int64_t logs) {
   const ManyLogsWork work = many_logs_work(options, logs);
-  return journal_against(options, work, [&] { return run_journal_limit(options.directory, work); });
+  return journal_against(options, work, [&] { return run_two_copy(options.directory, work); });
 }
 
 Result<Outcome> against_rocksdb(const TargetOptions& options, std::int64_t logs) {
@@ -121,9 +121,9 @@ std::vector<Target> many_logs_targets() {
        "durable 16 KiB appends to one log, 64 in flight, vs. per-log syncs", kAtLeast, 0.9,
        measure_bulk_by_strategy, nullptr, kBothStrategies}};
   add_for_log_counts(targets,
-                     {"", "append-throughput", "one journal write and flush per 64", kAtLeast, 0.6,
-                      nullptr, nullptr, kJournalStrategy},
-                     {"P2", "P2b", "P2c"}, against_limit);
+                     {"", "append-throughput", "the two-copy baseline", kAtLeast, 0.75, nullptr,
+                      nullptr, kJournalStrategy},
+                     {"P2", "P2b", "P2c"}, against_two_copy);
   add_for_log_counts(targets,
                      {"", "append-vs-rocksdb", "one synced RocksDB write batch per 64", kAtLeast,
                       1.25, nullptr, [] { return check_peer(kRocksDb); }, kJournalStrategy},

@@ -1,0 +1,92 @@
+// oncelog-append-counts DIR: the workload that bench/append_counts.sh runs under Callgrind.
+//
+// Each round makes one durable, idempotent 1 KiB append to each of 64 logs, with a cold cache.
+// Background work is off, because timers would make the counts depend on the machine's speed.
+#include <cstdint>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <valgrind/callgrind.h>
+
+#include "oncelog/store.h"
+
+namespace oncelog {
+namespace {
+
+constexpr int kLogs = 64;
+constexpr int kWarmUpRounds = 12;
+constexpr int kMeasuredRounds = 33;
+
+void evict_cache() {
+  static std::vector<char> memory(std::size_t{8} << 20);
+  volatile char* const bytes = memory.data();
+  for (std::size_t i = 0; i < memory.size(); i += 64)
+    bytes[i] = 1;
+}
+
+Buffer batch_of_round(int round) {
+  static const std::string kValue(950, 'v');
+  RecordBatchBuilder builder({.producer = {.id = 1, .epoch = 0}, .base_sequence = round});
+  builder.add({.timestamp_ms = 1000 + round, .value = kValue});
+  return std::move(builder).finish();
+}
+
+Status run_round(Store& store, const std::vector<std::shared_ptr<Log>>& logs, int round) {
+  evict_cache();
+  std::vector<Buffer> batches(logs.size());
+  for (Buffer& batch : batches)
+    batch = batch_of_round(round);
+  Status outcome;
+  int acknowledged = 0;
+  CALLGRIND_TOGGLE_COLLECT;
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    logs[i]->append(std::move(batches[i]), {}, [&](const Result<AppendResult>& result) {
+      if (!result.ok()) outcome = result.error();
+      ++acknowledged;
+    });
+  }
+  while (acknowledged < kLogs)
+    store.poll(-1);
+  CALLGRIND_TOGGLE_COLLECT;
+  return outcome;
+}
+
+Status count_appends(const std::string& directory) {
+  StoreOptions options;
+  options.data_dirs = {directory};
+  options.driver = Driver::kCaller;
+  options.commit = CommitStrategy::kSharedJournal;
+  options.background = false;
+  options.reserve_bytes = 0;
+  ONCELOG_TRY_ASSIGN(options.io, make_system_io({.backend = IoBackend::kPosix}));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, Store::open(options));
+  std::vector<std::shared_ptr<Log>> logs;
+  for (std::int32_t partition = 0; partition < kLogs; ++partition) {
+    ONCELOG_TRY_ASSIGN(logs.emplace_back(), store->open_log({"t", partition}));
+  }
+  for (int round = 0; round < kWarmUpRounds; ++round)
+    ONCELOG_TRY(run_round(*store, logs, round));
+  CALLGRIND_START_INSTRUMENTATION;
+  for (int round = kWarmUpRounds; round < kWarmUpRounds + kMeasuredRounds; ++round) {
+    ONCELOG_TRY(run_round(*store, logs, round));
+    CALLGRIND_DUMP_STATS;
+  }
+  CALLGRIND_STOP_INSTRUMENTATION;
+  return store->close();
+}
+
+}  // namespace
+}  // namespace oncelog
+
+int main(int count, char** arguments) {
+  if (count != 2) {
+    std::fputs("usage: oncelog-append-counts DIR\n", stderr);
+    return 2;
+  }
+  const oncelog::Status status = oncelog::count_appends(arguments[1]);
+  if (!status.ok()) std::fprintf(stderr, "%s\n", to_string(status.error()).c_str());
+  return status.ok() ? 0 : 1;
+}
