@@ -34,6 +34,7 @@ GROUP_FILES_MAX = 90
 DIAGNOSTIC = re.compile(r"^(?:(.+?):(\d+):\d+: )?(?:warning|error): (.*) \[([\w.,-]+)\]$", re.M)
 
 Finding = namedtuple("Finding", "path line message check")
+Failure = namedtuple("Failure", "path output")
 Command = namedtuple("Command", "target flags")
 
 
@@ -159,9 +160,10 @@ def check_group(flags, paths, checks, scratch):
     # clang-tidy reports an invalid configuration only on stderr and continues with its defaults.
     if done.returncode != 0 or "Error parsing" in done.stderr:
         if len(paths) == 1:
-            return [], [f"{paths[0]}: clang-tidy failed\n{done.stdout}{done.stderr}"]
+            return [], [Failure(paths[0], done.stdout + done.stderr)]
         # File-local names may collide in a group.
-        print(f"splitting the group of {paths[0]}, which does not compile", flush=True)
+        error = re.search(r"error: (.*)|$", done.stdout)[1]
+        print(f"splitting the group of {paths[0]}, which does not compile: {error}", flush=True)
         middle = len(paths) // 2
         left = check_group(flags, paths[:middle], checks, scratch)
         right = check_group(flags, paths[middle:], checks, scratch)
@@ -229,10 +231,11 @@ def main():
     checks = "-*,clang-analyzer-*" if arguments.analyzer else "-clang-analyzer-*"
     findings, failures = check_groups(groups, checks, arguments.jobs)
     findings = {f for f in findings if f.path in selected and (f.path, f.check) not in exempt}
-    if arguments.record and not failures:
-        write_passed(digests, (passed | due) - {os.path.dirname(f.path) for f in findings})
+    if arguments.record:
+        failed = {os.path.dirname(f.path) for f in [*findings, *failures]}
+        write_passed(digests, (passed | due) - failed)
     for failure in failures:
-        print(failure)
+        print(f"{failure.path}: clang-tidy failed\n{failure.output}")
     for f in sorted(findings):
         print(f"{f.path}:{f.line}: error: {f.message} [{f.check}]")
     print(f"clang-tidy: {len(findings)} findings; {len(failures)} files could not be checked")
